@@ -171,12 +171,12 @@ func (r RateLimit) validate(problems *apierr.Problems) {
 		}
 	}
 	if len(r.Exempt) > maxExemptNetworks {
-		problems.Add("/dns/rateLimit/exempt", "has %d networks; the limit is %d", len(r.Exempt), maxExemptNetworks)
+		problems.Add("/dns/rateLimit/exempt", "the list of networks exempt from rate limiting has %d networks; the limit is %d", len(r.Exempt), maxExemptNetworks)
 	}
 	for i, p := range r.Exempt {
 		switch {
 		case !p.IsValid():
-			problems.Add(fmt.Sprintf("/dns/rateLimit/exempt/%d", i), "is not a network; write one as 192.0.2.0/24")
+			problems.Add(fmt.Sprintf("/dns/rateLimit/exempt/%d", i), "this entry is not a network; write one as 192.0.2.0/24")
 		case p != p.Masked():
 			problems.Add(fmt.Sprintf("/dns/rateLimit/exempt/%d", i), "%s has host bits set; write %s", p, p.Masked())
 		}
@@ -186,7 +186,7 @@ func (r RateLimit) validate(problems *apierr.Problems) {
 // validateTextLength adds a problem if text is too long to include in a response.
 func validateTextLength(problems *apierr.Problems, at, text string) {
 	if len(text) > answer.MaxText {
-		problems.Add(at, "has %d bytes; the limit is %d", len(text), answer.MaxText)
+		problems.Add(at, "this setting's text has %d bytes; the limit is %d", len(text), answer.MaxText)
 	}
 }
 

@@ -19,7 +19,7 @@ func setUDPOptions(raw interface{ Control(func(fd uintptr)) error }, addr netip.
 	err := raw.Control(func(fd uintptr) {
 		set := func(what string, level, option, value int) {
 			if err := unix.SetsockoptInt(int(fd), level, option, value); err != nil && failed == nil {
-				failed = fmt.Errorf("socket option %s: %w", what, err)
+				failed = fmt.Errorf("cannot set the socket option %s: %w", what, err)
 			}
 		}
 		set("SO_REUSEPORT", unix.SOL_SOCKET, unix.SO_REUSEPORT, 1)

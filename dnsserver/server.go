@@ -65,7 +65,7 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 		return nil, err
 	}
 	if len(sockets.TLS) > 0 && config.TLS.Certificate == nil {
-		return nil, errors.New("DNS over TLS was given sockets and no certificate")
+		return nil, errors.New("the DNS server was given sockets for DNS over TLS, but no certificate to use on them")
 	}
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)

@@ -49,7 +49,9 @@ type signingState struct {
 func (s *signingState) init(c Config) {
 	unseal := c.Signing.Unseal
 	if unseal == nil {
-		unseal = func(string, []byte) ([]byte, error) { return nil, errors.New("this server has no cluster key") }
+		unseal = func(string, []byte) ([]byte, error) {
+			return nil, errors.New("this server has no cluster key, which it needs to decrypt the DNSSEC signing keys")
+		}
 	}
 	s.cache = sigcache.New(unseal, int64(c.Signing.CacheMiB)<<20)
 	s.tcpBudget = limit.NewBudget(c.Signing.CPUPercent * max(1, runtime.GOMAXPROCS(0)/2))

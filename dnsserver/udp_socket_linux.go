@@ -41,7 +41,7 @@ func detachUDP(c *net.UDPConn) (*UDPSocket, error) {
 	err = errors.Join(unix.SetNonblock(fd, false), unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &limit))
 	if err != nil {
 		unix.Close(fd)
-		return nil, fmt.Errorf("socket option SO_RCVTIMEO: %w", err)
+		return nil, fmt.Errorf("cannot set the receive timeout of a UDP socket (socket option SO_RCVTIMEO): %w", err)
 	}
 	wakeFD, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {

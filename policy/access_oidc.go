@@ -56,7 +56,7 @@ func (o *OIDC) CheckAt(level int) error {
 		u, err := url.Parse(text)
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "":
-			p.AddSyntax(at, "%q is not the URL of a provider or a callback; write https://id.example.com", text)
+			p.AddSyntax(at, "%q is not a valid URL for the OIDC issuer or the login callback; write one like https://id.example.com, without credentials, a query or a fragment", text)
 		case u.Scheme == "http" && !isLoopback(u.Hostname()), u.Scheme != "http" && u.Scheme != "https":
 			p.AddSyntax(at, "%q must use https; plain http is allowed only on loopback", text)
 		}
@@ -75,7 +75,7 @@ func (o *OIDC) CheckAt(level int) error {
 	for i, r := range o.Roles {
 		at := fmt.Sprintf("/roles/%d", i)
 		if (r.Group == "") == (r.Email == "") {
-			p.Add(at, "set exactly one of group or email")
+			p.Add(at, `a role mapping must set exactly one of "group" or "email"`)
 		}
 		if err := CheckRole(r.Role); err != nil || r.Role == RoleNode {
 			p.Add(at+"/role", "%q is not a user role; use viewer, operator, editor or admin", r.Role)
@@ -83,7 +83,7 @@ func (o *OIDC) CheckAt(level int) error {
 			p.Add(at+"/limits", "%v", err)
 		}
 		if r.Limits != nil && len(r.Limits) == 0 {
-			p.Add(at+"/limits", "the list of limits is empty; list the objects that may be changed, or omit limits to allow all")
+			p.Add(at+"/limits", `the list of limits is empty; list the objects that users with this role may change, or omit the "limits" field to allow all`)
 		}
 		if r.Email != "" && !strings.Contains(r.Email, "@") {
 			p.Add(at+"/email", "%q is not an email address", r.Email)

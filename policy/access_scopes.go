@@ -42,7 +42,7 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 	case len(scopes) == 0:
 		return nil
 	case role != RoleOperator && role != RoleEditor:
-		return apierr.Errorf(apierr.Invalid, "scopes apply only to operators and editors, not to the %s role", role)
+		return apierr.Errorf(apierr.Invalid, "scopes apply only to operators and editors, not to the %s role; remove the scopes (which limit what a user or token may change), or choose the operator or editor role", role)
 	case counted > MaxScopes:
 		return apierr.Errorf(apierr.Invalid, "there are %d scopes; the limit is %d", counted, MaxScopes)
 	}

@@ -74,7 +74,7 @@ func (s *State) CheckSession(x Session) error {
 		}
 		return CheckScopesAt(s.Feature, x.Role, x.Scopes)
 	default:
-		return apierr.Errorf(apierr.Invalid, "the session has no owner")
+		return apierr.Errorf(apierr.Invalid, "the login session is not valid, because it names no user, token or OIDC identity; log in again")
 	}
 	return nil
 }

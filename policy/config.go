@@ -97,7 +97,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 		trees.validateCNAMEs(at, s)
 		for _, n := range s.Owners() {
 			if other, ok := owners[n]; ok {
-				p.Add(at, "%s is steered twice: by %s and by service %s", n, other, s.ID())
+				p.Add(at, "%s is steered twice: by %s and by service %s; a DNS name can belong to only one service", n, other, s.ID())
 			}
 			owners[n] = "service " + s.ID()
 		}

@@ -65,7 +65,7 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 		p.Add(at+"/title", "the title must be one line of at most %d bytes", MaxComment)
 	}
 	if len(d.AbortWhen) > MaxAbortWhen {
-		p.Add(at+"/abortWhen", "there are %d conditions; the limit is %d", len(d.AbortWhen), MaxAbortWhen)
+		p.Add(at+"/abortWhen", `there are %d conditions in "abortWhen"; the limit is %d`, len(d.AbortWhen), MaxAbortWhen)
 	}
 	for i, text := range d.AbortWhen {
 		if err := CheckCondition(text); err != nil {
@@ -88,9 +88,9 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	v.validateSteps(d)
 	if n == 1 && len(*p) == 0 {
 		if need := minPlanDuration(d); d.Expires > 0 && need >= d.Expires {
-			p.Add(at+"/expires", "the run would expire after %v, but its waits alone take %v; allow more time", d.Expires, need)
+			p.Add(at+"/expires", `the drill run would expire after %v, but its waits alone take %v; raise the "expires" setting to allow more time`, d.Expires, need)
 		} else if need >= MaxDrillDuration {
-			p.Add(at, "the waits alone take %v, but a run can last at most %v", need, MaxDrillDuration)
+			p.Add(at, "the drill plan's waits alone take %v, but a run can last at most %v; shorten the waits", need, MaxDrillDuration)
 		}
 	}
 }
@@ -109,14 +109,14 @@ func (v *planValidator) validateRamp(at string, r *RampPlan) {
 		}
 	}
 	if len(r.BackWhen) > 0 {
-		v.p.Add(at+"/backWhen", "a drill rolls back as a whole, so one ramp cannot have its own backWhen; move this to the plan's abortWhen")
+		v.p.Add(at+"/backWhen", "a drill rolls back as a whole, so one ramp (gradual drain) cannot have its own backWhen setting (conditions for rolling back); move this to the plan's abortWhen")
 	}
 }
 
 // validateReturnTime checks the duration of a gradual restore.
 func (v *planValidator) validateReturnTime(at string, d units.Duration) {
 	if least := MinRampEvery * (EvenSteps - 1); d != 0 && (d < least || d > MaxRampOver) {
-		v.p.Add(at, "%v must be between %v and %v; omit it to restore traffic immediately", d, least, MaxRampOver)
+		v.p.Add(at, "the time for restoring traffic gradually, %v, must be between %v and %v; omit it to restore traffic immediately", d, least, MaxRampOver)
 	}
 }
 
@@ -147,7 +147,7 @@ func (v *planValidator) validateSimulation(at string, m *DrillSimulation) {
 		}
 	}
 	if n != 1 {
-		v.p.Add(at, "the key \"simulate\" needs exactly one of down, vantage or nameserver; found %d", n)
+		v.p.Add(at, `the key "simulate" needs exactly one of down, vantage or nameserver; found %d ("down" treats targets as down, "vantage" ignores one node's probe results, "nameserver" stops one node answering DNS)`, n)
 	}
 	v.validateTargets(at+"/down", m.Down)
 	v.validateNodeLabel(at+"/vantage", m.Vantage)
@@ -246,7 +246,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	v.validateTargets(at+"/drain", st.Drain)
 	v.validateTargets(at+"/forceDown", st.ForceDown)
 	if st.Ramp != nil && len(st.Drain) == 0 {
-		p.Add(at+"/ramp", "ramp applies only to drain")
+		p.Add(at+"/ramp", `the key "ramp" (move traffic gradually) applies only to drain steps; remove it from this step`)
 	}
 	if st.Over != 0 && st.Restore == "" {
 		p.Add(at+"/over", "the key \"over\" applies only to restore steps; to drain gradually, set ramp on the drain step")
@@ -286,7 +286,7 @@ func (w *DrillWebhook) validate(at string, p *apierr.Problems) {
 		}
 	}
 	if len(w.Body) > MaxDrillWebhook || w.Body != "" && !json.Valid([]byte(w.Body)) {
-		p.Add(at+"/body", "expected JSON of at most %d bytes", MaxDrillWebhook)
+		p.Add(at+"/body", "the webhook's body must be valid JSON of at most %d bytes", MaxDrillWebhook)
 	}
 }
 

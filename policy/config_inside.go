@@ -72,13 +72,13 @@ func (v *treeValidator) validateInside(at string, in *Inside) {
 	case n == 0:
 		v.p.Add(at+"/sources", "the \"inside\" section has no sources; list the networks that your own resolvers send their queries from, such as sources: [10.0.0.0/8]")
 	case n > MaxInsideSources:
-		v.p.Add(at+"/sources", "inside has %d sources, and the limit is %d; combine them into wider networks", n, MaxInsideSources)
+		v.p.Add(at+"/sources", `the "inside" section has %d sources, and the limit is %d; combine them into wider networks`, n, MaxInsideSources)
 	default:
 		for i, network := range in.Sources {
 			switch at := fmt.Sprintf("%s/sources/%d", at, i); {
 			case !checkCIDR(at, network, v.p):
 			case network.Bits() == 0:
-				v.p.Add(at, "%s would give the inside answers to everybody, because it covers every address; list only your own networks", network)
+				v.p.Add(at, "%s would give the inside answers (those meant only for your internal clients) to everybody, because it covers every address; list only your own networks", network)
 			case slices.Index(in.Sources, network) < i:
 				v.p.Add(at, "%s is listed twice", network)
 			}

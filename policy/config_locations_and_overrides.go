@@ -56,7 +56,7 @@ func (p *Place) validate(at string, problems *apierr.Problems) {
 	if p.Lat != nil || p.Lon != nil {
 		ways++
 		if p.Lat == nil || p.Lon == nil {
-			problems.Add(at, "set both lat and lon")
+			problems.Add(at, "a location given by coordinates needs a latitude and a longitude; set both lat and lon")
 		} else {
 			if !(*p.Lat >= -90 && *p.Lat <= 90) {
 				problems.Add(at+"/lat", "latitude must be between -90 and 90, not %v", *p.Lat)
@@ -95,14 +95,14 @@ func (o *PlaceOverride) ID() string {
 func (o *PlaceOverride) validate(at string, p *apierr.Problems) {
 	switch {
 	case o.CIDR != (netip.Prefix{}) && o.ASN != 0:
-		p.Add(at, "a place needs either cidr or asn, but has both (%s and %d)", o.CIDR, o.ASN)
+		p.Add(at, "a location override needs either cidr or asn, but has both (%s and %d)", o.CIDR, o.ASN)
 	case o.CIDR == (netip.Prefix{}) && o.ASN == 0:
-		p.Add(at, "a place needs a network: set cidr: 192.0.2.0/24, or asn: 64500")
+		p.Add(at, "a location override needs a network to apply to: set cidr: 192.0.2.0/24, or asn: 64500")
 	case o.ASN == 0:
 		checkCIDR(at+"/cidr", o.CIDR, p)
 	}
 	if o.Place == nil && o.Country == "" && o.Continent == "" {
-		p.Add(at, "a place needs a location: set place: {lat: 50.11, lon: 8.68}, or country: DE")
+		p.Add(at, "a location override needs a location for its network: set place: {lat: 50.11, lon: 8.68}, or country: DE")
 	}
 	o.Place.validate(at+"/place", p)
 	if o.Country != "" && !isISOCode(o.Country, 2, 2) {

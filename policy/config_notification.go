@@ -149,7 +149,7 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[dnszon
 		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty or alertmanager; found %d", n)
 	}
 	if r.Name == "deliveries" { // the API uses that path
-		p.Add(at+"/name", "a receiver cannot be called deliveries")
+		p.Add(at+"/name", "a receiver cannot be called deliveries, because the API reserves that name; choose another name")
 	}
 	if where, text := r.URL(); where != "" {
 		if err := CheckReceiverURL(text); err != nil {

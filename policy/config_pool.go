@@ -262,7 +262,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if o.Unconfirmed != "" {
 		validate.OneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
 		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).ObservesRoles) {
-			p.Add(at+"/unconfirmed", "the key \"unconfirmed\" applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; remove that key, or add role: observe to the monitor (on an http or https monitor, set roles)", o.Name)
+			p.Add(at+"/unconfirmed", `the key "unconfirmed" is for database pools, but not every endpoint of pool %q has a monitor that observes roles (primary or replica); remove the key, or add role: observe to the monitor (on http or https, set "roles")`, o.Name)
 		}
 	}
 	names := map[string]bool{}
@@ -297,7 +297,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	}
 	switch {
 	case e.Resolve != "" && e.Resolve != "flatten":
-		p.Add(at+"/resolve", "unknown resolve value %q; use flatten, or omit it to return the hostname as a CNAME", e.Resolve)
+		p.Add(at+"/resolve", `unknown resolve value %q; use flatten, or omit it to return the hostname as a CNAME ("flatten" returns the hostname's addresses instead)`, e.Resolve)
 	case e.Resolve != "" && e.Hostname == "":
 		p.Add(at+"/resolve", "the key \"resolve\" applies only to a hostname, and endpoint %q has none; remove the key", e.Name)
 	}
@@ -309,7 +309,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 		case a.Is4In6():
 			p.Add(at, "address %s is IPv4 written as IPv6; write %s", a, a.Unmap())
 		case a.IsUnspecified() || a.IsMulticast():
-			p.Add(at, "%s is not a host address", a)
+			p.Add(at, "%s is not a host address: an endpoint cannot have an unspecified (all-zero) or multicast address", a)
 		}
 	}
 	if w := e.WeightOr1(); w < 0 || w > MaxWeight {
@@ -342,9 +342,9 @@ func (e *Endpoint) validateRecords(at string, p *apierr.Problems) {
 		n := len(e.Records[key])
 		switch at := at + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key); {
 		case key == "A" || key == "AAAA":
-			p.Add(at, "use address or addresses for an endpoint, not %s records", key)
+			p.Add(at, `use address or addresses for an endpoint, not %s records: move the IP addresses from the key "records" to one of those keys`, key)
 		case key == "CNAME":
-			p.Add(at, "use hostname for an endpoint's CNAME")
+			p.Add(at, `a CNAME cannot be listed under "records"; use hostname for an endpoint's CNAME, as in hostname: lb.example.net`)
 		case !known:
 			p.Add(at, "%q records cannot be steered; use MX, TXT, SRV, SVCB or HTTPS", key)
 		case n < 1 || n > MaxRecords:

@@ -82,7 +82,7 @@ func (d *DownWhen) validate(at string, p *apierr.Problems) {
 	case d == nil:
 		return
 	case *d == DownWhen{}:
-		p.Add(at, "downWhen is empty; set a share of endpoints, such as {az: 50%%, region: 60%%}, or remove it")
+		p.Add(at, "downWhen is empty; set a percentage of endpoints that must be down for a whole availability zone or region to count as down, such as {az: 50%%, region: 60%%}, or remove downWhen")
 	}
 	if d.AZ != 0 {
 		d.AZ.Validate(at+"/az", "downWhen", p)
@@ -98,10 +98,10 @@ func (o *Provider) validate(at string, regions []Region, p *apierr.Problems) {
 		used = used || regions[i].Provider == o.Name
 	}
 	if o.Name != "" && !used {
-		p.Add(at+"/name", "no region uses provider %q; set it on a region, or remove it here", o.Name)
+		p.Add(at+"/name", `no region uses provider %q; name it in a region's "provider" key, or remove it from the list of providers`, o.Name)
 	}
 	if o.DownWhen == 0 {
-		p.Add(at+"/downWhen", "provider %q has no settings; set the share of its endpoints that must be down, such as downWhen: 70%%", o.Name)
+		p.Add(at+"/downWhen", "provider %q has no settings; set the percentage of its endpoints that must be down for the whole provider to count as down, such as downWhen: 70%%", o.Name)
 	} else {
 		o.DownWhen.Validate(at+"/downWhen", "downWhen", p)
 	}
@@ -159,6 +159,6 @@ func (c *Capacity) validate(at string, p *apierr.Problems) {
 		p.Add(at, "capacity must be above 0 and at most 1e15, not %v", c.Limit)
 	}
 	if d := c.WithDefaults(); !(d.Low > 0 && d.Low < d.High && d.High <= 10) {
-		p.Add(at, "low (%v) and high (%v) are fractions of the limit and must satisfy 0 < low < high <= 10", d.Low, d.High)
+		p.Add(at, `low (%v) and high (%v) are fractions of the limit and must satisfy 0 < low < high <= 10; Meridian sends clients elsewhere when the load exceeds "high", and returns them below "low"`, d.Low, d.High)
 	}
 }

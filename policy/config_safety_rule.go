@@ -168,14 +168,14 @@ func (r *SafetyRule) Requirements() []string {
 			}
 		}
 		if a.Healthy {
-			add("only healthy endpoints count")
+			add("only healthy endpoints count towards this rule's minimum")
 		}
 	}
 	if a := r.AtMost; a != nil {
 		add("at most %s drained", plural(a.Drained, a.OfOrRegion()))
 	}
 	if r.MaxLoad != 0 {
-		add("a predicted load of at most %v of each capacity", r.MaxLoad)
+		add("a predicted load of at most %v of each region's or pool's capacity", r.MaxLoad)
 	}
 	if len(r.NeverTogether) > 0 {
 		add("never %s drained together", strings.Join(r.NeverTogether, " and "))
@@ -240,14 +240,14 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	}
 	if a := r.AtMost; a != nil {
 		if a.Drained < 1 {
-			p.Add(at+"/atMost/drained", "the number drained at once must be at least 1, not %d; to block all drains, use a gate", a.Drained)
+			p.Add(at+"/atMost/drained", `the number drained at once must be at least 1, not %d; to block all drains, use a gate (the "gate" key names a switch that must be on before anyone can drain)`, a.Drained)
 		}
 		if a.Of != "" {
 			validate.OneOf(p, at+"/atMost/of", "of", a.Of, "region", "provider", "az", "pool")
 		}
 	}
 	if n := len(r.NeverTogether); n == 1 {
-		p.Add(at+"/neverTogether", "neverTogether needs at least two targets")
+		p.Add(at+"/neverTogether", "neverTogether needs at least two targets, because it lists targets that must not be drained at the same time")
 	}
 	c.validateTargets(at+"/neverTogether", r.NeverTogether, p)
 	c.validateTargets(at+"/targets", r.Targets, p)
@@ -259,7 +259,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 			p.Add(at+"/gate", "%v", err)
 		}
 	} else if r.TwoPeople {
-		p.Add(at+"/twoPeople", "twoPeople requires a gate")
+		p.Add(at+"/twoPeople", `twoPeople requires a gate: it means that one person turns on the switch named in "gate" and another makes the change; add "gate", or remove "twoPeople"`)
 	}
 	if r.MinBetween != 0 {
 		validate.Between(p, at+"/minBetween", "a time between changes", r.MinBetween, units.Duration(time.Second), MaxMinBetween)
@@ -274,22 +274,22 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
-		p.Add(at+"/overall", "the key \"overall\" counts across all services; it requires \"atLeast\" and cannot be used with \"service\", so add \"atLeast\" and remove \"service\", or remove \"overall\"")
+		p.Add(at+"/overall", `the key "overall" makes a rule's minimum count across all services, so it requires "atLeast" and cannot be used with "service"; correct those keys, or remove "overall"`)
 	}
 	if a == nil {
 		return
 	}
 	if a.Regions < 0 {
-		p.Add(at+"/atLeast/regions", "regions must be at least 1, not %d", a.Regions)
+		p.Add(at+"/atLeast/regions", "the minimum number of regions must be at least 1, not %d", a.Regions)
 	}
 	if a.Providers < 0 {
-		p.Add(at+"/atLeast/providers", "providers must be at least 1, not %d", a.Providers)
+		p.Add(at+"/atLeast/providers", "the minimum number of providers must be at least 1, not %d", a.Providers)
 	}
 	if a.Capacity != 0 {
 		a.Capacity.Validate(at+"/atLeast/capacity", "a share of the capacity", p)
 	}
 	if *a == (AtLeast{Healthy: true}) {
-		p.Add(at+"/atLeast", "the key \"healthy\" needs a minimum to count, as in atLeast: {regions: 1, healthy: true}")
+		p.Add(at+"/atLeast", `the key "healthy" needs a minimum to count against, because it only leaves endpoints that are down out of that count; write, for example, atLeast: {regions: 1, healthy: true}`)
 	}
 	if *a == (AtLeast{}) {
 		p.Add(at+"/atLeast", "atLeast needs a minimum: set regions (1 or more), providers, or capacity (such as 50%%)")
@@ -302,14 +302,14 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 		pointer := fmt.Sprintf("%s/appliesTo/%d", at, i)
 		switch {
 		case who != ForOperator && who != ForDrill && who != ForAutomation:
-			p.Add(pointer, "unknown value %q; use operator, drill or automation", who)
+			p.Add(pointer, "unknown value %q; use operator, drill or automation to say whose changes this safety rule applies to", who)
 		case slices.Contains(r.AppliesTo[:i], who):
 			p.Add(pointer, "%q is listed twice", who)
 		case who != ForAutomation:
 		case r.AtLeast == nil:
-			p.Add(pointer, "only atLeast applies to automation (automatic failover), which never waits for a switch or a window; add atLeast, or apply this rule only to operator and drill")
+			p.Add(pointer, `only atLeast applies to automation (automatic failover), and this safety rule has no "atLeast" key; add one, or list only operator and drill in "appliesTo"`)
 		case r.Overall:
-			p.Add(pointer, "the key \"overall\" cannot apply to automation (automatic failover), because each service has its own lastResort; remove that key, or apply this rule only to operator and drill")
+			p.Add(pointer, `the key "overall" (count across all services) cannot apply to automation (automatic failover), because each service falls back to its own lastResort; remove "overall", or list only operator and drill in "appliesTo"`)
 		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
 			p.Add(pointer, "only atLeast applies to automation (automatic failover), but this rule has other settings too; split it into two rules")
 		}
@@ -330,12 +330,12 @@ func (f Freeze) validate(at string, p *apierr.Problems) {
 	case daily != daily2:
 		p.Add(at+"/to", "%s and %s must both be timestamps, or both be times of day", f.From, f.To)
 	case daily && (from == to || from == 24*time.Hour):
-		p.Add(at+"/to", "the window from %s to %s is empty; for a whole day, use 00:00 to 24:00", f.From, f.To)
+		p.Add(at+"/to", "the freeze window from %s to %s is empty; for a whole day, use 00:00 to 24:00", f.From, f.To)
 	case !daily && !end.After(begin):
-		p.Add(at+"/to", "%s is not after %s", f.To, f.From)
+		p.Add(at+"/to", "the freeze period must end after it starts, but %s is not after %s", f.To, f.From)
 	}
 	if !daily && len(f.Days) > 0 {
-		p.Add(at+"/days", "days apply only to times of day, but %s is a timestamp", f.From)
+		p.Add(at+"/days", `the key "days" applies only to a freeze between two times of day, but %s is a timestamp; remove "days", or use times such as 22:00`, f.From)
 	}
 	for i, d := range f.Days {
 		if !slices.Contains(freezeDays, d) {

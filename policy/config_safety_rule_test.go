@@ -49,7 +49,7 @@ func TestSafetyRulesAreChecked(t *testing.T) {
 		{SafetyRule{Freeze: []Freeze{{From: "2026-11-28T00:00:00Z", To: "2026-11-27T00:00:00Z"}}}, "/freeze/0/to", "is not after"},
 		{SafetyRule{Freeze: []Freeze{{From: "22:00", To: "23:00", Days: []string{"friday"}}}}, "/freeze/0/days/0", "is not a day"},
 		{SafetyRule{AtLeast: two, AppliesTo: []string{"everybody"}}, "/appliesTo/0", "operator, drill or automation"},
-		{SafetyRule{Gate: "g", AppliesTo: []string{"automation"}}, "/appliesTo/0", "waits for a switch"},
+		{SafetyRule{Gate: "g", AppliesTo: []string{"automation"}}, "/appliesTo/0", `this safety rule has no "atLeast" key`},
 		{SafetyRule{AtLeast: two, Gate: "g", AppliesTo: []string{"automation"}}, "/appliesTo/0", "has other settings too; split it into two rules"},
 	} {
 		conf := base(c.rule)

@@ -119,23 +119,23 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	case ttl.Max > 86400:
 		p.Add(at+"/ttl", "a TTL of %d s would keep clients on a failed region for over a day; the limit is 86400", ttl.Max)
 	case !ttl.Fixed() && ttl.Min == 0:
-		p.Add(at+"/ttl", "ttl needs both max and min; max is %d s, but min is missing or 0", ttl.Max)
+		p.Add(at+"/ttl", `ttl needs both "max" and "min" when it is given as a range; max is %d s, but min is missing or 0`, ttl.Max)
 	case ttl.Min > ttl.Max:
 		p.Add(at+"/ttl", "the minimum TTL (%d s) is above the maximum (%d s)", ttl.Min, ttl.Max)
 	}
 	if s.Families != "" && s.Families != "together" && s.Families != "independent" {
-		p.Add(at+"/families", "unknown families value %q; use together or independent", s.Families)
+		p.Add(at+"/families", "unknown families value %q; use together or independent, to say whether a client's A and AAAA queries go to the same region or are steered separately", s.Families)
 	}
 	if k := s.Sticky; k != nil {
 		if d := k.WithDefaults(); d.IPv4 < 1 || d.IPv4 > 32 || d.IPv6 < 1 || d.IPv6 > 128 {
-			p.Add(at+"/sticky", "sticky prefixes must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /%d and /%d", d.IPv4, d.IPv6)
+			p.Add(at+"/sticky", `the prefix lengths in the "sticky" setting must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /%d and /%d`, d.IPv4, d.IPv6)
 		}
 		if s.Answers > 1 {
 			p.Add(at, "\"sticky\" keeps a client on one endpoint, but \"answers: %d\" returns several; remove one of the two settings", s.Answers)
 		}
 	}
 	if s.Answers < 0 || s.Answers > MaxAnswers {
-		p.Add(at+"/answers", "answers must be between 1 and %d, not %d", MaxAnswers, s.Answers)
+		p.Add(at+"/answers", `the "answers" setting (endpoints per DNS answer) must be between 1 and %d, not %d`, MaxAnswers, s.Answers)
 	}
 	if !s.InsideOnly() {
 		v.validateTree(at, &s.Steer, s.LastResort)
@@ -153,7 +153,7 @@ func (v *treeValidator) validateTree(at string, tree *Steering, resort *LastReso
 	v.validateBranch(at+"/steer", tree, 1)
 	v.validateLastResort(at+"/lastResort", resort, 1)
 	if resort != nil && tree.LastResort != nil {
-		p.Add(at+"/lastResort", "lastResort is set on both the service and its top branch; remove one")
+		p.Add(at+"/lastResort", `lastResort is set on both the service and its top branch (the one directly under "steer"); remove one of the two`)
 	}
 	e := v.measure(at+"/steer", tree)
 	if e.depth > MaxDepth {
@@ -185,12 +185,12 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		}
 	}
 	if set != 1 {
-		p.Add(at, "a branch needs exactly one of %s; found %d", branchKindNames(), set)
+		p.Add(at, "a branch needs exactly one of %s as a key, to say how it steers; found %d", branchKindNames(), set)
 		return
 	}
 	kind, children := s.Kind()
 	if kind != "geo" && (s.Default != nil || s.Fence) {
-		p.Add(at, "the keys \"default\" and \"fence\" apply only to geo, not to %s; remove them from this branch", kind)
+		p.Add(at, `the keys "default" and "fence" apply only to geo branches, not to %s branches; remove them from this branch`, kind)
 	}
 	v.validateLastResort(at+"/lastResort", s.LastResort, depth)
 	if kind != "pool" && s.Role != "" {
@@ -204,7 +204,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 			v.validateRole(at+"/role", s.Role, &v.c.Pools[i])
 		}
 		if s.MinAvailable != 0 {
-			p.Add(at+"/minAvailable", "set minAvailable on the pool, not on its branch")
+			p.Add(at+"/minAvailable", `the key "minAvailable" is not allowed on a branch that names a pool; set minAvailable on the pool, not on its branch`)
 		}
 		return
 	case "template":
@@ -212,7 +212,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 			p.AddMissing("template/"+s.Template, at+"/template", "there is no template %q", s.Template)
 		}
 		if s.MinAvailable != 0 {
-			p.Add(at+"/minAvailable", "set minAvailable on the branches inside the template")
+			p.Add(at+"/minAvailable", `the key "minAvailable" is not allowed on a branch that names a template; set minAvailable on the branches inside the template`)
 		}
 		return
 	}
@@ -239,7 +239,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		}
 		v.validateOptions(at, kind, c)
 		if c.To != nil {
-			p.Add(at+"/to", `"to" is allowed only in documents; here, put its keys directly on the branch`)
+			p.Add(at+"/to", `"to" is allowed only in documents (as read by meridian apply); here, remove the key "to" and put the keys under it directly on the branch`)
 			continue
 		}
 		v.validateBranch(at, &c.Steering, depth+1)
@@ -276,7 +276,7 @@ func (v *treeValidator) validateOptions(at, parent string, c *Branch) {
 		p.Add(at+"/weight", "weight must be between 0 and %d, not %d", MaxWeight, w)
 	}
 	if c.Weight != nil && (parent == "failover" || parent == "geo") {
-		p.Add(at+"/weight", "branches of %s are chosen by order and cannot have a weight", parent)
+		p.Add(at+"/weight", `branches of %s are chosen by order and cannot have a weight; remove the key "weight" from this branch`, parent)
 	}
 	if c.Bias < -99 || c.Bias > 99 {
 		p.Add(at+"/bias", "bias must be between -99 and 99, not %d", c.Bias)
@@ -331,16 +331,16 @@ func (v *treeValidator) findTemplate(name string) *Steering {
 // two branches of one geo would be ambiguous.
 func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems) {
 	if m == nil {
-		p.Add(at, "a geo branch needs a match, such as match: {countries: [DE]}; for all other clients, add default next to geo")
+		p.Add(at, `a geo branch needs a match, such as match: {countries: [DE]}, to select its clients; to steer all other clients, add the key "default" next to "geo"`)
 		return
 	}
 	n := len(m.CIDRs) + len(m.ASNs) + len(m.Subdivisions) + len(m.Countries) + len(m.Continents)
 	if n == 0 || n > MaxMatches {
-		p.Add(at, "the match has %d entries; the allowed range is 1 to %d", n, MaxMatches)
+		p.Add(at, "the match has %d entries (the countries, networks and so on that select this geo branch's clients); the allowed range is 1 to %d", n, MaxMatches)
 	}
 	take := func(at, what string) {
 		if other, ok := taken[what]; ok {
-			p.Add(at, "%s is already matched at %s", what, other)
+			p.Add(at, `%s is already matched at %s; it can appear only once in a "geo" list, so remove one of the two`, what, other)
 			return
 		}
 		taken[what] = at

@@ -47,7 +47,7 @@ func TestInvalidSteeringTrees(t *testing.T) {
 		"/templates/0: templates form a cycle: a -> b -> a",
 		`/templates/2/steer/template: there is no template "nowhere"`,
 		"/services/0/ttl: ttl needs both",
-		"/services/0/sticky: sticky prefixes must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /33 and /56",
+		"/services/0/sticky: the prefix lengths in the \"sticky\" setting must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /33 and /56",
 		"/services/0: \"sticky\" keeps a client on one endpoint",
 		`/services/0/lastResort/pool: there is no pool "none"`,
 		"/services/0/answers: service a.example.com returns 2 endpoints per answer, but endpoint/p/a is returned",
@@ -65,7 +65,7 @@ func TestInvalidSteeringTrees(t *testing.T) {
 		"/services/2/steer/latency/0/bias: bias must be between -99 and 99, not 100",
 		"/services/2/lastResort: lastResort is set on both the service and its top branch",
 		`/places/1/name: the name "192.0.2.0/24" is already used by /places/0`,
-		"/places/2: a place needs a network: set",
+		"/places/2: a location override needs a network to apply to: set",
 	} {
 		if !slices.ContainsFunc(e.Problems, func(p apierr.Problem) bool { return strings.HasPrefix(p.String(), want) }) {
 			t.Errorf("nothing says %q", want)

@@ -70,7 +70,7 @@ func parseWindowTime(text string) (time.Duration, error) {
 // ValidateWindows adds the problems of a list of windows to p.
 func ValidateWindows(p *apierr.Problems, at string, list []TimeWindow) {
 	if len(list) > MaxWindows {
-		p.Add(at, "there are %d windows; the limit is %d", len(list), MaxWindows)
+		p.Add(at, "there are %d time windows in this list; the limit is %d", len(list), MaxWindows)
 	}
 	for i, w := range list {
 		w.validate(p, fmt.Sprintf("%s/%d", at, i))
@@ -91,7 +91,7 @@ func (w TimeWindow) validate(p *apierr.Problems, at string) {
 		case !from.Before(to):
 			p.Add(at+"/to", "the window's end (%s) must be after its start (%s)", w.To, w.From)
 		case len(w.Days) > 0:
-			p.Add(at+"/days", "days apply only to windows with times of day, not to one-time windows")
+			p.Add(at+"/days", `the key "days" applies only to recurring windows with times of day, not to one-time windows with timestamps; remove "days"`)
 		}
 		return
 	}

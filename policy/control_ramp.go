@@ -64,17 +64,17 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	var r Ramp
 	switch {
 	case kept >= 100:
-		return nil, apierr.Errorf(apierr.Invalid, "a ramp to 100 %% changes nothing; remove the ramp, or set a lower share of traffic for the target to keep")
+		return nil, apierr.Errorf(apierr.Invalid, "a ramp (gradual traffic shift) to 100 %% changes nothing; remove the ramp, or set a lower percentage of traffic for the target to keep")
 	case (p.Over != 0) == (len(p.Steps) > 0):
-		return nil, apierr.Errorf(apierr.Invalid, `a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}`)
+		return nil, apierr.Errorf(apierr.Invalid, `a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}; to shift traffic gradually, give exactly one of "over" and "steps"`)
 	case p.Over != 0 && p.Every != 0:
-		return nil, apierr.Errorf(apierr.Invalid, "the key \"every\" applies only to a ramp with \"steps\"; with \"over\", the interval is calculated, so remove \"every\"")
+		return nil, apierr.Errorf(apierr.Invalid, `the key "every" applies only to a ramp (gradual traffic shift) with "steps"; with "over", the time between steps is calculated, so remove "every"`)
 	case p.Over < 0 || p.Over > MaxRampOver:
-		return nil, apierr.Errorf(apierr.Invalid, "over must be between 0 and %v, not %v", MaxRampOver, p.Over)
+		return nil, apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) must be between 0 and %v, not %v`, MaxRampOver, p.Over)
 	case p.Over != 0:
 		r = EvenRamp(kept, p.Over)
 		if r.Every < MinRampEvery {
-			return nil, apierr.Errorf(apierr.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", p.Over, len(r.Steps), MinRampEvery, MinRampEvery*units.Duration(max(1, len(r.Steps)-1)))
+			return nil, apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) is too short: %v cannot fit %d steps at least %v apart; use %v or more`, p.Over, len(r.Steps), MinRampEvery, MinRampEvery*units.Duration(max(1, len(r.Steps)-1)))
 		}
 	default:
 		r = Ramp{Steps: slices.Clone(p.Steps), Every: p.Every}
@@ -86,14 +86,14 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 			was = step
 		}
 		if was != kept {
-			return nil, apierr.Errorf(apierr.Invalid, "steps %v end at %d; add the final value, %d", p.Steps, was, kept)
+			return nil, apierr.Errorf(apierr.Invalid, "the traffic-shift steps %v end at %d; add the final value, %d, which is the percentage of traffic that the target is to keep", p.Steps, was, kept)
 		}
 		if r.Every < MinRampEvery || r.Every > MaxRampEvery {
 			return nil, apierr.Errorf(apierr.Invalid, "the time between steps (\"every\") must be between %v and %v, not %v", MinRampEvery, MaxRampEvery, r.Every)
 		}
 	}
 	if len(p.PauseWhen) > MaxConditions || len(p.BackWhen) > MaxConditions {
-		return nil, apierr.Errorf(apierr.Invalid, "a ramp can have at most %d conditions of each kind", MaxConditions)
+		return nil, apierr.Errorf(apierr.Invalid, `a ramp (gradual traffic shift) can have at most %d conditions in each of "pauseWhen" and "backWhen"`, MaxConditions)
 	}
 	r.PauseWhen, r.BackWhen = p.PauseWhen, p.BackWhen
 	return &r, nil
@@ -243,7 +243,7 @@ func (s *State) signalCondition(name string, now int64) (problem message.Text, e
 	case v.Status != Up:
 		return message.Coded("signal-not-up", "the signal %s is %s", name, v.Status), nil
 	case v.Stale || v.StaleAt() <= now:
-		return message.Coded("signal-stale", "the signal %s is stale", name), nil
+		return message.Coded("signal-stale", "the signal %s is stale: its status was not reported again in time", name), nil
 	}
 	return problem, nil
 }

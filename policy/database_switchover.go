@@ -71,25 +71,25 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []monito
 	switch o.OnDrain {
 	case "", DrainWait, DrainSwitchover, DrainRefuse:
 	default:
-		p.Add(at+"/onDrain", "unknown onDrain value %q; use %s, %s or %s", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
+		p.Add(at+"/onDrain", "unknown onDrain value %q; use %s, %s or %s to say what happens when the pool's database primary is drained", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
 		return
 	}
 	if o.OnDrain != "" && !o.allMonitoredBy(monitors, list, (*monitor.Monitor).ObservesRoles) {
-		p.Add(at+"/onDrain", "onDrain applies to the primary, but no monitor of pool %q detects roles; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", o.Name)
+		p.Add(at+"/onDrain", `the "onDrain" setting applies to a database's primary, but no monitor of pool %q detects roles; on its monitor, set "role: observe" (postgres, mysql, redis) or "roles" (http, https)`, o.Name)
 	}
 	w := o.Switchover
 	if w == nil {
 		if o.OnDrain == DrainSwitchover {
-			p.Add(at+"/onDrain", "onDrain: switchover needs a method; add switchover: {patroni: {}} or switchover: {webhook: {url: ...}}")
+			p.Add(at+"/onDrain", `"onDrain: switchover" needs a method for promoting a new database primary; add switchover: {patroni: {}} or switchover: {webhook: {url: ...}}`)
 		}
 		return
 	}
 	at += "/switchover"
 	switch {
 	case o.OnDrain != DrainSwitchover:
-		p.Add(at, "switchover has no effect without onDrain: switchover; add that, or remove switchover")
+		p.Add(at, `the "switchover" section has no effect without "onDrain: switchover"; add that setting to the pool, or remove the section`)
 	case (w.Patroni == nil) == (w.Webhook == nil):
-		p.Add(at, "switchover needs exactly one of patroni or webhook")
+		p.Add(at, `the "switchover" section needs exactly one of the keys "patroni" or "webhook", to say how a new database primary is promoted`)
 	case w.Webhook != nil:
 		w.Webhook.validate(at+"/webhook", p)
 	case !o.allMonitoredBy(monitors, list, func(m *monitor.Monitor) bool { return m.HTTP != nil || m.HTTPS != nil }):

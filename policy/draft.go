@@ -140,7 +140,7 @@ func (r ReviewRule) validate(level int, p *apierr.Problems, at string) {
 		kinds = slices.Concat(kinds, LaterReviewKinds)
 	}
 	if len(r.Kinds) == 0 {
-		p.Add(at+"/kinds", "a review rule needs at least one object kind: %s", strings.Join(kinds, ", "))
+		p.Add(at+"/kinds", `a review rule needs at least one object kind in "kinds", to say which changes must be reviewed; choose from %s`, strings.Join(kinds, ", "))
 	}
 	for i, k := range r.Kinds {
 		if !slices.Contains(kinds, k) {

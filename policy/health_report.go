@@ -183,7 +183,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes is cut short; check that all nodes and agents run the same release", len(b))
 	}
 	if b[1]&^flagAbstains != 0 {
-		return apierr.Errorf(apierr.Invalid, "a report with unknown flags %#x", b[1])
+		return apierr.Errorf(apierr.Invalid, "a health report has unknown flags %#x; check that all nodes and agents run the same release", b[1])
 	}
 	whole, order := len(b), binary.LittleEndian
 	body := b[3+int(b[2]):]

@@ -52,7 +52,7 @@ func (s *State) followCNAMEs(n dnszone.Name) (cnameChain, error) {
 		ttl = min(ttl, alias.TTL)
 		n = dnszone.NameFromRData(alias.Data[0])
 	}
-	return failed, message.Errorf("its CNAME chain has more than %d links", maxAliases)
+	return failed, message.Errorf("the hostname's CNAME chain has more than %d links", maxAliases)
 }
 
 // AwaitsPrimary reports whether a host name cannot be flattened and its CNAME chain passes through a secondary zone.
@@ -130,7 +130,7 @@ func (r *Resolution) failureText() (text message.Text) {
 	}
 	text = message.Sprintf("%s has failed to resolve since %s: %s", r.Name, time.Unix(0, r.Failing).UTC().Format(time.RFC3339), r.Error)
 	if len(r.Addresses) > 0 {
-		text = message.Sprintf("%s; its last addresses stay", text)
+		text = message.Sprintf("%s; its last addresses stay in use", text)
 	}
 	return text
 }

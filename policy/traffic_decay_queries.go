@@ -106,6 +106,6 @@ func (v *planValidator) validateUntilBelow(at string, st *DrillStep) {
 	if _, ok := tail.ParseShare(st.UntilBelow); !ok {
 		v.p.Add(at, "%q is not a percentage above 0 and below 100, such as 1%%", st.UntilBelow)
 	} else if len(v.out) == 0 {
-		v.p.Add(at, "no target is out at this step, so there is no traffic to wait for; put it after a drain or forceDown, and before its restore")
+		v.p.Add(at, `no target is out of service at this drill step, so there is no traffic to wait for; put this step after a "drain" or "forceDown" step, and before the matching "restore" step`)
 	}
 }

@@ -130,10 +130,10 @@ func (s *SigningPolicy) validate(at string, p *apierr.Problems) {
 	within("/zskLifetime", s.ZSKLifetime, time.Second, 3650*day)
 	within("/margin", s.Margin, time.Millisecond, 30*day)
 	if validity := cmp.Or(s.Validity, DefaultValidity); units.Duration(s.KeyTTL)*units.Duration(time.Second) > max(validity/2, 0) {
-		p.Add(at+"/keyTTL", "%d seconds is over half the validity of %v, so signatures could expire in caches; lower it, or raise validity", s.KeyTTL, validity)
+		p.Add(at+"/keyTTL", `a key TTL of %d seconds is over half the validity of the signatures (%v), so they could expire in caches; lower "keyTTL", or raise "validity"`, s.KeyTTL, validity)
 	}
 	if s.ZSKLifetime != 0 && s.Keys != KeysSplit {
-		p.Add(at+"/zskLifetime", "needs keys: split; for a combined key, use kskLifetime")
+		p.Add(at+"/zskLifetime", `the "zskLifetime" setting needs keys: split (a separate KSK and ZSK); for a combined key, use "kskLifetime"`)
 	}
 	parent := s.ParentOrDefault()
 	within("/parent/checkEvery", parent.CheckEvery, 100*time.Millisecond, day)
@@ -143,7 +143,7 @@ func (s *SigningPolicy) validate(at string, p *apierr.Problems) {
 		p.Add(at+"/parent/resolver", "%v", err)
 	}
 	if parent.None && len(parent.Servers) > 0 {
-		p.Add(at+"/parent", "set either the key \"none\" or the key \"servers\", not both")
+		p.Add(at+"/parent", `under "parent", set either the key "none" (the zone has no parent) or the key "servers" (the parent's nameservers), not both`)
 	}
 }
 

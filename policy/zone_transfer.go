@@ -125,7 +125,7 @@ func (t *ZoneTransfer) validate(at string, p *apierr.Problems) {
 		}
 	}
 	if c := t.Catalog; c != "" && (c.Wildcard() || c.Labels() == 0 || len(c) > maxCatalogName) {
-		p.Add(at+"/catalog", "a catalog needs a plain name of at most %d octets, such as catalog.invalid", maxCatalogName)
+		p.Add(at+"/catalog", "a catalog zone needs a plain name (not a wildcard or the root) of at most %d octets, such as catalog.invalid", maxCatalogName)
 	}
 }
 

@@ -80,7 +80,7 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	for _, t := range cfg.Targets {
 		address, ok := strings.CutPrefix(t, "tcp://")
 		if host, port, err := net.SplitHostPort(address); !ok || err != nil || host == "" || port == "" {
-			problems.Add("", "%q is not a reference target; write tcp://host:port", t)
+			problems.Add("", "%q is not a reference target (an address that this node contacts to test its own network); write tcp://host:port", t)
 			continue
 		}
 		r.targets = append(r.targets, &reference{address: address})

@@ -72,7 +72,7 @@ func (g Guard) Check(to netip.AddrPort) error {
 	candidates := append(embeddedIPv4(addr), addr.Unmap())
 	for _, a := range candidates {
 		if g.isOwnListener(netip.AddrPortFrom(a, to.Port())) {
-			return notSent("refused: %s is one of this node's own listeners", to)
+			return notSent("refused: %s is one of this node's own listeners, and a node does not probe itself", to)
 		}
 	}
 	for _, a := range candidates {

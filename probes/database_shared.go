@@ -46,19 +46,19 @@ func (t *Target) checkRole(s replicationState, role string, maxLag units.Duratio
 func (s replicationState) check(role string, maxLag units.Duration) error {
 	switch {
 	case role == monitor.RolePrimary && s.Role == monitor.RoleReplica:
-		return fail(monitor.CauseRole, 0, "is a replica, expected the primary")
+		return fail(monitor.CauseRole, 0, "the server is a replica, expected the primary")
 	case role == monitor.RolePrimary && s.Role == "":
-		return fail(monitor.CauseRole, 0, "%s, expected the primary", s.reason)
+		return fail(monitor.CauseRole, 0, "the server %s, expected the primary", s.reason)
 	case role == monitor.RoleReplica && s.Role != monitor.RoleReplica:
-		return fail(monitor.CauseRole, 0, "is a primary, expected a replica")
+		return fail(monitor.CauseRole, 0, "the server is a primary, expected a replica")
 	case role == monitor.RoleReplica && s.stopped != nil:
 		return s.stopped
 	case role != monitor.RoleReplica || maxLag == 0:
 		return nil
 	case !s.lagKnown:
-		return fail(monitor.CauseLag, 0, "lag not known: %s", s.reason)
+		return fail(monitor.CauseLag, 0, "replication lag not known: %s", s.reason)
 	case s.lag > time.Duration(maxLag):
-		return fail(monitor.CauseLag, 0, "lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
+		return fail(monitor.CauseLag, 0, "the replica is too far behind: lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ type dbSession struct {
 // dial opens the connection. Further calls fail.
 func (s *dbSession) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if s.conn != nil {
-		return nil, fail(monitor.CauseOther, 0, "a probe has one connection")
+		return nil, fail(monitor.CauseOther, 0, "the database driver tried to open a second connection, but a probe may open only one")
 	}
 	conn, err := s.t.dial(ctx, s.port)
 	if err != nil {
@@ -109,4 +109,4 @@ func (t *Target) databaseTLSConfig(mode, sni string) *tls.Config {
 	return t.tlsConfig(t.serverName(sni, ""), mode == monitor.TLSVerify)
 }
 
-var errNoTLS = fail(monitor.CauseTLS, 0, "the server does not support TLS; set tls: disable on a trusted network")
+var errNoTLS = fail(monitor.CauseTLS, 0, "the server does not support TLS; set tls: disable in the monitor if the network is trusted")

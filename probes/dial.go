@@ -30,7 +30,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 			to, err := netip.ParseAddrPort(address)
 			if err != nil {
-				return notSent("refused: %s is not an address", address)
+				return notSent("refused: %s is not an address (IP:port), so the probe was not sent", address)
 			}
 			if err := t.Guard.Check(to); err != nil {
 				return err
@@ -56,7 +56,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	if err != nil {
 		var r *notSentError
 		if errors.As(err, &r) && attempted.Load() {
-			return nil, fail(monitor.CauseUnreachable, 0, "no allowed address of %s responds", host)
+			return nil, fail(monitor.CauseUnreachable, 0, "no allowed address of %s responds, and its other addresses are ones that this node may not probe", host)
 		}
 		return nil, err
 	}

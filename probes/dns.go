@@ -132,7 +132,7 @@ func parseExpectedAnswers(q dns.Question, answers []string) ([]dns.RR, error) {
 	for i, a := range answers {
 		rr, err := dns.NewRR(q.Name + " 0 IN " + dns.TypeToString[q.Qtype] + " " + a)
 		if err != nil || rr == nil {
-			return nil, notSent("not probed: the monitor's answer %d is not valid %s record data", i+1, dns.TypeToString[q.Qtype])
+			return nil, notSent(`not probed: the monitor's answer %d (in its "answers" list) is not valid %s record data`, i+1, dns.TypeToString[q.Qtype])
 		}
 		list = append(list, rr)
 	}
@@ -165,7 +165,7 @@ func checkDNSResponse(resp *dns.Msg, c *monitor.DNSCheck, want []dns.RR) error {
 		}
 	}
 	if resp.Truncated {
-		return fail(monitor.CauseContent, 0, "the response is truncated; use protocol: tcp")
+		return fail(monitor.CauseContent, 0, "the response is truncated; use protocol: tcp in the monitor")
 	}
-	return fail(monitor.CauseContent, 0, "none of the %d %s records in the response matches", count, c.Type)
+	return fail(monitor.CauseContent, 0, "none of the %d %s records in the response matches the monitor's expected answers", count, c.Type)
 }

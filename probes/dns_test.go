@@ -54,7 +54,7 @@ func TestDNS(t *testing.T) {
 	}{
 		{monitor.DNSCheck{Name: "{service}"}, ""},
 		{monitor.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9", "192.0.2.1"}}, ""},
-		{monitor.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9"}}, "none of the 1 A records in the response matches"},
+		{monitor.DNSCheck{Name: "{service}", Answers: []string{"192.0.2.9"}}, "none of the 1 A records in the response matches the monitor's expected answers"},
 		{monitor.DNSCheck{Name: "{service}", Type: "CNAME", Answers: []string{"A.example.com."}}, ""},
 		{monitor.DNSCheck{Name: "no.example.com"}, "NXDOMAIN, expected NOERROR"},
 		{monitor.DNSCheck{Name: "no.example.com", RCode: []string{"NOERROR", "NXDOMAIN"}}, ""},
@@ -73,7 +73,7 @@ func TestDNS(t *testing.T) {
 		}
 	}
 	cut := monitor.DNSCheck{Name: "{service}", Recursion: true, Answers: []string{"192.0.2.1"}}
-	wantError(t, probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp")
+	wantError(t, probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp in the monitor")
 	bad := monitor.DNSCheck{Name: "{service}", Answers: []string{"not an address"}}
 	if s := probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &bad})); !s.Refused {
 		t.Errorf("%+v", s)

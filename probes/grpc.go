@@ -53,7 +53,7 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fail(monitor.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for host", resp.StatusCode)
+		return fail(monitor.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for the requested host", resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBodyBytes))
 	if err != nil {
@@ -75,7 +75,7 @@ func grpcFrame(message []byte) []byte {
 func grpcStatusError(status, service string) error {
 	code, err := strconv.ParseUint(status, 10, 8)
 	if err != nil {
-		return fail(monitor.CauseProtocol, 0, "not a gRPC response")
+		return fail(monitor.CauseProtocol, 0, "the server's reply is not a gRPC response: it has no valid grpc-status")
 	}
 	switch code {
 	case 0:
@@ -97,7 +97,7 @@ var grpcServingStatuses = []string{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE
 
 // checkGRPCServing parses a health response, and returns an error unless its status is SERVING.
 func (t *Target) checkGRPCServing(body []byte) error {
-	malformed := fail(monitor.CauseProtocol, 0, "not a gRPC health response")
+	malformed := fail(monitor.CauseProtocol, 0, "the server's reply is not a gRPC health response")
 	if len(body) < 5 || body[0] != 0 || int64(binary.BigEndian.Uint32(body[1:])) != int64(len(body)-5) {
 		return malformed
 	}

@@ -28,14 +28,14 @@ func checkHeaders(got http.Header, want map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		re, err := regexp.Compile(want[name])
 		if err != nil {
-			return notSent("not probed: the regular expression of header %s is not valid", name)
+			return notSent("not probed: the monitor's regular expression for response header %s is not valid", name)
 		}
 		values := got.Values(name)
 		if len(values) == 0 {
 			return fail(monitor.CauseContent, 0, "header %s is missing", name)
 		}
 		if !slices.ContainsFunc(values, re.MatchString) {
-			return fail(monitor.CauseContent, 0, "header %s does not match", name)
+			return fail(monitor.CauseContent, 0, "header %s does not match the monitor's regular expression", name)
 		}
 	}
 	return nil
@@ -49,10 +49,10 @@ func checkBody(text []byte, c *monitor.BodyCheck) error {
 	if c.Matches != "" {
 		re, err := regexp.Compile(c.Matches)
 		if err != nil {
-			return notSent("not probed: the regular expression of the body is not valid")
+			return notSent("not probed: the monitor's regular expression for the response body is not valid")
 		}
 		if !re.Match(text) {
-			return fail(monitor.CauseContent, 0, "the body does not match")
+			return fail(monitor.CauseContent, 0, "the body does not match the monitor's regular expression")
 		}
 	}
 	if c.JSON != nil {
@@ -71,7 +71,7 @@ func checkJSON(text []byte, c *monitor.JSONCheck) error {
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
-		return fail(monitor.CauseContent, 0, "the body is not JSON of at most %d KiB", maxBodyBytes>>10)
+		return fail(monitor.CauseContent, 0, "the body is not JSON, or is larger than the %d KiB that a probe reads", maxBodyBytes>>10)
 	}
 	for _, s := range steps {
 		ok := false
@@ -86,7 +86,7 @@ func checkJSON(text []byte, c *monitor.JSONCheck) error {
 			}
 		}
 		if !ok {
-			return fail(monitor.CauseContent, 0, "the body has no %s", c.Path)
+			return fail(monitor.CauseContent, 0, "the body has no %s, the JSON path that the monitor checks", c.Path)
 		}
 	}
 	if got, ok := scalarText(v); !ok || got != c.Equals {

@@ -14,7 +14,7 @@ import (
 // against it, or a lower limit, before anything is allocated.
 const maxSessionBytes = 1 << 20
 
-var errSessionLimit = fail(monitor.CauseProtocol, 0, "the server sends more than %d KiB", maxSessionBytes>>10)
+var errSessionLimit = fail(monitor.CauseProtocol, 0, "the server sends more than %d KiB, the most that a probe reads from one connection", maxSessionBytes>>10)
 
 // limitedConn fails with errSessionLimit after maxSessionBytes.
 type limitedConn struct {

@@ -67,7 +67,7 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	if h.Message == "isdbgrid" {
 		t.Trace.Standing, t.Trace.Status = policy.ReplicationStatus{Router: true}, "router"
 		if c.Role == monitor.RoleReplica {
-			return fail(monitor.CauseRole, 0, "is a router (mongos), expected a replica")
+			return fail(monitor.CauseRole, 0, "the server is a router (mongos), expected a replica")
 		}
 		return nil
 	}

@@ -68,7 +68,7 @@ func TestMongoDBMock(t *testing.T) {
 		"hidden": {"hello", append(replica(0), bson.E{Key: "hidden", Value: true}), monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0,
 			"is a hidden member, which serves no clients; remove it from the pool"},
 		"before hello":       {"isMaster", bson.D{{Key: "ismaster", Value: true}, clock}, monitor.MongoDBCheck{}, policy.ReplicationStatus{Role: monitor.RolePrimary}, 0, ""},
-		"not what is wanted": {"hello", replica(0), monitor.MongoDBCheck{Role: "primary"}, policy.ReplicationStatus{}, 0, "is a replica, expected the primary"},
+		"not what is wanted": {"hello", replica(0), monitor.MongoDBCheck{Role: "primary"}, policy.ReplicationStatus{}, 0, "the server is a replica, expected the primary"},
 		"arbiter":            {"hello", bson.D{set, {Key: "arbiterOnly", Value: true}}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0, "is an arbiter, which has no data"},
 		"recovering": {"hello", bson.D{set, {Key: "secondary", Value: false}}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0,
 			"is neither primary nor secondary: it is starting or recovering, or has no replica set yet"},

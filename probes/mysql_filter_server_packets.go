@@ -67,7 +67,7 @@ const (
 var (
 	errNotMySQL                  = fail(monitor.CauseProtocol, 0, "%s", notMySQLText)
 	errUnverifiedPasswordRequest = notSent("not probed: the server asks for the password but is not verified; set tls: verify, or pin its certificate or RSA key")
-	errKeyNotPinned              = notSent("not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to pin")
+	errKeyNotPinned              = notSent(`not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to the "pin" secret`)
 )
 
 // Read passes on the server's packets after readPacket has accepted them.

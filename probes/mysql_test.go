@@ -97,7 +97,7 @@ func TestMariaDB(t *testing.T) {
 		"the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)")
 	const grant = "GRANT REPLICA MONITOR, REPLICATION SLAVE ON *.* TO probe@'%'"
 	sql(grant)
-	wantError(t, probePeer(t, primary, mysqlMonitor("replica", 0)), "is a primary, expected a replica")
+	wantError(t, probePeer(t, primary, mysqlMonitor("replica", 0)), "the server is a primary, expected a replica")
 	m := mysqlMonitor("", 0)
 	m.MySQL.Password.Secret = "wrong"
 	wantError(t, probePeer(t, primary, m), "login failed: wrong user or password, or the user may not connect from this node or without TLS")
@@ -122,7 +122,7 @@ func TestMariaDB(t *testing.T) {
 	wantReplication(t, probePeer(t, primary, mysqlMonitor("observe", 5*time.Second)), policy.ReplicationStatus{Role: monitor.RolePrimary})
 	for _, readOnly := range []string{"1", "0"} { // MariaDB's replicas accept writes by default
 		replicaSQL("SET GLOBAL read_only = " + readOnly)
-		wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "is a replica, expected the primary")
+		wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "the server is a replica, expected the primary")
 		wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 5*time.Second)), policy.ReplicationStatus{Role: monitor.RoleReplica})
 	}
 	stop()
@@ -142,7 +142,7 @@ func TestMariaDB(t *testing.T) {
 	replicaSQL("SET GLOBAL read_only = 1")
 	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true})
 	replicaSQL("RESET SLAVE 'eu' ALL")
-	wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "is read-only (read_only), expected the primary")
+	wantError(t, probePeer(t, replica, mysqlMonitor("primary", 0)), "the server is read-only (read_only), expected the primary")
 	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.ReplicationStatus{})
 }
 

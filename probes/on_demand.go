@@ -35,7 +35,7 @@ func (l *onDemandLimiter) acquire(endpoint string, now time.Time) error {
 		return apierr.Errorf(apierr.TooMany, "%s was probed on demand less than %v ago; try again", endpoint, onDemandInterval)
 	}
 	if l.running >= maxOnDemand {
-		return apierr.Errorf(apierr.TooMany, "this vantage is already running %d on-demand probes; try again when they finish", l.running)
+		return apierr.Errorf(apierr.TooMany, "this node or agent is already running %d on-demand probes; try again when they finish", l.running)
 	}
 	if l.last == nil {
 		l.last = map[string]time.Time{}

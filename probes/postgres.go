@@ -165,7 +165,7 @@ var postgresBaseConfig = sync.OnceValues(func() (*pgconn.Config, error) {
 func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*pgconn.Config, error) {
 	blank, err := postgresBaseConfig()
 	if err != nil {
-		return nil, notSent("not probed: the environment of this node has PG variables that cannot be read; unset them")
+		return nil, notSent("not probed: the environment of this node has PG variables (PostgreSQL's PG* settings) that cannot be read; unset them")
 	}
 	cfg := blank.Copy()
 	cfg.Host, cfg.Port = s.t.Check.Host, uint16(s.t.port(c.Port))
@@ -201,7 +201,7 @@ func postgresError(err error) error {
 		case strings.Contains(text, "server refused TLS connection"):
 			return errNoTLS
 		case strings.Contains(text, "require_auth"):
-			return fail(monitor.CauseTLS, 0, "the server asks for the password in clear text, which requires tls: verify")
+			return fail(monitor.CauseTLS, 0, "the server asks for the password in clear text, which requires tls: verify in the monitor")
 		}
 		return sanitizeError(err, monitor.CauseProtocol, notPostgresText)
 	}
@@ -221,7 +221,7 @@ func postgresError(err error) error {
 	case "57014":
 		return fail(monitor.CauseContent, 0, "the server cancelled the query")
 	case "42501":
-		return fail(monitor.CauseContent, 0, "permission denied; grant the user pg_monitor")
+		return fail(monitor.CauseContent, 0, "permission denied; grant the user pg_monitor, PostgreSQL's monitoring role")
 	}
 	if sqlStatePattern.MatchString(e.Code) {
 		return fail(monitor.CauseContent, 0, "the server returned error %s", e.Code)

@@ -47,8 +47,8 @@ func TestPostgresRoles(t *testing.T) {
 	wantOK(t, probePeer(t, replica.Port, any))
 	wantOK(t, probePeer(t, primary.Port, wantPrimary))
 	wantOK(t, probePeer(t, replica.Port, wantReplica))
-	wantError(t, probePeer(t, replica.Port, wantPrimary), "is a replica, expected the primary")
-	wantError(t, probePeer(t, primary.Port, wantReplica), "is a primary, expected a replica")
+	wantError(t, probePeer(t, replica.Port, wantPrimary), "the server is a replica, expected the primary")
+	wantError(t, probePeer(t, primary.Port, wantReplica), "the server is a primary, expected a replica")
 	observe := pgMonitor("observe", 5*time.Second)
 	system := clusterID(primary.Query(t, "SELECT system_identifier FROM pg_control_system()"))
 	wantReplication(t, probePeer(t, primary.Port, observe), policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 1, Cluster: system})
@@ -69,7 +69,7 @@ func TestPostgresRoles(t *testing.T) {
 		primary.Query(t, "CREATE USER reader PASSWORD '"+peertest.Password+"'")
 		m := pgMonitor("replica", 5*time.Second)
 		m.Postgres.User = "reader"
-		const missing = "lag not known: the user may not read pg_stat_wal_receiver; grant it pg_monitor"
+		const missing = "replication lag not known: the user may not read pg_stat_wal_receiver; grant it pg_monitor"
 		peertest.Await(t, "the user has come over", func() error {
 			if s := probePeer(t, replica.Port, m); s.Error != missing {
 				return fmt.Errorf("%+v", s)
@@ -116,7 +116,7 @@ func TestPostgresRoles(t *testing.T) {
 		replica.Query(t, "SELECT pg_wal_replay_pause()")
 		primary.Query(t, "CREATE TABLE t AS SELECT generate_series(1, 1000)")
 		peertest.Await(t, "there is lag", func() error {
-			if s := probePeer(t, replica.Port, short); !strings.HasPrefix(s.Error, "lag ") || !strings.HasSuffix(s.Error, ", limit 100ms") {
+			if s := probePeer(t, replica.Port, short); !strings.HasPrefix(s.Error, "the replica is too far behind: lag ") || !strings.HasSuffix(s.Error, ", limit 100ms") {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -139,7 +139,7 @@ func TestPostgresRoles(t *testing.T) {
 		primary.Stop()
 		wantError(t, probePeer(t, primary.Port, wantPrimary), "connection refused")
 		peertest.Await(t, "the receiver is gone", func() error {
-			if s := probePeer(t, replica.Port, wantReplica); s.Error != "lag not known: it receives nothing from a primary" {
+			if s := probePeer(t, replica.Port, wantReplica); s.Error != "replication lag not known: it receives nothing from a primary" {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -148,11 +148,11 @@ func TestPostgresRoles(t *testing.T) {
 		replica.Promote(t)
 		wantOK(t, probePeer(t, replica.Port, wantPrimary))
 		wantReplication(t, probePeer(t, replica.Port, observe), policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 2, Cluster: system})
-		wantError(t, probePeer(t, replica.Port, wantReplica), "is a primary, expected a replica")
+		wantError(t, probePeer(t, replica.Port, wantReplica), "the server is a primary, expected a replica")
 		replica.Query(t, "ALTER SYSTEM SET default_transaction_read_only = on")
 		replica.Query(t, "SELECT pg_reload_conf()")
 		peertest.Await(t, "read only", func() error {
-			if s := probePeer(t, replica.Port, wantPrimary); s.Error != "is read-only (default_transaction_read_only), expected the primary" {
+			if s := probePeer(t, replica.Port, wantPrimary); s.Error != "the server is read-only (default_transaction_read_only), expected the primary" {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -178,7 +178,7 @@ func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	m := pgMonitor("primary", 0)
 	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Database = "other"
-	wantError(t, probePeer(t, port, m), "is a replica, expected the primary")
+	wantError(t, probePeer(t, port, m), "the server is a replica, expected the primary")
 	m.Postgres.Role, m.Postgres.MaxLag = "replica", units.Duration(5*time.Second)
 	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Role = "observe"

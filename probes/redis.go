@@ -249,7 +249,7 @@ func (c *redisConn) readString(kind byte, rest string) (string, error) {
 
 var (
 	errRedisRejected     = fail(monitor.CauseContent, 0, "the server refuses the command (ERR)")
-	errRedisNoPermission = fail(monitor.CauseContent, 0, "permission denied; allow the user PING and INFO (NOPERM)")
+	errRedisNoPermission = fail(monitor.CauseContent, 0, "permission denied; allow the user PING and INFO in the Redis ACL (NOPERM)")
 )
 
 // redisError translates an error reply by its first word. It does not quote the server's message.
@@ -257,7 +257,7 @@ func redisError(text string) error {
 	code, _, _ := strings.Cut(text, " ")
 	switch code {
 	case "LOADING":
-		return fail(monitor.CauseContent, 0, "is loading its data (LOADING)")
+		return fail(monitor.CauseContent, 0, "the server is loading its data (LOADING)")
 	case "NOAUTH":
 		return fail(monitor.CauseContent, 0, "the server requires a password (NOAUTH)")
 	case "WRONGPASS":
@@ -265,7 +265,7 @@ func redisError(text string) error {
 	case "NOPERM":
 		return errRedisNoPermission
 	case "MASTERDOWN":
-		return fail(monitor.CauseContent, 0, "it has no link to its primary (MASTERDOWN)")
+		return fail(monitor.CauseContent, 0, "the Redis replica has no link to its primary (MASTERDOWN)")
 	case "DENIED":
 		return fail(monitor.CauseContent, 0, "the server is in protected mode and rejects this node's address (DENIED)")
 	case "ERR":

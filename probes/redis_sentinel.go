@@ -71,10 +71,10 @@ func (t *Target) querySentinel(ctx context.Context, port int, c *monitor.Sentine
 	defer r.close()
 	master, err := r.callMap("SENTINEL", "MASTER", c.Master)
 	if errors.Is(err, errRedisNoPermission) {
-		return vote, fail(monitor.CauseContent, 0, "permission denied; allow +sentinel|master (NOPERM)")
+		return vote, fail(monitor.CauseContent, 0, "permission denied; allow +sentinel|master in the Sentinel's ACL for the monitor's user (NOPERM)")
 	}
 	if errors.Is(err, errRedisRejected) {
-		return vote, fail(monitor.CauseContent, 0, "it does not know %q, or is not a Sentinel", c.Master)
+		return vote, fail(monitor.CauseContent, 0, "the server knows no master %q, or is not a Sentinel", c.Master)
 	}
 	if err != nil {
 		return vote, err

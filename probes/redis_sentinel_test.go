@@ -93,7 +93,7 @@ func TestRedisSentinels(t *testing.T) {
 	to = peerTarget(t, replica, m)
 	to.Trace = new(Trace)
 	wantOK(t, probeOnce(t, to))
-	if want := `primary: not confirmed by a majority of its Sentinels; one of them: it does not know "other", or is not a Sentinel`; to.Trace.Status != want {
+	if want := `primary: not confirmed by a majority of its Sentinels; one of them: the server knows no master "other", or is not a Sentinel`; to.Trace.Status != want {
 		t.Errorf("%q, want %q", to.Trace.Status, want)
 	}
 }

@@ -44,8 +44,8 @@ func TestRedis(t *testing.T) {
 	})
 	wantOK(t, probePeer(t, primary, redisMonitor("", 0)))
 	wantOK(t, probePeer(t, primary, redisMonitor("primary", 0)))
-	wantError(t, probePeer(t, replica, redisMonitor("primary", 0)), "is a replica, expected the primary")
-	wantError(t, probePeer(t, primary, wantReplica), "is a primary, expected a replica")
+	wantError(t, probePeer(t, replica, redisMonitor("primary", 0)), "the server is a replica, expected the primary")
+	wantError(t, probePeer(t, primary, wantReplica), "the server is a primary, expected a replica")
 	wantReplication(t, probePeer(t, primary, redisMonitor("observe", 0)), policy.ReplicationStatus{Role: monitor.RolePrimary})
 	wantReplication(t, probePeer(t, replica, redisMonitor("observe", 30*time.Second)), policy.ReplicationStatus{Role: monitor.RoleReplica})
 	m := redisMonitor("", 0)
@@ -70,7 +70,7 @@ func TestRedisInvalidResponses(t *testing.T) {
 	m := redisMonitor("", 0)
 	m.Redis.Password = nil
 	for answer, want := range map[string]string{
-		"-LOADING Redis is loading the dataset in memory\r\n": "is loading its data (LOADING)",
+		"-LOADING Redis is loading the dataset in memory\r\n": "the server is loading its data (LOADING)",
 		"-hunter2\r\n":             "the server returned an error",
 		"SSH-2.0-hunter2\r\n":      notRedisText,
 		"$99999999999\r\nx":        notRedisText,

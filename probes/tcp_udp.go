@@ -34,7 +34,7 @@ func probeUDP(ctx context.Context, t *Target) error {
 	}
 	t.Trace.FirstByte = time.Since(sent)
 	if !accept(buf[:n]) {
-		return fail(monitor.CauseContent, 0, "the response does not match")
+		return fail(monitor.CauseContent, 0, "the response does not match what the monitor expects")
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func parseUDPCheck(c *monitor.UDPCheck) (send []byte, accept func([]byte) bool, 
 		expect, err = hex.DecodeString(c.ExpectHex)
 	}
 	if err != nil {
-		return nil, nil, notSent("not probed: the monitor's hexadecimal digits are not valid")
+		return nil, nil, notSent(`not probed: the monitor's "sendHex" or "expectHex" setting is not valid hexadecimal`)
 	}
 	if c.Matches == "" {
 		return send, func(b []byte) bool { return bytes.Contains(b, expect) }, nil

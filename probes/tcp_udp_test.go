@@ -50,7 +50,7 @@ func TestUDP(t *testing.T) {
 		{"", monitor.UDPCheck{Send: "ping", Expect: "got ping"}, ""},
 		{"", monitor.UDPCheck{SendHex: "00ff", ExpectHex: "2000ff"}, ""},
 		{"", monitor.UDPCheck{Send: "ping", Matches: "^got p[a-z]+$"}, ""},
-		{"", monitor.UDPCheck{Send: "ping", Expect: "pong"}, "the response does not match"},
+		{"", monitor.UDPCheck{Send: "ping", Expect: "pong"}, "the response does not match what the monitor expects"},
 		{"", monitor.UDPCheck{Send: "quiet", Expect: "x"}, "timeout after 100ms"},
 		{closedAddr(t), monitor.UDPCheck{Send: "ping", Expect: "x"}, "connection refused"},
 	} {

@@ -27,7 +27,7 @@ func probeTLS(ctx context.Context, t *Target) error {
 		return err
 	}
 	if chosen := secure.ConnectionState().NegotiatedProtocol; len(c.ALPN) > 0 && !slices.Contains(c.ALPN, chosen) {
-		return fail(monitor.CauseTLS, 0, "the server chose none of the protocols %s", strings.Join(c.ALPN, ", "))
+		return fail(monitor.CauseTLS, 0, "the server chose none of the protocols %s, which the monitor offers through ALPN", strings.Join(c.ALPN, ", "))
 	}
 	if left := time.Until(t.Trace.TLSExpiry); c.MinDaysLeft > 0 && left < time.Duration(c.MinDaysLeft)*24*time.Hour {
 		return fail(monitor.CauseCertificate, 0, "certificate expires in %.1f days, expected %d or more", left.Hours()/24, c.MinDaysLeft)

@@ -31,7 +31,7 @@ func (t *Target) loadTrust(m monitor.TLSTrust) error {
 			return err
 		}
 		if t.pins = t.PEMs.parse(text).keys; t.pins == nil {
-			return notSent("not probed: secret %q contains no certificate or public key; store the servers' own in it as PEM", pin.Secret)
+			return notSent("not probed: secret %q contains no certificate or public key; store the servers' certificates in it as PEM", pin.Secret)
 		}
 	}
 	t.clientCert = nil

@@ -85,5 +85,5 @@ func TestTLS(t *testing.T) {
 		})
 	}
 	to := newTarget(t, serveTLSHandshakes(t, accept), monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
-	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2")
+	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2, which the monitor offers through ALPN")
 }

@@ -18,7 +18,7 @@ func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 		if t.isPinned(leaf.PublicKey) {
 			return nil
 		}
-		return fail(monitor.CauseCertificate, 0, "the server's certificate is not pinned; add it to secret %q", t.Check.Monitor.Pin().Secret)
+		return fail(monitor.CauseCertificate, 0, "the server's certificate is not pinned; add it to secret %q if the monitor should trust it", t.Check.Monitor.Pin().Secret)
 	}
 	if commonNameOnly(leaf) && t.Check.Monitor.LegacyTLS() {
 		named := *leaf

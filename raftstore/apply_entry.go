@@ -14,7 +14,7 @@ import (
 func applyEntry(validated *change.ValidationCache, s *policy.State, l *raft.Log) (next *policy.State, o policy.Outcome, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("applying it panicked, which is a bug: %v", r)
+			err = fmt.Errorf("applying the Raft log entry panicked, which is a bug: %v", r)
 		}
 	}()
 	c, err := change.Decode(l.Data)

@@ -97,9 +97,9 @@ func (w *boltWalker) readMeta() error {
 	}
 	switch {
 	case !found:
-		return errors.New("neither of its meta pages is valid")
+		return errors.New("neither of the database file's two meta pages (headers) is valid")
 	case w.limit > w.size/w.pageSize:
-		return fmt.Errorf("it is cut short at %d bytes; %d pages of %d are in use", w.size, w.limit, w.pageSize)
+		return fmt.Errorf("the database file is cut short at %d bytes; it should hold %d pages of %d bytes", w.size, w.limit, w.pageSize)
 	}
 	w.seen = map[uint64]bool{}
 	return nil
@@ -111,7 +111,7 @@ type keyRange struct{ from, below []byte }
 // validatePage validates a page of a bucket's tree, and all pages below it.
 func (w *boltWalker) validatePage(id uint64, depth int, in keyRange) error {
 	if id < 2 || id >= w.limit || w.seen[id] || depth > boltMaxDepth {
-		return fmt.Errorf("its tree leads to page %d, which cannot be (%d pages, depth %d)", id, w.limit, depth)
+		return fmt.Errorf("the database file's tree leads to page %d, which is out of range, already used or nested too deeply (%d pages, depth %d)", id, w.limit, depth)
 	}
 	w.seen[id] = true
 	head := make([]byte, boltPageHeader)
@@ -120,11 +120,11 @@ func (w *boltWalker) validatePage(id uint64, depth int, in keyRange) error {
 	}
 	overflow := uint64(binary.LittleEndian.Uint32(head[12:]))
 	if binary.LittleEndian.Uint64(head) != id || id+overflow >= w.limit {
-		return fmt.Errorf("page %d has a broken header", id)
+		return fmt.Errorf("page %d of the database file has a broken header", id)
 	}
 	for i := id + 1; i <= id+overflow; i++ {
 		if w.seen[i] {
-			return fmt.Errorf("page %d is used twice", i)
+			return fmt.Errorf("page %d is used twice in the database file", i)
 		}
 		w.seen[i] = true
 	}
@@ -140,7 +140,7 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 	le := binary.LittleEndian
 	flags, count := le.Uint16(b[8:]), uint64(le.Uint16(b[10:]))
 	if flags != boltBranch && flags != boltLeaf || boltPageHeader+16*count > uint64(len(b)) || flags == boltBranch && count == 0 {
-		return fmt.Errorf("page %d is no page of a tree (flags %#x, %d entries)", id, flags, count)
+		return fmt.Errorf("page %d of the database file is not a valid B-tree branch or leaf page (flags %#x, %d entries)", id, flags, count)
 	}
 	key := func(i uint64) []byte { // nil if the element is out of bounds
 		at := boltPageHeader + 16*i
@@ -161,11 +161,11 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 			pos, keySize, valueSize = uint64(le.Uint32(e[4:])), uint64(le.Uint32(e[8:])), uint64(le.Uint32(e[12:]))
 		}
 		if at+pos+keySize+valueSize > uint64(len(b)) || pos < 16 {
-			return fmt.Errorf("entry %d of page %d reaches beyond it", i, id)
+			return fmt.Errorf("entry %d of page %d in the database file points outside that page's data", i, id)
 		}
 		k := key(i)
 		if i > 0 && bytes.Compare(k, key(i-1)) <= 0 || bytes.Compare(k, in.from) < 0 || in.below != nil && bytes.Compare(k, in.below) >= 0 {
-			return fmt.Errorf("the keys of page %d are out of order", id)
+			return fmt.Errorf("the keys of page %d are out of order in the database file", id)
 		}
 		var err error
 		if flags == boltBranch {
@@ -187,13 +187,13 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 // validateBucket validates the nested bucket in a leaf element's value.
 func (w *boltWalker) validateBucket(value []byte, depth int, id uint64) error {
 	if len(value) < 16 {
-		return fmt.Errorf("page %d holds half a bucket", id)
+		return fmt.Errorf("page %d of the database file holds a truncated bucket (BoltDB table) header", id)
 	}
 	if root := binary.LittleEndian.Uint64(value); root != 0 {
 		return w.validatePage(root, depth+1, keyRange{})
 	}
 	if len(value) < 16+boltPageHeader || depth > boltMaxDepth {
-		return fmt.Errorf("page %d holds half an inline bucket", id)
+		return fmt.Errorf("page %d of the database file holds an inline bucket (BoltDB table) that is truncated or nested too deeply", id)
 	}
 	return w.validateElements(value[16:], depth+1, id, keyRange{})
 }

@@ -66,7 +66,7 @@ func (e *corruptEntryError) Error() string {
 
 func (e *corruptEntryError) Unwrap() error { return e.cause }
 
-var errChecksum = errors.New("it fails its checksum")
+var errChecksum = errors.New("the file that records when endpoints left the DNS answers fails its checksum, so it is damaged")
 
 // GetLog reads an entry and verifies its checksum. After errChecksum, l holds the entry as it was read.
 func (f logFile) GetLog(index uint64, l *raft.Log) error {

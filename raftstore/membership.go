@@ -54,7 +54,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 	}
 	for {
 		changed := s.changed.wait()
-		err := apierr.Errorf(apierr.NotLeader, "Raft is not running here")
+		err := apierr.Errorf(apierr.NotLeader, "Raft is not running on this node, so it cannot update a member's record")
 		var failed error = err
 		if inst := s.running.Load(); inst != nil {
 			if addr, id := inst.raft.LeaderWithID(); id == raft.ServerID(s.cfg.ServerID) {
@@ -76,7 +76,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 			if st := s.Status(); st.Leader == "" {
 				return s.noLeaderError()
 			}
-			return apierr.Errorf(apierr.Unavailable, "the membership of %s could not be changed in time; try again: %v", m.ID, failed)
+			return apierr.Errorf(apierr.Unavailable, "the cluster membership of node %s could not be changed in time; try again: %v", m.ID, failed)
 		}
 	}
 }
@@ -103,21 +103,21 @@ func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberCha
 	case apierr.KindOf(classifyRaftError(err)) == apierr.NotLeader, ctx.Err() != nil, err == errInstanceEnded, err == raft.ErrLeadershipLost, err == raft.ErrRaftShutdown:
 		return apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
-	return apierr.Errorf(apierr.Conflict, "the membership of %s cannot be changed: %v", m.ID, err)
+	return apierr.Errorf(apierr.Conflict, "the cluster membership of node %s cannot be changed: %v", m.ID, err)
 }
 
 // handleMembership serves a membership change that another node forwarded.
 func (s *Store) handleMembership(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var m memberChange
 	if err := json.Unmarshal(body, &m); err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "a change of membership from %s cannot be read: %v", from, err)
+		return nil, apierr.Errorf(apierr.Invalid, "a request from node %s to change the cluster's membership cannot be read: %v", from, err)
 	}
 	if !slices.Contains([]string{"nonvoter", "voter", "remove"}, m.Op) || m.ID == "" || m.Addr == "" && m.Op != "remove" {
-		return nil, apierr.Errorf(apierr.Invalid, "a malformed change of membership from %s: %+v", from, m)
+		return nil, apierr.Errorf(apierr.Invalid, "node %s sent a malformed request to change the cluster's membership: %+v", from, m)
 	}
 	inst := s.running.Load()
 	if inst == nil {
-		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running here")
+		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node, so it cannot update a member's record")
 	}
 	return nil, s.applyMembership(ctx, inst, m)
 }

@@ -118,21 +118,21 @@ func outcomeUnknown(e change.Entry, cause error) error {
 	if e.Request() != "" {
 		next = fmt.Sprintf("retry with the same request id %q; it is applied only once", e.Request())
 	}
-	return apierr.Errorf(apierr.Unavailable, "outcome unknown (%v); %s", cause, next)
+	return apierr.Errorf(apierr.Unavailable, "outcome unknown: the change may or may not have been applied (%v); %s", cause, next)
 }
 
 // tryPropose makes one attempt to commit an entry. A NotLeader error means that nothing was proposed.
 func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst := s.running.Load()
 	if inst == nil {
-		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running here")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node, so it cannot update a member's record")
 	}
 	addr, id := inst.raft.LeaderWithID()
 	switch {
 	case id == raft.ServerID(s.cfg.ServerID):
 		return s.proposeAsLeader(ctx, e)
 	case addr == "":
-		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "no leader is known here")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "no leader is known to this node, so it cannot forward the change")
 	}
 	return s.forward(ctx, inst, string(addr), e)
 }
@@ -162,7 +162,7 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 	select {
 	case s.proposalSlots <- struct{}{}:
 	case <-ctx.Done():
-		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "%d writes are waiting here", maxInFlight)
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "the leader is too busy to accept this change: %d writes are waiting to be committed", maxInFlight)
 	}
 	inst.inFlight.Add(1)
 	o, err := await(ctx, inst, func() (policy.Outcome, error) {
@@ -180,7 +180,7 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 		case error:
 			return policy.Outcome{}, got
 		}
-		return policy.Outcome{}, fmt.Errorf("the state machine answered %T", future.Response())
+		return policy.Outcome{}, fmt.Errorf("applying the change returned a result of unexpected type %T, which is a bug", future.Response())
 	})
 	return o, classifyRaftError(err)
 }

@@ -15,7 +15,7 @@ const stopTimeout = 5 * time.Second
 var errDiskHung = errors.New("cannot stop Raft because the disk hangs")
 
 // errInstanceEnded means that the Raft instance was shut down during a call.
-var errInstanceEnded = errors.New("this node's Raft was shut down meanwhile")
+var errInstanceEnded = errors.New("this node's Raft was shut down while the request was in progress")
 
 // runInstance runs an open Raft instance and its background tasks until ctx is done or the disk fails or hangs. It then
 // closes the instance, and returns the reason.

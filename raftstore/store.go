@@ -135,7 +135,7 @@ func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error
 	opened, abandoned := make(chan result), make(chan struct{})
 	go func() {
 		inst := &instance{ended: make(chan struct{}), barrierWanted: make(chan struct{}, 1)}
-		r := result{err: errors.New("opening Raft ended early")}
+		r := result{err: errors.New("Raft's start-up was aborted before it returned a result or an error")}
 		defer func() { // runs on Goexit too
 			if p := recover(); p != nil {
 				r.err = fmt.Errorf("opening Raft: panic: %v", p)
@@ -175,7 +175,7 @@ func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error
 		return r.inst, r.err
 	case <-late.C:
 		close(abandoned)
-		return nil, fmt.Errorf("%w: it was being opened", errDiskHung)
+		return nil, fmt.Errorf("%w: Raft was still opening its files when the node was told to stop", errDiskHung)
 	}
 }
 
@@ -254,7 +254,7 @@ func (s *Store) validateLogEnd(log raft.LogStore, snaps raft.SnapshotStore) erro
 		last = max(last, list[0].Index)
 	}
 	if applied := s.State().Index; last < applied {
-		return &corruptEntryError{last + 1, fmt.Errorf("the log ends before it, and the journal is at %d", applied)}
+		return &corruptEntryError{last + 1, fmt.Errorf("the log ends before it, although this node's journal (its own copy of the cluster data) has already reached entry %d", applied)}
 	}
 	return nil
 }
@@ -310,5 +310,5 @@ func (s *Store) noLeaderError() error {
 	if st.Problem != "" {
 		return apierr.Errorf(apierr.Unavailable, "no leader: %s", st.Problem)
 	}
-	return apierr.Errorf(apierr.Unavailable, "no leader: this node has had none for %v; a majority of the voters must be up and reach each other", st.LastContact.Round(100*time.Millisecond))
+	return apierr.Errorf(apierr.Unavailable, "no leader: this node has had none for %v; a majority of the voters (Raft's voting nodes) must be up and reach each other", st.LastContact.Round(100*time.Millisecond))
 }

@@ -327,7 +327,7 @@ func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 		case u.Ttl != nil:
 			out.TTL = *u.Ttl
 			if !wanted {
-				p.Add(at+"/ttl", "%s does not take a TTL", u.Op)
+				p.Add(at+"/ttl", `the operation %s does not take a TTL; remove the field "ttl"`, u.Op)
 			}
 		case wanted:
 			p.Add(at+"/ttl", "the TTL is missing; give it in seconds")

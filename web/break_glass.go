@@ -41,7 +41,7 @@ func (noLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (pol
 	return c, apierr.Errorf(apierr.Unsupported, "break-glass access is not available on this node")
 }
 func (noLocal) Lift(_ context.Context, id string) error {
-	return apierr.Errorf(apierr.NotFound, "there is no control %q", id)
+	return apierr.Errorf(apierr.NotFound, "there is no control %q (a control is an override, such as a drain)", id)
 }
 func (noLocal) Note(policy.LocalAuditEntry) error       { return nil }
 func (noLocal) Acts() ([]policy.LocalAuditEntry, error) { return nil, nil }
@@ -63,7 +63,7 @@ func (s *server) auditBreakGlass(c *gin.Context, text string) {
 // drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only.
 func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	if in.Action != policy.Drain || in.StartsIn != 0 || in.Share != nil || in.Ramp != nil {
-		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains; use an operator token for anything else"))
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains, with no delay and no gradual steps; use an operator token for anything else"))
 		return
 	}
 	s.auditBreakGlass(c, "drain of "+in.Target+": "+in.Reason)

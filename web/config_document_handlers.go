@@ -138,7 +138,7 @@ func checkUniqueNames(doc *policy.Config, p *apierr.Problems) {
 		seen := map[string]int{}
 		for i, name := range k.Names(doc) {
 			if first, ok := seen[name]; ok {
-				p.Add(fmt.Sprintf("/%s/%d", k.List, i), "the name %q is already used by /%s/%d", name, k.List, first)
+				p.Add(fmt.Sprintf("/%s/%d", k.List, i), "the name %q is already used by /%s/%d, an earlier item in the same list", name, k.List, first)
 			} else {
 				seen[name] = i
 			}

@@ -212,7 +212,7 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 	}{{"force", &on.force}, {"replaceRecords", &on.records.ReplaceRecords}, {"keepRecords", &on.records.KeepRecords}} {
 		if text, ok := c.GetQuery(flag.name); ok {
 			if *flag.value, err = strconv.ParseBool(text); err != nil {
-				return on, apierr.Errorf(badRequest, "%s must be true or false, not %q", flag.name, text)
+				return on, apierr.Errorf(badRequest, `the parameter "%s" must be true or false, not %q`, flag.name, text)
 			}
 		}
 	}

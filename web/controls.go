@@ -76,7 +76,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	state := s.cfg.Node.State()
 	control, ok := state.Controls.Get(out.Made)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s was created at index %d, but has since expired or been lifted", out.Made, out.Index))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s (an override, such as a drain) was created at index %d of the Raft log, but has since expired or been lifted", out.Made, out.Index))
 		return
 	}
 	recordWarnings := make(chan []string, 1)
@@ -154,7 +154,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	}
 	v, ok := state.Controls.Get(id)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", id))
 		return
 	}
 	w := s.controlWindow(c.Request.Context(), state, v)

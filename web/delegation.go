@@ -20,7 +20,7 @@ func (s *server) GetDelegation(c *gin.Context, _ string, params api.GetDelegatio
 	if params.Resolver != "" {
 		var err error
 		if resolver, err = netip.ParseAddr(params.Resolver); err != nil || resolver.Zone() != "" {
-			s.writeError(c, apierr.Errorf(badRequest, "resolver must be an IP address, such as 9.9.9.9, not %q; the port is always 53", params.Resolver))
+			s.writeError(c, apierr.Errorf(badRequest, `the parameter "resolver" must be an IP address, such as 9.9.9.9, not %q; the port is always 53`, params.Resolver))
 			return
 		}
 	}

@@ -80,7 +80,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
 	if given != nil {
 		if given.Name == "" {
-			return *given, apierr.Errorf(apierr.Invalid, `the signing policy needs "name": "%s"; to keep the current settings, send no policy`, zone)
+			return *given, apierr.Errorf(apierr.Invalid, `the signing policy needs "name": "%s", the zone's name; to keep the current DNSSEC settings, leave the policy out of the request`, zone)
 		}
 		if given.Name != zone {
 			return *given, apierr.Errorf(apierr.Invalid, "the path names zone %s, but the body names %s; use the same zone in both", zone, given.Name)
@@ -189,7 +189,7 @@ func (s *server) checkKeysUnused(ctx context.Context, signing *policy.Signing, r
 		return nil
 	}
 	if servers := s.cfg.Node.ServersNeeding(ctx, signing, tags); len(servers) > 0 {
-		return apierr.Errorf(apierr.Unsafe, "zone %s is delegated to servers that still sign with these keys (%s); change the delegation, or finish their rollover, first",
+		return apierr.Errorf(apierr.Unsafe, "zone %s is delegated to servers that still sign with these keys (%s), so the keys cannot be removed; first change the delegation, or finish those servers' key rollover",
 			signing.Zone, strings.Join(servers, ", "))
 	}
 	return nil

@@ -162,7 +162,7 @@ func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
 		}
 	}
 	if len(im.keys) == 0 && len(im.Files) > 0 {
-		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to their dates and the zone's DNSKEY set; import the active keys")
+		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to the activation dates in their files and the zone's DNSKEY set; import the active keys")
 	}
 	var keys []policy.ZoneKey
 	given := im.records()
@@ -198,7 +198,7 @@ func (im *keyImporter) loneRole(state *policy.State) (policy.KeyRole, error) {
 			"or if the parent's DS record is for this key, as with CoreDNS, give its .key or .private file with --ksk", im.keys[0])
 	}
 	if state.Feature < feature.Moves {
-		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 and no KSK, which needs feature level %d, but the cluster is at %d; upgrade every node, then run meridian cluster upgrade",
+		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 and no KSK; importing such a key needs feature level %d, but the cluster is at %d; upgrade every node, then run meridian cluster upgrade",
 			im.keys[0], feature.Moves, state.Feature)
 	}
 	return policy.KeyCombined, nil
@@ -211,11 +211,10 @@ func (im *keyImporter) checkRepair() error {
 		switch {
 		case im.own.has(k.DNSKEY):
 		case im.own.has(withOtherRole(k.DNSKEY)):
-			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role, as key %[3]d. To correct that, import again once "+
-				"meridian zone status %[2]s shows the right KSK's DS record at the parent. Only if the parent has no DS record, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
+			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role (KSK or ZSK), as key %[3]d. To correct that, import again once meridian zone status %[2]s shows the right KSK's DS record at the parent. Only if the parent has no DS record, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
 				k.file.Name, im.zone.Name, dnskey.Tag(withOtherRole(k.DNSKEY)))
 		default:
-			im.warn("%s was skipped, because an import into a signed zone only repairs the keys that it signs with; see meridian zone key list %s", k, im.zone.Name)
+			im.warn("%s was skipped, because it is not one of the zone's keys, and an import into a signed zone only repairs the keys that it signs with; see meridian zone key list %s", k, im.zone.Name)
 		}
 	}
 	return nil
@@ -264,8 +263,7 @@ func (im *keyImporter) coversAllRoles() bool {
 func (im *keyImporter) warnOfMissingZSK() {
 	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
 	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !im.isSecondary && !slices.ContainsFunc(im.records(), isZSK) {
-		im.warn("no file was given for ZSK %d, so the KSK signs the whole zone as a combined key, and the ZSK stays published as a foreign key; "+
-			"answers still validate. To split the keys again after the move, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
+		im.warn("no file was given for ZSK %d, so the KSK signs the whole zone as a combined key; the ZSK stays published, so answers still validate. For a separate ZSK after the migration, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
 	}
 }
 
@@ -278,7 +276,7 @@ func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 		return nil, fmt.Errorf("the role must be ksk or zsk, not %q", file.Role)
 	case bytes.HasPrefix(text, []byte("{")):
 		if len(im.Files) > 1 {
-			return nil, errors.New("import a key backup by itself")
+			return nil, errors.New("import a key backup by itself, without other key files in the same request")
 		}
 		im.isBackup = true
 		return backup.UnlockZoneKeys(im.zone.Name, text, im.Passphrase)
@@ -308,7 +306,7 @@ func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 func (in *keyImport) companionFile(name string) ([]byte, error) {
 	i := slices.IndexFunc(in.Files, func(f api.KeyFile) bool { return f.Name == name })
 	if i < 0 {
-		return nil, fmt.Errorf("its other half, %s, is missing", name)
+		return nil, fmt.Errorf("a BIND key needs both its .key and .private files, and its other half, %s, is missing", name)
 	}
 	return []byte(in.Files[i].Content), nil
 }
@@ -324,8 +322,7 @@ func (im *keyImporter) readPrivate(text []byte, file api.KeyFile) ([]dnskey.Pair
 	case len(known) > 0 && keyfile.OutOfUse(text, time.Now()):
 		return nil, nil
 	case len(im.copied) == 0 && file.Role == "":
-		return nil, errors.New("its other half, the .key file, is missing, and the zone has no DNSKEY record for it; " +
-			"add either, or give its role: --ksk FILE for flags 257, --zsk FILE for flags 256")
+		return nil, errors.New("the matching .key file is missing, and the zone has no DNSKEY record for this private key, so its role is unknown; add either, or give its role: --ksk FILE for flags 257, --zsk FILE for flags 256")
 	}
 	return []dnskey.Pair{pair}, err
 }
@@ -346,7 +343,7 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	switch {
 	case im.others.has(other.DNSKEY):
 		if file.Role == string(policy.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
-			im.warn("%s is not a %s; its role is taken from the zone's DNSKEY records", uploadedKey{other, file}, strings.ToUpper(file.Role))
+			im.warn("%s is not a %s, although it was given as one; its role is taken from the zone's DNSKEY records", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil
 	case file.Role != "" || im.own.has(pair.DNSKEY):

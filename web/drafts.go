@@ -92,7 +92,7 @@ func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	case in.Unsign != nil && in.Unsign.Zone != "":
 		return change.EncodeBody(in.Unsign)
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
-		return nil, apierr.Errorf(apierr.Invalid, "rollKeys and unsign need a zone")
+		return nil, apierr.Errorf(apierr.Invalid, `"rollKeys" and "unsign" each need a zone; give its name in their field "zone"`)
 	}
 	roll, err := s.newRollover(s.cfg.Node.State(), in.RollKeys.Zone, in.RollKeys.Request)
 	if err != nil {
@@ -255,7 +255,7 @@ func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.Review
 	}
 	data, err := readJSON(c, maxSmallBody, &in)
 	if err == nil && in.Verdict != "approve" && in.Verdict != "reject" {
-		err = apierr.Errorf(apierr.Invalid, "verdict must be approve or reject, not %q", in.Verdict)
+		err = apierr.Errorf(apierr.Invalid, `the field "verdict" must be approve or reject, not %q`, in.Verdict)
 	}
 	if err != nil {
 		s.writeError(c, err)

@@ -34,7 +34,7 @@ func newHealthFilter(p api.ListHealthParams) (f healthFilter, err error) {
 	}
 	for _, state := range f.states {
 		if !slices.Contains(healthStates, state) {
-			return f, apierr.Errorf(badRequest, "state must be a comma-separated list of %s, not %q", strings.Join(healthStates, ", "), state)
+			return f, apierr.Errorf(badRequest, `the parameter "state" must be a comma-separated list of %s, not %q`, strings.Join(healthStates, ", "), state)
 		}
 	}
 	return f, nil
@@ -200,7 +200,7 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 	}
 	if params.Step != "" {
 		if err := q.Step.UnmarshalText([]byte(params.Step)); err != nil || q.Step < policy.HistoryResolution || q.Step > policy.HistorySpan {
-			s.writeError(c, apierr.Errorf(badRequest, "step must be a duration from 10s to 90d, such as 1m, not %q", params.Step))
+			s.writeError(c, apierr.Errorf(badRequest, `the parameter "step" must be a duration from 10s to 90d, such as 1m, not %q`, params.Step))
 			return
 		}
 	}

@@ -37,7 +37,7 @@ func (s *server) GetSignal(c *gin.Context, _ string) {
 	state, name := s.cfg.Node.State(), c.Param("name")
 	v, ok := state.Signals.Get(name)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no signal %q; it was never set, or was deleted", name))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no signal %q (an externally reported health status); it was never set, or was deleted", name))
 		return
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
@@ -67,7 +67,7 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	w := s.awaitPublication(c, out)
 	v, ok := s.cfg.Node.State().Signals.Get(name)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.Conflict, "signal %s was set at index %d, but has since been deleted", name, out.Index))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "signal %s was set at index %d of the Raft log, but has since been deleted by another request", name, out.Index))
 		return
 	}
 	s.writeJSON(c, http.StatusOK, api.SignalWritten{

@@ -45,7 +45,7 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 		}
 	}
 	if added := after.total - before.total; added > maxExpansion {
-		return apierr.Errorf(apierr.Invalid, "templates would add %d branches to the services' steering trees; the limit is %d per request: change fewer services at a time", added, maxExpansion)
+		return apierr.Errorf(apierr.Invalid, "templates would add %d branches to the services' steering trees (routing rules) once expanded; the limit is %d per request: change fewer services at a time", added, maxExpansion)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func (s *server) longPoll(c *gin.Context) {
 func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err error) {
 	until := query.Has("until")
 	if until && query.Get("until") != "finished" {
-		return 0, 0, apierr.Errorf(badRequest, "until must be finished, not %q", query.Get("until"))
+		return 0, 0, apierr.Errorf(badRequest, `the parameter "until" accepts only the value "finished", not %q`, query.Get("until"))
 	}
 	if !until || query.Has("index") {
 		if index, err = strconv.ParseUint(query.Get("index"), 10, 64); err != nil {
@@ -103,7 +103,7 @@ func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err erro
 	}
 	var d units.Duration
 	if err := d.UnmarshalText([]byte(query.Get("wait"))); err != nil || d < 0 || time.Duration(d) > maxPollWait {
-		return 0, 0, apierr.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxPollWait, query.Get("wait"))
+		return 0, 0, apierr.Errorf(badRequest, `the parameter "wait" must be a duration of at most %v, such as 30s, not %q`, maxPollWait, query.Get("wait"))
 	}
 	return index, time.Duration(d), nil
 }

@@ -231,9 +231,9 @@ func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err erro
 	case f.Expires <= now:
 		return f, apierr.Errorf(unauthenticated, "the log-in took more than %v: %s", flowTimeout, again)
 	case subtle.ConstantTimeCompare([]byte(f.State), []byte(state)) != 1:
-		return f, apierr.Errorf(unauthenticated, "the provider's response belongs to another log-in (state): %s", again)
+		return f, apierr.Errorf(unauthenticated, `the provider's response belongs to another log-in (its OIDC "state" parameter does not match): %s`, again)
 	case !s.logins.replay.use(f.State, f.Expires, now):
-		return f, apierr.Errorf(unauthenticated, "the provider's response has already been used (state): %s", again)
+		return f, apierr.Errorf(unauthenticated, `the provider's response has already been used (its OIDC "state" parameter is valid only once): %s`, again)
 	}
 	return f, nil
 }
@@ -285,7 +285,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token is not valid: %.500v", err)
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(f.Nonce)) != 1 {
-		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (nonce)")
+		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (its nonce does not match); log in again")
 	}
 	claims := map[string]any{}
 	if err := id.Claims(&claims); err != nil {

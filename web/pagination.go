@@ -16,7 +16,7 @@ func pageLimit(limit, fallback int) (int, error) {
 	case limit == 0:
 		return fallback, nil
 	case limit < 0 || limit > maxPageSize:
-		return 0, apierr.Errorf(badRequest, "limit must be from 1 to %d, not %d", maxPageSize, limit)
+		return 0, apierr.Errorf(badRequest, `the parameter "limit" must be from 1 to %d, not %d`, maxPageSize, limit)
 	}
 	return limit, nil
 }

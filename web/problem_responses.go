@@ -107,7 +107,7 @@ func parameterError(err error) *apierr.Error {
 	var moment *time.ParseError
 	switch {
 	case errors.As(err, &number) && number.Func == "ParseBool":
-		return apierr.Errorf(badRequest, "%s must be true or false, not %q", name, number.Num)
+		return apierr.Errorf(badRequest, `the parameter "%s" must be true or false, not %q`, name, number.Num)
 	case errors.As(err, &number) && number.Func == "ParseUint":
 		return apierr.Errorf(badRequest, "%s must be a whole number from 0 to %d, not %q", name, uint64(math.MaxUint64), number.Num)
 	case errors.As(err, &number):

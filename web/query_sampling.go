@@ -42,7 +42,7 @@ func (s *server) PutQueries(c *gin.Context) {
 		}
 	}
 	if r.For < units.Duration(time.Second) || r.For > querystats.MaxSamplingPeriod {
-		p.Add("/for", "%v is not between 1s and 1h", r.For)
+		p.Add("/for", "the sampling duration %v is not between 1s and 1h", r.For)
 	}
 	if err := p.Err("the sampling settings are not valid; nothing was changed"); err != nil {
 		s.writeError(c, err)
@@ -57,12 +57,12 @@ func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 	var wait units.Duration
 	if params.Wait != "" {
 		if err := wait.UnmarshalText([]byte(params.Wait)); err != nil || wait < 0 || time.Duration(wait) > maxQueriesWait {
-			s.writeError(c, apierr.Errorf(badRequest, "wait must be a duration of at most 30s, not %q", params.Wait))
+			s.writeError(c, apierr.Errorf(badRequest, `the parameter "wait" must be a duration of at most 30s, not %q`, params.Wait))
 			return
 		}
 	}
 	if limit < 1 || limit > querystats.MaxSampledQueries {
-		s.writeError(c, apierr.Errorf(badRequest, "limit must be from 1 to 1000, not %d", limit))
+		s.writeError(c, apierr.Errorf(badRequest, `the parameter "limit" must be from 1 to 1000, not %d`, limit))
 		return
 	}
 	if wait > 0 && s.longPolls.Add(1) > maxLongPolls {

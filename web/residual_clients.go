@@ -56,7 +56,7 @@ func (s *server) PutObservations(c *gin.Context) {
 	}
 	var p apierr.Problems
 	if n := len(list); n < 1 || n > policy.MaxObserveBatch {
-		p.Add("/observations", "found %d observations; send 1 to %d", n, policy.MaxObserveBatch)
+		p.Add("/observations", "found %d observations (reports of client traffic) in the request; send 1 to %d", n, policy.MaxObserveBatch)
 		list = nil
 	}
 	now := s.cfg.Now()
@@ -126,7 +126,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 	if o.Heartbeat != nil {
 		out.Count, out.Heartbeat = 0, time.Duration(*o.Heartbeat)
 		if out.Heartbeat < time.Second || out.Heartbeat > tail.MaxSilence*time.Second {
-			p.Add(at+"/heartbeat", "%v is not between 1s and 2m", *o.Heartbeat)
+			p.Add(at+"/heartbeat", "the heartbeat interval %v is not between 1s and 2m", *o.Heartbeat)
 		}
 		if o.Client != "" || o.Count != nil || o.Endpoint == "" {
 			p.Add(at, "a heartbeat needs an endpoint, and must not have the fields \"client\" or \"count\"; it only says that the endpoint's traffic is still being reported")
@@ -151,7 +151,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 	}
 	if o.Count != nil {
 		if out.Count = *o.Count; out.Count < 1 || out.Count > maxObservationCount {
-			p.Add(at+"/count", "%d is not between 1 and 1,000,000,000; to report no traffic, send a heartbeat", out.Count)
+			p.Add(at+"/count", "the count %d is not between 1 and 1,000,000,000; to report no traffic, send a heartbeat", out.Count)
 		}
 	}
 	if len(o.Source) > maxSourceName {
@@ -193,15 +193,15 @@ func renderResiduals(list []policy.ResidualTraffic, since time.Time) []api.Resid
 func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.GetResidualParams) (q policy.ResidualQuery, endpoints []string, err error) {
 	switch {
 	case (params.Control == "") == (params.Target == ""):
-		return q, nil, apierr.Errorf(badRequest, "set exactly one of control=ID or target=TARGET")
+		return q, nil, apierr.Errorf(badRequest, "set exactly one of the parameters control=ID (a drain or other override) or target=TARGET (such as an endpoint), to say whose remaining clients to list")
 	case params.Control != "":
 		v, ok := state.Controls.Get(params.Control)
 		if !ok {
-			return q, nil, apierr.Errorf(apierr.NotFound, "there is no control %q; if it expired or was lifted, use the parameters \"target\" and \"since\" instead (see GET /windows)", params.Control)
+			return q, nil, apierr.Errorf(apierr.NotFound, `there is no control %q (a drain or other override); if it expired or was lifted, use the parameters "target" and "since" instead (see GET /windows)`, params.Control)
 		}
 		w := s.controlWindow(c.Request.Context(), state, v)
 		if w.ClosesAt.IsZero() {
-			return q, nil, apierr.Errorf(apierr.Conflict, "the TTL window of %s is %s and has no end time yet, so resolvers may still hold the old answer; use the parameters \"target\" and \"since\" instead of control", v.ID, w.State)
+			return q, nil, apierr.Errorf(apierr.Conflict, `the TTL window of %s (the wait for cached DNS answers to expire) is %s and has no end time yet, so there is no time to count clients from; use the parameters "target" and "since" instead of "control"`, v.ID, w.State)
 		}
 		q.Since, endpoints = w.ClosesAt.Round(0), state.WindowOf(v, 0).Endpoints
 	default:

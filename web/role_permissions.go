@@ -89,7 +89,7 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 	case who.role == policy.RoleDrainStatus && required != policy.RoleDrainStatus:
 		return apierr.Errorf(forbidden, "%s has the role %s, which can only call GET %s/drained; for this request, use another token with the role %s", who.name, who.role, basePath, required)
 	case !policy.RolePermits(who.role, required):
-		return apierr.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.name, who.role, required, who.roleAdvice(required))
+		return apierr.Errorf(forbidden, "%s has the role %s; this request needs the role %s (%s)", who.name, who.role, required, who.roleAdvice(required))
 	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call]:
 		return apierr.Errorf(forbidden, "%s is limited to scopes (%s), so it cannot call %s", who.name, strings.Join(who.scopes, ", "), call)
 	}

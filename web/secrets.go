@@ -38,7 +38,7 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 	case apierr.CheckLabel(name) != nil:
 		err = apierr.Errorf(apierr.Invalid, "%v", apierr.CheckLabel(name))
 	case in.Value == "" || len(in.Value) > maxSecret:
-		err = apierr.Errorf(apierr.Invalid, "the value is %d bytes long; it must be 1 to %d", len(in.Value), maxSecret)
+		err = apierr.Errorf(apierr.Invalid, "the secret's value is %d bytes long; it must be 1 to %d bytes", len(in.Value), maxSecret)
 	}
 	var ch change.Change
 	if err == nil {

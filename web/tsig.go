@@ -158,7 +158,7 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 	if err == nil && in.Grants != nil {
 		var p apierr.Problems
 		body.Grants = new(parseGrants(&p, *in.Grants))
-		err = p.Err("the grants are not valid")
+		err = p.Err("the grants (the names and record types that the TSIG key may update) are not valid")
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -207,7 +207,7 @@ func tsigNameFromPath(c *gin.Context) (dnszone.Name, error) {
 func parseGrants(p *apierr.Problems, texts []string) []policy.UpdateGrant {
 	grants := []policy.UpdateGrant{}
 	if len(texts) > policy.MaxGrants {
-		p.Add("/grants", "there are %d grants; the limit is %d", len(texts), policy.MaxGrants)
+		p.Add("/grants", "there are %d grants (rules for what the TSIG key may update); the limit is %d", len(texts), policy.MaxGrants)
 		return grants
 	}
 	for i, text := range texts {

@@ -33,7 +33,7 @@ func (s *server) ListTransfers(c *gin.Context, params api.ListTransfersParams) {
 func transferredZones(state *policy.State, params api.ListTransfersParams) (zones []dnszone.Name, next string, err error) {
 	limit := cmp.Or(params.Limit, maxTransferPage)
 	if limit < 0 || limit > maxTransferPage {
-		return nil, "", apierr.Errorf(badRequest, "limit must be from 1 to %d, not %d", maxTransferPage, limit)
+		return nil, "", apierr.Errorf(badRequest, `the parameter "limit" must be from 1 to %d, not %d`, maxTransferPage, limit)
 	}
 	name, err := dnszone.ParseName(cmp.Or(params.Zone, params.After, "."))
 	switch {

@@ -239,7 +239,7 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 		}
 	}
 	if voters != len(demoRegions) || c.Leader == "" {
-		return fmt.Errorf("%d of %d nodes vote", voters, len(demoRegions))
+		return fmt.Errorf("the demo cluster is not ready: %d of %d nodes are Raft voters, and it needs all of them and an elected leader", voters, len(demoRegions))
 	}
 	for _, server := range demoRegions {
 		for _, r := range demoRegions {
@@ -248,7 +248,7 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 				return err
 			}
 			if address != r.backend {
-				return fmt.Errorf("%s does not answer %s for %s yet", server.name, r.backend, r.city)
+				return fmt.Errorf("demo node %s does not yet return the expected address %s to clients in %s", server.name, r.backend, r.city)
 			}
 		}
 	}

@@ -75,7 +75,7 @@ func (d *demo) breakBackend(i int) {
 func (d *demo) serveFaults(ctx context.Context) error {
 	l, err := net.Listen("tcp", demoFaultsAddr)
 	if err != nil {
-		return fmt.Errorf("cannot start the break/heal server (is another demo running?): %w", err)
+		return fmt.Errorf("cannot start the demo's HTTP server for simulating outages (is another demo running?): %w", err)
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /{what}/{region}", func(w http.ResponseWriter, req *http.Request) {

@@ -121,5 +121,5 @@ func demoResolve(ctx context.Context, server, client string) (string, error) {
 			return a.A.String(), nil
 		}
 	}
-	return "", fmt.Errorf("%s has no address for www.example.com", server)
+	return "", fmt.Errorf("the demo nameserver %s returned no A record for www.example.com", server)
 }

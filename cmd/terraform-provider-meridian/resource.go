@@ -114,9 +114,9 @@ func (r *managedResource) ValidateConfig(_ context.Context, req resource.Validat
 	o, err := r.objectOf(attributesOf(req.Config.Raw))
 	if err == nil && tfconfig.IsKnown(o) {
 		if _, err = r.Canonical(o); err == nil && r.ID(o) == "" {
-			err = fmt.Errorf("the %s has no name; see the attributes %q", r.Text, r.Identity)
+			err = fmt.Errorf("the %s has no name; set the attributes that identify it: %q", r.Text, r.Identity)
 		} else if err == nil && r.Name == "service" && o["steer"] == nil && o["inside"] == nil {
-			err = errors.New("the service has no steering; set steer, inside or both")
+			err = errors.New(`the service has no steering rules; set the attribute "steer", the attribute "inside" (answers for your own networks), or both`)
 		}
 	}
 	r.report(&res.Diagnostics, diag.SeverityError, "Invalid "+r.Text, err)
@@ -163,7 +163,7 @@ func (r *managedResource) read(ctx context.Context, id string, state attributes)
 		return nil, err
 	}
 	if o, err = r.Canonical(o); err != nil { // a write would drop what this version does not know
-		return nil, errors.Join(errors.New("the cluster may be newer than the provider; upgrade the provider"), err)
+		return nil, errors.Join(errors.New("the provider cannot read an object that the cluster returned: the cluster may be newer than the provider; upgrade the provider"), err)
 	}
 	return o, nil
 }

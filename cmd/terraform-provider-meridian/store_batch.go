@@ -18,8 +18,8 @@ import (
 )
 
 var (
-	errExists  = errors.New("it already exists, and the provider does not adopt objects by itself")
-	errForeign = errors.New("the provider leaves the objects of other owners alone")
+	errExists  = errors.New("the object already exists in Meridian, and the provider does not take over existing objects unless you import them")
+	errForeign = errors.New("the provider does not change objects that another owner manages")
 )
 
 // changeSource is a type of object that is written through POST /changes, and can therefore be previewed.

@@ -42,7 +42,7 @@ func Open(signing *policy.Signing, unseal Unseal) (*Signer, error) {
 		}
 		opened, err := openKey(&k, unseal)
 		if err != nil {
-			return nil, fmt.Errorf("cannot open key %d of %s: %w", dnskey.Tag(k.DNSKEY), s.zone, err)
+			return nil, fmt.Errorf("cannot open key %d of %s for DNSSEC signing: %w", dnskey.Tag(k.DNSKEY), s.zone, err)
 		}
 		if k.SignsKeys {
 			s.ksks = append(s.ksks, opened)
@@ -71,7 +71,7 @@ func (s *Signer) Window(owner dnszone.Name, at time.Time) dnskey.Window {
 func (s *Signer) Sign(owner dnszone.Name, set dnszone.RRset, at time.Time) ([][]byte, error) {
 	keys := s.keysFor(owner, set.Type)
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("no key of %s signs type %d", s.zone, set.Type)
+		return nil, fmt.Errorf("zone %s has no DNSSEC key that signs records of type %d", s.zone, set.Type)
 	}
 	data := s.rrsigHeader(owner, set, s.Window(owner, at))
 	headerSize := len(data)

@@ -29,7 +29,7 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.N
 	}
 	response, err := s.exchange(ctx, to, m)
 	if err == nil && response.Rcode != dns.RcodeSuccess {
-		err = fmt.Errorf("it answers %s; check that it has the zone and accepts NOTIFY from node %s", dns.RcodeToString[response.Rcode], s.cfg.Node)
+		err = fmt.Errorf("the secondary answers %s; check that it has the zone and accepts NOTIFY from node %s", dns.RcodeToString[response.Rcode], s.cfg.Node)
 		if to.Key != "" && response.IsTsig() == nil {
 			err = fmt.Errorf("%w, and that it has the secret of key %s", err, to.Key)
 		}
@@ -70,7 +70,7 @@ func serialIn(response *dns.Msg) (uint32, error) {
 			return soa.Serial, nil
 		}
 	}
-	return 0, fmt.Errorf("it does not serve the zone (%s)", dns.RcodeToString[response.Rcode])
+	return 0, fmt.Errorf("the secondary does not serve the zone: its response to an SOA query (%s) has no authoritative SOA record", dns.RcodeToString[response.Rcode])
 }
 
 // exchange sends a request over UDP and returns the response. During a key rollover, it tries both secrets.

@@ -28,7 +28,7 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 // Apply is like the function [Apply], but uses and updates the cache.
 func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outcome, error) {
 	if c.Body == nil {
-		return s, policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "a change without a body")
+		return s, policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "cannot apply a change without a body: it does not say what to change")
 	}
 	if c.Request != "" {
 		if old, ok := s.Requests.Get(c.Request); ok {
@@ -70,7 +70,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 		was = tx.auditBase
 	}
 	if omitted := recordAudit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
-		outcome.Warn(message.Coded(message.NoRollback, "this changed %d objects, more than the history keeps (%d MiB): no rollback reaches beyond revision %d", omitted, policy.MaxAuditEdits>>20, next.Revision))
+		outcome.Warn(message.Coded(message.NoRollback, "this changed %d objects, more than the history keeps for one change (%d MiB), so you cannot roll back to an earlier state: no rollback reaches beyond revision %d", omitted, policy.MaxAuditEdits>>20, next.Revision))
 	}
 	recordOutcome(next, outcome.Stored(s.Feature))
 	return next, outcome, nil

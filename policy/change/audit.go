@@ -313,11 +313,11 @@ func walkAuditBackward(s *policy.State, visit func(r policy.AuditRecord, e polic
 	for seq := s.AuditHead.Seq; seq >= s.AuditHead.First; seq-- {
 		r, ok := s.Audit.Get(policy.AuditKey(seq))
 		if !ok {
-			return apierr.Errorf(apierr.Conflict, "entry %d of the audit is missing", seq)
+			return apierr.Errorf(apierr.Conflict, "entry %d of the audit log is missing", seq)
 		}
 		e, err := r.Decode()
 		if err != nil {
-			return apierr.Errorf(apierr.Conflict, "entry %d of the audit cannot be read: %v", seq, err)
+			return apierr.Errorf(apierr.Conflict, "entry %d of the audit log cannot be read: %v", seq, err)
 		}
 		if more, err := visit(r, e); err != nil || !more {
 			return err

@@ -39,15 +39,15 @@ func (b StartCanary) apply(tx *txn) error {
 		return err
 	}
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
-		return apierr.Errorf(apierr.Conflict, "draft %s is already running as a canary on %s", v.ID, strings.Join(v.Canary.Nodes, ", "))
+		return apierr.Errorf(apierr.Conflict, "draft %s is already running as a canary (a trial on some nodes before it is published) on %s", v.ID, strings.Join(v.Canary.Nodes, ", "))
 	}
 	var p apierr.Problems
 	if b.For < policy.MinCanary || b.For > policy.MaxCanary {
-		p.Add("/for", "a canary must last between %v and %v, not %v", policy.MinCanary, policy.MaxCanary, b.For)
+		p.Add("/for", "a canary (a trial of a draft on some nodes) must last between %v and %v, not %v", policy.MinCanary, policy.MaxCanary, b.For)
 	}
 	tx.checkCanaryNodes(&p, v.ID, b.Nodes)
 	if len(b.AbortWhen) > policy.MaxAbortWhen {
-		p.Add("/abortWhen", "there are %d conditions; the limit is %d", len(b.AbortWhen), policy.MaxAbortWhen)
+		p.Add("/abortWhen", `there are %d conditions in "abortWhen"; the limit is %d`, len(b.AbortWhen), policy.MaxAbortWhen)
 	}
 	for i, text := range b.AbortWhen {
 		if problem, err := tx.ConditionText(text, tx.Clock); err != nil {
@@ -84,7 +84,7 @@ func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 		serving[m.Node] = serving[m.Node] || !m.Agent
 	}
 	if len(nodes) == 0 {
-		p.Add("/nodes", "a canary needs at least one node")
+		p.Add("/nodes", "a canary needs at least one node; name the nodes that should try the draft before it is published")
 	}
 	for i, n := range nodes {
 		at := fmt.Sprintf("/nodes/%d", i)
@@ -96,12 +96,12 @@ func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 		}
 		for other, v := range tx.Drafts.All {
 			if other != id && v.Running(n) {
-				p.Add(at, "%q is already running draft %s as a canary", n, other)
+				p.Add(at, "node %q is already running draft %s as a canary (a trial before publishing); end that canary first, or choose another node", n, other)
 			}
 		}
 	}
 	if len(nodes) > 0 && len(nodes) >= len(serving) {
-		p.Add("/nodes", "a canary cannot run on every node, because some must keep the current configuration; choose fewer nodes, or publish the draft")
+		p.Add("/nodes", "a canary (a trial of a draft) cannot run on every node, because some must keep the current configuration; choose fewer nodes, or publish the draft")
 	}
 }
 
@@ -114,7 +114,7 @@ func (b EndCanary) apply(tx *txn) error {
 		return err
 	}
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
-		return apierr.Errorf(apierr.Conflict, "draft %s is not running as a canary", v.ID)
+		return apierr.Errorf(apierr.Conflict, "draft %s is not running as a canary (a trial on some nodes), so there is no canary to end", v.ID)
 	}
 	c := *v.Canary
 	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, tx.Clock

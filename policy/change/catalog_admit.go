@@ -79,12 +79,12 @@ func (b AdmitMember) apply(tx *txn) error {
 	}
 	i := slices.IndexFunc(catalog.Awaiting, func(m policy.AwaitingMember) bool { return m.Zone == b.Zone })
 	if i < 0 {
-		return apierr.Errorf(apierr.NotFound, "%s is not waiting for approval in %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
+		return apierr.Errorf(apierr.NotFound, "zone %s is not waiting for approval in catalog zone %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
 	}
 	m := catalog.Awaiting[i]
 	for name, rule := range tx.ReviewRules.Refs {
 		if slices.Contains(rule.Spec.Kinds, "zone") || slices.Contains(rule.Spec.Kinds, "secondary-zone") {
-			return apierr.Errorf(apierr.Unsafe, "review rule %s covers new zones; create a draft that delegates %s in zone %s, or that adds it to secondaryZones", name, m.Zone, m.Parent)
+			return apierr.Errorf(apierr.Unsafe, `review rule %s covers new zones, so this zone from the catalog cannot be approved directly; create a draft that delegates %s in zone %s, or a draft that adds the zone to "secondaryZones"`, name, m.Zone, m.Parent)
 		}
 	}
 	if !tx.addCatalogMember(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {

@@ -133,7 +133,7 @@ func (tx *txn) dropUnused(zones []policy.SecondaryZoneState, instead string) err
 		if users := servicesInZones(tx.State, zones); len(users) > 1 && tx.Feature >= feature.Codes {
 			use = listUsers(users) + " steer names there"
 		}
-		return apierr.Errorf(apierr.Conflict, "nothing was deleted, because %s; remove that first, or keep the records with %s", use, instead)
+		return apierr.Errorf(apierr.Conflict, "nothing was deleted, because %s; remove that dependency first, or keep the records with %s", use, instead)
 	}
 	for _, f := range zones {
 		tx.dropFetched(f.Zone)
@@ -161,9 +161,9 @@ func (b ApproveCatalog) apply(tx *txn) error {
 	case !ok:
 		return NoSecondary(b.Catalog)
 	case catalog.Hold == "":
-		return apierr.Errorf(apierr.Conflict, "%s has no dropped zones that wait for approval; see meridian zone secondary status", b.Catalog)
+		return apierr.Errorf(apierr.Conflict, "catalog zone %s has no dropped zones that wait for approval to be deleted; see meridian zone secondary status", b.Catalog)
 	case catalog.Last.Serial != b.Serial:
-		return apierr.Errorf(apierr.Stale, "catalog %s is now at serial %d, not %d; review it again", b.Catalog, catalog.Last.Serial, b.Serial)
+		return apierr.Errorf(apierr.Stale, "catalog %s is now at serial %d, not %d as in your approval; review it again to see which zones would be deleted", b.Catalog, catalog.Last.Serial, b.Serial)
 	}
 	var held []policy.SecondaryZoneState
 	for _, f := range tx.catalogMembers(b.Catalog) {

@@ -15,7 +15,7 @@ import (
 // only those in the state.
 func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
 	if isDNSSECDraft(v.Body) {
-		return apierr.Errorf(apierr.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
+		return apierr.Errorf(apierr.Unsafe, "a canary cannot roll keys or unsign a zone, because only some nodes serve a canary and all nodes must agree on the zone's DNSSEC keys; publish the draft without a canary")
 	}
 	return checkCanaryDS(s, changedDS(s, after))
 }
@@ -27,7 +27,7 @@ func checkCanaryDS(s *policy.State, zones []dnszone.Name) error {
 	}
 	for _, zone := range zones {
 		if signing := s.SigningOf(zone.Key()); signing != nil && rollover.Step(signing) != "" {
-			return apierr.Errorf(apierr.Unsafe, "a canary cannot change the DS records of zone %s while its keys are changing; publish that change without one", zone)
+			return apierr.Errorf(apierr.Unsafe, "a canary (a trial of a draft on some nodes) cannot change the DS records of zone %s while its keys are changing; publish that change without a canary", zone)
 		}
 	}
 	return nil

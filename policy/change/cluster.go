@@ -21,7 +21,7 @@ func (b InitCluster) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Conflict, "the cluster exists already, with id %s", tx.Cluster.ID)
 	}
 	if b.Feature > feature.Latest {
-		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Feature, feature.Latest)
+		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d, the highest level that it supports; upgrade this node", b.Feature, feature.Latest)
 	}
 	tx.bumpRevision()
 	tx.Cluster = b.Cluster
@@ -39,11 +39,11 @@ type RaiseFeature struct {
 
 func (b RaiseFeature) apply(tx *txn) error {
 	if b.Level > feature.Latest {
-		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Level, feature.Latest)
+		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d, the highest level that it supports; upgrade this node", b.Level, feature.Latest)
 	}
 	for _, m := range tx.Members.All {
 		if m.Feature < b.Level {
-			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d", m.Node, m.Feature, b.Level)
+			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d can be enabled for the cluster", m.Node, m.Feature, b.Level)
 		}
 	}
 	if tx.Feature < feature.Grants && b.Level >= feature.Grants && grantUsedSecrets(tx.State) {
@@ -71,7 +71,7 @@ type PutMember struct {
 
 func (b PutMember) apply(tx *txn) error {
 	if b.ID == "" || b.Node == "" {
-		return apierr.Errorf(apierr.Invalid, "a member needs an id and a node label")
+		return apierr.Errorf(apierr.Invalid, "a cluster member needs an id and a node label (its name), but one of them is empty")
 	}
 	if tx.Removed.Has(b.ID) {
 		return apierr.Errorf(apierr.Conflict, "member %s was removed from the cluster; to rejoin with a new ID, start it with an empty data directory", b.ID)
@@ -84,7 +84,7 @@ func (b PutMember) apply(tx *txn) error {
 	}
 	for _, m := range tx.Members.All {
 		if b.Agent && m.ID != b.ID && m.Cluster == b.Cluster {
-			return apierr.Errorf(apierr.Conflict, "%s already uses %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
+			return apierr.Errorf(apierr.Conflict, "cluster member %s already uses the address %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
 		}
 		if m.ID != b.ID && m.Node == b.Node {
 			return apierr.Errorf(apierr.Conflict, "node %q is in the cluster already with id %s; remove that member first, or start this node with another label", b.Node, m.ID)

@@ -41,7 +41,7 @@ func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err erro
 		}
 	}
 	if n != 1 {
-		return kind, "", apierr.Errorf(apierr.Invalid, "expected one object, but found %d", n)
+		return kind, "", apierr.Errorf(apierr.Invalid, "expected one object, but found %d; this request must contain exactly one configuration object, such as a pool or a service", n)
 	}
 	return kind, name, nil
 }

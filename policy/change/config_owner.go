@@ -35,7 +35,7 @@ func (tx *txn) warnOfOwners(kind policy.ObjectKind, name string, old, given, nex
 	stored, named, changed := kind.OwnerOf(old), kind.OwnerOf(given), !sameJSON(old, next)
 	tx.warnOfOwner(kind.Text+" "+name, stored, named, changed)
 	if inDocument && changed && stored != nil && *stored == policy.OwnerName(named) { // an edited export names the owner too
-		tx.warnCoded(message.OwnedChanged, "%s %s is managed by %s, which may undo this change unless it comes from there", kind.Text, name, *stored)
+		tx.warnCoded(message.OwnedChanged, "%s %s is managed by %s, which may undo this change unless you also make the change there", kind.Text, name, *stored)
 	}
 	was, ok := old.(*policy.Pool)
 	if !ok {
@@ -73,7 +73,7 @@ func (tx *txn) warnOfOwner(what string, stored, given *string, changed bool) {
 // warnOfKept warns of objects or endpoints that a write omits but does not delete. kept holds their names by owner.
 func (tx *txn) warnOfKept(what string, kept map[string][]string) {
 	for _, owner := range slices.Sorted(maps.Keys(kept)) {
-		tx.warnCoded(message.OwnedKept, "left alone, because managed by %s: %s %s", owner, what, listNames(kept[owner]))
+		tx.warnCoded(message.OwnedKept, "left alone, because managed by %s: %s %s (your change omits them, but that does not delete what has an owner)", owner, what, listNames(kept[owner]))
 	}
 }
 
@@ -95,7 +95,7 @@ func (tx *txn) withoutOwned(kind policy.ObjectKind, names []string) []string {
 		if owner := kind.OwnerOf(object); owner != nil {
 			kept[*owner] = append(kept[*owner], name)
 		} else if len(owners) > 0 {
-			tx.warnCoded(message.OwnedKept, "left alone, because it has endpoints managed by %s: pool %s", listNames(owners), name)
+			tx.warnCoded(message.OwnedKept, "left alone, because it has endpoints managed by %s: pool %s (your document omits this pool, but it is not deleted)", listNames(owners), name)
 		}
 		return len(owners) > 0
 	})

@@ -116,23 +116,23 @@ func (b *PutControl) validate(reason string) error {
 	case strings.ContainsFunc(reason, unicode.IsControl) || !utf8.ValidString(reason):
 		return apierr.Errorf(apierr.Invalid, "the reason must be one line of UTF-8 text without control characters")
 	case b.ExpiresIn < 0:
-		return apierr.Errorf(apierr.Invalid, "expiresIn of %v is in the past", b.ExpiresIn)
+		return apierr.Errorf(apierr.Invalid, `expiresIn of %v is in the past; set "expiresIn" to a positive duration`, b.ExpiresIn)
 	case b.ExpiresIn > maxExpiresIn:
-		return apierr.Errorf(apierr.Invalid, "expiresIn (%v) exceeds the limit of %v; omit it to %s until lifted", b.ExpiresIn, maxExpiresIn, b.Action)
+		return apierr.Errorf(apierr.Invalid, "expiresIn (%v) exceeds the limit of %v; use a shorter time, or omit it to %s until lifted (that is, with no expiry)", b.ExpiresIn, maxExpiresIn, b.Action)
 	case b.StartsIn < 0 || b.StartsIn > maxStartsIn:
 		return apierr.Errorf(apierr.Invalid, "startsIn must be between 0 and %v, not %v", maxStartsIn, b.StartsIn)
 	case b.Action == policy.Share && b.Share == nil:
-		return apierr.Errorf(apierr.Invalid, `set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`)
+		return apierr.Errorf(apierr.Invalid, `the "share" action needs a value for the field "share": set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`)
 	case b.Action != policy.Share && b.Share != nil:
 		return apierr.Errorf(apierr.Invalid, "the key \"share\" applies only to the share action, not to %s", b.Action)
 	case b.Share != nil && (*b.Share < 0 || *b.Share > 100):
-		return apierr.Errorf(apierr.Invalid, "share must be between 0 and 100 percent, not %d", *b.Share)
+		return apierr.Errorf(apierr.Invalid, "share must be between 0 and 100 percent, not %d; it is the percentage of its usual clients that the target keeps", *b.Share)
 	case b.Action == policy.Share && t.Kind == "service":
-		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go; set it on a region, pool or endpoint")
+		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go (a share sends some of a target's clients elsewhere); set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
 		return apierr.Errorf(apierr.Invalid, "only a drain can give way (be ignored when nothing else is available); remove giveWay from this %s", b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
-		return apierr.Errorf(apierr.Invalid, "a %s takes effect immediately; only drains and shares can have a ramp", b.Action)
+		return apierr.Errorf(apierr.Invalid, `a %s takes effect immediately; only drains and shares can have a ramp (a schedule that moves traffic in steps), so remove the "ramp" setting`, b.Action)
 	}
 	return nil
 }
@@ -230,7 +230,7 @@ func (tx *txn) checkTargetExists(target string) error {
 	switch t.Kind {
 	case "region":
 		if tx.Regions.Has(t.Name) {
-			return apierr.Errorf(apierr.NotFound, "%s has no endpoints, so there is nothing to control", target)
+			return apierr.Errorf(apierr.NotFound, "%s has no endpoints, so there is nothing to drain or override", target)
 		}
 		for n := range tx.Regions.All {
 			known = append(known, "region/"+n)
@@ -298,7 +298,7 @@ func (b DeleteControl) apply(tx *txn) error {
 	}
 	c, ok := tx.Controls.Get(b.ID)
 	if !ok {
-		return apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted", b.ID)
+		return apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", b.ID)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err

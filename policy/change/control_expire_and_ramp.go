@@ -14,9 +14,9 @@ import (
 func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	switch {
 	case c.Action != policy.Drain && c.Action != policy.Share:
-		return apierr.Errorf(apierr.Invalid, "%s is a %s and can only be lifted immediately; only drains and shares can be lifted gradually", c.ID, c.Action)
+		return apierr.Errorf(apierr.Invalid, `override %s is a %s and can only be lifted immediately; omit the "over" setting (--over), because only the "drain" and "share" actions can be ended gradually`, c.ID, c.Action)
 	case over < 0 || over > policy.MaxRampOver:
-		return apierr.Errorf(apierr.Invalid, "over must be between 0 and %v, not %v", policy.MaxRampOver, over)
+		return apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) must be between 0 and %v, not %v`, policy.MaxRampOver, over)
 	}
 	if !c.Active() || c.KeptPercent() >= 100 { // the control has no effect yet
 		tx.bumpRevision()
@@ -24,7 +24,7 @@ func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	}
 	r := policy.EvenRamp(c.KeptPercent(), over)
 	if len(r.Steps) > 1 && r.Every < policy.MinRampEvery {
-		return apierr.Errorf(apierr.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*units.Duration(len(r.Steps)-1))
+		return apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) is too short: %v cannot fit %d steps at least %v apart; use %v or more`, over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*units.Duration(len(r.Steps)-1))
 	}
 	r.Done, r.At = len(r.Steps), tx.Clock-int64(r.Every)
 	c.Phase, c.Problem, c.Why, c.Ramp = policy.Returning, "", nil, &r
@@ -43,7 +43,7 @@ type ExpireControls struct{}
 
 func (ExpireControls) apply(tx *txn) error {
 	if len(tx.change.Override) > 0 {
-		return apierr.Errorf(apierr.Invalid, "scheduled starts and expiries cannot override a safety rule; send this change without an override")
+		return apierr.Errorf(apierr.Invalid, "the automatic change that starts scheduled drains and ends expired ones cannot override a safety rule; send this change without an override")
 	}
 	tx.checkPerControl = true
 	var all []policy.Control

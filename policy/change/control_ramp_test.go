@@ -122,7 +122,7 @@ func TestControlsRefused(t *testing.T) {
 		{"must start", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 50, 0)}},
 		{"end at 20; add the final value, 0", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 20)}},
 		{"the time between steps (\"every\") must be between 1s and 24h0m0s, not 0s", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{0}}}},
-		{"over is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Second)}}},
+		{"the \"over\" setting (how long the gradual traffic move takes) is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Second)}}},
 		{`is either {"over"`, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}},
 		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(100), Ramp: ramp(50)}},
 		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},

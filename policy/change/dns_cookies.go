@@ -20,11 +20,11 @@ func (b RollCookies) apply(tx *txn) error {
 		signing = c.Signing
 	}
 	if b.Step != c.Next() || b.From != signing {
-		return apierr.Errorf(apierr.Conflict, "the rollover of the cookie key is at %q with key %q signing, not at %q with %q; another leader has taken this step", c.Next(), signing, b.Step, b.From)
+		return apierr.Errorf(apierr.Conflict, "this step of the DNS cookie key rollover is out of date: the rollover is at step %q with key %q signing, not at step %q with key %q, because another leader has taken this step", c.Next(), signing, b.Step, b.From)
 	}
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {
-			return apierr.Errorf(apierr.Invalid, "a DNS cookie key needs an id of its own, and a secret of 1 to 1024 bytes; %q has %d bytes", b.Key.ID, len(b.Key.Sealed))
+			return apierr.Errorf(apierr.Invalid, "a new DNS cookie key needs an id of its own (not the current key's), and a secret of 1 to 1024 bytes; key %q has a secret of %d bytes", b.Key.ID, len(b.Key.Sealed))
 		}
 	}
 	tx.Cluster.Cookies = c.Step(b.Key, b.Due)

@@ -100,7 +100,7 @@ func (tx *txn) checkChildDS(was, is *dnszone.Zone) error {
 	for _, child := range rollover.ChangedChildren(tx.State, was, is, dnszone.TypeDS) {
 		set := rollover.DSIn(is, child.Name).Data
 		if tx.Feature >= feature.Moves && len(set) == 0 && rollover.ReliesOnDS(tx.State, child.Name, rollover.DSIn(was, child.Name).Data) {
-			tx.warnSigning(child.Name, "it is signed, but its DS records were removed, so resolvers no longer validate it; to add them again, see meridian zone ds")
+			tx.warnSigning(child.Name, "this zone is signed, but its DS records were removed from the parent zone, so resolvers no longer validate it; to add them again, see meridian zone ds")
 		}
 		err := rollover.CheckChild(tx.State, child, set)
 		if err != nil && tx.isRestore {

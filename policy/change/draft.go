@@ -97,7 +97,7 @@ func (b PutDraft) apply(tx *txn) error {
 			return err
 		}
 		if old.Canary != nil && old.Canary.State == policy.CanaryRunning {
-			return apierr.Errorf(apierr.Conflict, "draft %s is running as a canary on %s; end the canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
+			return apierr.Errorf(apierr.Conflict, "draft %s is running as a canary on %s, so it cannot be changed during that trial; end the canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
 		}
 	} else {
 		v.ID = fmt.Sprintf("d%d", tx.Index)
@@ -238,7 +238,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	changedByDraft := map[string]bool{}
 	list, omitted := auditEdits(tx.base, after)
 	if omitted > 0 {
-		return apierr.Errorf(apierr.Stale, "draft %s changes %d objects and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
+		return apierr.Errorf(apierr.Stale, "draft %s changes %d objects, too many to check for conflicts, and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
 	for _, e := range list {
 		changedByDraft[e.ID()] = true

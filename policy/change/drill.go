@@ -88,7 +88,7 @@ func (b StartDrill) apply(tx *txn) error {
 		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: o.Spec.Compile(),
 	}
 	if tx.Drills.Has(r.ID) {
-		return apierr.Errorf(apierr.Conflict, "a change can start only one drill")
+		return apierr.Errorf(apierr.Conflict, "a change can start only one drill; start each drill in a request of its own")
 	}
 	if r.Practice {
 		for i := range r.Steps {
@@ -113,7 +113,7 @@ func (b StartDrill) apply(tx *txn) error {
 		code, problem := drill.WindowsText(&r.Plan, tx.Clock)
 		switch {
 		case tx.Clock-b.Due > missedAfter:
-			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "the cluster had no leader when the run was due, %v ago", time.Duration(tx.Clock-b.Due).Round(time.Second))
+			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "the cluster had no leader when the run was due, %v ago, so this scheduled drill was skipped", time.Duration(tx.Clock-b.Due).Round(time.Second))
 		case code == "" && !busy.Empty():
 			code, problem = drill.CodeBusy, busy
 		}
@@ -147,11 +147,11 @@ func (b StepDrill) apply(tx *txn) error {
 		return err
 	}
 	if r.Seq != b.Seq {
-		return apierr.Errorf(apierr.Stale, "drill %s has already advanced to step %d (expected %d)", b.ID, r.Seq, b.Seq)
+		return apierr.Errorf(apierr.Stale, "drill %s has already advanced to step %d (expected %d), so this request to advance it is out of date", b.ID, r.Seq, b.Seq)
 	}
 	move, ok := drill.Next(tx.State, r, tx.Clock)
 	if !ok {
-		return apierr.Errorf(apierr.Conflict, "the drill %s has nothing to do now", b.ID)
+		return apierr.Errorf(apierr.Conflict, "the drill %s has nothing to do now, so it cannot be advanced to its next step yet", b.ID)
 	}
 	return tx.applyDrillTransition(r, move)
 }
@@ -302,7 +302,7 @@ func (b PutReport) apply(tx *txn) error {
 	}
 	v := b.Report
 	if v.ID == "" || tx.Reports.Has(v.ID) {
-		return apierr.Errorf(apierr.Conflict, "there is a report %q already", v.ID)
+		return apierr.Errorf(apierr.Conflict, "cannot store the drill or failover report: its ID is empty, or there is a report %q already", v.ID)
 	}
 	if text, err := json.Marshal(v); err != nil || len(text) > policy.MaxReportSize {
 		return apierr.Errorf(apierr.Invalid, "the report has %d bytes; the limit is %d", len(text), policy.MaxReportSize)
@@ -310,7 +310,7 @@ func (b PutReport) apply(tx *txn) error {
 	if v.Drill != "" {
 		r, ok := tx.Drills.Get(v.Drill)
 		if !ok || !r.Ended() {
-			return apierr.Errorf(apierr.Conflict, "drill %s is still running or does not exist", v.Drill)
+			return apierr.Errorf(apierr.Conflict, "cannot store the drill's report, because drill %s is still running or does not exist", v.Drill)
 		}
 		r.Reported = true
 		tx.Drills.Set(r.ID, r)

@@ -34,13 +34,13 @@ func (tx *txn) checkFlattened() error {
 	steered, outside := tx.SteeredBy(hosts...), map[dnszone.Name]bool{}
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, at func() string) {
 		if s := steered[e.Hostname]; s != "" {
-			p.Add(at(), "%s flattens %s, which service %s steers; let that service steer this name too (names: [...]), or use its pools in the tree, because a steered name has no fixed addresses to copy", id, e.Hostname, s)
+			p.Add(at(), "%s flattens %s, which service %s steers; let that service steer this name too (names: [...]), or use its pools in your steering tree, because flattening copies a hostname's addresses and a steered name has no fixed ones", id, e.Hostname, s)
 		} else if n := tx.ExternalName(e.Hostname); n != "" && tx.Feature >= feature.Roles {
 			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
 				p.Add(at(), "%s flattens %s (answers with its addresses), which exceeds the limit of %d hostnames to resolve; give some endpoints addresses instead of a hostname, or omit resolve to return a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
 		} else if _, err := tx.Flatten(e.Hostname); err != nil && !tx.AwaitsPrimary(e.Hostname) {
-			p.Add(at(), "%s flattens %s, but %v; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, err)
+			p.Add(at(), "%s flattens %s (answers with its addresses), but %v; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, err)
 		}
 	})
 	return p.Err("the configuration conflicts with the zones")
@@ -69,11 +69,11 @@ func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 			change(after)
 		}
 		if _, err := after.Flatten(e.Hostname); err != nil {
-			p.Add("", "%s flattens %s, but after this change %v; keep the records of that hostname, or change the endpoint first", id, e.Hostname, err)
+			p.Add("", "%s flattens %s (answers with its addresses), but after this change %v; keep the records of that hostname, or change the endpoint first", id, e.Hostname, err)
 		}
 	})
 	if len(p) == 0 {
 		return nil
 	}
-	return apierr.New(apierr.Conflict, message.Sprintf("endpoints get their addresses from these records; change the endpoints first"), p...)
+	return apierr.New(apierr.Conflict, message.Sprintf("cannot change or delete this zone, because endpoints get their addresses from these records; change the endpoints first"), p...)
 }

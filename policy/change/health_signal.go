@@ -37,7 +37,7 @@ func (b PutSignal) apply(tx *txn) error {
 	tx.Signals.Set(v.Name, v)
 	tx.outcome.Revision = tx.Revision
 	if !tx.signalIsUsed(v.Name) {
-		tx.warnf("no monitor uses signal %s yet (monitors: [{name: ..., signal: {name: %s}}])", v.Name, v.Name)
+		tx.warnf("no monitor uses signal %s yet, so it does not affect endpoint health; to use it, add a monitor (monitors: [{name: ..., signal: {name: %s}}])", v.Name, v.Name)
 	}
 	return nil
 }

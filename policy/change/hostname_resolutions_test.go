@@ -28,7 +28,7 @@ func TestFlattenExternalHostnames(t *testing.T) {
 			t.Errorf("at level %d there are %v to resolve (%v)", level, names, must)
 		}
 		if level == feature.Restore {
-			cl.reject(apierr.Invalid, "flattens db.example.org, but db.example.org is not in any hosted zone; give the endpoint addresses instead", put.Body)
+			cl.reject(apierr.Invalid, "flattens db.example.org (answers with its addresses), but db.example.org is not in any hosted zone; give the endpoint addresses instead", put.Body)
 			if err := CheckProposal(cl.s, put.Body); err == nil || !strings.Contains(err.Error(), "to flatten db.example.net, which no zone here holds, needs feature level 9 on every node, but ns1 supports only level 8; upgrade") {
 				t.Error(err)
 			}
@@ -43,7 +43,7 @@ func TestFlattenExternalHostnames(t *testing.T) {
 	if names, _ := Unresolved(cl.s, put); len(names) != 0 {
 		t.Errorf("what is there already is waited for: %v", names)
 	}
-	cl.reject(apierr.Conflict, "endpoint/p/lb flattens db.example.org, but after this change the zone example.org has no db.example.org", PutZone{zone(t, "example.org")})
+	cl.reject(apierr.Conflict, "endpoint/p/lb flattens db.example.org (answers with its addresses), but after this change the zone example.org has no db.example.org", PutZone{zone(t, "example.org")})
 	cl.accept(PutZone{zone(t, "example.org", "db.example.org A")})
 	cl.s.Resolutions.Delete(name("db.example.org").Key())
 	cl.reject(apierr.Conflict, "but after this change db.example.org is not in any hosted zone, and the vantages have not resolved it yet", DeleteZone{name("example.org")})

@@ -74,7 +74,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 		subject, err := policy.ParseLatencySubject(m.Subject)
 		switch {
 		case m.Subject == "":
-			p.Add(at, "set exactly one of client (a network), country or asn")
+			p.Add(at, "a latency measurement must say which clients it is for: set exactly one of client (a network), country or asn")
 		case err != nil:
 			p.Add(at, "%v", err)
 		}
@@ -88,7 +88,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 			continue
 		}
 		if j, ok := seen[place{key, m.Region}]; ok {
-			p.Add(at, "%s and region %q are in /measurements/%d already; send one measurement for each client group and region", key, m.Region, j)
+			p.Add(at, "%s and region %q are in /measurements/%d already, earlier in this request; send one measurement for each client group and region", key, m.Region, j)
 			continue
 		}
 		seen[place{key, m.Region}] = i
@@ -170,10 +170,10 @@ func (b PutLoad) apply(tx *txn) error {
 		if err != nil {
 			p.Add(at+"/target", "%v", err)
 		} else if j, ok := seen[target]; ok {
-			p.Add(at+"/target", "%s is in /loads/%d already", target, j)
+			p.Add(at+"/target", "%s is in /loads/%d already, earlier in this request; send one load value for each target", target, j)
 		}
 		if l.Value == nil {
-			p.Add(at+"/value", "the value is missing")
+			p.Add(at+"/value", `the value is missing; set the field "value" to the target's current load`)
 		} else if err := policy.CheckLoad(*l.Value); err != nil {
 			p.Add(at+"/value", "%v", err)
 		}
@@ -216,7 +216,7 @@ func (tx *txn) loadTarget(id string) (string, error) {
 func checkCount(p *apierr.Problems, at string, n int) {
 	switch {
 	case n == 0:
-		p.Add(at, "the list is empty")
+		p.Add(at, "the list is empty; send at least one measurement")
 	case n > MaxMeasured:
 		p.Add(at, "the list has %d items; the limit is %d per request, so send them in several requests", n, MaxMeasured)
 	}

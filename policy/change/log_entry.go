@@ -132,14 +132,14 @@ func decodeKinds(b []byte, only map[string]bool) (Change, error) {
 // parseEnvelope splits an encoded change into its header and its undecoded body.
 func parseEnvelope(b []byte) (e Entry, err error) {
 	if len(b) == 0 || b[0] != entryFormat {
-		return e, apierr.Errorf(apierr.Unsupported, "a change in a format this version does not know; upgrade this node")
+		return e, apierr.Errorf(apierr.Unsupported, "the Raft log has a change in a format this version does not know; upgrade this node")
 	}
 	n, used := binary.Uvarint(b[1:])
 	if used <= 0 || n > uint64(len(b)-1-used) {
-		return e, apierr.Errorf(apierr.Unsupported, "a change with a broken header")
+		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header in the Raft log")
 	}
 	if err := json.Unmarshal(b[1+used:1+used+int(n)], &e.head); err != nil {
-		return e, apierr.Errorf(apierr.Unsupported, "a change with a broken header: %v", err)
+		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header in the Raft log: %v", err)
 	}
 	e.body = b[1+used+int(n):]
 	return e, nil
@@ -150,14 +150,14 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
 	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax}
 	if only != nil && !only[h.Kind] {
-		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q where none can be", h.Kind)
+		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is nested inside another change that cannot contain this kind", h.Kind)
 	}
 	for _, k := range kinds {
 		if k.name != h.Kind {
 			continue
 		}
 		if h.Version != k.version {
-			return c, apierr.Errorf(apierr.Unsupported, "change %s in version %d; this node knows version %d: upgrade it", h.Kind, h.Version, k.version)
+			return c, apierr.Errorf(apierr.Unsupported, "the Raft log has a change of kind %s in version %d, but this node knows version %d of that kind; upgrade this node", h.Kind, h.Version, k.version)
 		}
 		c.Body = k.empty()
 		var err error
@@ -167,7 +167,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 			err = unmarshalBody(e.body, c.Body)
 		}
 		if err != nil {
-			return c, apierr.Errorf(apierr.Unsupported, "change %s has a broken body: %v", h.Kind, err)
+			return c, apierr.Errorf(apierr.Unsupported, "cannot decode a Raft log entry: change %s has a broken body: %v", h.Kind, err)
 		}
 		return c, nil
 	}

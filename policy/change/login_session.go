@@ -20,7 +20,7 @@ func (b PutSession) apply(tx *txn) error {
 	s := b.Session
 	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
 	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
-		return apierr.Errorf(apierr.Invalid, "a session needs a hash of 32 bytes in hex that no other session has; log in again")
+		return apierr.Errorf(apierr.Invalid, "cannot create the login session, because its ID is already in use or is not a hash of 32 bytes in hex; log in again")
 	}
 	if err := tx.CheckSession(s); err != nil {
 		return err

@@ -19,7 +19,7 @@ func (b PutNotified) apply(tx *txn) error {
 		return err
 	}
 	if len(b.Upto) > policy.MaxReceivers {
-		return apierr.Errorf(apierr.Invalid, "%d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
+		return apierr.Errorf(apierr.Invalid, "cannot record the delivery progress of notifications: there are %d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Upto)) {
 		if was, _ := tx.Notified.Get(name); tx.Receivers.Has(name) && b.Upto[name] > was {
@@ -59,7 +59,7 @@ func (b PutIncidents) apply(tx *txn) error {
 		return err
 	}
 	if len(b.Keys) > policy.MaxIncidents {
-		return apierr.Errorf(apierr.Invalid, "%d incidents; the limit is %d", len(b.Keys), policy.MaxIncidents)
+		return apierr.Errorf(apierr.Invalid, "cannot record the open incidents of a notification receiver: there are %d incidents; the limit is %d", len(b.Keys), policy.MaxIncidents)
 	}
 	switch {
 	case len(b.Keys) == 0:

@@ -66,11 +66,11 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 		list.AddCoded(message.InUse, first[object], "%s is in use by %s; remove those references first", object, text)
 	}
 	if n := len(deleted) - maxObjectsListed; n > 0 {
-		list.AddCoded(message.InUse, "", "and %d more in use", n)
+		list.AddCoded(message.InUse, "", "and %d more in use; those objects cannot be deleted either", n)
 	}
 	list = append(list, others[:min(len(others), maxObjectsListed)]...)
 	if len(others) > maxObjectsListed {
-		list.Add("", "there are more errors, which may follow from these")
+		list.Add("", "there are more errors, which are not shown and may be caused by the ones listed here")
 	}
 	return apierr.New(apierr.Invalid, message.Constant("cannot delete objects that are still in use"), list...).WithCode(message.InUse)
 }

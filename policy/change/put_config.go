@@ -94,7 +94,7 @@ func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) 
 		}
 		if keep[n] {
 			var p apierr.Problems
-			p.Add(fmt.Sprintf("/%s/%d", kind.List, len(keep)), "%s %q is there twice", kind.Name, n)
+			p.Add(fmt.Sprintf("/%s/%d", kind.List, len(keep)), "%s %q is there twice in the configuration; remove or rename one of them", kind.Name, n)
 			return 0, p.Err("the configuration is not valid")
 		}
 		keep[n] = true

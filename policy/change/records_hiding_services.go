@@ -25,11 +25,11 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 	for _, o := range list {
 		switch scope := "service/" + o.Name.String(); {
 		case update && o.Cut():
-			return refused.errorf("NS and DNAME records at %s decide whether service %s answers; change them through the API", o.At, o.Service)
+			return refused.errorf("a dynamic update cannot change the NS and DNAME records at %s, because they decide whether service %s answers; change them through the API", o.At, o.Service)
 		case update:
-			return refused.errorf("%s records at %s bypass service %s; change them through the API, or add an endpoint to the service", zonefile.TypeString(o.Type), o.At, o.Service)
+			return refused.errorf("%s records at %s bypass service %s (clients that use them are not steered), so a dynamic update cannot change them; change them through the API, or add an endpoint to the service", zonefile.TypeString(o.Type), o.At, o.Service)
 		case !tx.change.Scopes.Allow(before, scope):
-			return apierr.Errorf(apierr.Forbidden, "this needs the scope %s, because after it %s; ask an admin to grant it or to make the change", scope, o)
+			return apierr.Errorf(apierr.Forbidden, "this needs the scope %s, because after this change %s; ask an admin to grant the scope or to make the change", scope, o)
 		}
 	}
 	diversions := impact.Diversions(before, tx.State)
@@ -52,7 +52,7 @@ func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
 			return g.Match != policy.GrantName && g.Match != policy.GrantACME && whole.Under(g.Name)
 		})
 		if slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Name.Under(whole) && !key.Allows(r.Name, r.Type) }) {
-			return refused.errorf("%s; to allow that, give key %s a grant for the updated names alone", d, b.Key)
+			return refused.errorf("%s; to allow that, give key %s a grant for the updated names alone (a permission that lists those names, not a whole zone or wildcard)", d, b.Key)
 		}
 		return nil
 	}

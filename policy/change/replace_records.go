@@ -114,8 +114,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			types := tx.replaceableTypes(&services[i], n, z)
 			for _, typ := range types {
 				if services[i].Inside != nil && !tx.answersOutside(&services[i], typ) {
-					return apierr.Errorf(apierr.Invalid, "service %s has no outside answer to replace the %s records of %s, so outside clients would lose them; "+
-						"put their data in a pool, and use that pool under the service's steer", services[i].ID(), zonefile.TypeString(typ), n)
+					return apierr.Errorf(apierr.Invalid, `service %s has no outside answer (for clients not in inside.sources) to replace the %s records of %s, so outside clients would lose them; put their data in a pool, and use that pool in the service's "steer" section`, services[i].ID(), zonefile.TypeString(typ), n)
 				}
 				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
 			}

@@ -230,10 +230,10 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 		tx.Controls.Set(c.ID, c)
 		if err := safety.Evaluate(before, tx.State, safety.Options{Actor: c.Actor, Alone: true}).Err(safety.Options{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
 			tx.Controls = before.Controls
-			tx.warnf("%s is not restored: %v", what, err)
+			tx.warnf("%s is not restored from the backup: %v", what, err)
 			continue
 		}
-		tx.outcome.Warn(message.Coded(message.ControlBack, "%s comes back, as control/%s: lift it if it is over", what, c.ID))
+		tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contains a traffic override, so %s comes back, as control/%s: lift it if it is over", what, c.ID))
 	}
 }
 

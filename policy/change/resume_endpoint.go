@@ -45,9 +45,9 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 	}
 	switch {
 	case manual == 0:
-		return apierr.Errorf(apierr.Conflict, "%s recovers automatically, because none of its monitors has resume: manual; to lift a drain, use undrain", b.Endpoint)
+		return apierr.Errorf(apierr.Conflict, "%s recovers automatically, because none of its monitors has resume: manual, so there is nothing to resume; if it is drained, use meridian undrain", b.Endpoint)
 	case down == 0:
-		return apierr.Errorf(apierr.Conflict, "%s is not held down by a monitor with resume: manual; there is nothing to resume", b.Endpoint)
+		return apierr.Errorf(apierr.Conflict, "%s is not held down by a monitor with resume: manual (which keeps a failed endpoint down until an operator resumes it); there is nothing to resume", b.Endpoint)
 	}
 	tx.bumpRevision()
 	return nil

@@ -80,7 +80,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		if need := o.Spec.Needed(); len(have) < need {
 			if tx.isRestore {
 				if !slices.Contains(tx.change.Override, name) {
-					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, otherPeople(need), covered)))
+					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft, so nobody can approve this restore; it can proceed only by overriding the rule", name, otherPeople(need), covered)))
 				}
 				continue
 			}

@@ -97,7 +97,7 @@ func TestGate(t *testing.T) {
 	cl.rejectChange(apierr.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change; turn it on first`, changeBy("ann", noon, drain("pool/us")))
 	cl.acceptChange(changeBy("ann", noon, drain("region/eu"))) // outside the rule's targets
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
-	cl.rejectChange(apierr.Unsafe, "requires two people, but ann also turned on switch window; someone else must change controls on pool/us, or turn on the switch", changeBy("ann", noon, drain("pool/us")))
+	cl.rejectChange(apierr.Unsafe, "requires two people, but ann also turned on switch window; someone else must either change the overrides (such as drains) on pool/us, or be the one who turns on the switch", changeBy("ann", noon, drain("pool/us")))
 	made := cl.acceptChange(changeBy("bob", noon, drain("pool/us"))).Made
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
 	cl.rejectChange(apierr.Unsafe, "it on first", changeBy("bob", noon, DeleteControl{ID: made}))

@@ -155,7 +155,7 @@ func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered ste
 func (tx *txn) finishTransfer(f *policy.SecondaryZoneState, step Fetch, steered steeredNameFunc) {
 	z := tx.assembleZone(step)
 	if z == nil || z.Owners.Sum() != step.Sum || z.SOA() == nil {
-		f.Problem, f.Why = tx.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while it was replicated; it will be repeated"))
+		f.Problem, f.Why = tx.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while the zone was being replicated to the cluster's nodes; it will be repeated"))
 		return
 	}
 	old, existed := tx.Zones.Get(f.Zone.Key())
@@ -205,14 +205,12 @@ func fallingSerialText(s *policy.State, zone dnszone.Name, serial uint32) (_ mes
 	if s.Feature < feature.Secondaries || !e.Transferred() || f.Full || dnszone.SerialAfter(serial, e.Serial) {
 		return message.Text{}, false
 	}
-	return message.Coded("signed-serial-falls", "serial %d is signed, and Meridian's secondaries already have %d and would ignore it, so it is not served; "+
-		"raise the serial at the primary past that before you publish a DS record, or accept it with meridian zone secondary refresh --full", serial, e.Serial), true
+	return message.Coded("signed-serial-falls", "serial %d is signed and is not served, because Meridian's secondaries already have %d and would ignore it; raise the primary's serial above theirs before you publish a DS record, or run meridian zone secondary refresh --full", serial, e.Serial), true
 }
 
 // blockedText explains that a signed version of a zone is not served because the zone has a steered name.
 func blockedText(serial uint32, steered dnszone.Name) message.Text {
-	return message.Coded("signed-and-steered", "serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
-		"delete the service, or take over signing with meridian zone sign, before you publish a DS record", serial, steered)
+	return message.Coded("signed-and-steered", "serial %d is signed by the primary and is not served, because its signatures cannot cover the steered name %s; before you publish a DS record, delete that name's service, or take over signing with meridian zone sign", serial, steered)
 }
 
 // steeredNameFunc returns a steered name that is in a zone, or would be once the zone is transferred. It returns "" if

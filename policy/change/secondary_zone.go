@@ -188,8 +188,7 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 		key := f.Zone.Key()
 		if z, ok := tx.Zones.Get(key); ok {
 			if tx.Presigned(z) && f.Last != nil && !tx.isRestore {
-				return apierr.Errorf(apierr.Conflict, "zone %s is signed by its primary and would be served unsigned without it; "+
-					"take over signing first (meridian zone sign --help), or delete it with meridian zone secondary remove", f.Zone)
+				return apierr.Errorf(apierr.Conflict, "zone %s is signed by its primary and would be served unsigned once it is no longer a secondary zone; take over signing first (meridian zone sign --help), or delete the zone with meridian zone secondary remove", f.Zone)
 			}
 			if kept = append(kept, f.Zone); f.Catalog != "" && !f.Held {
 				tx.Released.Set(key, f.Catalog)

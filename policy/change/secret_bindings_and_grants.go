@@ -56,13 +56,13 @@ func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	var p apierr.Problems
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret && !impact.Allows(b, u) && len(p) < maxProblems {
-			p.Add("", "it is used by %s", u)
+			p.Add("", "the secret is used by %s, which the new binding does not allow", u)
 		}
 	}
 	if len(p) == 0 {
 		return nil
 	}
-	refusal := apierr.Errorf(apierr.Conflict, "the binding excludes current uses of secret %s, which would stop working; add them to the binding, or remove those uses first", secret)
+	refusal := apierr.Errorf(apierr.Conflict, "the binding excludes current uses of secret %s, which would stop working; add them to the binding (the list of the secret's allowed uses), or remove those uses first", secret)
 	refusal.Problems = p
 	return refusal
 }
@@ -134,7 +134,7 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 	case u.Purpose == impact.OIDC:
 		for _, other := range impact.Uses(tx.State) {
 			if other.Secret == u.Secret && other.Purpose != impact.OIDC {
-				return apierr.Errorf(apierr.Conflict, "secret %s is used by %s, and the OIDC client secret must serve nothing else; store it under another name", u.Secret, other.Object)
+				return apierr.Errorf(apierr.Conflict, "secret %s is used by %s, and the OIDC client secret must serve nothing else; store the OIDC client secret under another name", u.Secret, other.Object)
 			}
 		}
 	case u.Secret == impact.OIDCSecret(tx.State) && u.Via == "":
@@ -144,7 +144,7 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 			u.Secret, u, impact.Scope(u.Secret))
 	}
 	if !impact.Allows(secret.Binding, u) {
-		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; an admin can replace the binding with meridian secret bind %s", u.Secret, u, u.Secret)
+		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; an admin can replace the binding (the list of the secret's allowed uses) with meridian secret bind %s", u.Secret, u, u.Secret)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (b StepShedding) apply(tx *txn) error {
 	}
 	for _, e := range b.Set {
 		if !(e.Share >= 0 && e.Share <= policy.MaxShedShare) {
-			return apierr.Errorf(apierr.Invalid, "%s cannot shed a share of %v; the range is 0 to %v", e.Target, e.Share, policy.MaxShedShare)
+			return apierr.Errorf(apierr.Invalid, "%s cannot shed a share of %v (the fraction of its clients that is sent elsewhere to reduce its load); the range is 0 to %v", e.Target, e.Share, policy.MaxShedShare)
 		}
 		if tx.IDs.Has(e.Target) { // otherwise it was deleted meanwhile
 			tx.Sheds.Set(e.Target, e)

@@ -50,7 +50,7 @@ func (b *StageChunk) UnmarshalBinary(in []byte) error {
 
 func (b StageChunk) apply(tx *txn) error {
 	if !utf8.ValidString(b.ID) { // no node makes such an ID, and the state could not be read back with it
-		return apierr.Errorf(apierr.Invalid, "the ID %q of a staged write is not UTF-8 text", b.ID)
+		return apierr.Errorf(apierr.Invalid, "the ID %q of a staged write (a large change that is replicated in chunks) is not UTF-8 text", b.ID)
 	}
 	total, stale := 0, ""
 	for id, s := range tx.Staged.All {
@@ -66,14 +66,14 @@ func (b StageChunk) apply(tx *txn) error {
 		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
-		return apierr.Errorf(apierr.Invalid, "large changes in progress hold %d bytes; those and %d more are over the limit of %d, so try again when they have finished", total, len(b.Data), MaxStaged)
+		return apierr.Errorf(apierr.Invalid, "large changes in progress hold %d bytes, and together with this change's %d bytes they are over the limit of %d; try again when they have finished", total, len(b.Data), MaxStaged)
 	}
 	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {
 		s, ok = policy.StagedWrite{ID: b.ID}, true
 	}
 	if !ok || b.Seq != len(s.Chunks) {
-		return apierr.Errorf(apierr.Conflict, "chunk %d of the staged write %q came when %d were there; start the write again", b.Seq, b.ID, len(s.Chunks))
+		return apierr.Errorf(apierr.Conflict, "chunk %d of the staged write %q (a large change that is replicated in chunks) arrived out of order, after %d chunks; start the write again", b.Seq, b.ID, len(s.Chunks))
 	}
 	tx.Staged.Set(b.ID, s.Append(b.Data, tx.Clock))
 	return nil
@@ -89,18 +89,18 @@ type CommitStaged struct {
 func (b CommitStaged) apply(tx *txn) error {
 	s, ok := tx.Staged.Get(b.ID)
 	if !ok || len(s.Chunks) != b.Chunks {
-		return apierr.Errorf(apierr.Conflict, "the staged write %q is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
+		return apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
 	}
 	data := bytes.Join(s.Chunks, nil)
 	if sum := sha256.Sum256(data); !bytes.Equal(sum[:], b.SHA256) {
-		return apierr.Errorf(apierr.Conflict, "the staged write %q does not have the checksum it was sent with; start the write again", b.ID)
+		return apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) does not have the checksum it was sent with; start the write again", b.ID)
 	}
 	c, err := Decode(data)
 	if err != nil {
 		return err
 	}
 	if _, nested := c.Body.(*CommitStaged); nested {
-		return apierr.Errorf(apierr.Invalid, "a staged write that commits a staged write")
+		return apierr.Errorf(apierr.Invalid, "a staged write (a large change that is replicated in chunks) cannot contain the command that commits another staged write")
 	}
 	tx.Staged.Delete(b.ID)
 	*tx.effectiveBody = c.Body

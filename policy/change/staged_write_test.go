@@ -72,7 +72,7 @@ func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
 func TestStagingRefuses(t *testing.T) {
 	cl := startCluster(t)
 	chunk := func(seq int, data string) StageChunk { return StageChunk{"s", seq, []byte(data)} }
-	cl.reject(apierr.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
+	cl.reject(apierr.Conflict, `chunk 1 of the staged write "s" (a large change that is replicated in chunks) arrived out of order, after 0 chunks; start the write again`, chunk(1, "b"))
 	cl.accept(chunk(0, "a"))
 	cl.accept(chunk(1, "b"))
 	cl.reject(apierr.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
@@ -86,7 +86,7 @@ func TestStagingRefuses(t *testing.T) {
 	cl.reject(apierr.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
 	// A staged write cannot hold a commit.
 	inner := stage(cl, "inner", drain("region/us"), 64)
-	cl.rejectChange(apierr.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(cl, "outer", inner, 64)})
+	cl.rejectChange(apierr.Invalid, "cannot contain the command that commits another staged write", Change{Reason: "x", Body: stage(cl, "outer", inner, 64)})
 	// A staged body that this version cannot decode stops the node, as it would unstaged.
 	cl.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))

@@ -60,7 +60,7 @@ var tables = func() []policy.Table {
 // readRow decodes one row of a table into s.
 func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	if t.Tag() == arrivalTag && string(bytes.TrimSpace(value)) == "null" {
-		return errors.New("a transfer has no zone")
+		return errors.New("the saved cluster state is damaged: its record of an incoming zone transfer has no zone")
 	}
 	if err := t.Read(s, key, value); err != nil {
 		return err
@@ -71,7 +71,7 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	case auditTag: // its bytes are hashed, so encoding must not change them
 		r, _ := s.Audit.Get(key)
 		if written, err := json.Marshal(r.Entry); err != nil || !bytes.Equal(written, r.Entry) {
-			return errors.New("an audit entry is missing or reformatted")
+			return errors.New("the saved cluster state is damaged: an audit entry is missing or reformatted")
 		}
 	}
 	return nil
@@ -164,7 +164,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 	r := bufio.NewReaderSize(in, 1<<16)
 	magic := make([]byte, len(stateMagic))
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != stateMagic {
-		return nil, apierr.Errorf(apierr.Unsupported, "not a state of Meridian, or of a later version")
+		return nil, apierr.Errorf(apierr.Unsupported, "this data is not a saved Meridian cluster state, or a later version of Meridian wrote it in a format that this version cannot read")
 	}
 	s := policy.NewState()
 	var zone *dnszone.Zone
@@ -224,7 +224,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 		default:
 			i := slices.IndexFunc(tables, func(t policy.Table) bool { return t.Tag() == tag })
 			if i < 0 {
-				return nil, apierr.Errorf(apierr.Unsupported, "a state with a table %q that this version does not know; upgrade this node", tag)
+				return nil, apierr.Errorf(apierr.Unsupported, "the saved cluster state has a table %q that this version does not know; upgrade this node", tag)
 			}
 			err = readRow(s, tables[i], key, value)
 		}

@@ -117,19 +117,19 @@ func FindTSIGKey(s *policy.State, name dnszone.Name) (policy.TSIGKey, error) {
 func (tx *txn) putTSIGKey(k policy.TSIGKey) error {
 	var p apierr.Problems
 	if !k.Name.Valid() || k.Name == dnszone.Root {
-		p.Add("/name", "a key needs a name")
+		p.Add("/name", "a TSIG key needs a name")
 	}
 	if !slices.Contains(policy.TSIGAlgorithms, k.Algorithm) {
-		p.Add("/algorithm", "%.40q is not supported; use one of %s", k.Algorithm, strings.Join(policy.TSIGAlgorithms, ", "))
+		p.Add("/algorithm", "the TSIG algorithm %.40q is not supported; use one of %s", k.Algorithm, strings.Join(policy.TSIGAlgorithms, ", "))
 	}
 	if len(k.Sealed) == 0 {
-		p.Add("/secret", "a key needs a secret")
+		p.Add("/secret", "a TSIG key needs a secret")
 	}
 	if len(k.Grants) > policy.MaxGrants {
-		p.Add("/grants", "the key has %d grants; the limit is %d", len(k.Grants), policy.MaxGrants)
+		p.Add("/grants", "the TSIG key has %d grants (rules for which records it may update); the limit is %d", len(k.Grants), policy.MaxGrants)
 	}
 	if k.Rate < 0 || k.Rate > policy.MaxUpdateRate {
-		p.Add("/updatesPerMinute", "%d must be between 1 and %d", k.Rate, policy.MaxUpdateRate)
+		p.Add("/updatesPerMinute", "the TSIG key's limit of %d updates per minute must be between 1 and %d", k.Rate, policy.MaxUpdateRate)
 	}
 	if err := p.Err("the TSIG key is not valid"); err != nil {
 		return err

@@ -127,7 +127,7 @@ func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 	reseal := func(name string, sealed []byte) ([]byte, error) {
 		value, err := b.Open(name, sealed)
 		if err != nil {
-			return nil, message.Errorf("a passphrase-protected backup must decrypt every credential: %w", err)
+			return nil, message.Errorf("cannot create the backup: each stored credential must be decrypted to re-encrypt it with your passphrase, and one could not be: %w", err)
 		}
 		return key.Seal(name, value), nil
 	}

@@ -120,13 +120,13 @@ func (b EditZone) checkFields(p *apierr.Problems, at string, name dnszone.Name, 
 	}
 	switch {
 	case wantData && len(data) == 0:
-		p.Add(at+"/records", "there are no records")
+		p.Add(at+"/records", `there are no records in the field "records", but this operation needs at least one`)
 	case !wantData && len(data) > 0:
-		p.Add(at+"/records", "records are not allowed here")
+		p.Add(at+"/records", `records are not allowed here, because this operation takes no record data; remove the field "records"`)
 	}
 	for j, d := range data {
 		if len(d) > dnszone.MaxRDataLength {
-			p.Add(fmt.Sprintf("%s/records/%d", at, j), "a record of %d bytes; the limit is %d", len(d), dnszone.MaxRDataLength)
+			p.Add(fmt.Sprintf("%s/records/%d", at, j), "the record's data has %d bytes; the limit is %d", len(d), dnszone.MaxRDataLength)
 		}
 	}
 }

@@ -122,7 +122,7 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 	cl := newTestCluster(t)
 	cl.accept(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
 	for target, fragment := range map[string]string{
-		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, but lb.example.org is not in any hosted zone; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME",
+		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org (answers with its addresses), but lb.example.org is not in any hosted zone; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME",
 		"none.example.com": "the zone example.com has no none.example.com",
 		"note.example.com": "note.example.com has neither A nor AAAA records",
 		"example.com":      "endpoint/p/lb flattens example.com, which service example.com steers; let that service steer this name too",
@@ -130,7 +130,7 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 		cl.reject(apierr.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}
 	cl.accept(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
-	cl.reject(apierr.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
+	cl.reject(apierr.Conflict, "endpoint/p/lb flattens lb.example.com (answers with its addresses), but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
 	cl.reject(apierr.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
 	cl.reject(apierr.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
 	cl.reject(apierr.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})

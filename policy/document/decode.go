@@ -243,7 +243,7 @@ func (d *decoder) decodeFields(n *yaml.Node, at string, fields []field, depth in
 		at := at + "/" + escapePointerToken(key.Value)
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value })
 		if i < 0 && depth == 1 && d.json.joins && value.Anchor != "" {
-			d.addProblem(key, at, "unknown key %q; if it only holds an anchor, start it with %s", key.Value, extensionPrefix)
+			d.addProblem(key, at, "unknown key %q; if the key is only there to define a YAML anchor, start it with %s so that it is ignored", key.Value, extensionPrefix)
 			return
 		} else if i < 0 {
 			d.addProblem(key, at, "unknown key %q; %s", key.Value, suggestKey(key.Value, fields))
@@ -271,7 +271,7 @@ func (d *decoder) inlineTo(b *policy.Branch, n *yaml.Node, at string) {
 		}
 	}
 	if both != nil {
-		d.addProblem(to, at+"/to", `a branch can use "to" or inline keys, not both; this one has "to" and %s`, strings.Join(both, ", "))
+		d.addProblem(to, at+"/to", `a steering branch can name its destination either under "to" or with keys directly on the branch, not both; this one has "to" and %s`, strings.Join(both, ", "))
 		return
 	}
 	b.Steering, b.To = *b.To, nil
@@ -301,7 +301,7 @@ func (d *decoder) decodeList(n *yaml.Node, at string, v reflect.Value, depth int
 func (d *decoder) decodeMap(n *yaml.Node, at string, v reflect.Value, depth int) {
 	t := v.Type()
 	if t.Key().Kind() != reflect.String {
-		d.addProblem(n, at, "this program cannot read a %s", t)
+		d.addProblem(n, at, "this program cannot read a %s from a document, because the keys of that Go map type are not strings; this is a bug in the program", t)
 		return
 	}
 	if n.Kind != yaml.MappingNode {

@@ -104,7 +104,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:6:1: /region: unknown key "region"; did you mean "regions"?`,
 		}},
 		{"records of endpoints", "pools:\n  - name: a\n    endpoints:\n      - name: x\n        address: 192.0.2.1\n        records:\n          MX: [10 mx.example.com., ten mx]\n          HTTPS:\n            - 1 . alpn=h2 ipv4hint=192.0.2.1\n            - 1 . ipv4hint=192.0.2.1,192.0.2.9\n", []string{
-			`f:10:15: /pools/0/endpoints/0/records/HTTPS/1: hint 192.0.2.9 is not an address of endpoint "x", which has 192.0.2.1; clients would bypass steering, so remove the hint`,
+			`f:10:15: /pools/0/endpoints/0/records/HTTPS/1: hint 192.0.2.9 is not an address of endpoint "x", which has 192.0.2.1; clients that connect to the hinted address would bypass steering, so remove the hint`,
 			`f:7:36: /pools/0/endpoints/0/records/MX/1: bad preference "ten": a number from 0 to 65535 is needed`,
 		}},
 		{"swapped letters", "{\"polos\": []}", []string{`f:1:2: /polos: unknown key "polos"; did you mean "pools"?`}},
@@ -183,7 +183,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:6:25: /services/0/ttl: "ttl" has no value; give it one or remove the key`,
 		}},
 		{"to beside keys", "services:\n  - name: a\n    steer:\n      nearest:\n        - pool: x\n          to: {pool: y}\n          minAvailable: 1\n", []string{
-			`f:6:11: /services/0/steer/nearest/0/to: a branch can use "to" or inline keys, not both; this one has "to" and "pool", "minAvailable"`,
+			`f:6:11: /services/0/steer/nearest/0/to: a steering branch can name its destination either under "to" or with keys directly on the branch, not both; this one has "to" and "pool", "minAvailable"`,
 		}},
 		{"unknown alias", "regions:\n  - {name: ä, provider: *b}\n", []string{
 			`f:2:25: alias *b has no anchor before it; define &b first, or put the value in quotes`,

@@ -24,7 +24,7 @@ func joinDocuments(docs []*yaml.Node) (*yaml.Node, *apierr.Problem) {
 	members := 0
 	for d, doc := range docs {
 		if doc.Kind != yaml.MappingNode {
-			return nil, problemAt(doc, "expected a mapping of lists, such as pools, not %s", describeNode(doc))
+			return nil, problemAt(doc, `expected a mapping of lists (with top-level keys such as "pools") as the YAML document, not %s`, describeNode(doc))
 		}
 		members += len(doc.Content)
 		for i := 0; i < len(doc.Content); i += 2 {

@@ -49,7 +49,7 @@ func (p *jsonParser) readYAML(data []byte) (*yaml.Node, *apierr.Problem) {
 	case p.joins:
 		return joinDocuments(docs)
 	case len(docs) > 1:
-		return nil, problemAt(docs[1], "a second document begins here; put everything into one")
+		return nil, problemAt(docs[1], `a second document begins here, but this file can hold only one YAML document; remove the "---" separator and put everything into one`)
 	}
 	return docs[0], nil
 }

@@ -172,7 +172,7 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 	}
 	slices.Sort(groups)
 	slices.Sort(down)
-	return message.Sprintf("real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
+	return message.Sprintf("there is a real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
 }
 
 // operatorConflict describes an operator's control on one of the plan's endpoints. The result is empty if there is
@@ -186,7 +186,7 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 		if t, err := policy.ParseTarget(c.Target); err == nil {
 			for pool, e := range s.CoveredEndpoints(t) { // for a service, the endpoints that it uses
 				if affected[policy.EndpointID(pool.Name, e.Name)] {
-					return message.Coded(CodeControl, "%s already has a control on %s (%s, %s)", c.Actor, c.Target, c.Action, c.ID)
+					return message.Coded(CodeControl, "%s already has a control on %s (%s, %s), and this manual override affects the same endpoints as the drill", c.Actor, c.Target, c.Action, c.ID)
 				}
 			}
 		}
@@ -214,11 +214,11 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 		}
 	}
 	code, problem := WindowsText(p, now)
-	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill"))
+	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill: its plan allows it to start at this time"))
 	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
 	check(CheckTargets, missingTargets(s, p), message.Sprintf("all targets exist"))
 	check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
-	check(CheckControl, operatorConflict(s, p), message.Sprintf("no operator has a control on the targets"))
+	check(CheckControl, operatorConflict(s, p), message.Sprintf("no operator has a control (a manual override, such as a drain) on the drill's targets"))
 	for _, text := range p.AbortWhen {
 		check(CheckAbort, s.Violation(text, now), message.Sprintf("abort condition %s is not met", text))
 	}
@@ -232,10 +232,10 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 	if longest, of := longestFixedTTL(s, p); longest > longTTL {
 		add(CheckTTL, policy.CheckWarn, message.Coded("fixed-ttl", "%s has a fixed TTL of %ds, so its clients can take that long to move", of, longest))
 	} else {
-		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds", max(longest, units.Seconds(ttlLeadTime(s, p)/units.Duration(time.Second)))))
+		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds of a change in the DNS answers", max(longest, units.Seconds(ttlLeadTime(s, p)/units.Duration(time.Second)))))
 	}
 	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= feature.Failover {
-		add(CheckDetection, policy.CheckOK, message.Coded("detection", "a real failure would take up to %s longer, until monitor %s detects it", longest.Brief(), monitor))
+		add(CheckDetection, policy.CheckOK, message.Coded("detection", "a real failure would take up to %s longer than this drill, because monitor %s must first detect it", longest.Brief(), monitor))
 	}
 	if least := minRecoveryTime(s, p) + switchoverTime(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= feature.Restore { // State keeps the list, and earlier versions lack this check
 		add(CheckRTO, policy.CheckWarn, message.Coded("rto-too-short", "the drill will miss its recovery target of %s: clients can cache answers for %s", p.RTO, least))
@@ -249,11 +249,11 @@ func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.T
 	at := time.Unix(0, now)
 	for _, w := range p.Blocked {
 		if w.Contains(at) {
-			return CodeBlocked, message.Coded(CodeBlocked, "the start falls in a blocked window: %s", message.Raw(w.String()))
+			return CodeBlocked, message.Coded(CodeBlocked, "the drill's start falls in a blocked window, a time when its plan forbids it to start: %s", message.Raw(w.String()))
 		}
 	}
 	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w policy.TimeWindow) bool { return w.Contains(at) }) {
-		return CodeOutside, message.Coded(CodeOutside, "the start is outside all allowed windows; the first is %s", message.Raw(p.Allowed[0].String()))
+		return CodeOutside, message.Coded(CodeOutside, "the drill's start time is outside all allowed windows of its plan; the first of those windows is %s", message.Raw(p.Allowed[0].String()))
 	}
 	return "", problem
 }

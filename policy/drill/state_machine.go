@@ -169,7 +169,7 @@ func (rn *runner) enterPhase(phase string) {
 func (rn *runner) stopReason() (code string, problem message.Text) {
 	r := &rn.Run
 	if rn.now >= r.ExpiresAt {
-		return CodeExpired, message.Coded(CodeExpired, "the run reached its time limit of %v", time.Duration(r.ExpiresAt-max(r.StartedAt, r.CreatedAt)).Round(time.Second))
+		return CodeExpired, message.Coded(CodeExpired, "the drill run reached its time limit of %v", time.Duration(r.ExpiresAt-max(r.StartedAt, r.CreatedAt)).Round(time.Second))
 	}
 	if r.StartedAt == 0 || r.Practice { // the run has changed nothing yet, and preflight checks the rest
 		return "", problem
@@ -194,7 +194,7 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 				continue
 			}
 			if c, ok := rn.s.Controls.Get(id); !ok || c.Phase == policy.Returning {
-				return CodeLifted, message.Coded(CodeLifted, "control %s of step %s was lifted", id, r.Steps[i].Name)
+				return CodeLifted, message.Coded(CodeLifted, "control %s (an override, such as a drain), which drill step %s had set, was lifted before the drill restored it", id, r.Steps[i].Name)
 			}
 		}
 	}
@@ -254,7 +254,7 @@ func (rn *runner) end(code string, problem message.Text) {
 			st.State, st.EndedAt = policy.StepSkipped, rn.now
 			if st.Kind == policy.StepWebhook {
 				st.State = policy.StepFailed
-				st.Problem, st.Why = explain(rn.s, message.Coded("webhook-interrupted", "the run ended during the webhook call, which may have taken effect"))
+				st.Problem, st.Why = explain(rn.s, message.Coded("webhook-interrupted", "the drill run ended during the webhook call, so it is unknown whether the call took effect"))
 			}
 		}
 	}

@@ -65,13 +65,13 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 	case st.Kind == policy.StepUntilBelow:
-		m.finishStep(step, message.Coded("traffic-left", "the TTL window has closed, and traffic is below %s", st.UntilBelow))
+		m.finishStep(step, message.Coded("traffic-left", "the TTL window has closed (cached old answers have expired), and traffic is below %s", st.UntilBelow))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
 		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {
-			m.note("window-open", "the TTL window closes in %s; no confirmation from %s", left, strings.Join(res.Nodes, ", "))
+			m.note("window-open", "the TTL window closes in %s, when cached old answers expire; no confirmation from %s that the old answers are no longer served", left, strings.Join(res.Nodes, ", "))
 		} else {
-			m.note("window-open", "the TTL window closes in %s", left)
+			m.note("window-open", "the TTL window closes in %s, when the old answers in resolvers' caches expire", left)
 		}
 	default:
 		m.finishStep(step, message.Coded("webhook-answered", "the webhook returned %d", res.Code))

@@ -27,7 +27,7 @@ func (rn *runner) startStep(i int) {
 	case policy.StepLowerTTL:
 		lead := ttlLeadTime(rn.s, &rn.Run.Plan)
 		if lead == 0 {
-			rn.finishStep(i, message.Coded("no-ttl-range", "no affected service has a TTL range, so there is no TTL to lower"))
+			rn.finishStep(i, message.Coded("no-ttl-range", "no affected service has a TTL range (a minimum and a maximum TTL), so there is no TTL to lower before the drill"))
 			return
 		}
 		st.Until = rn.now + int64(lead)
@@ -205,7 +205,7 @@ func (rn *runner) pollDrain(i int) bool {
 		c, _ := rn.s.Controls.Get(id) // a lifted control would already have ended the run
 		ramping = ramping || c.Phase != policy.InForce
 		if problem.Empty() && c.Phase == policy.Paused {
-			problem = message.Coded("ramp-paused", "%s is paused at %d %%: %s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))
+			problem = message.Coded("ramp-paused", "the gradual traffic move for %s is paused at %d %% of its usual traffic: %s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))
 		}
 	}
 	switch {

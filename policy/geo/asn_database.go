@@ -42,7 +42,7 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 	switch {
 	case err != nil:
 	case w.networks == 0:
-		err = errors.New("it holds no networks; load an ASN database")
+		err = errors.New("the file holds no networks; load an ASN database")
 	case !foundASN:
 		err = errors.New("none of its records has autonomous_system_number, as_number or asn; load an ASN database")
 	}

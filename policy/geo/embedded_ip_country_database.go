@@ -67,7 +67,7 @@ func (t *Table) EncodeCountries() ([]byte, error) {
 	indexOf := make([]byte, len(t.places))
 	for i, p := range t.places[1:] {
 		if len(p.Country) != 2 || slices.Contains(codes, p.Country) || len(codes) == 255 {
-			return nil, fmt.Errorf("geo: place %d, %+v, is not one of at most 255 different countries", i+1, p)
+			return nil, fmt.Errorf("geo: cannot encode place %d, %+v: each place must have its own two-letter country code, and there can be at most 255 different countries", i+1, p)
 		}
 		codes = append(codes, p.Country)
 		indexOf[i+1] = byte(len(codes))
@@ -138,7 +138,7 @@ func decodeRuns(data []byte) (*Table, error) {
 	}
 	d := decoder{b: b}
 	if string(d.take(len(countryMagic))) != countryMagic {
-		return nil, errors.New("it has another format")
+		return nil, errors.New("the country data does not start with the expected format marker")
 	}
 	source := Source{
 		Name: "DB-IP Country Lite", Type: "DBIP-Country-Lite", Kind: KindCountry,
@@ -157,7 +157,7 @@ func decodeRuns(data []byte) (*Table, error) {
 	v4 := d.runs4(len(places))
 	v6 := d.runs6(len(places))
 	if d.bad || len(d.b) > 0 {
-		return nil, errors.New("it ends too early or too late")
+		return nil, errors.New("the country data is cut short, is malformed, or has extra bytes at its end")
 	}
 	return newTable(source, places, v4, v6), nil
 }

@@ -35,7 +35,7 @@ func Load(mmdb []byte, name string) (*Table, error) {
 	switch {
 	case err != nil:
 	case w.networks == 0:
-		err = errors.New("it holds no networks; load a City or Country database")
+		err = errors.New("the file holds no networks; load a City or Country database")
 	case !l.hasLocation:
 		err = errors.New("none of its records has country.iso_code, country_code or a location; load a City or Country database")
 	}

@@ -35,12 +35,12 @@ func (w *walker) run() error {
 	leaves := uint(0)
 	for result := range w.reader.Networks(options...) {
 		if err := result.Err(); err != nil {
-			return fmt.Errorf("its search tree is damaged: %v; download it again", err)
+			return fmt.Errorf("the MMDB file's search tree is damaged: %v; download it again", err)
 		}
 		// A tree has one more leaf than it has nodes. More leaves mean that branches share subtrees, and the walk could
 		// take exponential time.
 		if leaves++; leaves > w.reader.Metadata.NodeCount+1 {
-			return errors.New("its search tree is damaged: it has more leaves than its nodes allow; download it again")
+			return errors.New("the MMDB file's search tree is damaged: it has more leaves than its nodes allow; download it again")
 		}
 		if !result.Found() {
 			continue

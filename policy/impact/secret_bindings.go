@@ -21,11 +21,11 @@ const MaxDestinations = 1000
 func CheckBinding(b *secrets.Binding) error {
 	var p apierr.Problems
 	if len(b.Uses)+len(b.Destinations) == 0 {
-		p.Add("", "list at least one use or destination")
+		p.Add("", "a secret's binding says what the secret may be used for and where it may be sent; list at least one use or destination")
 	}
 	for i, use := range b.Uses {
 		if !slices.Contains(Purposes, use) {
-			p.Add(fmt.Sprintf("/uses/%d", i), "%q is not a use; choose from %s", use, strings.Join(Purposes, ", "))
+			p.Add(fmt.Sprintf("/uses/%d", i), "%q is not a use that a secret can be restricted to; choose from %s", use, strings.Join(Purposes, ", "))
 		}
 	}
 	if n := len(b.Destinations); n > MaxDestinations {
@@ -36,7 +36,7 @@ func CheckBinding(b *secrets.Binding) error {
 			p.AddSyntax(fmt.Sprintf("/destinations/%d", i), "%q is not a destination; write 10.0.0.0/24, 10.0.0.5:5432, db.example.com, *.example.com or https://example.com/hook", text)
 		}
 	}
-	return p.Err("the binding is not valid")
+	return p.Err("the secret's binding (the list of its allowed uses and destinations) is not valid")
 }
 
 // Allows reports whether a binding permits a use. A nil binding permits all.

@@ -139,7 +139,7 @@ func (f privateFields) key(algorithm uint8) (crypto.PrivateKey, error) {
 	case !strings.HasPrefix(f["Private-key-format"], "v1."):
 		return nil, errors.New(`the .private file has no "Private-key-format: v1.x" line`)
 	case f["Label"] != "":
-		return nil, errors.New("the private key is in a hardware security module; move the zone as a second signer instead")
+		return nil, errors.New("the private key is in a hardware security module, so it cannot be imported; instead, let Meridian sign the zone with its own keys, as a second signer beside the current provider (RFC 8901)")
 	case algorithm == dnskey.RSASHA256:
 		return f.rsaKey()
 	}

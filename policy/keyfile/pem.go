@@ -36,7 +36,7 @@ func ReadPEM(text []byte, flags uint16) (dnskey.Pair, error) {
 // parseBlock parses a private key from a PEM block. It returns nil for a block of another type.
 func parseBlock(block *pem.Block) (crypto.PrivateKey, error) {
 	if block.Type == "ENCRYPTED "+pemType || block.Headers["DEK-Info"] != "" {
-		return nil, errors.New("it is encrypted; decrypt it with openssl pkey")
+		return nil, errors.New("it is encrypted with a passphrase; decrypt it with openssl pkey first")
 	}
 	switch block.Type {
 	case pemType:

@@ -42,9 +42,9 @@ func TestLegacyFormatsAreInTheSource(t *testing.T) {
 }
 
 func TestNestedMessagesKeepBothWordings(t *testing.T) {
-	inner := Errorf("over must be between 0 and %v, not %v", "1h", "2h")
+	inner := Errorf("the \"over\" setting (how long the gradual traffic move takes) must be between 0 and %v, not %v", "1h", "2h")
 	got := Sprintf("cannot evaluate %s: %s", "x", fmt.Errorf("step 1: %w", inner))
-	if want := "cannot evaluate x: step 1: over must be between 0 and 1h, not 2h"; got.String() != want {
+	if want := "cannot evaluate x: step 1: the \"over\" setting (how long the gradual traffic move takes) must be between 0 and 1h, not 2h"; got.String() != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if want := "x cannot be told: step 1: over of 2h is not within 0 to 1h"; got.Legacy() != want {

@@ -37,14 +37,14 @@ func (c *RedisCheck) validate(at, _ string, p *apierr.Problems) {
 
 func (s *Sentinels) validate(at string, c *RedisCheck, p *apierr.Problems) {
 	if c.Role == "" {
-		p.Add(at, "Sentinels are queried only when the monitor has a role; set role: observe")
+		p.Add(at, `Redis Sentinels are queried only when the monitor has a "role" setting; set role: observe, or remove "sentinels"`)
 	}
 	if s.Master == "" {
 		p.Add(at+"/master", `the Sentinel master name is missing; it follows "sentinel monitor" in the Sentinel configuration`)
 	}
 	validate.Line(p, at+"/master", "the name", s.Master, maxName)
 	if len(s.Addresses) == 0 || len(s.Addresses) > MaxSentinels {
-		p.Add(at+"/addresses", "found %d addresses; list every Sentinel that monitors the server, up to %d", len(s.Addresses), MaxSentinels)
+		p.Add(at+"/addresses", "found %d addresses of Redis Sentinels; list every Sentinel that monitors the server, at least 1 and up to %d", len(s.Addresses), MaxSentinels)
 	}
 	seen := map[string]bool{}
 	for i, a := range s.Addresses {
@@ -56,7 +56,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *apierr.Problems) {
 		if err != nil {
 			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "%v", err)
 		} else if seen[place] {
-			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "%s is listed twice and would get two votes", place)
+			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "Redis Sentinel %s is listed twice and would get two votes on which server is the primary; remove the duplicate", place)
 		}
 		seen[place] = true
 	}
@@ -80,7 +80,7 @@ func validateDatabaseTLS(p *apierr.Problems, at, tls, sni string, trust TLSTrust
 	}
 	validateServerName(p, at+"/sni", sni)
 	if sni != "" && tls == TLSDisable {
-		p.Add(at+"/sni", "a server name cannot be used with tls: disable")
+		p.Add(at+"/sni", `a TLS server name ("sni") cannot be used with tls: disable; remove "sni", or turn TLS on`)
 	}
 	if tls == TLSDisable {
 		trust.rejectWithoutTLS(at, "leave it out, or leave out tls: disable", p)
@@ -95,7 +95,7 @@ func validateRole(p *apierr.Problems, at, role string, lag units.Duration) {
 	if lag != 0 {
 		validate.Between(p, at+"/maxLag", "a maxLag", lag, units.Duration(100*time.Millisecond), units.Duration(24*time.Hour))
 		if role != RoleReplica && role != RoleObserve {
-			p.Add(at+"/maxLag", "maxLag applies only to role: replica and role: observe")
+			p.Add(at+"/maxLag", `the "maxLag" setting applies only to monitors with role: replica or role: observe; set one of those roles, or remove "maxLag"`)
 		}
 	}
 }

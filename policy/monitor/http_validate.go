@@ -25,7 +25,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 		case s.low < 100 || s.high > 599:
 			p.Add(fmt.Sprintf("%s/status/%d", at, i), "status must be between 100 and 599, not %s", s)
 		case s.low > s.high:
-			p.Add(fmt.Sprintf("%s/status/%d", at, i), "status %s ends before it begins", s)
+			p.Add(fmt.Sprintf("%s/status/%d", at, i), "the HTTP status range %s ends before it begins; put the lower code first", s)
 		}
 	}
 	if len(c.Status) > 64 {
@@ -53,7 +53,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 	if c.Body != nil {
 		c.Body.validate(at+"/body", p)
 		if c.Method == "HEAD" {
-			p.Add(at+"/body", "a HEAD response has no body")
+			p.Add(at+"/body", `a HEAD response has no body to check; remove the "body" check, or use another method`)
 		}
 	}
 	if c.MaxLatency < 0 {
@@ -78,7 +78,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 	}
 	for _, k := range [][2]string{{"primary", c.Roles.Primary}, {"replica", c.Roles.Replica}} {
 		if k[1] == "" {
-			p.Add(at+"/roles/"+k[0], "the path that identifies a %s is missing; for Patroni, use %s: /%s", k[0], k[0], k[0])
+			p.Add(at+"/roles/"+k[0], `the URL path that identifies a database %s is missing from "roles"; for Patroni, use %s: /%s`, k[0], k[0], k[0])
 			continue
 		}
 		validateURLPath(p, at+"/roles/"+k[0], k[1])
@@ -90,7 +90,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 		{"path", c.Path != ""}, {"method", c.Method != ""}, {"headers", c.Headers != nil}, {"body", c.Body != nil}, {"followRedirects", c.FollowRedirects != 0},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, "with roles, each role has its own path and the HTTP status decides the result; remove %s", k.key)
+			p.Add(at+"/"+k.key, `this key cannot be combined with "roles", because each database role is probed at its own path and only the HTTP status decides the result; remove %s`, k.key)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func (c *HTTPCheck) validateRequest(at string, p *apierr.Problems) {
 
 func (c *BodyCheck) validate(at string, p *apierr.Problems) {
 	if c.Contains == "" && c.Matches == "" && c.JSON == nil {
-		p.Add(at, "the body check is empty; set contains, matches or json")
+		p.Add(at, `the body check is empty; set one of the keys "contains", "matches" or "json"`)
 	}
 	if len(c.Contains) > maxText {
 		p.Add(at+"/contains", "the text has %d bytes; the limit is %d", len(c.Contains), maxText)

@@ -46,7 +46,7 @@ func parsePathStep(s string) (step PathStep, rest string, err error) {
 			end = len(name)
 		}
 		if name, rest = name[:end], name[end:]; name == "" || strings.ContainsAny(name, `*"'] `) {
-			return step, "", message.Errorf(`expected a name after the dot; put names with special characters in quotes and brackets (["a b"])`)
+			return step, "", message.Errorf(`expected a name after the dot, as in $.status; write a name that has spaces or special characters in quotes and brackets, as in $["a b"]`)
 		}
 		return PathStep{Name: &name}, rest, nil
 	}

@@ -121,7 +121,7 @@ func (v *VantageRule) UnmarshalText(text []byte) error {
 	case "sameRegion":
 		*v = VantageRule{SameRegion: true}
 	default:
-		return message.Errorf("unknown vantages value %q; use all, sameRegion or a mapping such as {nearest: 3, others: 2}", text)
+		return message.Errorf("unknown vantages value %q; to choose which nodes and agents probe, use all, sameRegion or a mapping such as {nearest: 3, others: 2}", text)
 	}
 	return nil
 }

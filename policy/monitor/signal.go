@@ -50,10 +50,10 @@ func (m *Monitor) validateSignal(at string, p *apierr.Problems) {
 		{"quorum", !m.Quorum.IsZero()}, {"vantages", !m.Vantages.IsZero()}, {"target", m.Target != nil},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, "%s cannot be used with signal: a signal is reported, not probed", k.key)
+			p.Add(at+"/"+k.key, "%s cannot be used with signal: a signal is reported, not probed, so probe settings do not apply to a signal monitor; remove this key", k.key)
 		}
 	}
 	if m.Exclusive {
-		p.Add(at+"/exclusive", "the key \"exclusive\" cannot be used with signal: a signal gives every endpoint in a pool the same status, so they would all conflict; remove \"exclusive\"")
+		p.Add(at+"/exclusive", `the key "exclusive" cannot be used with signal: it allows only one endpoint to be up, but a signal (an externally reported status) gives every endpoint in a pool the same status; remove "exclusive"`)
 	}
 }

@@ -107,10 +107,10 @@ func (c *TLSCheck) validate(at, _ string, p *apierr.Problems) {
 	validateOptionalPort(p, at, c.Port)
 	validateServerName(p, at+"/sni", c.SNI)
 	if c.MinDaysLeft < 0 || c.MinDaysLeft > 3650 {
-		p.Add(at+"/minDaysLeft", "the number of days must be between 0 and 3650, not %d", c.MinDaysLeft)
+		p.Add(at+"/minDaysLeft", `the number of days that the certificate must remain valid ("minDaysLeft") must be between 0 and 3650, not %d`, c.MinDaysLeft)
 	}
 	if len(c.ALPN) > 8 {
-		p.Add(at+"/alpn", "there are %d protocols; the limit is 8", len(c.ALPN))
+		p.Add(at+"/alpn", `there are %d protocols in the "alpn" list; the limit is 8`, len(c.ALPN))
 	}
 	for i, a := range c.ALPN {
 		if a == "" || len(a) > 32 {
@@ -166,12 +166,12 @@ func (c *DNSCheck) validate(at, _ string, p *apierr.Problems) {
 		validate.OneOf(p, fmt.Sprintf("%s/rcode/%d", at, i), "response code", r, DNSRCodes...)
 	}
 	if len(c.Answers) > maxDNSAnswers {
-		p.Add(at+"/answers", "there are %d answers; the limit is %d", len(c.Answers), maxDNSAnswers)
+		p.Add(at+"/answers", "there are %d answers that the DNS monitor is told to expect; the limit is %d", len(c.Answers), maxDNSAnswers)
 	}
 	for i, a := range c.Answers {
 		validate.Line(p, fmt.Sprintf("%s/answers/%d", at, i), "the answer", a, 1024)
 		if strings.TrimSpace(a) == "" {
-			p.Add(fmt.Sprintf("%s/answers/%d", at, i), "the answer is empty")
+			p.Add(fmt.Sprintf("%s/answers/%d", at, i), `an expected answer is empty; give it a value, or remove it from the DNS monitor's "answers" list`)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (c *GRPCCheck) validate(at, _ string, p *apierr.Problems) {
 	validate.Line(p, at+"/service", "the service", c.Service, maxName)
 	validateServerName(p, at+"/sni", c.SNI)
 	if !c.TLS && (c.SNI != "" || c.Insecure) {
-		p.Add(at, "sni and insecure require tls: true")
+		p.Add(at, `the keys "sni" and "insecure" require tls: true; set that, or remove them`)
 	}
 	if !c.TLS {
 		c.rejectWithoutTLS(at, "set tls: true", p)
@@ -202,7 +202,7 @@ func (c *UDPCheck) summary() string { return portText(c.Port) }
 func (c *UDPCheck) validate(at, _ string, p *apierr.Problems) {
 	validate.Port(p, at+"/port", c.Port)
 	if (c.Send == "") == (c.SendHex == "") {
-		p.Add(at, "set exactly one of send or sendHex")
+		p.Add(at, `a UDP monitor needs a payload to send; set exactly one of the keys "send" or "sendHex"`)
 	}
 	wants := 0
 	for _, s := range []string{c.Expect, c.ExpectHex, c.Matches} {
@@ -211,7 +211,7 @@ func (c *UDPCheck) validate(at, _ string, p *apierr.Problems) {
 		}
 	}
 	if wants != 1 {
-		p.Add(at, "set exactly one of expect, expectHex or matches; found %d", wants)
+		p.Add(at, `a UDP monitor needs a way to check the reply; set exactly one of the keys "expect", "expectHex" or "matches"; found %d`, wants)
 	}
 	validatePayload(p, at+"/send", c.Send, false)
 	validatePayload(p, at+"/sendHex", c.SendHex, true)
@@ -231,7 +231,7 @@ func validatePayload(p *apierr.Problems, at, s string, isHex bool) {
 		n /= 2
 	}
 	if n > 1024 {
-		p.Add(at, "it is %d bytes; the limit is 1024", n)
+		p.Add(at, "the UDP payload is %d bytes; the limit is 1024", n)
 	}
 }
 
@@ -240,7 +240,7 @@ func (c *ExecCheck) summary() string { return strings.Join(c.Command, " ") }
 
 func (c *ExecCheck) validate(at, _ string, p *apierr.Problems) {
 	if len(c.Command) == 0 {
-		p.Add(at+"/command", "the command is missing: [NAME, ARGUMENT, ...] with a name from probing.exec in the node's configuration")
+		p.Add(at+"/command", "the command is missing; write it as [NAME, ARGUMENT, ...], where NAME is a program listed under probing.exec in the node's configuration")
 		return
 	}
 	if err := apierr.CheckLabel(c.Command[0]); err != nil {

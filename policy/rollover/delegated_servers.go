@@ -163,7 +163,7 @@ func delegationWarnings(s *policy.Signing) (list []string) {
 // until the zone is next secure with no DS change pending.
 func OverrideDelegation(was *policy.Signing, now LogPosition) (*policy.Signing, error) {
 	if !waitsForDelegation(was) {
-		return nil, apierr.Errorf(apierr.Conflict, "zone %[1]s is not waiting for its delegation, and no other wait can be overridden; see meridian zone status %[1]s", was.Zone)
+		return nil, apierr.Errorf(apierr.Conflict, "zone %[1]s is not waiting for its delegation (the nameservers that its parent lists), which is the only DNSSEC wait that can be overridden; see meridian zone status %[1]s", was.Zone)
 	}
 	s := clone(was)
 	s.Delegation.Overridden = slices.Clone(s.Delegation.Overridden)

@@ -91,7 +91,7 @@ func checkRecords(records []policy.ForeignRecord) error {
 	for _, r := range records {
 		size := len(r.Data) - headerSize
 		if size <= 0 || size > maxForeignSize || !slices.Contains([]uint16{dnszone.TypeDNSKEY, dnszone.TypeCDNSKEY, dnszone.TypeCDS}, r.Type) {
-			return apierr.Errorf(apierr.Invalid, "foreign records must be DNSKEY, CDNSKEY or CDS records of at most %d bytes", maxForeignSize)
+			return apierr.Errorf(apierr.Invalid, "foreign records (those of another provider that signs the zone) must be DNSKEY, CDNSKEY or CDS records of at most %d bytes", maxForeignSize)
 		}
 		tag, algorithm := Identify(r)
 		if r.Type == dnszone.TypeCDS {
@@ -118,14 +118,14 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now LogPosi
 		case isOwnKey(s, r), i >= 0 && isKept(s.Foreign[i]):
 			continue
 		case len(algorithms(s.Keys)) > 1:
-			return nil, apierr.Errorf(apierr.Unsafe, "zone %s has keys of two algorithms; finish the algorithm rollover before adding foreign keys", s.Zone)
+			return nil, apierr.Errorf(apierr.Unsafe, "zone %s has keys of two algorithms; finish the algorithm rollover before adding foreign keys (those of another provider that signs the zone)", s.Zone)
 		case algorithm != Algorithm(s):
 			return nil, apierr.Errorf(apierr.Unsafe, "foreign key %d uses algorithm %d, but zone %s is signed with algorithm %d; every RRset needs a signature of "+
 				"every algorithm in the DNSKEY set (RFC 4035 section 2.2), so both providers must use the same one", tag, algorithm, s.Zone, Algorithm(s))
 		case i >= 0:
 			s.Foreign[i].DropAt = 0
 		case len(s.Foreign) == MaxForeign:
-			return nil, apierr.Errorf(apierr.Invalid, "a zone can have at most %d foreign records; remove unused ones first", MaxForeign)
+			return nil, apierr.Errorf(apierr.Invalid, "a zone can have at most %d foreign records (DNSKEY, CDNSKEY or CDS records of other providers that sign it); remove unused ones first", MaxForeign)
 		default:
 			s.Foreign = append(s.Foreign, policy.ForeignRecord{Type: r.Type, Data: r.Data})
 		}
@@ -153,11 +153,11 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 			}
 		}
 		if tag, _ := Identify(r); !found {
-			return nil, apierr.Errorf(apierr.NotFound, "zone %[1]s has no foreign key %[2]d; see meridian zone key list %[1]s", s.Zone, tag)
+			return nil, apierr.Errorf(apierr.NotFound, "zone %[1]s has no foreign key %[2]d (a key of another provider that signs the zone); see meridian zone key list %[1]s", s.Zone, tag)
 		}
 	}
 	if s.Changed != was.Changed && anyDS(s, matchesForeign(s, isRemoved)) && !anyDS(s, matchesForeign(s, isKept)) && (s.Standby || !allParentsHave(s, isAnchor)) {
-		return nil, apierr.Errorf(apierr.Unsafe, "resolvers trust zone %[1]s only through these foreign keys; publish its own DS record first: see meridian zone status %[1]s", s.Zone)
+		return nil, apierr.Errorf(apierr.Unsafe, "cannot remove another provider's keys: resolvers trust zone %[1]s only through these foreign keys; first publish the DS record of Meridian's own key at the parent (see meridian zone status %[1]s)", s.Zone)
 	}
 	reviseWithheld(s, now)
 	return s, nil

@@ -112,7 +112,7 @@ func (o KeySpec) check(keys []policy.ZoneKey) error {
 		return k.Role == role && len(k.DNSKEY) > headerSize && AlgorithmOf(k.DNSKEY) == o.Algorithm
 	}
 	if !slices.EqualFunc(keys, o.Roles, ordered) {
-		return apierr.Errorf(apierr.Conflict, "the zone's signing changed while its keys were being made; try again")
+		return apierr.Errorf(apierr.Conflict, "the zone's signing changed (its DNSSEC keys or settings) while its new keys were being generated; try again")
 	}
 	return nil
 }
@@ -124,8 +124,7 @@ func FirstKeys(z *dnszone.Zone, p policy.SigningPolicy) (KeySpec, error) {
 		theirs := AlgorithmOf(r.Data)
 		o.Algorithm, o.taken = cmp.Or(o.Algorithm, theirs), append(o.taken, dnskey.Tag(r.Data))
 		if theirs != o.Algorithm || !theirs.Supported() {
-			return o, apierr.Errorf(apierr.Unsafe, "zone %s has a DNSKEY record of algorithm %d, and a signed zone must move in with the one algorithm it has (8, 13 or 15); "+
-				"roll the algorithm before or after the move, or delete the zone's DNSKEY records if its parent has no DS record", z.Name, theirs)
+			return o, apierr.Errorf(apierr.Unsafe, "zone %s has a DNSKEY record of algorithm %d, but a signed zone can move in to Meridian only if it keeps a single algorithm (8, 13 or 15); roll the algorithm before or after the move, or delete the zone's DNSKEY records if its parent has no DS record", z.Name, theirs)
 		}
 	}
 	o.Algorithm = cmp.Or(o.Algorithm, dnskey.ECDSAP256)

@@ -16,11 +16,9 @@ func CheckDelegation(before, after *policy.State, zone dnszone.Name) error {
 	switch holder := before.ZoneFor(zone); {
 	case alreadyBroken(before, holder):
 	case holder.Name == zone:
-		return apierr.Errorf(apierr.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; "+
-			"keep them until %[1]s is deleted", zone, parent.Name)
+		return apierr.Errorf(apierr.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; keep those NS records until %[1]s is deleted", zone, parent.Name)
 	case answersUnder(before, holder, zone):
-		return apierr.Errorf(apierr.Unsafe, "zone %[1]s would hide names that work now, and validating resolvers would reject them, "+
-			"because its signed parent %[2]s would have no NS records for it; add those to %[2]s first", zone, parent.Name)
+		return apierr.Errorf(apierr.Unsafe, "zone %[1]s would hide names that work now, and validating resolvers would reject them, because its signed parent %[2]s would have no NS records for it; add NS records for the new zone to %[2]s first", zone, parent.Name)
 	}
 	return nil
 }

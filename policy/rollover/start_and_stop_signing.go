@@ -26,7 +26,7 @@ func Start(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []polic
 // Import signs a zone with the keys that signed it elsewhere.
 func Import(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
 	if len(keys) == 0 || len(keys) > MaxKeys || slices.ContainsFunc(keys, func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= headerSize }) {
-		return nil, apierr.Errorf(apierr.Invalid, "import between 1 and %d valid keys", MaxKeys)
+		return nil, apierr.Errorf(apierr.Invalid, "the import has no DNSSEC keys, too many, or an incomplete one; import between 1 and %d valid keys", MaxKeys)
 	}
 	keys = slices.Clone(keys)
 	if err := assignRoles(keys); err != nil {
@@ -37,7 +37,7 @@ func Import(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []poli
 		return nil, err
 	}
 	if Outdated(s) {
-		return nil, apierr.Errorf(apierr.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for others; move the zone in as it is, and change the policy afterwards", keyScheme(s), Algorithm(s))
+		return nil, apierr.Errorf(apierr.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for another key scheme or algorithm; import them under a policy that matches them, and change the policy afterwards", keyScheme(s), Algorithm(s))
 	}
 	s.Imported = true
 	return s, nil
@@ -159,7 +159,7 @@ func CheckDelete(s *policy.Signing, clock int64) error {
 // CheckPolicy rejects a policy that would hide the parent's DS records from the safety checks.
 func CheckPolicy(s *policy.Signing, p policy.SigningPolicy) error {
 	if p.ParentOrDefault().None && hasDS(s) {
-		return apierr.Errorf(apierr.Unsafe, "zone %s cannot be declared to have no parent: its parent has DS records for it", s.Zone)
+		return apierr.Errorf(apierr.Unsafe, `the signing policy cannot declare that zone %s has no parent (the key "none" under "parent"): its parent has DS records for it`, s.Zone)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func CheckUnsign(state *policy.State, z *dnszone.Zone) error {
 		return nil
 	}
 	if _, steered := SteeredTTLs(state)[z.Name]; steered {
-		return apierr.Errorf(apierr.Conflict, "zone %s arrives signed from its primary, whose signatures do not cover its services; delete those, or unsign the zone at the primary first", z.Name)
+		return apierr.Errorf(apierr.Conflict, "zone %s arrives signed from its primary, whose signatures do not cover its services (the names that Meridian steers); before unsigning it here, delete those services, or unsign the zone at the primary", z.Name)
 	}
 	return nil
 }

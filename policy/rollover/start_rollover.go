@@ -29,18 +29,17 @@ func NextKeys(s *policy.Signing, r Request) (KeySpec, error) {
 	case r.Role != "" && r.Role != policy.KeyKSK && r.Role != policy.KeyZSK:
 		return o, apierr.Errorf(apierr.Invalid, "the role must be ksk or zsk, not %q; omit it to roll all keys", r.Role)
 	case r.Emergency && combined:
-		return o, apierr.Errorf(apierr.Unsafe, "zone %[1]s has a combined key, which also signs its answers, so a lost one cannot be replaced securely; the only option is "+
-			"to remove the DS record at the parent: run meridian zone unsign %[1]s, and sign the zone again once it is unsigned", s.Zone)
+		return o, apierr.Errorf(apierr.Unsafe, "zone %[1]s has a combined key (both KSK and ZSK), so a lost key cannot be replaced securely; the only option is to remove the DS record at the parent: run meridian zone unsign %[1]s, and sign the zone again once it is unsigned", s.Zone)
 	case Step(s) != "":
 		status := Describe(s)
 		return o, apierr.Errorf(apierr.Unsafe, "cannot start a rollover while zone %s is %s: it is waiting for %s", s.Zone, status.State, status.WaitText())
 	case newAlgorithm && len(s.Foreign) > 0:
-		return o, apierr.Errorf(apierr.Unsafe, "cannot change the algorithm of zone %s while it has foreign keys: all signers must use the same one (RFC 4035 section 2.2)", s.Zone)
+		return o, apierr.Errorf(apierr.Unsafe, "cannot change the algorithm of zone %s while it has foreign keys (those of another provider that signs it): all signers must use the same algorithm (RFC 4035 section 2.2)", s.Zone)
 	case combined && r.Role == policy.KeyZSK:
-		return o, apierr.Errorf(apierr.Invalid, "zone %s has one combined key and no ZSK; roll without naming a role", s.Zone)
+		return o, apierr.Errorf(apierr.Invalid, "zone %s has one combined key and no ZSK to roll separately; start the rollover without naming a key role", s.Zone)
 	case combined || r.Role == "":
 	case newAlgorithm || target != keyScheme(s):
-		return o, apierr.Errorf(apierr.Invalid, "a change of algorithm or key scheme replaces all keys; it cannot be an emergency, or for one role alone")
+		return o, apierr.Errorf(apierr.Invalid, "a change of algorithm or key scheme (combined or split keys) replaces all keys, so it cannot be done in an emergency rollover, or in a rollover of only the KSK or only the ZSK")
 	default:
 		o.Roles = []policy.KeyRole{r.Role}
 	}

@@ -27,7 +27,7 @@ func (ck checker) loadBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	}
 	svc := ck.after.guardedService(rule)
 	if len(f.unweighted) > 0 && (svc == nil || slices.Contains(f.unweighted, svc.ID())) {
-		return []message.Text{message.Sprintf("needs the weights of the clients of %s, which the leader commits within seconds of a change to the configuration; try again", summarize(f.unweighted))}
+		return []message.Text{message.Sprintf("cannot forecast the load yet: it needs the weights of the clients of %s (how much traffic each group sends), which the leader stores within seconds of a configuration change; try again", summarize(f.unweighted))}
 	}
 	for i := range f.Targets {
 		t := &f.Targets[i]
@@ -36,9 +36,9 @@ func (ck checker) loadBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 		}
 		switch {
 		case t.Exceeds(float64(rule.MaxLoad) / 100):
-			texts = append(texts, message.Sprintf("allows a load of at most %v of a capacity, but %s, %s; add capacity or move fewer clients", rule.MaxLoad, f.Describe(t), capacity.DescribeSources(f.Sources)))
+			texts = append(texts, message.Sprintf("allows a load of at most %v of a pool's or region's capacity, but %s, %s; add capacity or move fewer clients", rule.MaxLoad, f.Describe(t), capacity.DescribeSources(f.Sources)))
 		case t.Result == capacity.Unknown:
-			texts = append(texts, message.Sprintf("allows a load of at most %v of a capacity, but %s; report loads with meridian load set, and give each region or pool a capacity", rule.MaxLoad, f.Describe(t)))
+			texts = append(texts, message.Sprintf("allows a load of at most %v of a pool's or region's capacity, but %s; report loads with meridian load set, and give each region or pool a capacity", rule.MaxLoad, f.Describe(t)))
 		}
 	}
 	return texts

@@ -112,13 +112,13 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 		}
 		switch {
 		case !sw.On:
-			texts = append(texts, message.Sprintf("requires switch %s to be on before controls on %s change; turn it on first (meridian switch on %s --reason TEXT)", rule.Gate, both[0].Target, rule.Gate))
+			texts = append(texts, message.Sprintf("requires switch %s to be on before controls on %s change; turn it on first (meridian switch on %s --reason TEXT), then repeat the drain or other override", rule.Gate, both[0].Target, rule.Gate))
 		case rule.TwoPeople && slices.ContainsFunc(both, same):
-			texts = append(texts, message.Sprintf("requires two people, but %s also turned on switch %s; someone else must change controls on %s, or turn on the switch", sw.Actor, rule.Gate, both[0].Target))
+			texts = append(texts, message.Sprintf("requires two people, but %s also turned on switch %s; someone else must either change the overrides (such as drains) on %s, or be the one who turns on the switch", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
 	if last, ok := ck.before.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && ck.by.Planned == 0 && now-last < int64(rule.MinBetween) {
-		texts = append(texts, message.Sprintf("requires %v between control changes, and the last was at %s; wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
+		texts = append(texts, message.Sprintf("requires %v between control changes (such as drains), and the last was at %s; wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
 	}
 	if at := max(now, ck.by.Planned); len(puts)+len(ck.coveredControls(rule, ck.after.State, ck.controls.tightened)) > 0 {
 		for _, f := range rule.Freeze {

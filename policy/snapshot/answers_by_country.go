@@ -88,7 +88,7 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 	case inside:
 		svc = svc.inside
 	case svc.Spec().InsideOnly():
-		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s answers only inside sources; add inside=true to see its answers", service)
+		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s answers only inside sources (queries from your own networks); add the parameter inside=true to see its answers", service)
 	}
 	if len(assume) > 0 {
 		tree, err := s.treeAssuming(svc, assume)

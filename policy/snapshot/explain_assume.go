@@ -67,7 +67,7 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 		id = policy.CanonicalTarget(id)
 		t, err := policy.ParseTarget(id)
 		if c.Target = id; !ok || err != nil {
-			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
+			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 		switch c.Action {
 		case policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share:
@@ -80,7 +80,7 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 				}
 			}
 		default:
-			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
+			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 	}
 	return status, controls, nil

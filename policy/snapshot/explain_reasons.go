@@ -144,13 +144,13 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 	}
 	switch {
 	case x.TTL < ttl:
-		add("TTL %d s comes from a flattened hostname's records, and is below the service's %d s", x.TTL, ttl)
+		add("TTL %d s comes from a flattened hostname's records, and is below the service's %d s (flattened: Meridian resolves the hostname and returns its addresses)", x.TTL, ttl)
 	case svc.minTTL < svc.TTL && r.Need == 0:
 		add("TTL %d s is the maximum of the service's range (%d to %d s): no change is expected", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL && r.Need == 1:
-		add("TTL %d s is the minimum of the service's range (%d to %d s): a change is coming", x.TTL, svc.minTTL, svc.TTL)
+		add("TTL %d s is the minimum of the service's range (%d to %d s): a change is coming, so resolvers should not cache this answer for long", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL:
-		add("TTL %d s is within the service's range (%d to %d s): no verdict can change in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
+		add("TTL %d s is within the service's range (%d to %d s): no verdict can change in less than %v (a verdict is the decision that an endpoint is up or down)", x.TTL, svc.minTTL, svc.TTL, r.Need)
 	default:
 		add("TTL %d s is set by the service", x.TTL)
 	}
@@ -163,7 +163,7 @@ func (x *Explanation) addScopeReason(svc *Service) {
 	case x.Scope == 0:
 		add("scope 0: the answer does not depend on the client's address")
 	case svc.sticky != nil:
-		add("scope /%d is the widest network around the client that is steered the same way, and no wider than the sticky prefix", x.Scope)
+		add("scope /%d is the widest network around the client that is steered the same way, and no wider than the sticky prefix (the network size whose clients are kept on one endpoint)", x.Scope)
 	default:
 		add("scope /%d is the widest network around the client that is steered the same way", x.Scope)
 	}

@@ -154,7 +154,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 				add("%s is not the nearest for any client, so it is only a fallback. %s", c.Path, s.geoAdvice())
 			}
 			if !c.Place.Located {
-				add("%s has no place, so it is tried last; set a place on its region", c.Path)
+				add(`%s has no place (geographic location), so it is tried last; set the key "place" on its region`, c.Path)
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 // satisfy.
 func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...any)) {
 	if n.Fence && !n.Default {
-		add("%s has a fence and no default: clients that match no branch get an empty answer", n.Path)
+		add(`%s has a fence and no default: clients that match no branch get an empty answer, because "fence: true" forbids sending them to another branch; add a "default" branch`, n.Path)
 	}
 	for _, c := range n.Children {
 		if c.Match == nil {

@@ -39,11 +39,11 @@ func CheckContent(typ uint16, data []byte) error {
 		}
 	case dns.TypeZONEMD:
 		if len(data) < 6+12 {
-			return errors.New("the digest needs at least 12 bytes (RFC 8976 section 2.2.4)")
+			return errors.New("the ZONEMD digest needs at least 12 bytes (RFC 8976 section 2.2.4)")
 		}
 	case dns.TypeX25:
 		if len(data) < 1+4 || len(bytes.Trim(data[1:], "0123456789")) > 0 {
-			return errors.New("the address needs four or more digits (RFC 1183 section 3.1)")
+			return errors.New("the address in an X25 record needs four or more digits, and no other characters (RFC 1183 section 3.1)")
 		}
 	}
 	return nil
@@ -69,7 +69,7 @@ var dnsVariable = regexp.MustCompile(`\{[+#./;?&]?([^{}]*,)?dns[,:*}]`)
 func checkServiceParams(params []byte) error {
 	_, alpn := dnszone.SVCBParam(params, uint16(dns.SVCB_ALPN))
 	if _, ok := dnszone.SVCBParam(params, uint16(dns.SVCB_NO_DEFAULT_ALPN)); ok && !alpn {
-		return errors.New("no-default-alpn needs alpn, such as alpn=h2 (RFC 9460 section 7.1.1)")
+		return errors.New("the parameter no-default-alpn needs alpn to be set too, such as alpn=h2 (RFC 9460 section 7.1.1)")
 	}
 	if path, ok := dnszone.SVCBParam(params, uint16(dns.SVCB_DOHPATH)); ok && !(bytes.HasPrefix(path, []byte("/")) && utf8.Valid(path) && dnsVariable.Match(path)) {
 		return errors.New("dohpath needs a path with the variable dns, such as /dns-query{?dns} (RFC 9461 section 5)")
@@ -90,7 +90,7 @@ func checkSubstitution(text string) error {
 			parts, start = append(parts, text[start:i]), i+1
 		case text[i] == '\\' && i+1 < len(text):
 			if i++; len(parts) == 1 && text[i] == '0' {
-				return errors.New(`the regexp's replacement has \0; groups count from \1`)
+				return errors.New("the regexp's replacement has \\0, which is not a valid back-reference; groups count from \\1")
 			} else if len(parts) == 1 && isDigit(text[i]) {
 				highest = max(highest, int(text[i]-'0'))
 			}

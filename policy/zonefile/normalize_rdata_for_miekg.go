@@ -168,7 +168,7 @@ func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *
 		c.appendUnescaped(token{text: value, line: t.line, col: t.col})
 		if c.err == nil && name == "alpn" {
 			if c.out, ok = encodeALPN(c.out); !ok {
-				c.err = t.errorf("bad alpn: protocols of 1 to 255 bytes are needed, with commas between")
+				c.err = t.errorf("bad alpn: the value must be a comma-separated list of protocol names, each 1 to 255 bytes long, such as h2,h3")
 			}
 		}
 		if c.err != nil {

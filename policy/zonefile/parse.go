@@ -312,7 +312,7 @@ func (p *parser) ttlOf(h recordHeader, rdata []byte, at token) (uint32, *diagnos
 	}
 	minimum := binary.BigEndian.Uint32(rdata[len(rdata)-4:])
 	if err := ttlInRange(minimum); err != nil {
-		return 0, at.errorf("the SOA minimum is used as its TTL: %v", err)
+		return 0, at.errorf("this SOA record has no TTL, so the SOA minimum is used as its TTL, but %v", err)
 	}
 	p.ttl = &minimum
 	p.warn(diagnosticAt(at.line, 0, "no TTL is given; the SOA's minimum, %d, is used", minimum))

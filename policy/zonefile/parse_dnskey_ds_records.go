@@ -43,7 +43,7 @@ func KeyRecords(zone dnszone.Name, text string) (list []policy.ForeignRecord, _ 
 	parser := dns.NewZoneParser(strings.NewReader(text), zone.FQDN(), "")
 	parser.SetDefaultTTL(0)
 	if strings.Contains(strings.ToUpper(text), "$GENERATE") {
-		return nil, apierr.Errorf(apierr.Invalid, "$GENERATE cannot be used for keys")
+		return nil, apierr.Errorf(apierr.Invalid, "$GENERATE cannot be used for keys; write out each DNSKEY, CDNSKEY, CDS or DS record")
 	}
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		header, typ := rr.Header(), rr.Header().Rrtype

@@ -50,15 +50,15 @@ func TestParseBad(t *testing.T) {
 		{"other types", "w SSHFP 4 x 00\nw CAA 300 issue \"x\"\nw TLSA 3 1 1 xyz\nw CAA 0 issue\n",
 			`z:7:11: bad SSHFP record: bad SSHFP Type: "x"|z:8:7: bad flags "300": a number from 0 to 255 is needed|z:9:8: bad TLSA record: encoding/hex: invalid byte: U+0078 'x'|z:10:9: the CAA record lacks its value`},
 		{"HTTPS", "w HTTPS 1 . alpn\nw HTTPS 1 . mandatory=port alpn=h2\nw HTTPS 1 . alpn=h2 alpn=h3\n",
-			"z:7:13: bad alpn: protocols of 1 to 255 bytes are needed, with commas between|z:8:9: bad HTTPS record: mandatory names port, which must be another parameter of the record, once|z:9:9: bad HTTPS record: repeated SVCB keys are not allowed"},
+			"z:7:13: bad alpn: the value must be a comma-separated list of protocol names, each 1 to 255 bytes long, such as h2,h3|z:8:9: bad HTTPS record: mandatory names port, which must be another parameter of the record, once|z:9:9: bad HTTPS record: repeated SVCB keys are not allowed"},
 		{"fields that are missing", "w TLSA 3 1 1\nw HINFO a\nw HINFO a b c\nw L64 1 2:3:4\n", "z:7:12: type TLSA needs 4 fields; found 3|z:8:9: type HINFO needs 2 fields; found 1|z:9:13: type HINFO needs 2 fields; found 3|" +
 			`z:10:9: bad locator "2:3:4": four groups of up to four hex digits are needed, like 2001:db8:1140:1000`},
 		{"types in data", "w NSEC x A TPE1234\nw RRSIG TPE1 8 2 300 20300101000000 20200101000000 1 a. AAAA\n", `z:7:12: unknown record type "TPE1234"; write TYPE and its number for one without a name|z:8:9: unknown record type "TPE1"; write TYPE and its number for one without a name`},
 		{"glued quotes", "w HTTPS 1 . alpn\"h2\"\nw HTTPS 1 . alpn=a\"h2\"\n", `z:7:13: bad parameter alpn: key=value or key="value" is needed|z:8:13: bad parameter alpn=a: key=value or key="value" is needed`},
 		{"gateway", "w IPSECKEY 10 93 2 foo. AQNR\n", `z:7:15: bad gateway type "93": 0 to 3 exist (RFC 4025 section 2.3)`},
 		{"generic", "w A \\# 3 c00002\nw TYPE65280 \\# 2 01\nw TYPE65280 \\# 1 zz\nw TYPE65280 abc\nw MX \\# 4 000ac000\nw A \\#\n",
-			`z:7:8: the data is not valid for type A|z:8:16: the data has 2 hex digits, and a length of 2 bytes needs 4|z:9:18: "zz" is not hex|` +
-				"z:10:13: data of type TYPE65280 is written as \\# LENGTH HEX (RFC 3597)|z:11:9: the data is not valid uncompressed data for type MX|z:12:5: \\# needs the length of the data and the data in hex"},
+			`z:7:8: the data is not valid for type A|z:8:16: the data has 2 hex digits, but its declared length of 2 bytes needs 4|z:9:18: "zz" is not hex|` +
+				"z:10:13: data of type TYPE65280 is written as \\# LENGTH HEX (RFC 3597)|z:11:9: the data is not valid uncompressed data for type MX; the hex must be the record's exact wire format, without name compression|z:12:5: \\# needs the length of the data and the data in hex"},
 		{"$INCLUDE", "$INCLUDE /etc/passwd\n$include x y.\n", `z:7:1: $INCLUDE is not supported: put the text of the included file in its place|z:8:1: $INCLUDE is not supported: put the text of the included file in its place`},
 		{"directives", "$FOO 1\n$TTL\n$TTL 1 2\n$ORIGIN\n  $TTL 5\n$TTL x\n$ORIGIN a..b\n",
 			"z:7:1: unknown directive $FOO; use $ORIGIN, $TTL or $GENERATE|z:8:1: $TTL needs one value, and has 0|z:9:1: $TTL needs one value, and has 2|z:10:1: $ORIGIN needs one value, and has 0|" +
@@ -100,7 +100,7 @@ func TestParseBadApex(t *testing.T) {
 		{"the SOA below", "$TTL 5\nw SOA a. b. 1 2 3 4 5\n@ NS a.\n@ NS b.\n", "z: example.com has no SOA record; a zone needs one at its apex|z:2: w.example.com has an SOA record, but the zone apex is example.com; import each zone separately"},
 		{"no owner", "  A 192.0.2.1\n", "z:1:3: the record has no owner, and no earlier record to inherit one from"},
 		{"no TTL", "@ NS a.\n@ SOA a. b. 1 2 3 4 5\n", "z:1:3: the record has no TTL, and neither $TTL nor a record before it gives one; put $TTL at the top"},
-		{"the minimum is no TTL", "@ SOA a. b. 1 2 3 4 4294967295\n", "z:1:3: the SOA minimum is used as its TTL: TTL 4294967295 exceeds the maximum of 2147483647 (RFC 2181 section 8)"},
+		{"the minimum is no TTL", "@ SOA a. b. 1 2 3 4 4294967295\n", "z:1:3: this SOA record has no TTL, so the SOA minimum is used as its TTL, but TTL 4294967295 exceeds the maximum of 2147483647 (RFC 2181 section 8)"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -281,7 +281,7 @@ func encodeGeneric(typ uint16, tokens []token) ([]byte, *diagnostic) {
 		digits.WriteString(t.text)
 	}
 	if digits.Len() != 2*int(n) {
-		return nil, tokens[1].errorf("the data has %d hex digits, and a length of %d bytes needs %d", digits.Len(), n, 2*int(n))
+		return nil, tokens[1].errorf("the data has %d hex digits, but its declared length of %d bytes needs %d", digits.Len(), n, 2*int(n))
 	}
 	wire, err := hex.DecodeString(digits.String())
 	if err == nil {
@@ -330,7 +330,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 		return nil, err
 	}
 	if again, err := pack(rr, len(wire)); err != nil || !bytes.Equal(again, wire) {
-		return nil, fmt.Errorf("the data is not valid uncompressed data for type %s", TypeString(typ))
+		return nil, fmt.Errorf("the data is not valid uncompressed data for type %s; the hex must be the record's exact wire format, without name compression", TypeString(typ))
 	}
 	return rr, nil
 }

@@ -155,7 +155,7 @@ func parseKey(pkcs8 []byte) (*ecdsa.PrivateKey, error) {
 	}
 	ec, ok := key.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("it is a %T, not an ECDSA key", key)
+		return nil, fmt.Errorf("the private key is a %T, not an ECDSA key", key)
 	}
 	return ec, nil
 }
@@ -164,7 +164,7 @@ func parseKey(pkcs8 []byte) (*ecdsa.PrivateKey, error) {
 func newSerial() (*big.Int, error) {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
-		return nil, fmt.Errorf("making a serial number: %w", err)
+		return nil, fmt.Errorf("generating a certificate serial number: %w", err)
 	}
 	return n, nil
 }

@@ -152,7 +152,7 @@ func (p *Port) acceptLoop(ctx context.Context, listener *chanListener) error {
 				return nil
 			}
 			if errors.Is(err, net.ErrClosed) {
-				return fmt.Errorf("the cluster port was closed from outside: %w", err)
+				return fmt.Errorf("the cluster port's listener was closed unexpectedly while the node was running: %w", err)
 			}
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			p.log.Error("the cluster port cannot accept connections; trying again", "error", err, "in", delay)
@@ -196,7 +196,7 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	}
 	from, expires, err := p.authenticate(state)
 	if err == nil && from.agent && state.NegotiatedProtocol == protoRaft {
-		err = fmt.Errorf("%s is an agent, and agents do not take part in Raft", from.id)
+		err = fmt.Errorf("%s is an agent (a member that only runs probes), and agents do not take part in Raft", from.id)
 	}
 	if err == nil && state.NegotiatedProtocol != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
 		err = NotMemberError(from.id)
@@ -241,7 +241,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if config := p.vacant.Load(); config != nil && p.identity.Load() == nil {
 			return config, nil
 		}
-		return nil, errors.New("this node may hold a cluster's data")
+		return nil, errors.New("a peer asked whether this node is empty, which it cannot confirm: this node may hold a cluster's data")
 	}
 	joining := len(hello.SupportedProtos) == 1 && hello.SupportedProtos[0] == protoJoin
 	if !joining { // the leader may connect just before this node receives its certificate
@@ -269,7 +269,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 func (p *Port) authenticate(state tls.ConnectionState) (from caller, expires time.Time, err error) {
 	id := p.identity.Load()
 	if id == nil || len(state.PeerCertificates) == 0 {
-		return from, expires, errors.New("no certificate was shown")
+		return from, expires, errors.New("cannot authenticate a connection to the cluster port: the peer showed no certificate, or this node has none yet")
 	}
 	cert := state.PeerCertificates[0]
 	if from.id, from.agent, err = memberOf(cert, id.ClusterID); err != nil {

@@ -47,7 +47,7 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 		return nil, fmt.Errorf("reading the node's key: %w", err)
 	}
 	if !k.PublicKey.Equal(leaf.PublicKey) {
-		return nil, errors.New("the node's key does not belong to its certificate; remove both and join again")
+		return nil, errors.New("the node's key does not belong to its certificate; remove both from the data directory and join the cluster again")
 	}
 	id := &Identity{
 		NodeID: nodeID, ClusterID: clusterID, CA: x509.NewCertPool(),
@@ -61,7 +61,7 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 	if nodeID == "" {
 		id.NodeID = got
 	} else if got != nodeID {
-		return nil, fmt.Errorf("the certificate belongs to node %s, but this is node %s; remove it and join again", got, nodeID)
+		return nil, fmt.Errorf("the certificate belongs to node %s, but this is node %s; remove it from the data directory and join the cluster again", got, nodeID)
 	}
 	id.Agent = agent
 	if err := leaf.CheckSignatureFrom(caCert); err != nil {
@@ -133,7 +133,7 @@ const clockTolerance = 24 * time.Hour
 // checks its role and cluster. name is a DNS name that it must have, or "".
 func (id *Identity) verify(cs tls.ConnectionState, name string, use x509.ExtKeyUsage) error {
 	if len(cs.PeerCertificates) == 0 {
-		return errors.New("the other end showed no certificate")
+		return errors.New("the other end showed no certificate, so it cannot be verified as a cluster member")
 	}
 	cert, now := cs.PeerCertificates[0], time.Now()
 	if early := cert.NotBefore.Sub(now); early > 0 && early < clockTolerance {
@@ -168,13 +168,13 @@ func memberOf(cert *x509.Certificate, clusterID string) (node string, agent bool
 			agent = true
 		} else if id, ok := strings.CutSuffix(name, nodeIDName("", clusterID)); ok {
 			if node != "" {
-				return "", false, errors.New("the certificate names two nodes")
+				return "", false, errors.New("the certificate names two nodes; a cluster member's certificate must name exactly one")
 			}
 			node = id
 		}
 	}
 	if server == agent {
-		return "", false, fmt.Errorf("the certificate (%s) lacks the role of a node, or of an agent, of cluster %s", strings.Join(cert.DNSNames, ", "), clusterID)
+		return "", false, fmt.Errorf("the certificate (%s) lacks the role name that marks its holder as either a node or a probing agent of cluster %s, or has both", strings.Join(cert.DNSNames, ", "), clusterID)
 	}
 	if err := validateLabel("node id", node); err != nil {
 		return "", false, err
@@ -189,7 +189,7 @@ func validateLabel(what, id string) error {
 		ok = ok && (c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-')
 	}
 	if !ok {
-		return apierr.Errorf(apierr.Invalid, "%s %q is not a DNS label of a-z, 0-9 and inner hyphens, 1 to 63 long", what, id)
+		return apierr.Errorf(apierr.Invalid, "%s %q is not a DNS label; use 1 to 63 characters from a-z, 0-9 and hyphens, with no hyphen first or last", what, id)
 	}
 	return nil
 }

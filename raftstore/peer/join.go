@@ -117,7 +117,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	state := conn.ConnectionState()
 	exporter, err := state.ExportKeyingMaterial(exportLabel, nil, 32)
 	if err != nil {
-		return JoinReply{}, fmt.Errorf("binding the join exchange to its connection: %w", err)
+		return JoinReply{}, fmt.Errorf("cannot join the cluster: exporting key material from the TLS connection failed: %w", err)
 	}
 	mine := make([]byte, 32)
 	if _, err := rand.Read(mine); err != nil {
@@ -156,7 +156,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	}
 	var reply JoinReply
 	if err := json.Unmarshal(body, &reply); err != nil {
-		return JoinReply{}, fmt.Errorf("reading the answer of %s to the join: %w", addr, err)
+		return JoinReply{}, fmt.Errorf("reading the response of %s to this node's join request: %w", addr, err)
 	}
 	return reply, nil
 }
@@ -261,7 +261,7 @@ func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (re
 		return reply, err
 	}
 	if err := json.Unmarshal(answer, &reply); err != nil {
-		return reply, fmt.Errorf("reading the answer of %s to the join: %w", addr, err)
+		return reply, fmt.Errorf("reading the response of %s to this node's join request: %w", addr, err)
 	}
 	return reply, nil
 }

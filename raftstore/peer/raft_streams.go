@@ -10,7 +10,7 @@ import (
 )
 
 // ErrCut is returned by Dial while the streams are cut off from other nodes.
-var ErrCut = errors.New("the Raft streams of this node are cut")
+var ErrCut = errors.New("this node has closed its Raft connections to other nodes, because Raft is stopped here")
 
 const (
 	acceptTimeout = 5 * time.Second  // for Raft to accept an incoming stream

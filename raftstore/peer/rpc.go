@@ -119,7 +119,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 		return nil, &CallError{Addr: addr, Name: name, Err: err}
 	}
 	if len(answer) > MaxBody {
-		return nil, &CallError{Addr: addr, Name: name, Err: fmt.Errorf("the answer is over %d bytes", MaxBody)}
+		return nil, &CallError{Addr: addr, Name: name, Err: fmt.Errorf("the other node's answer is over %d bytes, the limit for calls between nodes", MaxBody)}
 	}
 	if res.StatusCode == http.StatusOK {
 		return answer, nil
@@ -189,7 +189,7 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if from.agent && !forAgents[name] {
-		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent, and the call %q is for nodes", from.id, name))
+		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent (a member that only runs probes), and the call %q is for nodes only", from.id, name))
 		return
 	}
 	answer, err := c.callHandler(r.Context(), fn, from.id, name, body)

@@ -52,7 +52,7 @@ func Open(path string) (*Follower, error) {
 // openLog opens a log at its start. It rejects anything but a regular file.
 func openLog(path string) (*logFile, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file; to read a pipe, give - and redirect standard input", path)
+		return nil, fmt.Errorf("%s is not a regular file; to read a log from a pipe, give - as the file name and pipe the log to standard input", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {

@@ -20,7 +20,7 @@ type Request struct {
 
 // Errors of [Parse].
 var (
-	ErrNotRequest = errors.New("the line is a status message")
+	ErrNotRequest = errors.New("the log line is empty or is a status message from the server, not the record of a request")
 	ErrFormat     = errors.New("the line is not in nginx's combined format, HAProxy's httplog, Envoy's default format or JSON")
 )
 

@@ -283,7 +283,7 @@ func (v verifiedAudit) head() string {
 func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 	wantSeq, wantHash, given := strings.Cut(head, ":")
 	if head != "" && !given {
-		return v, fmt.Errorf("--head %q is not SEQ:HASH", head)
+		return v, fmt.Errorf("--head %q is not SEQ:HASH (an audit entry's number and its hash); use the value that an earlier audit export or verify printed", head)
 	}
 	seen := head == ""
 	for line := range bytes.Lines(text) {
@@ -307,10 +307,10 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 		v.n++
 	}
 	if seq, err := strconv.ParseUint(wantSeq, 10, 64); !seen && err == nil && seq < v.first.Seq {
-		return v, fmt.Errorf("entry %d is not included: this log starts at entry %d, so check an earlier export", seq, v.first.Seq)
+		return v, fmt.Errorf("entry %d is not included: this log starts at entry %d, so look for the entry that --head names in an earlier export of the audit log", seq, v.first.Seq)
 	}
 	if !seen {
-		return v, fmt.Errorf("entry %s is missing: the log now ends at entry %d", wantSeq, v.last.Seq)
+		return v, fmt.Errorf("entry %s is missing: the log now ends at entry %d, before the entry that --head names, so the audit log may have been cut short", wantSeq, v.last.Seq)
 	}
 	return v, nil
 }

@@ -82,7 +82,7 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 		Example: `  meridian backup meridian.backup --passphrase-file passphrase
   meridian backup "meridian-$(date +%F).backup" --history
   meridian backup - | ssh backup.example.net 'cat > meridian.backup'`,
-		Args: exactlyOneArg("FILE", "or - for standard output"),
+		Args: exactlyOneArg("FILE", "the path to write the backup to, or - for standard output"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

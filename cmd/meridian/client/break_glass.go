@@ -30,7 +30,7 @@ func (b *breakGlassFlags) apply(g *globalFlags) error {
 	case !b.enabled && b.file == "":
 		return nil
 	case !b.enabled:
-		return errors.New("--token-file requires --break-glass; set MERIDIAN_TOKEN for other tokens")
+		return errors.New("--token-file requires --break-glass (emergency access to one node while the cluster has no leader); to use an ordinary API token, set MERIDIAN_TOKEN")
 	case b.file == "":
 		return errors.New("--break-glass needs --token-file with the path to breakglass.token in the node's data directory")
 	}

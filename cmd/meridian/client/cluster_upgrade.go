@@ -38,7 +38,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			}
 			f := status.Feature
 			if f == nil {
-				return errors.New("this node runs an older version or is not in a cluster: upgrade it, or choose another with --addr")
+				return errors.New("this node runs an older version or is not in a cluster, so it cannot enable new cluster features: upgrade it, or choose another node with --addr")
 			}
 			if len(f.Behind) > 0 {
 				return fmt.Errorf("these members still run an older version: %s. Upgrade them first", strings.Join(f.Behind, ", "))

@@ -27,5 +27,5 @@ func checkSafeToPowerOff(v api.Control) error {
 	if len(v.Outages) == 0 {
 		return nil
 	}
-	return fmt.Errorf("do not power off %s:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
+	return fmt.Errorf("do not power off %s: some services have no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
 }

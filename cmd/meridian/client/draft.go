@@ -84,7 +84,7 @@ func reviewsText(v api.Draft) string {
 
 // withDraftIDArg makes c require and complete a draft ID, and returns c.
 func withDraftIDArg(g *globalFlags, c *cobra.Command) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactlyOneArg("ID", "from meridian draft list"), completeArgs(g, draftNames)
+	c.Args, c.ValidArgsFunction = exactlyOneArg("ID", "a draft's ID from meridian draft list"), completeArgs(g, draftNames)
 	return c
 }
 

@@ -105,7 +105,7 @@ func drillPreflightCommand(g *globalFlags) *cobra.Command {
 		Use:     "preflight PLAN",
 		Short:   "Check whether a drill can start now",
 		Example: "  meridian drill preflight weekly",
-		Args:    exactlyOneArg("PLAN", "from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		Args:    exactlyOneArg("PLAN", "a plan's name from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			failed := ""
 			err := callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
@@ -155,7 +155,7 @@ watching. To stop the drill, run meridian drill abort.
 --fail-on-missed-target waits too, and exits with 2 if the drill completes but its recovery
 time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 		Example: "  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
-		Args:    exactlyOneArg("PLAN", "from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		Args:    exactlyOneArg("PLAN", "a plan's name from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Plan = args[0]
 			conn, err := g.connect()
@@ -233,7 +233,7 @@ func drillShowCommand(g *globalFlags) *cobra.Command {
 		Use:     "show ID",
 		Short:   "Show a drill's steps, checks and timeline",
 		Example: "  meridian drill show d17\n  meridian drill show d17 --wait",
-		Args:    exactlyOneArg("ID", "from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
+		Args:    exactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if follow.enabled() {
 				conn, err := g.connect()
@@ -314,7 +314,7 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Short: short, Example: "  meridian drill " + verb + " d17",
-		Args: exactlyOneArg("ID", "from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
+		Args: exactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

@@ -46,7 +46,7 @@ func (f *drillFollower) checkPlan(ctx context.Context, conn *apiClient, start ap
 func checkHasTarget(plan *api.DrillPlan, practice bool) error {
 	switch {
 	case practice:
-		return errors.New("a practice run moves no traffic, so it cannot meet a target; use --wait instead of --fail-on-missed-target")
+		return errors.New("a practice run moves no traffic, so it cannot meet a target for recovery time; use --wait instead of --fail-on-missed-target")
 	case plan.Rto == "":
 		return fmt.Errorf("drill plan %s has no recovery target; set \"rto\" (the recovery time objective) in the plan, or use --wait instead of --fail-on-missed-target", plan.Name)
 	}
@@ -128,7 +128,7 @@ func followTimeline(ctx context.Context, out io.Writer, conn *apiClient, id stri
 		}
 		index = res.header.Get("X-Index")
 		if _, err := strconv.ParseUint(index, 10, 64); err != nil {
-			return r, errors.New("cannot follow the drill: the response has no X-Index header")
+			return r, errors.New("cannot follow the drill: the response has no X-Index header, which is needed to wait for the next update; check whether a proxy in front of the API removes it")
 		}
 	}
 }

@@ -39,7 +39,7 @@ type capturedRequest struct {
 }
 
 // errRequestCaptured is returned by the transport in place of a response when it captures a write for --dry-run.
-var errRequestCaptured = errors.New("the request was withheld")
+var errRequestCaptured = errors.New("the request was not sent, because --dry-run only prints it")
 
 // captureRequest records a request for printing. A body that is not JSON is replaced by its size and type.
 func captureRequest(req *http.Request) (*capturedRequest, error) {

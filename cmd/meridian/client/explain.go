@@ -57,7 +57,7 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 				}
 			}
 			if draft == "-" && w.every != "" {
-				return errors.New("--watch cannot reread a draft from standard input; save it to a file")
+				return errors.New("--watch cannot reread a draft from standard input on each refresh; save the proposed configuration to a file and pass that file to --draft")
 			}
 			return w.run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, source, draft, assume) })
 		},

@@ -161,7 +161,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 	call := func() (*http.Response, error) { return k.list(conn, cmd.Context()) }
 	if len(names) > 0 {
 		if k.get == nil {
-			return fmt.Errorf("%s can only be listed; leave out the name", k.name)
+			return fmt.Errorf("%s can only be listed, not fetched one at a time by name; run the command again without the name", k.name)
 		}
 		call = func() (*http.Response, error) { return k.get(conn, cmd.Context(), names[0]) }
 	}

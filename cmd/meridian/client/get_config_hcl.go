@@ -70,7 +70,7 @@ func (e *hclExport) add(r *tfconfig.Resource, o tfconfig.Owned) error {
 	}
 	object, err := r.Canonical(o.Object)
 	if err != nil {
-		return fmt.Errorf("cannot write %s %s (the node may run a newer version): %w", r.Text, r.ID(o.Object), err)
+		return fmt.Errorf("cannot write %s %s as Terraform configuration (the node may run a newer version than this CLI): %w", r.Text, r.ID(o.Object), err)
 	}
 	e.blocks = append(e.blocks, tfconfig.Block{Resource: r, Object: object, Import: true})
 	return nil

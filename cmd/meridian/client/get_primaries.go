@@ -87,7 +87,7 @@ func handoverProgress(v api.Control, now time.Time) (text string, err error) {
 	for _, h := range v.Handovers {
 		list = append(list, handoverText(h))
 		if h.Phase == policy.HandoverWaiting && now.Sub(h.At) >= promotionTimeout {
-			err = fmt.Errorf("no new primary was promoted in pool %s within %v, so writes still go to the drained one: promote a replica or lift the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
+			err = fmt.Errorf("no new primary was promoted in pool %s within %v, so database writes still go to the drained primary: promote a replica, or cancel the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
 		}
 	}
 	return strings.Join(list, "; "), err

@@ -62,7 +62,7 @@ func (o *importOptions) gdnsdCommand() *cobra.Command {
 types and the simplefo, multifo, weighted, metafo, geoip and static plugins. DYNA and DYNC
 records in the "zones" directory become services.`,
 		Example: "  meridian import gdnsd /etc/gdnsd -o meridian.yaml --zones zones",
-		Args:    exactlyOneArg("FILE", "gdnsd's configuration directory, or the file config in it"),
+		Args:    exactlyOneArg("FILE", `the path of gdnsd's configuration directory, or of the file named "config" in that directory`),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := migrate.Gdnsd(args[0])
 			return o.writeResult(cmd, r, err)
@@ -169,7 +169,7 @@ func (o *importOptions) octodnsCommand() *cobra.Command {
 		Short:   "Convert an octoDNS zone with dynamic records",
 		Long:    "Translate an octoDNS zone, such as example.com.yaml. Dynamic records become services.\nAll other records go into the zone file.",
 		Example: "  meridian import octodns example.com.yaml -o meridian.yaml --zones zones",
-		Args:    exactlyOneArg("FILE", "a zone's YAML, or - for standard input"),
+		Args:    exactlyOneArg("FILE", "an octoDNS zone file in YAML, or - for standard input"),
 	}, migrate.Octodns)
 }
 

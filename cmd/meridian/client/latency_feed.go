@@ -45,7 +45,7 @@ keep their values. Each value expires after --max-age.`,
   meridian latency set country/DE eu-central=9 --max-age 720h`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return fmt.Errorf("%s takes a SUBJECT and at least one REGION=MS; see %s --help", cmd.CommandPath(), cmd.CommandPath())
+				return fmt.Errorf("%s takes a SUBJECT (a group of clients, such as 192.0.2.0/24 or country/DE) and at least one REGION=MS (their latency to a region, such as us-east=12); see %s --help", cmd.CommandPath(), cmd.CommandPath())
 			}
 			return nil
 		},

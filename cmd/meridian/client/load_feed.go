@@ -39,7 +39,7 @@ report it again.`,
   meridian load set endpoint/web-us-east/a=0.4 --max-age 30s`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return fmt.Errorf("%s takes at least one TARGET=VALUE; see %s --help", cmd.CommandPath(), cmd.CommandPath())
+				return fmt.Errorf("%s takes at least one TARGET=VALUE (a target and its current load, such as region/us-east=1200); see %s --help", cmd.CommandPath(), cmd.CommandPath())
 			}
 			return nil
 		},

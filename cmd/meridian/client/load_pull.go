@@ -150,7 +150,7 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 		}
 	}
 	if len(skipped) > 0 {
-		return loads, fmt.Errorf("skipped %s, such as %s", countText(len(skipped), "result"), skipped[0])
+		return loads, fmt.Errorf("skipped %s of the Prometheus query that could not be stored as load values, such as %s", countText(len(skipped), "result"), skipped[0])
 	}
 	return loads, nil
 }
@@ -163,7 +163,7 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 		target := labelPlaceholder.ReplaceAllStringFunc(p.target, func(name string) string {
 			value := s.Metric[name[1:len(name)-1]]
 			if value == "" {
-				err = fmt.Errorf("the series has no label %s", name)
+				err = fmt.Errorf("the series has no label %s, which --target uses as a placeholder; make the Prometheus query return that label, or change --target", name)
 			}
 			return cmp.Or(value, name)
 		})

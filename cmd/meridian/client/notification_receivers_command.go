@@ -63,7 +63,7 @@ opens is resolved immediately.
 
 Exits with 2 if delivery fails.`,
 		Example: "  meridian notify test oncall",
-		Args:    exactlyOneArg("NAME", "from meridian notify list"), ValidArgsFunction: completeArgs(g, kindNames("notifications")),
+		Args:    exactlyOneArg("NAME", "a notification receiver's name from meridian notify list"), ValidArgsFunction: completeArgs(g, kindNames("notifications")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

@@ -87,7 +87,7 @@ type observer struct {
 // connect checks the flags against the cluster's configuration, and learns how to recognize its probes.
 func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (err error) {
 	if o.endpoint == "" {
-		return errors.New("say whose log this is: add --endpoint with an address, a host name or endpoint/POOL/NAME")
+		return errors.New("--endpoint is required to say which server wrote this access log: add --endpoint with an address, a host name or endpoint/POOL/NAME")
 	}
 	if len(o.source) > maxObserveSource {
 		return fmt.Errorf("--source has %d bytes; the limit is %d", len(o.source), maxObserveSource)
@@ -220,7 +220,7 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 		}
 	}
 	if unread != nil {
-		return fmt.Errorf("%w; traffic is unknown while this lasts", unread)
+		return fmt.Errorf("%w; until the access log can be read again, this endpoint's traffic is unknown to Meridian", unread)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ The data comes from access logs that you send with meridian observe or PUT /api/
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
 		Example: "  meridian residual c17\n  meridian residual region/us-east --since 2h",
-		Args:    exactlyOneArg("ID or TARGET", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
+		Args:    exactlyOneArg("ID or TARGET", "meridian get controls lists the drains and other overrides, with their IDs and targets"), ValidArgsFunction: completeArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {
@@ -34,13 +34,13 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				at, err := time.Parse(time.RFC3339, since)
 				if err != nil {
 					if err := ago.UnmarshalText([]byte(since)); err != nil || ago <= 0 {
-						return errors.New("a target needs --since with a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")
+						return errors.New("to list the clients that still reach a target, such as region/us-east, say when the list starts: add --since with a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")
 					}
 					at = time.Now().Add(-time.Duration(ago))
 				}
 				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
 			} else if since != "" {
-				return errors.New("--since only works with a target, such as region/us-east; for a control (such as a drain), leave it out: the list of clients then starts when cached DNS answers expired")
+				return errors.New("--since only works with a target, such as region/us-east, not with the ID of a drain; leave it out to list the clients seen since the drain's cached DNS answers expired")
 			}
 			conn, err := g.connect()
 			if err != nil {

@@ -164,7 +164,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 	}
 	result, answer, err := r.send(cmd, conn, &api.RestoreParams{IfMatch: revision})
 	if isErrorKind(err, "stale") {
-		return errors.Join(err, errors.New("someone else made a change in the meantime; preview again with --dry-run"))
+		return errors.Join(err, errors.New("someone else made a change to the cluster after this restore was planned, so nothing was restored; preview again with --dry-run"))
 	}
 	if err != nil {
 		return err

@@ -24,10 +24,10 @@ it again.
 
 Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 		Example: `  meridian resume db-eu/a --reason "data verified"`,
-		Args:    exactlyOneArg("POOL/ENDPOINT", "from meridian get health"), ValidArgsFunction: completeArgs(g, endpointNames),
+		Args:    exactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"), ValidArgsFunction: completeArgs(g, endpointNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
-				return errors.New("a resume needs a reason: add --reason TEXT for the next person on call")
+				return errors.New("resuming an endpoint needs a reason: add --reason TEXT for the next person on call")
 			}
 			conn, err := g.connect()
 			if err != nil {

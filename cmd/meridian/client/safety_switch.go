@@ -148,7 +148,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 		Short:   "Delete a switch",
 		Long:    "Delete a switch. A deleted switch counts as off. You cannot delete one that a safety rule uses.",
 		Example: "  meridian switch delete change-window",
-		Args:    exactlyOneArg("NAME", "from meridian switch list"),
+		Args:    exactlyOneArg("NAME", "a safety switch's name from meridian switch list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

@@ -103,7 +103,7 @@ func contextUseCommand(*globalFlags) *cobra.Command {
 		Use:     "use NAME",
 		Short:   "Switch to another context",
 		Example: "  meridian context use prod",
-		Args:    exactlyOneArg("NAME", "from meridian context list"), ValidArgsFunction: completeContexts,
+		Args:    exactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: completeContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, file, err := readContexts()
 			if err != nil {
@@ -209,7 +209,7 @@ func contextShowCommand(g *globalFlags) *cobra.Command {
 				name = args[0]
 			}
 			if name == "" {
-				return errors.New("no current context; choose one with meridian context use NAME")
+				return errors.New("no current context (saved connection to a cluster) is selected; choose one with meridian context use NAME")
 			}
 			if _, err := p.find(name); err != nil {
 				return err
@@ -229,7 +229,7 @@ func contextRemoveCommand(*globalFlags) *cobra.Command {
 		Use:     "remove NAME",
 		Short:   "Remove a context",
 		Example: "  meridian context remove lab",
-		Args:    exactlyOneArg("NAME", "from meridian context list"), ValidArgsFunction: completeContexts,
+		Args:    exactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: completeContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, file, err := readContexts()
 			if err != nil {

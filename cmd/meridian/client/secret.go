@@ -156,7 +156,7 @@ func secretDeleteCommand(g *globalFlags) *cobra.Command {
 		Short:   "Delete a secret",
 		Long:    "Delete a secret, after confirmation. You cannot delete one that is in use.",
 		Example: "  meridian secret delete db-password",
-		Args:    exactlyOneArg("NAME", "from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

@@ -48,10 +48,10 @@ that the name may have.`,
 		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
   meridian secret bind hook-key --to https://alerts.example.com/meridian
   meridian secret bind db-password --current`,
-		Args: exactlyOneArg("NAME", "from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args: exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
-				return errors.New("give --use, --to or --current; to remove the binding, run meridian secret unbind")
+				return errors.New("give --use, --to or --current to say what the secret may be used for and where it may be sent; to remove these limits, run meridian secret unbind")
 			}
 			conn, err := g.connect()
 			if err != nil {
@@ -94,7 +94,7 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 		}
 	}
 	if len(b.Destinations) == 0 && slices.ContainsFunc(b.Uses, func(use string) bool { return use != "ca" && use != "oidc" }) {
-		return fmt.Errorf("secret %s has no destination yet, so the binding would allow all destinations; add --to with the hosts or networks that the secret may be sent to", secret.Name)
+		return fmt.Errorf("secret %s has no destination yet for --current to copy, so the secret could still be sent anywhere; add --to with the hosts or networks that the secret may be sent to", secret.Name)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func secretUnbindCommand(g *globalFlags) *cobra.Command {
 		Short:   "Remove a secret's binding",
 		Long:    "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
 		Example: "  meridian secret unbind db-password",
-		Args:    exactlyOneArg("NAME", "from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

@@ -161,7 +161,7 @@ func tsigRetireCommand(g *globalFlags) *cobra.Command {
 		Example: "  meridian tsig retire certbot",
 	}, "the old secret of TSIG key ", func(ctx context.Context, conn *apiClient, key api.TSIGKey) (*http.Response, error) {
 		if !key.Rolling {
-			return nil, fmt.Errorf("TSIG key %[1]s has no old secret; to replace its only secret, first run: meridian tsig roll %[1]s", key.Name)
+			return nil, fmt.Errorf("TSIG key %[1]s has no old secret to retire, only its current one; to replace that secret, first run: meridian tsig roll %[1]s", key.Name)
 		}
 		return conn.RetireTSIGSecret(ctx, key.Name, nil)
 	})

@@ -68,7 +68,7 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 	case err != nil:
 		return err
 	case f.server == "":
-		return errors.New("name a nameserver of the old provider, such as --server 192.0.2.53")
+		return errors.New("name a nameserver of the old provider to compare the zone's answers with, such as --server 192.0.2.53")
 	case f.rate < 1:
 		return fmt.Errorf("--rate must be at least 1, not %d", f.rate)
 	}

@@ -164,7 +164,7 @@ func resolveForeignKeys(cmd *cobra.Command, conn *apiClient, zone, which string)
 		}
 	}
 	if err == nil && text == nil {
-		err = fmt.Errorf("zone %[1]s has no such foreign key; see meridian zone key list %[1]s", status.Zone)
+		err = fmt.Errorf("zone %[1]s has no such foreign key (a DNSSEC key of another provider that signs the same zone); see meridian zone key list %[1]s", status.Zone)
 	}
 	return text, err
 }

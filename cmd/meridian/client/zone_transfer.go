@@ -86,7 +86,7 @@ func defaultTransferName(zone string) string {
 // enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
 func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, dryRun *dryRunner) error {
 	if err := apierr.CheckLabel(given.Name); err != nil {
-		return fmt.Errorf("%w; choose a name for the settings with --name", err)
+		return fmt.Errorf("%w; these zone transfer settings need a valid name, so choose one with --name", err)
 	}
 	conn, err := g.connect()
 	if err != nil {
@@ -150,7 +150,7 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 		}
 	}
 	if len(t.Secondaries)+len(t.Allow) == 0 && t.Key == "" {
-		return errors.New("say who may transfer, with --to, --allow or --key")
+		return errors.New("say who may transfer the zones, with --to, --allow or --key (which name secondary nameservers, allowed addresses or a TSIG key)")
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func transferDisableCommand(g *globalFlags) *cobra.Command {
 Secondaries keep serving their copies until these expire, so remove their NS records
 first. The zones' serials never fall back.`,
 		Example: "  meridian zone transfer disable example.com",
-		Args:    exactlyOneArg("NAME", "from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, kindNames("zone-transfers")),
+		Args:    exactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, kindNames("zone-transfers")),
 	}
 	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {

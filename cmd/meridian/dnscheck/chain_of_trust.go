@@ -117,7 +117,7 @@ func (c *checker) descend(ctx context.Context, name dnszone.Name) error {
 		c.checkInsecureDelegation(name, response)
 		return c.addLink(ctx, name, nil)
 	case name == c.report.Zone:
-		return fmt.Errorf("%s finds no zone %s; check the name and its delegation", c.Resolver, name)
+		return fmt.Errorf("resolver %s finds no zone %s; check the name and its delegation", c.Resolver, name)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (c *checker) checkAnswers(ctx context.Context) error {
 			return err
 		}
 		if _, err := s.keys.verifyKeys(c.ds); err != nil && len(c.ds) > 0 {
-			c.addProblem(fmt.Errorf("keys from %s: %w", server, err))
+			c.addProblem(fmt.Errorf("the DNSKEY records from %s do not validate against the zone's DS records: %w", server, err))
 		}
 		samples = append(samples, s)
 	}
@@ -48,7 +48,7 @@ func (s serverSample) verify(all []serverSample) error {
 	for _, other := range all {
 		for _, set := range s.sets {
 			if _, err := set.verify(recordsOfType[*dns.DNSKEY](other.keys.records)); err != nil {
-				return fmt.Errorf("answers from %s with keys from %s: %w", s.server, other.server, err)
+				return fmt.Errorf("answers from %s with keys from %s fail DNSSEC validation: %w", s.server, other.server, err)
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func (c *checker) takeSample(ctx context.Context, server string) (s serverSample
 		case len(set.records) > 0:
 			s.sets = append(s.sets, set)
 		case !denialCovers(response, q.Name), response.Rcode == dns.RcodeNameError && !denialCovers(response, "*"+below):
-			c.addProblem(fmt.Errorf("%s denies %s without a complete NSEC or NSEC3 proof; resolvers that validate DNSSEC will reject this negative answer", server, set))
+			c.addProblem(fmt.Errorf("%s denies %s (says that it does not exist) without a complete NSEC or NSEC3 proof; resolvers that validate DNSSEC will reject this negative answer", server, set))
 		}
 		s.sets = append(s.sets, denialRRsets(response)...)
 	}

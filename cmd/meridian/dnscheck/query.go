@@ -30,7 +30,7 @@ func exchange(ctx context.Context, server, name string, typ uint16, checkingDisa
 func queryUnvalidated(ctx context.Context, server, name string, typ uint16) (*dns.Msg, error) {
 	response, err := exchange(ctx, server, name, typ, true)
 	if err == nil && response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError {
-		return nil, fmt.Errorf("%s answered %s %s with %s", server, name, dns.Type(typ), dns.RcodeToString[response.Rcode])
+		return nil, fmt.Errorf("the query to %s for %s %s failed with response code %s", server, name, dns.Type(typ), dns.RcodeToString[response.Rcode])
 	}
 	return response, err
 }

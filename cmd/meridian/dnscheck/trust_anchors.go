@@ -73,7 +73,7 @@ func ParseAnchors(text string) (Anchors, error) {
 	parser.SetDefaultTTL(0)
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		if err := validateAnchor(rr); err != nil {
-			return nil, fmt.Errorf("a record of %s is damaged: %w", rr.Header().Name, err)
+			return nil, fmt.Errorf("the trust anchor record of %s is damaged: %w", rr.Header().Name, err)
 		}
 		if key, ok := rr.(*dns.DNSKEY); ok {
 			rr = key.ToDS(dns.SHA256)
@@ -87,7 +87,7 @@ func ParseAnchors(text string) (Anchors, error) {
 		return nil, fmt.Errorf("expected DS or DNSKEY records as in a zone file: %w", err)
 	}
 	if len(anchors) == 0 {
-		return nil, errors.New("there is no DS or DNSKEY record")
+		return nil, errors.New("there is no DS or DNSKEY record in the given trust anchors")
 	}
 	return anchors, nil
 }

@@ -61,7 +61,7 @@ func (p *Provider) apply(ctx context.Context, changes []*nameChange, in planInte
 	}
 	switch half := len(changes) / 2; {
 	case err != nil && half == 0:
-		return fmt.Errorf("%s is unchanged: %w", changes[0].name, err)
+		return fmt.Errorf("%s is unchanged, because the change that ExternalDNS requested for it was refused: %w", changes[0].name, err)
 	case err != nil:
 		return errors.Join(p.apply(ctx, changes[:half], in), p.apply(ctx, changes[half:], in))
 	}

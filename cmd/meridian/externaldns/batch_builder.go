@@ -75,13 +75,13 @@ func (b *batchBuilder) validateRecord(r record) error {
 	}
 	switch {
 	case !slices.Contains(managedTypes, r.Type):
-		return fmt.Errorf("the type is not one of %s", strings.Join(managedTypes, ", "))
+		return fmt.Errorf("the record's type is not one of the types that this provider manages: %s", strings.Join(managedTypes, ", "))
 	case b.mirror.zoneFor(r.Name) != nil:
 		return nil
 	case b.mirror.zoneFor(r.subjectName()) != nil:
-		return errors.New("the ownership record of a zone's apex falls outside the zone; run ExternalDNS with --txt-prefix=_%{record_type}. to keep it inside")
+		return errors.New("ExternalDNS's TXT ownership record for the zone's apex gets a name that falls outside the zone; run ExternalDNS with --txt-prefix=_%{record_type}. to keep it inside")
 	}
-	return errors.New("it is in no zone that this provider manages; import the zone, and check --zone")
+	return errors.New("the record's name is in no zone that this provider manages; import the zone into Meridian, and check that the provider's --zone flag does not leave it out")
 }
 
 // remove validates r and adds its removal to the batch.
@@ -103,7 +103,7 @@ func (b *batchBuilder) add(r record) error {
 	case err != nil:
 		return err
 	case len(r.Targets) == 0:
-		return errors.New("it has no targets")
+		return errors.New("the record from ExternalDNS has no targets (addresses or other values to answer with)")
 	case r.steered():
 		return b.addSteered(r)
 	}

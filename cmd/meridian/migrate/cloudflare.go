@@ -115,10 +115,10 @@ func (c *cloudflareImporter) addBalancer(lb *cfBalancer) {
 	s := policy.Service{Name: name, TTL: c.serviceTTL(lb.at, ttl, ttl), Steer: steer}
 	if slices.ContainsFunc(c.used, func(p *cfPool) bool { return p.OriginSteering.Policy == "hash" }) {
 		s.Sticky = &policy.Sticky{}
-		c.note(lb.at, "%s: hash steering became sticky, which applies to all pools of the service", name)
+		c.note(lb.at, `%s: Cloudflare's hash steering of origins was imported as the "sticky" setting (each client network keeps its endpoint), which applies to all pools of the service, not only those that used hash`, name)
 	}
 	if slices.ContainsFunc(c.used, func(p *cfPool) bool { return len(p.Origins) > 1 }) && s.Sticky == nil {
-		c.note(position{file: lb.at.file}, "each answer holds one endpoint, chosen by weight; for several, set the service's answers")
+		c.note(position{file: lb.at.file}, `each DNS answer of the imported service holds one endpoint, chosen by weight; to return several, set the service's "answers" field`)
 	}
 	c.addService(lb.at, s)
 }
@@ -131,19 +131,19 @@ func (c *cloudflareImporter) noteBalancerFields() {
 		c.noteSkipped(lb.at, "%s is proxied, but Meridian answers with the origins' own addresses. Clients will connect to them directly, without Cloudflare's certificates, cache or firewall", c.name)
 	}
 	if lb.SessionAffinity != "" && lb.SessionAffinity != "none" {
-		c.noteSkipped(lb.at, "%s: session_affinity %s needs an HTTP proxy; the closest in DNS is sticky: client", c.name, lb.SessionAffinity)
+		c.noteSkipped(lb.at, `%s: session_affinity %s needs an HTTP proxy, which Meridian is not; the closest DNS equivalent is to set "sticky: client" on the service, which keeps each client network on one endpoint`, c.name, lb.SessionAffinity)
 	}
 	for i, rule := range lb.Rules {
 		if rule["disabled"] != true {
-			c.noteSkipped(lb.at, "%s: rule %d (%v) is skipped; add a geo branch if it depends on the client's address", c.name, i+1, cmp.Or(rule["name"], any("unnamed")))
+			c.noteSkipped(lb.at, `%s: rule %d (%v) is skipped, because Cloudflare's custom rules cannot be imported; if the rule depends on the client's address, recreate it as a "geo" branch in the service's steering`, c.name, i+1, cmp.Or(rule["name"], any("unnamed")))
 		}
 	}
 	if len(lb.PoolSets) > 0 {
-		c.noteSkipped(lb.at, "%s: pool_sets are skipped; add a geo branch for each", c.name)
+		c.noteSkipped(lb.at, `%s: Cloudflare's "pool_sets" cannot be imported and are skipped; recreate each set as a "geo" branch (steering by client location) in the service`, c.name)
 	}
 	for _, network := range lb.Networks {
 		if network != "cloudflare" {
-			c.note(lb.at, "%s: the network %s is Cloudflare's; Meridian gives the same answers on all networks", c.name, network)
+			c.note(lb.at, `%s: the entry %s in the load balancer's "networks" list is ignored, because it only has a meaning at Cloudflare; Meridian gives the same answers on all networks`, c.name, network)
 		}
 	}
 }
@@ -159,14 +159,14 @@ func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 		c.note(lb.at, "%s: country_pools, region_pools and pop_pools are skipped, because steering_policy is %s", c.name, kind)
 	}
 	if s := lb.LocationStrategy; (kind == "geo" || kind == "proximity") && s.PreferECS != "always" && cmp.Or(s.PreferECS, "proximity") != kind {
-		c.note(lb.at, "%s: Meridian locates clients by their subnet or resolver; location_strategy used %s", c.name, cmp.Or(s.Mode, "pop"))
+		c.note(lb.at, `%s: Meridian locates clients by their EDNS client subnet, or else by their resolver's address, so some may be steered differently than at Cloudflare, where "location_strategy" used the mode %s`, c.name, cmp.Or(s.Mode, "pop"))
 	}
 	switch kind {
 	case "", "off":
 	case "geo":
 		return c.geoTree()
 	case "least_outstanding_requests", "least_connections":
-		c.noteSkipped(lb.at, "%s: %s needs an HTTP proxy; only the pools' weights apply", c.name, kind)
+		c.noteSkipped(lb.at, "%s: the steering policy %s needs an HTTP proxy, which Meridian is not, so the imported service chooses among the pools by their weights only", c.name, kind)
 		fallthrough
 	case "random":
 		list := c.branches(func(p *cfPool, b *policy.Branch) {
@@ -181,7 +181,7 @@ func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 		list := c.branches(c.setPlace)
 		return policy.Steering{Nearest: list}, len(list) > 0
 	case "dynamic_latency":
-		c.note(lb.at, "%s: Cloudflare measures latency itself; Meridian goes by distance until you give it measurements", c.name)
+		c.note(lb.at, "%s: Cloudflare measures latency itself, but Meridian steers by geographic distance until you send it latency measurements (see meridian latency --help)", c.name)
 		list := c.branches(c.setPlace)
 		return policy.Steering{Latency: list}, len(list) > 0
 	default:
@@ -208,7 +208,7 @@ func (c *cloudflareImporter) branches(set func(*cfPool, *policy.Branch)) (list [
 // setPlace gives a branch its pool's coordinates.
 func (c *cloudflareImporter) setPlace(p *cfPool, b *policy.Branch) {
 	if p.Latitude == nil || p.Longitude == nil {
-		c.noteSkipped(p.at, "%s: pool %s has no coordinates; give its branch a place, such as {iata: FRA}", c.name, p.Name)
+		c.noteSkipped(p.at, `%s: pool %s has no coordinates, which steering by distance needs; in the imported service, give the pool's branch a location in its "place" field, such as {iata: FRA}`, c.name, p.Name)
 		return
 	}
 	b.Place = placeAt(*p.Latitude, *p.Longitude)
@@ -230,7 +230,7 @@ func (c *cloudflareImporter) failoverOver(ids []string) (policy.Steering, bool) 
 func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 	lb := c.balancer
 	for _, pop := range slices.Sorted(maps.Keys(lb.PopPools)) {
-		c.noteSkipped(lb.at, "%s: pop_pools %s names a Cloudflare data centre; its clients are steered by country, region or default", c.name, pop)
+		c.noteSkipped(lb.at, "%s: pop_pools %s is skipped, because Meridian cannot steer by Cloudflare data centre; those clients get the pools for their country or region, or else the default pools", c.name, pop)
 	}
 	tree, taken := policy.Steering{Fence: true}, map[string]bool{}
 	branchOf := map[string]*policy.Match{} // by list of pools, because a branch can have only 64 children
@@ -247,7 +247,7 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 					steer, ok = c.poolTree(lb.FallbackPool, false)
 				}
 				if !ok {
-					c.noteSkipped(lb.at, "%s: %s has no usable pool, so it gets the default pools", c.name, place)
+					c.noteSkipped(lb.at, "%s: the location %s has no usable pool, so clients there get the load balancer's default pools", c.name, place)
 					continue
 				}
 				branchOf[key] = &policy.Match{}
@@ -255,7 +255,7 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 			}
 			if m := branchOf[key]; isSubdivision {
 				m.Subdivisions = append(m.Subdivisions, place)
-				c.note(lb.at, "%s: regions that divide a country need a City database; set geo.database in each node's configuration", c.name)
+				c.note(lb.at, "%s: some Cloudflare regions cover only part of a country, so locating their clients needs a city-level GeoIP database; set geo.database to one in each node's configuration", c.name)
 			} else {
 				m.Countries = append(m.Countries, place)
 			}

@@ -54,7 +54,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		pool.MinAvailable.Count = max(p.MinimumOrigins, 0)
 	}
 	if pool.MinAvailable.Count > 1 {
-		c.note(p.at, "pool %s: when no pool has its minimum_origins, Meridian serves their healthy origins before the fallback pool", p.Name)
+		c.note(p.at, `pool %s: when every pool has fewer healthy origins than its "minimum_origins", Meridian still answers with those healthy origins, and uses the fallback pool only when none is left`, p.Name)
 	}
 	simplifyEndpoints(&pool)
 	c.used = append(c.used, p)
@@ -83,16 +83,16 @@ func (c *cloudflareImporter) notePoolFields(p *cfPool) {
 		c.noteSkipped(p.at, "pool %s: origin_steering %s has no equivalent in DNS; only the origins' weights apply", p.Name, how)
 	}
 	if shed := max(p.LoadShedding.DefaultPercent, p.LoadShedding.SessionPercent); shed > 0 {
-		c.noteSkipped(p.at, "pool %s sheds %g%% of its load; after you apply the document, use meridian share", p.Name, shed)
+		c.noteSkipped(p.at, "pool %s sheds %g%% of its load at Cloudflare, and load shedding is not imported; after you apply the imported configuration, reduce the pool's traffic with the command meridian share", p.Name, shed)
 	}
 	if p.MonitorGroup != "" {
-		c.noteSkipped(p.at, "pool %s: monitor group %s is skipped; combine its monitors with monitors: {all: [...]}", p.Name, p.MonitorGroup)
+		c.noteSkipped(p.at, "pool %s: monitor group %s is skipped; to require all of the group's health checks, define them as monitors and list them in the imported pool as monitors: {all: [...]}", p.Name, p.MonitorGroup)
 	}
 	if from := slices.Concat(p.CheckRegions, p.HealthSources); len(from) > 0 {
-		c.note(p.at, "pool %s is checked from %s; in Meridian all nodes probe, unless you set the monitor's vantages", p.Name, strings.Join(from, ", "))
+		c.note(p.at, `pool %s is checked from %s at Cloudflare, but in Meridian every node probes it; to limit which nodes probe, set the monitor's "vantages" field`, p.Name, strings.Join(from, ", "))
 	}
 	if p.NotificationEmail != "" {
-		c.note(p.at, "pool %s: notification_email is not imported; add a receiver for notifications", p.Name)
+		c.note(p.at, "pool %s: notification_email is not imported; to be told when health changes, configure a notification receiver in Meridian", p.Name)
 	}
 }
 
@@ -104,7 +104,7 @@ func (c *cloudflareImporter) translateOrigin(p *cfPool, o cfOrigin) (e policy.En
 	case !enabled(o.Enabled):
 		c.note(p.at, "pool %s: origin %s is disabled and was left out", p.Name, name)
 	case weight == 0:
-		c.note(p.at, "pool %s: origin %s has weight 0 and was left out; in Meridian, weight 0 is a reserve", p.Name, name)
+		c.note(p.at, "pool %s: origin %s has weight 0 and was left out, because Meridian would treat weight 0 as a standby that gets traffic when the other endpoints are down", p.Name, name)
 	case err != nil:
 		c.noteSkipped(p.at, "pool %s: origin %s: %v", p.Name, name, err)
 	case o.VirtualNetworkID != "" || e.Hostname != "" && e.Hostname.Under(dnszone.MustName("cfargotunnel.com")):
@@ -113,7 +113,7 @@ func (c *cloudflareImporter) translateOrigin(p *cfPool, o cfOrigin) (e policy.En
 		ok = true
 	}
 	if ok && o.Port != 0 {
-		c.note(p.at, "pool %s: DNS cannot send clients to port %d of origin %s", p.Name, o.Port, name)
+		c.note(p.at, "pool %s: DNS cannot send clients to port %d of origin %s, because answers carry only its address; make sure that the origin listens on the port that clients use", p.Name, o.Port, name)
 	}
 	if apex, _ := dnszone.ParseName(c.balancer.ZoneName); e.Hostname != "" && (enabled(o.FlattenCNAME) || apex == c.name) {
 		e.Resolve = flatten
@@ -142,7 +142,7 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 	if retries := *cmp.Or(from.Retries, ptr(2)); retries > 0 && m.Fall == 1 {
 		m.Fall, m.Confirm = min(1+retries, 100), m.Timeout // a retry starts as soon as an attempt times out
 	} else if retries > 0 {
-		c.note(from.at, "monitor %s: retries are skipped; consecutive_down sets fall", from.ID)
+		c.note(from.at, `monitor %s: Cloudflare's "retries" setting is ignored, because "consecutive_down" is also set and became the monitor's "fall" setting (the number of failed probes in a row that mark an endpoint down)`, from.ID)
 	}
 	switch kind {
 	case "http":
@@ -185,9 +185,9 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 			case strings.EqualFold(name, "Host"):
 				web.Host = cmp.Or(value, web.Host)
 			case credentialHeader.MatchString(name):
-				c.noteSkipped(from.at, "monitor %s: the header %s may be a credential, and is skipped; set the monitor's authorization or requestHeaders", from.ID, name)
+				c.noteSkipped(from.at, `monitor %s: the header %s may be a credential, so it was not copied; if probes need it, add it to the imported monitor's "authorization" or "requestHeaders" field`, from.ID, name)
 			case strings.EqualFold(name, "User-Agent"):
-				c.note(from.at, "monitor %s: Meridian's probes send their own User-Agent", from.ID)
+				c.note(from.at, "monitor %s: the custom User-Agent header is not imported, because Meridian's probes send their own User-Agent", from.ID)
 			default:
 				if web.RequestHeaders == nil {
 					web.RequestHeaders = map[string]string{}

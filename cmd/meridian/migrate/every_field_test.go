@@ -160,7 +160,7 @@ j: {type: Route53Provider/ALIAS, values: [{name: i, type: A}, {name: d, type: TX
 	}
 	for value, want := range map[string]string{
 		"!include missing": "z.e.example: !include missing: ", "!include loop": "z.e.example: an alias or !include leads back to itself",
-		"!env TOKEN": "z.e.example: the YAML tag !env is not supported", "~": "z.e.example TXT: it has no value",
+		"!env TOKEN": "z.e.example: the YAML tag !env is not supported", "~": "z.e.example TXT: the record has no value",
 	} {
 		if r, err := read(text + "z: {type: TXT, value: " + value + " }\n"); err != nil {
 			t.Error(err)

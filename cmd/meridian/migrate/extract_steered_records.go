@@ -280,7 +280,7 @@ func absoluteName(text string, origin dnszone.Name) (dnszone.Name, error) {
 	case strings.HasSuffix(text, ".") || origin == dnszone.Root:
 		return dnszone.ParseName(text)
 	case origin == "":
-		return "", errors.New("a relative name before any $ORIGIN")
+		return "", errors.New("a relative name appears before any $ORIGIN line, so its zone is unknown; add $ORIGIN above it, or write the full name with a final dot")
 	}
 	return dnszone.ParseName(text + "." + origin.FQDN())
 }

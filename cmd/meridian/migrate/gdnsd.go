@@ -108,7 +108,7 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 		t.Max = g.clampTTL(t.Max)
 		t.Min = g.clampTTL(parseTTLOr(least, t.Max/2))
 		if len(r.data) != 1 {
-			g.noteSkipped(r.at, "%s: a %s record needs one plugin!resource, not %d words", r.owner, r.typ, len(r.data))
+			g.noteSkipped(r.at, "%s: a %s record needs exactly one value in the form plugin!resource, such as multifo!www, but this one has %d", r.owner, r.typ, len(r.data))
 			continue
 		}
 		ref := r.data[0].text
@@ -119,7 +119,7 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 		}
 		res, ok := g.translateReference(r.at, ref)
 		if !ok { // translateReference has noted the reason
-			g.noteSkipped(r.at, "%s: its resource could not be translated", r.owner)
+			g.noteSkipped(r.at, "%s: its resource could not be translated (the gdnsd plugin resource that this record refers to), so the record is left out; the other messages give the reason", r.owner)
 			continue
 		}
 		serviceIndex[key] = len(g.services)
@@ -218,14 +218,14 @@ func (g *gdnsdImporter) monitorForScope(s paramScope) string {
 			continue
 		}
 		if t == "down" {
-			g.noteSkipped(types.at, "service type down: drain the pool after you apply the document (meridian drain)")
+			g.noteSkipped(types.at, `gdnsd's service type "down", which marks addresses as always down, is not imported; to keep them out of answers, drain their pool with meridian drain after you apply the imported configuration`)
 			continue
 		}
 		m, ok := g.translateServiceType(t, types.at)
 		switch {
 		case !ok:
 		case name != "":
-			g.noteSkipped(types.at, "an imported pool gets one monitor: using %s and skipping %s", name, t)
+			g.noteSkipped(types.at, "this resource lists several service types (health checks), but an imported pool gets one monitor: using %s and skipping %s", name, t)
 		default:
 			name = g.builder.addMonitor(m)
 		}
@@ -245,7 +245,7 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m monito
 		v := t.get(key)
 		n := atoiOr(v.str(), fallback)
 		if n > limit {
-			g.note(v.at, "%s reduced from %d to the maximum of %d", key, n, limit)
+			g.note(v.at, "the service type's setting %s was reduced from %d to Meridian's maximum of %d", key, n, limit)
 			n = limit
 		}
 		return max(n, 1)
@@ -261,7 +261,7 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m monito
 		m.Timeout = units.Duration(time.Duration(min(number("timeout", 5, 60), interval)) * time.Second)
 	}
 	if v := t.get("ok_thresh"); v != nil {
-		g.note(v.at, "ok_thresh: Meridian counts consecutive failures, so any success resets the count")
+		g.note(v.at, `gdnsd's "ok_thresh" setting is ignored: Meridian marks an endpoint down after consecutive failed probes, so a single successful probe resets the failure count`)
 	}
 	switch plugin := t.get("plugin").str(); plugin {
 	case "http_status":

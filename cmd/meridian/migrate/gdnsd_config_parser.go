@@ -136,7 +136,7 @@ func (r *vscfParser) skipComma() {
 
 func (r *vscfParser) parseValue() (*vscfValue, error) {
 	if r.depth++; r.depth > maxNesting {
-		return nil, r.errorf("nested more than %d deep", maxNesting)
+		return nil, r.errorf("hashes and arrays are nested more than %d deep", maxNesting)
 	}
 	defer func() { r.depth-- }()
 	at := r.position()
@@ -194,7 +194,7 @@ func (r *vscfParser) parseHash(closing byte, at position) (*vscfValue, error) {
 			}
 			for _, in := range list {
 				if in.kind != '{' {
-					return nil, r.errorf("the included file must be a hash, not an array")
+					return nil, r.errorf("a file that $include merges into a hash must contain a hash (key => value pairs), not an array")
 				}
 				for _, k := range in.keys {
 					if err := add(k, in.items[k]); err != nil {
@@ -296,7 +296,7 @@ func (r *vscfParser) parseString() (string, error) {
 	}
 	if quoted || r.pos == start {
 		r.line = line
-		return "", r.errorf("the file ends within a value that begins here")
+		return "", r.errorf("the file ends within a value that begins here; check for a missing value or closing quote")
 	}
 	return string(b), nil
 }

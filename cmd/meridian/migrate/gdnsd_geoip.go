@@ -48,7 +48,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 	if v := s.get("skip_first"); v.isTrue() {
 		m.skipFirst = true
 		if plugin == "geoip" && m.geoMap.get("auto_dc_coords") != nil {
-			g.noteSkipped(v.at, "skip_first of %s: Meridian cannot skip the nearest datacenter; only explicit lists drop their first entry", name)
+			g.noteSkipped(v.at, `the "skip_first" setting of resource %s is only partly imported: Meridian drops the first datacenter of each explicit list, but cannot skip the nearest one where datacenters are ordered by distance`, name)
 		}
 	}
 	r := m.mergeAnswerCounts()
@@ -77,7 +77,7 @@ type metaResource struct {
 func (m *metaResource) mergeAnswerCounts() (r gdnsdResource) {
 	for _, d := range m.datacenters {
 		if r.answers > 0 && d.answers > 0 && r.answers != d.answers {
-			m.g.note(m.scope[0].at, "%s resource %s: some datacenters return one endpoint and others several; in Meridian all return up to %d", m.plugin, m.name, max(r.answers, d.answers))
+			m.g.note(m.scope[0].at, "%s resource %s: in gdnsd, its datacenters return different numbers of addresses per answer; Meridian has one limit for the whole service, so every datacenter returns up to %d", m.plugin, m.name, max(r.answers, d.answers))
 		}
 		r.answers = max(r.answers, d.answers)
 	}
@@ -159,7 +159,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	found := map[string]int{} // branch index by datacenter list
 	add := func(v *vscfValue, put func(*policy.Match)) {
 		if v.kind == '[' && len(v.list) == 0 {
-			g.noteSkipped(v.at, "an empty list (NODATA) is only supported as the default of a whole map; these clients get the default instead")
+			g.noteSkipped(v.at, "this map entry has an empty datacenter list (answer NODATA), which can only be imported as the default of the whole map; the clients that it matches are steered as if it were absent")
 			return
 		}
 		key := strings.Join(v.strs(), "\x00")
@@ -197,7 +197,7 @@ func (m *metaResource) treeForChoice(v *vscfValue, order []string) (policy.Steer
 		return m.failoverOver(v.at, v.strs())
 	}
 	if limit := m.geoMap.get("auto_dc_limit"); limit != nil {
-		m.g.note(limit.at, "auto_dc_limit %s: Meridian tries the three nearest in order of distance, then all the others", limit.str())
+		m.g.note(limit.at, "gdnsd's setting auto_dc_limit %s is ignored: Meridian tries the three nearest datacenters in order of distance, then all the others", limit.str())
 	}
 	near := policy.Steering{Nearest: []policy.Branch{}}
 	for _, o := range order {
@@ -287,6 +287,6 @@ func (m *metaResource) addLocation(v *vscfValue, path []string, add func(*vscfVa
 			match.Subdivisions = append(match.Subdivisions, strings.ToUpper(path[1])+"-"+code)
 		})
 	default:
-		m.g.noteSkipped(v.at, "cannot match the city %s; use a country, subdivision, network or AS number", strings.Join(path, " "))
+		m.g.noteSkipped(v.at, "cannot match the city %s, because Meridian does not steer by city, so this geoip map entry is skipped; use a country, subdivision, network or AS number instead", strings.Join(path, " "))
 	}
 }

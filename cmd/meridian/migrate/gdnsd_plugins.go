@@ -29,7 +29,7 @@ func (g *gdnsdImporter) monitorForFamilies(list []paramScope) string {
 	m := g.monitorForScope(list[0])
 	for _, s := range list[1:] {
 		if other := g.monitorForScope(s); other != m {
-			g.noteSkipped(s[0].at, "an imported pool gets one monitor: this address family uses the same one as the other (%s)", cmp.Or(m, "none"))
+			g.noteSkipped(s[0].at, "this resource's IPv4 and IPv6 addresses have different health checks, but an imported pool gets one monitor, so both use the monitor of the IPv4 addresses (%s)", cmp.Or(m, "none"))
 		}
 	}
 	return m
@@ -82,18 +82,18 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 		}
 		least := int(math.Ceil(fractionOr(f.get("up_thresh"), 0.5)*float64(n) - 1e-9))
 		if least > 1 {
-			g.note(f[0].at, "multifo resource %s: with fewer than %d healthy addresses and nothing to fail over to, gdnsd returns them all; Meridian returns the healthy ones", name, least)
+			g.note(f[0].at, "multifo resource %s: when fewer than %d addresses are healthy and there is nothing to fail over to, gdnsd returns all the addresses, but Meridian returns only the healthy ones", name, least)
 		}
 		switch {
 		case pool.MinAvailable.Count == 0:
 			pool.MinAvailable.Count = least
 		case least != pool.MinAvailable.Count:
-			g.note(f[0].at, "multifo resource %s: both families need %d available endpoints, the smaller of %d and %d", name, min(least, pool.MinAvailable.Count), pool.MinAvailable.Count, least)
+			g.note(f[0].at, "multifo resource %s: Meridian has one minimum of available endpoints for both IPv4 and IPv6, so it uses %d, the smaller of gdnsd's minimums for IPv4 (%d) and IPv6 (%d)", name, min(least, pool.MinAvailable.Count), pool.MinAvailable.Count, least)
 			pool.MinAvailable.Count = min(least, pool.MinAvailable.Count)
 		}
 	}
 	if v := cmp.Or(list[len(list)-1][0].get("ignore_health"), list[0].get("ignore_health")); v.isTrue() {
-		g.noteSkipped(v.at, "ignore_health of %s: its endpoints are unmonitored, so it never triggers a failover", name)
+		g.noteSkipped(v.at, `resource %s sets "ignore_health", so it was imported without a health check: its endpoints are unmonitored, and their failure never triggers a failover`, name)
 		pool.Monitor = ""
 	}
 	if len(pool.Endpoints) == 0 {
@@ -148,10 +148,10 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 	multi := list[0].get("multi").isTrue()
 	thresh := fractionOr(list[0].get("up_thresh"), 0.5)
 	if last := list[len(list)-1]; last.get("multi").isTrue() != multi || fractionOr(last.get("up_thresh"), 0.5) != thresh {
-		g.noteSkipped(last[0].at, "weighted resource %s: both address families use the multi and up_thresh of addrs_v4", name)
+		g.noteSkipped(last[0].at, `weighted resource %s: addrs_v4 and addrs_v6 have different "multi" or "up_thresh" settings, but the import can keep only one set, so both address families use those of addrs_v4`, name)
 	}
 	if order[0] != "" {
-		g.note(s[0].at, "weighted resource %s with groups: up_thresh does not apply; it is available while any address is", name)
+		g.note(s[0].at, `weighted resource %s has groups, so its "up_thresh" setting is ignored: Meridian treats the resource as available while any one of its addresses is up`, name)
 	}
 	var branches []policy.Branch
 	for _, o := range order {
@@ -168,11 +168,11 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		res.steer = branches[0].Steering
 		if multi {
 			res.answers = int(math.Round(float64(w.sum) / float64(w.largest) / float64(len(list))))
-			g.note(s[0].at, "weighted resource %s with multi: Meridian picks %d endpoints per answer by weight; gdnsd decides for each endpoint separately", name, res.answers)
+			g.note(s[0].at, `weighted resource %s sets "multi": Meridian always picks %d endpoints per answer by weight, whereas gdnsd decides separately whether to include each endpoint, so its answers vary in size`, name, res.answers)
 		}
 	case multi:
 		res.answers = len(order)
-		g.note(s[0].at, "weighted resource %s with multi and groups: Meridian picks %d endpoints per answer by weight, possibly from the same group", name, res.answers)
+		g.note(s[0].at, `weighted resource %s has groups and sets "multi": Meridian picks %d endpoints per answer by weight, possibly from the same group, whereas gdnsd picks at most one from each group`, name, res.answers)
 	default:
 		g.note(s[0].at, "weighted resource %s with groups: Meridian returns one endpoint from the chosen group; gdnsd returns several", name)
 	}
@@ -192,7 +192,7 @@ func (g *gdnsdImporter) addWeightedEndpoint(w *weightedGroup, label string, v *v
 		return
 	}
 	if n > policy.MaxWeight {
-		g.note(v.at, "weight %d of %s is reduced to %d", n, label, policy.MaxWeight)
+		g.note(v.at, "weight %d of %s is reduced to %d, the largest weight that Meridian allows", n, label, policy.MaxWeight)
 	}
 	w.add(e, min(n, policy.MaxWeight))
 }
@@ -210,10 +210,10 @@ func (g *gdnsdImporter) minAvailableFor(at position, name string, w *weightedGro
 		sum += list[n]
 	}
 	if need > list[len(list)-1]*families {
-		g.note(at, "weighted resource %s: below up_thresh and with nothing to fail over to, gdnsd picks among all addresses; Meridian picks among the healthy ones", name)
+		g.note(at, `weighted resource %s: when too few addresses are healthy to meet "up_thresh" and there is nothing to fail over to, gdnsd picks among all addresses, but Meridian picks only among the healthy ones`, name)
 	}
 	if list[0] != list[len(list)-1] {
-		g.note(at, "weighted resource %s: up_thresh counts weights in gdnsd but endpoints in Meridian; %d must be available", name, max(1, n/families))
+		g.note(at, `weighted resource %s: gdnsd's "up_thresh" is a fraction of the total weight, but Meridian counts endpoints regardless of weight, so the imported pool needs at least %d of its endpoints to be available`, name, max(1, n/families))
 	}
 	return max(1, n/families)
 }

@@ -54,14 +54,14 @@ func TestVSCFErrors(t *testing.T) {
 		"a = b\na = c":            `f:2: duplicate key "a"; the first is on line 1`,
 		"a = {\n b = c\n":         `f:1: this { is not closed`,
 		"a = [ b\n":               `f:1: this [ is not closed`,
-		"a = \"b\n\n":             `f:1: the file ends within a value that begins here`,
+		"a = \"b\n\n":             `f:1: the file ends within a value that begins here; check for a missing value or closing quote`,
 		"a = b\nc\nd = e":         `f:3: expected = or => after key "c"`,
 		"a = \\999":               `f:1: a backslash must be followed by one character, or by three digits up to 255`,
 		"a = $b":                  `f:1: expected a key or a value, found '$'`,
 		"a = b\n}":                `f:2: expected a key or a value, found '}'`,
 		"[ a ] b":                 `f:1: expected the end of the file, found 'b'`,
 		"a = $include{ other":     `f:1: $include{other is not closed with }`,
-		strings.Repeat("a={", 99): `f:1: nested more than 64 deep`,
+		strings.Repeat("a={", 99): `f:1: hashes and arrays are nested more than 64 deep`,
 	} {
 		_, err := parseVSCF([]byte(text), "f", nil)
 		if err == nil || err.Error() != want {

@@ -61,7 +61,7 @@ func (g *gdnsdImporter) readOptions(root *vscfValue) {
 	}
 	g.minTTL, g.maxTTL = parseTTLOr(options.get("min_ttl").str(), 5), parseTTLOr(options.get("max_ttl").str(), 3600000)
 	if v := options.get("max_ncache_ttl"); v != nil {
-		g.note(v.at, "max_ncache_ttl: Meridian takes the negative TTL from each zone's SOA record, without a limit")
+		g.note(v.at, `gdnsd's "max_ncache_ttl" option is ignored: Meridian takes the TTL of negative answers from each zone's SOA record, without a limit`)
 	}
 	if v := options.get("edns_client_subnet"); v != nil && !v.isTrue() {
 		g.note(v.at, "edns_client_subnet is off, but Meridian steers by the client's subnet when a resolver sends it")
@@ -156,13 +156,13 @@ func (m *metaResource) checkKeys(order []string) {
 	g.checkKeys(what, m.scope[0], append([]string{own, "dcmap"}, inheritedKeys...)...)
 	dcmap := m.scope[0].get("dcmap")
 	for _, dc := range dcmap.keysExcept(order...) {
-		g.noteSkipped(dcmap.items[dc].at, "%s: %q is in dcmap but not in datacenters", what, dc)
+		g.noteSkipped(dcmap.items[dc].at, `%s: datacenter %q is in dcmap but not in the "datacenters" list, so it is left out`, what, dc)
 	}
 	what = "geoip map " + m.scope[0].get("map").str()
 	g.checkKeys(what, m.geoMap, "geoip2_db", "datacenters", "ignore_ecs", "nets", "map", "auto_dc_coords", "auto_dc_limit")
 	g.checkKeys(what+": auto_dc_coords", m.geoMap.get("auto_dc_coords"), order...)
 	if v := m.geoMap.get("ignore_ecs"); v.isTrue() {
-		g.noteSkipped(v.at, "%s: ignore_ecs: Meridian steers by the client's subnet when a resolver sends it", what)
+		g.noteSkipped(v.at, `%s: the "ignore_ecs" setting is not imported, because Meridian steers by the client's subnet (EDNS Client Subnet) when a resolver sends it`, what)
 	}
 	if v := m.geoMap.get("geoip2_db"); v != nil {
 		g.note(v.at, "%s: to locate clients as gdnsd does, set geo.database to %s in each node's configuration", what, v.text)

@@ -97,7 +97,7 @@ e:
 	for _, want := range []string{
 		"f:7: not translated: a.example.com: the fallbacks of pool x lead back to x",
 		`f:12: not translated: b.example.com: there is no pool "z"`,
-		"f:13: not translated: c.example.com MX: its value has no exchange|value",
+		"f:13: not translated: c.example.com MX: the record's value has no exchange|value field",
 		"f:14: not translated: d.example.com URLFWD: ",
 		`f:19: not translated: "EUROPE" is not a valid continent`,
 		"f:19: not translated: e.example.com: 192.0.2.1 has status down",

@@ -25,7 +25,7 @@ func (b *builder) mergeTrees(first, second *policy.Steering) error {
 			continue
 		}
 		if _, twice := merged[own]; twice {
-			return fmt.Errorf("pool %s has two counterparts", own)
+			return fmt.Errorf("pool %s of one record type corresponds to two different pools of the other record type, so the pools cannot be merged", own)
 		}
 		p, err := mergePools(*b.findPool(own), b.findPool(other))
 		if err != nil {
@@ -56,16 +56,16 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 	}
 	switch {
 	case kind != kind2:
-		return fmt.Errorf("one is %s where the other is %s", kind, kind2)
+		return fmt.Errorf("one record type is steered by %s where the other is steered by %s", kind, kind2)
 	case len(own) != len(others):
-		return fmt.Errorf("%s has %d branches in one and %d in the other", kind, len(own), len(others))
+		return fmt.Errorf("the %s steering has %d branches (choices) for one record type and %d for the other", kind, len(own), len(others))
 	case !reflect.DeepEqual(first.LastResort, second.LastResort) && (lastResortTree(first.LastResort) == nil || lastResortTree(second.LastResort) == nil):
-		return fmt.Errorf("their last resorts differ")
+		return fmt.Errorf("the two record types have different last resorts (what to answer when all endpoints are down)")
 	case first.Fence != second.Fence || (first.Default == nil) != (second.Default == nil):
-		return fmt.Errorf("one has a default and the other has none")
+		return fmt.Errorf("one record type has a default answer for clients that match no location and the other has none, or only one keeps clients on their matched location when it is down")
 	case kind == "pool":
 		if p, ok := pairs[second.Pool]; ok && p != first.Pool {
-			return fmt.Errorf("pool %s has two counterparts, %s and %s", second.Pool, p, first.Pool)
+			return fmt.Errorf("pool %s of one record type corresponds to two different pools of the other record type, %s and %s, so the pools cannot be merged", second.Pool, p, first.Pool)
 		}
 		pairs[second.Pool] = first.Pool
 		return nil
@@ -74,7 +74,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 		x, y := own[i], others[i]
 		x.Steering, y.Steering = policy.Steering{}, policy.Steering{}
 		if !reflect.DeepEqual(x, y) {
-			return fmt.Errorf("branch %d of %s differs in its weight, bias, place or match", i+1, kind)
+			return fmt.Errorf("branch (choice) %d of the %s steering has a different weight, distance bias, location or client match for each of the two record types", i+1, kind)
 		}
 		if err := pairPools(&own[i].Steering, &others[i].Steering, pairs); err != nil {
 			return err
@@ -86,16 +86,16 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 // mergePools returns a copy of p in which each endpoint also has the addresses and records of its counterpart in q.
 func mergePools(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
 	if len(p.Endpoints) != len(q.Endpoints) || p.MinAvailable != q.MinAvailable || p.Region != q.Region {
-		return p, fmt.Errorf("pool %s has %d endpoints and %s has %d", p.Name, len(p.Endpoints), q.Name, len(q.Endpoints))
+		return p, fmt.Errorf("the pools of the two record types differ in size, region or minimum of available endpoints (pool %s has %d endpoints and %s has %d)", p.Name, len(p.Endpoints), q.Name, len(q.Endpoints))
 	}
 	if p.Monitor != q.Monitor {
-		return p, fmt.Errorf("pools %s and %s have different monitors", p.Name, q.Name)
+		return p, fmt.Errorf("pools %s and %s have different monitors (health checks), so they cannot be merged into one pool for both record types", p.Name, q.Name)
 	}
 	p.Endpoints = slices.Clone(p.Endpoints)
 	for i := range p.Endpoints {
 		e, other := &p.Endpoints[i], &q.Endpoints[i]
 		if e.Hostname != other.Hostname || e.WeightOr1() != other.WeightOr1() {
-			return p, fmt.Errorf("endpoint %d of %s and %s differs in weight or host name", i+1, p.Name, q.Name)
+			return p, fmt.Errorf("endpoint number %d has a different weight or host name in pools %s and %s, so they cannot be merged into one pool for both record types", i+1, p.Name, q.Name)
 		}
 		addrs := append(slices.Clone(e.Addrs()), other.Addrs()...)
 		records := maps.Clone(e.Records)

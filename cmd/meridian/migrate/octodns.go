@@ -131,7 +131,7 @@ func Octodns(text []byte, file string, name dnszone.Name) (*Result, error) {
 		case r.Dynamic != nil:
 			o.addDynamicRecord(r, steered)
 		case !r.Geo.IsZero():
-			o.noteSkipped(r.at, "%s %s: geo is octoDNS's legacy format; convert it to dynamic. Its values were added to the zone as static records", r.owner, r.Type)
+			o.noteSkipped(r.at, `%s %s: the "geo" field is octoDNS's legacy format and is not imported, so only the record's default values were added to the zone, as static records; convert "geo" to "dynamic" and import again`, r.owner, r.Type)
 			fallthrough
 		default:
 			o.addStaticRecord(r)
@@ -190,11 +190,11 @@ func (o *octodnsImporter) noteUnknownKeys(r *octoRecord) {
 			}
 		}
 		if !r.Geo.IsZero() {
-			o.noteSkipped(r.at, "%s: geo is skipped in favour of dynamic", r.what())
+			o.noteSkipped(r.at, `%s: the record has both a "geo" and a "dynamic" field, so "dynamic" is imported and "geo" is skipped`, r.what())
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.Octodns.Others)) {
-		o.noteSkipped(r.at, "%s %s: octodns.%s is provider-specific", r.owner, r.Type, key)
+		o.noteSkipped(r.at, "%s %s: the setting octodns.%s is provider-specific, so it is ignored", r.owner, r.Type, key)
 	}
 	if c := r.Octodns.Healthcheck; c != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Others)) {

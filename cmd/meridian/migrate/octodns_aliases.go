@@ -61,7 +61,7 @@ func (o *octodnsImporter) addAliases(list []octoAlias, steered map[dnszone.Name]
 		case a.typ != "" && a.typ != "A" && a.typ != "AAAA":
 			o.copyTarget(a)
 		case steered[r.owner] != nil || known && first != a.target:
-			o.noteSkipped(r.at, "%s: the name is already steered elsewhere, so the alias to %s is skipped", r.what(), a.target)
+			o.noteSkipped(r.at, "%s: this name already has a dynamic record or an alias to another target, so the alias to %s is skipped", r.what(), a.target)
 		case !known:
 			targets[r.owner] = a.target
 			return false
@@ -85,7 +85,7 @@ func (o *octodnsImporter) addAliases(list []octoAlias, steered map[dnszone.Name]
 			s.Steer = o.flattenedTree(r.owner, target)
 		}
 		if a.typ != "" {
-			o.note(position{file: r.at.file}, "an alias of type A or AAAA serves both the IPv4 and the IPv6 addresses of its target")
+			o.note(position{file: r.at.file}, "after the import, an alias of type A or AAAA serves both the IPv4 and the IPv6 addresses of its target, not only those of its own type")
 		}
 		steered[r.owner] = s
 	}
@@ -111,7 +111,7 @@ func (o *octodnsImporter) copyTarget(a octoAlias) {
 	typ, err := zonefile.ParseType(a.typ)
 	owner := o.zone.Owner(a.target)
 	if err != nil || owner == nil || owner.Find(typ) == nil {
-		o.noteSkipped(r.at, "%s: this zone has no static %s records at %s; copy the target's records into the zone", r.what(), a.typ, a.target)
+		o.noteSkipped(r.at, "%s: the alias cannot be imported, because this zone has no static %s records at its target %s to copy; add the target's records to the zone under the alias's name", r.what(), a.typ, a.target)
 	} else if err := o.zone.Set(r.owner, *owner.Find(typ)); err != nil {
 		o.noteSkipped(r.at, "%s: %v", r.what(), err)
 	} else {

@@ -56,7 +56,7 @@ func (o *octodnsImporter) setLastResort(r *octoRecord, steer *policy.Steering) b
 		all.Hostname, addrs = e.Hostname, append(addrs, e.Addrs()...)
 	}
 	if err != nil {
-		o.noteSkipped(r.at, "%s: last resort: %v", r.owner, err)
+		o.noteSkipped(r.at, "%s: cannot use the record's top-level values, which are served when all its pools are down, as the last resort: %v", r.owner, err)
 		return false
 	}
 	setAddresses(&all, addrs...)
@@ -181,17 +181,17 @@ func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string,
 			always++
 		case "", "obey":
 		default:
-			o.noteSkipped(at, "%s: %s has the unknown status %q, and is monitored", r.owner, v.Value, v.Status)
+			o.noteSkipped(at, "%s: the value %s has the unknown status %q, so the status is ignored and health checks decide whether the value is served", r.owner, v.Value, v.Status)
 		}
 		pool.Endpoints = append(pool.Endpoints, e)
 	}
 	switch {
 	case len(pool.Endpoints) == 0:
-		o.noteSkipped(at, "%s: pool %s has no endpoints left", r.owner, name)
+		o.noteSkipped(at, "%s: pool %s has no endpoints left (it is empty, or all its values have status down), so the record cannot be imported", r.owner, name)
 		return "", false
 	case always < len(pool.Endpoints):
 		if always > 0 {
-			o.noteSkipped(at, "%s: pool %s: status up is only supported for a whole pool, so all its endpoints are monitored", r.owner, name)
+			o.noteSkipped(at, `%s: pool %s: only some values have "status: up" (always up), which can only be imported if the whole pool has it, so all the pool's endpoints are health-checked`, r.owner, name)
 		}
 		pool.Monitor = o.monitorFor(r)
 	}

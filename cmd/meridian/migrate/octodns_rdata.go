@@ -37,7 +37,7 @@ func (r *octoRecord) valueNodes() ([]*yaml.Node, error) {
 	var nodes []*yaml.Node
 	switch {
 	case isSet(&r.Values) && isSet(&r.Value):
-		return nil, errors.New("it has both value and values")
+		return nil, errors.New(`the record sets both "value" and "values"; keep only one of them`)
 	case r.Values.Kind == yaml.SequenceNode:
 		nodes = r.Values.Content
 	case r.Value.Kind == yaml.SequenceNode:
@@ -48,7 +48,7 @@ func (r *octoRecord) valueNodes() ([]*yaml.Node, error) {
 		nodes = []*yaml.Node{&r.Value}
 	}
 	if len(nodes) == 0 {
-		return nil, errors.New("it has no value")
+		return nil, errors.New(`the record has no value; set its "value" or "values" field`)
 	}
 	return nodes, nil
 }
@@ -71,7 +71,7 @@ func (o *octodnsImporter) rdata(r *octoRecord) (list []string, err error) {
 		case n.Kind != yaml.ScalarNode && octoFields[r.Type] != nil:
 			return nil, fmt.Errorf("the value on line %d must be a mapping with %s", n.Line, strings.Join(octoFields[r.Type], ", "))
 		case n.Kind != yaml.ScalarNode:
-			return nil, errors.New("this type is specific to a provider, and has no equivalent in Meridian")
+			return nil, errors.New("this record type is specific to a provider, and has no equivalent in Meridian")
 		case !isSet(n):
 			return nil, fmt.Errorf("the value on line %d is empty", n.Line)
 		case r.Type == "TXT" || r.Type == "SPF":
@@ -120,7 +120,7 @@ func (o *octodnsImporter) mappingText(r *octoRecord, n *yaml.Node) (string, erro
 		case !isSet(&v) && f == `"flags"`:
 			v.Value = ""
 		case !isSet(&v) || v.Kind != yaml.ScalarNode:
-			return "", fmt.Errorf("its value has no %s", name)
+			return "", fmt.Errorf("the record's value has no %s field", name)
 		case f == `"flags"` || strings.HasSuffix(f, "_direction"):
 			v.Value = strings.ToUpper(v.Value)
 		}

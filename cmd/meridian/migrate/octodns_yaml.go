@@ -136,7 +136,7 @@ func (x *yamlExpander) mergedMembers(v yamlValue) (list []yamlMember, err error)
 	case v.Kind == yaml.MappingNode:
 		return x.members(v)
 	case v.Kind != yaml.SequenceNode:
-		return nil, fmt.Errorf("<< needs a mapping, not %q", strings.TrimSpace(v.Value))
+		return nil, fmt.Errorf("the YAML merge key << needs a mapping, not %q", strings.TrimSpace(v.Value))
 	}
 	for _, n := range v.Content {
 		more, err := x.mergedMembers(v.child(n))

@@ -118,7 +118,7 @@ func (p *pdnsImporter) addAlias(r steeredRecord, serviceIndex map[dnszone.Name]i
 func (p *pdnsImporter) mergeRecord(first *policy.Service, s luaService, typ string) {
 	err := p.mergeTrees(&first.Steer, &s.steer)
 	if err == nil && (s.sticky != (first.Sticky != nil) || max(s.answers, 1) != max(first.Answers, 1)) {
-		err = fmt.Errorf("they select endpoints differently")
+		err = fmt.Errorf("they select endpoints differently (in the number of addresses per answer, or in whether a client always gets the same one)")
 	}
 	if err != nil {
 		p.noteSkipped(p.record.at, "the LUA %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", typ, p.record.owner, err)
@@ -146,7 +146,7 @@ func (p *pdnsImporter) translateLua(words []zoneToken) (s luaService, err error)
 		b.WriteString(w.text)
 	}
 	if strings.Contains(b.String(), "ifurlextup") {
-		return s, fmt.Errorf("ifurlextup checks each address at a different URL; create a pool and a monitor for each")
+		return s, fmt.Errorf("ifurlextup checks each address at a different URL, which cannot be translated automatically; create a pool and a monitor for each address")
 	}
 	prog, err := parseLua(b.String())
 	if err != nil {
@@ -169,7 +169,7 @@ func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy
 			return tree, err
 		}
 		if (own.answers != s.answers || own.sticky != s.sticky) && i > 0 {
-			p.note(p.record.at, "%s: its branches select addresses differently, but answers and sticky apply to the whole service", p.record.owner)
+			p.note(p.record.at, `%s: the if/else branches of its Lua code select addresses differently, but Meridian's "answers" (addresses per answer) and "sticky" (same address for a client) settings apply to the whole service`, p.record.owner)
 		}
 		s.answers, s.sticky = max(s.answers, own.answers), s.sticky || own.sticky
 		if a.condition == nil {
@@ -182,7 +182,7 @@ func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy
 		}
 		tree.Geo = append(tree.Geo, policy.Branch{Steering: child, Match: m})
 		if i > 0 {
-			p.note(p.record.at, "%s: Lua uses the first matching condition; Meridian uses the most specific: network, AS number, subdivision, country, continent", p.record.owner)
+			p.note(p.record.at, "%s: Lua uses the first matching condition, but Meridian uses the most specific one (in the order network, AS number, subdivision, country, continent), so check any conditions that overlap", p.record.owner)
 		}
 	}
 	tree.Fence = true // Lua does not try another branch when this one is down
@@ -333,7 +333,7 @@ func (p *pdnsImporter) addressPool(e *luaExpr, monitor string, weights []int) (p
 		pool.Endpoints = append(pool.Endpoints, end)
 	}
 	if len(pool.Endpoints) == 0 {
-		return policy.Steering{}, fmt.Errorf("there is no address")
+		return policy.Steering{}, fmt.Errorf("there is no address in the Lua code's list of addresses")
 	}
 	return poolLeaf(p.addPool(pool)), nil
 }
@@ -378,14 +378,14 @@ func (p *pdnsImporter) nearestTree(e *luaExpr, monitor string) (policy.Steering,
 		}
 		if found.Located {
 			b.Place = placeAt(found.Point.Lat, found.Point.Lon)
-			p.note(p.record.at, "%s: %s was placed at the centre of %s; set its exact place", p.record.owner, e.items[i].text, found.Country)
+			p.note(p.record.at, `%s: %s was placed at the centre of %s, because only its country is known; set its exact location in the "place" field of its steering branch`, p.record.owner, e.items[i].text, found.Country)
 		} else {
-			p.noteSkipped(p.record.at, "%s: cannot locate %s; give its branch a place, such as {iata: FRA}", p.record.owner, e.items[i].text)
+			p.noteSkipped(p.record.at, `%s: cannot locate %s geographically; set the "place" field of its steering branch, such as {iata: FRA}`, p.record.owner, e.items[i].text)
 		}
 		s.Nearest = append(s.Nearest, b)
 	}
 	if len(s.Nearest) == 0 {
-		return s, fmt.Errorf("there is no address")
+		return s, fmt.Errorf("there is no address in the Lua code's list of addresses")
 	}
 	return s, nil
 }

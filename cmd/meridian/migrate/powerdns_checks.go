@@ -49,13 +49,13 @@ func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m monitor.Moni
 		c.Body = &monitor.BodyCheck{Contains: match}
 	}
 	if u.User != nil {
-		p.noteSkipped(p.record.at, "%s: the credentials in the URL are skipped; put them in a secret and set the monitor's authorization", p.record.owner)
+		p.noteSkipped(p.record.at, `%s: the credentials in the URL are skipped; put them in a secret and refer to it in the monitor's "authorization" field`, p.record.owner)
 	}
 	if u.Scheme == "http" {
 		m.HTTP = c
 	} else {
 		c.Insecure = true
-		p.note(p.record.at, "%s: the check of %s accepts any certificate, as in PowerDNS; remove insecure from the monitor to verify it", p.record.owner, u.Redacted())
+		p.note(p.record.at, `%s: the check of %s accepts any certificate, as in PowerDNS; to verify the certificate, remove the "insecure" setting from the monitor`, p.record.owner, u.Redacted())
 		m.HTTPS = c
 	}
 	return m, nil
@@ -84,7 +84,7 @@ func (p *pdnsImporter) monitoredTree(m monitor.Monitor, addrs, options *luaExpr,
 	case "empty":
 		resort = &policy.LastResort{Mode: policy.ResortNoData}
 	default:
-		p.noteSkipped(p.record.at, "%s: backupSelector %s: when all endpoints are down, Meridian answers as if all were up", p.record.owner, b)
+		p.noteSkipped(p.record.at, "%s: backupSelector %s is not supported: when all endpoints are down, Meridian answers as if all were up", p.record.owner, b)
 	}
 	monitor := p.addMonitor(m)
 	var trees []policy.Steering

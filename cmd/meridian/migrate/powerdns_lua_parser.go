@@ -85,7 +85,7 @@ func tokenizeLua(text string) (list []luaToken, err error) {
 		case c == '\'' || c == '"':
 			n := strings.IndexByte(rest[1:], c)
 			if n < 0 || strings.ContainsAny(rest[1:n+1], "\\\n") {
-				return nil, fmt.Errorf("the string %.20s is not closed, or has escapes", rest)
+				return nil, fmt.Errorf("the Lua string %.20s is not closed, or has backslash escapes, which are not supported", rest)
 			}
 			list = append(list, luaToken{'s', rest[1 : n+1]})
 			i += n + 2
@@ -140,7 +140,7 @@ func (r *luaParser) describeNext() string {
 // parseStatement parses "return EXPR" or an if statement.
 func (r *luaParser) parseStatement() (*luaProgram, error) {
 	if r.depth++; r.depth > maxLuaDepth {
-		return nil, fmt.Errorf("nested more than %d deep", maxLuaDepth)
+		return nil, fmt.Errorf("hashes and arrays are nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
 	if r.accept("return") {
@@ -185,7 +185,7 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 		r.accept(";")
 		if r.accept("return") { // a return after an if without else acts as the else
 			if p.branches[len(p.branches)-1].condition == nil {
-				return nil, fmt.Errorf("a return after an else is never reached")
+				return nil, fmt.Errorf("the Lua code has a return after an if statement that already has an else, so that return is never reached")
 			}
 			e, err := r.parseExpr()
 			p.branches = append(p.branches, luaBranch{nil, &luaProgram{expr: &e}})
@@ -197,7 +197,7 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 
 func (r *luaParser) parseExpr() (e luaExpr, err error) {
 	if r.depth++; r.depth > maxLuaDepth {
-		return e, fmt.Errorf("nested more than %d deep", maxLuaDepth)
+		return e, fmt.Errorf("hashes and arrays are nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
 	if len(r.tokens) == 0 {

@@ -281,7 +281,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 	name := s.spec.ID()
 	for _, n := range s.spec.Owners() {
 		if owners[n] {
-			b.noteSkipped(s.at, "%s is already steered by an earlier entry", n)
+			b.noteSkipped(s.at, "%s is already steered by an earlier entry of this import, and a name can belong to only one service", n)
 			return false
 		}
 	}
@@ -292,7 +292,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		}
 	}
 	if target := b.steeredTarget(trial.Pools); target != "" {
-		b.noteSkipped(s.at, "service %s would flatten %s, which is steered itself; give both names the same tree, or use a template", name, target)
+		b.noteSkipped(s.at, "service %s would flatten %s (look it up and answer with its addresses), but that name is a steered service itself; give both names the same steering tree, or share one through a template", name, target)
 		return false
 	}
 	var e *apierr.Error

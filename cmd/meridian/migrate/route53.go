@@ -248,7 +248,7 @@ func (r *route53Importer) treeForName(n dnszone.Name) *route53Tree {
 				continue
 			}
 			if t.ttl != 0 && whole.ttl != 0 && t.ttl != whole.ttl {
-				r.note(group[0].at, "%s: has TTLs of %d and %d s; using the smaller", n, whole.ttl, t.ttl)
+				r.note(group[0].at, "%s: its record sets have TTLs of %d and %d s, but a service has only one TTL; using the smaller", n, whole.ttl, t.ttl)
 			}
 			whole.ttl = min(cmp.Or(whole.ttl, t.ttl), cmp.Or(t.ttl, whole.ttl))
 			whole.answers = max(whole.answers, t.answers)
@@ -302,7 +302,7 @@ func (r *route53Importer) treeForType(n dnszone.Name, typ string, group []*recor
 		}
 		if child.ttl != 0 {
 			if t.ttl != 0 && t.ttl != child.ttl {
-				r.note(s.at, "%s: has TTLs of %d and %d s; using the smaller", n, t.ttl, child.ttl)
+				r.note(s.at, "%s: its record sets have TTLs of %d and %d s, but a service has only one TTL; using the smaller", n, t.ttl, child.ttl)
 			}
 			t.ttl = min(cmp.Or(t.ttl, child.ttl), child.ttl)
 		}

@@ -32,23 +32,23 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 		return nil
 	}
 	if s.HealthCheckId != "" {
-		r.noteSkipped(s.at, "%s: the alias's health check is skipped; its target's own checks apply", s.owner)
+		r.noteSkipped(s.at, "%s: the alias's health check is skipped; the health checks of the records that it points to apply instead", s.owner)
 	}
 	t := r.treeFor(key)
 	if t == nil {
-		r.noteSkipped(s.at, "%s: its target %s is not translated", s.owner, target)
+		r.noteSkipped(s.at, "%s: this alias is skipped, because its target %s is not translated", s.owner, target)
 		return nil
 	}
 	for _, other := range r.sets[target] {
 		if other.needsService() && len(r.setsOf(setKey{s.owner, other.Type})) == 0 {
-			r.note(s.at, "%s has no alias for the %s records of %s, so it gets its own copies of that name's pools; drain both", s.owner, other.Type, target)
+			r.note(s.at, "%s has no alias for the %s records of %s, so it gets its own copies of that name's pools; to take an endpoint out of the answers, drain both the original and the copy", s.owner, other.Type, target)
 		}
 	}
 	if s.AliasTarget.EvaluateTargetHealth {
 		return t
 	}
 	if s.hasRoutingPolicy() {
-		r.note(s.at, "%s: EvaluateTargetHealth is false, but Meridian always skips unavailable branches", s.owner)
+		r.note(s.at, "%s: EvaluateTargetHealth is false, but Meridian always takes health into account, and skips an alias target whose endpoints are unavailable", s.owner)
 	}
 	return &route53Tree{steer: t.steer, answers: t.answers, ttl: t.ttl}
 }
@@ -58,7 +58,7 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 func (r *route53Importer) noteTargetHealth(aliases []*recordSet) {
 	for _, s := range aliases {
 		if s.HealthCheckId != "" {
-			r.noteSkipped(s.at, "%s: EvaluateTargetHealth: only AWS knows the health of %s; only health check %s applies", s.owner, s.AliasTarget.DNSName, s.HealthCheckId)
+			r.noteSkipped(s.at, "%s: EvaluateTargetHealth cannot be translated, because only AWS knows the health of %s; only health check %s applies", s.owner, s.AliasTarget.DNSName, s.HealthCheckId)
 			continue
 		}
 		r.noteSkipped(s.at, "%s: EvaluateTargetHealth: only AWS knows the health of %s, so it is unmonitored and never fails over. "+

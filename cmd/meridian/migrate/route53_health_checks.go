@@ -81,7 +81,7 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 		if c.EnableSNI != nil && !*c.EnableSNI {
 			r.note(h.at, "health check %s disables SNI, but Meridian sends it", h.Id)
 		}
-		r.note(h.at, "health check %s accepts any certificate, as in Route 53; remove insecure from the monitor to verify it", h.Id)
+		r.note(h.at, `health check %s accepts any certificate, as in Route 53; to verify the certificate, remove the "insecure" setting from the monitor`, h.Id)
 		m.HTTPS = web
 	default:
 		r.noteSkipped(h.at, "health check %s of type %s has no equivalent in Meridian; its endpoints are unmonitored", h.Id, c.Type)
@@ -91,7 +91,7 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 		web.Body = &monitor.BodyCheck{Contains: c.SearchString}
 	}
 	if len(c.Regions) > 0 {
-		r.note(h.at, "health check %s runs from %s; in Meridian all nodes probe, unless you set the monitor's vantages", h.Id, strings.Join(c.Regions, ", "))
+		r.note(h.at, `health check %s runs from %s; in Meridian all nodes probe, unless you choose which ones do with the monitor's "vantages" setting`, h.Id, strings.Join(c.Regions, ", "))
 	}
 	m.Name = fmt.Sprintf("%s-%d", strings.ToLower(kind), c.Port)
 	if c.Port == 0 {

@@ -35,7 +35,7 @@ func (r *route53Importer) translateRecordSet(s *recordSet) *route53Tree {
 			return r.aliasTree(s, target)
 		}
 		if s.Type != "A" && s.Type != "AAAA" && s.Type != "CNAME" {
-			r.noteSkipped(s.at, "%s %s: only addresses can follow the external name %s; copy its %s records into the zone", s.owner, s.Type, target, s.Type)
+			r.noteSkipped(s.at, "%s %s: this alias points to the external name %s, which Meridian can follow only for A, AAAA and CNAME records; copy that name's %s records into the zone", s.owner, s.Type, target, s.Type)
 			return nil
 		}
 		if s.AliasTarget.EvaluateTargetHealth {
@@ -119,7 +119,7 @@ func parseFloat(text string) (float64, bool) {
 func (r *route53Importer) awsRegionPlace(at position, region string) *policy.Place {
 	p := &policy.Place{Cloud: "aws/" + region}
 	if _, _, ok := p.Coordinates(); !ok {
-		r.noteSkipped(at, "unknown AWS region %q; give the branch a place", region)
+		r.noteSkipped(at, `unknown AWS region %q; set its location yourself, in the "place" field of its steering branch`, region)
 		return nil
 	}
 	return p
@@ -150,7 +150,7 @@ func (r *route53Importer) geoproximityTree(branches []policy.Branch, from []*rec
 			}
 			branches[i].Place = placeAt(lat, lon)
 		default:
-			r.noteSkipped(f.at, "cannot locate the local zone group %q; give the branch a place", g.LocalZoneGroup)
+			r.noteSkipped(f.at, `cannot locate the local zone group %q; set its location yourself, in the "place" field of its steering branch`, g.LocalZoneGroup)
 		}
 	}
 	return policy.Steering{Nearest: branches}
@@ -162,7 +162,7 @@ func (r *route53Importer) geoTree(branches []policy.Branch, fallback *policy.Ste
 	s := policy.Steering{Geo: branches, Default: fallback}
 	if fallback == nil {
 		s.Fence = true
-		r.note(at, "there is no default record. Unmatched clients get NODATA, as in Route 53, and a location keeps its clients even when all its records are unhealthy. To fail over, add a default and remove fence")
+		r.note(at, `there is no default record, so clients that match no location get NODATA, as in Route 53, and clients stay on their location even when all its records are down. To fail over, add a "default" and remove the "fence" setting`)
 	}
 	return s
 }

@@ -48,7 +48,7 @@ func (b *builder) serviceTTL(at position, longest, least units.Seconds) *policy.
 // mergeTTL lowers a service's fixed TTL to that of a further record of its name, and notes if they differ.
 func (b *builder) mergeTTL(at position, s *policy.Service, ttl units.Seconds) {
 	if ttl = min(ttl, maxServiceTTL); ttl != s.TTL.Max {
-		b.note(at, "%s: has TTLs of %d and %d s; using the smaller", s.ID(), s.TTL.Max, ttl)
+		b.note(at, "%s: its record sets have TTLs of %d and %d s, but a service has only one TTL; using the smaller", s.ID(), s.TTL.Max, ttl)
 		s.TTL = b.serviceTTL(at, min(ttl, s.TTL.Max), ttl)
 	}
 }

@@ -79,7 +79,7 @@ func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.Record(c
 func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 	s := n.publisher.Snapshot()
 	if s == nil {
-		return nil, apierr.Errorf(apierr.Unavailable, "this node has no state yet; it is still starting")
+		return nil, apierr.Errorf(apierr.Unavailable, "this node has no state yet (no zones or configuration to serve); it is still starting")
 	}
 	return s, nil
 }
@@ -110,15 +110,15 @@ func (n *Node) Ready() error {
 	case n.members.IsRemoved():
 		return errors.New(n.members.Problem())
 	case n.publisher.IsCorrupt():
-		return errors.New("this node's state differed from the majority's; it will answer again after it rejoins and catches up")
+		return errors.New("this node's copy of the cluster's data differed from the majority's; it will answer again after it rejoins and catches up")
 	case err != nil:
-		return fmt.Errorf("the newest state cannot be compiled into DNS answers: %w", err)
+		return fmt.Errorf("the cluster's newest data cannot be compiled into DNS answers: %w", err)
 	case at.Index > 0:
 		return n.dns.CheckSigning()
 	case store != nil && store.Held():
 		return fmt.Errorf("this node is catching up with the others, and is at change %d; try again shortly, or use another node", store.ReplicatedPosition().Index)
 	}
-	return fmt.Errorf("no state is published yet: %s", n.members.Problem())
+	return fmt.Errorf("this node has no data to serve yet: %s", n.members.Problem())
 }
 
 // Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep

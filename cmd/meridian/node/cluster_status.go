@@ -118,16 +118,16 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 		if remedy, ok := n.members.Remedy(); ok {
 			text += "; " + remedy
 		}
-		a.AddCritical("cannot follow the cluster: %s", text)
+		a.AddCritical("this node cannot follow the cluster's changes: %s", text)
 	} else if st.Unsaved {
 		a.AddWarning("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}
 	alarms.AddCrashLoop(&a, n.crashes)
 	if _, _, err := n.journal.Durable(); err != nil {
-		a.AddCritical("the journal cannot be written, so a restart without peers would serve older data: %v", err)
+		a.AddCritical("the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
 	}
 	if _, _, err := n.publisher.Position(); err != nil {
-		a.AddCritical("the newest state cannot be compiled, so an older one is served: %v", err)
+		a.AddCritical("the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
 	}
 	if err := n.dns.CheckSigning(); err != nil {
 		a.AddCritical("cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)

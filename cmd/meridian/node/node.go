@@ -145,7 +145,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	}
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return nil, fmt.Errorf("the data directory: %w", err)
+		return nil, fmt.Errorf("cannot create the data directory: %w", err)
 	}
 	if err := n.dir.ApplyRecovery(); err != nil {
 		return nil, err
@@ -189,10 +189,10 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 		n.watchers = append(n.watchers, w)
 	}
 	if n.apiListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
-		return nil, fmt.Errorf("the API: %w; is another node running, or is api.listen wrong?", err)
+		return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.listen wrong?", err)
 	}
 	if n.clusterListener, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
-		return nil, fmt.Errorf("the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
+		return nil, fmt.Errorf("cannot listen on the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
 	}
 	n.unixListener = n.openSocket()
 	if n.port, err = peer.New(peer.Config{

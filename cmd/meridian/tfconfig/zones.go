@@ -53,13 +53,13 @@ func zoneShape() *Shape {
 func DecodeZone(o Object) (Zone, error) {
 	z := zoneDefaults
 	if contact, _ := o["hostmaster"].(string); strings.Contains(contact, "@") {
-		return z, invalid("/hostmaster", "write the address with a dot in place of the @, as in hostmaster.example.com")
+		return z, invalid("/hostmaster", "write the hostmaster's email address with a dot in place of the @, as in hostmaster.example.com")
 	}
 	if err := Decode(o, &z); err != nil {
 		return z, err
 	}
 	if len(z.Nameservers) == 0 {
-		return z, invalid("/nameservers", "a zone needs at least one name server")
+		return z, invalid("/nameservers", "a zone needs at least one nameserver")
 	}
 	slices.SortFunc(z.Nameservers, func(a, b dnszone.Name) int { return cmp.Compare(a.String(), b.String()) })
 	z.Nameservers = slices.Compact(z.Nameservers)
@@ -146,7 +146,7 @@ func canonicalRecordSet(o Object) (Object, error) {
 	case err != nil:
 		return nil, invalid("/type", "%v", err)
 	case typ == dnszone.TypeSOA, typ == dnszone.TypeNS && name == set.Zone:
-		return nil, invalid("/type", "meridian_zone manages the SOA and NS records at the apex; set its attributes instead")
+		return nil, invalid("/type", "the meridian_zone resource manages the SOA and NS records at the apex; set that resource's attributes instead")
 	case len(set.Records) == 0:
 		return nil, invalid("/records", "a record set needs at least one record")
 	}

@@ -109,7 +109,7 @@ func (c *Comparison) compareSteered(ctx context.Context, name dnszone.Name, typ 
 		f.add(d)
 	}
 	if len(found) > 0 && varies && !scoped {
-		f.warn("the old server did not use the client subnet for %s; if it steers by location, it answered for this machine", name)
+		f.warn("the old server did not use the client subnet (ECS) for %s; if it steers by location, it answered for this machine's location, so the differences found may not be real", name)
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func agree(name dnszone.Name, old *sample, own possible, f *findings) bool {
 		switch {
 		case slices.Contains(old.records, record), own.sticky && (len(old.records) > 0 || own.mayBeEmpty):
 		case samplesNeeded(own.chance[record]) > maxSamples:
-			f.warn("%s: the old server never answered with %s, but at %.2g%% of answers it is too rare to tell", name, record, 100*own.chance[record])
+			f.warn("%s: the old server never answered with %s, but Meridian gives that record in only %.2g%% of answers, which is too rare to tell whether the two differ", name, record, 100*own.chance[record])
 		default:
 			return false
 		}

@@ -74,11 +74,11 @@ func (c *Config) Validate(p *apierr.Problems) {
 	}
 	for i, listener := range c.For {
 		if listener != API && listener != DNS {
-			p.Add(fmt.Sprintf("/acme/for/%d", i), "%q must be api or dns", listener)
+			p.Add(fmt.Sprintf("/acme/for/%d", i), "%q is not a listener that can use the certificate; it must be api or dns", listener)
 		}
 	}
 	if c.EAB != nil && (c.EAB.ID == "" || c.EAB.KeyFile == "") {
-		p.Add("/acme/eab", "eab needs both id and keyFile")
+		p.Add("/acme/eab", `the "eab" section (external account binding) needs both "id" and "keyFile"`)
 	}
 }
 

@@ -36,14 +36,14 @@ func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCert
 	defer m.http.CloseIdleConnections()
 	client, err := m.login(ctx)
 	if err != nil {
-		return fmt.Errorf("registering at %s: %w", m.want.Directory, err)
+		return fmt.Errorf("registering an ACME account at %s: %w", m.want.Directory, err)
 	}
 	order, err := client.AuthorizeOrder(ctx, acme.DomainIDs(m.want.Names...))
 	if err != nil {
-		return fmt.Errorf("placing the order: %w", err)
+		return fmt.Errorf("placing the order for the certificate: %w", err)
 	}
 	if err := m.solveChallenges(ctx, c, client, order); err != nil {
-		return fmt.Errorf("proving the names: %w", err)
+		return fmt.Errorf("proving control of the certificate's names to the CA: %w", err)
 	}
 	key, sealed, err := m.newKey()
 	if err != nil {
@@ -63,7 +63,7 @@ func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCert
 	}
 	missing := slices.ContainsFunc(m.want.Names, func(name string) bool { return !slices.Contains(leaf.DNSNames, name) })
 	if missing || !key.PublicKey.Equal(leaf.PublicKey) {
-		return errors.New("the issued certificate is for other names or another key")
+		return errors.New("the certificate that the CA issued is for other names or another key than this node requested")
 	}
 	result.Chain, result.Sealed, result.Expires = chain, sealed, leaf.NotAfter.UnixNano()
 	return nil
@@ -87,7 +87,7 @@ func (m *Manager) login(ctx context.Context) (*acme.Client, error) {
 // wildcard share one record set, which the CA's resolver may cache.
 func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Client, order *acme.Order) error {
 	if len(order.AuthzURLs) > len(m.want.Names) { // each would add a proof to the state
-		return fmt.Errorf("the CA asks for %d proofs, but the order has %d names", len(order.AuthzURLs), len(m.want.Names))
+		return fmt.Errorf("the CA asks for %d proofs of domain control, but the certificate order has only %d names", len(order.AuthzURLs), len(m.want.Names))
 	}
 	var pending []*acme.Challenge
 	zones := map[dnszone.Name]bool{}
@@ -124,7 +124,7 @@ func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Cl
 func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Client, auth *acme.Authorization) (*acme.Challenge, dnszone.Name, error) {
 	host := auth.Identifier.Value
 	if !slices.Contains(m.want.Names, host) && !slices.Contains(m.want.Names, "*."+host) {
-		return nil, "", fmt.Errorf("the CA asks for proof of %q, which is not in acme.names", host)
+		return nil, "", fmt.Errorf("the CA asks for proof of control over %q, which is not in acme.names", host)
 	}
 	i := slices.IndexFunc(auth.Challenges, func(c *acme.Challenge) bool { return c.Type == "dns-01" })
 	if i < 0 {
@@ -166,14 +166,14 @@ func proofLocation(s *policy.State, host string) (name, zone dnszone.Name, err e
 	for range maxAliases {
 		z := s.ZoneFor(name)
 		if z == nil {
-			return "", "", fmt.Errorf("no zone here holds %s; import its zone (meridian zone import FILE)", name)
+			return "", "", fmt.Errorf("no zone here holds %s, so the ACME challenge record cannot be published; import its zone (meridian zone import FILE)", name)
 		}
 		if o := z.Owner(name); o != nil && o.Find(dnszone.TypeCNAME) != nil {
 			name = dnszone.Name(zonefile.Canonical(dnszone.TypeCNAME, o.Find(dnszone.TypeCNAME).Data[0]))
 			continue
 		}
 		if s.Fetched.Has(z.Name.Key()) {
-			return "", "", fmt.Errorf("%s is a secondary zone; on its primary, make %s a CNAME into a zone that Meridian owns", z.Name, name)
+			return "", "", fmt.Errorf("%s is a secondary zone, so Meridian cannot add the ACME challenge record to it; on its primary, make %s a CNAME into a zone that Meridian owns", z.Name, name)
 		}
 		return name, z.Name, nil
 	}

@@ -78,7 +78,7 @@ func (s *Sender) stream(ctx context.Context) error {
 		ContentTypes: [][]byte{pb.FSContentType}, Bidirectional: true, Timeout: ioTimeout,
 	})
 	if err != nil {
-		return fmt.Errorf("it did not accept a bidirectional dnstap stream: %w", err)
+		return fmt.Errorf("the collector did not accept a bidirectional dnstap stream: %w", err)
 	}
 	s.connected.Store(1)
 	defer s.connected.Store(0)

@@ -79,7 +79,7 @@ type pageHeader struct {
 	Names []string `json:"names"`
 }
 
-var errDamaged = errors.New("both of its name lists are damaged")
+var errDamaged = errors.New("both copies of the header of this health history file, which lists the checks that it records, are damaged")
 
 // openPage opens or creates a page. It returns errDamaged if the file exists but has no valid header.
 func openPage(path string) (*page, error) {
@@ -141,7 +141,7 @@ func (p *page) assignColumns(checks map[int]string) error {
 	}
 	body, err := json.Marshal(pageHeader{names[:]})
 	if err == nil && len(body) > headerSize-headerPrefixSize {
-		err = fmt.Errorf("the names of its checks take %d bytes, which is more than a health history file can hold", len(body))
+		err = fmt.Errorf("the names of the health checks to record take %d bytes, which is more than the header of a health history file can hold", len(body))
 	}
 	for col := range checks {
 		if err == nil {

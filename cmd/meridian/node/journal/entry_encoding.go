@@ -38,7 +38,7 @@ func parseEntry(b []byte) (entry, []byte, error) {
 		return entry{}, nil, io.ErrUnexpectedEOF
 	}
 	if crc32.Checksum(b[8:entryHeaderSize+n], castagnoli) != binary.BigEndian.Uint32(b[4:]) {
-		return entry{}, nil, errors.New("an entry fails its checksum")
+		return entry{}, nil, errors.New("an entry in the journal (this node's copy of the cluster's data on disk) fails its checksum")
 	}
 	return entry{binary.BigEndian.Uint64(b[8:]), b[entryHeaderSize : entryHeaderSize+n]}, b[entryHeaderSize+n:], nil
 }

@@ -53,7 +53,7 @@ func (t *transfer) run(have *dnszone.Zone) (*dnszone.Zone, error) {
 		return nil, errors.New("the transfer does not start with the zone's SOA record")
 	}
 	if have != nil && !dnszone.SerialAfter(serialOf(first), have.Serial()) {
-		return nil, errors.New("the primary has no changes")
+		return nil, errors.New("the primary has no changes: the serial in its transfer is not newer than that of the copy here")
 	}
 	second, err := t.nextRecord()
 	if err != nil {
@@ -90,7 +90,7 @@ func (t *transfer) tooLarge() error {
 // written to the log.
 func describeBudgetError(err error) error {
 	if e, ok := errors.AsType[*budget.LimitError](err); ok {
-		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory; give every node more memory", e.Memory>>20)
+		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory, so it cannot be transferred; give every node more memory, as any of them can become the leader", e.Memory>>20)
 	}
 	return err
 }
@@ -125,7 +125,7 @@ func (t *transfer) receive() (err error) {
 	case !t.lease.Blocking(), t.pacedAt.IsZero(), t.bytes-t.pacedBytes >= paceBytes:
 		t.pacedAt, t.pacedBytes = now, t.bytes
 	case now.Sub(t.pacedAt) > paceWindow:
-		return fmt.Errorf("the primary sent less than %d MiB in %v while other large transfers were waiting", paceBytes>>20, paceWindow)
+		return fmt.Errorf("the transfer was stopped as too slow: the primary sent less than %d MiB in %v while other large transfers were waiting", paceBytes>>20, paceWindow)
 	}
 	if t.unread, _, err = t.conn.receive(messageTimeout); err == nil && len(t.unread) == 0 {
 		if t.empty++; t.empty > maxEmptyMessages {

@@ -17,7 +17,7 @@ import (
 // readCatalog returns the members of a catalog zone. A broken catalog must change nothing (RFC 9432 section 5.1).
 func readCatalog(z *dnszone.Zone) (map[dnszone.Name]change.CatalogMember, error) {
 	if version := catalogProperty(z, "version", z.Name, dnszone.TypeTXT); len(version) != 1 || string(version[0]) != "\x012" {
-		return nil, errors.New(`this is not a version 2 catalog: it needs exactly one record version TXT "2"`)
+		return nil, errors.New(`this is not a version 2 catalog zone: it needs exactly one TXT record at the name "version", with the value "2"`)
 	}
 	members := map[dnszone.Name]change.CatalogMember{}
 	for name, set := range z.SetsOf(dns.TypePTR) {

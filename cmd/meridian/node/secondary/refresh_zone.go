@@ -74,7 +74,7 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 	defer func() {
 		if v := recover(); v != nil { // or the same response would crash each new leader in turn
 			r.Log.Error("a zone transfer panicked", "zone", r.Zone.String(), "panic", v, "stack", string(debug.Stack()))
-			steps, err = nil, errors.New("its response caused an internal error; see the leader's log")
+			steps, err = nil, errors.New("the primary's response caused an internal error; see the leader's log")
 		}
 	}()
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
@@ -151,7 +151,7 @@ func (r *refresh) wantsSerial(serial uint32) (bool, error) {
 	case serial == r.Last.Serial:
 		return r.catalog && (len(r.Skipped) > 0 || r.Pending), nil // a skipped member's name may be free now
 	}
-	return false, fmt.Errorf("its serial %d is older than %d; raise it, or accept it with meridian zone secondary refresh %s --full",
+	return false, fmt.Errorf("the primary's serial %d is older than %d, the serial of the copy here; raise it on the primary, or accept it with meridian zone secondary refresh %s --full",
 		serial, r.Last.Serial, r.Zone)
 }
 

@@ -109,7 +109,7 @@ func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.Updat
 	key := state.TSIGKeys.Ref(r.Key.Key())
 	switch {
 	case zone.Qtype != dns.TypeSOA:
-		return errorAnswer(dns.RcodeFormatError, "the zone section must have the type SOA")
+		return errorAnswer(dns.RcodeFormatError, "the zone section of a dynamic update must have the type SOA")
 	case zone.Qclass != dns.ClassINET, key == nil && !state.Zones.Has(r.Name.Key()):
 		return errorAnswer(dns.RcodeNotAuth, "%s is not a zone here", r.Name)
 	case key == nil:

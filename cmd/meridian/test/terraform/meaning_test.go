@@ -105,7 +105,7 @@ resource "meridian_record_set" "relative" {
   records = ["192.0.2.1"]
 }`)
 	contains(t, s.exits(1, "validate"), `endpoints[0]: there is no attribute "wieght"`, "write min_available", `interval = "soon"`,
-		`"soon" is not a duration`, "write the full name", "set steer, inside or both")
+		`"soon" is not a duration`, "write the full name", "the service has no steering rules; set the attribute")
 	s.write(`resource "meridian_region" "r" { name = "r" }`)
 	contains(t, s.exits(1, "plan"), "There is no address")
 }

@@ -94,7 +94,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	}
 	a.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return nil, fmt.Errorf("the data directory: %w", err)
+		return nil, fmt.Errorf("cannot create the data directory: %w", err)
 	}
 	if b, err := a.dir.Read(datadir.ClusterKeyFile); err != nil || b != nil {
 		return nil, errors.Join(err, fmt.Errorf("%s is the data directory of a node; give the agent one of its own", cfg.DataDir))
@@ -105,11 +105,11 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		}
 	}()
 	if a.cluster, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
-		return nil, fmt.Errorf("the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
+		return nil, fmt.Errorf("cannot listen on the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
 	}
 	if cfg.API.Listen != "" {
 		if a.statusListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
-			return nil, fmt.Errorf("the status pages: %w; is another node running, or is api.listen wrong?", err)
+			return nil, fmt.Errorf("cannot listen for the status pages (/healthz, /readyz and /metrics): %w; is another node running, or is api.listen wrong?", err)
 		}
 	}
 	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log}); err != nil {
@@ -184,7 +184,7 @@ func (a *Agent) Run(outer context.Context) error {
 	err := work.Wait()
 	if errors.Is(err, restart.ErrReplaced) {
 		if err = nil; !restart.HandOver(outer, a.newProcess, func() {}) && outer.Err() == nil {
-			err = errors.New("the replacement process exited (see its log); restart the agent")
+			err = errors.New("the replacement process exited while it was taking over from this one (see its log); restart the agent")
 		}
 	}
 	return err

@@ -29,7 +29,7 @@ func serveStatusPages(ctx context.Context, l net.Listener, registry *prometheus.
 	web.LimitConns(server, web.ConnLimit(), registry)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(l); err != nil && ctx.Err() == nil {
-		return fmt.Errorf("the status pages: %w", err)
+		return fmt.Errorf("cannot serve the status pages (/healthz, /readyz and /metrics): %w", err)
 	}
 	return nil
 }

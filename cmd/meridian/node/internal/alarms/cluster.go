@@ -95,7 +95,7 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	case c.Leader == "":
 		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; %d of %d voters can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case tolerance.Vantages < 0:
-		a.AddCritical("too few vantages vote on health, so failover cannot happen: %s", tolerance.DescribeVerdicts())
+		a.AddCritical("too few vantages vote on health, so failover cannot happen (a vantage is a node or agent that probes endpoints): %s", tolerance.DescribeVerdicts())
 	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
 		a.AddWarning("%s", tolerance.DescribeVerdicts())
 	}
@@ -103,10 +103,10 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 		a.AddWarning("%s", tolerance.DescribeChanges())
 	}
 	if len(silent) > 0 {
-		a.AddWarning("%s silent: other vantages take over after a minute without a report", describeAgents(silent))
+		a.AddWarning("%s silent (sending no probe results): after a minute without a report, other nodes and agents take over the probing", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.AddWarning("%s absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
+		a.AddWarning("%s absent: other vantages have taken over the probing (a vantage is a node or agent that probes), and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
 	}
 }
 

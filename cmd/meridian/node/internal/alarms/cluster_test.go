@@ -75,10 +75,10 @@ func TestMissingMemberAlarms(t *testing.T) {
 		{"vgg", "", policy.FailureTolerance{Voters: -1, Vantages: -1},
 			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; 1 of 3 voters can be reached from v1, and 2 are needed"},
 			[]string{"node g2 cannot be reached from v1", "node g3 cannot be reached from v1"}},
-		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health, so failover cannot happen: verdicts are frozen until 1 more vantage can be reached"},
-			[]string{"agents s4, s5, s6 are silent: other vantages take over after a minute without a report"}},
+		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health, so failover cannot happen (a vantage is a node or agent that probes endpoints): verdicts are frozen until 1 more vantage can be reached"},
+			[]string{"agents s4, s5, s6 are silent (sending no probe results): after a minute without a report, other nodes and agents take over the probing"}},
 		{"vvvx", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil,
-			[]string{"agent x4 is absent: other vantages have taken over, and a down verdict now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
+			[]string{"agent x4 is absent: other vantages have taken over the probing (a vantage is a node or agent that probes), and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
 	} {
 		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
 		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {

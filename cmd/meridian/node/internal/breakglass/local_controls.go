@@ -151,7 +151,7 @@ func (ctl *Controller) all() []policy.Control {
 // Drain puts a drain in force on this node alone, and returns once the node serves it.
 func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration units.Duration) (policy.Control, error) {
 	if leader := ctl.Leader(); leader != "" {
-		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s), so a local drain is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
+		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s), so a local drain (an emergency drain on this node only) is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
 	}
 	if duration == 0 {
 		duration = policy.LocalDrainLife
@@ -169,7 +169,7 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	defer ctl.changeMu.Unlock()
 	list := ctl.Controls()
 	if len(list) >= maxLocalControls {
-		return c, apierr.Errorf(apierr.Conflict, "this node has reached the limit of %d local drains; lift some", len(list))
+		return c, apierr.Errorf(apierr.Conflict, "this node has reached the limit of %d local drains (emergency drains on this node only); end some before you add another", len(list))
 	}
 	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
 	c.CreatedAt, c.ExpiresAt = ctl.Now().UnixNano(), ctl.Now().Add(time.Duration(duration)).UnixNano()
@@ -177,7 +177,7 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	next := append(list, c)
 	after := ctl.State().WithControls(next)
 	if !hasEndpoints(after, c.Target) {
-		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s; list them with meridian get pools", c.Target)
+		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s, so there is nothing to drain; list the endpoints with meridian get pools", c.Target)
 	}
 	if err := safety.Check(before, after, safety.Options{Alone: true}); err != nil {
 		return c, err
@@ -209,7 +209,7 @@ func (ctl *Controller) Lift(ctx context.Context, id string) error {
 		}
 	}
 	if len(left) == len(list) {
-		return apierr.Errorf(apierr.NotFound, "there is no control %q on this node; it may have expired or been lifted", id)
+		return apierr.Errorf(apierr.NotFound, "there is no control %q (a local drain) on this node; it may have expired or been ended already", id)
 	}
 	return ctl.set(ctx, left)
 }

@@ -55,7 +55,7 @@ func (l *Loader) unsealKeys(c *policy.Cookies) (*dnsserver.CookieKeys, error) {
 		}
 	}
 	if sign == nil {
-		return nil, errors.New("there is no signing key for cookies")
+		return nil, errors.New("none of the cluster's DNS cookie keys is marked as the signing key")
 	}
 	return dnsserver.NewCookieKeys(*sign, verify...), nil
 }

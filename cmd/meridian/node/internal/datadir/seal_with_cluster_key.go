@@ -57,14 +57,14 @@ func (d *Dir) Seal(name string, value []byte) ([]byte, error) {
 func (d *Dir) Unseal(name string, sealed []byte) ([]byte, error) {
 	key := d.Key()
 	if key == nil {
-		return nil, errors.New("this node has no cluster key")
+		return nil, errors.New("this node has no cluster key (the key that encrypts stored secrets), so it cannot decrypt the secret")
 	}
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
 		return nil, err
 	}
 	if len(sealed) < aead.NonceSize() {
-		return nil, fmt.Errorf("the secret %q is damaged", name)
+		return nil, fmt.Errorf("the secret %q is damaged: its stored value is too short to decrypt", name)
 	}
 	value, err := aead.Open(nil, sealed[:aead.NonceSize()], sealed[aead.NonceSize():], []byte(name))
 	if err != nil {

@@ -43,7 +43,7 @@ func (c *Client) WithPort(addresses []string) (list []string) {
 // Query queries up to three servers in turn, and returns the first response. It retries over TCP after a truncated one.
 // If guarded is set, the addresses must pass the guard.
 func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse bool, name string, typ uint16) (m *dns.Msg, err error) {
-	err = errors.New("it has no address")
+	err = errors.New("the server to query has no address")
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err == nil && guarded {

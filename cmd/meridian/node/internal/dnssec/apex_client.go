@@ -106,7 +106,7 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 			}
 		}
 		if len(hosts) > policy.MaxParentServers {
-			return "", nil, fmt.Errorf("%s has more than %d", parent, policy.MaxParentServers)
+			return "", nil, fmt.Errorf("the parent zone %s has more than %d nameservers, which is too many to check", parent, policy.MaxParentServers)
 		}
 		if slices.Sort(hosts); len(hosts) > 0 {
 			return parent, hosts, nil

@@ -52,9 +52,9 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		}
 		switch {
 		case w.State == policy.WindowPublishing:
-			return until, nil, fmt.Errorf("not every node has published it yet")
+			return until, nil, fmt.Errorf("not every node has started to serve the drill's change yet")
 		case len(w.StillServed) > 0:
-			return until, nil, fmt.Errorf("%v are still served", w.StillServed)
+			return until, nil, fmt.Errorf("the endpoints %v are still served in DNS answers", w.StillServed)
 		case until.IsZero():
 			until = time.Now()
 		}
@@ -66,13 +66,13 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		case p.PublishedAt.After(until):
 			until = p.PublishedAt
 		case p.PublishedAt.IsZero() && p.Reachable:
-			return until, nil, fmt.Errorf("%s has not published it yet", p.Node)
+			return until, nil, fmt.Errorf("node %s has not started to serve the drill's change yet", p.Node)
 		case p.PublishedAt.IsZero():
 			lost = append(lost, p.Node)
 		}
 	}
 	if until.IsZero() {
-		return until, nil, fmt.Errorf("no node has published it yet")
+		return until, nil, fmt.Errorf("no node has started to serve the drill's change yet")
 	}
 	slices.Sort(lost)
 	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil

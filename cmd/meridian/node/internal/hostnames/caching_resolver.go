@@ -188,7 +188,7 @@ func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 			err = errs[1]
 		}
 		if err == nil {
-			err = errors.New("it has neither A nor AAAA records")
+			err = errors.New("the hostname has neither A nor AAAA records")
 		}
 		if e.failingSince.IsZero() {
 			e.failingSince = now

@@ -68,7 +68,7 @@ func TestLookups(t *testing.T) {
 			{11 * time.Second, map[uint16]string{a: "x. 3 A 192.0.2.1", aaaa: "x. 30 AAAA 2001:db8::1; x. 30 AAAA ::"}, "192.0.2.1 2001:db8::1 for 20 s, of x"}, // the largest of the recent TTLs
 			{6 * time.Second, map[uint16]string{a: "!no route", aaaa: "x. 30 AAAA 2001:db8::2"}, "192.0.2.1 2001:db8::2 for 30 s, of x"},
 			{31 * time.Second, map[uint16]string{a: "x. 90000 A 0.0.0.0"}, "192.0.2.1 2001:db8::2 for 30 s, of x"},
-			{45 * time.Second, map[uint16]string{a: "x. 90000 A 0.0.0.0"}, "it has neither A nor AAAA records"},
+			{45 * time.Second, map[uint16]string{a: "x. 90000 A 0.0.0.0"}, "the hostname has neither A nor AAAA records"},
 		} {
 			mu.Lock()
 			answers = c.answers

@@ -85,7 +85,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
 	}
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
-		return nil, apierr.Errorf(apierr.Unavailable, "node %s cannot be recorded here now: this node does not know it as a member, or has no leader; see meridian cluster status", from)
+		return nil, apierr.Errorf(apierr.Unavailable, "the membership details of node %s cannot be updated now, because this node does not know it as a member, or has no leader; see meridian cluster status", from)
 	}
 	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
 	if member.Agent {
@@ -127,7 +127,7 @@ func (t *memberThrottle) allow(id string, now time.Time) bool {
 func (m *Manager) commitRecord(ctx context.Context, member policy.Member) error {
 	store := m.store.Load()
 	if store == nil {
-		return apierr.Errorf(apierr.Unavailable, "Raft is not running here")
+		return apierr.Errorf(apierr.Unavailable, "Raft is not running on this node, so it cannot update a member's record")
 	}
 	_, err := store.Propose(ctx, change.Change{Actor: "node/" + member.Node, Body: change.PutMember{Member: member}})
 	if err == nil {

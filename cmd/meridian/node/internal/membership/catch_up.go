@@ -233,7 +233,7 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 		return p, err
 	}
 	if reply.Applied == 0 {
-		return p, errors.New("it has no state yet")
+		return p, errors.New("the other node has no cluster data yet")
 	}
 	local := m.State().Position()
 	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}

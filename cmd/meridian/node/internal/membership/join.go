@@ -138,7 +138,7 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 		case m.Token != "":
 			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case apierr.KindOf(err) == apierr.NotFound:
-			return reply, apierr.Errorf(apierr.NotFound, "it is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
+			return reply, apierr.Errorf(apierr.NotFound, "the node that was contacted is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
 		default:
 			m.CheckRemoved(err, addr)
 			return reply, err

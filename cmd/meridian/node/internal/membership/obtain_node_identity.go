@@ -67,7 +67,7 @@ func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 		id = member.ID
 	}
 	if damage == nil {
-		damage = errors.New("a file is missing")
+		damage = errors.New("a key or certificate file for the cluster port is missing")
 	}
 	authority, err := m.authority(s, nil)
 	if err != nil {

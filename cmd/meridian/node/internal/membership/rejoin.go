@@ -15,7 +15,7 @@ import (
 )
 
 // errRejoin ends a run of the Raft store, after which the node joins under a new ID.
-var errRejoin = errors.New("this node has given up its id")
+var errRejoin = errors.New("this node has given up its id, and will rejoin the cluster under a new one")
 
 // Rejoin makes the running node give up its ID and join under a new one, authenticated by its certificate. It keeps
 // serving its current state until it has caught up. It gives up its vote first, so the other nodes must have a majority

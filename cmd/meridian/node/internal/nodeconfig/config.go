@@ -190,7 +190,7 @@ func (c *Config) Validate() error {
 		p.Add("/role", "%q is not a role; use node or agent", c.Role)
 	}
 	if t := c.API.TLS; t != nil && (t.Cert == "" || t.Key == "") {
-		p.Add("/api/tls", "tls needs both cert and key")
+		p.Add("/api/tls", `api.tls needs both "cert" and "key", the files of a certificate and its private key`)
 	}
 	ValidateAddress(&p, "/cluster/listen", c.Cluster.Listen)
 	if ip, _ := ValidateAddress(&p, "/cluster/advertise", c.Cluster.Advertise); ip.IsUnspecified() && (len(c.Cluster.Join) > 0 || c.Cluster.Bootstrap) {
@@ -203,18 +203,18 @@ func (c *Config) Validate() error {
 		p.Add("/cluster/grace", "the grace period must be between 1s and 1h, not %v", c.Cluster.Grace)
 	}
 	if u := time.Duration(c.Cluster.UpgradeAfter); u < time.Second || u > 8760*time.Hour {
-		p.Add("/cluster/upgradeAfter", "%v must be between 1s and 8760h", c.Cluster.UpgradeAfter)
+		p.Add("/cluster/upgradeAfter", "the delay before an upgraded cluster enables new features is out of range: %v must be between 1s and 8760h", c.Cluster.UpgradeAfter)
 	}
 	if m := c.Cluster.RaftMultiplier; m < 1 || m > 20 {
-		p.Add("/cluster/raftMultiplier", "%v must be between 1 and 20", m)
+		p.Add("/cluster/raftMultiplier", "the Raft timeout multiplier %v must be between 1 and 20", m)
 	}
 	if b := c.Probing.Budget; b < 0 || b > maxBudget {
-		p.Add("/probing/budget", "%d must be between 0 and %d probes a second", b, maxBudget)
+		p.Add("/probing/budget", "the probe budget %d must be between 0 and %d probes a second", b, maxBudget)
 	}
 	for i, r := range c.Probing.Reference {
 		addr, ok := strings.CutPrefix(r, "tcp://")
 		if !ok {
-			p.Add(fmt.Sprintf("/probing/reference/%d", i), "%q is not a reference target; write tcp://ADDRESS:PORT", r)
+			p.Add(fmt.Sprintf("/probing/reference/%d", i), "%q is not a reference target (an address that the node contacts to test its own network); write tcp://ADDRESS:PORT", r)
 			continue
 		}
 		ValidateAddress(&p, fmt.Sprintf("/probing/reference/%d", i), addr)
@@ -290,7 +290,7 @@ func (c *Config) validateAgent(p *apierr.Problems) {
 		p.Add("/cluster/bootstrap", "an agent cannot start a cluster; list existing nodes in cluster.join")
 	}
 	if len(c.Cluster.Join) == 0 {
-		p.Add("/cluster/join", "an agent needs the cluster ports of some nodes (join: [192.0.2.53:7300])")
+		p.Add("/cluster/join", "an agent needs the cluster ports of some nodes in order to join; list them in cluster.join (join: [192.0.2.53:7300])")
 	}
 }
 

@@ -42,7 +42,7 @@ func (l *FakeLog) Apply(_ context.Context, c change.Change) (policy.Outcome, err
 		return policy.Outcome{}, l.Fail
 	}
 	if c.Actor != "node/ns1" {
-		l.t.Errorf("the actor is %q", c.Actor)
+		l.t.Errorf("the change was proposed by the actor %q, but the test expects node/ns1", c.Actor)
 	}
 	c.Clock = l.StateClock()
 	next, out, err := change.Apply(l.Current, l.Current.Index+1, c)

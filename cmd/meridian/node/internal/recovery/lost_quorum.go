@@ -65,11 +65,11 @@ func New(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (_ *Recov
 		return nil, apierr.Errorf(apierr.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
 	}
 	if _, err := os.Stat(r.dir.Path(datadir.RecoveredDir)); err == nil {
-		return nil, apierr.Errorf(apierr.Conflict, "%s is already recovered; start the node (meridian serve)", cfg.DataDir)
+		return nil, apierr.Errorf(apierr.Conflict, "the cluster in the data directory %s is already recovered; start the node (meridian serve)", cfg.DataDir)
 	}
 	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // fails if the node runs, and keeps it from starting
 	if err != nil {
-		return nil, fmt.Errorf("the cluster port: %w; stop the node first, or check cluster.listen", err)
+		return nil, fmt.Errorf("cannot listen on the cluster port: %w; stop the node first, or check cluster.listen", err)
 	}
 	r.stop = func() { _ = listener.Close() }
 	if err := r.readState(); err != nil {

@@ -55,7 +55,7 @@ func OpenGeo(cfg nodeconfig.Geo, set func(*geo.Table), log *slog.Logger) (list [
 	if cfg.Database == "" {
 		t, err := geo.Embedded()
 		if err != nil {
-			return nil, fmt.Errorf("the embedded country data: %w", err)
+			return nil, fmt.Errorf("cannot load the embedded country data (the built-in geolocation database): %w", err)
 		}
 		g.use(t, nil)
 	} else {

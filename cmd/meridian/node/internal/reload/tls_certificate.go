@@ -42,7 +42,7 @@ func (c *Certificate) Set(cert *tls.Certificate) { c.now.Store(cert) }
 func (c *Certificate) load() (changed bool, err error) {
 	next, err := tls.LoadX509KeyPair(c.cert, c.key)
 	if err != nil {
-		return false, fmt.Errorf("certificate %s with key %s: %w", c.cert, c.key, err)
+		return false, fmt.Errorf("cannot load the certificate %s with key %s: %w", c.cert, c.key, err)
 	}
 	if was := c.now.Load(); was != nil && slices.EqualFunc(was.Certificate, next.Certificate, slices.Equal) {
 		return false, nil

@@ -70,7 +70,7 @@ func (sw *Switcher) PreflightPatroni(ctx context.Context, s *policy.State, pool 
 	case !c.Synchronous():
 		add(policy.CheckWarn, "replication is asynchronous: an unplanned failover can lose the latest writes")
 	default:
-		add(policy.CheckOK, "%s can take over", to)
+		add(policy.CheckOK, "the replica %s can take over as the database's primary", to)
 	}
 	return list
 }

@@ -123,7 +123,7 @@ func (sw *Switcher) callWebhook(ctx context.Context, s *policy.State, pool *poli
 		err = errors.New("status " + fmt.Sprint(code))
 	}
 	if err != nil {
-		return fmt.Errorf("the switchover webhook: %w", err)
+		return fmt.Errorf("the call to the switchover webhook failed: %w", err)
 	}
 	return nil
 }
