@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -26,7 +27,7 @@ func weightedState(t *testing.T) *policy.State {
 	z := parseZone(t, exampleZone)
 	s.Zones.Set(z.Name.Key(), z)
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA"} {
-		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
+		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
 	next := byte(0)
 	for name, weights := range map[string][]int{"us-1": {1, 1, 1}, "us-2": {1, 2, 5, 0}, "eu-1": {3, 1}, "eu-2": {7}} {
@@ -41,7 +42,7 @@ func weightedState(t *testing.T) *policy.State {
 		return policy.Branch{Steering: policy.Steering{Pool: pool}, Weight: &weight}
 	}
 	shared := func(iata string, b ...policy.Branch) policy.Branch {
-		return policy.Branch{Steering: policy.Steering{Weighted: b}, Place: &policy.Place{IATA: iata}}
+		return policy.Branch{Steering: policy.Steering{Weighted: b}, Place: &location.Place{IATA: iata}}
 	}
 	for name, steer := range map[string]policy.Steering{
 		"pool":     {Pool: "us-2"},

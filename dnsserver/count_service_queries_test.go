@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const meteredService = "app.example.test"
@@ -79,7 +80,7 @@ func TestSignedAnswersAreCounted(t *testing.T) {
 	noKey := Config{}
 	noKey.Signing.Unseal = func(string, []byte) ([]byte, error) { return nil, errors.New("damaged") }
 	for want, config := range []Config{noKey, {}} {
-		s := serveSignedZone(t, config, policy.DenialCompact)
+		s := serveSignedZone(t, config, zonesign.DenialCompact)
 		state := meteredView(t, 1).Snapshot().State
 		state.Index, state.Signings = 1, s.View().Snapshot().State.Signings
 		snap, err := snapshot.Compile(nil, state, snapshot.Local{})

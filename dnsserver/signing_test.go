@@ -14,19 +14,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // serveSignedZone starts a server with example.test signed, and with loopback not exempt from limits.
-func serveSignedZone(t *testing.T, config Config, denial policy.Denial) *testServer {
+func serveSignedZone(t *testing.T, config Config, denial zonesign.Denial) *testServer {
 	private, record, err := sign.Generate(dns.ECDSAP256SHA256, 257)
 	if err != nil {
 		t.Fatal(err)
 	}
 	state, z := policy.NewState(), parseZone(t, exampleZone)
 	state.Zones.Set(z.Name.Key(), z)
-	state.Signings.Set(z.Name.Key(), policy.Signing{
+	state.Signings.Set(z.Name.Key(), zonesign.Signing{
 		Zone: z.Name, Denial: denial, Validity: units.Duration(14 * 24 * time.Hour),
-		Keys: []policy.ZoneKey{{DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true}},
+		Keys: []zonesign.Key{{DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true}},
 	})
 	compiled, err := snapshot.Compile(nil, state, snapshot.Local{})
 	if err != nil {
@@ -49,7 +50,7 @@ func (s *testServer) querySigned(t *testing.T, network, label string) *dns.Msg {
 }
 
 func TestSignedResponsesAreLimitedByBytes(t *testing.T) {
-	s := serveSignedZone(t, Config{RateLimit: RateLimit{SignedBytesPerSecond: new(2000)}}, policy.DenialNSEC)
+	s := serveSignedZone(t, Config{RateLimit: RateLimit{SignedBytesPerSecond: new(2000)}}, zonesign.DenialNSEC)
 	if m := s.querySigned(t, "udp", "nx"); len(m.Ns) != 6 {
 		t.Fatalf("a signed NXDOMAIN does not go by UDP:\n%v", m)
 	}
@@ -67,7 +68,7 @@ func TestSignedResponsesAreLimitedByBytes(t *testing.T) {
 }
 
 func TestTCPWaitsForTheSigningBudget(t *testing.T) {
-	s := serveSignedZone(t, Config{}, policy.DenialCompact)
+	s := serveSignedZone(t, Config{}, zonesign.DenialCompact)
 	label := ""
 	eventually(t, "a query waits", func() bool {
 		for s.signing.tcpBudget.Debt(s.now()) < 200*time.Millisecond {
@@ -81,7 +82,7 @@ func TestTCPWaitsForTheSigningBudget(t *testing.T) {
 }
 
 func TestSigningWaitDoesNotBlockPublish(t *testing.T) {
-	s := serveSignedZone(t, Config{TCP: TCPConfig{IdleTimeout: units.Duration(time.Hour)}}, policy.DenialCompact)
+	s := serveSignedZone(t, Config{TCP: TCPConfig{IdleTimeout: units.Duration(time.Hour)}}, zonesign.DenialCompact)
 	s.querySigned(t, "tcp", "www")
 	s.signing.tcpBudget.Spend(10*time.Minute, s.now())
 	conn, err := dns.Dial("tcp", s.Addrs()[0].String())
@@ -111,7 +112,7 @@ func TestServerThatCannotSign(t *testing.T) {
 			return nil, errors.New("no cluster key")
 		}
 		return key, nil
-	}}}, policy.DenialNSEC)
+	}}}, zonesign.DenialNSEC)
 	for network, label := range map[string]string{"udp": "www", "tcp": "nx"} {
 		if m := s.querySigned(t, network, label); m.Rcode != dns.RcodeServerFailure || m.Truncated || len(m.Answer)+len(m.Ns) > 0 {
 			t.Errorf("want SERVFAIL:\n%v", m)
@@ -131,7 +132,7 @@ func TestServerThatCannotSign(t *testing.T) {
 }
 
 func TestPresignerSignsAndRenewsApex(t *testing.T) {
-	s := serveSignedZone(t, Config{}, policy.DenialNSEC)
+	s := serveSignedZone(t, Config{}, zonesign.DenialNSEC)
 	eventually(t, "SOA, NS and DNSKEY are signed", func() bool { return s.signing.cache.SignatureCount() >= 3 })
 	later := s.SigningTime().AddDate(0, 2, 0)
 	s.SetSigningTime(later)

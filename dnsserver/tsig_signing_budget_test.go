@@ -8,12 +8,12 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 func TestTSIGQueryIsAnsweredOverTheSigningBudget(t *testing.T) {
-	s := serveSignedZone(t, Config{}, policy.DenialCompact)
+	s := serveSignedZone(t, Config{}, zonesign.DenialCompact)
 	s.querySigned(t, "tcp", "www")
 	s.handoff.Keys = func(dnszone.Name) *tsig.Key { return handOffKey }
 	packet, err := query("nx.example.test", dns.TypeA).SetEdns0(1232, true).Pack()

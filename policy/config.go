@@ -8,7 +8,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Config is the replicated configuration document. Zones are stored separately.
@@ -23,17 +26,17 @@ type Config struct {
 	// ReviewRules select the changes that need approval by others.
 	ReviewRules []ReviewRule `json:"reviewRules,omitempty"`
 	// Places override the geolocation data for some networks.
-	Places []PlaceOverride `json:"places,omitempty"`
+	Places []location.Override `json:"places,omitempty"`
 	// SecondaryZones are transferred from other nameservers.
 	SecondaryZones []SecondaryZone `json:"secondaryZones,omitempty"`
 	// SigningPolicies select the zones that are signed with DNSSEC, and their settings.
-	SigningPolicies []SigningPolicy `json:"signingPolicies,omitempty"`
+	SigningPolicies []zonesign.Policy `json:"signingPolicies,omitempty"`
 	// DrillPlans are the drills that may be run.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty"`
 	// ZoneTransfers let other nameservers transfer zones.
 	ZoneTransfers []ZoneTransfer `json:"zoneTransfers,omitempty"`
 	// Notifications are the receivers of alerts and events.
-	Notifications []Receiver `json:"notifications,omitempty"`
+	Notifications []notification.Receiver `json:"notifications,omitempty"`
 }
 
 // Limits on the configuration, so that no document can overload the compiler or the probes (S-10).
@@ -108,16 +111,16 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 	for i := range c.SafetyRules {
 		c.SafetyRules[i].validate(fmt.Sprintf("/safetyRules/%d", i), c, owners, p)
 	}
-	validate.UniqueNames(p, "/places", c.Places, func(o PlaceOverride) string { return o.ID() }, func(string) error { return nil })
+	validate.UniqueNames(p, "/places", c.Places, func(o location.Override) string { return o.ID() }, func(string) error { return nil })
 	for i := range c.Places {
-		c.Places[i].validate(fmt.Sprintf("/places/%d", i), p)
+		c.Places[i].Validate(fmt.Sprintf("/places/%d", i), p)
 	}
 	c.validateTransfers(p)
 	c.validateSecondaryZones(p)
 	c.validateSigning(p)
-	validate.UniqueNames(p, "/notifications", c.Notifications, func(r Receiver) string { return r.Name }, apierr.CheckLabel)
-	if n := len(c.Notifications); n > MaxReceivers {
-		p.Add("/notifications", "there are %d receivers; the limit is %d", n, MaxReceivers)
+	validate.UniqueNames(p, "/notifications", c.Notifications, func(r notification.Receiver) string { return r.Name }, apierr.CheckLabel)
+	if n := len(c.Notifications); n > notification.MaxReceivers {
+		p.Add("/notifications", "there are %d receivers; the limit is %d", n, notification.MaxReceivers)
 	}
 	validate.UniqueNames(p, "/reviewRules", c.ReviewRules, func(r ReviewRule) string { return r.Name }, apierr.CheckLabel)
 	if n := len(c.ReviewRules); n > MaxReviewRules {
@@ -127,7 +130,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 		c.ReviewRules[i].validate(level, p, fmt.Sprintf("/reviewRules/%d", i))
 	}
 	for i := range c.Notifications {
-		c.Notifications[i].validate(fmt.Sprintf("/notifications/%d", i), regions, owners, p)
+		c.Notifications[i].Validate(fmt.Sprintf("/notifications/%d", i), regions, owners, p)
 	}
 	c.validateDrills(p)
 	c.validateOwners(p)
@@ -146,9 +149,16 @@ func (c *Config) ValidSyntax() bool {
 		parts = append(parts, Config{DrillPlans: c.DrillPlans[i : i+1]})
 	}
 	for i := range c.Pools {
-		if w := c.Pools[i].Switchover; w != nil && w.Webhook != nil && CheckReceiverURL(w.Webhook.URL) != nil {
+		if w := c.Pools[i].Switchover; w != nil && w.Webhook != nil && notification.CheckReceiverURL(w.Webhook.URL) != nil {
 			return false
 		}
 	}
 	return !slices.ContainsFunc(parts, func(part Config) bool { return len(apierr.SyntaxProblems(part.Validate())) > 0 })
+}
+
+func (c *Config) validateSigning(p *apierr.Problems) {
+	validate.UniqueNames(p, "/signingPolicies", c.SigningPolicies, func(s zonesign.Policy) string { return s.Name.String() }, func(string) error { return nil })
+	for i := range c.SigningPolicies {
+		c.SigningPolicies[i].Validate(fmt.Sprintf("/signingPolicies/%d", i), p)
+	}
 }

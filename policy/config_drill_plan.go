@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -25,24 +26,24 @@ const (
 
 // DrillPlan configures a drill. Exactly one of Evacuate, Simulate and Steps is set.
 type DrillPlan struct {
-	Name      string           `json:"name"`
-	Owner     *string          `json:"owner,omitempty"` // who manages it; see OwnerName
-	Title     string           `json:"title,omitempty"`
-	Evacuate  []string         `json:"evacuate,omitempty"` // targets to drain
-	Simulate  *DrillSimulation `json:"simulate,omitempty"`
-	Steps     []DrillStep      `json:"steps,omitempty"`
-	Hold      units.Duration   `json:"hold,omitempty"`       // default 15m; not with steps
-	LowerTTL  *bool            `json:"lowerTTL,omitempty"`   // default true with evacuate
-	Ramp      *RampPlan        `json:"ramp,omitempty"`       // with evacuate; nil drains at once
-	BackOver  units.Duration   `json:"returnOver,omitempty"` // with evacuate: how long traffic takes to return; 0 for at once
-	Expires   units.Duration   `json:"expires,omitempty"`    // deadline of a run, counted from its first step
-	AbortWhen []string         `json:"abortWhen,omitempty"`
-	Allowed   []TimeWindow     `json:"allowed,omitempty"` // a run starts only within one of these
-	Blocked   []TimeWindow     `json:"blocked,omitempty"` // a run never starts within one of these
-	Approvals int              `json:"approvals,omitempty"`
-	RTO       units.Duration   `json:"rto,omitempty"` // objective for the time from the start of the evacuation to the last answer with the target
-	Schedule  *DrillSchedule   `json:"schedule,omitempty"`
-	Practice  bool             `json:"practice,omitempty"` // every run is a practice run
+	Name      string            `json:"name"`
+	Owner     *string           `json:"owner,omitempty"` // who manages it; see OwnerName
+	Title     string            `json:"title,omitempty"`
+	Evacuate  []string          `json:"evacuate,omitempty"` // targets to drain
+	Simulate  *DrillSimulation  `json:"simulate,omitempty"`
+	Steps     []DrillStep       `json:"steps,omitempty"`
+	Hold      units.Duration    `json:"hold,omitempty"`       // default 15m; not with steps
+	LowerTTL  *bool             `json:"lowerTTL,omitempty"`   // default true with evacuate
+	Ramp      *RampPlan         `json:"ramp,omitempty"`       // with evacuate; nil drains at once
+	BackOver  units.Duration    `json:"returnOver,omitempty"` // with evacuate: how long traffic takes to return; 0 for at once
+	Expires   units.Duration    `json:"expires,omitempty"`    // deadline of a run, counted from its first step
+	AbortWhen []string          `json:"abortWhen,omitempty"`
+	Allowed   []schedule.Window `json:"allowed,omitempty"` // a run starts only within one of these
+	Blocked   []schedule.Window `json:"blocked,omitempty"` // a run never starts within one of these
+	Approvals int               `json:"approvals,omitempty"`
+	RTO       units.Duration    `json:"rto,omitempty"` // objective for the time from the start of the evacuation to the last answer with the target
+	Schedule  *schedule.Drill   `json:"schedule,omitempty"`
+	Practice  bool              `json:"practice,omitempty"` // every run is a practice run
 }
 
 // DrillSimulation is a simulated failure. Exactly one field is set.

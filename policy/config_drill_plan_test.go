@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -20,7 +21,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		text    string
 	}{
 		{DrillPlan{Evacuate: []string{"region/us", "provider/aws", "pool/p", "endpoint/p/a", "label/tier=gold"}, Hold: s, RTO: s, Approvals: 1, AbortWhen: []string{"signal:slo", "load:region/us>90", "latency:region/us>250ms", "down:pool/p"},
-			Ramp: &RampPlan{Steps: []int{50, 0}, Every: s, PauseWhen: []string{"load:pool/p>80"}}, BackOver: 9 * s, Schedule: &DrillSchedule{Cron: "0 9 * * 2", Jitter: s}}, "-", ""},
+			Ramp: &RampPlan{Steps: []int{50, 0}, Every: s, PauseWhen: []string{"load:pool/p>80"}}, BackOver: 9 * s, Schedule: &schedule.Drill{Cron: "0 9 * * 2", Jitter: s}}, "-", ""},
 		{DrillPlan{Simulate: &DrillSimulation{Nameserver: "ns1"}}, "-", ""},
 		{steps(out, DrillStep{Name: "w", Window: true}, DrillStep{Name: "back", Restore: "out", Over: 10 * s}), "-", ""},
 		{DrillPlan{}, "", "exactly one of evacuate, simulate or steps"},
@@ -39,8 +40,8 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		{DrillPlan{Evacuate: away, AbortWhen: []string{"down:mars"}}, "/abortWhen/0", "is not a target"},
 		{DrillPlan{Evacuate: away, Expires: units.Duration(time.Minute), Hold: units.Duration(time.Hour)}, "/expires", "would expire"},
 		{DrillPlan{Evacuate: away, Ramp: &RampPlan{Over: units.Duration(30 * time.Minute)}, Expires: units.Duration(20 * time.Minute)}, "/expires", "would expire"},
-		{DrillPlan{Evacuate: away, Schedule: &DrillSchedule{Cron: "0 9 * *"}}, "/schedule/cron", "needs five fields"},
-		{DrillPlan{Evacuate: away, Schedule: &DrillSchedule{Cron: "0 9 31 2 *"}}, "/schedule/cron", "never matches a date"},
+		{DrillPlan{Evacuate: away, Schedule: &schedule.Drill{Cron: "0 9 * *"}}, "/schedule/cron", "needs five fields"},
+		{DrillPlan{Evacuate: away, Schedule: &schedule.Drill{Cron: "0 9 31 2 *"}}, "/schedule/cron", "never matches a date"},
 		{steps(out, DrillStep{Name: "out", Window: true}), "/steps/1/name", "already used or reserved"},
 		{steps(DrillStep{Name: "x"}), "/steps/0", "exactly one of"},
 		{steps(DrillStep{Name: "x", Window: true, Wait: s}), "/steps/0", "exactly one of"},

@@ -9,6 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -75,11 +77,11 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	if d.Approvals < 0 || d.Approvals > MaxApprovals {
 		p.Add(at+"/approvals", "the number of approvals must be between 0 and %d, not %d", MaxApprovals, d.Approvals)
 	}
-	ValidateWindows(p, at+"/allowed", d.Allowed)
-	ValidateWindows(p, at+"/blocked", d.Blocked)
+	schedule.ValidateWindows(p, at+"/allowed", d.Allowed)
+	schedule.ValidateWindows(p, at+"/blocked", d.Blocked)
 	if s := d.Schedule; s != nil {
 		validateOptionalDuration(p, at+"/schedule/jitter", "jitter", s.Jitter, 0, MaxDrillDuration)
-		if sched, err := s.parse(); err != nil {
+		if sched, err := s.Parse(); err != nil {
 			p.AddSyntax(at+"/schedule/cron", "%v", err)
 		} else if sched.Next(time.Unix(0, 0).UTC()).IsZero() {
 			p.AddSyntax(at+"/schedule/cron", "schedule %q never matches a date", s.Cron)
@@ -277,7 +279,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 }
 
 func (w *DrillWebhook) validate(at string, p *apierr.Problems) {
-	if err := CheckReceiverURL(w.URL); err != nil {
+	if err := notification.CheckReceiverURL(w.URL); err != nil {
 		p.AddSyntax(at+"/url", "%v", err)
 	}
 	if w.Secret != nil {

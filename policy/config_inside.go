@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // Inside holds the steering of a service for queries that come from the operator's own networks. It is a tree apart
@@ -76,7 +78,7 @@ func (v *treeValidator) validateInside(at string, in *Inside) {
 	default:
 		for i, network := range in.Sources {
 			switch at := fmt.Sprintf("%s/sources/%d", at, i); {
-			case !checkCIDR(at, network, v.p):
+			case !location.CheckCIDR(at, network, v.p):
 			case network.Bits() == 0:
 				v.p.Add(at, "%s would give the inside answers (those meant only for your internal clients) to everybody, because it covers every address; list only your own networks", network)
 			case slices.Index(in.Sources, network) < i:

@@ -12,7 +12,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // ObjectKind describes one kind of object in the configuration document. Its methods let documents, changes, the API
@@ -74,11 +77,11 @@ var ObjectKinds = []ObjectKind{
 		name:       func(o *SafetyRule) string { return o.Name },
 		owner:      func(o *SafetyRule) **string { return &o.Owner },
 	}.kind("safety rule", "safety rules", 1),
-	typedOps[PlaceOverride]{
-		stateTable: table[Object[PlaceOverride]]{'P', 20, func(s *State) **cowtree.Tree[Object[PlaceOverride]] { return &s.Places }},
-		list:       func(c *Config) *[]PlaceOverride { return &c.Places },
-		name:       (*PlaceOverride).ID,
-		owner:      func(o *PlaceOverride) **string { return &o.Owner },
+	typedOps[location.Override]{
+		stateTable: table[Object[location.Override]]{'P', 20, func(s *State) **cowtree.Tree[Object[location.Override]] { return &s.Places }},
+		list:       func(c *Config) *[]location.Override { return &c.Places },
+		name:       (*location.Override).ID,
+		owner:      func(o *location.Override) **string { return &o.Owner },
 		canonical:  canonicalPlaceID,
 	}.kind("place", "places", feature.Steering),
 	typedOps[SecondaryZone]{
@@ -88,11 +91,11 @@ var ObjectKinds = []ObjectKind{
 		owner:      func(o *SecondaryZone) **string { return &o.Owner },
 		canonical:  canonicalDNSName,
 	}.kind("secondary zone", "secondary zones", feature.Zones),
-	typedOps[SigningPolicy]{
-		stateTable: table[Object[SigningPolicy]]{'B', 44, func(s *State) **cowtree.Tree[Object[SigningPolicy]] { return &s.SigningPolicies }},
-		list:       func(c *Config) *[]SigningPolicy { return &c.SigningPolicies },
-		name:       func(o *SigningPolicy) string { return o.Name.String() },
-		owner:      func(o *SigningPolicy) **string { return &o.Owner },
+	typedOps[zonesign.Policy]{
+		stateTable: table[Object[zonesign.Policy]]{'B', 44, func(s *State) **cowtree.Tree[Object[zonesign.Policy]] { return &s.SigningPolicies }},
+		list:       func(c *Config) *[]zonesign.Policy { return &c.SigningPolicies },
+		name:       func(o *zonesign.Policy) string { return o.Name.String() },
+		owner:      func(o *zonesign.Policy) **string { return &o.Owner },
 		canonical:  canonicalDNSName,
 	}.kind("signing policy", "signing policies", feature.Zones),
 	typedOps[ReviewRule]{
@@ -113,11 +116,11 @@ var ObjectKinds = []ObjectKind{
 		name:       func(o *ZoneTransfer) string { return o.Name },
 		owner:      func(o *ZoneTransfer) **string { return &o.Owner },
 	}.kind("zone transfer", "zone transfers", feature.Zones),
-	typedOps[Receiver]{
-		stateTable: table[Object[Receiver]]{'w', 26, func(s *State) **cowtree.Tree[Object[Receiver]] { return &s.Receivers }},
-		list:       func(c *Config) *[]Receiver { return &c.Notifications },
-		name:       func(o *Receiver) string { return o.Name },
-		owner:      func(o *Receiver) **string { return &o.Owner },
+	typedOps[notification.Receiver]{
+		stateTable: table[Object[notification.Receiver]]{'w', 26, func(s *State) **cowtree.Tree[Object[notification.Receiver]] { return &s.Receivers }},
+		list:       func(c *Config) *[]notification.Receiver { return &c.Notifications },
+		name:       func(o *notification.Receiver) string { return o.Name },
+		owner:      func(o *notification.Receiver) **string { return &o.Owner },
 	}.kind("notification", "notifications", feature.Review),
 }
 

@@ -6,28 +6,29 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 func TestReceiversAreValidated(t *testing.T) {
 	base := Config{Regions: []Region{{Name: "us"}}, Pools: []Pool{{Name: "us", Endpoints: []Endpoint{{Name: "a", Hostname: dnszone.MustName("x.example.net")}}}},
 		Services: []Service{{Name: dnszone.MustName("www.example.com"), Steer: Steering{Pool: "us"}}}}
-	hook := &WebhookReceiver{URL: "https://example.net/hook"}
-	for pointer, r := range map[string]Receiver{
-		"":                                    {Name: "ops", Webhook: hook, Route: &Route{Regions: []string{"us"}, Services: []dnszone.Name{dnszone.MustName("www.example.com")}, Severities: Severities, Events: NoticeEvents}},
+	hook := &notification.WebhookReceiver{URL: "https://example.net/hook"}
+	for pointer, r := range map[string]notification.Receiver{
+		"":                                    {Name: "ops", Webhook: hook, Route: &notification.Route{Regions: []string{"us"}, Services: []dnszone.Name{dnszone.MustName("www.example.com")}, Severities: notification.Severities, Events: notification.NoticeEvents}},
 		"/notifications/0":                    {Name: "ops"},
 		"/notifications/0/name":               {Name: "deliveries", Webhook: hook},
-		"/notifications/0/webhook/url":        {Name: "ops", Webhook: &WebhookReceiver{URL: "ftp://example.net"}},
-		"/notifications/0/pagerduty/url":      {Name: "ops", PagerDuty: &PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "k"}, URL: "https://u:p@example.net"}},
-		"/notifications/0/alertmanager/url":   {Name: "ops", Alertmanager: &AlertmanagerReceiver{URL: "example.net:9093"}},
-		"/notifications/0/slack/url/secret":   {Name: "ops", Slack: &SlackReceiver{}},
-		"/notifications/0/route/regions/0":    {Name: "ops", Webhook: hook, Route: &Route{Regions: []string{"mars"}}},
-		"/notifications/0/route/services/0":   {Name: "ops", Webhook: hook, Route: &Route{Services: []dnszone.Name{dnszone.MustName("w.example.com")}}},
-		"/notifications/0/route/severities/1": {Name: "ops", Webhook: hook, Route: &Route{Severities: []string{"info", "bad"}}},
-		"/notifications/0/route/events/0":     {Name: "ops", Webhook: hook, Route: &Route{Events: []string{"endpoint.down"}}},
+		"/notifications/0/webhook/url":        {Name: "ops", Webhook: &notification.WebhookReceiver{URL: "ftp://example.net"}},
+		"/notifications/0/pagerduty/url":      {Name: "ops", PagerDuty: &notification.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "k"}, URL: "https://u:p@example.net"}},
+		"/notifications/0/alertmanager/url":   {Name: "ops", Alertmanager: &notification.AlertmanagerReceiver{URL: "example.net:9093"}},
+		"/notifications/0/slack/url/secret":   {Name: "ops", Slack: &notification.SlackReceiver{}},
+		"/notifications/0/route/regions/0":    {Name: "ops", Webhook: hook, Route: &notification.Route{Regions: []string{"mars"}}},
+		"/notifications/0/route/services/0":   {Name: "ops", Webhook: hook, Route: &notification.Route{Services: []dnszone.Name{dnszone.MustName("w.example.com")}}},
+		"/notifications/0/route/severities/1": {Name: "ops", Webhook: hook, Route: &notification.Route{Severities: []string{"info", "bad"}}},
+		"/notifications/0/route/events/0":     {Name: "ops", Webhook: hook, Route: &notification.Route{Events: []string{"endpoint.down"}}},
 	} {
 		c := base
-		c.Notifications = []Receiver{r}
+		c.Notifications = []notification.Receiver{r}
 		err := c.Validate()
 		if pointer == "" {
 			if err != nil {
@@ -42,17 +43,17 @@ func TestReceiversAreValidated(t *testing.T) {
 }
 
 func TestReceiverRouteMatching(t *testing.T) {
-	n := &Notice{Event: "pool", Severity: Critical, Regions: []string{"us", "eu"}, Services: []string{"www.example.com"}}
+	n := &notification.Notice{Event: "pool", Severity: notification.Critical, Regions: []string{"us", "eu"}, Services: []string{"www.example.com"}}
 	for _, c := range []struct {
-		route *Route
+		route *notification.Route
 		want  bool
 	}{
-		{nil, true}, {&Route{}, true},
-		{&Route{Regions: []string{"eu"}}, true}, {&Route{Regions: []string{"ap"}}, false},
-		{&Route{Events: []string{"endpoint", "pool"}, Severities: []string{Critical}}, true}, {&Route{Events: []string{"pool"}, Severities: []string{Info}}, false},
-		{&Route{Services: []dnszone.Name{dnszone.MustName("www.example.com")}}, true}, {&Route{Services: []dnszone.Name{dnszone.MustName("x.example.com")}}, false},
+		{nil, true}, {&notification.Route{}, true},
+		{&notification.Route{Regions: []string{"eu"}}, true}, {&notification.Route{Regions: []string{"ap"}}, false},
+		{&notification.Route{Events: []string{"endpoint", "pool"}, Severities: []string{notification.Critical}}, true}, {&notification.Route{Events: []string{"pool"}, Severities: []string{notification.Info}}, false},
+		{&notification.Route{Services: []dnszone.Name{dnszone.MustName("www.example.com")}}, true}, {&notification.Route{Services: []dnszone.Name{dnszone.MustName("x.example.com")}}, false},
 	} {
-		if got := (&Receiver{Route: c.route}).Wants(n); got != c.want {
+		if got := (&notification.Receiver{Route: c.route}).Wants(n); got != c.want {
 			t.Errorf("%+v: %v", c.route, got)
 		}
 	}
@@ -69,13 +70,13 @@ func TestReceiverWarnings(t *testing.T) {
 		"https://example.net/token/hook?monkey=a":       "",
 		"https://example.net/hook":                      "",
 	} {
-		r := &Receiver{Name: "ops", Webhook: &WebhookReceiver{URL: url}}
+		r := &notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: url}}
 		list := r.Warnings()
 		if (want == "") != (len(list) == 0) || want != "" && (len(list) != 1 || !strings.Contains(list[0], want) || !strings.Contains(list[0], "webhook.secret") || strings.Contains(list[0], "abcdef")) {
 			t.Errorf("%s: %q", url, list)
 		}
 	}
-	if list := (&Receiver{Slack: &SlackReceiver{URL: secrets.Ref{Secret: "s"}}}).Warnings(); len(list) > 0 {
+	if list := (&notification.Receiver{Slack: &notification.SlackReceiver{URL: secrets.Ref{Secret: "s"}}}).Warnings(); len(list) > 0 {
 		t.Error(list)
 	}
 }

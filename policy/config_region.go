@@ -9,23 +9,24 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Region is a failure domain with a place, a provider and availability zones.
 type Region struct {
-	Name      string    `json:"name"`
-	Owner     *string   `json:"owner,omitempty"` // who manages it; see OwnerName
-	Place     *Place    `json:"place,omitempty"`
-	Provider  string    `json:"provider,omitempty"`
-	Continent string    `json:"continent,omitempty"` // for quorums that span continents: AF, AN, AS, EU, NA, OC or SA
-	AZs       []string  `json:"azs,omitempty"`
-	Capacity  *Capacity `json:"capacity,omitempty"`
-	DownWhen  *DownWhen `json:"downWhen,omitempty"`
+	Name      string          `json:"name"`
+	Owner     *string         `json:"owner,omitempty"` // who manages it; see OwnerName
+	Place     *location.Place `json:"place,omitempty"`
+	Provider  string          `json:"provider,omitempty"`
+	Continent string          `json:"continent,omitempty"` // for quorums that span continents: AF, AN, AS, EU, NA, OC or SA
+	AZs       []string        `json:"azs,omitempty"`
+	Capacity  *Capacity       `json:"capacity,omitempty"`
+	DownWhen  *DownWhen       `json:"downWhen,omitempty"`
 }
 
 func (r *Region) validate(at string, p *apierr.Problems) {
-	r.Place.validate(at+"/place", p)
+	r.Place.Validate(at+"/place", p)
 	r.Capacity.validate(at+"/capacity", p)
 	r.DownWhen.validate(at+"/downWhen", p)
 	if r.Provider != "" {
@@ -33,8 +34,8 @@ func (r *Region) validate(at string, p *apierr.Problems) {
 			p.Add(at+"/provider", "%v", err)
 		}
 	}
-	if r.Continent != "" && !slices.Contains(continents, r.Continent) {
-		p.Add(at+"/continent", "%q is not a continent; use one of %s", r.Continent, strings.Join(continents, ", "))
+	if r.Continent != "" && !slices.Contains(location.Continents, r.Continent) {
+		p.Add(at+"/continent", "%q is not a continent; use one of %s", r.Continent, strings.Join(location.Continents, ", "))
 	}
 	for i, az := range r.AZs {
 		if err := apierr.CheckLabel(az); err != nil {

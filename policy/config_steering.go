@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // Steering is a branch of the steering tree. Exactly one of Pool, Template,
@@ -34,11 +36,11 @@ type Steering struct {
 // under "to", or put them beside the options, which is the canonical form.
 type Branch struct {
 	Steering
-	To     *Steering `json:"to,omitempty"`
-	Weight *int      `json:"weight,omitempty"` // in weighted, and among children at one place in nearest and latency; 0 to 1,000,000, default 1
-	Bias   int       `json:"bias,omitempty"`   // in nearest and latency: -99 to 99, calculated as in Route 53
-	Place  *Place    `json:"place,omitempty"`  // in nearest and latency: default the weighted center of the child's pools
-	Match  *Match    `json:"match,omitempty"`  // in geo: the clients that the branch serves
+	To     *Steering       `json:"to,omitempty"`
+	Weight *int            `json:"weight,omitempty"` // in weighted, and among children at one place in nearest and latency; 0 to 1,000,000, default 1
+	Bias   int             `json:"bias,omitempty"`   // in nearest and latency: -99 to 99, calculated as in Route 53
+	Place  *location.Place `json:"place,omitempty"`  // in nearest and latency: default the weighted center of the child's pools
+	Match  *Match          `json:"match,omitempty"`  // in geo: the clients that the branch serves
 }
 
 // Match selects the clients of a geo branch: those that match any of its entries. Across all branches the most specific

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // Services with equal branches share one copy, and a difference in any field gives a different SteeringID.
@@ -97,7 +98,7 @@ func TestSharedBranchesAreHashedAsStored(t *testing.T) {
 		} {
 			s, want := NewState(), uint64(0)
 			for name, lon := range map[string]float64{"a.example": 0, "b.example": math.Copysign(0, -1)} {
-				list := []Branch{{Steering: Steering{Pool: "a"}, Place: &Place{Lat: new(51.5), Lon: &lon}}, {Steering: Steering{Pool: "b"}}}
+				list := []Branch{{Steering: Steering{Pool: "a"}, Place: &location.Place{Lat: new(51.5), Lon: &lon}}, {Steering: Steering{Pool: "b"}}}
 				put(s, name, &Service{Name: dnszone.MustName(name), Steer: Steering{Nearest: list}}, 1)
 				want += statehash.JSON(name, s.Services.Ref(name))
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -287,7 +288,7 @@ func (v *treeValidator) validateOptions(at, parent string, c *Branch) {
 	if parent != "geo" && c.Match != nil {
 		p.Add(at+"/match", "the key \"match\" applies only under geo, not under %s; remove it from this branch", parent)
 	}
-	c.Place.validate(at+"/place", p)
+	c.Place.Validate(at+"/place", p)
 }
 
 // validateCNAMEs rejects a service that would return a CNAME to one client and records of other types to another,
@@ -347,7 +348,7 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 	}
 	for i, c := range m.CIDRs {
 		at := fmt.Sprintf("%s/cidrs/%d", at, i)
-		if checkCIDR(at, c, p) {
+		if location.CheckCIDR(at, c, p) {
 			take(at, c.String())
 		}
 	}
@@ -360,22 +361,22 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 	}
 	for i, s := range m.Subdivisions {
 		at := fmt.Sprintf("%s/subdivisions/%d", at, i)
-		if country, rest, ok := strings.Cut(s, "-"); !ok || !isISOCode(country, 2, 2) || !isISOCode(rest, 1, 3) {
+		if country, rest, ok := strings.Cut(s, "-"); !ok || !location.IsISOCode(country, 2, 2) || !location.IsISOCode(rest, 1, 3) {
 			p.Add(at, "%q is not a subdivision; use an ISO 3166-2 code, such as US-CA", s)
 		}
 		take(at, s)
 	}
 	for i, c := range m.Countries {
 		at := fmt.Sprintf("%s/countries/%d", at, i)
-		if !isISOCode(c, 2, 2) {
+		if !location.IsISOCode(c, 2, 2) {
 			p.Add(at, "%q is not a country; use a two-letter ISO 3166-1 code in capitals, such as DE", c)
 		}
 		take(at, "country "+c)
 	}
 	for i, c := range m.Continents {
 		at := fmt.Sprintf("%s/continents/%d", at, i)
-		if !slices.Contains(continents, c) {
-			p.Add(at, "%q is not a continent; use one of %s", c, strings.Join(continents, ", "))
+		if !slices.Contains(location.Continents, c) {
+			p.Add(at, "%q is not a continent; use one of %s", c, strings.Join(location.Continents, ", "))
 		}
 		take(at, "continent "+c)
 	}

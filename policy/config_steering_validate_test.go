@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // Each mistake in a steering tree is reported at its own pointer, and all are reported at once.
@@ -33,7 +34,7 @@ func TestInvalidSteeringTrees(t *testing.T) {
 			{Name: dnszone.MustName("b.example.com"), Steer: Steering{Weighted: []Branch{{Steering: Steering{Pool: "p"}, Weight: &minus}, {Steering: Steering{Pool: "p"}, Match: &Match{}}}, Fence: true}},
 			{Name: dnszone.MustName("c.example.com"), Steer: Steering{Latency: []Branch{{Steering: Steering{Pool: "p"}, Bias: 100}}, LastResort: &LastResort{Mode: ResortAll}}, LastResort: &LastResort{Mode: ResortNoData}},
 		},
-		Places: []PlaceOverride{{CIDR: cidr("192.0.2.0/24"), Country: "DE"}, {CIDR: cidr("192.0.2.0/24"), Country: "FR"}, {}},
+		Places: []location.Override{{CIDR: cidr("192.0.2.0/24"), Country: "DE"}, {CIDR: cidr("192.0.2.0/24"), Country: "FR"}, {}},
 	}
 	err := c.Validate()
 	e, ok := err.(*apierr.Error)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -22,8 +23,8 @@ func ptrTo[T any](v T) *T { return &v }
 func goodConfig() *Config {
 	return &Config{
 		Regions: []Region{
-			{Name: "us-east", Place: &Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
-			{Name: "eu", Place: &Place{Lat: ptrTo(50.11), Lon: ptrTo(8.68)}},
+			{Name: "us-east", Place: &location.Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
+			{Name: "eu", Place: &location.Place{Lat: ptrTo(50.11), Lon: ptrTo(8.68)}},
 		},
 		Monitors: []monitor.Monitor{
 			{Name: "web", HTTP: &monitor.HTTPCheck{Port: 8080, Path: "/healthz", Status: monitor.HTTPStatuses(200, 204)}, Interval: units.Duration(time.Second), Timeout: units.Duration(500 * time.Millisecond)},
@@ -41,7 +42,7 @@ func goodConfig() *Config {
 			Name: dnszone.MustName("www.example.com"), TTL: &TTL{Min: 30, Max: 30}, LastResort: &LastResort{Mode: ResortAll}, Families: "independent",
 			Steer: Steering{Nearest: []Branch{
 				{Steering: Steering{Pool: "us"}, Bias: 10, Weight: ptrTo(5)},
-				{Steering: Steering{Failover: []Branch{{Steering: Steering{Pool: "eu"}}, {Steering: Steering{Weighted: []Branch{{Steering: Steering{Pool: "us"}}}}}}}, Place: &Place{Cloud: "aws/us-east-1"}},
+				{Steering: Steering{Failover: []Branch{{Steering: Steering{Pool: "eu"}}, {Steering: Steering{Weighted: []Branch{{Steering: Steering{Pool: "us"}}}}}}}, Place: &location.Place{Cloud: "aws/us-east-1"}},
 			}, MinAvailable: 2},
 		}},
 		SafetyRules: []SafetyRule{{Name: "keep", Service: dnszone.MustName("www.example.com"), AtLeast: &AtLeast{Regions: 1}, AppliesTo: []string{"operator", "drill"}}},
@@ -92,14 +93,14 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Regions[0].AZs[1] = "" }, reg + "/azs/1", "a name is missing"},
 		{func(c *Config) { c.Regions[0].AZs[1] = "a" }, reg + "/azs/1", `"a" is listed twice`},
 
-		{func(c *Config) { c.Regions[0].Place = &Place{IATA: "QQQ"} }, reg + "/place/iata", `airport code "QQQ"; use`},
-		{func(c *Config) { c.Regions[0].Place = &Place{Cloud: "aws/moon-1"} }, reg + "/place/cloud", `cloud region "aws/moon-1"; use the form`},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(1.0)} }, reg + "/place", "set both lat and lon"},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(90.5), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not 90.5"},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(math.NaN()), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not NaN"},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(0.0), Lon: ptrTo(-180.5)} }, reg + "/place/lon", "longitude must be between -180 and 180, not -180.5"},
-		{func(c *Config) { c.Regions[0].Place = &Place{} }, reg + "/place", "a place needs exactly one of iata, cloud, or lat and lon"},
-		{func(c *Config) { c.Regions[0].Place = &Place{IATA: "IAD", Lat: ptrTo(1.0), Lon: ptrTo(1.0)} }, reg + "/place", "a place needs exactly one of"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{IATA: "QQQ"} }, reg + "/place/iata", `airport code "QQQ"; use`},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Cloud: "aws/moon-1"} }, reg + "/place/cloud", `cloud region "aws/moon-1"; use the form`},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(1.0)} }, reg + "/place", "set both lat and lon"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(90.5), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not 90.5"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(math.NaN()), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not NaN"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{Lat: ptrTo(0.0), Lon: ptrTo(-180.5)} }, reg + "/place/lon", "longitude must be between -180 and 180, not -180.5"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{} }, reg + "/place", "a place needs exactly one of iata, cloud, or lat and lon"},
+		{func(c *Config) { c.Regions[0].Place = &location.Place{IATA: "IAD", Lat: ptrTo(1.0), Lon: ptrTo(1.0)} }, reg + "/place", "a place needs exactly one of"},
 
 		{func(c *Config) { c.Monitors[0].HTTP = nil }, mon, "exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found 0"},
 		{func(c *Config) { c.Monitors[0].TCP = &monitor.TCPCheck{Port: 1} }, mon, "exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found 2"},
@@ -199,7 +200,7 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Weight = ptrTo(1) }, svc + "/steer/nearest/1/failover/0/weight", "branches of failover are chosen by order and cannot have a weight"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].Bias = -100 }, svc + "/steer/nearest/0/bias", "bias must be between -99 and 99, not -100"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Bias = 1 }, svc + "/steer/nearest/1/failover/0", "the keys \"bias\" and \"place\" apply only under \"nearest\" and \"latency\", not under failover"},
-		{func(c *Config) { c.Services[0].Steer.Nearest[1].Place = &Place{IATA: "QQQ"} }, svc + "/steer/nearest/1/place/iata", `unknown airport code "QQQ"; use lat and lon instead`},
+		{func(c *Config) { c.Services[0].Steer.Nearest[1].Place = &location.Place{IATA: "QQQ"} }, svc + "/steer/nearest/1/place/iata", `unknown airport code "QQQ"; use lat and lon instead`},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0] = Branch{To: &Steering{Pool: "us"}} }, svc + "/steer/nearest/0/to", `"to" is allowed only in documents`},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].To = &Steering{Pool: "eu"} }, svc + "/steer/nearest/0/to", `"to" is allowed only in documents`},
 

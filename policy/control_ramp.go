@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -316,8 +317,8 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 // latencyCondition evaluates "latency:ID>BOUND". text is the whole condition, for messages.
 func (s *State) latencyCondition(text, id, bound string) (problem message.Text, err error) {
 	most, err := time.ParseDuration(bound)
-	if err != nil || most <= 0 || most > MaxRTTMillis*time.Millisecond {
-		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, MaxRTTMillis*time.Millisecond)
+	if err != nil || most <= 0 || most > feed.MaxRTTMillis*time.Millisecond {
+		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, feed.MaxRTTMillis*time.Millisecond)
 	}
 	t, _ := ParseTarget(id)
 	switch {

@@ -58,12 +58,6 @@ func (f SecondaryZoneState) Decision() SecondaryZoneState {
 	return f
 }
 
-// Decision returns a without its explanation.
-func (a UpdateAnswer) Decision() UpdateAnswer {
-	a.Reason = hashedText(a.Reason, a.Why)
-	return a
-}
-
 // Decision returns d without the explanation of its canary.
 func (d Draft) Decision() Draft {
 	if d.Canary != nil {
@@ -88,4 +82,18 @@ func (r Drill) Decision() Drill {
 		r.Timeline[i].Text = hashedText(n.Text, n.Why)
 	}
 	return r
+}
+
+// UpdateAnswer is the stored response to a dynamic update. It is kept for as long as the request could be replayed.
+type UpdateAnswer struct {
+	Index  uint64  `json:"index"` // log index of the change
+	Rcode  int     `json:"rcode,omitempty"`
+	Reason string  `json:"reason,omitempty"`
+	Why    *Reason `json:"why,omitempty"` // from feature.Codes
+}
+
+// Decision returns a without its explanation.
+func (a UpdateAnswer) Decision() UpdateAnswer {
+	a.Reason = hashedText(a.Reason, a.Why)
+	return a
 }

@@ -1,20 +1,29 @@
 package policy
 
 import (
+	"encoding/json"
 	"io"
 	"iter"
 	"net/netip"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // This file keeps released names that have since been renamed or moved.
@@ -622,14 +631,14 @@ type Outlook = AnswerObservation
 // Deprecated: Use [TransferRRsets].
 type Flat = TransferRRsets
 
-// Deprecated: Use [LocalAuditEntry].
-type Act = LocalAuditEntry
+// Deprecated: Use [auditlog.LocalEntry].
+type Act = auditlog.LocalEntry
 
-// Deprecated: Use [LocalAuditRefused].
-const ActRefused = LocalAuditRefused
+// Deprecated: Use [auditlog.LocalRefused].
+const ActRefused = auditlog.LocalRefused
 
-// Deprecated: Use [LocalAuditBreakGlass].
-const ActBreakGlass = LocalAuditBreakGlass
+// Deprecated: Use [auditlog.LocalBreakGlass].
+const ActBreakGlass = auditlog.LocalBreakGlass
 
 // Deprecated: Use [ControlOverlap].
 type Rivals = ControlOverlap
@@ -699,32 +708,26 @@ func (s *State) Step(c Control, now int64) (next Control, gone bool) { return s.
 // Deprecated: Use [EvenRamp].
 func Even(kept int, over units.Duration) Ramp { return EvenRamp(kept, over) }
 
-// Deprecated: Use [CheckLoad].
-func Bearable(v float64) error { return CheckLoad(v) }
+// Deprecated: Use [feed.CheckLoad].
+func Bearable(v float64) error { return feed.CheckLoad(v) }
 
-// Deprecated: Use [CheckRTT].
-func Measurable(ms float64) error { return CheckRTT(ms) }
+// Deprecated: Use [feed.CheckRTT].
+func Measurable(ms float64) error { return feed.CheckRTT(ms) }
 
-// Deprecated: Use [CheckLoadTarget].
-func Loadable(id string) error { return CheckLoadTarget(id) }
+// Deprecated: Use [feed.CheckLoadTarget].
+func Loadable(id string) error { return feed.CheckLoadTarget(id) }
 
-// Deprecated: Use [MaxRTTMillis].
-const MaxMs = MaxRTTMillis
+// Deprecated: Use [feed.MaxRTTMillis].
+const MaxMs = feed.MaxRTTMillis
 
-// Deprecated: Use [LatencySubject].
-type Subject = LatencySubject
+// Deprecated: Use [feed.LatencySubject].
+type Subject = feed.LatencySubject
 
-// Deprecated: Use [ParseLatencySubject].
-func ParseSubject(text string) (Subject, error) { return ParseLatencySubject(text) }
+// Deprecated: Use [feed.ParseLatencySubject].
+func ParseSubject(text string) (Subject, error) { return feed.ParseLatencySubject(text) }
 
 // Deprecated: Use [State.MedianRTT].
 func (s *State) Median(region string) (ms float64, known bool) { return s.MedianRTT(region) }
-
-// Deprecated: Use [RTT.ExpiresAt].
-func (r RTT) Due() int64 { return r.ExpiresAt() }
-
-// Deprecated: Use [Load.ExpiresAt].
-func (l Load) Due() int64 { return l.ExpiresAt() }
 
 // Deprecated: Use [Signal.StaleAt].
 func (s Signal) Due() int64 { return s.StaleAt() }
@@ -806,7 +809,7 @@ func (s *State) Hidden() (list []HiddenSet) { return s.HiddenRRsets() }
 func (s *State) Able() (level int, behind []string) { return s.SupportedFeatureLevel() }
 
 // Deprecated: Use [State.AppendAudit].
-func (s *State) Record(e AuditEntry) { s.AppendAudit(e) }
+func (s *State) Record(e auditlog.Entry) { s.AppendAudit(e) }
 
 // Deprecated: Use [State.RulesGatedBy].
 func (s *State) Gates(name string) (rules []string) { return s.RulesGatedBy(name) }
@@ -872,8 +875,8 @@ type Residual = ResidualTraffic
 // Deprecated: Use [ObservationRetention].
 const ObservationsKept = ObservationRetention
 
-// Deprecated: Use [DelegationWarnings].
-const DelegationWrong = DelegationWarnings
+// Deprecated: Use [dnszone.DelegationWarnings].
+const DelegationWrong = dnszone.DelegationWarnings
 
 // Deprecated: Use [StepPracticed].
 const StepWould = StepPracticed
@@ -896,16 +899,8 @@ func (p *DrillPlan) Lasts() units.Duration { return p.MaxDuration() }
 // Deprecated: Use [DrillStep.MinDuration].
 func (st *DrillStep) Takes() units.Duration { return st.MinDuration() }
 
-// Deprecated: Use [DrillSchedule.AddJitter].
-func (d DrillSchedule) After(plan string, instant time.Time) time.Time {
-	return d.AddJitter(plan, instant)
-}
-
 // Deprecated: Use [Switchover.TimeoutOrDefault].
 func (w *Switchover) Lasts() units.Duration { return w.TimeoutOrDefault() }
-
-// Deprecated: Use [TimeWindow.Contains].
-func (w TimeWindow) Holds(at time.Time) bool { return w.Contains(at) }
 
 // Deprecated: Use [MaxClosedDrafts].
 const MaxClosed = MaxClosedDrafts
@@ -934,11 +929,11 @@ func Permits(role, least string) bool { return RolePermits(role, least) }
 // Deprecated: Use [FindObjectKind].
 func KindOfObject(name string) (ObjectKind, bool) { return FindObjectKind(name) }
 
-// Deprecated: Use [ParseSigningAddress].
-func SigningAddress(text string) (netip.AddrPort, error) { return ParseSigningAddress(text) }
+// Deprecated: Use [zonesign.ParseAddress].
+func SigningAddress(text string) (netip.AddrPort, error) { return zonesign.ParseAddress(text) }
 
-// Deprecated: Use [ACMEChallenge].
-type DomainProof = ACMEChallenge
+// Deprecated: Use [acmecert.Challenge].
+type DomainProof = acmecert.Challenge
 
 // Deprecated: Use [Pool.MonitorsOf].
 func (o *Pool) SetOf(e *Endpoint) *monitor.Set { return o.MonitorsOf(e) }
@@ -966,3 +961,344 @@ func (s Session) Ends(seen int64) int64 { return s.ExpiresAt(seen) }
 
 // Deprecated: Use [Token.AllowsJoin].
 func (t Token) Joins() bool { return t.AllowsJoin() }
+
+// Deprecated: Use [acmecert.Challenge].
+type ACMEChallenge = acmecert.Challenge
+
+// Deprecated: Use [acmecert.Certificate].
+type Certificate = acmecert.Certificate
+
+// Deprecated: Use [auditlog.Edit].
+type AuditEdit = auditlog.Edit
+
+// Deprecated: Use [auditlog.Entry].
+type AuditEntry = auditlog.Entry
+
+// Deprecated: Use [auditlog.Head].
+type AuditHead = auditlog.Head
+
+// Deprecated: Use [auditlog.Key].
+func AuditKey(seq uint64) string { return auditlog.Key(seq) }
+
+// Deprecated: Use [auditlog.Line].
+type AuditLine = auditlog.Line
+
+// Deprecated: Use [auditlog.Record].
+type AuditRecord = auditlog.Record
+
+// Deprecated: Use [auditlog.Sum].
+func AuditSum(object json.RawMessage) string { return auditlog.Sum(object) }
+
+// Deprecated: Use [auditlog.ChainHash].
+func ChainHash(before string, entry []byte) string { return auditlog.ChainHash(before, entry) }
+
+// Deprecated: Use [auditlog.LocalBackup].
+const LocalAuditBackup = auditlog.LocalBackup
+
+// Deprecated: Use [auditlog.LocalBreakGlass].
+const LocalAuditBreakGlass = auditlog.LocalBreakGlass
+
+// Deprecated: Use [auditlog.LocalEntry].
+type LocalAuditEntry = auditlog.LocalEntry
+
+// Deprecated: Use [auditlog.LocalRefused].
+const LocalAuditRefused = auditlog.LocalRefused
+
+// Deprecated: Use [auditlog.MaxEntries].
+const MaxAudit = auditlog.MaxEntries
+
+// Deprecated: Use [auditlog.MaxEditsSize].
+const MaxAuditEdits = auditlog.MaxEditsSize
+
+// Deprecated: Use [auditlog.MaxRefusalSize].
+const MaxAuditRefusal = auditlog.MaxRefusalSize
+
+// Deprecated: Use [auditlog.MaxRefusals].
+const MaxAuditRefused = auditlog.MaxRefusals
+
+// Deprecated: Use [auditlog.MaxSize].
+const MaxAuditSize = auditlog.MaxSize
+
+// Deprecated: Use [dnszone.DelegatedServer].
+type DelegatedServer = dnszone.DelegatedServer
+
+// Deprecated: Use [dnszone.Delegation].
+type Delegation = dnszone.Delegation
+
+// Deprecated: Use [dnszone.DelegationOK].
+const DelegationOK = dnszone.DelegationOK
+
+// Deprecated: Use [dnszone.DelegationUnknown].
+const DelegationUnknown = dnszone.DelegationUnknown
+
+// Deprecated: Use [dnszone.DelegationWarnings].
+const DelegationWarnings = dnszone.DelegationWarnings
+
+// Deprecated: Use [dnszone.ParentServer].
+type ParentServer = dnszone.ParentServer
+
+// Deprecated: Use [feed.CheckLoad].
+func CheckLoad(v float64) error { return feed.CheckLoad(v) }
+
+// Deprecated: Use [feed.CheckLoadTarget].
+func CheckLoadTarget(id string) error { return feed.CheckLoadTarget(id) }
+
+// Deprecated: Use [feed.CheckRTT].
+func CheckRTT(ms float64) error { return feed.CheckRTT(ms) }
+
+// Deprecated: Use [feed.DefaultLatencyAge].
+const DefaultLatencyAge = feed.DefaultLatencyAge
+
+// Deprecated: Use [feed.DefaultLoadAge].
+const DefaultLoadAge = feed.DefaultLoadAge
+
+// Deprecated: Use [feed.Latency].
+type Latency = feed.Latency
+
+// Deprecated: Use [feed.LatencySubject].
+type LatencySubject = feed.LatencySubject
+
+// Deprecated: Use [feed.Load].
+type Load = feed.Load
+
+// Deprecated: Use [feed.MaxLatencies].
+const MaxLatencies = feed.MaxLatencies
+
+// Deprecated: Use [feed.MaxLatencyAge].
+const MaxLatencyAge = feed.MaxLatencyAge
+
+// Deprecated: Use [feed.MaxLatencyRegions].
+const MaxLatencyRegions = feed.MaxLatencyRegions
+
+// Deprecated: Use [feed.MaxLoad].
+const MaxLoad = feed.MaxLoad
+
+// Deprecated: Use [feed.MaxLoadAge].
+const MaxLoadAge = feed.MaxLoadAge
+
+// Deprecated: Use [feed.MaxLoads].
+const MaxLoads = feed.MaxLoads
+
+// Deprecated: Use [feed.MaxRTTMillis].
+const MaxRTTMillis = feed.MaxRTTMillis
+
+// Deprecated: Use [feed.MinMeasuredAge].
+const MinMeasuredAge = feed.MinMeasuredAge
+
+// Deprecated: Use [feed.ParseLatencySubject].
+func ParseLatencySubject(text string) (LatencySubject, error) { return feed.ParseLatencySubject(text) }
+
+// Deprecated: Use [feed.RTT].
+type RTT = feed.RTT
+
+// Deprecated: Use [location.Place].
+type Place = location.Place
+
+// Deprecated: Use [location.Override].
+type PlaceOverride = location.Override
+
+// Deprecated: Use [notification.AlertmanagerReceiver].
+type AlertmanagerReceiver = notification.AlertmanagerReceiver
+
+// Deprecated: Use [notification.CheckReceiverURL].
+func CheckReceiverURL(text string) error { return notification.CheckReceiverURL(text) }
+
+// Deprecated: Use [notification.Critical].
+const Critical = notification.Critical
+
+// Deprecated: Use [notification.Delivered].
+const Delivered = notification.Delivered
+
+// Deprecated: Use [notification.Delivery].
+type Delivery = notification.Delivery
+
+// Deprecated: Use [notification.Event].
+type Event = notification.Event
+
+// Deprecated: Use [notification.EventDNSSEC].
+const EventDNSSEC = notification.EventDNSSEC
+
+// Deprecated: Use [notification.Failed].
+const Failed = notification.Failed
+
+// Deprecated: Use [notification.Info].
+const Info = notification.Info
+
+// Deprecated: Use [notification.MaxIncidents].
+const MaxIncidents = notification.MaxIncidents
+
+// Deprecated: Use [notification.MaxReceivers].
+const MaxReceivers = notification.MaxReceivers
+
+// Deprecated: Use [notification.Notice].
+type Notice = notification.Notice
+
+// Deprecated: Use [notification.NoticeEvents].
+var NoticeEvents = notification.NoticeEvents
+
+// Deprecated: Use [notification.Notifications].
+type Notifications = notification.Notifications
+
+// Deprecated: Use [notification.PagerDutyReceiver].
+type PagerDutyReceiver = notification.PagerDutyReceiver
+
+// Deprecated: Use [notification.PagerDutyURL].
+const PagerDutyURL = notification.PagerDutyURL
+
+// Deprecated: Use [notification.Receiver].
+type Receiver = notification.Receiver
+
+// Deprecated: Use [notification.ReceiverStatus].
+type ReceiverStatus = notification.ReceiverStatus
+
+// Deprecated: Use [notification.Retrying].
+const Retrying = notification.Retrying
+
+// Deprecated: Use [notification.Route].
+type Route = notification.Route
+
+// Deprecated: Use [notification.Severities].
+var Severities = notification.Severities
+
+// Deprecated: Use [notification.SlackReceiver].
+type SlackReceiver = notification.SlackReceiver
+
+// Deprecated: Use [notification.Warning].
+const Warning = notification.Warning
+
+// Deprecated: Use [notification.WebhookCall].
+type WebhookCall = notification.WebhookCall
+
+// Deprecated: Use [notification.WebhookReceiver].
+type WebhookReceiver = notification.WebhookReceiver
+
+// Deprecated: Use [schedule.Drill].
+type DrillSchedule = schedule.Drill
+
+// Deprecated: Use [schedule.MaxWindows].
+const MaxWindows = schedule.MaxWindows
+
+// Deprecated: Use [schedule.Window].
+type TimeWindow = schedule.Window
+
+// Deprecated: Use [schedule.ValidateWindows].
+func ValidateWindows(p *apierr.Problems, at string, list []TimeWindow) {
+	schedule.ValidateWindows(p, at, list)
+}
+
+// Deprecated: Use [schedule.Weekdays].
+var Weekdays = schedule.Weekdays
+
+// Deprecated: Use [tsigkey.DefaultAlgorithm].
+const DefaultTSIGAlgorithm = tsigkey.DefaultAlgorithm
+
+// Deprecated: Use [tsigkey.DefaultUpdateRate].
+const DefaultUpdateRate = tsigkey.DefaultUpdateRate
+
+// Deprecated: Use [tsigkey.GrantACME].
+const GrantACME = tsigkey.GrantACME
+
+// Deprecated: Use [tsigkey.GrantBelow].
+const GrantBelow = tsigkey.GrantBelow
+
+// Deprecated: Use [tsigkey.GrantMatch].
+type GrantMatch = tsigkey.GrantMatch
+
+// Deprecated: Use [tsigkey.GrantName].
+const GrantName = tsigkey.GrantName
+
+// Deprecated: Use [tsigkey.GrantSubtree].
+const GrantSubtree = tsigkey.GrantSubtree
+
+// Deprecated: Use [tsigkey.MaxGrants].
+const MaxGrants = tsigkey.MaxGrants
+
+// Deprecated: Use [tsigkey.MaxKeys].
+const MaxTSIGKeys = tsigkey.MaxKeys
+
+// Deprecated: Use [tsigkey.MaxUpdateRate].
+const MaxUpdateRate = tsigkey.MaxUpdateRate
+
+// Deprecated: Use [tsigkey.Algorithms].
+var TSIGAlgorithms = tsigkey.Algorithms
+
+// Deprecated: Use [tsigkey.Key].
+type TSIGKey = tsigkey.Key
+
+// Deprecated: Use [tsigkey.Grant].
+type UpdateGrant = tsigkey.Grant
+
+// Deprecated: Use [zonesign.Algorithm].
+type Algorithm = zonesign.Algorithm
+
+// Deprecated: Use [zonesign.DefaultValidity].
+const DefaultValidity = zonesign.DefaultValidity
+
+// Deprecated: Use [zonesign.DelegationView].
+type DelegationView = zonesign.DelegationView
+
+// Deprecated: Use [zonesign.Denial].
+type Denial = zonesign.Denial
+
+// Deprecated: Use [zonesign.DenialCompact].
+const DenialCompact = zonesign.DenialCompact
+
+// Deprecated: Use [zonesign.DenialNSEC].
+const DenialNSEC = zonesign.DenialNSEC
+
+// Deprecated: Use [zonesign.DenialNSEC3].
+const DenialNSEC3 = zonesign.DenialNSEC3
+
+// Deprecated: Use [zonesign.ForeignRecord].
+type ForeignRecord = zonesign.ForeignRecord
+
+// Deprecated: Use [zonesign.KeyCombined].
+const KeyCombined = zonesign.KeyCombined
+
+// Deprecated: Use [zonesign.KeyKSK].
+const KeyKSK = zonesign.KeyKSK
+
+// Deprecated: Use [zonesign.KeyRole].
+type KeyRole = zonesign.KeyRole
+
+// Deprecated: Use [zonesign.KeyZSK].
+const KeyZSK = zonesign.KeyZSK
+
+// Deprecated: Use [zonesign.KeysCombined].
+const KeysCombined = zonesign.KeysCombined
+
+// Deprecated: Use [zonesign.KeysSplit].
+const KeysSplit = zonesign.KeysSplit
+
+// Deprecated: Use [zonesign.MaxParentServers].
+const MaxParentServers = zonesign.MaxParentServers
+
+// Deprecated: Use [zonesign.ParentAnswer].
+type ParentAnswer = zonesign.ParentAnswer
+
+// Deprecated: Use [zonesign.ParentSettings].
+type ParentSettings = zonesign.ParentSettings
+
+// Deprecated: Use [zonesign.ParentView].
+type ParentView = zonesign.ParentView
+
+// Deprecated: Use [zonesign.ParseAddress].
+func ParseSigningAddress(text string) (netip.AddrPort, error) { return zonesign.ParseAddress(text) }
+
+// Deprecated: Use [zonesign.ServerCheck].
+type ServerCheck = zonesign.ServerCheck
+
+// Deprecated: Use [zonesign.Signing].
+type Signing = zonesign.Signing
+
+// Deprecated: Use [zonesign.Policy].
+type SigningPolicy = zonesign.Policy
+
+// Deprecated: Use [zonesign.Step].
+type SigningStep = zonesign.Step
+
+// Deprecated: Use [zonesign.Wait].
+type SigningWait = zonesign.Wait
+
+// Deprecated: Use [zonesign.Key].
+type ZoneKey = zonesign.Key

@@ -2,7 +2,7 @@
 // and the immutable [State] that holds both. Start reading at state.go and config.go.
 //
 // It knows nothing of sockets, files, clocks or randomness, and imports no package of Meridian but its own leaves, such
-// as apierr, dnszone and monitor. A published State never changes. To make a new one, call [State.Clone] and modify the
+// as dnszone, monitor and zonesign. A published State never changes. To make a new one, call [State.Clone] and modify the
 // clone's trees, which copy only the parts that change.
 //
 // Times of type int64 are by the state clock unless stated otherwise: nanoseconds, close to Unix time, which the leader
@@ -10,9 +10,10 @@
 //
 // File names group the subjects:
 //   - config_*.go: the objects of the configuration document, each with its validation;
+//   - access_*.go: roles, scopes and credentials;
 //   - control*.go: drains and other overrides;
 //   - health_*.go: checks, reports and verdicts;
 //   - database_*.go: the primaries of database pools;
-//   - zone_*.go: DNSSEC, transfers and dynamic updates, with their configuration;
+//   - zone_*.go: incoming and outgoing transfers, with their configuration;
 //   - status_*.go: results that nodes compute for the API, and that are not replicated.
 package policy

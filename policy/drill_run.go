@@ -249,3 +249,28 @@ type EvacuationResidual struct {
 	// Measured is true if logs covered the period, so that no clients means no traffic. It needs feature.Failover.
 	Measured bool `json:"measured,omitempty"`
 }
+
+// LoadForecast holds the loads that a drill's preflight predicted.
+type LoadForecast struct {
+	Sources []string        `json:"sources"` // the sources of the clients' weights
+	Loads   []PredictedLoad `json:"loads"`   // the regions and pools that gain clients
+}
+
+// PredictedLoad is the load of a region or pool before and during an evacuation. Unknown values are nil.
+type PredictedLoad struct {
+	Target    string   `json:"target"`
+	Limit     float64  `json:"limit,omitempty"` // 0 without a capacity
+	Before    *float64 `json:"before,omitempty"`
+	Predicted *float64 `json:"predicted,omitempty"`
+	Observed  *float64 `json:"observed,omitempty"` // in reports: the highest load reported during the evacuation
+}
+
+// ForecastOf returns the forecast among a drill's checks, or nil.
+func ForecastOf(checks []DrillCheck) *LoadForecast {
+	for _, c := range checks {
+		if c.Forecast != nil {
+			return c.Forecast
+		}
+	}
+	return nil
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // SupportedFeatureLevel returns the highest feature level that this version and every member can apply, and the sorted labels of the
@@ -42,7 +43,7 @@ func (c *Config) Feature() int {
 	for i := range c.Monitors {
 		level = max(level, c.Monitors[i].Feature())
 	}
-	if slices.ContainsFunc(c.Notifications, Receiver.routesDNSSEC) {
+	if slices.ContainsFunc(c.Notifications, notification.Receiver.RoutesDNSSEC) {
 		level = max(level, feature.Zones)
 	}
 	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.Unconfirmed != "" }) {

@@ -5,11 +5,18 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/meridian-gtm/meridian/policy/acmecert"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Header holds the scalar fields of State.
@@ -22,7 +29,7 @@ type Header struct {
 	Revision       uint64 `json:"revision"`       // counts the changes by operators; verdicts do not increase it
 	ConfigRevision uint64 `json:"configRevision"` // the revision that last changed the configuration document
 
-	AuditHead *AuditHead `json:"audit,omitempty"` // nil below feature.Review; never modified, only replaced
+	AuditHead *auditlog.Head `json:"audit,omitempty"` // nil below feature.Review; never modified, only replaced
 }
 
 // Object is a configuration object with the revision that last changed it.
@@ -67,7 +74,7 @@ type State struct {
 	Templates   *cowtree.Tree[Object[Template]]
 	Services    *cowtree.Tree[Object[Service]] // by Service.ID
 	SafetyRules *cowtree.Tree[Object[SafetyRule]]
-	Places      *cowtree.Tree[Object[PlaceOverride]] // by PlaceOverride.ID
+	Places      *cowtree.Tree[Object[location.Override]] // by Override.ID
 	Controls    *cowtree.Tree[Control]
 	Verdicts    *cowtree.Tree[Verdict] // by check
 	Members     *cowtree.Tree[Member]  // by Raft server ID
@@ -75,29 +82,29 @@ type State struct {
 	Tokens      *cowtree.Tree[Token]
 	Secrets     *cowtree.Tree[secrets.Secret]
 	Staged      *cowtree.Tree[StagedWrite]
-	Requests    *cowtree.Tree[Outcome]            // by request ID
-	RequestLog  *cowtree.Tree[string]             // request IDs by log index, oldest first
-	Latencies   *cowtree.Tree[Latency]            // by Subject as text; empty below feature.Steering
-	Loads       *cowtree.Tree[Load]               // by target; empty below feature.Steering
-	Providers   *cowtree.Tree[Object[Provider]]   // empty below feature.Health
-	Signals     *cowtree.Tree[Signal]             // by name; empty below feature.Health
-	Users       *cowtree.Tree[User]               // by name; empty below feature.Review
-	Sessions    *cowtree.Tree[Session]            // by ID; empty below feature.Review
-	Audit       *cowtree.Tree[AuditRecord]        // by AuditKey; empty below feature.Review
-	Receivers   *cowtree.Tree[Object[Receiver]]   // empty below feature.Review
-	Notified    *cowtree.Tree[uint64]             // by receiver: the log index up to which it was notified; empty below feature.Review
-	Incidents   *cowtree.Tree[[]string]           // by receiver: the objects with an open incident of their own; empty below feature.Restore
-	ReviewRules *cowtree.Tree[Object[ReviewRule]] // empty below feature.Review
-	Drafts      *cowtree.Tree[Draft]              // by ID; empty below feature.Review
-	Switches    *cowtree.Tree[Switch]             // by name; empty below feature.Drill
-	Paces       *cowtree.Tree[int64]              // by safety rule: state clock of the last change of a control that it covers; empty below feature.Drill
-	DrillPlans  *cowtree.Tree[Object[DrillPlan]]  // empty below feature.Drill
-	Drills      *cowtree.Tree[Drill]              // by ID; empty below feature.Drill
-	Schedules   *cowtree.Tree[int64]              // by drill plan: the time up to which its schedule has been processed; empty below feature.Drill
-	Reports     *cowtree.Tree[EvacuationReport]   // by ID; empty below feature.Drill
-	Primaries   *cowtree.Tree[Primary]            // by pool; empty below feature.Roles
-	Resolutions *cowtree.Tree[Resolution]         // by Name.Key; empty below feature.Roles
-	Handovers   *cowtree.Tree[Handover]           // by pool with a drained primary; empty below feature.Roles
+	Requests    *cowtree.Tree[Outcome]                       // by request ID
+	RequestLog  *cowtree.Tree[string]                        // request IDs by log index, oldest first
+	Latencies   *cowtree.Tree[feed.Latency]                  // by Subject as text; empty below feature.Steering
+	Loads       *cowtree.Tree[feed.Load]                     // by target; empty below feature.Steering
+	Providers   *cowtree.Tree[Object[Provider]]              // empty below feature.Health
+	Signals     *cowtree.Tree[Signal]                        // by name; empty below feature.Health
+	Users       *cowtree.Tree[User]                          // by name; empty below feature.Review
+	Sessions    *cowtree.Tree[Session]                       // by ID; empty below feature.Review
+	Audit       *cowtree.Tree[auditlog.Record]               // by auditlog.Key; empty below feature.Review
+	Receivers   *cowtree.Tree[Object[notification.Receiver]] // empty below feature.Review
+	Notified    *cowtree.Tree[uint64]                        // by receiver: the log index up to which it was notified; empty below feature.Review
+	Incidents   *cowtree.Tree[[]string]                      // by receiver: the objects with an open incident of their own; empty below feature.Restore
+	ReviewRules *cowtree.Tree[Object[ReviewRule]]            // empty below feature.Review
+	Drafts      *cowtree.Tree[Draft]                         // by ID; empty below feature.Review
+	Switches    *cowtree.Tree[Switch]                        // by name; empty below feature.Drill
+	Paces       *cowtree.Tree[int64]                         // by safety rule: state clock of the last change of a control that it covers; empty below feature.Drill
+	DrillPlans  *cowtree.Tree[Object[DrillPlan]]             // empty below feature.Drill
+	Drills      *cowtree.Tree[Drill]                         // by ID; empty below feature.Drill
+	Schedules   *cowtree.Tree[int64]                         // by drill plan: the time up to which its schedule has been processed; empty below feature.Drill
+	Reports     *cowtree.Tree[EvacuationReport]              // by ID; empty below feature.Drill
+	Primaries   *cowtree.Tree[Primary]                       // by pool; empty below feature.Roles
+	Resolutions *cowtree.Tree[Resolution]                    // by Name.Key; empty below feature.Roles
+	Handovers   *cowtree.Tree[Handover]                      // by pool with a drained primary; empty below feature.Roles
 
 	Weights *cowtree.Tree[ClientWeights] // by ClientWeights.Key; empty below feature.Forecasts
 
@@ -106,20 +113,20 @@ type State struct {
 	Arrivals       *cowtree.Tree[PendingTransfer]       // by Name.Key
 	Released       *cowtree.Tree[dnszone.Name]          // by Name.Key: the deleted catalog of a zone, which may take it back until it is edited
 
-	Certificates *cowtree.Tree[Certificate]  // by ID; empty below feature.Zones
-	Updates      *cowtree.Tree[UpdateAnswer] // in order of expiry; empty below feature.Zones
+	Certificates *cowtree.Tree[acmecert.Certificate] // by ID; empty below feature.Zones
+	Updates      *cowtree.Tree[UpdateAnswer]         // in order of expiry; empty below feature.Zones
 
 	ZoneTransfers *cowtree.Tree[Object[ZoneTransfer]] // empty below feature.Zones
 	Flats         *cowtree.Tree[TransferRRsets]       // by Name.Key of the steered name; empty below feature.Zones
 
 	// DNSSEC, from feature.Zones.
-	SigningPolicies *cowtree.Tree[Object[SigningPolicy]] // by zone name
-	Takeovers       *cowtree.Tree[Signing]               // by Name.Key: signed secondary zones whose keys resolvers do not trust yet
-	Lingering       *cowtree.Tree[int64]                 // by Name.Key: until when records that were removed, or had a higher TTL, may be cached
+	SigningPolicies *cowtree.Tree[Object[zonesign.Policy]] // by zone name
+	Takeovers       *cowtree.Tree[zonesign.Signing]        // by Name.Key: signed secondary zones whose keys resolvers do not trust yet
+	Lingering       *cowtree.Tree[int64]                   // by Name.Key: until when records that were removed, or had a higher TTL, may be cached
 
 	// These are empty below feature.Zones, and keyed by Name.Key unless they say otherwise.
-	Signings *cowtree.Tree[Signing]
-	TSIGKeys *cowtree.Tree[TSIGKey]
+	Signings *cowtree.Tree[zonesign.Signing]
+	TSIGKeys *cowtree.Tree[tsigkey.Key]
 	Editions *cowtree.Tree[ZoneVersion]
 	Fetched  *cowtree.Tree[SecondaryZoneState]
 
@@ -136,7 +143,7 @@ func NewState() *State {
 		Zones: cowtree.New(func(key string, z *dnszone.Zone) uint64 {
 			return statehash.Mix(statehash.Bytes(key) + z.Rev + statehash.Mix(z.Owners.Sum()+uint64(z.ID)))
 		}),
-		IDs: cowtree.New(hashID), Staged: cowtree.New(hashStaged), Latencies: cowtree.New(hashLatency), Audit: cowtree.New(hashAudit), Arrivals: cowtree.New(hashArrival),
+		IDs: cowtree.New(hashID), Staged: cowtree.New(hashStaged), Latencies: cowtree.New(feed.HashLatency), Audit: cowtree.New(auditlog.StateHash), Arrivals: cowtree.New(hashArrival),
 
 		Requests: newDecisionTree[Outcome](), Updates: newDecisionTree[UpdateAnswer](), Controls: newDecisionTree[Control](), Drafts: newDecisionTree[Draft](),
 		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[SecondaryZoneState](),
@@ -252,4 +259,35 @@ func hashID(key string, id uint32) uint64 {
 // newJSONTree returns an empty tree that hashes its values as JSON.
 func newJSONTree[V any]() *cowtree.Tree[V] {
 	return cowtree.New(statehash.JSON[V])
+}
+
+// SigningOf returns the Signing of the zone with the given Name.Key, whether in use or on standby, or nil. The caller
+// must not modify it.
+func (s *State) SigningOf(key string) *zonesign.Signing {
+	if signing := s.Signings.Ref(key); signing != nil {
+		return signing
+	}
+	return s.Takeovers.Ref(key)
+}
+
+// AllSignings iterates over the Signings in use and on standby. The caller must not modify them.
+func (s *State) AllSignings(yield func(key string, signing *zonesign.Signing) bool) {
+	for key, signing := range s.Signings.Refs {
+		if !yield(key, signing) {
+			return
+		}
+	}
+	s.Takeovers.Refs(yield)
+}
+
+// SigningsTouched returns the sorted keys of the zones whose SigningOf may differ from an earlier state.
+func (s *State) SigningsTouched(was *State) []string {
+	keys := slices.Concat(s.Signings.Touched(was.Signings), s.Takeovers.Touched(was.Takeovers))
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// AppendAudit appends an entry to the audit log, and evicts the oldest entries that exceed the limits.
+func (s *State) AppendAudit(e auditlog.Entry) {
+	s.AuditHead = auditlog.Append(s.Audit, s.AuditHead, s.Revision, e)
 }

@@ -3,10 +3,15 @@ package policy
 import (
 	"encoding/json"
 
+	"github.com/meridian-gtm/meridian/policy/acmecert"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Table gives untyped access to one of State's trees, for encoding and decoding a state.
@@ -39,13 +44,13 @@ var Tables = func() (list []Table) {
 		table[Outcome]{'q', 14, func(s *State) **cowtree.Tree[Outcome] { return &s.Requests }},
 		table[string]{'l', 15, func(s *State) **cowtree.Tree[string] { return &s.RequestLog }},
 		table[int64]{'x', 16, func(s *State) **cowtree.Tree[int64] { return &s.Removed }},
-		table[Latency]{'y', 17, func(s *State) **cowtree.Tree[Latency] { return &s.Latencies }},
-		table[Load]{'o', 18, func(s *State) **cowtree.Tree[Load] { return &s.Loads }},
+		table[feed.Latency]{'y', 17, func(s *State) **cowtree.Tree[feed.Latency] { return &s.Latencies }},
+		table[feed.Load]{'o', 18, func(s *State) **cowtree.Tree[feed.Load] { return &s.Loads }},
 		table[Shedding]{'8', 58, func(s *State) **cowtree.Tree[Shedding] { return &s.Sheds }},
 		table[Signal]{'S', 22, func(s *State) **cowtree.Tree[Signal] { return &s.Signals }},
 		table[User]{'u', 23, func(s *State) **cowtree.Tree[User] { return &s.Users }},
 		table[Session]{'e', 24, func(s *State) **cowtree.Tree[Session] { return &s.Sessions }},
-		table[AuditRecord]{'A', 25, func(s *State) **cowtree.Tree[AuditRecord] { return &s.Audit }},
+		table[auditlog.Record]{'A', 25, func(s *State) **cowtree.Tree[auditlog.Record] { return &s.Audit }},
 		table[uint64]{'N', 27, func(s *State) **cowtree.Tree[uint64] { return &s.Notified }},
 		table[Draft]{'d', 29, func(s *State) **cowtree.Tree[Draft] { return &s.Drafts }},
 		table[Switch]{'h', 30, func(s *State) **cowtree.Tree[Switch] { return &s.Switches }},
@@ -57,11 +62,11 @@ var Tables = func() (list []Table) {
 		table[Primary]{'Y', 37, func(s *State) **cowtree.Tree[Primary] { return &s.Primaries }},
 		table[Resolution]{'W', 38, func(s *State) **cowtree.Tree[Resolution] { return &s.Resolutions }},
 		table[Handover]{'X', 39, func(s *State) **cowtree.Tree[Handover] { return &s.Handovers }},
-		table[Signing]{'1', 45, func(s *State) **cowtree.Tree[Signing] { return &s.Takeovers }},
+		table[zonesign.Signing]{'1', 45, func(s *State) **cowtree.Tree[zonesign.Signing] { return &s.Takeovers }},
 		table[int64]{'7', 55, func(s *State) **cowtree.Tree[int64] { return &s.Lingering }},
-		table[Signing]{'K', 40, func(s *State) **cowtree.Tree[Signing] { return &s.Signings }},
-		table[TSIGKey]{'J', 41, func(s *State) **cowtree.Tree[TSIGKey] { return &s.TSIGKeys }},
-		table[Certificate]{'j', 52, func(s *State) **cowtree.Tree[Certificate] { return &s.Certificates }},
+		table[zonesign.Signing]{'K', 40, func(s *State) **cowtree.Tree[zonesign.Signing] { return &s.Signings }},
+		table[tsigkey.Key]{'J', 41, func(s *State) **cowtree.Tree[tsigkey.Key] { return &s.TSIGKeys }},
+		table[acmecert.Certificate]{'j', 52, func(s *State) **cowtree.Tree[acmecert.Certificate] { return &s.Certificates }},
 		table[UpdateAnswer]{'z', 53, func(s *State) **cowtree.Tree[UpdateAnswer] { return &s.Updates }},
 		table[ZoneVersion]{'U', 42, func(s *State) **cowtree.Tree[ZoneVersion] { return &s.Editions }},
 		table[TransferRRsets]{'4', 50, func(s *State) **cowtree.Tree[TransferRRsets] { return &s.Flats }},

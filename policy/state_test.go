@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
@@ -153,5 +154,36 @@ func TestTreeKeepsPointers(t *testing.T) {
 		case i == 250 && got != changed, i == 400 && ok, i != 250 && i != 400 && got != z:
 			t.Fatalf("zone %d is another one after a neighbour's change", i)
 		}
+	}
+}
+
+// Empty measurement tables leave the state hash as it was before they existed, and every field of a measurement changes
+// the hash.
+func TestMeasurementsInStateHash(t *testing.T) {
+	empty := NewState()
+	if empty.Hash() != 0x75b39463bdb76e0f { // as it was at feature level 2
+		t.Errorf("the hash of the empty state is %#x", empty.Hash())
+	}
+	seen := map[uint64]string{empty.Hash(): "nothing"}
+	add := func(what string, change func(s *State)) {
+		s := empty.Clone()
+		change(s)
+		if other, ok := seen[s.Hash()]; ok {
+			t.Errorf("%s has the hash of %s", what, other)
+		}
+		seen[s.Hash()] = what
+	}
+	add("a latency", func(s *State) { s.Latencies.Set("asn/1", feed.Latency{Subject: "asn/1"}) })
+	for what, r := range map[string]feed.RTT{"region": {Region: "a"}, "ms": {Ms: 1}, "at": {At: 1}, "samples": {Samples: 1}, "age": {MaxAge: 1}} {
+		add(what, func(s *State) { s.Latencies.Set("asn/1", feed.Latency{Subject: "asn/1", Regions: []feed.RTT{r}}) })
+	}
+	for what, l := range map[string]feed.Load{"a load": {}, "value": {Value: 1}, "load at": {At: 1}, "load age": {MaxAge: 1}} {
+		add(what, func(s *State) { s.Loads.Set("asn/1", l) })
+	}
+	for what, v := range map[string]Signal{"a signal": {}, "status": {Status: Up}, "reason": {Reason: "x"}, "actor": {Actor: "x"}, "signal at": {At: 1}, "signal age": {MaxAge: 1}, "stale": {Stale: true}} {
+		add(what, func(s *State) { s.Signals.Set("asn/1", v) })
+	}
+	if empty.Latencies.Len()+empty.Loads.Len()+empty.Signals.Len() != 0 {
+		t.Error("a clone shares its tables")
 	}
 }

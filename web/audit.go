@@ -10,6 +10,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
@@ -43,7 +44,7 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 	if h := state.AuditHead; h != nil {
 		page.Head, page.First, page.Base = api.AuditHead{Seq: h.Seq, Hash: h.Hash}, h.First, h.Base
 	}
-	err = change.Audit(state, func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
+	err = change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		switch {
 		case !wanted(e):
 		case len(page.Items) == limit:
@@ -63,8 +64,8 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 }
 
 // auditFilter returns a function that reports whether an entry matches the query parameters.
-func (s *server) auditFilter(p api.ListAuditParams) func(policy.AuditEntry) bool {
-	return func(e policy.AuditEntry) bool {
+func (s *server) auditFilter(p api.ListAuditParams) func(auditlog.Entry) bool {
+	return func(e auditlog.Entry) bool {
 		at := time.Unix(0, e.Clock)
 		request, _, _ := strings.Cut(e.Request, "#")
 		return (p.Before == 0 || e.Seq < p.Before) && (p.Actor == "" || e.Actor == p.Actor || e.Actor == "user/"+p.Actor || s.actorName(e.Actor) == p.Actor) && (p.Kind == "" || e.Kind == p.Kind) &&
@@ -75,25 +76,25 @@ func (s *server) auditFilter(p api.ListAuditParams) func(policy.AuditEntry) bool
 
 // entryAffects reports whether e concerns object, which is an object ID or a kind prefix such as "pool/". An edit to a
 // record concerns its zone.
-func entryAffects(e policy.AuditEntry, object string) bool {
+func entryAffects(e auditlog.Entry, object string) bool {
 	after := func(id string) bool {
 		return id == object || strings.HasSuffix(object, "/") && strings.HasPrefix(id, object)
 	}
-	return after(e.Object) || slices.ContainsFunc(e.Edits, func(edit policy.AuditEdit) bool {
+	return after(e.Object) || slices.ContainsFunc(e.Edits, func(edit auditlog.Edit) bool {
 		return after(edit.Object) || edit.Zone != "" && after("zone/"+edit.Zone)
 	})
 }
 
 // exportAudit writes the matching entries as NDJSON in their stored form, oldest first.
-func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(policy.AuditEntry) bool) {
-	var lines []policy.AuditLine
-	err := change.Audit(state, func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
+func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(auditlog.Entry) bool) {
+	var lines []auditlog.Line
+	err := change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		if wanted(e) {
 			prev := state.AuditHead.Base
-			if before, ok := state.Audit.Get(policy.AuditKey(r.Seq - 1)); ok {
+			if before, ok := state.Audit.Get(auditlog.Key(r.Seq - 1)); ok {
 				prev = before.Hash
 			}
-			lines = append(lines, policy.AuditLine{AuditRecord: r, Prev: prev, After: after})
+			lines = append(lines, auditlog.Line{AuditRecord: r, Prev: prev, After: after})
 		}
 		return true
 	})
@@ -113,7 +114,7 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(po
 }
 
 // renderAuditEntry converts an audit entry to its API form. after holds the new values of the edited objects.
-func (s *server) renderAuditEntry(state *policy.State, r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) api.AuditEntry {
+func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) api.AuditEntry {
 	request, _, _ := strings.Cut(e.Request, "#")
 	summary := s.summarizeEntry(state, e, after)
 	resp := api.AuditEntry{
@@ -133,7 +134,7 @@ func (s *server) renderAuditEntry(state *policy.State, r policy.AuditRecord, e p
 }
 
 // renderAuditEdit converts the audited change of one object to field-level edits.
-func renderAuditEdit(edit policy.AuditEdit, after json.RawMessage) []api.Edit {
+func renderAuditEdit(edit auditlog.Edit, after json.RawMessage) []api.Edit {
 	if name, typ, ok := change.ParseRRsetID(edit.Object); ok {
 		set := func(value json.RawMessage) *dnszone.RRset {
 			v, err := change.ParseRRsetValue(typ, value)

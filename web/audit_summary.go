@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 // entrySummary holds the details that a client needs to describe an audit entry in one line.
@@ -16,7 +17,7 @@ type entrySummary struct {
 }
 
 // summarizeEntry extracts the one-line details from an audit entry and its edits.
-func (s *server) summarizeEntry(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) entrySummary {
+func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) entrySummary {
 	summary := entrySummary{reason: e.Reason}
 	if at := strings.LastIndex(e.Reason, " (by "); at >= 0 && e.Kind == "draft.publish" { // publishing appends the author
 		summary.reason = e.Reason[:at] + s.replaceTokenIDs(e.Reason[at:])

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -28,7 +28,7 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 	if _, err := s.propose(c, note, 0); err == nil {
 		return nil
 	}
-	act := policy.LocalAuditEntry{At: s.cfg.Now().UTC(), Kind: policy.LocalAuditBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
+	act := auditlog.LocalEntry{At: s.cfg.Now().UTC(), Kind: auditlog.LocalBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
 	if err := s.cfg.Local.Note(act); err != nil { // a backup may be all that can be saved from a failing disk
 		s.cfg.Log.Error("a backup is in no audit log", "actor", note.Actor, "peer", act.Peer, "error", err)
 	}

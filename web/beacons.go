@@ -7,10 +7,10 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -38,16 +38,16 @@ func (s *server) PostBeacon(c *gin.Context) {
 	if n := len(in.Measurements); n < 1 || n > maxBeaconMeasurements {
 		p.Add("/measurements", "found %d measurements; send 1 to %d", n, maxBeaconMeasurements)
 	}
-	var rtts []policy.RTT
+	var rtts []feed.RTT
 	for i, m := range in.Measurements {
 		at := fmt.Sprintf("/measurements/%d", i)
 		if !state.Regions.Has(m.Region) {
 			p.Add(at+"/region", "%s", change.NoRegion(state, m.Region))
 		}
-		if err := policy.CheckRTT(m.Ms); err != nil {
+		if err := feed.CheckRTT(m.Ms); err != nil {
 			p.Add(at+"/ms", "%v", err)
 		}
-		rtts = append(rtts, policy.RTT{Region: m.Region, Ms: m.Ms})
+		rtts = append(rtts, feed.RTT{Region: m.Region, Ms: m.Ms})
 	}
 	if err := p.Err("the beacon is not valid; nothing was recorded"); err != nil {
 		s.writeError(c, document.Locate(data, "", err))

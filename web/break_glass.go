@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -26,9 +27,9 @@ type Local interface {
 	// Lift ends a break-glass drain.
 	Lift(ctx context.Context, id string) error
 	// Note appends an entry to the local audit log, on the node's disk.
-	Note(policy.LocalAuditEntry) error
+	Note(auditlog.LocalEntry) error
 	// Acts returns the latest entries of the local audit log, newest first.
-	Acts() ([]policy.LocalAuditEntry, error)
+	Acts() ([]auditlog.LocalEntry, error)
 }
 
 // noLocal implements Local for a node without break-glass access or a local audit log.
@@ -43,8 +44,8 @@ func (noLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (pol
 func (noLocal) Lift(_ context.Context, id string) error {
 	return apierr.Errorf(apierr.NotFound, "there is no control %q (a control is an override, such as a drain)", id)
 }
-func (noLocal) Note(policy.LocalAuditEntry) error       { return nil }
-func (noLocal) Acts() ([]policy.LocalAuditEntry, error) { return nil, nil }
+func (noLocal) Note(auditlog.LocalEntry) error       { return nil }
+func (noLocal) Acts() ([]auditlog.LocalEntry, error) { return nil, nil }
 
 // breakGlassRoutes lists the writes that the break-glass token may make.
 var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls/:id": true}
@@ -52,7 +53,7 @@ var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls
 // auditBreakGlass records a use of the break-glass token. A failure is only logged, because a full disk must not block
 // the action.
 func (s *server) auditBreakGlass(c *gin.Context, text string) {
-	err := s.cfg.Local.Note(policy.LocalAuditEntry{At: s.cfg.Now().UTC(), Kind: policy.LocalAuditBreakGlass, Actor: c.GetString(actorKey),
+	err := s.cfg.Local.Note(auditlog.LocalEntry{At: s.cfg.Now().UTC(), Kind: auditlog.LocalBreakGlass, Actor: c.GetString(actorKey),
 		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: text})
 	s.cfg.Log.Warn("break-glass", "call", routeOf(c), "text", text, "peer", c.Request.RemoteAddr)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -18,7 +19,7 @@ import (
 // fakeLocal is an in-memory Local whose break-glass token is "glass".
 type fakeLocal struct {
 	controls []policy.Control
-	acts     []policy.LocalAuditEntry
+	acts     []auditlog.LocalEntry
 }
 
 func (*fakeLocal) Node() string                 { return "ns1" }
@@ -30,9 +31,9 @@ func (n *fakeLocal) Drain(_ context.Context, c policy.Control, _ units.Duration)
 	n.controls = append(n.controls, c)
 	return c, nil
 }
-func (n *fakeLocal) Lift(context.Context, string) error      { n.controls = nil; return nil }
-func (n *fakeLocal) Note(a policy.LocalAuditEntry) error     { n.acts = append(n.acts, a); return nil }
-func (n *fakeLocal) Acts() ([]policy.LocalAuditEntry, error) { return n.acts, nil }
+func (n *fakeLocal) Lift(context.Context, string) error   { n.controls = nil; return nil }
+func (n *fakeLocal) Note(a auditlog.LocalEntry) error     { n.acts = append(n.acts, a); return nil }
+func (n *fakeLocal) Acts() ([]auditlog.LocalEntry, error) { return n.acts, nil }
 
 // breakGlassCall sends a request with the break-glass token from the address peer.
 func breakGlassCall(s *server, peer, method, path, body string, headers ...string) *httptest.ResponseRecorder {

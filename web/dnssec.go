@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -77,7 +78,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 }
 
 // chooseSigningPolicy returns the policy given in the request, or else the zone's own, or else the default.
-func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
+func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *zonesign.Policy) (zonesign.Policy, error) {
 	if given != nil {
 		if given.Name == "" {
 			return *given, apierr.Errorf(apierr.Invalid, `the signing policy needs "name": "%s", the zone's name; to keep the current DNSSEC settings, leave the policy out of the request`, zone)
@@ -99,10 +100,10 @@ func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *policy.S
 func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	var in any
 	if c.Request.ContentLength != 0 {
-		in = new(policy.SigningPolicy)
+		in = new(zonesign.Policy)
 	}
 	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *dnszone.Zone) (change.Body, []string, error) {
-		given, _ := in.(*policy.SigningPolicy)
+		given, _ := in.(*zonesign.Policy)
 		p, err := chooseSigningPolicy(state, z.Name, given)
 		if err != nil || state.SigningOf(z.Name.Key()) != nil {
 			return change.SignZone{Policy: p}, nil, err
@@ -114,7 +115,7 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 
 // generateKeys generates the keys of order, or none if refused is not nil. The change is proposed either way: that
 // audits the refusal, and gives a retry its first outcome.
-func (s *server) generateKeys(order rollover.KeySpec, refused error) ([]policy.ZoneKey, error) {
+func (s *server) generateKeys(order rollover.KeySpec, refused error) ([]zonesign.Key, error) {
 	if refused != nil {
 		order = rollover.KeySpec{}
 	}
@@ -170,7 +171,7 @@ func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeig
 }
 
 // checkPublicKeys rejects damaged keys, for which the parent would get an unusable DS record.
-func checkPublicKeys(records []policy.ForeignRecord) error {
+func checkPublicKeys(records []zonesign.ForeignRecord) error {
 	for _, r := range records {
 		if r.Type == dnszone.TypeCDS {
 			continue
@@ -183,7 +184,7 @@ func checkPublicKeys(records []policy.ForeignRecord) error {
 }
 
 // checkKeysUnused rejects the removal of foreign keys without which a delegated server's answers would not validate.
-func (s *server) checkKeysUnused(ctx context.Context, signing *policy.Signing, remove []policy.ForeignRecord) error {
+func (s *server) checkKeysUnused(ctx context.Context, signing *zonesign.Signing, remove []zonesign.ForeignRecord) error {
 	tags := rollover.WithdrawnTags(signing, remove)
 	if len(tags) == 0 {
 		return nil

@@ -22,14 +22,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/keyfile"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // keyImport is the body of a key import: an api.KeyImport with the policy decoded into its policy type.
 type keyImport struct {
-	Files      []api.KeyFile         `json:"files"`
-	Passphrase string                `json:"passphrase,omitempty"`
-	Policy     *policy.SigningPolicy `json:"policy,omitempty"`
+	Files      []api.KeyFile    `json:"files"`
+	Passphrase string           `json:"passphrase,omitempty"`
+	Policy     *zonesign.Policy `json:"policy,omitempty"`
 }
 
 // unlockCost returns the bytes of memory needed to derive a key backup's key from its passphrase. The file specifies
@@ -110,9 +111,9 @@ func (k uploadedKey) String() string {
 type keyImporter struct {
 	*keyImport
 	zone    *dnszone.Zone
-	signing *policy.Signing // nil if the zone is unsigned
-	copied  keySet          // DNSKEY records in the zone's data
-	others  keySet          // copied, plus the foreign keys
+	signing *zonesign.Signing // nil if the zone is unsigned
+	copied  keySet            // DNSKEY records in the zone's data
+	others  keySet            // copied, plus the foreign keys
 	own     keySet
 
 	isSecondary bool // a secondary zone's keys wait until the primary publishes them, so they may be new
@@ -122,7 +123,7 @@ type keyImporter struct {
 	warnings []string
 }
 
-func newKeyImporter(in *keyImport, z *dnszone.Zone, signing *policy.Signing) *keyImporter {
+func newKeyImporter(in *keyImport, z *dnszone.Zone, signing *zonesign.Signing) *keyImporter {
 	im := &keyImporter{keyImport: in, zone: z, signing: signing, copied: apexData(z, dnszone.TypeDNSKEY)}
 	im.others = slices.Clone(im.copied)
 	if signing != nil {
@@ -151,7 +152,7 @@ func (im *keyImporter) records() (set keySet) {
 }
 
 // selectKeys reads the files and stores the keys to propose in im.keys.
-func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
+func (im *keyImporter) selectKeys(p zonesign.Policy) error {
 	for _, file := range im.Files {
 		pairs, err := im.readFile(file)
 		if err != nil {
@@ -164,13 +165,13 @@ func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
 	if len(im.keys) == 0 && len(im.Files) > 0 {
 		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to the activation dates in their files and the zone's DNSKEY set; import the active keys")
 	}
-	var keys []policy.ZoneKey
+	var keys []zonesign.Key
 	given := im.records()
 	for _, k := range im.keys {
 		if k.file.Role != "" && given.has(withOtherRole(k.DNSKEY)) && !im.others.has(k.DNSKEY) {
 			return apierr.Errorf(apierr.Invalid, "%s is given as both the KSK and the ZSK; give each its own file, or use --ksk alone for a combined key", k.file.Name)
 		}
-		keys = append(keys, policy.ZoneKey{DNSKEY: k.DNSKEY})
+		keys = append(keys, zonesign.Key{DNSKEY: k.DNSKEY})
 	}
 	if im.signing != nil && !rollover.Supersedes(im.signing, keys) {
 		return im.checkRepair()
@@ -185,7 +186,7 @@ func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
 
 // loneRole returns KeyCombined if the keys lack the SEP flag and yet sign the zone alone, as CoreDNS's do (RFC 4034
 // section 2.1.1). Otherwise it returns "", and the flags decide the roles.
-func (im *keyImporter) loneRole(state *policy.State) (policy.KeyRole, error) {
+func (im *keyImporter) loneRole(state *policy.State) (zonesign.KeyRole, error) {
 	given := im.records()
 	switch {
 	case len(given) == 0 || slices.ContainsFunc(given, isKSKRecord) || slices.ContainsFunc(given, im.own.has):
@@ -193,7 +194,7 @@ func (im *keyImporter) loneRole(state *policy.State) (policy.KeyRole, error) {
 	case im.isBackup:
 	case slices.ContainsFunc(im.copied, isKSKRecord):
 		return "", nil
-	case len(im.copied) == 0 && im.keys[0].file.Role != string(policy.KeyKSK):
+	case len(im.copied) == 0 && im.keys[0].file.Role != string(zonesign.KeyKSK):
 		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together, "+
 			"or if the parent's DS record is for this key, as with CoreDNS, give its .key or .private file with --ksk", im.keys[0])
 	}
@@ -201,7 +202,7 @@ func (im *keyImporter) loneRole(state *policy.State) (policy.KeyRole, error) {
 		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 and no KSK; importing such a key needs feature level %d, but the cluster is at %d; upgrade every node, then run meridian cluster upgrade",
 			im.keys[0], feature.Moves, state.Feature)
 	}
-	return policy.KeyCombined, nil
+	return zonesign.KeyCombined, nil
 }
 
 // checkRepair checks an import into a signed zone that keeps its current keys. It rejects a key that is in use in the
@@ -272,7 +273,7 @@ func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 	text := bytes.TrimSpace(textfile.Normalize([]byte(file.Content)))
 	extension := path.Ext(file.Name)
 	switch {
-	case file.Role != "" && file.Role != string(policy.KeyKSK) && file.Role != string(policy.KeyZSK):
+	case file.Role != "" && file.Role != string(zonesign.KeyKSK) && file.Role != string(zonesign.KeyZSK):
 		return nil, fmt.Errorf("the role must be ksk or zsk, not %q", file.Role)
 	case bytes.HasPrefix(text, []byte("{")):
 		if len(im.Files) > 1 {
@@ -332,7 +333,7 @@ func (im *keyImporter) readPrivate(text []byte, file api.KeyFile) ([]dnskey.Pair
 // import with the wrong roles.
 func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, error), text []byte, file api.KeyFile) (dnskey.Pair, error) {
 	flags := uint16(dnskey.FlagsKSK)
-	if file.Role == string(policy.KeyZSK) {
+	if file.Role == string(zonesign.KeyZSK) {
 		flags = dnskey.FlagsZSK
 	}
 	pair, err := read(text, flags)
@@ -342,7 +343,7 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	other := dnskey.Pair{DNSKEY: withOtherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
 	switch {
 	case im.others.has(other.DNSKEY):
-		if file.Role == string(policy.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
+		if file.Role == string(zonesign.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
 			im.warn("%s is not a %s, although it was given as one; its role is taken from the zone's DNSKEY records", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil
@@ -366,7 +367,7 @@ func apexData(z *dnszone.Zone, typ uint16) [][]byte {
 }
 
 // denialWarnings warns if a zone was imported with NSEC3, but the policy's default would sign it with NSEC.
-func denialWarnings(z *dnszone.Zone, p policy.SigningPolicy) []string {
+func denialWarnings(z *dnszone.Zone, p zonesign.Policy) []string {
 	if p.Denial != "" || apexData(z, dnszone.TypeNSEC3PARAM) == nil {
 		return nil
 	}

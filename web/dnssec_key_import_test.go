@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/keyfile"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -93,14 +94,14 @@ func (a response) omits(part string) response {
 func (r *rig) checkSigningKeys(keys ...signerKey) {
 	r.t.Helper()
 	have := r.node.State().SigningOf(exampleCom.Key()).Keys
-	if !slices.EqualFunc(have, keys, func(a policy.ZoneKey, b signerKey) bool { return slices.Equal(a.DNSKEY, b.DNSKEY) }) {
+	if !slices.EqualFunc(have, keys, func(a zonesign.Key, b signerKey) bool { return slices.Equal(a.DNSKEY, b.DNSKEY) }) {
 		r.t.Errorf("the zone has other keys: %+v", r.dnssec().Keys)
 	}
 }
 
 // recordParentDS simulates the leader finding a key's DS record at the parent.
 func (r *rig) recordParentDS(k signerKey) {
-	view := policy.ParentView{Servers: []policy.ParentAnswer{{Server: "192.0.2.1:53", TTL: 60, DS: [][]byte{dnskey.DS(exampleCom, k.DNSKEY)}}}}
+	view := zonesign.ParentView{Servers: []zonesign.ParentAnswer{{Server: "192.0.2.1:53", TTL: 60, DS: [][]byte{dnskey.DS(exampleCom, k.DNSKEY)}}}}
 	found := rollover.Findings{Changed: r.node.State().SigningOf(exampleCom.Key()).Changed, Parent: &view}
 	if _, err := r.node.Apply(change.Change{Body: change.StepSignings{Zones: []change.ZoneFindings{{Zone: exampleCom, Findings: found}}}}); err != nil {
 		r.t.Fatal(err)

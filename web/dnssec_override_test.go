@@ -4,16 +4,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // signZoneBehindUnsignedServer signs the sample zone, and simulates the leader finding it delegated to another provider.
 func signZoneBehindUnsignedServer(r *rig) {
 	signZone(r)
-	view := &policy.DelegationView{Servers: []policy.ServerCheck{{Server: "ns.old.example", Fault: "answers unsigned"}}}
+	view := &zonesign.DelegationView{Servers: []zonesign.ServerCheck{{Server: "ns.old.example", Fault: "answers unsigned"}}}
 	found := rollover.Findings{Changed: r.node.State().SigningOf(exampleCom.Key()).Changed, Delegation: view}
 	if _, err := r.node.Apply(change.Change{Body: change.StepSignings{Zones: []change.ZoneFindings{{Zone: exampleCom, Findings: found}}}}); err != nil {
 		r.t.Fatal(err)

@@ -8,11 +8,11 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // GetSignedZone exports a zone with its DNSSEC signatures, as a secondary would receive it.
@@ -41,7 +41,7 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 }
 
 // writeSigned signs the zone flat and writes it to w as a zone file.
-func (s *server) writeSigned(w io.Writer, flat *dnszone.Zone, signing *policy.Signing) error {
+func (s *server) writeSigned(w io.Writer, flat *dnszone.Zone, signing *zonesign.Signing) error {
 	var failed error
 	err := s.cfg.Node.SignedZone(flat, signing, s.cfg.SigningTime(), func(name dnszone.Name, set dnszone.RRset) bool {
 		failed = zonefile.WriteRRset(w, name, set)

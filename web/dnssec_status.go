@@ -15,13 +15,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // signingStatus is the response of GetDnssec. It encodes as an api.Dnssec.
 type signingStatus struct {
 	api.Dnssec
-	Policy policy.SigningPolicy `json:"policy,omitzero"`
+	Policy zonesign.Policy `json:"policy,omitzero"`
 }
 
 // signingState returns the name of a zone's DNSSEC state.
@@ -84,7 +85,7 @@ func (s *server) validationWarnings(ctx context.Context, state *policy.State, z 
 }
 
 // addSigning fills in the settings, keys and parent's view from a zone's signing record.
-func (out *signingStatus) addSigning(s *policy.Signing) {
+func (out *signingStatus) addSigning(s *zonesign.Signing) {
 	out.Policy, out.Denial, out.Validity, out.KeyTTL = s.Policy, string(s.Denial), s.Validity.String(), s.KeyTTL
 	for i, step := range s.Steps {
 		if i > 0 && s.Leaving == "" {
@@ -110,7 +111,7 @@ func (out *signingStatus) addSigning(s *policy.Signing) {
 }
 
 // renderParentView converts the DS records seen at a zone's parent servers to their API form.
-func renderParentView(view policy.ParentView) api.DnssecParent {
+func renderParentView(view zonesign.ParentView) api.DnssecParent {
 	out := api.DnssecParent{Since: clockTime(view.Since), Problem: view.Problem, Servers: []api.DnssecParentServer{}}
 	if view.Zone != "" {
 		out.Zone = view.Zone.String()
@@ -126,7 +127,7 @@ func renderParentView(view policy.ParentView) api.DnssecParent {
 }
 
 // formatApexRecord formats a key or DS record as a line of a zone file.
-func formatApexRecord(s *policy.Signing, typ uint16, data []byte) string {
+func formatApexRecord(s *zonesign.Signing, typ uint16, data []byte) string {
 	return fmt.Sprintf("%s %d IN %s %s", s.Zone.FQDN(), s.KeyTTL, zonefile.TypeString(typ), formatKeyData(typ, data))
 }
 
@@ -150,7 +151,7 @@ func signingEdits(from, to *policy.State) (list []api.Edit) {
 }
 
 // signingSummary describes a zone's DNSSEC state, current step and retiring keys in one line.
-func signingSummary(s *policy.Signing) string {
+func signingSummary(s *zonesign.Signing) string {
 	text := rollover.StateOf(s)
 	if s == nil || rollover.Step(s) == "" {
 		return text

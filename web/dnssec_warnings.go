@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // keyTypes lists the record types at the apex that signing replaces.
@@ -76,7 +77,7 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 
 // ttlWarnings warns if a TTL exceeds half the signature validity. Its wording matches that of change.SignZone, so that
 // clients show only one of the two.
-func ttlWarnings(signing *policy.Signing, which string, seconds uint32) []string {
+func ttlWarnings(signing *zonesign.Signing, which string, seconds uint32) []string {
 	ttl := time.Duration(seconds) * time.Second
 	if ttl <= time.Duration(signing.Validity)/2 {
 		return nil

@@ -11,8 +11,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -97,15 +97,15 @@ func parseEventID(text string) eventID {
 
 // covers reports whether a client that received id has also received ev. An ID from another node covers nothing, so
 // that the client gets all retained events instead of missing some.
-func (id eventID) covers(ev policy.Event) bool { return ev.Node == id.node && ev.Seq <= id.seq }
+func (id eventID) covers(ev notification.Event) bool { return ev.Node == id.node && ev.Seq <= id.seq }
 
 // gapEvent returns the encoded "gap" event for a client that would miss events between id and next, or "" if none are
 // missing.
-func (id eventID) gapEvent(next policy.Event) string {
+func (id eventID) gapEvent(next notification.Event) string {
 	if id.node == "" || id.node == next.Node && next.Seq <= id.seq+1 {
 		return ""
 	}
-	ev := policy.Event{Seq: next.Seq - 1, Type: "gap", At: next.At, Node: next.Node,
+	ev := notification.Event{Seq: next.Seq - 1, Type: "gap", At: next.At, Node: next.Node,
 		Text: fmt.Sprintf("this node no longer has the events between %s:%d and %s:%d; reload the current state", id.node, id.seq, next.Node, next.Seq)}
 	return fmt.Sprintf("id: %s:%d\nevent: gap\ndata: %s\n\n", ev.Node, ev.Seq, compactJSON(ev))
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -50,8 +50,8 @@ func TestEventStreamResumes(t *testing.T) {
 	if len(ids) != 3 || ids[2] != "ns1:3" {
 		t.Fatalf("the first events are %q", ids)
 	}
-	r.node.AddEvent(policy.Event{Type: "verdict", Text: "endpoint/web/a is down"})
-	r.node.AddEvent(policy.Event{Type: "leader", Text: "line one\nline two"})
+	r.node.AddEvent(notification.Event{Type: "verdict", Text: "endpoint/web/a is down"})
+	r.node.AddEvent(notification.Event{Type: "leader", Text: "line one\nline two"})
 	ids, types := r.readEvents(ctx, ids[2], 2)
 	if fmt.Sprint(ids, types) != "[ns1:4 ns1:5] [verdict leader]" {
 		t.Errorf("after a resume came %q %q", ids, types)
@@ -93,7 +93,7 @@ func TestManyEventStreams(t *testing.T) {
 		}
 		readers[i] = bufio.NewScanner(res.Body)
 	}
-	r.node.AddEvent(policy.Event{Type: "leader", Text: "news"})
+	r.node.AddEvent(notification.Event{Type: "leader", Text: "news"})
 	for i, lines := range readers {
 		received := false
 		for !received && lines.Scan() {

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -126,9 +127,9 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 		if !ok {
 			return apierr.Errorf(badRequest, "city %q is not in the built-in list; try its English name, a larger city nearby, or its country", rest)
 		}
-		q.City, q.Somebody = &city, policy.LatencySubject{Country: city.Country}
+		q.City, q.Somebody = &city, feed.LatencySubject{Country: city.Country}
 	case "country", "asn":
-		if q.Somebody, err = policy.ParseLatencySubject(text); err != nil {
+		if q.Somebody, err = feed.ParseLatencySubject(text); err != nil {
 			return apierr.Errorf(badRequest, "invalid client parameter: %v", err)
 		}
 	default:

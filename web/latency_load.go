@@ -9,10 +9,10 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -20,7 +20,7 @@ import (
 const (
 	maxFeedBody           = 4 << 20 // bytes in a body of latencies or loads
 	maxPageRTTs           = 10_000  // round-trip times after which a page of latencies ends
-	maxBeaconMeasurements = policy.MaxLatencyRegions
+	maxBeaconMeasurements = feed.MaxLatencyRegions
 )
 
 // latencyPut is the body of PUT /latency. Unlike api.LatencyPut, it distinguishes missing fields from zero.
@@ -128,7 +128,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 	var start, only string
 	for name, to := range map[string]*string{"subject": &only, "after": &start} {
 		if text := c.Query(name); text != "" {
-			subject, err := policy.ParseLatencySubject(text)
+			subject, err := feed.ParseLatencySubject(text)
 			if err != nil {
 				s.writeError(c, apierr.Errorf(badRequest, "invalid %s parameter: %v", name, err))
 				return
@@ -139,7 +139,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 	state, now := s.cfg.Node.State(), s.cfg.Now()
 	page := api.LatencyPage{Items: []api.Latency{}}
 	rtts := 0
-	state.Latencies.Ascend(max(start, only), func(key string, l policy.Latency) bool {
+	state.Latencies.Ascend(max(start, only), func(key string, l feed.Latency) bool {
 		switch {
 		case key == start:
 			return true
@@ -157,7 +157,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 	s.writeJSON(c, http.StatusOK, page)
 }
 
-func renderLatency(l policy.Latency, now time.Time) api.Latency {
+func renderLatency(l feed.Latency, now time.Time) api.Latency {
 	out := api.Latency{Subject: l.Subject, Regions: make([]api.RoundTrip, 0, len(l.Regions))}
 	for _, r := range l.Regions {
 		out.Regions = append(out.Regions, api.RoundTrip{

@@ -8,9 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Node is the API's only access to the node that serves it. Its methods must be safe for concurrent use.
@@ -88,7 +91,7 @@ type Node interface {
 
 	// Delegation asks a zone's parent how it delegates the zone, and waits at most 5 seconds. A zero resolver means the
 	// system's resolver.
-	Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (policy.Delegation, error)
+	Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (dnszone.Delegation, error)
 
 	// History asks every node for its stored history of an endpoint's health. It waits at most two seconds.
 	History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error)
@@ -99,7 +102,7 @@ type Node interface {
 
 	// Events returns a channel of the retained events after a sequence number, followed by new events as they happen.
 	// The channel is closed when ctx ends or the reader falls too far behind.
-	Events(ctx context.Context, after uint64) <-chan policy.Event
+	Events(ctx context.Context, after uint64) <-chan notification.Event
 
 	// Seal encrypts a secret under the cluster's key.
 	Seal(name string, value []byte) ([]byte, error)
@@ -112,22 +115,22 @@ type Node interface {
 
 	// ServersNeeding returns the delegated servers of a zone that are seen to sign only with the keys that have the
 	// given tags.
-	ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string
+	ServersNeeding(ctx context.Context, s *zonesign.Signing, tags []uint16) []string
 
 	// SignedZone yields the records of a zone with their signatures at a given time.
-	SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error
+	SignedZone(flat *dnszone.Zone, signing *zonesign.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error
 
 	// SealJoinKey returns the encrypted verifier for a token with which nodes may join.
 	SealJoinKey(id, token string) ([]byte, error)
 
 	// Beacon adds a client's measurements to those that the node aggregates and later proposes.
-	Beacon(client netip.Addr, rtts []policy.RTT)
+	Beacon(client netip.Addr, rtts []feed.RTT)
 
 	// Notifications returns the leader's status of each receiver, and its delivery log.
-	Notifications(ctx context.Context) (policy.Notifications, error)
+	Notifications(ctx context.Context) (notification.Notifications, error)
 
 	// TestNotification makes the leader send a test notification to the named receiver.
-	TestNotification(ctx context.Context, name string) (policy.Delivery, error)
+	TestNotification(ctx context.Context, name string) (notification.Delivery, error)
 
 	// Preflight runs the checks that precede a run of the drill plan.
 	Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck

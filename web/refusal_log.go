@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 // refusalLog records rejected and unauthenticated requests in this node's log and local audit log, never through Raft.
@@ -34,7 +34,7 @@ func (l *refusalLog) record(r *http.Request, actor string, refusal *apierr.Error
 		return
 	}
 	l.log.Warn("an API call was refused", "kind", refusal.Kind, "method", r.Method, "path", r.URL.Path, "peer", r.RemoteAddr, "unlogged", l.skipped)
-	act := policy.LocalAuditEntry{At: l.now().UTC(), Kind: policy.LocalAuditRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
+	act := auditlog.LocalEntry{At: l.now().UTC(), Kind: auditlog.LocalRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
 	if len(act.Call) > 300 {
 		act.Call = act.Call[:300]
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -22,7 +23,7 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 	}
 	state := s.cfg.Node.State()
 	page := api.RevisionPage{Items: []api.Revision{}, Current: state.Revision, Oldest: oldestRevision(state)}
-	err = change.Audit(state, func(_ policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
+	err = change.Audit(state, func(_ auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		switch {
 		case e.Revision == 0 || params.Before != 0 && e.Revision >= params.Before:
 		case len(page.Items) == limit:
@@ -50,7 +51,7 @@ func oldestRevision(state *policy.State) uint64 {
 }
 
 // renderRevision converts the audit entry that created a revision to its API form.
-func (s *server) renderRevision(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) api.Revision {
+func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) api.Revision {
 	summary := s.summarizeEntry(state, e, after)
 	return api.Revision{
 		Revision: e.Revision, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), Kind: e.Kind, Object: e.Object,
@@ -76,7 +77,7 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 		from, err = change.AtRevision(state, diff.From)
 	}
 	if err == nil {
-		err = change.Audit(state, func(_ policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
+		err = change.Audit(state, func(_ auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 			if e.Revision == rev {
 				diff.Revision = s.renderRevision(state, e, after)
 			}

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 // revokedTokens indexes the names of revoked tokens for as long as the audit log has them.
@@ -39,10 +40,10 @@ func (r *revokedTokens) name(state *policy.State, id string) string {
 
 // catchUp reads the new audit entries, or all of them if a restore has replaced the log.
 func (r *revokedTokens) catchUp(state *policy.State) {
-	if last, ok := state.Audit.Get(policy.AuditKey(r.seq)); !ok || last.Hash != r.hash {
+	if last, ok := state.Audit.Get(auditlog.Key(r.seq)); !ok || last.Hash != r.hash {
 		r.seq, r.byID = 0, map[string]revokedToken{}
 	}
-	state.Audit.Ascend(policy.AuditKey(r.seq+1), func(_ string, record policy.AuditRecord) bool {
+	state.Audit.Ascend(auditlog.Key(r.seq+1), func(_ string, record auditlog.Record) bool {
 		if bytes.Contains(record.Entry, []byte(`"token/`)) {
 			r.addRecord(record)
 		}
@@ -54,7 +55,7 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 }
 
 // addRecord indexes the tokens that an audit record deletes.
-func (r *revokedTokens) addRecord(record policy.AuditRecord) {
+func (r *revokedTokens) addRecord(record auditlog.Record) {
 	entry, err := record.Decode()
 	if err != nil {
 		return // GET /audit reports damaged entries

@@ -13,10 +13,10 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -66,8 +66,8 @@ func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 		p.Add("/name", "%.80q is not a key name; write it like a host name, such as certbot or transfer.example.com", in.Name)
 	}
 	algorithm := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(in.Algorithm), "."), ".sig-alg.reg.int")
-	key := policy.TSIGKey{
-		Name: name, Algorithm: cmp.Or(algorithm, policy.DefaultTSIGAlgorithm),
+	key := tsigkey.Key{
+		Name: name, Algorithm: cmp.Or(algorithm, tsigkey.DefaultAlgorithm),
 		Grants: parseGrants(&p, in.Grants), Rate: in.UpdatesPerMinute, SkipReview: in.SkipReview,
 	}
 	if err := p.Err("the TSIG key is not valid"); err != nil {
@@ -83,7 +83,7 @@ func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 // RollTSIGKey gives a TSIG key a new secret. The previous one stays valid until it is retired.
 func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyParams) {
 	var in api.TSIGKeyRoll
-	var key policy.TSIGKey
+	var key tsigkey.Key
 	name, err := tsigNameFromPath(c)
 	if err == nil {
 		key, err = change.FindTSIGKey(s.cfg.Node.State(), name)
@@ -95,7 +95,7 @@ func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyPar
 		s.writeError(c, err)
 		return
 	}
-	key = policy.TSIGKey{Name: name, Algorithm: key.Algorithm} // only fields that stay the same for a retry
+	key = tsigkey.Key{Name: name, Algorithm: key.Algorithm} // only fields that stay the same for a retry
 	s.putTSIGSecret(c, http.StatusOK, params.IdempotencyKey, key, in.Secret, func(sealed []byte) change.Body {
 		return change.EditTSIGKey{Name: name, Roll: sealed}
 	})
@@ -103,7 +103,7 @@ func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyPar
 
 // putTSIGSecret encrypts the given secret, or a generated one, and proposes the change that body returns. The response
 // includes the secret only if it was generated.
-func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, key policy.TSIGKey, given string, body func(sealed []byte) change.Body) {
+func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, key tsigkey.Key, given string, body func(sealed []byte) change.Body) {
 	var secret, sealed []byte
 	ch, err := s.newChange(c, "", idempotency, sha256Sum(encodeJSON(key)))
 	if err == nil {
@@ -204,10 +204,10 @@ func tsigNameFromPath(c *gin.Context) (dnszone.Name, error) {
 }
 
 // parseGrants parses the update grants of a TSIG key, and adds any errors to p.
-func parseGrants(p *apierr.Problems, texts []string) []policy.UpdateGrant {
-	grants := []policy.UpdateGrant{}
-	if len(texts) > policy.MaxGrants {
-		p.Add("/grants", "there are %d grants (rules for what the TSIG key may update); the limit is %d", len(texts), policy.MaxGrants)
+func parseGrants(p *apierr.Problems, texts []string) []tsigkey.Grant {
+	grants := []tsigkey.Grant{}
+	if len(texts) > tsigkey.MaxGrants {
+		p.Add("/grants", "there are %d grants (rules for what the TSIG key may update); the limit is %d", len(texts), tsigkey.MaxGrants)
 		return grants
 	}
 	for i, text := range texts {

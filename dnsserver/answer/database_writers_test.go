@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // withDatabase adds a database pool whose primary is endpoint a, a service for writers, and a service for readers that
@@ -47,7 +48,7 @@ func TestWritersWithoutLeader(t *testing.T) {
 }
 
 func TestSignedZoneDeclinesWriters(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialNSEC)
+	l := newSignedFixture(t, zonesign.DenialNSEC)
 	local := snapshot.Local{Writers: map[string]steer.Writers{"db": {Unconfirmed: true}}}
 	l.view = viewOf(t, withDatabase(l.state.Clone(), policy.UnconfirmedRefuse), local)
 	if m := l.exchange(dnssecQuery("www.example.test.", dns.TypeA)); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {

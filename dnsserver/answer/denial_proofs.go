@@ -5,8 +5,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // A presigned zone's NSEC3 iterations can cost more than a signature. Hashes with more than freeIterations are charged
@@ -37,7 +37,7 @@ func (r *Responder) writeSignedDenial(p *match, name wire.Ref) {
 	}
 	apex := signingContext{zone: p.zone, owner: p.zone.Apex, name: ancestor(r.name.suffix(0), r.name.labels, p.apexLabels)}
 	r.truncateUnless(r.writeSignatures(wire.Authority, r.ancestorRef(name, p.apexLabels), &apex, *p.zone.SOA, ttl))
-	if p.kind == nameExists || p.zone.security.denial == policy.DenialCompact {
+	if p.kind == nameExists || p.zone.security.denial == zonesign.DenialCompact {
 		r.proveNoData(p)
 		return
 	}
@@ -49,7 +49,7 @@ func (r *Responder) writeSignedDenial(p *match, name wire.Ref) {
 func (r *Responder) proveNoData(p *match) {
 	z, from := p.zone, r.signingContextOf(p, r.name)
 	tailored := p.kind == nameExists && p.service > 0 && r.view.services.At(p.service-1).mayAnswer(r.q.Type)
-	if z.security.denial == policy.DenialCompact {
+	if z.security.denial == zonesign.DenialCompact {
 		r.writeProof(&from, r.buildNSEC(&proof{zone: z, owner: p.owner, tailored: tailored}, from.name))
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -36,8 +37,8 @@ func TestExplainMatchesAnswer(t *testing.T) {
 		state := base.Clone()
 		nets := rapid.SliceOfNDistinct(genSubnet(), 0, 4, netip.Prefix.String)
 		for i, p := range nets.Draw(rt, "places") {
-			o := policy.PlaceOverride{CIDR: p, Country: []string{"DE", "US"}[i%2]}
-			state.Places.Set(o.ID(), policy.Object[policy.PlaceOverride]{Rev: 1, Spec: o})
+			o := location.Override{CIDR: p, Country: []string{"DE", "US"}[i%2]}
+			state.Places.Set(o.ID(), policy.Object[location.Override]{Rev: 1, Spec: o})
 		}
 		branch := func(pool string, cidrs []netip.Prefix) policy.Branch {
 			b := policy.Branch{Steering: policy.Steering{Pool: pool}}
@@ -102,8 +103,8 @@ func scopeOf(m *dns.Msg) int {
 func TestPrivateSubnets(t *testing.T) {
 	state := steeredState(t)
 	for cidr, country := range map[string]string{"10.1.0.0/16": "DE", "10.2.0.0/16": "US"} {
-		o := policy.PlaceOverride{CIDR: netip.MustParsePrefix(cidr), Country: country}
-		state.Places.Set(o.ID(), policy.Object[policy.PlaceOverride]{Rev: 1, Spec: o})
+		o := location.Override{CIDR: netip.MustParsePrefix(cidr), Country: country}
+		state.Places.Set(o.ID(), policy.Object[location.Override]{Rev: 1, Spec: o})
 	}
 	v := viewOf(t, state, snapshot.Local{Geo: geo.EmptyTable()})
 	for _, c := range []struct {

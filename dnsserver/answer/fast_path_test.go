@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // batchPool reuses batches as a worker does, with whatever the last use left in them.
@@ -49,7 +50,7 @@ func TestFastPathMatchesResolve(t *testing.T) {
 	l.steer("*.mix.example.test", "four", "us")
 	l.put("example.test", "old.example.test", "DNAME wild.example.test.", "A 192.0.2.9")
 	l.put("other.test", "to.other.test", "CNAME ns1.example.test.")
-	for _, denial := range append([]policy.Denial{""}, denials...) {
+	for _, denial := range append([]zonesign.Denial{""}, denials...) {
 		if denial != "" {
 			l.sign("example.test", denial, dns.ECDSAP256SHA256, dns.ED25519)
 		}
@@ -92,7 +93,7 @@ func variedQuery(random *rand.Rand, name string) *dns.Msg {
 }
 
 func TestNamesOfOneServiceKeepTheirOwnSignatures(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialNSEC)
+	l := newSignedFixture(t, zonesign.DenialNSEC)
 	s := policy.Service{Name: dnszone.MustName("one.example.test"), TTL: fixedTTL(30), Steer: policy.Steering{Pool: "four"}}
 	s.Names = []dnszone.Name{dnszone.MustName("two.example.test")}
 	setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})

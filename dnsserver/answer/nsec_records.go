@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // typeNXNAME marks, in a compact denial, a name that does not exist (RFC 9824 section 2).
@@ -58,7 +58,7 @@ func (r *Responder) nsecSuccessor(z *zone, name []byte, o *dnszone.Owner) []byte
 // nsecAt returns the NSEC record of a name, if it has one.
 func (r *Responder) nsecAt(from *signingContext) (set dnszone.RRset, ok bool) {
 	z := from.zone
-	if z.security.nsec3 != nil || z.security.denial != policy.DenialCompact && !z.inNSECChain(from.owner) {
+	if z.security.nsec3 != nil || z.security.denial != zonesign.DenialCompact && !z.inNSECChain(from.owner) {
 		return set, false
 	}
 	return r.buildNSEC(&proof{zone: z, owner: from.owner}, from.name), true
@@ -67,7 +67,7 @@ func (r *Responder) nsecAt(from *signingContext) (set dnszone.RRset, ok bool) {
 // buildNSEC returns the NSEC record for a proof at a name. It is valid until the next record is built.
 func (r *Responder) buildNSEC(link *proof, name []byte) dnszone.RRset {
 	z := link.zone
-	compact := z.security.denial == policy.DenialCompact
+	compact := z.security.denial == zonesign.DenialCompact
 	var next []byte
 	switch {
 	case z.Presigned:

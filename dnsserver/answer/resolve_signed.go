@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // wantsSignatures reports whether z is signed and the query has the DO bit.
@@ -28,7 +28,7 @@ func (r *Responder) markSigned(z *zone) {
 	if !r.hasSignedData {
 		r.beginSigned()
 	}
-	if z.security.denial == policy.DenialCompact {
+	if z.security.denial == zonesign.DenialCompact {
 		r.extra.CO = r.q.CO
 	}
 }
@@ -38,7 +38,7 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 	if p.kind == nameBelowDNAME {
 		return r.followDNAME(p, name)
 	}
-	if p.kind == nameMissing && (p.zone.security.denial != policy.DenialCompact || !r.q.DO || r.q.CO) {
+	if p.kind == nameMissing && (p.zone.security.denial != zonesign.DenialCompact || !r.q.DO || r.q.CO) {
 		r.rcode = wire.NXDomain
 		r.writeSignedDenial(p, name)
 		return nil, 0

@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // formatType formats the records of one type, with example.test. shortened to @.
@@ -28,7 +29,7 @@ func formatType(typ uint16, list []dns.RR) string {
 
 func TestDenialRecords(t *testing.T) {
 	for _, c := range []struct {
-		denial policy.Denial
+		denial zonesign.Denial
 		name   string
 		typ    uint16
 		want   string
@@ -62,21 +63,21 @@ func TestChainsWithNSECStayInTheirZone(t *testing.T) {
 	const parent, child = "one.test.", "sub.one.test."
 	for _, c := range []struct {
 		zone, name, target string
-		denial             policy.Denial // of the child
+		denial             zonesign.Denial // of the child
 		ends               bool
 	}{
-		{parent, "z", child, policy.DenialNSEC, true},
-		{parent, "z", child, policy.DenialCompact, true},
-		{parent, "z", "missing." + child, policy.DenialNSEC, true},
-		{child, `\000`, "z." + parent, policy.DenialNSEC, true},
-		{parent, "z", parent, policy.DenialNSEC, false},
-		{child, "z", parent, policy.DenialNSEC3, false},
+		{parent, "z", child, zonesign.DenialNSEC, true},
+		{parent, "z", child, zonesign.DenialCompact, true},
+		{parent, "z", "missing." + child, zonesign.DenialNSEC, true},
+		{child, `\000`, "z." + parent, zonesign.DenialNSEC, true},
+		{parent, "z", parent, zonesign.DenialNSEC, false},
+		{child, "z", parent, zonesign.DenialNSEC3, false},
 	} {
 		l := newFixture(t, parent, child)
 		l.put(parent, child, "NS ns.test.")
 		l.put(c.zone, "*."+c.zone, "CNAME "+c.target)
 		l.publish()
-		l.sign(parent, policy.DenialNSEC, dns.ECDSAP256SHA256)
+		l.sign(parent, zonesign.DenialNSEC, dns.ECDSAP256SHA256)
 		l.sign(child, c.denial, dns.ECDSAP256SHA256)
 		l.publish()
 		if m := l.exchangeValidated(dnssecQuery(c.name+"."+c.zone, dns.TypeTXT)); (formatType(dns.TypeSOA, m.Ns) == "") != c.ends {
@@ -86,7 +87,7 @@ func TestChainsWithNSECStayInTheirZone(t *testing.T) {
 }
 
 func TestCompactNameError(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialCompact)
+	l := newSignedFixture(t, zonesign.DenialCompact)
 	longest := strings.Repeat(strings.Repeat("x", 63)+".", 3) + strings.Repeat("y", 48) + ".example.test"
 	for co, want := range map[bool]int{false: dns.RcodeSuccess, true: dns.RcodeNameError} {
 		q := dnssecQuery(longest, dns.TypeA)
@@ -98,7 +99,7 @@ func TestCompactNameError(t *testing.T) {
 }
 
 func TestOriginalTTLIsTheServicesLargest(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialNSEC)
+	l := newSignedFixture(t, zonesign.DenialNSEC)
 	pool := policy.Pool{Name: "flat", Region: "us", Endpoints: []policy.Endpoint{hostname("lb", "target.other.test")}}
 	pool.Endpoints[0].Resolve = "flatten"
 	setInCopy(&l.state.Pools, pool.Name, policy.Object[policy.Pool]{Rev: 1, Spec: pool})
@@ -111,7 +112,7 @@ func TestOriginalTTLIsTheServicesLargest(t *testing.T) {
 }
 
 func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
-	l, q := newSignedFixture(t, policy.DenialNSEC3), dnssecQuery("far.example.test", dns.TypeA)
+	l, q := newSignedFixture(t, zonesign.DenialNSEC3), dnssecQuery("far.example.test", dns.TypeA)
 	for range 3 * 14 {
 		l.request.SigningTime += 86400
 		left := int64(l.exchangeValidated(q).Answer[1].(*dns.RRSIG).Expiration) - l.request.SigningTime
@@ -119,14 +120,14 @@ func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
 			t.Fatalf("%d s are left, or another node differs", left)
 		}
 	}
-	l.sign("example.test", policy.DenialNSEC, dns.RSASHA256, dns.ED25519)
+	l.sign("example.test", zonesign.DenialNSEC, dns.RSASHA256, dns.ED25519)
 	l.publish()
 	l.exchangeValidated(q)
 }
 
 // Presigning covers the answers after a failover, even if the zone changes in between.
 func TestFailoverNeedsNoSignature(t *testing.T) {
-	l, q := newSignedFixture(t, policy.DenialNSEC), dnssecQuery("app.example.test", dns.TypeA)
+	l, q := newSignedFixture(t, zonesign.DenialNSEC), dnssecQuery("app.example.test", dns.TypeA)
 	order := func(first, second string) {
 		s := policy.Service{Name: dnszone.MustName("app.example.test"), TTL: fixedTTL(30)}
 		s.Steer.Failover = []policy.Branch{{Steering: policy.Steering{Pool: first}}, {Steering: policy.Steering{Pool: second}}}
@@ -153,7 +154,7 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 }
 
 func TestInventedNamesLoseTheBudgetFirst(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialCompact)
+	l := newSignedFixture(t, zonesign.DenialCompact)
 	l.request.TCP, l.request.Budget = false, limit.NewBudget(5)
 	invented := func(i int) *dns.Msg { return dnssecQuery(fmt.Sprintf("x%d.example.test", i), dns.TypeA) }
 	for i := range 100 {
@@ -169,7 +170,7 @@ func TestInventedNamesLoseTheBudgetFirst(t *testing.T) {
 }
 
 func TestSignedResponsesAreWholeOrTruncated(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialNSEC3)
+	l := newSignedFixture(t, zonesign.DenialNSEC3)
 	l.request.TCP = false
 	for _, name := range []string{"far", "x.wild", "no.ns1", "x.cut"} {
 		for l.request.MaxUDP = 60; l.request.MaxUDP < 900; l.request.MaxUDP += 13 {
@@ -187,7 +188,7 @@ func TestLargeZoneIsHashedInTheBackground(t *testing.T) {
 	l := newFixture(t)
 	zone := otherZone + fmt.Sprintf("$GENERATE 1-%d h$ A 192.0.2.1\n", maxSyncHashNames)
 	l.state = stateOf(t, map[string]string{"other.test": zone})
-	l.sign("other.test", policy.DenialNSEC3, dns.ED25519)
+	l.sign("other.test", zonesign.DenialNSEC3, dns.ED25519)
 	l.publish()
 	l.put("other.test", "new.other.test", "TXT x")
 	l.publish()
@@ -252,13 +253,13 @@ func TestZonesSignedByBIND(t *testing.T) {
 					}
 				}
 			}
-			l.sign("example.test", policy.DenialNSEC, dns.ECDSAP256SHA256)
+			l.sign("example.test", zonesign.DenialNSEC, dns.ECDSAP256SHA256)
 		}
 	}
 }
 
 func TestBatchDecisionIsUsedForTheAnswer(t *testing.T) {
-	l := newSignedFixture(t, policy.DenialNSEC)
+	l := newSignedFixture(t, zonesign.DenialNSEC)
 	l.steer("both.example.test", "four", "us")
 	l.publish()
 	ahead, q := new(Batch), dnssecQuery("both.example.test", dns.TypeA)

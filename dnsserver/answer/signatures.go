@@ -6,8 +6,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // The debts of the signing budget at which signing stops. It stops first for names that clients invent, so that a flood
@@ -52,7 +52,7 @@ func (r *Responder) signingContextOf(p *match, name *wireName) signingContext {
 // needsWildcardProof reports whether the records at p, in a signed zone, carry a wildcard's signatures, which need a
 // proof that the name does not exist. Compact denial instead signs them as if the name existed (RFC 9824 section 3.3).
 func (p *match) needsWildcardProof() bool {
-	return p.wildcard && p.zone.security.denial != policy.DenialCompact
+	return p.wildcard && p.zone.security.denial != zonesign.DenialCompact
 }
 
 // wildcardAt returns the wildcard below name's ancestor with the given number of labels. It is valid until the next

@@ -15,11 +15,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const validity = 14 * 24 * time.Hour
 
-var denials = []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3, policy.DenialCompact}
+var denials = []zonesign.Denial{zonesign.DenialNSEC, zonesign.DenialNSEC3, zonesign.DenialCompact}
 
 // unsealPlain is an unseal function for keys that are stored unencrypted.
 func unsealPlain(_ string, key []byte) ([]byte, error) { return key, nil }
@@ -47,7 +48,7 @@ func newFixture(t testing.TB, moreZones ...string) *fixture {
 }
 
 // newSignedFixture returns a fixture with example.test and other.test signed.
-func newSignedFixture(t testing.TB, denial policy.Denial) *fixture {
+func newSignedFixture(t testing.TB, denial zonesign.Denial) *fixture {
 	l := newFixture(t)
 	l.sign("example.test.", denial, dns.ECDSAP256SHA256)
 	l.sign("other.test.", denial, dns.ECDSAP256SHA256)
@@ -117,12 +118,12 @@ func (f *fixture) steer(name string, pools ...string) {
 }
 
 // sign gives a zone a new combined key of each algorithm.
-func (f *fixture) sign(zone string, denial policy.Denial, algorithms ...uint8) {
-	s := policy.Signing{Zone: dnszone.MustName(zone), Denial: denial, Validity: units.Duration(validity), KeyTTL: 3600}
+func (f *fixture) sign(zone string, denial zonesign.Denial, algorithms ...uint8) {
+	s := zonesign.Signing{Zone: dnszone.MustName(zone), Denial: denial, Validity: units.Duration(validity), KeyTTL: 3600}
 	for i, algorithm := range algorithms {
 		private, record, err := sign.Generate(algorithm, 257)
 		f.must(err)
-		s.Keys = append(s.Keys, policy.ZoneKey{ID: fmt.Sprint(i), DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true})
+		s.Keys = append(s.Keys, zonesign.Key{ID: fmt.Sprint(i), DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true})
 	}
 	setInCopy(&f.state.Signings, keyOf(zone), s)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -57,8 +58,8 @@ func steeredState(t testing.TB) *policy.State {
 	t.Helper()
 	state := stateOf(t, map[string]string{"example.test": steeredZone, "other.test": otherZone})
 	for _, r := range []policy.Region{
-		{Name: "us", Place: &policy.Place{IATA: "IAD"}},
-		{Name: "eu", Place: &policy.Place{IATA: "FRA"}},
+		{Name: "us", Place: &location.Place{IATA: "IAD"}},
+		{Name: "eu", Place: &location.Place{IATA: "FRA"}},
 	} {
 		state.Regions.Set(r.Name, policy.Object[policy.Region]{Rev: 1, Spec: r})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -54,7 +55,7 @@ func recordsView(t testing.TB) *View {
 	t.Helper()
 	state := stateOf(t, map[string]string{"example.test": recordsZone, "other.test": otherZone})
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA"} {
-		state.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
+		state.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
 	us, eu := endpoint("a", "203.0.113.1", "2001:db8::1"), endpoint("a", "203.0.113.2", "2001:db8::2")
 	us.Records = map[string][]string{"HTTPS": {"1 . alpn=h2 ipv4hint=203.0.113.1"}, "MX": {"10 mail.us.example.test.", "20 MAIL.eu.example.test."}, "TXT": {`"region=us"`}, "SRV": {"1 2 443 us.example.test."}}

@@ -2,15 +2,15 @@ package answer
 
 import (
 	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // zoneSecurity holds the DNSSEC state of a signed zone: its keys, its kind of denial and any NSEC3 chain.
 type zoneSecurity struct {
 	zone   *snapshot.Zone
-	denial policy.Denial
+	denial zonesign.Denial
 	keys   *sigcache.Keys // nil if the zone is presigned
 	nsec3  *nsec3Chain    // only with NSEC3
 }
@@ -34,7 +34,7 @@ func (s *zoneSecurity) update(z *snapshot.Zone) *zoneSecurity {
 	if s.zone == z {
 		return s
 	}
-	next := &zoneSecurity{zone: z, denial: policy.DenialNSEC}
+	next := &zoneSecurity{zone: z, denial: zonesign.DenialNSEC}
 	if z.Signing != nil {
 		next.denial, next.keys = z.Signing.Denial, s.keys
 		if z.Signing != s.zone.Signing {
@@ -42,7 +42,7 @@ func (s *zoneSecurity) update(z *snapshot.Zone) *zoneSecurity {
 		}
 	}
 	if params := nsec3ParamsOf(z); params != nil {
-		next.denial, next.nsec3 = policy.DenialNSEC3, newNSEC3Chain(z, params, s.nsec3)
+		next.denial, next.nsec3 = zonesign.DenialNSEC3, newNSEC3Chain(z, params, s.nsec3)
 	}
 	return next
 }
@@ -66,7 +66,7 @@ func (v *View) Keys(zone dnszone.Name) *sigcache.Keys {
 }
 
 // Signings yields the signing state and keys of each zone that Meridian signs, in no particular order.
-func (v *View) Signings(yield func(*policy.Signing, *sigcache.Keys) bool) {
+func (v *View) Signings(yield func(*zonesign.Signing, *sigcache.Keys) bool) {
 	for _, s := range v.signed {
 		if s.keys != nil && !yield(s.zone.Signing, s.keys) {
 			return

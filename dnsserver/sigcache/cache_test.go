@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const now, hour = 1_800_000_000, 3600
@@ -20,8 +20,8 @@ func newTestCache(t *testing.T, size int64) (*Cache, *Keys) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return New(func(string, []byte) ([]byte, error) { return private, nil }, size), NewKeys(&policy.Signing{
-		Zone: dnszone.MustName("test"), Validity: units.Duration(2 * time.Hour), Keys: []policy.ZoneKey{{DNSKEY: record, SignsZone: true}},
+	return New(func(string, []byte) ([]byte, error) { return private, nil }, size), NewKeys(&zonesign.Signing{
+		Zone: dnszone.MustName("test"), Validity: units.Duration(2 * time.Hour), Keys: []zonesign.Key{{DNSKEY: record, SignsZone: true}},
 	})
 }
 

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Keys holds the keys that sign a zone. They are unsealed on first use, so that many zones do not delay startup.
 type Keys struct {
-	signing  *policy.Signing
+	signing  *zonesign.Signing
 	id       uint64 // equal for Keys that make the same signatures
 	cost     time.Duration
 	unsealed atomic.Pointer[unsealResult]
@@ -27,7 +27,7 @@ type unsealResult struct {
 }
 
 // NewKeys returns the keys of a zone's signing state.
-func NewKeys(signing *policy.Signing) *Keys {
+func NewKeys(signing *zonesign.Signing) *Keys {
 	k := &Keys{signing: signing}
 	identity := fmt.Appendf(nil, "%s %d", signing.Zone, signing.Validity)
 	for _, key := range signing.Keys {

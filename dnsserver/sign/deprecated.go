@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // This file keeps released names that have since been renamed or moved.
 
 // Deprecated: Use [BitmapTypes].
-func Listed(denial policy.Denial, types []uint16, cut bool) []uint16 {
+func Listed(denial zonesign.Denial, types []uint16, cut bool) []uint16 {
 	return BitmapTypes(denial, types, cut)
 }
 

@@ -5,8 +5,8 @@ import (
 	"encoding/base32"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const maxLabel = 63
@@ -32,11 +32,11 @@ func appendBitmap(b []byte, types []uint16) []byte {
 
 // BitmapTypes returns the types for the NSEC or NSEC3 bitmap of a name that has the given types, whose slice it overwrites.
 // cut reports whether the name is a delegation.
-func BitmapTypes(denial policy.Denial, types []uint16, cut bool) []uint16 {
+func BitmapTypes(denial zonesign.Denial, types []uint16, cut bool) []uint16 {
 	listed := slices.DeleteFunc(types, func(typ uint16) bool {
 		return dnszone.IsSignatureOrDenial(typ) || cut && typ != dnszone.TypeNS && typ != dnszone.TypeDS
 	})
-	if denial != policy.DenialNSEC3 {
+	if denial != zonesign.DenialNSEC3 {
 		return append(listed, dnszone.TypeRRSIG, dnszone.TypeNSEC)
 	}
 	if len(listed) > 0 && (!cut || slices.Contains(listed, dnszone.TypeDS)) {

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 	"golang.org/x/crypto/cryptobyte/asn1"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const (
@@ -51,7 +51,7 @@ type signingKey struct {
 }
 
 // openKey unseals and parses a zone's private key.
-func openKey(k *policy.ZoneKey, unseal Unseal) (signingKey, error) {
+func openKey(k *zonesign.Key, unseal Unseal) (signingKey, error) {
 	pkcs8, err := unseal(k.SealName(), k.Sealed)
 	if err != nil {
 		return signingKey{}, err

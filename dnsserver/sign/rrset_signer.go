@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Offsets in the RDATA of an RRSIG record (RFC 4034 section 3.1).
@@ -28,13 +28,13 @@ type Unseal = func(name string, sealed []byte) ([]byte, error)
 // Signer signs the RRsets of one zone. It is immutable, and safe for concurrent use.
 type Signer struct {
 	zone       dnszone.Name
-	denial     policy.Denial
+	denial     zonesign.Denial
 	validity   time.Duration
 	ksks, zsks []signingKey
 }
 
 // Open unseals the keys that currently sign a zone, and returns their Signer.
-func Open(signing *policy.Signing, unseal Unseal) (*Signer, error) {
+func Open(signing *zonesign.Signing, unseal Unseal) (*Signer, error) {
 	s := &Signer{zone: signing.Zone, denial: signing.Denial, validity: time.Duration(signing.Validity)}
 	for _, k := range signing.Keys {
 		if !k.SignsKeys && !k.SignsZone {

@@ -12,10 +12,10 @@ import (
 	"github.com/miekg/dns"
 	"pgregory.net/rapid"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const fortnight = 14 * 24 * time.Hour
@@ -37,11 +37,11 @@ func must[T any](v T, err error) T {
 func unsealPlain(_ string, key []byte) ([]byte, error) { return key, nil }
 
 // newSigning returns a signing state with one combined key for each algorithm.
-func newSigning(denial policy.Denial, algorithms ...uint8) *policy.Signing {
-	s := &policy.Signing{Zone: apex, Denial: denial, Validity: units.Duration(fortnight), KeyTTL: 60}
+func newSigning(denial zonesign.Denial, algorithms ...uint8) *zonesign.Signing {
+	s := &zonesign.Signing{Zone: apex, Denial: denial, Validity: units.Duration(fortnight), KeyTTL: 60}
 	for _, algorithm := range algorithms {
 		private, record, err := Generate(algorithm, dnskey.FlagsKSK)
-		s.Keys = append(s.Keys, policy.ZoneKey{DNSKEY: must(record, err), Sealed: private, Published: true, SignsKeys: true, SignsZone: true})
+		s.Keys = append(s.Keys, zonesign.Key{DNSKEY: must(record, err), Sealed: private, Published: true, SignsKeys: true, SignsZone: true})
 	}
 	return s
 }
@@ -57,7 +57,7 @@ func toRRs(owner dnszone.Name, typ uint16, data ...[]byte) (records []dns.RR) {
 func TestSignaturesVerifyAndRepeat(t *testing.T) {
 	// One ECDSA signature in 128 has a short half that needs padding.
 	for algorithm, rounds := range map[uint8]int{dnskey.ECDSAP256: 1000, dnskey.Ed25519: 3, dnskey.RSASHA256: 3} {
-		signing, now := newSigning(policy.DenialNSEC, algorithm), time.Now()
+		signing, now := newSigning(zonesign.DenialNSEC, algorithm), time.Now()
 		here, there := must(Open(signing, unsealPlain)), must(Open(signing, unsealPlain))
 		key := toRRs(apex, dnszone.TypeDNSKEY, signing.Keys[0].DNSKEY)[0].(*dns.DNSKEY)
 		for i := range rounds {
@@ -75,7 +75,7 @@ func TestSignaturesVerifyAndRepeat(t *testing.T) {
 }
 
 func TestKeyRoles(t *testing.T) {
-	signing := newSigning(policy.DenialNSEC, dnskey.ECDSAP256, dnskey.Ed25519)
+	signing := newSigning(zonesign.DenialNSEC, dnskey.ECDSAP256, dnskey.Ed25519)
 	signing.Keys[0].SignsZone, signing.Keys[1].SignsKeys = false, false
 	s := must(Open(signing, unsealPlain))
 	for typ, want := range map[uint16]uint8{dnszone.TypeDNSKEY: 13, dnszone.TypeCDS: 13, dnszone.TypeCDNSKEY: 13, dnszone.TypeA: 15} {
@@ -146,7 +146,7 @@ func TestSuccessor(t *testing.T) {
 func BenchmarkSign(b *testing.B) {
 	for _, algorithm := range algorithms {
 		b.Run(dns.AlgorithmToString[algorithm], func(b *testing.B) {
-			s, now := must(Open(newSigning(policy.DenialNSEC, algorithm), unsealPlain)), time.Now()
+			s, now := must(Open(newSigning(zonesign.DenialNSEC, algorithm), unsealPlain)), time.Now()
 			for b.Loop() {
 				must(s.Sign(apex, addresses, now))
 			}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Entry is an RRset of a signed zone, without its signatures.
@@ -57,7 +57,7 @@ func (s *Signer) EntriesWithDenial(z *dnszone.Zone) iter.Seq[Entry] {
 		minimum := binary.BigEndian.Uint32(soa.Data[0][len(soa.Data[0])-4:])
 		out := emitter{zone: z.Name, ttl: min(soa.TTL, minimum), yield: yield} // RFC 9077
 		var links denialChain = &nsecChain{emitter: out}
-		if s.denial == policy.DenialNSEC3 {
+		if s.denial == zonesign.DenialNSEC3 {
 			links = &nsec3Chain{emitter: out}
 		}
 		for n := range nodes(z) {

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -61,7 +61,7 @@ func randomNames(r *rand.Rand) string {
 	return text.String()
 }
 
-func zoneWithKeys(t *testing.T, text string, signing *policy.Signing) *dnszone.Zone {
+func zoneWithKeys(t *testing.T, text string, signing *zonesign.Signing) *dnszone.Zone {
 	z, _, err := zonefile.Parse(strings.NewReader(text), apex, "", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func zoneWithKeys(t *testing.T, text string, signing *policy.Signing) *dnszone.Z
 }
 
 func TestPeersVerifyZones(t *testing.T) {
-	for i, denial := range []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3, policy.DenialCompact} {
+	for i, denial := range []zonesign.Denial{zonesign.DenialNSEC, zonesign.DenialNSEC3, zonesign.DenialCompact} {
 		t.Run(string(denial), func(t *testing.T) {
 			signing := newSigning(denial, dnskey.ECDSAP256, dnskey.Ed25519)
 			z := zoneWithKeys(t, cornerCaseZone+randomNames(rand.New(rand.NewPCG(1, uint64(i)))), signing)
@@ -97,7 +97,7 @@ func TestPeersVerifyZones(t *testing.T) {
 }
 
 func TestZoneStopsWhenAsked(t *testing.T) {
-	for _, denial := range []policy.Denial{policy.DenialNSEC, policy.DenialNSEC3} {
+	for _, denial := range []zonesign.Denial{zonesign.DenialNSEC, zonesign.DenialNSEC3} {
 		signing := newSigning(denial, dnskey.ECDSAP256)
 		s, z := must(Open(signing, unsealPlain)), zoneWithKeys(t, cornerCaseZone, signing)
 		for limit := 1; limit < 60; limit++ {

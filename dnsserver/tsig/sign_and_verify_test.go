@@ -9,8 +9,8 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
 var message, _ = new(dns.Msg).SetAxfr("example.com.").Pack()
@@ -31,7 +31,7 @@ func lookupKey(name dnszone.Name) *Key {
 }
 
 func TestAlgorithms(t *testing.T) {
-	for _, algorithm := range policy.TSIGAlgorithms {
+	for _, algorithm := range tsigkey.Algorithms {
 		signed, _ := Sign(message, keyWith("key", algorithm, "secret"), time.Now())
 		err := dns.TsigVerify(signed, base64.StdEncoding.EncodeToString([]byte("secret")), "", false)
 		if err != nil && algorithm != "hmac-md5" { // which miekg/dns lacks

@@ -31,6 +31,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -144,11 +145,11 @@ func (p *testPrimary) enable(t policy.ZoneTransfer) {
 }
 
 // signWith signs the zone with a new key.
-func (p *testPrimary) signWith(denial policy.Denial) {
+func (p *testPrimary) signWith(denial zonesign.Denial) {
 	private, public, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
-	key := policy.ZoneKey{ID: "k", DNSKEY: public, Sealed: must(private, err), Published: true, SignsKeys: true, SignsZone: true}
+	key := zonesign.Key{ID: "k", DNSKEY: public, Sealed: must(private, err), Published: true, SignsKeys: true, SignsZone: true}
 	p.change(func(s *policy.State) {
-		s.Signings.Set(apex.Key(), policy.Signing{Zone: apex, Denial: denial, Validity: units.Duration(14 * 24 * time.Hour), KeyTTL: 300, Keys: []policy.ZoneKey{key}})
+		s.Signings.Set(apex.Key(), zonesign.Signing{Zone: apex, Denial: denial, Validity: units.Duration(14 * 24 * time.Hour), KeyTTL: 300, Keys: []zonesign.Key{key}})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -21,7 +22,7 @@ func TestRealSecondariesFollowSignedZone(t *testing.T) {
 				zone.Primary, zone.TLSName, ns.CAFile = r.tlsAddr, "ns.example.com", peertest.PrivateFile(t, "", r.certificate)
 			}
 			r.load(300, "sub NS ns.sub\nns.sub A 127.0.0.1\n*.wild TXT any")
-			r.signWith(policy.DenialNSEC3)
+			r.signWith(zonesign.DenialNSEC3)
 			settings := policy.ZoneTransfer{Secondaries: []string{ns.Addr}, Key: keyName, RequireTLS: zone.TLSName != ""}
 			r.enable(settings)
 			ns.Start(zone)

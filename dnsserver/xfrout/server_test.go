@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -59,7 +60,7 @@ func applyIXFR(t *testing.T, zone map[string]bool, records []dns.RR) map[string]
 }
 
 func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
-	for _, denial := range []policy.Denial{"", policy.DenialNSEC, policy.DenialNSEC3} {
+	for _, denial := range []zonesign.Denial{"", zonesign.DenialNSEC, zonesign.DenialNSEC3} {
 		r, random := newTestPrimary(t), rand.New(rand.NewPCG(1, uint64(len(denial))))
 		r.load(10, "")
 		if r.enable(loopback); denial != "" {
@@ -101,7 +102,7 @@ func TestIXFRIsSmall(t *testing.T) {
 	expect("an unknown serial", 704, 704)
 	r.load(701, "")
 	expect("an import with one more record", 5, 5)
-	r.signWith(policy.DenialNSEC)
+	r.signWith(zonesign.DenialNSEC)
 	expect("signing", 2800, 2900)
 	r.set("h5", dnszone.RRset{Type: dnszone.TypeA, TTL: 300, Data: [][]byte{{1, 1, 1, 1}}})
 	expect("a signed edit", 10, 10)

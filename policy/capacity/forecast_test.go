@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -57,7 +58,7 @@ func stateOf(t testing.TB, text, loads string) *policy.State {
 	for l := range strings.FieldsSeq(loads) {
 		target, text, _ := strings.Cut(l, "=")
 		v, _ := strconv.ParseFloat(text, 64)
-		s.Loads.Set(target, policy.Load{Target: target, Value: v, MaxAge: units.Duration(time.Minute)})
+		s.Loads.Set(target, feed.Load{Target: target, Value: v, MaxAge: units.Duration(time.Minute)})
 	}
 	return s
 }

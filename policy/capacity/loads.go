@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // siteLoads holds the load of each site.
@@ -230,7 +231,7 @@ func (m *Model) highestUse(transfers []transfer, loads siteLoads) (use float64) 
 		}
 	}
 	if use == 0 {
-		return total / policy.MaxLoad / policy.MaxLoads
+		return total / feed.MaxLoad / feed.MaxLoads
 	}
 	return use
 }

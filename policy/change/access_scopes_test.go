@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -66,7 +67,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 					c.SafetyRules = []policy.SafetyRule{{Name: "x", AtLeast: &policy.AtLeast{Regions: 1}}}
 				})},
 				PutConfig{Config: with(func(c *policy.Config) {
-					c.Notifications = []policy.Receiver{{Name: "mine", Webhook: &policy.WebhookReceiver{URL: "https://hooks.example.com/x"}}}
+					c.Notifications = []notification.Receiver{{Name: "mine", Webhook: &notification.WebhookReceiver{URL: "https://hooks.example.com/x"}}}
 				})},
 			}},
 		"object.put":        {[]Body{PutObject{Config: policy.Config{Pools: []policy.Pool{*poolAt(&usPool, "us")}}}}, []Body{PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "new"}}}}}},

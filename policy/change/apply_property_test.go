@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -109,7 +110,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		for range rapid.IntRange(0, 3).Draw(t, "measurements") {
 			m := Measurement{Subject: pick("192.0.2.0/24", "192.0.2.9/24", "2001:db8::/48", "country/DE", "asn/1", "nonsense")}
 			if rapid.IntRange(0, 3).Draw(t, "gone") > 0 {
-				m.Region, m.Ms = pick("us", "eu", "ap", "mars"), rapid.Float64Range(-1, policy.MaxRTTMillis+1).Draw(t, "ms")
+				m.Region, m.Ms = pick("us", "eu", "ap", "mars"), rapid.Float64Range(-1, feed.MaxRTTMillis+1).Draw(t, "ms")
 			}
 			b.Measurements = append(b.Measurements, m)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -277,7 +278,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	for what, b := range map[string]Body{
 		"a zone without a name": DeleteZone{}, "no zone": PutZone{}, "no zone, by pointer": &PutZone{},
 		"a status that is none": RecordVerdicts{[]policy.VerdictChange{{Was: 9}}},
-		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}},
+		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}},
 	} {
 		if _, err := Encode(Change{Body: b}); err == nil {
 			t.Errorf("%s is written down", what)
@@ -288,7 +289,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	}
 	// Applied without encoding, as in a dry run, such a change is only rejected.
 	cl := startCluster(t)
-	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
+	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
 		if _, o, err := Apply(cl.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != apierr.Invalid {
 			t.Errorf("%s: %+v, %v", KindOf(b), o, err)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
@@ -27,7 +28,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 	if was.Feature < feature.Review || unaudited[kind] {
 		return 0
 	}
-	e := policy.AuditEntry{
+	e := auditlog.Entry{
 		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: kind, Object: subject(body), Reason: c.Reason, Override: c.Override,
 	}
 	if kind == "oidc.put" && was.Feature >= feature.Grants {
@@ -139,12 +140,12 @@ func subject(b Body) string {
 
 // NonConfigEdits returns the differences between two states outside the configuration document and the zones, such as controls,
 // tokens, users and secrets. It is used to preview a restore.
-func NonConfigEdits(was, is *policy.State) (list []policy.AuditEdit) {
+func NonConfigEdits(was, is *policy.State) (list []auditlog.Edit) {
 	for _, t := range nonConfigTables {
 		for _, key := range t.touched(was, is) {
 			before, after := t.value(was, key), t.value(is, key)
 			if t.prefix != "session/" && !bytes.Equal(before, after) {
-				list = append(list, policy.AuditEdit{Object: t.prefix + key, Before: before, After: policy.AuditSum(after)})
+				list = append(list, auditlog.Edit{Object: t.prefix + key, Before: before, After: auditlog.Sum(after)})
 			}
 		}
 	}
@@ -155,17 +156,17 @@ func NonConfigEdits(was, is *policy.State) (list []policy.AuditEdit) {
 // loses nothing, because undoing the change deletes the zone.
 const maxNewOwners = 10_000
 
-// auditEdits returns the differences between two states. If they exceed policy.MaxAuditEdits bytes, it returns only
+// auditEdits returns the differences between two states. If they exceed auditlog.MaxEditsSize bytes, it returns only
 // their number.
-func auditEdits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
+func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 	size, n := 0, 0
 	note := func(object, zone string, before, after json.RawMessage) {
 		if bytes.Equal(before, after) {
 			return
 		}
 		n++
-		if size += len(object) + len(zone) + len(before) + 64; size <= policy.MaxAuditEdits {
-			list = append(list, policy.AuditEdit{Object: object, Zone: zone, Before: before, After: policy.AuditSum(after)})
+		if size += len(object) + len(zone) + len(before) + 64; size <= auditlog.MaxEditsSize {
+			list = append(list, auditlog.Edit{Object: object, Zone: zone, Before: before, After: auditlog.Sum(after)})
 		}
 	}
 	for _, t := range auditTables {
@@ -200,7 +201,7 @@ func auditEdits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 			whole()
 		}
 	}
-	if size > policy.MaxAuditEdits {
+	if size > auditlog.MaxEditsSize {
 		return nil, n
 	}
 	return list, 0
@@ -255,7 +256,7 @@ func unionOfTypes(a, b *dnszone.Owner) (types []uint16) {
 }
 
 // AuditedValue returns the value in s of the object that an audit edit refers to, or nil if the object does not exist.
-func AuditedValue(s *policy.State, edit policy.AuditEdit) json.RawMessage {
+func AuditedValue(s *policy.State, edit auditlog.Edit) json.RawMessage {
 	if zone, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		return zoneValue(zoneNamed(s, zone))
 	}
@@ -285,10 +286,10 @@ func zoneNamed(s *policy.State, text string) *dnszone.Zone {
 }
 
 // Audit calls yield for each audit entry, newest first, until yield returns false. after holds the values of the
-// entry's objects after the change, keyed by AuditEdit.ID.
-func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool) error {
+// entry's objects after the change, keyed by auditlog.Edit.ID.
+func Audit(s *policy.State, yield func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool) error {
 	later := map[string]json.RawMessage{} // each object's value before the entries visited so far
-	return walkAuditBackward(s, func(r policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	return walkAuditBackward(s, func(r auditlog.Record, e auditlog.Entry) (bool, error) {
 		after := make(map[string]json.RawMessage, len(e.Edits))
 		for _, edit := range e.Edits {
 			id := edit.ID()
@@ -296,7 +297,7 @@ func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry
 			if !seen {
 				v = AuditedValue(s, edit)
 			}
-			if v != nil && policy.AuditSum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
+			if v != nil && auditlog.Sum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
 				after[id] = v
 			}
 			later[id] = edit.Before
@@ -306,12 +307,12 @@ func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry
 }
 
 // walkAuditBackward calls visit for each audit entry, newest first, until visit returns false or an error.
-func walkAuditBackward(s *policy.State, visit func(r policy.AuditRecord, e policy.AuditEntry) (more bool, err error)) error {
+func walkAuditBackward(s *policy.State, visit func(r auditlog.Record, e auditlog.Entry) (more bool, err error)) error {
 	if s.AuditHead == nil {
 		return nil
 	}
 	for seq := s.AuditHead.Seq; seq >= s.AuditHead.First; seq-- {
-		r, ok := s.Audit.Get(policy.AuditKey(seq))
+		r, ok := s.Audit.Get(auditlog.Key(seq))
 		if !ok {
 			return apierr.Errorf(apierr.Conflict, "entry %d of the audit log is missing", seq)
 		}

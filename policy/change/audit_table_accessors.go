@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -15,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // auditTable gives the audit log and rollbacks uniform access to one table of the state.
@@ -54,7 +56,7 @@ var nonConfigTables = []auditTable{
 		return struct { // only a checksum of the draft's change, which is audited when published
 			policy.Draft
 			Body string `json:"body,omitempty"`
-		}{v.Decision(), policy.AuditSum(v.Body)}
+		}{v.Decision(), auditlog.Sum(v.Body)}
 	}),
 	treeTable("user/", func(s *policy.State) *cowtree.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
 	treeTable("session/", func(s *policy.State) *cowtree.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
@@ -187,7 +189,7 @@ var oidcTable = auditTable{
 
 // auditedSecret returns a secret as the audit log shows it, with a checksum in place of the sealed value.
 func auditedSecret(v secrets.Secret) any {
-	shown := map[string]any{"name": v.Name, "sealed": policy.AuditSum(v.Sealed)}
+	shown := map[string]any{"name": v.Name, "sealed": auditlog.Sum(v.Sealed)}
 	if v.Binding != nil {
 		shown["binding"] = v.Binding
 	}
@@ -210,7 +212,7 @@ var tsigTable = auditTable{
 			return nil
 		}
 		return mustJSON(map[string]any{
-			"name": k.Name, "algorithm": k.Algorithm, "sealed": policy.AuditSum(k.Sealed), "rolling": len(k.Previous) > 0,
+			"name": k.Name, "algorithm": k.Algorithm, "sealed": auditlog.Sum(k.Sealed), "rolling": len(k.Previous) > 0,
 			"grants": zonefile.FormatGrants(k.Grants), "updatesPerMinute": k.UpdateRate(), "skipReview": k.SkipReview,
 		})
 	},
@@ -237,13 +239,13 @@ var signingTable = auditTable{
 		if s == nil {
 			return nil
 		}
-		keys := map[uint16]policy.ZoneKey{}
+		keys := map[uint16]zonesign.Key{}
 		for _, k := range s.Keys {
 			k.Sealed = nil
 			keys[dnskey.Tag(k.DNSKEY)] = k
 		}
 		value := map[string]any{
-			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
+			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]zonesign.ForeignRecord{}, s.Foreign...),
 		}
 		if len(s.Delegation.Overridden) > 0 {
 			value["overridden"] = s.Delegation.Overridden

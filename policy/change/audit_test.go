@@ -13,15 +13,16 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // auditEntries returns all audit entries and their records, oldest first.
-func auditEntries(t testingT, s *policy.State) (list []policy.AuditEntry, records []policy.AuditRecord) {
+func auditEntries(t testingT, s *policy.State) (list []auditlog.Entry, records []auditlog.Record) {
 	t.Helper()
-	err := Audit(s, func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
+	err := Audit(s, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		for _, edit := range e.Edits {
 			if v := after[edit.ID()]; v == nil && edit.After != "" {
 				t.Fatalf("entry %d (%s): what %s was after it is not known", e.Seq, e.Kind, edit.Object)
@@ -39,7 +40,7 @@ func auditEntries(t testingT, s *policy.State) (list []policy.AuditEntry, record
 }
 
 // verifyAuditChain checks the hash chain of audit records from its beginning.
-func verifyAuditChain(records []policy.AuditRecord) error {
+func verifyAuditChain(records []auditlog.Record) error {
 	before := ""
 	for _, r := range records {
 		if _, err := r.Check(before); err != nil {
@@ -76,7 +77,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			c := drawChange(t, cl.s)
 			o := cl.apply(c)
 			entries, _ := auditEntries(t, cl.s)
-			newest := policy.AuditEntry{}
+			newest := auditlog.Entry{}
 			if len(entries) > 0 {
 				newest = entries[len(entries)-1]
 			}
@@ -229,9 +230,9 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 	cl.reject(apierr.NotFound, "the oldest available is", Rollback{Revision: rev})
 	cl.accept(Rollback{Revision: cl.s.Revision})
 	// The limit stays when older entries expire.
-	for range policy.MaxAudit {
+	for range auditlog.MaxEntries {
 		cl.s = cl.s.Clone()
-		cl.s.AppendAudit(policy.AuditEntry{Kind: "told"})
+		cl.s.AppendAudit(auditlog.Entry{Kind: "told"})
 		if cl.s.AuditHead.First > 2 {
 			break
 		}

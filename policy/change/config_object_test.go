@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -118,13 +119,13 @@ func TestObjectsInABatch(t *testing.T) {
 	cl.accept(Batch{[]Part{{nil, "", DeleteObject{Object: "pool/sa"}}, {nil, "", DeleteObject{Object: "region/sa"}}}})
 }
 
-func putReceiver(r policy.Receiver) PutObject {
-	return PutObject{Config: policy.Config{Notifications: []policy.Receiver{r}}}
+func putReceiver(r notification.Receiver) PutObject {
+	return PutObject{Config: policy.Config{Notifications: []notification.Receiver{r}}}
 }
 
 func TestNotified(t *testing.T) {
 	cl := reviewLevelCluster(t)
-	hook := policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: "https://example.net/x", Secret: &secrets.Ref{Secret: "hook"}}}
+	hook := notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: "https://example.net/x", Secret: &secrets.Ref{Secret: "hook"}}}
 	cl.reject(apierr.Invalid, `/webhook/secret/secret: there is no secret "hook"`, putReceiver(hook))
 	cl.accept(PutSecret{secrets.Secret{Name: "hook", Sealed: []byte{1}}})
 	cl.accept(putReceiver(hook))

@@ -4,15 +4,17 @@ import (
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // This file keeps released names that have since been renamed or moved.
 
 // Deprecated: Use [NonConfigEdits].
-func Beside(was, is *policy.State) (list []policy.AuditEdit) { return NonConfigEdits(was, is) }
+func Beside(was, is *policy.State) (list []auditlog.Edit) { return NonConfigEdits(was, is) }
 
 // Deprecated: Use [AuditedValue].
-func Current(s *policy.State, edit policy.AuditEdit) json.RawMessage { return AuditedValue(s, edit) }
+func Current(s *policy.State, edit auditlog.Edit) json.RawMessage { return AuditedValue(s, edit) }
 
 // Deprecated: Use [AtRevision].
 func At(s *policy.State, revision uint64) (*policy.State, error) { return AtRevision(s, revision) }
@@ -73,7 +75,7 @@ func (t *Trial) Canary(s *policy.State, v policy.Draft, now int64) Body {
 func SlowDenial(s *policy.State, zone policy.Name) string { return NegativeTTLWarning(s, zone) }
 
 // Deprecated: Use [SigningOf].
-func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) { return SigningOf(s, zone) }
+func Signed(s *policy.State, zone policy.Name) (*zonesign.Signing, error) { return SigningOf(s, zone) }
 
 // Deprecated: Use [ExternalHostnames].
 func Resolvable(s *policy.State) []policy.Name { return ExternalHostnames(s) }

@@ -10,20 +10,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // SignZone sets a zone's signing policy, and signs the zone if it is unsigned. It cancels UnsignZone.
 type SignZone struct {
-	Policy   policy.SigningPolicy `json:"policy"`
-	Keys     []policy.ZoneKey     `json:"keys,omitempty"`
-	Imported bool                 `json:"imported,omitempty"` // the operator supplied the keys
+	Policy   zonesign.Policy `json:"policy"`
+	Keys     []zonesign.Key  `json:"keys,omitempty"`
+	Imported bool            `json:"imported,omitempty"` // the operator supplied the keys
 }
 
 // RollKeys begins a DNSSEC key rollover.
 type RollKeys struct {
 	Zone    dnszone.Name         `json:"zone"`
 	Request rollover.Request     `json:"request,omitzero"`
-	Keys    []policy.ZoneKey     `json:"keys"`
+	Keys    []zonesign.Key       `json:"keys"`
 	Damage  rollover.DamagedKeys `json:"damage,omitempty"` // in an emergency; from feature.Guards
 }
 
@@ -34,9 +35,9 @@ type NoteKeyExport struct {
 
 // EditForeignKeys adds and removes the records of another signer.
 type EditForeignKeys struct {
-	Zone   dnszone.Name           `json:"zone"`
-	Add    []policy.ForeignRecord `json:"add,omitempty"`
-	Remove []policy.ForeignRecord `json:"remove,omitempty"`
+	Zone   dnszone.Name             `json:"zone"`
+	Add    []zonesign.ForeignRecord `json:"add,omitempty"`
+	Remove []zonesign.ForeignRecord `json:"remove,omitempty"`
 }
 
 // UnsignZone deletes a zone's signing policy and begins to end its signing. No other change does the latter.
@@ -60,7 +61,7 @@ type StepSignings struct {
 type ZoneFindings struct {
 	Zone dnszone.Name `json:"zone"`
 	rollover.Findings
-	Keys []policy.ZoneKey `json:"keys,omitempty"` // the zone's first keys, or those for a rollover that is due
+	Keys []zonesign.Key `json:"keys,omitempty"` // the zone's first keys, or those for a rollover that is due
 }
 
 // level returns the feature level that the change needs.
@@ -152,7 +153,7 @@ func (b SignZone) apply(tx *txn) error {
 }
 
 // importedKeys returns the keys, without their roles at a feature level that ignores those.
-func (b SignZone) importedKeys(level int) []policy.ZoneKey {
+func (b SignZone) importedKeys(level int) []zonesign.Key {
 	keys := slices.Clone(b.Keys)
 	if level < feature.Moves {
 		for i := range keys {
@@ -182,11 +183,11 @@ func (b NoteKeyExport) apply(tx *txn) error { return CheckFeatureLevel(tx.State,
 
 // isEmergency reports whether the rollover goes through rollover.Emergency.
 func (b RollKeys) isEmergency(state *policy.State) bool {
-	return state.Feature >= feature.Guards && b.Request.Emergency && b.Request.Role != policy.KeyZSK
+	return state.Feature >= feature.Guards && b.Request.Emergency && b.Request.Role != zonesign.KeyZSK
 }
 
 // Order returns the keys that the rollover needs, or the error with which it would be rejected.
-func (b RollKeys) Order(state *policy.State, s *policy.Signing) (rollover.KeySpec, error) {
+func (b RollKeys) Order(state *policy.State, s *zonesign.Signing) (rollover.KeySpec, error) {
 	if b.isEmergency(state) {
 		return rollover.EmergencyKeys(s, b.Request, b.Damage)
 	}
@@ -293,7 +294,7 @@ func (b StepSignings) apply(tx *txn) error {
 }
 
 // Next returns the zone's Signing after these findings, or nil if the zone is then unsigned.
-func (f ZoneFindings) Next(state *policy.State, now rollover.LogPosition) *policy.Signing {
+func (f ZoneFindings) Next(state *policy.State, now rollover.LogPosition) *zonesign.Signing {
 	key := f.Zone.Key()
 	s := state.SigningOf(key)
 	z, ok := state.Zones.Get(key)
@@ -321,7 +322,7 @@ func (f ZoneFindings) Next(state *policy.State, now rollover.LogPosition) *polic
 }
 
 // SigningOf returns a zone's Signing, or an error if Meridian does not sign the zone.
-func SigningOf(s *policy.State, zone dnszone.Name) (*policy.Signing, error) {
+func SigningOf(s *policy.State, zone dnszone.Name) (*zonesign.Signing, error) {
 	if signing := s.SigningOf(zone.Key()); signing != nil {
 		return signing, nil
 	}
@@ -329,7 +330,7 @@ func SigningOf(s *policy.State, zone dnszone.Name) (*policy.Signing, error) {
 }
 
 // signingIfMatch checks IfMatch against the zone's signing policy, and returns the zone's Signing.
-func (tx *txn) signingIfMatch(zone dnszone.Name) (*policy.Signing, error) {
+func (tx *txn) signingIfMatch(zone dnszone.Name) (*zonesign.Signing, error) {
 	if err := tx.checkSigningPolicyIfMatch(zone); err != nil {
 		return nil, err
 	}
@@ -352,12 +353,12 @@ func (tx *txn) largestTTL(z *dnszone.Zone) time.Duration {
 	return time.Duration(rollover.LargestTTL(z, rollover.SteeredTTLs(tx.State))) * time.Second
 }
 
-func (tx *txn) putSigningPolicy(p policy.SigningPolicy) error {
-	return PutObject{Config: policy.Config{SigningPolicies: []policy.SigningPolicy{p}}}.apply(tx)
+func (tx *txn) putSigningPolicy(p zonesign.Policy) error {
+	return PutObject{Config: policy.Config{SigningPolicies: []zonesign.Policy{p}}}.apply(tx)
 }
 
 // reviseSigning stores an operator's change to a Signing, with a new revision if it differs.
-func (tx *txn) reviseSigning(s *policy.Signing) {
+func (tx *txn) reviseSigning(s *zonesign.Signing) {
 	tx.outcome.Revision = tx.Revision
 	if tx.putSigning(s) {
 		tx.bumpRevision()
@@ -365,7 +366,7 @@ func (tx *txn) reviseSigning(s *policy.Signing) {
 }
 
 // putSigning stores a Signing in Signings, or in Takeovers if it is on standby, and reports whether it changed.
-func (tx *txn) putSigning(s *policy.Signing) bool {
+func (tx *txn) putSigning(s *zonesign.Signing) bool {
 	key, in, out := s.Zone.Key(), tx.Signings, tx.Takeovers
 	if sameJSON(tx.SigningOf(key), s) {
 		return false

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // A parent can take a zone's first DS record from a copy of its CDS records at _dsboot.ZONE._signal.NAMESERVER
@@ -31,7 +32,7 @@ func (tx *txn) syncBootstrapRecords(before *policy.State) error {
 	for _, key := range keys {
 		hosts := apexNameservers(tx.State, key)
 		for _, host := range slices.Concat(apexNameservers(before, key), hosts) {
-			var original policy.Signing
+			var original zonesign.Signing
 			if s := tx.Signings.Ref(key); s != nil && s.Leaving == "" && slices.Contains(hosts, host) {
 				original = *s
 			}
@@ -57,7 +58,7 @@ func apexNameservers(s *policy.State, key string) (hosts []dnszone.Name) {
 
 // copyBootstrapRecords copies a zone's CDS and CDNSKEY records to the signaling zone of one nameserver, if that zone is
 // hosted here.
-func (tx *txn) copyBootstrapRecords(zone, host dnszone.Name, s *policy.Signing) error {
+func (tx *txn) copyBootstrapRecords(zone, host dnszone.Name, s *zonesign.Signing) error {
 	name := bootLabel + zone[:len(zone)-1] + signalLabel + host
 	if !name.Valid() || host.Under(zone) { // RFC 9615 section 4.4
 		return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const childZone = "sub.example.org"
@@ -108,7 +109,7 @@ func TestBlockedUnsigningChangesNothing(t *testing.T) {
 func TestSigningRejectsNSEC3ForLongZoneName(t *testing.T) {
 	withLength := func(length int) SignZone {
 		b := signWith(strings.Repeat("a", length-202)+strings.Repeat(".abc", 50), 1)
-		b.Policy.Denial = policy.DenialNSEC3
+		b.Policy.Denial = zonesign.DenialNSEC3
 		return b
 	}
 	cl := startCluster(t).withLevel(feature.Zones)

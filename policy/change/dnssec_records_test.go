@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 func TestSigningDropsCopiedSignatures(t *testing.T) {
@@ -88,7 +88,7 @@ func TestEarlierLevelsIgnoreDelegationsAndRoles(t *testing.T) {
 	lone.Imported, lone.Keys[0].DNSKEY[1] = true, 0
 	cl.reject(apierr.Invalid, "its KSK is missing", lone)
 	cl.accept(signWith("example.com", 2))
-	found := rollover.Findings{Changed: cl.signing("example.com").Changed, Delegation: &policy.DelegationView{TTL: 60}}
+	found := rollover.Findings{Changed: cl.signing("example.com").Changed, Delegation: &zonesign.DelegationView{TTL: 60}}
 	cl.accept(StepSignings{[]ZoneFindings{{Zone: name("example.com"), Findings: found}}})
 	mustEqual(t, "NS TTL", cl.signing("example.com").Delegation.TTL, 0)
 }

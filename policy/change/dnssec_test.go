@@ -13,44 +13,47 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // keyRecord returns the DNSKEY RDATA of test key n.
 func keyRecord(n byte) []byte { return append([]byte{1, 1, 3, 13}, bytes.Repeat([]byte{n}, 64)...) }
 
 // zoneKeys returns test key n as a zone's only, combined key.
-func zoneKeys(n byte) []policy.ZoneKey {
-	return []policy.ZoneKey{{ID: string('a' + rune(n)), DNSKEY: keyRecord(n), Sealed: []byte("a sealed key"), Role: policy.KeyCombined}}
+func zoneKeys(n byte) []zonesign.Key {
+	return []zonesign.Key{{ID: string('a' + rune(n)), DNSKEY: keyRecord(n), Sealed: []byte("a sealed key"), Role: zonesign.KeyCombined}}
 }
 
-func foreignKey(n byte) []policy.ForeignRecord {
-	return []policy.ForeignRecord{{Type: dnszone.TypeDNSKEY, Data: keyRecord(n)}}
+func foreignKey(n byte) []zonesign.ForeignRecord {
+	return []zonesign.ForeignRecord{{Type: dnszone.TypeDNSKEY, Data: keyRecord(n)}}
 }
 
-func fullSigningPolicy() policy.SigningPolicy {
+func fullSigningPolicy() zonesign.Policy {
 	const hour = units.Duration(time.Hour)
-	return policy.SigningPolicy{
-		Name: name("example.com"), Algorithm: 13, Keys: policy.KeysSplit, Denial: policy.DenialNSEC3, Validity: 48 * hour, KeyTTL: 60,
+	return zonesign.Policy{
+		Name: name("example.com"), Algorithm: 13, Keys: zonesign.KeysSplit, Denial: zonesign.DenialNSEC3, Validity: 48 * hour, KeyTTL: 60,
 		KSKLifetime: 900 * hour, ZSKLifetime: 90 * hour, Margin: hour, OtherSigners: []string{"192.0.2.3"},
-		Parent: &policy.ParentSettings{Servers: []string{"192.0.2.1"}, Resolver: "192.0.2.2:5353", CheckEvery: hour, None: true},
+		Parent: &zonesign.ParentSettings{Servers: []string{"192.0.2.1"}, Resolver: "192.0.2.2:5353", CheckEvery: hour, None: true},
 	}
 }
 
 // signWith returns the change that signs a zone with a numbered test key.
 func signWith(zone string, key byte) SignZone {
-	return SignZone{Policy: policy.SigningPolicy{Name: name(zone)}, Keys: zoneKeys(key)}
+	return SignZone{Policy: zonesign.Policy{Name: name(zone)}, Keys: zoneKeys(key)}
 }
 
 // parentWith returns a view of a parent that has the DS records of the numbered test keys.
-func parentWith(zone string, keys ...byte) *policy.ParentView {
-	answer := policy.ParentAnswer{Server: "a.example", TTL: 60}
+func parentWith(zone string, keys ...byte) *zonesign.ParentView {
+	answer := zonesign.ParentAnswer{Server: "a.example", TTL: 60}
 	for _, n := range keys {
 		answer.DS = append(answer.DS, dnskey.DS(name(zone), keyRecord(n)))
 	}
-	return &policy.ParentView{Zone: name(zone).Parent(), Servers: []policy.ParentAnswer{answer}}
+	return &zonesign.ParentView{Zone: name(zone).Parent(), Servers: []zonesign.ParentAnswer{answer}}
 }
 
-func (cl *testCluster) signing(zone string) *policy.Signing { return cl.s.SigningOf(name(zone).Key()) }
+func (cl *testCluster) signing(zone string) *zonesign.Signing {
+	return cl.s.SigningOf(name(zone).Key())
+}
 
 // stepSigningAfter plays one round of the leader's DNSSEC duty after a wait, with all servers up to date.
 func (cl *testCluster) stepSigningAfter(wait time.Duration, zone string, parentKeys ...byte) {
@@ -252,15 +255,15 @@ func TestSigningCopiesSignalsForBootstrapping(t *testing.T) {
 
 func TestSigningPolicyIsValidated(t *testing.T) {
 	cl := securedCluster(t, "example.org")
-	for want, p := range map[string]policy.SigningPolicy{
+	for want, p := range map[string]zonesign.Policy{
 		"half the validity": {Validity: units.Duration(time.Minute), KeyTTL: 31},
 		"must be between":   {Validity: -1},
 		"keys: split":       {ZSKLifetime: units.Duration(time.Hour)},
 		"nsec, compact":     {Denial: "nsec5"},
-		"not an IP address": {Parent: &policy.ParentSettings{Servers: []string{"a.example"}}},
+		"not an IP address": {Parent: &zonesign.ParentSettings{Servers: []string{"a.example"}}},
 	} {
 		p.Name = name("example.org")
 		cl.reject(apierr.Invalid, want, SignZone{Policy: p})
 	}
-	cl.reject(apierr.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
+	cl.reject(apierr.Unsafe, "has DS records", SignZone{Policy: zonesign.Policy{Name: name("example.org"), Parent: &zonesign.ParentSettings{None: true}}})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
@@ -246,7 +247,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	if tx.base.AuditHead == nil || tx.base.AuditHead.Since > v.Base {
 		return apierr.Errorf(apierr.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
 	}
-	return walkAuditBackward(tx.base, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	return walkAuditBackward(tx.base, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= v.Base {
 			return e.Revision == 0, nil
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -34,7 +35,7 @@ func mustEncodeBody(t testingT, b Body) []byte {
 
 // putRegion returns a change that puts a region at a latitude.
 func putRegion(name string, lat float64) PutObject {
-	return PutObject{Config: policy.Config{Regions: []policy.Region{{Name: name, Place: &policy.Place{Lat: ptr(lat), Lon: ptr(1.0)}}}}}
+	return PutObject{Config: policy.Config{Regions: []policy.Region{{Name: name, Place: &location.Place{Lat: ptr(lat), Lon: ptr(1.0)}}}}}
 }
 
 func TestDraftIsPublishedAtomically(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -210,8 +211,8 @@ func TestPreflightStopsUnsafeDrill(t *testing.T) {
 		"a region is down":         {evacuateUS, func(dc *drillCluster) { dc.markDown("ap") }, drill.CodeFailure},
 		"an operator's drain":      {evacuateUS, func(dc *drillCluster) { dc.applyNow(drain("endpoint/us/a")) }, drill.CodeControl},
 		"the last that are up":     {policy.DrillPlan{Name: "away", Evacuate: []string{"region/us", "region/eu", "region/ap"}}, func(*drillCluster) {}, drill.CheckSafety},
-		"a blocked window":         {policy.DrillPlan{Name: "away", Evacuate: []string{"region/us"}, Blocked: []policy.TimeWindow{{From: "00:00", To: "01:00"}}}, func(*drillCluster) {}, drill.CodeBlocked},
-		"outside of its windows":   {policy.DrillPlan{Name: "away", Evacuate: []string{"region/us"}, Allowed: []policy.TimeWindow{{From: "09:00", To: "17:00"}}}, func(*drillCluster) {}, drill.CodeOutside},
+		"a blocked window":         {policy.DrillPlan{Name: "away", Evacuate: []string{"region/us"}, Blocked: []schedule.Window{{From: "00:00", To: "01:00"}}}, func(*drillCluster) {}, drill.CodeBlocked},
+		"outside of its windows":   {policy.DrillPlan{Name: "away", Evacuate: []string{"region/us"}, Allowed: []schedule.Window{{From: "09:00", To: "17:00"}}}, func(*drillCluster) {}, drill.CodeOutside},
 		"a node that is not there": {policy.DrillPlan{Name: "away", Simulate: &policy.DrillSimulation{Nameserver: "ns9"}}, func(*drillCluster) {}, drill.CheckTargets},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -505,8 +506,8 @@ func TestDrillRefusedStep(t *testing.T) {
 func TestDrillYear(t *testing.T) {
 	p := policy.DrillPlan{
 		Name: "weekly", Evacuate: []string{"region/us"}, Hold: units.Duration(15 * time.Minute),
-		Schedule: &policy.DrillSchedule{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)},
-		Blocked:  []policy.TimeWindow{{From: "2026-03-30T00:00:00Z", To: "2026-04-08T00:00:00Z"}, {From: "2026-12-14T00:00:00Z", To: "2027-01-05T00:00:00Z"}},
+		Schedule: &schedule.Drill{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)},
+		Blocked:  []schedule.Window{{From: "2026-03-30T00:00:00Z", To: "2026-04-08T00:00:00Z"}, {From: "2026-12-14T00:00:00Z", To: "2027-01-05T00:00:00Z"}},
 	}
 	dc := newDrillCluster(t, p)
 	end := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -172,9 +173,9 @@ func (b UpdateZone) CheckGrant(s *policy.State) error {
 }
 
 // grantsIn reports whether any grant of a key covers a name at or below a zone's apex.
-func grantsIn(key *policy.TSIGKey, zone dnszone.Name) bool {
-	return slices.ContainsFunc(key.Grants, func(g policy.UpdateGrant) bool {
-		return g.Name.Under(zone) || g.Match != policy.GrantName && zone.Under(g.Name)
+func grantsIn(key *tsigkey.Key, zone dnszone.Name) bool {
+	return slices.ContainsFunc(key.Grants, func(g tsigkey.Grant) bool {
+		return g.Name.Under(zone) || g.Match != tsigkey.GrantName && zone.Under(g.Name)
 	})
 }
 
@@ -196,7 +197,7 @@ func (r UpdateRecord) String() string { return r.Name.String() + " " + zonefile.
 
 // authorize checks that an edit is well-formed and permitted, before any is applied. Deleting a name needs permission
 // for every type that it has.
-func (u *zoneUpdater) authorize(key *policy.TSIGKey, r UpdateRecord) error {
+func (u *zoneUpdater) authorize(key *tsigkey.Key, r UpdateRecord) error {
 	if !r.Name.Under(u.zone.Name) {
 		return notZone.errorf("%s is not in zone %s", r.Name, u.zone.Name)
 	}

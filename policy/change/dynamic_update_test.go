@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -20,9 +22,9 @@ func clusterWithGrant(t *testing.T, grant string) *testCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mustList(t, "the grant as text", zonefile.FormatGrants([]policy.UpdateGrant{g}), grant)
+	mustList(t, "the grant as text", zonefile.FormatGrants([]tsigkey.Grant{g}), grant)
 	cl := startCluster(t).withLevel(feature.Zones)
-	cl.accept(PutTSIGKey{policy.TSIGKey{Name: name("key"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Grants: []policy.UpdateGrant{g}}})
+	cl.accept(PutTSIGKey{tsigkey.Key{Name: name("key"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Grants: []tsigkey.Grant{g}}})
 	return cl
 }
 
@@ -137,7 +139,7 @@ func TestUpdateGuards(t *testing.T) {
 
 func TestCertificateClaims(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Zones)
-	proof := policy.ACMEChallenge{Name: name("_acme-challenge.example.com"), Text: "x"}
+	proof := acmecert.Challenge{Name: name("_acme-challenge.example.com"), Text: "x"}
 	claim := func(holder string, after int64, proofs ...policy.ACMEChallenge) bool {
 		b := ClaimCertificate{ID: "c", Holder: holder, Account: []byte(holder), Proofs: proofs}
 		return cl.acceptChange(Change{Clock: cl.s.Clock + after, Body: b}).Made != ""

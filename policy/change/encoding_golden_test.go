@@ -13,12 +13,18 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/*.golden: only before a release, or beside a raised version")
@@ -27,8 +33,8 @@ var update = flag.Bool("update", false, "rewrite testdata/*.golden: only before 
 func fullDrillPlan() policy.DrillPlan {
 	return policy.DrillPlan{
 		Name: "failover", Title: "us is away", Expires: units.Duration(time.Hour), AbortWhen: []string{"signal:slo", "down:pool/eu"}, Approvals: 1, RTO: units.Duration(90 * time.Second),
-		Allowed: []policy.TimeWindow{{Days: []string{"mon", "tue"}, From: "09:00", To: "17:00"}}, Blocked: []policy.TimeWindow{{From: "2026-12-24T00:00:00Z", To: "2026-12-27T00:00:00Z"}},
-		Schedule: &policy.DrillSchedule{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)}, Practice: true,
+		Allowed: []schedule.Window{{Days: []string{"mon", "tue"}, From: "09:00", To: "17:00"}}, Blocked: []schedule.Window{{From: "2026-12-24T00:00:00Z", To: "2026-12-27T00:00:00Z"}},
+		Schedule: &schedule.Drill{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)}, Practice: true,
 		Steps: []policy.DrillStep{
 			{Name: "low", LowerTTL: []string{"region/us"}}, {Name: "out", Drain: []string{"region/us"}}, {Name: "window", Window: true},
 			{Name: "both", Parallel: []policy.DrillStep{{Name: "call", Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote", Secret: &secrets.Ref{Secret: "token"}, Body: "{}"}, Timeout: units.Duration(time.Minute), OnFailure: "continue"}, {Name: "ok", ApprovalsNeeded: 2}}},
@@ -41,8 +47,8 @@ func fullDrillPlan() policy.DrillPlan {
 // sampleChanges returns one change of every kind, with as many fields set as possible.
 func sampleChanges(t testingT) []Change {
 	conf := config("us", "eu")
-	conf.Regions[0].Place = &policy.Place{Lat: ptr(38.5), Lon: ptr(-77.25)}
-	conf.Regions[1].Place = &policy.Place{IATA: "FRA"}
+	conf.Regions[0].Place = &location.Place{Lat: ptr(38.5), Lon: ptr(-77.25)}
+	conf.Regions[1].Place = &location.Place{IATA: "FRA"}
 	conf.Monitors = append(conf.Monitors,
 		monitor.Monitor{Name: "api", HTTPS: &monitor.HTTPCheck{Host: "{service}", SNI: "{service}", Path: "/x", Status: monitor.HTTPStatuses(200, 204), Insecure: true, Authorization: &secrets.Ref{Secret: "token"}},
 			Interval: units.Duration(1500 * time.Millisecond), Timeout: units.Duration(time.Second), Fall: 2, Rise: 4, Quorum: monitor.Quorum{Agree: "majority"}, HoldDown: units.Duration(time.Minute), Ramp: units.Duration(time.Hour)},
@@ -55,14 +61,14 @@ func sampleChanges(t testingT) []Change {
 	conf.Services[0].LastResort, conf.Services[0].Families = &policy.LastResort{Mode: policy.ResortAll}, "independent"
 	conf.Services[0].Steer = policy.Steering{MinAvailable: 1, Nearest: []policy.Branch{
 		{Steering: policy.Steering{Pool: "us"}, Bias: 10, Weight: ptr(3)},
-		{Steering: policy.Steering{Failover: []policy.Branch{branch("eu"), {Steering: policy.Steering{Weighted: []policy.Branch{branch("us")}}}}}, Place: &policy.Place{Cloud: "aws/eu-central-1"}},
+		{Steering: policy.Steering{Failover: []policy.Branch{branch("eu"), {Steering: policy.Steering{Weighted: []policy.Branch{branch("us")}}}}}, Place: &location.Place{Cloud: "aws/eu-central-1"}},
 	}}
 	conf.Regions[0].Capacity, conf.Pools[0].Capacity = &policy.Capacity{Limit: 1e6}, &policy.Capacity{Limit: 1000.5, Low: 0.5, High: 0.75}
 	conf.Regions[0].Provider, conf.Regions[0].DownWhen = "aws", &policy.DownWhen{AZ: 50, Region: 60}
 	conf.Providers = []policy.Provider{{Name: "aws", DownWhen: 70}}
 	conf.Pools[1].MinAvailable, conf.Pools[1].PanicThreshold = units.Amount{Share: 50}, 34
 	conf.Templates = []policy.Template{{Name: "near", Steer: policy.Steering{Latency: []policy.Branch{branch("us"), branch("eu")}, LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}}}
-	conf.Places = []policy.PlaceOverride{{CIDR: netip.MustParsePrefix("2001:db8::/32"), Country: "DE", Subdivision: "BY", City: "Munich", Continent: "EU"}, {ASN: 64500, Place: &policy.Place{IATA: "SIN"}}}
+	conf.Places = []location.Override{{CIDR: netip.MustParsePrefix("2001:db8::/32"), Country: "DE", Subdivision: "BY", City: "Munich", Continent: "EU"}, {ASN: 64500, Place: &location.Place{IATA: "SIN"}}}
 	conf.Services = append(conf.Services, policy.Service{Name: name("geo.example.com"), TTL: &policy.TTL{Max: 300, Min: 5}, Sticky: &policy.Sticky{IPv4: 20},
 		LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "eu"}},
 		Steer: policy.Steering{Fence: true, Default: &policy.Steering{Template: "near"}, Geo: []policy.Branch{{Steering: policy.Steering{Pool: "eu"}, Match: &policy.Match{
@@ -110,7 +116,7 @@ func sampleChanges(t testingT) []Change {
 		with(&PutSignal{"billing-ok", policy.Down, units.Duration(5 * time.Minute)}),
 		with(&DeleteSignal{"billing-ok"}),
 		with(&SignZone{fullSigningPolicy(), zoneKeys(1), true}),
-		with(&RollKeys{name("example.com"), rollover.Request{Role: policy.KeyKSK, Algorithm: 15, Emergency: true}, zoneKeys(2), nil}),
+		with(&RollKeys{name("example.com"), rollover.Request{Role: zonesign.KeyKSK, Algorithm: 15, Emergency: true}, zoneKeys(2), nil}),
 		with(&OverrideSigningWait{name("example.com")}),
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
@@ -121,11 +127,11 @@ func sampleChanges(t testingT) []Change {
 		with(&StepSignings{[]ZoneFindings{{name("example.com"), rollover.Findings{Changed: 7, Served: true, Behind: []string{"node ns2"}, LargestTTL: 300, Parent: parentWith("example.com", 1)}, zoneKeys(2)}}}),
 		with(&PutToken{policy.Token{ID: "0a1b2c3d", Name: "ci", Hash: bytes.Repeat([]byte{9}, 32), Role: policy.RoleNode, CreatedBy: "testtoke"}, units.Duration(time.Hour), []byte{1, 2}}),
 		with(&DeleteToken{"0a1b2c3d"}),
-		with(&PutTSIGKey{policy.TSIGKey{Name: name("acme"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Rate: 60, Grants: []policy.UpdateGrant{{Match: policy.GrantSubtree, Name: name("example.com"), Types: []uint16{16}}}}}),
-		with(&EditTSIGKey{name("acme"), &[]policy.UpdateGrant{}, new(10), new(true), []byte{2}, true}),
+		with(&PutTSIGKey{tsigkey.Key{Name: name("acme"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Rate: 60, Grants: []tsigkey.Grant{{Match: tsigkey.GrantSubtree, Name: name("example.com"), Types: []uint16{16}}}}}),
+		with(&EditTSIGKey{name("acme"), &[]tsigkey.Grant{}, new(10), new(true), []byte{2}, true}),
 		with(&DeleteTSIGKey{name("acme")}),
 		with(&UpdateZone{"01", 1_900_000_000, name("acme"), name("example.com"), []UpdateRecord{{name("example.com"), classAny, 6, 0, nil}}, []UpdateRecord{{name("a.example.com"), classIN, 1, 60, []byte{192, 0, 2, 1}}}}),
-		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []policy.ACMEChallenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
+		with(&ClaimCertificate{"c1", "https://ca.example/dir", []string{"example.com"}, "ns1", 1, []byte{1}, []acmecert.Challenge{{Name: name("_acme-challenge.example.com"), Text: "x"}}}),
 		with(&FinishCertificate{ID: "c1", Holder: "ns1", Chain: [][]byte{{1}}, Sealed: []byte{2}, Expires: 3}),
 		with(&Rollback{17, true}),
 		with(&PutObject{Config: policy.Config{Pools: conf.Pools[:1]}, Force: true}),
@@ -301,8 +307,8 @@ func fullState(t testingT) *policy.State {
 	cl.apply(Change{Request: "told", Actor: "alice", From: "192.0.2.7", Reason: "why", Clock: 1_750_000_000_000_000_000, Body: DeleteZone{name("gone.example")}})
 	cl.accept(PutUser{policy.User{Name: "bert", Password: []byte{1}, Role: policy.RoleEditor}})
 	cl.accept(PutSession{policy.Session{ID: strings.Repeat("5e", 32), User: "bert"}})
-	cl.accept(putReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: secrets.Ref{Secret: "token"}}, Route: &policy.Route{
-		Regions: []string{"us"}, Services: []dnszone.Name{name("www.example.com")}, Severities: []string{policy.Critical}, Events: []string{"pool"}}}))
+	cl.accept(putReceiver(notification.Receiver{Name: "ops", Slack: &notification.SlackReceiver{URL: secrets.Ref{Secret: "token"}}, Route: &notification.Route{
+		Regions: []string{"us"}, Services: []dnszone.Name{name("www.example.com")}, Severities: []string{notification.Critical}, Events: []string{"pool"}}}))
 	cl.accept(PutNotified{map[string]uint64{"ops": 17}})
 	cl.withLevel(feature.Drill)
 	cl.accept(PutSwitch{"window", true})
@@ -330,7 +336,7 @@ func zonesState(t *testing.T) *policy.State {
 	cl.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: dnszone.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
 	s, key := cl.s.Clone(), name("example.com").Key()
 	s.Takeovers.Set(begun.Zone.Key(), *s.Signings.Ref(key))
-	s.Certificates.Set("c1", policy.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})
+	s.Certificates.Set("c1", acmecert.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})
 	s.Lingering.Set(key, 17)
 	s.Released.Set(key, name("catalog.example"))
 	s.Updates.Set("01", policy.UpdateAnswer{Index: 7, Rcode: 5, Reason: "why"})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -44,7 +45,7 @@ func (tx *txn) warnOfNegativeTTL() {
 }
 
 // warnOfGrants warns of anything that would block or delay a TSIG key's updates.
-func (tx *txn) warnOfGrants(k *policy.TSIGKey) {
+func (tx *txn) warnOfGrants(k *tsigkey.Key) {
 	for name, rule := range tx.ReviewRules.All {
 		if len(k.Grants) > 0 && !k.SkipReview && slices.Contains(rule.Spec.Kinds, "zone") {
 			tx.warnLimited(fmt.Sprintf("review rule %s refuses this key's updates; to exempt them, run: meridian tsig set %s --skip-review", name, k.Name))

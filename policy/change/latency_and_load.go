@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -26,12 +27,12 @@ const (
 // other values stay. A pointer in a rejection identifies the item ("/measurements/2/region").
 type PutLatency struct {
 	Measurements []Measurement  `json:"measurements"`
-	MaxAge       units.Duration `json:"maxAge,omitempty"` // for all the measurements; default policy.DefaultLatencyAge
+	MaxAge       units.Duration `json:"maxAge,omitempty"` // for all the measurements; default feed.DefaultLatencyAge
 }
 
 // Measurement is the round-trip time from a group of clients to a region. One with only a subject deletes that subject.
 type Measurement struct {
-	Subject string  `json:"subject"` // the clients, in the form of policy.ParseLatencySubject
+	Subject string  `json:"subject"` // the clients, in the form of feed.ParseLatencySubject
 	Region  string  `json:"region,omitempty"`
 	Ms      float64 `json:"ms,omitempty"`
 	Samples int     `json:"samples,omitempty"` // default 1
@@ -65,13 +66,13 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 	var p apierr.Problems
 	checkCount(&p, "/measurements", len(b.Measurements))
 	if b.MaxAge != 0 {
-		checkAge(&p, "/maxAge", b.MaxAge, policy.MaxLatencyAge)
+		checkAge(&p, "/maxAge", b.MaxAge, feed.MaxLatencyAge)
 	}
 	type place struct{ subject, region string }
 	seen := make(map[place]int, len(b.Measurements))
 	for i, m := range b.Measurements {
 		at := fmt.Sprintf("/measurements/%d", i)
-		subject, err := policy.ParseLatencySubject(m.Subject)
+		subject, err := feed.ParseLatencySubject(m.Subject)
 		switch {
 		case m.Subject == "":
 			p.Add(at, "a latency measurement must say which clients it is for: set exactly one of client (a network), country or asn")
@@ -101,15 +102,15 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 			continue
 		}
 		l.Subject = key
-		l = l.With(policy.RTT{Region: m.Region, Ms: m.Ms, At: tx.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge, Beacon: beacon})
-		if len(l.Regions) > policy.MaxLatencyRegions {
-			p.Add(at, "%s would have %d regions; the limit is %d", key, len(l.Regions), policy.MaxLatencyRegions)
+		l = l.With(feed.RTT{Region: m.Region, Ms: m.Ms, At: tx.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge, Beacon: beacon})
+		if len(l.Regions) > feed.MaxLatencyRegions {
+			p.Add(at, "%s would have %d regions; the limit is %d", key, len(l.Regions), feed.MaxLatencyRegions)
 			continue
 		}
 		tx.Latencies.Set(key, l)
 	}
-	if n := tx.Latencies.Len(); n > policy.MaxLatencies && n > tx.base.Latencies.Len() {
-		p.Add("/measurements", "there would be latencies for %d client groups, but the limit is %d; measure wider networks, or delete some", n, policy.MaxLatencies)
+	if n := tx.Latencies.Len(); n > feed.MaxLatencies && n > tx.base.Latencies.Len() {
+		p.Add("/measurements", "there would be latencies for %d client groups, but the limit is %d; measure wider networks, or delete some", n, feed.MaxLatencies)
 	}
 	tx.outcome.Revision = tx.Revision
 	return p.Err("the latencies are not valid; nothing was changed")
@@ -120,7 +121,7 @@ func (tx *txn) checkMeasurement(p *apierr.Problems, at string, m Measurement) {
 	if !tx.Regions.Has(m.Region) {
 		p.Add(at+"/region", "%s", NoRegion(tx.State, m.Region))
 	}
-	if err := policy.CheckRTT(m.Ms); err != nil {
+	if err := feed.CheckRTT(m.Ms); err != nil {
 		p.Add(at+"/ms", "%v", err)
 	}
 	if m.Samples < 0 || m.Samples > MaxSamples {
@@ -153,7 +154,7 @@ type PutLoad struct {
 type TargetLoad struct {
 	Target string         `json:"target"`
 	Value  *float64       `json:"value"`
-	MaxAge units.Duration `json:"maxAge,omitempty"` // default policy.DefaultLoadAge
+	MaxAge units.Duration `json:"maxAge,omitempty"` // default feed.DefaultLoadAge
 }
 
 func (b PutLoad) apply(tx *txn) error {
@@ -174,21 +175,21 @@ func (b PutLoad) apply(tx *txn) error {
 		}
 		if l.Value == nil {
 			p.Add(at+"/value", `the value is missing; set the field "value" to the target's current load`)
-		} else if err := policy.CheckLoad(*l.Value); err != nil {
+		} else if err := feed.CheckLoad(*l.Value); err != nil {
 			p.Add(at+"/value", "%v", err)
 		}
 		if l.MaxAge == 0 {
-			l.MaxAge = policy.DefaultLoadAge
+			l.MaxAge = feed.DefaultLoadAge
 		}
-		checkAge(&p, at+"/maxAge", l.MaxAge, policy.MaxLoadAge)
+		checkAge(&p, at+"/maxAge", l.MaxAge, feed.MaxLoadAge)
 		if len(p) > before {
 			continue
 		}
 		seen[target] = i
-		tx.Loads.Set(target, policy.Load{Target: target, Value: *l.Value, At: tx.Clock, MaxAge: l.MaxAge})
+		tx.Loads.Set(target, feed.Load{Target: target, Value: *l.Value, At: tx.Clock, MaxAge: l.MaxAge})
 	}
-	if n := tx.Loads.Len(); n > policy.MaxLoads && n > tx.base.Loads.Len() {
-		p.Add("/loads", "there would be loads of %d targets; the limit is %d", n, policy.MaxLoads)
+	if n := tx.Loads.Len(); n > feed.MaxLoads && n > tx.base.Loads.Len() {
+		p.Add("/loads", "there would be loads of %d targets; the limit is %d", n, feed.MaxLoads)
 	}
 	tx.outcome.Revision = tx.Revision
 	return p.Err("the loads are not valid; nothing was changed")
@@ -197,7 +198,7 @@ func (b PutLoad) apply(tx *txn) error {
 // loadTarget returns the canonical ID of a load's target, or an error if the target does not exist. Every configuration
 // object has a numeric ID, so it looks there.
 func (tx *txn) loadTarget(id string) (string, error) {
-	if err := policy.CheckLoadTarget(id); err != nil {
+	if err := feed.CheckLoadTarget(id); err != nil {
 		return "", err
 	}
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
@@ -222,10 +223,10 @@ func checkCount(p *apierr.Problems, at string, n int) {
 	}
 }
 
-// checkAge validates that a maximum age is between policy.MinMeasuredAge and limit.
+// checkAge validates that a maximum age is between feed.MinMeasuredAge and limit.
 func checkAge(p *apierr.Problems, at string, age, limit units.Duration) {
-	if age < policy.MinMeasuredAge || age > limit {
-		p.Add(at, "a maximum age must be between %v and %v, not %v", policy.MinMeasuredAge, limit, age)
+	if age < feed.MinMeasuredAge || age > limit {
+		p.Add(at, "a maximum age must be between %v and %v, not %v", feed.MinMeasuredAge, limit, age)
 	}
 }
 
@@ -247,7 +248,7 @@ func (b ExpireMeasured) apply(tx *txn) error {
 		tx.Loads.Delete(target)
 	}
 	tx.markStaleSignals()
-	tx.filterRTTs(maxExpired, func(r policy.RTT) bool { return r.ExpiresAt() > tx.Clock })
+	tx.filterRTTs(maxExpired, func(r feed.RTT) bool { return r.ExpiresAt() > tx.Clock })
 	return nil
 }
 
@@ -275,13 +276,13 @@ func MeasurementsExpired(s *policy.State, now int64) bool {
 
 // filterRTTs deletes the round-trip times that keep rejects, from at most limit subjects. It deletes subjects that are
 // left without any.
-func (tx *txn) filterRTTs(limit int, keep func(policy.RTT) bool) {
-	var touched []policy.Latency
+func (tx *txn) filterRTTs(limit int, keep func(feed.RTT) bool) {
+	var touched []feed.Latency
 	for _, l := range tx.Latencies.All {
-		if !slices.ContainsFunc(l.Regions, func(r policy.RTT) bool { return !keep(r) }) {
+		if !slices.ContainsFunc(l.Regions, func(r feed.RTT) bool { return !keep(r) }) {
 			continue
 		}
-		l.Regions = slices.DeleteFunc(slices.Clone(l.Regions), func(r policy.RTT) bool { return !keep(r) })
+		l.Regions = slices.DeleteFunc(slices.Clone(l.Regions), func(r feed.RTT) bool { return !keep(r) })
 		if touched = append(touched, l); len(touched) == limit {
 			break
 		}
@@ -314,6 +315,6 @@ func (tx *txn) dropOrphanMeasured(before *policy.State) {
 		}
 	}
 	if len(gone) > 0 {
-		tx.filterRTTs(policy.MaxLatencies, func(r policy.RTT) bool { return !slices.Contains(gone, r.Region) })
+		tx.filterRTTs(feed.MaxLatencies, func(r feed.RTT) bool { return !slices.Contains(gone, r.Region) })
 	}
 }

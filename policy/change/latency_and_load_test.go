@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -40,7 +41,7 @@ func TestPutLatency(t *testing.T) {
 	at(100, latency(Measurement{"192.0.2.9/24", "us", 12.5, 0}, Measurement{"192.0.2.0/24", "ap", 200, 0}, Measurement{"country/de", "eu", 0.5, 40}))
 	at(200, PutLatency{[]Measurement{{"192.0.2.0/24", "us", 13, 3}, {"192.0.2.0/24", "eu", 90, 0}}, units.Duration(time.Hour)})
 	l, ok := cl.s.Latencies.Get("192.0.2.0/24")
-	want := policy.Latency{Subject: "192.0.2.0/24", Regions: []policy.RTT{
+	want := feed.Latency{Subject: "192.0.2.0/24", Regions: []feed.RTT{
 		{Region: "ap", Ms: 200, At: 100e9, Samples: 1},
 		{Region: "eu", Ms: 90, At: 200e9, Samples: 1, MaxAge: units.Duration(time.Hour)},
 		{Region: "us", Ms: 13, At: 200e9, Samples: 3, MaxAge: units.Duration(time.Hour)},
@@ -73,17 +74,17 @@ func TestPutLatencyRefused(t *testing.T) {
 	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/9")
 	cl.reject(apierr.Invalid, "the list is empty", PutLatency{})
 	cl.reject(apierr.Invalid, "10001 items; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
-	cl.reject(apierr.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + units.Duration(time.Second)})
-	cl.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxRTTMillis, MaxSamples}}, policy.MaxLatencyAge})
+	cl.reject(apierr.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, feed.MaxLatencyAge + units.Duration(time.Second)})
+	cl.accept(PutLatency{[]Measurement{{"asn/1", "us", feed.MaxRTTMillis, MaxSamples}}, feed.MaxLatencyAge})
 }
 
 func TestPutLoad(t *testing.T) {
 	cl := steeringCluster(t)
 	revision, config := cl.s.Revision, cl.s.ConfigRevision
-	cl.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", ptr(0.1), policy.MaxLoadAge}}}})
+	cl.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", ptr(0.1), feed.MaxLoadAge}}}})
 	mustList(t, "the targets", keys(cl.s.Loads), "endpoint/us/a", "pool/us", "region/eu", "service/www.example.com")
 	l, _ := cl.s.Loads.Get("pool/us")
-	mustEqual(t, "the load", l, policy.Load{Target: "pool/us", Value: 850, At: 5e9, MaxAge: policy.DefaultLoadAge})
+	mustEqual(t, "the load", l, feed.Load{Target: "pool/us", Value: 850, At: 5e9, MaxAge: feed.DefaultLoadAge})
 	mustEqual(t, "the operators' revision", cl.s.Revision, revision)
 	mustEqual(t, "the configuration's revision", cl.s.ConfigRevision, config)
 	cl.s = roundTrip(t, cl.s)
@@ -91,7 +92,7 @@ func TestPutLoad(t *testing.T) {
 	// A rejection keeps the old values, also of the valid targets.
 	o := cl.reject(apierr.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
-		{"pool/eu", nil, 1}, {"pool/eu", ptr(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
+		{"pool/eu", nil, 1}, {"pool/eu", ptr(2e15), feed.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
 	}})
 	checkPointers(t, o, "/loads/1/target", "/loads/1/value", "/loads/2/target", "/loads/3/target", "/loads/4/target",
 		"/loads/5/value", "/loads/5/maxAge", "/loads/6/value", "/loads/6/maxAge", "/loads/7/target", "/loads/8/target", "/loads/9/target")
@@ -111,13 +112,13 @@ func TestPutLoad(t *testing.T) {
 func TestMeasuredBounds(t *testing.T) {
 	cl := steeringCluster(t)
 	s := cl.s.Clone()
-	for i := range policy.MaxLatencies {
+	for i := range feed.MaxLatencies {
 		key := fmt.Sprintf("asn/%d", i+1)
-		s.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1}}})
+		s.Latencies.Set(key, feed.Latency{Subject: key, Regions: []feed.RTT{{Region: "us", Ms: 1}}})
 	}
-	for i := range policy.MaxLoads {
+	for i := range feed.MaxLoads {
 		key := fmt.Sprintf("pool/p%d", i)
-		s.Loads.Set(key, policy.Load{Target: key})
+		s.Loads.Set(key, feed.Load{Target: key})
 	}
 	cl.s = s
 	cl.reject(apierr.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
@@ -127,7 +128,7 @@ func TestMeasuredBounds(t *testing.T) {
 
 	cl = steeringCluster(t)
 	c := config("us")
-	for i := range policy.MaxLatencyRegions {
+	for i := range feed.MaxLatencyRegions {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
 	cl.accept(PutConfig{Config: c})
@@ -177,10 +178,10 @@ func TestExpireMeasuredInParts(t *testing.T) {
 	s := cl.s.Clone()
 	for i := range maxExpired + 5 {
 		key := fmt.Sprintf("asn/%d", i+1)
-		s.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1}}})
+		s.Latencies.Set(key, feed.Latency{Subject: key, Regions: []feed.RTT{{Region: "us", Ms: 1}}})
 	}
 	cl.s = s
-	now := int64(policy.DefaultLatencyAge)
+	now := int64(feed.DefaultLatencyAge)
 	cl.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
 	mustEqual(t, "what is left for the next", cl.s.Latencies.Len(), 5)
 	cl.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})

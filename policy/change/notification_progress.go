@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // PutNotified records the log index up to which each notification receiver has been notified, so that a later leader
@@ -18,8 +18,8 @@ func (b PutNotified) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	if len(b.Upto) > policy.MaxReceivers {
-		return apierr.Errorf(apierr.Invalid, "cannot record the delivery progress of notifications: there are %d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
+	if len(b.Upto) > notification.MaxReceivers {
+		return apierr.Errorf(apierr.Invalid, "cannot record the delivery progress of notifications: there are %d receivers; the limit is %d", len(b.Upto), notification.MaxReceivers)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Upto)) {
 		if was, _ := tx.Notified.Get(name); tx.Receivers.Has(name) && b.Upto[name] > was {
@@ -58,8 +58,8 @@ func (b PutIncidents) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	if len(b.Keys) > policy.MaxIncidents {
-		return apierr.Errorf(apierr.Invalid, "cannot record the open incidents of a notification receiver: there are %d incidents; the limit is %d", len(b.Keys), policy.MaxIncidents)
+	if len(b.Keys) > notification.MaxIncidents {
+		return apierr.Errorf(apierr.Invalid, "cannot record the open incidents of a notification receiver: there are %d incidents; the limit is %d", len(b.Keys), notification.MaxIncidents)
 	}
 	switch {
 	case len(b.Keys) == 0:

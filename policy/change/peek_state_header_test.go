@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 func TestPeekHeader(t *testing.T) {
 	s := policy.NewState()
 	s.Header = policy.Header{Epoch: 2, Index: 1 << 40, Clock: 1 << 60, Feature: 7, NextID: 1 << 30, Revision: 1 << 40, ConfigRevision: 1 << 40,
-		AuditHead: &policy.AuditHead{Seq: 1 << 40, Hash: strings.Repeat("a", 64), First: 1, Base: strings.Repeat("b", 64)}}
+		AuditHead: &auditlog.Head{Seq: 1 << 40, Hash: strings.Repeat("a", 64), First: 1, Base: strings.Repeat("b", 64)}}
 	var b bytes.Buffer
 	if err := WriteState(&b, s); err != nil {
 		t.Fatal(err)

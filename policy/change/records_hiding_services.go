@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -48,8 +49,8 @@ func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
 	if b, ok := asUpdate(*tx.effectiveBody); ok {
 		key, _ := tx.TSIGKeys.Get(b.Key.Key())
 		whole := cmp.Or(d.Wildcard.Parent(), b.Zone)
-		key.Grants = slices.DeleteFunc(slices.Clone(key.Grants), func(g policy.UpdateGrant) bool {
-			return g.Match != policy.GrantName && g.Match != policy.GrantACME && whole.Under(g.Name)
+		key.Grants = slices.DeleteFunc(slices.Clone(key.Grants), func(g tsigkey.Grant) bool {
+			return g.Match != tsigkey.GrantName && g.Match != tsigkey.GrantACME && whole.Under(g.Name)
 		})
 		if slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Name.Under(whole) && !key.Allows(r.Name, r.Type) }) {
 			return refused.errorf("%s; to allow that, give key %s a grant for the updated names alone (a permission that lists those names, not a whole zone or wildcard)", d, b.Key)

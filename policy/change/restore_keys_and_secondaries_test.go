@@ -4,23 +4,24 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // clusterWithKeys returns a cluster with a signed zone and a TSIG key.
 func clusterWithKeys(t *testing.T) *testCluster {
 	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(signingOf("example.com"))
-	cl.accept(PutTSIGKey{policy.TSIGKey{Name: name("ipam"), Algorithm: policy.DefaultTSIGAlgorithm, Sealed: []byte("tsig")}})
+	cl.accept(PutTSIGKey{tsigkey.Key{Name: name("ipam"), Algorithm: tsigkey.DefaultAlgorithm, Sealed: []byte("tsig")}})
 	return cl
 }
 
 func signingOf(zone string) SignZone {
 	public := append([]byte{1, 1, 3, 13}, bytes.Repeat([]byte{7}, 64)...)
 	return SignZone{
-		Policy: policy.SigningPolicy{Name: name(zone)},
-		Keys:   []policy.ZoneKey{{ID: zone, DNSKEY: public, Sealed: []byte("private"), Role: policy.KeyCombined}},
+		Policy: zonesign.Policy{Name: name(zone)},
+		Keys:   []zonesign.Key{{ID: zone, DNSKEY: public, Sealed: []byte("private"), Role: zonesign.KeyCombined}},
 	}
 }
 

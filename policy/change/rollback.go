@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
@@ -31,7 +32,7 @@ func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 		return nil, apierr.Errorf(apierr.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
 	}
 	at, fetched := s.Clone(), transferredZones{}
-	err := walkAuditBackward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	err := walkAuditBackward(s, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= revision {
 			return e.Revision == 0, nil
 		}
@@ -49,7 +50,7 @@ func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 }
 
 // undoEdit sets an object back to its value before an audit edit.
-func undoEdit(s *policy.State, edit policy.AuditEdit, rev uint64) error {
+func undoEdit(s *policy.State, edit auditlog.Edit, rev uint64) error {
 	if text, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		name, err := dnszone.ParseName(text)
 		if err != nil {

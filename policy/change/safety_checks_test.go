@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -51,7 +52,7 @@ func TestOverrideMustNameBrokenRules(t *testing.T) {
 	made := cl.acceptChange(changeBy("root", noon, drain("region/eu"), "keep-two", "one-out")).Made
 	c, _ := cl.s.Controls.Get(made)
 	mustList(t, "the control's overrides", c.Override, "keep-two", "one-out")
-	r, _ := cl.s.Audit.Get(policy.AuditKey(cl.s.AuditHead.Seq))
+	r, _ := cl.s.Audit.Get(auditlog.Key(cl.s.AuditHead.Seq))
 	if e, err := r.Decode(); err != nil || len(e.Override) != 2 {
 		t.Fatalf("the audit has %+v (%v)", e, err)
 	}

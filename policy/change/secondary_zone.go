@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -244,7 +245,7 @@ func (tx *txn) zoneOrExpected(name dnszone.Name) *dnszone.Zone {
 type transferredZones map[string]bool
 
 // covers reports whether a rollback must skip an edit. It must see the edits newest first.
-func (t transferredZones) covers(s *policy.State, edit policy.AuditEdit) bool {
+func (t transferredZones) covers(s *policy.State, edit auditlog.Edit) bool {
 	if zone, ok := strings.CutPrefix(edit.Object, secondaryPrefix); ok {
 		t[zone] = true
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -382,7 +383,7 @@ func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 func TestOIDCEditsAreNotAuditedAtOlderLevels(t *testing.T) {
 	cl := withSecrets(t, feature.Guards)
 	cl.accept(oidcWith("oidc"))
-	e, err := cl.s.Audit.Ref(policy.AuditKey(cl.s.AuditHead.Seq)).Decode()
+	e, err := cl.s.Audit.Ref(auditlog.Key(cl.s.AuditHead.Seq)).Decode()
 	if err != nil || e.Kind != "oidc.put" || e.Object != "" || len(e.Edits) > 0 {
 		t.Errorf("the entry is %+v (%v)", e, err)
 	}

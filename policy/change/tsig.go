@@ -8,11 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
 // PutTSIGKey adds a TSIG key.
 type PutTSIGKey struct {
-	Key policy.TSIGKey `json:"key"`
+	Key tsigkey.Key `json:"key"`
 }
 
 // level returns the feature level that the change needs.
@@ -29,8 +30,8 @@ func (b PutTSIGKey) apply(tx *txn) error {
 	switch {
 	case tx.TSIGKeys.Has(k.Name.Key()):
 		return apierr.Errorf(apierr.Conflict, "TSIG key %s already exists; to change its secret, run: meridian tsig roll %[1]s", k.Name)
-	case tx.TSIGKeys.Len() >= policy.MaxTSIGKeys:
-		return apierr.Errorf(apierr.Conflict, "the limit of %d TSIG keys is reached; delete some", policy.MaxTSIGKeys)
+	case tx.TSIGKeys.Len() >= tsigkey.MaxKeys:
+		return apierr.Errorf(apierr.Conflict, "the limit of %d TSIG keys is reached; delete some", tsigkey.MaxKeys)
 	}
 	k.CreatedAt = tx.Clock
 	return tx.putTSIGKey(k)
@@ -38,12 +39,12 @@ func (b PutTSIGKey) apply(tx *txn) error {
 
 // EditTSIGKey changes a TSIG key. Fields that are left out stay as they are.
 type EditTSIGKey struct {
-	Name       dnszone.Name          `json:"name"`
-	Grants     *[]policy.UpdateGrant `json:"grants,omitempty"`
-	Rate       *int                  `json:"rate,omitempty"`
-	SkipReview *bool                 `json:"skipReview,omitempty"`
-	Roll       []byte                `json:"roll,omitempty"`   // a new sealed secret; the current one stays valid
-	Retire     bool                  `json:"retire,omitempty"` // ends a roll
+	Name       dnszone.Name     `json:"name"`
+	Grants     *[]tsigkey.Grant `json:"grants,omitempty"`
+	Rate       *int             `json:"rate,omitempty"`
+	SkipReview *bool            `json:"skipReview,omitempty"`
+	Roll       []byte           `json:"roll,omitempty"`   // a new sealed secret; the current one stays valid
+	Retire     bool             `json:"retire,omitempty"` // ends a roll
 }
 
 // level returns the feature level that the change needs.
@@ -105,7 +106,7 @@ func (b DeleteTSIGKey) apply(tx *txn) error {
 }
 
 // FindTSIGKey returns a key, or an error of kind NotFound.
-func FindTSIGKey(s *policy.State, name dnszone.Name) (policy.TSIGKey, error) {
+func FindTSIGKey(s *policy.State, name dnszone.Name) (tsigkey.Key, error) {
 	k, ok := s.TSIGKeys.Get(name.Key())
 	if !ok {
 		return k, apierr.Errorf(apierr.NotFound, "TSIG key %s does not exist; see meridian tsig list", name)
@@ -114,22 +115,22 @@ func FindTSIGKey(s *policy.State, name dnszone.Name) (policy.TSIGKey, error) {
 }
 
 // putTSIGKey validates and stores a TSIG key, with a new revision if it differs.
-func (tx *txn) putTSIGKey(k policy.TSIGKey) error {
+func (tx *txn) putTSIGKey(k tsigkey.Key) error {
 	var p apierr.Problems
 	if !k.Name.Valid() || k.Name == dnszone.Root {
 		p.Add("/name", "a TSIG key needs a name")
 	}
-	if !slices.Contains(policy.TSIGAlgorithms, k.Algorithm) {
-		p.Add("/algorithm", "the TSIG algorithm %.40q is not supported; use one of %s", k.Algorithm, strings.Join(policy.TSIGAlgorithms, ", "))
+	if !slices.Contains(tsigkey.Algorithms, k.Algorithm) {
+		p.Add("/algorithm", "the TSIG algorithm %.40q is not supported; use one of %s", k.Algorithm, strings.Join(tsigkey.Algorithms, ", "))
 	}
 	if len(k.Sealed) == 0 {
 		p.Add("/secret", "a TSIG key needs a secret")
 	}
-	if len(k.Grants) > policy.MaxGrants {
-		p.Add("/grants", "the TSIG key has %d grants (rules for which records it may update); the limit is %d", len(k.Grants), policy.MaxGrants)
+	if len(k.Grants) > tsigkey.MaxGrants {
+		p.Add("/grants", "the TSIG key has %d grants (rules for which records it may update); the limit is %d", len(k.Grants), tsigkey.MaxGrants)
 	}
-	if k.Rate < 0 || k.Rate > policy.MaxUpdateRate {
-		p.Add("/updatesPerMinute", "the TSIG key's limit of %d updates per minute must be between 1 and %d", k.Rate, policy.MaxUpdateRate)
+	if k.Rate < 0 || k.Rate > tsigkey.MaxUpdateRate {
+		p.Add("/updatesPerMinute", "the TSIG key's limit of %d updates per minute must be between 1 and %d", k.Rate, tsigkey.MaxUpdateRate)
 	}
 	if err := p.Err("the TSIG key is not valid"); err != nil {
 		return err

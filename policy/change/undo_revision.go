@@ -8,13 +8,14 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // Undoable reports whether an edit is to the configuration document or a zone.
-func Undoable(edit policy.AuditEdit) bool {
+func Undoable(edit auditlog.Edit) bool {
 	kind, _, _ := strings.Cut(edit.Object, "/")
 	_, ok := policy.FindObjectKind(kind)
 	return ok || kind == "zone" || kind == "rrset"
@@ -87,10 +88,10 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 	if err != nil {
 		return nil, err
 	}
-	edits = slices.DeleteFunc(edits, func(e policy.AuditEdit) bool { // a later serial stays
+	edits = slices.DeleteFunc(edits, func(e auditlog.Edit) bool { // a later serial stays
 		return onlySerial(e, AuditedValue(after, e)) && changedSince(after, s, e)
 	})
-	if !slices.ContainsFunc(edits, func(e policy.AuditEdit) bool { return !bytes.Equal(AuditedValue(s, e), e.Before) }) {
+	if !slices.ContainsFunc(edits, func(e auditlog.Edit) bool { return !bytes.Equal(AuditedValue(s, e), e.Before) }) {
 		return nil, apierr.Errorf(apierr.Conflict, "revision %d is already undone", revision)
 	}
 	target := s.Clone()
@@ -108,10 +109,10 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 }
 
 // editsOfRevision returns the undoable edits of a revision, and the latest revision to change each object after it.
-func editsOfRevision(s *policy.State, revision uint64) (edits []policy.AuditEdit, lastChange map[string]uint64, err error) {
-	var entry *policy.AuditEntry
+func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, lastChange map[string]uint64, err error) {
+	var entry *auditlog.Entry
 	lastChange = map[string]uint64{}
-	err = walkAuditBackward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	err = walkAuditBackward(s, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
 		if e.Revision != 0 && e.Revision == revision {
 			entry = &e
 			return false, nil
@@ -131,7 +132,7 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []policy.AuditEdit
 	case entry.Omitted > 0:
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: it was too large to keep in the history; restore a backup instead", revision)
 	}
-	edits = slices.DeleteFunc(entry.Edits, func(e policy.AuditEdit) bool { return !Undoable(e) })
+	edits = slices.DeleteFunc(entry.Edits, func(e auditlog.Edit) bool { return !Undoable(e) })
 	if len(edits) == 0 {
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): undo covers only the configuration and zones, and it changed neither", revision, entry.Kind)
 	}
@@ -139,7 +140,7 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []policy.AuditEdit
 }
 
 // changedSince reports whether the object of an edit differs between two states. A zone includes its records.
-func changedSince(then, now *policy.State, edit policy.AuditEdit) bool {
+func changedSince(then, now *policy.State, edit auditlog.Edit) bool {
 	if name, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		if a, b := zoneNamed(then, name), zoneNamed(now, name); a != nil && b != nil {
 			return a.Owners.Sum() != b.Owners.Sum()
@@ -149,7 +150,7 @@ func changedSince(then, now *policy.State, edit policy.AuditEdit) bool {
 }
 
 // onlySerial reports whether an edit changed an SOA serial and nothing else.
-func onlySerial(edit policy.AuditEdit, after []byte) bool {
+func onlySerial(edit auditlog.Edit, after []byte) bool {
 	if _, typ, ok := ParseRRsetID(edit.Object); !ok || typ != dnszone.TypeSOA {
 		return false
 	}
@@ -164,7 +165,7 @@ func onlySerial(edit policy.AuditEdit, after []byte) bool {
 }
 
 // editedObject returns the name of an edit's object for use in messages.
-func editedObject(edit policy.AuditEdit) string {
+func editedObject(edit auditlog.Edit) string {
 	if name, typ, ok := ParseRRsetID(edit.Object); ok {
 		return "the " + zonefile.TypeString(typ) + " records of " + name.String()
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
@@ -74,7 +75,7 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 				t.Errorf("line %d (%s): the hash depends on wording: %.300q", i+1, r.Test, r.Change)
 			}
 			if o.Refused != nil && s.AuditHead != before.AuditHead {
-				record, _ := s.Audit.Get(policy.AuditKey(s.AuditHead.Seq))
+				record, _ := s.Audit.Get(auditlog.Key(s.AuditHead.Seq))
 				if e, _ := record.Decode(); !strings.HasPrefix(e.Refused+" ", string(o.Refused.Kind)+" ") || strings.Contains(e.Refused, o.Refused.Message) || e.Note == "" {
 					t.Errorf("line %d: the audit log hashes %q and notes %q", i+1, e.Refused, e.Note)
 				}

@@ -14,6 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Backup holds the options for writing a backup.
@@ -233,11 +235,11 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 		errs = append(errs, check("secret", key, v.Name, apierr.CheckLabel(key) == nil))
 	}
 	for key, v := range s.AllSignings {
-		short := slices.ContainsFunc(v.Keys, func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= 4 })
+		short := slices.ContainsFunc(v.Keys, func(k zonesign.Key) bool { return len(k.DNSKEY) <= 4 })
 		errs = append(errs, check("signed zone", key, v.Zone.Key(), len(v.Keys) > 0 && !short && v.Validity > 0))
 	}
 	for key, v := range s.TSIGKeys.All {
-		errs = append(errs, check("TSIG key", key, v.Name.Key(), slices.Contains(policy.TSIGAlgorithms, v.Algorithm)))
+		errs = append(errs, check("TSIG key", key, v.Name.Key(), slices.Contains(tsigkey.Algorithms, v.Algorithm)))
 	}
 	for key, v := range s.Fetched.Refs {
 		errs = append(errs, check("secondary zone", key, v.Zone.Key(), s.SecondarySettings(v) != nil))

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // mustWarn fails the test unless an outcome has a warning that contains want.
@@ -136,18 +137,18 @@ func TestStrayDS(t *testing.T) {
 		{[][]byte{own, other}, "whoever holds that key"},
 		{[][]byte{own, {4, 210, 8, 2, 1}}, "key 1234 with algorithm 8, so resolvers"},
 	} {
-		s.Parent.Servers = []policy.ParentAnswer{{DS: test.ds}, {DS: test.ds}}
+		s.Parent.Servers = []zonesign.ParentAnswer{{DS: test.ds}, {DS: test.ds}}
 		if got := rollover.StrayDS(&s); len(got) != min(1, len(test.want)) || !strings.Contains(strings.Join(got, ""), test.want) {
 			t.Errorf("%x: %q", test.ds, got)
 		}
 	}
-	s.Parent.Servers, s.Foreign = []policy.ParentAnswer{{DS: [][]byte{own, other}}}, foreignKey(2)
+	s.Parent.Servers, s.Foreign = []zonesign.ParentAnswer{{DS: [][]byte{own, other}}}, foreignKey(2)
 	mustList(t, "with another signer", rollover.StrayDS(&s))
 }
 
 func TestFailingServersCountOnceTheParentHasADS(t *testing.T) {
-	s := &policy.Signing{Zone: name("example.com"), Keys: zoneKeys(1)}
-	s.Delegation.Servers = []policy.ServerCheck{{Server: "good.example"}, {Server: "stale.example", Fault: "lacks a key"}}
+	s := &zonesign.Signing{Zone: name("example.com"), Keys: zoneKeys(1)}
+	s.Delegation.Servers = []zonesign.ServerCheck{{Server: "good.example"}, {Server: "stale.example", Fault: "lacks a key"}}
 	mustEqual(t, "without a DS record", rollover.FailingServers(s), "")
 	s.Parent = *parentWith("example.com", 1)
 	if got := rollover.FailingServers(s); !strings.Contains(got, "keys: stale.example lacks a key; see") {

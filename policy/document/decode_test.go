@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -41,8 +42,8 @@ func designConfig() *policy.Config {
 	addr := netip.MustParseAddr
 	return &policy.Config{
 		Regions: []policy.Region{
-			{Name: "us-east", Place: &policy.Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
-			{Name: "eu-central", Place: &policy.Place{Lat: ptr(50.11), Lon: ptr(8.68)}, Provider: "gcp"},
+			{Name: "us-east", Place: &location.Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
+			{Name: "eu-central", Place: &location.Place{Lat: ptr(50.11), Lon: ptr(8.68)}, Provider: "gcp"},
 		},
 		Monitors: []monitor.Monitor{
 			{Name: "web", HTTP: &monitor.HTTPCheck{Port: 8080, Path: "/healthz", Status: monitor.HTTPStatuses(200)}, Interval: units.Duration(time.Second),
@@ -66,7 +67,7 @@ func designConfig() *policy.Config {
 				{Steering: policy.Steering{Pool: "web-us-east"}, Bias: 10},
 				{Steering: policy.Steering{Failover: []policy.Branch{
 					{Steering: policy.Steering{Pool: "web-eu"}}, {Steering: policy.Steering{Pool: "web-us-east"}},
-				}}, Place: &policy.Place{IATA: "FRA"}},
+				}}, Place: &location.Place{IATA: "FRA"}},
 			}},
 			LastResort: &policy.LastResort{Mode: policy.ResortAll},
 		}},

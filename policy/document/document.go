@@ -19,6 +19,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -110,7 +111,7 @@ func checkObjects(c *policy.Config, p *apierr.Problems) {
 		if where == "" {
 			continue
 		}
-		if err := policy.CheckReceiverURL(text); err != nil {
+		if err := notification.CheckReceiverURL(text); err != nil {
 			p.Add(fmt.Sprintf("/notifications/%d%s", i, where), "%v", err)
 		}
 	}

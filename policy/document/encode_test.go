@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -169,8 +170,8 @@ func genList[T any](g *rapid.Generator[T], most int) *rapid.Generator[[]T] {
 	})
 }
 
-var genPlace = rapid.Custom(func(t *rapid.T) policy.Place {
-	return policy.Place{IATA: genText().Draw(t, "iata"), Lat: genPtr(rapid.Float64()).Draw(t, "lat"), Lon: genPtr(rapid.Float64Range(-180, 180)).Draw(t, "lon")}
+var genPlace = rapid.Custom(func(t *rapid.T) location.Place {
+	return location.Place{IATA: genText().Draw(t, "iata"), Lat: genPtr(rapid.Float64()).Draw(t, "lat"), Lon: genPtr(rapid.Float64Range(-180, 180)).Draw(t, "lon")}
 })
 
 var genEndpoint = rapid.Custom(func(t *rapid.T) policy.Endpoint {

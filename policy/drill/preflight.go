@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -252,7 +253,7 @@ func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.T
 			return CodeBlocked, message.Coded(CodeBlocked, "the drill's start falls in a blocked window, a time when its plan forbids it to start: %s", message.Raw(w.String()))
 		}
 	}
-	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w policy.TimeWindow) bool { return w.Contains(at) }) {
+	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w schedule.Window) bool { return w.Contains(at) }) {
 		return CodeOutside, message.Coded(CodeOutside, "the drill's start time is outside all allowed windows of its plan; the first of those windows is %s", message.Raw(p.Allowed[0].String()))
 	}
 	return "", problem

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -185,10 +186,10 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transiti
 }
 
 // Webhook returns the HTTP call for a webhook step. Every leader builds the same call, with the same idempotency key.
-func Webhook(r *policy.Drill, step int) policy.WebhookCall {
+func Webhook(r *policy.Drill, step int) notification.WebhookCall {
 	st := &r.Steps[step]
 	w := st.Webhook
-	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: withForecast(w.Body, policy.ForecastOf(r.Checks))}
+	call := notification.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: withForecast(w.Body, policy.ForecastOf(r.Checks))}
 	if w.Body == "" {
 		call.Body, _ = json.Marshal(struct { // strings and finite numbers always encode
 			Drill  string `json:"drill"`

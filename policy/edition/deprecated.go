@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // This file keeps released names that have since been renamed or moved.
@@ -22,7 +23,7 @@ func Leap(serial uint32, since time.Duration) uint32 { return LeapSerial(serial,
 func Exported(s *policy.State, z *policy.Zone) *policy.Zone { return WithServedSerial(s, z) }
 
 // Deprecated: Use [SameSigning].
-func SignsAlike(a, b *policy.Signing) bool { return SameSigning(a, b) }
+func SignsAlike(a, b *zonesign.Signing) bool { return SameSigning(a, b) }
 
 // Deprecated: Use [DueForRenewal].
 func Renewable(s *policy.State, now int64) (keys []string) { return DueForRenewal(s, now) }

@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // SameSigning reports whether two DNSSEC states give a zone the same records. Either may be nil.
-func SameSigning(a, b *policy.Signing) bool {
+func SameSigning(a, b *zonesign.Signing) bool {
 	if a == b || a == nil || b == nil {
 		return a == b
 	}
@@ -17,10 +18,10 @@ func SameSigning(a, b *policy.Signing) bool {
 }
 
 // signingKeys returns the keys that currently sign, with only the fields that affect signatures.
-func signingKeys(s *policy.Signing) (keys []policy.ZoneKey) {
+func signingKeys(s *zonesign.Signing) (keys []zonesign.Key) {
 	for _, k := range s.Keys {
 		if k.SignsKeys || k.SignsZone {
-			keys = append(keys, policy.ZoneKey{DNSKEY: k.DNSKEY, SignsKeys: k.SignsKeys, SignsZone: k.SignsZone})
+			keys = append(keys, zonesign.Key{DNSKEY: k.DNSKEY, SignsKeys: k.SignsKeys, SignsZone: k.SignsZone})
 		}
 	}
 	return keys

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // TransferZone returns a zone as secondaries get it, before signing: with the served apex, and with steered names as plain
@@ -121,7 +122,7 @@ func (v Version) SOA() dnszone.RRset {
 }
 
 // Signing returns the zone's DNSSEC state, or nil if Meridian does not sign it.
-func (v Version) Signing() *policy.Signing {
+func (v Version) Signing() *zonesign.Signing {
 	if v.Catalog {
 		return nil
 	}

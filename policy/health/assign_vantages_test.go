@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -15,7 +16,7 @@ import (
 func TestAssignWithinBudgets(t *testing.T) {
 	s := policy.NewState()
 	for name, iata := range map[string]string{"eu": "FRA", "us": "IAD"} {
-		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
+		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
 	for id, m := range map[string]policy.Member{"1": {Region: "eu", Budget: 2}, "2": {Region: "eu", Budget: 3}, "3": {Region: "us"}} {
 		m.ID, m.Node = id, "ns"+id
@@ -94,7 +95,7 @@ func TestAssign(t *testing.T) {
 	for name, iata := range map[string]string{"eu": "FRA", "uk": "LHR", "us": "IAD", "ap": "SIN", "nowhere": ""} {
 		r := policy.Region{Name: name, Provider: "p-" + name, Continent: "EU"}
 		if iata != "" {
-			r.Place = &policy.Place{IATA: iata}
+			r.Place = &location.Place{IATA: iata}
 		}
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: r})
 	}

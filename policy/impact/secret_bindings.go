@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -32,7 +32,7 @@ func CheckBinding(b *secrets.Binding) error {
 		p.Add("/destinations", "%d destinations exceed the limit of %d; use networks or wildcards", n, MaxDestinations)
 	}
 	for i, text := range b.Destinations {
-		if pattern, ok := parsePattern(text); !ok || pattern.url != "" && policy.CheckReceiverURL(text) != nil {
+		if pattern, ok := parsePattern(text); !ok || pattern.url != "" && notification.CheckReceiverURL(text) != nil {
 			p.AddSyntax(fmt.Sprintf("/destinations/%d", i), "%q is not a destination; write 10.0.0.0/24, 10.0.0.5:5432, db.example.com, *.example.com or https://example.com/hook", text)
 		}
 	}

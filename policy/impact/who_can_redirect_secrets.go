@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
 // A Holder is a token, user, OIDC role mapping or TSIG key that can change where a secret is sent.
@@ -68,7 +69,7 @@ func Holders(s *policy.State, secret secrets.Secret, uses []Use, now int64) (lis
 }
 
 // canUpdate reports whether dynamic updates with a key can change what a host name resolves to.
-func canUpdate(s *policy.State, key *policy.TSIGKey, host string) bool {
+func canUpdate(s *policy.State, key *tsigkey.Key, host string) bool {
 	name, err := dnszone.ParseName(host)
 	if err != nil || host == "" {
 		return false

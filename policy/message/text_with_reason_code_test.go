@@ -16,10 +16,10 @@ import (
 // A format that is reworded without its key would silently lose its legacy wording.
 func TestLegacyFormatsAreInTheSource(t *testing.T) {
 	literals := map[string]bool{}
-	for _, dir := range []string{".", "apierr", "dnszone", "internal/validate", "monitor", "units", "change", "drill", "safety", "zonefile"} {
+	for _, dir := range []string{".", "*", "internal/*"} {
 		names, _ := filepath.Glob(filepath.Join("..", dir, "*.go"))
 		for _, name := range names {
-			if strings.HasSuffix(name, "_test.go") {
+			if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "legacy_formats.go" {
 				continue
 			}
 			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // maxBroken is how many broken delegations are reported at once.
@@ -137,15 +138,15 @@ func ReliesOnDS(s *policy.State, zone dnszone.Name, set [][]byte) bool {
 }
 
 // CheckDS rejects a DS RRset that would break a signed zone.
-func CheckDS(s *policy.Signing, set [][]byte) error {
+func CheckDS(s *zonesign.Signing, set [][]byte) error {
 	if len(set) == 0 || s.Leaving == stepHandOver || isMultiSigner(s) {
 		return nil
 	}
-	has := func(selected func(policy.ZoneKey) bool) bool {
+	has := func(selected func(zonesign.Key) bool) bool {
 		return slices.ContainsFunc(usableDS(set), matchesKeys(s, selected))
 	}
 	unmatched := func(ds []byte) bool { // strict validators need a key for every algorithm (RFC 4035 section 2.2)
-		return len(ds) < headerSize || !has(func(k policy.ZoneKey) bool {
+		return len(ds) < headerSize || !has(func(k zonesign.Key) bool {
 			ready := k.Published && k.SignsKeys && (k.Offered || k.Retiring || s.Imported && Step(s) == stepSign)
 			return ready && k.DNSKEY[keyAlgorithmAt] == ds[dsAlgorithmAt]
 		})

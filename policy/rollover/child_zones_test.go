@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // At every moment of a rollover, each DS set that CheckDS accepts must validate every cached DNSKEY set.
 func TestAcceptedDSRecordsValidate(t *testing.T) {
-	for _, r := range []Request{{}, {Role: policy.KeyKSK}, {Emergency: true}, {Algorithm: 15}} {
+	for _, r := range []Request{{}, {Role: zonesign.KeyKSK}, {Emergency: true}, {Algorithm: 15}} {
 		t.Run(fmt.Sprint(r), func(t *testing.T) {
-			sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit})
+			sim := secureSimulation(t, zonesign.Policy{Keys: zonesign.KeysSplit})
 			if err := sim.roll(r); err != nil {
 				t.Fatal(err)
 			}

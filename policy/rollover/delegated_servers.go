@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // mergeDelegation merges a fresh check of the delegated servers into the stored view. largestTTL is the zone's.
-func mergeDelegation(s *policy.Signing, fresh policy.DelegationView, largestTTL uint32, clock int64) policy.DelegationView {
+func mergeDelegation(s *zonesign.Signing, fresh zonesign.DelegationView, largestTTL uint32, clock int64) zonesign.DelegationView {
 	old, view := s.Delegation, s.Delegation
 	view.Servers, view.Problem, view.TTL = slices.Clone(fresh.Servers), fresh.Problem, fresh.TTL
 	if fresh.Problem != "" {
@@ -24,7 +24,7 @@ func mergeDelegation(s *policy.Signing, fresh policy.DelegationView, largestTTL 
 		view.Settles = max(view.Settles, clock+withMargin(s, lastUse-clock+ttlNanos(max(largestTTL, s.KeyTTL))))
 	}
 	for _, was := range old.Servers {
-		i := slices.IndexFunc(view.Servers, func(is policy.ServerCheck) bool { return is.Server == was.Server })
+		i := slices.IndexFunc(view.Servers, func(is zonesign.ServerCheck) bool { return is.Server == was.Server })
 		if i < 0 && fresh.Problem != "" { // the parent's silent server may still name it
 			view.Servers = append(view.Servers, was)
 			continue
@@ -42,7 +42,7 @@ func mergeDelegation(s *policy.Signing, fresh policy.DelegationView, largestTTL 
 			settleAfter(clock)
 		}
 	}
-	slices.SortStableFunc(view.Servers, func(a, b policy.ServerCheck) int { return strings.Compare(a.Server, b.Server) })
+	slices.SortStableFunc(view.Servers, func(a, b zonesign.ServerCheck) int { return strings.Compare(a.Server, b.Server) })
 	if clock >= view.Settles {
 		view.Settles = 0
 	}
@@ -51,31 +51,31 @@ func mergeDelegation(s *policy.Signing, fresh policy.DelegationView, largestTTL 
 
 // readdressed reports whether a server's name no longer leads to an address that matters. The addresses of a working
 // server outside the zone do not, because some providers rotate them.
-func readdressed(s *policy.Signing, was, is policy.ServerCheck) bool {
+func readdressed(s *zonesign.Signing, was, is zonesign.ServerCheck) bool {
 	name, err := dnszone.ParseName(was.Server)
 	matters := was.Fault != "" || was.Error != "" || err == nil && name.Under(s.Zone)
 	return matters && slices.ContainsFunc(was.Addresses, func(addr string) bool { return !slices.Contains(is.Addresses, addr) })
 }
 
 // delegationExpiry returns when the NS records that were served up to clock have expired from caches.
-func delegationExpiry(view policy.DelegationView, clock int64) int64 {
+func delegationExpiry(view zonesign.DelegationView, clock int64) int64 {
 	return max(view.Lingers, clock+ttlNanos(view.TTL))
 }
 
 // blockingServers returns the delegated servers that fail or could not be checked, except those that an admin has
 // overridden. Overriding a silent server does not cover a fault that it shows later.
-func blockingServers(s *policy.Signing) []policy.ServerCheck {
-	return slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d policy.ServerCheck) bool {
-		covers := func(o policy.ServerCheck) bool { return o.Server == d.Server && (o.Fault != "" || d.Fault == "") }
+func blockingServers(s *zonesign.Signing) []zonesign.ServerCheck {
+	return slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d zonesign.ServerCheck) bool {
+		covers := func(o zonesign.ServerCheck) bool { return o.Server == d.Server && (o.Fault != "" || d.Fault == "") }
 		return d.Fault == "" && d.Error == "" || slices.ContainsFunc(s.Delegation.Overridden, covers)
 	})
 }
 
 // isFaulty reports whether the check of a delegated server found a fault.
-func isFaulty(d policy.ServerCheck) bool { return d.Fault != "" }
+func isFaulty(d zonesign.ServerCheck) bool { return d.Fault != "" }
 
 // stepNeedsDelegation reports whether what follows the current step could break the answers of a delegated server.
-func stepNeedsDelegation(s *policy.Signing) bool {
+func stepNeedsDelegation(s *zonesign.Signing) bool {
 	switch step := Step(s); {
 	case s.Leaving != "", step == "", step == stepRemove:
 		return false
@@ -89,13 +89,13 @@ func stepNeedsDelegation(s *policy.Signing) bool {
 }
 
 // stepHeld reports whether the current step must wait for the delegated servers.
-func stepHeld(s *policy.Signing) bool {
+func stepHeld(s *zonesign.Signing) bool {
 	return stepNeedsDelegation(s) && (len(blockingServers(s)) > 0 || s.Delegation.Settles != 0)
 }
 
 // reviseWithheld stops or resumes giving out DS records that were already offered. A server that is merely silent does
 // not stop them, because it was checked before.
-func reviseWithheld(s *policy.Signing, now LogPosition) {
+func reviseWithheld(s *zonesign.Signing, now LogPosition) {
 	dropsSigner := anyDS(s, matchesForeign(s, isRemoved))
 	pending := dropsSigner || Step(s) == "" && !anyParentHas(s, isAnchor) || Step(s) == stepSwitchDS && !dsSwitched(s)
 	cached := s.Delegation.Settles != 0 && (dropsSigner || s.Delegation.Withheld)
@@ -106,12 +106,12 @@ func reviseWithheld(s *policy.Signing, now LogPosition) {
 }
 
 // waitsForDelegation reports whether the delegated servers hold up a step or the DS records.
-func waitsForDelegation(s *policy.Signing) bool {
+func waitsForDelegation(s *zonesign.Signing) bool {
 	return stepHeld(s) || s.Delegation.Withheld && s.Leaving == ""
 }
 
 // delegationWait returns Status.Waiting and Status.Until for a zone that waits for its delegation.
-func delegationWait(s *policy.Signing) (what string, until int64) {
+func delegationWait(s *zonesign.Signing) (what string, until int64) {
 	if blocking := blockingServers(s); len(blocking) > 0 {
 		return "the delegated servers to give answers that will validate: " + describeServers(blocking), 0
 	}
@@ -119,7 +119,7 @@ func delegationWait(s *policy.Signing) (what string, until int64) {
 }
 
 // describeServers lists servers with their faults or errors.
-func describeServers(servers []policy.ServerCheck) string {
+func describeServers(servers []zonesign.ServerCheck) string {
 	var list []string
 	for _, d := range servers {
 		if d.Error != "" {
@@ -133,7 +133,7 @@ func describeServers(servers []policy.ServerCheck) string {
 
 // delegationAction returns the operator's task for a zone that waits for its delegation, as a format string that takes
 // the zone's name. It returns "" if waiting may be enough.
-func delegationAction(s *policy.Signing) string {
+func delegationAction(s *zonesign.Signing) string {
 	const override = "; an admin can go on regardless with meridian zone override-wait %[1]s"
 	switch blocking := blockingServers(s); {
 	case !waitsForDelegation(s):
@@ -146,12 +146,12 @@ func delegationAction(s *policy.Signing) string {
 }
 
 // delegationWarnings returns what is wrong with a zone's delegation, beyond what the zone waits for.
-func delegationWarnings(s *policy.Signing) (list []string) {
+func delegationWarnings(s *zonesign.Signing) (list []string) {
 	if s.Delegation.Problem != "" && StateOf(s) != Secure {
 		list = append(list, fmt.Sprintf("the delegation could not be checked (%s); before you change a DS record or delete the zone, "+
 			"make sure that the parent delegates to the right servers", s.Delegation.Problem))
 	}
-	faulty := slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d policy.ServerCheck) bool { return !isFaulty(d) })
+	faulty := slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d zonesign.ServerCheck) bool { return !isFaulty(d) })
 	if len(faulty) > 0 && s.Leaving == "" && !waitsForDelegation(s) {
 		list = append(list, "the zone is delegated to servers whose answers do not validate with its keys: "+describeServers(faulty)+
 			"; remove them from the delegation, or have them sign with these keys")
@@ -161,14 +161,14 @@ func delegationWarnings(s *policy.Signing) (list []string) {
 
 // OverrideDelegation ends the wait for the delegated servers that now hold up a zone, and for former ones. It lasts
 // until the zone is next secure with no DS change pending.
-func OverrideDelegation(was *policy.Signing, now LogPosition) (*policy.Signing, error) {
+func OverrideDelegation(was *zonesign.Signing, now LogPosition) (*zonesign.Signing, error) {
 	if !waitsForDelegation(was) {
 		return nil, apierr.Errorf(apierr.Conflict, "zone %[1]s is not waiting for its delegation (the nameservers that its parent lists), which is the only DNSSEC wait that can be overridden; see meridian zone status %[1]s", was.Zone)
 	}
 	s := clone(was)
 	s.Delegation.Overridden = slices.Clone(s.Delegation.Overridden)
 	for _, d := range blockingServers(s) {
-		s.Delegation.Overridden = append(s.Delegation.Overridden, policy.ServerCheck{Server: d.Server, Fault: d.Fault})
+		s.Delegation.Overridden = append(s.Delegation.Overridden, zonesign.ServerCheck{Server: d.Server, Fault: d.Fault})
 	}
 	s.Delegation.Settles = 0
 	reviseWithheld(s, now)
@@ -177,7 +177,7 @@ func OverrideDelegation(was *policy.Signing, now LogPosition) (*policy.Signing, 
 }
 
 // expireOverride forgets an admin's override once it has served its purpose.
-func expireOverride(s *policy.Signing) {
+func expireOverride(s *zonesign.Signing) {
 	if StateOf(s) == Secure && !slices.ContainsFunc(s.Foreign, isRemoved) {
 		s.Delegation.Overridden = nil
 	}

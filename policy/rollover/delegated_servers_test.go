@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const testNSTTL = 1000
@@ -24,7 +24,7 @@ type move struct {
 
 func newMove(t *testing.T, keys string) *move {
 	m := &move{simulation: newSimulation(t, 1), nsTTL: testNSTTL}
-	m.sign(policy.SigningPolicy{Keys: keys, KeyTTL: 5, Margin: 1})
+	m.sign(zonesign.Policy{Keys: keys, KeyTTL: 5, Margin: 1})
 	return m
 }
 
@@ -43,7 +43,7 @@ func TestFirstDSActionNamesTheNSTTL(t *testing.T) {
 }
 
 // servedBy returns what a server shows that signs as s does.
-func servedBy(s *policy.Signing) *ServedKeys {
+func servedBy(s *zonesign.Signing) *ServedKeys {
 	v := &ServedKeys{Published: s.Apex()[0].Data}
 	for _, k := range s.Keys {
 		if k.SignsKeys && k.Published {
@@ -65,9 +65,9 @@ func (m *move) run(seconds int) Status {
 		if m.other != nil {
 			served = append(served, *m.other)
 		}
-		view := &policy.DelegationView{TTL: m.nsTTL}
+		view := &zonesign.DelegationView{TTL: m.nsTTL}
 		for i, fault := range Faults(s, served) {
-			view.Servers = append(view.Servers, policy.ServerCheck{Server: []string{"meridian.example", "other.example"}[i], Fault: fault})
+			view.Servers = append(view.Servers, zonesign.ServerCheck{Server: []string{"meridian.example", "other.example"}[i], Fault: fault})
 		}
 		if view.Servers[0].Fault != "" {
 			m.Fatalf("in step %q, Meridian %s", Step(s), view.Servers[0].Fault)
@@ -75,7 +75,7 @@ func (m *move) run(seconds int) Status {
 		if m.silent && m.other != nil {
 			view.Servers[1].Fault, view.Servers[1].Error = "", "no response"
 		}
-		parent := &policy.ParentView{Servers: []policy.ParentAnswer{{Server: "a", DS: m.parentDS, TTL: 5}}}
+		parent := &zonesign.ParentView{Servers: []zonesign.ParentAnswer{{Server: "a", DS: m.parentDS, TTL: 5}}}
 		m.mustSet(Advance(s, Findings{Changed: s.Changed, Served: true, LargestTTL: 10, Parent: parent, Delegation: view}, 0, m.now), nil)
 		if ds := Describe(m.signing).DS; len(ds) > 0 {
 			m.parentDS = ds
@@ -125,14 +125,14 @@ func TestRolloversWaitForAProviderWithTheOldKeys(t *testing.T) {
 	for _, c := range []struct {
 		keys    string
 		request Request
-		step    policy.SigningStep
+		step    zonesign.Step
 		fault   string
 	}{
 		{"", Request{Algorithm: 15}, stepAddSignatures, "does not sign with algorithm ed25519"},
 		{"", Request{}, stepPublish, "does not publish key"},
-		{policy.KeysSplit, Request{Role: policy.KeyZSK}, stepPublish, "does not publish key"},
-		{policy.KeysSplit, Request{Role: policy.KeyKSK}, stepPublish, "does not sign its DNSKEY records with key"},
-		{policy.KeysSplit, Request{Emergency: true}, stepReplaceKSK, "does not sign its DNSKEY records with key"},
+		{zonesign.KeysSplit, Request{Role: zonesign.KeyZSK}, stepPublish, "does not publish key"},
+		{zonesign.KeysSplit, Request{Role: zonesign.KeyKSK}, stepPublish, "does not sign its DNSKEY records with key"},
+		{zonesign.KeysSplit, Request{Emergency: true}, stepReplaceKSK, "does not sign its DNSKEY records with key"},
 	} {
 		m := newMove(t, c.keys)
 		m.other = servedBy(m.signing)
@@ -166,7 +166,7 @@ func TestRolloverWaitsForAProviderThatHasJustLeft(t *testing.T) {
 func TestFormerSignerKeepsItsDSForTheNSTTL(t *testing.T) {
 	m := newMove(t, "")
 	_, key, _ := m.GenerateKey(dnskey.ECDSAP256, dnskey.FlagsKSK)
-	foreign := []policy.ForeignRecord{{Type: dnszone.TypeDNSKEY, Data: key}}
+	foreign := []zonesign.ForeignRecord{{Type: dnszone.TypeDNSKEY, Data: key}}
 	m.mustSet(AddForeign(m.signing, foreign, m.now))
 	m.other = &ServedKeys{Published: [][]byte{key}, KeySigners: [][]byte{key}, ZoneSigners: [][]byte{key}}
 	m.expect(50, Signing, "other.example does not publish key")
@@ -221,7 +221,7 @@ func TestSilentParentKeepsAFailingServer(t *testing.T) {
 	m := newMove(t, "")
 	m.other = &ServedKeys{}
 	m.run(1)
-	m.signing.Delegation = mergeDelegation(m.signing, policy.DelegationView{Problem: "no response"}, 10, m.now.Clock)
+	m.signing.Delegation = mergeDelegation(m.signing, zonesign.DelegationView{Problem: "no response"}, 10, m.now.Clock)
 	if !stepHeld(m.signing) || m.signing.Delegation.TTL != testNSTTL || len(blockingServers(m.signing)) != 1 {
 		t.Errorf("got %+v", m.signing.Delegation)
 	}

@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // DamagedKeys lists the sealed private keys that cannot be decrypted. It stops matching a key once an import repairs that.
@@ -14,11 +14,11 @@ type DamagedKeys [][]byte
 
 // FindDamage returns the zone's KSKs that open cannot unseal. It returns nil if another key fails too, because a new
 // KSK would not help then.
-func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte, error)) (d DamagedKeys) {
+func FindDamage(s *zonesign.Signing, open func(name string, sealed []byte) ([]byte, error)) (d DamagedKeys) {
 	for _, k := range s.Keys {
 		switch _, err := open(k.SealName(), k.Sealed); {
 		case err == nil:
-		case k.Role != policy.KeyKSK:
+		case k.Role != zonesign.KeyKSK:
 			return nil
 		case k.SignsKeys:
 			d = append(d, k.Sealed)
@@ -28,13 +28,13 @@ func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte
 }
 
 // includes reports whether k is one of the damaged keys.
-func (d DamagedKeys) includes(k policy.ZoneKey) bool {
+func (d DamagedKeys) includes(k zonesign.Key) bool {
 	return slices.ContainsFunc(d, func(sealed []byte) bool { return bytes.Equal(sealed, k.Sealed) })
 }
 
 // EmergencyKeys is like NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
-func EmergencyKeys(s *policy.Signing, r Request, d DamagedKeys) (KeySpec, error) {
-	split := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyKSK })
+func EmergencyKeys(s *zonesign.Signing, r Request, d DamagedKeys) (KeySpec, error) {
+	split := slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Role == zonesign.KeyKSK })
 	if why := whyUninterruptible(s, d); why != "" && split {
 		return KeySpec{}, apierr.Errorf(apierr.Unsafe, "cannot replace the KSK of zone %[1]s now: "+why, s.Zone)
 	}
@@ -44,16 +44,16 @@ func EmergencyKeys(s *policy.Signing, r Request, d DamagedKeys) (KeySpec, error)
 }
 
 // InEmergency reports whether a lost KSK is being replaced.
-func InEmergency(s *policy.Signing) bool { return slices.Contains(s.Steps, stepReplaceKSK) }
+func InEmergency(s *zonesign.Signing) bool { return slices.Contains(s.Steps, stepReplaceKSK) }
 
 // whyUninterruptible returns why an emergency rollover cannot begin and what to do, or "" if it can. The result is a
 // format string that takes the zone's name.
-func whyUninterruptible(s *policy.Signing, d DamagedKeys) string {
+func whyUninterruptible(s *zonesign.Signing, d DamagedKeys) string {
 	const (
 		status = " (see meridian zone status %[1]s)"
 		resign = "run meridian zone unsign %[1]s, and sign the zone again once it is unsigned"
 	)
-	combined := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyCombined })
+	combined := slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Role == zonesign.KeyCombined })
 	switch {
 	case Step(s) == "":
 	case s.Leaving != "":
@@ -72,14 +72,14 @@ func whyUninterruptible(s *policy.Signing, d DamagedKeys) string {
 
 // Emergency begins replacing every KSK with the one that EmergencyKeys specified (RFC 7583 section 3.3.2). A ZSK
 // rollover that it interrupts continues afterwards.
-func Emergency(was *policy.Signing, r Request, d DamagedKeys, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
+func Emergency(was *zonesign.Signing, r Request, d DamagedKeys, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
 	order, err := EmergencyKeys(was, r, d)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
 	}
 	s := clone(was)
-	s.Steps = []policy.SigningStep{stepAddDS, stepReplaceKSK, stepSwitchDS}
-	if slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Retiring && !isAnchor(k) }) {
+	s.Steps = []zonesign.Step{stepAddDS, stepReplaceKSK, stepSwitchDS}
+	if slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Retiring && !isAnchor(k) }) {
 		s.Steps = append(s.Steps, stepSwitchSignatures)
 	}
 	s.Steps = append(s.Steps, stepRemove)
@@ -90,7 +90,7 @@ func Emergency(was *policy.Signing, r Request, d DamagedKeys, keys []policy.Zone
 	}
 	addKeys(s, keys, now)
 	beginStep(s, now)
-	if slices.ContainsFunc(s.Keys, d.includes) && !anyParentHas(s, func(k policy.ZoneKey) bool { return k.SignsKeys }) {
+	if slices.ContainsFunc(s.Keys, d.includes) && !anyParentHas(s, func(k zonesign.Key) bool { return k.SignsKeys }) {
 		s.Steps = s.Steps[1:] // no trusted key can sign the old DNSKEY set, so keeping it would prolong the outage
 		beginStep(s, now)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // emergency begins an emergency KSK rollover.
@@ -22,13 +22,13 @@ func (sim *simulation) emergency(d DamagedKeys) error {
 }
 
 func TestEmergencyIsSafeOrExplainsAtAnyStep(t *testing.T) {
-	interrupted := map[policy.SigningStep]bool{}
+	interrupted := map[zonesign.Step]bool{}
 	for seed := range uint64(120) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim := newSimulation(t, seed)
-			sim.sign(policy.SigningPolicy{Keys: policy.KeysSplit, KeyTTL: units.Seconds(sim.ttl()), Margin: 1})
+			sim.sign(zonesign.Policy{Keys: zonesign.KeysSplit, KeyTTL: units.Seconds(sim.ttl()), Margin: 1})
 			sim.runUntil(Secure)
-			_ = sim.roll(pick(sim, Request{}, Request{Role: policy.KeyKSK}, Request{Role: policy.KeyZSK}, Request{Emergency: true}, Request{Algorithm: 15}))
+			_ = sim.roll(pick(sim, Request{}, Request{Role: zonesign.KeyKSK}, Request{Role: zonesign.KeyZSK}, Request{Emergency: true}, Request{Algorithm: 15}))
 			for left := 1 + sim.random.IntN(len(sim.signing.Steps)); len(sim.signing.Steps) > left || !sim.oneIn(4); {
 				sim.tick()
 			}
@@ -49,7 +49,7 @@ func TestEmergencyIsSafeOrExplainsAtAnyStep(t *testing.T) {
 			}
 		})
 	}
-	for _, step := range []policy.SigningStep{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove} {
+	for _, step := range []zonesign.Step{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove} {
 		if !interrupted[step] {
 			t.Errorf("no emergency interrupted step %s", step)
 		}
@@ -57,8 +57,8 @@ func TestEmergencyIsSafeOrExplainsAtAnyStep(t *testing.T) {
 }
 
 func TestEmergencyKeepsATrustedKeyBesideADamagedOne(t *testing.T) {
-	sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit})
-	_ = sim.roll(Request{Role: policy.KeyKSK})
+	sim := secureSimulation(t, zonesign.Policy{Keys: zonesign.KeysSplit})
+	_ = sim.roll(Request{Role: zonesign.KeyKSK})
 	sim.signing.Keys[2].Sealed = []byte("damaged")
 	if err := sim.emergency(DamagedKeys{[]byte("damaged")}); err != nil || sim.signing.Keys[2].SignsKeys {
 		t.Fatalf("%v: %+v", err, sim.signing.Keys)

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // FailingServers describes the delegated servers whose answers fail validation, or will after the current step. It
 // returns "" if there are none, or if the parent has no DS record for the zone's keys yet.
-func FailingServers(s *policy.Signing) string {
-	faulty := slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d policy.ServerCheck) bool { return !isFaulty(d) })
+func FailingServers(s *zonesign.Signing) string {
+	faulty := slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d zonesign.ServerCheck) bool { return !isFaulty(d) })
 	if len(faulty) == 0 || s.Leaving != "" || s.Standby || !anyParentHas(s, isAnchor) {
 		return ""
 	}

@@ -5,10 +5,10 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Limits on the records of other signers.
@@ -18,35 +18,35 @@ const (
 )
 
 // keySizes are the lengths of public keys, for the algorithms that fix them.
-var keySizes = map[policy.Algorithm]int{dnskey.ECDSAP256: 64, dnskey.Ed25519: 32}
+var keySizes = map[zonesign.Algorithm]int{dnskey.ECDSAP256: 64, dnskey.Ed25519: 32}
 
 // isKept reports whether a foreign record has not been removed.
-func isKept(r policy.ForeignRecord) bool { return r.DropAt == 0 }
+func isKept(r zonesign.ForeignRecord) bool { return r.DropAt == 0 }
 
 // isMultiSigner reports whether another provider signs the zone too.
-func isMultiSigner(s *policy.Signing) bool { return slices.ContainsFunc(s.Foreign, isKept) }
+func isMultiSigner(s *zonesign.Signing) bool { return slices.ContainsFunc(s.Foreign, isKept) }
 
 // needsDS reports whether the parent should have a DS record for a foreign record.
-func needsDS(r policy.ForeignRecord) bool {
+func needsDS(r zonesign.ForeignRecord) bool {
 	return isKept(r) && (r.Type != dnszone.TypeDNSKEY || hasSEPFlag(r.Data))
 }
 
 // foreignDSUnknown reports whether the zone has another signer whose DS record cannot be derived from the foreign
 // records.
-func foreignDSUnknown(s *policy.Signing) bool {
+func foreignDSUnknown(s *zonesign.Signing) bool {
 	return isMultiSigner(s) && !slices.ContainsFunc(s.Foreign, needsDS)
 }
 
 // Identify returns the key tag and algorithm of a foreign record.
-func Identify(r policy.ForeignRecord) (uint16, policy.Algorithm) {
+func Identify(r zonesign.ForeignRecord) (uint16, zonesign.Algorithm) {
 	if r.Type == dnszone.TypeCDS {
-		return binary.BigEndian.Uint16(r.Data), policy.Algorithm(r.Data[dsAlgorithmAt])
+		return binary.BigEndian.Uint16(r.Data), zonesign.Algorithm(r.Data[dsAlgorithmAt])
 	}
 	return dnskey.Tag(r.Data), AlgorithmOf(r.Data)
 }
 
 // sameKey reports whether two DNSKEY, CDNSKEY or CDS records refer to the same key.
-func sameKey(zone dnszone.Name, a, b policy.ForeignRecord) bool {
+func sameKey(zone dnszone.Name, a, b zonesign.ForeignRecord) bool {
 	switch {
 	case (a.Type == dnszone.TypeCDS) == (b.Type == dnszone.TypeCDS):
 		return bytes.Equal(a.Data, b.Data)
@@ -57,29 +57,29 @@ func sameKey(zone dnszone.Name, a, b policy.ForeignRecord) bool {
 }
 
 // matchesForeign returns a function that reports whether a DS record belongs to one of the selected foreign records.
-func matchesForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func(ds []byte) bool {
+func matchesForeign(s *zonesign.Signing, selected func(zonesign.ForeignRecord) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
-		return slices.ContainsFunc(s.Foreign, func(r policy.ForeignRecord) bool {
-			return selected(r) && sameKey(s.Zone, r, policy.ForeignRecord{Type: dnszone.TypeCDS, Data: ds})
+		return slices.ContainsFunc(s.Foreign, func(r zonesign.ForeignRecord) bool {
+			return selected(r) && sameKey(s.Zone, r, zonesign.ForeignRecord{Type: dnszone.TypeCDS, Data: ds})
 		})
 	}
 }
 
-func isRemoved(r policy.ForeignRecord) bool { return !isKept(r) }
+func isRemoved(r zonesign.ForeignRecord) bool { return !isKept(r) }
 
 // isOwnKey reports whether a record refers to one of the zone's own keys.
-func isOwnKey(s *policy.Signing, r policy.ForeignRecord) bool {
-	return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool {
-		return sameKey(s.Zone, r, policy.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: k.DNSKEY})
+func isOwnKey(s *zonesign.Signing, r zonesign.ForeignRecord) bool {
+	return slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool {
+		return sameKey(s.Zone, r, zonesign.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: k.DNSKEY})
 	})
 }
 
 // existingKeys returns the DNSKEY records in the zone's own data, as imported or transferred.
-func existingKeys(z *dnszone.Zone) (list []policy.ForeignRecord) {
+func existingKeys(z *dnszone.Zone) (list []zonesign.ForeignRecord) {
 	if set := z.Owner(z.Name).Find(dnszone.TypeDNSKEY); set != nil {
 		for _, data := range set.Data {
 			if len(data) > headerSize {
-				list = append(list, policy.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: data})
+				list = append(list, zonesign.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: data})
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func existingKeys(z *dnszone.Zone) (list []policy.ForeignRecord) {
 }
 
 // checkRecords rejects malformed foreign records, such as those that were cut short when they were copied.
-func checkRecords(records []policy.ForeignRecord) error {
+func checkRecords(records []zonesign.ForeignRecord) error {
 	for _, r := range records {
 		size := len(r.Data) - headerSize
 		if size <= 0 || size > maxForeignSize || !slices.Contains([]uint16{dnszone.TypeDNSKEY, dnszone.TypeCDNSKEY, dnszone.TypeCDS}, r.Type) {
@@ -106,14 +106,14 @@ func checkRecords(records []policy.ForeignRecord) error {
 }
 
 // AddForeign publishes another signer's records. It skips those of the zone's own keys, which that signer also serves.
-func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now LogPosition) (*policy.Signing, error) {
+func AddForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, now LogPosition) (*zonesign.Signing, error) {
 	if err := checkRecords(records); err != nil {
 		return nil, err
 	}
 	s := clone(was)
 	for _, r := range records {
 		tag, algorithm := Identify(r)
-		i := slices.IndexFunc(s.Foreign, func(o policy.ForeignRecord) bool { return o.Type == r.Type && bytes.Equal(o.Data, r.Data) })
+		i := slices.IndexFunc(s.Foreign, func(o zonesign.ForeignRecord) bool { return o.Type == r.Type && bytes.Equal(o.Data, r.Data) })
 		switch {
 		case isOwnKey(s, r), i >= 0 && isKept(s.Foreign[i]):
 			continue
@@ -127,7 +127,7 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now LogPosi
 		case len(s.Foreign) == MaxForeign:
 			return nil, apierr.Errorf(apierr.Invalid, "a zone can have at most %d foreign records (DNSKEY, CDNSKEY or CDS records of other providers that sign it); remove unused ones first", MaxForeign)
 		default:
-			s.Foreign = append(s.Foreign, policy.ForeignRecord{Type: r.Type, Data: r.Data})
+			s.Foreign = append(s.Foreign, zonesign.ForeignRecord{Type: r.Type, Data: r.Data})
 		}
 		markChanged(s, now)
 	}
@@ -137,7 +137,7 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now LogPosi
 // RemoveForeign withdraws another signer's keys from the CDS records. They stay in the DNSKEY set until the parent has
 // dropped their DS records, and at least for cached, the nanoseconds for which resolvers may cache that signer's
 // answers.
-func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached int64, now LogPosition) (*policy.Signing, error) {
+func RemoveForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, cached int64, now LogPosition) (*zonesign.Signing, error) {
 	if err := checkRecords(records); err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 
 // WithdrawnTags returns the tags of all foreign keys that would be pending removal after RemoveForeign. It returns nil if
 // that call would fail or change nothing. was may be nil.
-func WithdrawnTags(was *policy.Signing, records []policy.ForeignRecord) (tags []uint16) {
+func WithdrawnTags(was *zonesign.Signing, records []zonesign.ForeignRecord) (tags []uint16) {
 	if was == nil {
 		return nil
 	}
@@ -182,11 +182,11 @@ func WithdrawnTags(was *policy.Signing, records []policy.ForeignRecord) (tags []
 }
 
 // dropForeign deletes the removed foreign records that no resolver needs any longer.
-func dropForeign(s *policy.Signing, now LogPosition) {
+func dropForeign(s *zonesign.Signing, now LogPosition) {
 	if !parentKnown(s) || anyDS(s, matchesForeign(s, isRemoved)) || now.Clock < max(s.Parent.Settles, s.Delegation.Settles) {
 		return
 	}
-	expired := func(r policy.ForeignRecord) bool { return isRemoved(r) && now.Clock >= r.DropAt }
+	expired := func(r zonesign.ForeignRecord) bool { return isRemoved(r) && now.Clock >= r.DropAt }
 	if slices.ContainsFunc(s.Foreign, expired) {
 		s.Foreign = slices.DeleteFunc(s.Foreign, expired)
 		markChanged(s, now)
@@ -195,7 +195,7 @@ func dropForeign(s *policy.Signing, now LogPosition) {
 
 // FollowPrimary mirrors changes to the keys of a secondary zone's primary, for as long as that is a signer too.
 // A key that cannot be mirrored never stops a transfer. Warnings reports it.
-func FollowPrimary(s *policy.Signing, was, is *dnszone.Zone, now LogPosition) *policy.Signing {
+func FollowPrimary(s *zonesign.Signing, was, is *dnszone.Zone, now LogPosition) *zonesign.Signing {
 	if !isMultiSigner(s) && !s.Standby {
 		return s
 	}
@@ -204,36 +204,36 @@ func FollowPrimary(s *policy.Signing, was, is *dnszone.Zone, now LogPosition) *p
 		s = next
 	}
 	for _, r := range gone {
-		if next, err := RemoveForeign(s, []policy.ForeignRecord{r}, 0, now); err == nil {
+		if next, err := RemoveForeign(s, []zonesign.ForeignRecord{r}, 0, now); err == nil {
 			s = next
 		}
 	}
 	if s.Standby && len(gone) > 0 && !HasSharedKeys(s, is) { // the primary has dropped our keys again
 		s = clone(s)
-		s.Steps = []policy.SigningStep{stepShare, stepAddDS, stepSign}
+		s.Steps = []zonesign.Step{stepShare, stepAddDS, stepSign}
 		restartWait(s, now)
 	}
 	return s
 }
 
 // keysOnlyIn returns the DNSKEY records that z has and other lacks.
-func keysOnlyIn(z, other *dnszone.Zone) []policy.ForeignRecord {
-	return slices.DeleteFunc(existingKeys(z), func(r policy.ForeignRecord) bool { return hasKey(existingKeys(other), r.Data) })
+func keysOnlyIn(z, other *dnszone.Zone) []zonesign.ForeignRecord {
+	return slices.DeleteFunc(existingKeys(z), func(r zonesign.ForeignRecord) bool { return hasKey(existingKeys(other), r.Data) })
 }
 
 // hasKey reports whether any of the records has key as its data.
-func hasKey(records []policy.ForeignRecord, key []byte) bool {
-	return slices.ContainsFunc(records, func(r policy.ForeignRecord) bool { return bytes.Equal(r.Data, key) })
+func hasKey(records []zonesign.ForeignRecord, key []byte) bool {
+	return slices.ContainsFunc(records, func(r zonesign.ForeignRecord) bool { return bytes.Equal(r.Data, key) })
 }
 
 // KeysToShare returns the keys that other signers must publish before the current step can end.
-func KeysToShare(s *policy.Signing) (keys [][]byte) {
+func KeysToShare(s *zonesign.Signing) (keys [][]byte) {
 	replacesZSK := Step(s) == stepPublish && slices.Contains(s.Steps, stepSwitchSignatures)
 	if !(s.Standby && s.Leaving == "" || replacesZSK && isMultiSigner(s)) {
 		return nil
 	}
 	for _, k := range s.Keys {
-		if !k.Retiring && k.Role != policy.KeyKSK {
+		if !k.Retiring && k.Role != zonesign.KeyKSK {
 			keys = append(keys, k.DNSKEY)
 		}
 	}
@@ -241,7 +241,7 @@ func KeysToShare(s *policy.Signing) (keys [][]byte) {
 }
 
 // HasSharedKeys reports whether a zone, as its primary sends it, has the keys of KeysToShare or is not signed.
-func HasSharedKeys(s *policy.Signing, z *dnszone.Zone) bool {
+func HasSharedKeys(s *zonesign.Signing, z *dnszone.Zone) bool {
 	theirs := existingKeys(z)
 	return len(theirs) == 0 || !slices.ContainsFunc(KeysToShare(s), func(key []byte) bool { return !hasKey(theirs, key) })
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // The parent is asked often after a change, and less often as time passes.
@@ -15,7 +15,7 @@ const (
 )
 
 // NextCheck returns when the leader should check a zone again, if it last did so at clock.
-func NextCheck(s *policy.Signing, clock int64) int64 {
+func NextCheck(s *zonesign.Signing, clock int64) int64 {
 	limit := maxIntervalWaiting
 	if StateOf(s) == Secure && !slices.ContainsFunc(s.Foreign, isRemoved) {
 		limit = maxIntervalSecure

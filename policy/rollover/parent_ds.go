@@ -9,9 +9,9 @@ import (
 	"hash"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // The layout of DS and DNSKEY records (RFC 4034 sections 2.1 and 5.1).
@@ -39,15 +39,15 @@ func refersTo(zone dnszone.Name, ds, key []byte) bool {
 }
 
 // mergeParentView merges fresh answers into the view of the parent. A server that fails keeps its last good answer.
-func mergeParentView(s *policy.Signing, fresh policy.ParentView, clock int64) policy.ParentView {
+func mergeParentView(s *zonesign.Signing, fresh zonesign.ParentView, clock int64) zonesign.ParentView {
 	old := s.Parent
-	view := policy.ParentView{Zone: fresh.Zone, Problem: fresh.Problem, Since: old.Since, Settles: old.Settles}
+	view := zonesign.ParentView{Zone: fresh.Zone, Problem: fresh.Problem, Since: old.Since, Settles: old.Settles}
 	if fresh.Problem != "" {
 		view.Zone, view.Servers = old.Zone, old.Servers
 	}
 	for _, a := range fresh.Servers {
 		a.DS = slices.DeleteFunc(slices.Clone(a.DS), func(ds []byte) bool { return len(ds) < headerSize })
-		if i := slices.IndexFunc(old.Servers, func(o policy.ParentAnswer) bool { return o.Server == a.Server }); i >= 0 && a.Error != "" {
+		if i := slices.IndexFunc(old.Servers, func(o zonesign.ParentAnswer) bool { return o.Server == a.Server }); i >= 0 && a.Error != "" {
 			a.DS, a.TTL = old.Servers[i].DS, old.Servers[i].TTL
 		}
 		view.Servers = append(view.Servers, a)
@@ -65,7 +65,7 @@ func mergeParentView(s *policy.Signing, fresh policy.ParentView, clock int64) po
 }
 
 // distinctAnswers returns the different answers that a resolver can get from the parent.
-func distinctAnswers(view policy.ParentView) (list []string) {
+func distinctAnswers(view zonesign.ParentView) (list []string) {
 	for _, a := range view.Servers {
 		list = append(list, fmt.Sprintf("%x %d", a.DS, a.TTL))
 	}
@@ -74,7 +74,7 @@ func distinctAnswers(view policy.ParentView) (list []string) {
 }
 
 // parentCacheExpiry returns the time from which no resolver depends on the parent's earlier DS records.
-func parentCacheExpiry(s *policy.Signing) int64 {
+func parentCacheExpiry(s *zonesign.Signing) int64 {
 	if s.Leaving == stepRemoveDS && s.Parent.Settles != 0 { // resolvers trust a validated DNSKEY set for its own TTL
 		return KeysExpire(s, s.Parent.Settles)
 	}
@@ -82,31 +82,31 @@ func parentCacheExpiry(s *policy.Signing) int64 {
 }
 
 // parentKnown reports whether every server of the parent answered the last check.
-func parentKnown(s *policy.Signing) bool {
-	failed := func(a policy.ParentAnswer) bool { return a.Error != "" }
+func parentKnown(s *zonesign.Signing) bool {
+	failed := func(a zonesign.ParentAnswer) bool { return a.Error != "" }
 	return s.Parent.Since != 0 && s.Parent.Problem == "" && !slices.ContainsFunc(s.Parent.Servers, failed)
 }
 
 // anyDS reports whether any server of the parent has a matching DS record.
-func anyDS(s *policy.Signing, match func(ds []byte) bool) bool {
-	return slices.ContainsFunc(s.Parent.Servers, func(a policy.ParentAnswer) bool { return slices.ContainsFunc(a.DS, match) })
+func anyDS(s *zonesign.Signing, match func(ds []byte) bool) bool {
+	return slices.ContainsFunc(s.Parent.Servers, func(a zonesign.ParentAnswer) bool { return slices.ContainsFunc(a.DS, match) })
 }
 
 // matchesKeys returns a function that reports whether a DS record belongs to one of the selected keys.
-func matchesKeys(s *policy.Signing, selected func(policy.ZoneKey) bool) func(ds []byte) bool {
+func matchesKeys(s *zonesign.Signing, selected func(zonesign.Key) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
-		return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return selected(k) && refersTo(s.Zone, ds, k.DNSKEY) })
+		return slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return selected(k) && refersTo(s.Zone, ds, k.DNSKEY) })
 	}
 }
 
 // anyParentHas reports whether any server of the parent has a DS record for one of the selected keys.
-func anyParentHas(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
+func anyParentHas(s *zonesign.Signing, selected func(zonesign.Key) bool) bool {
 	return anyDS(s, matchesKeys(s, selected))
 }
 
 // allParentsHave reports whether each server of the parent has a DS record for one of the selected keys.
-func allParentsHave(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
-	lacks := func(a policy.ParentAnswer) bool {
+func allParentsHave(s *zonesign.Signing, selected func(zonesign.Key) bool) bool {
+	lacks := func(a zonesign.ParentAnswer) bool {
 		return !slices.ContainsFunc(usableDS(a.DS), matchesKeys(s, selected))
 	}
 	return len(s.Parent.Servers) > 0 && !slices.ContainsFunc(s.Parent.Servers, lacks)
@@ -123,36 +123,36 @@ func usableDS(set [][]byte) [][]byte {
 }
 
 // hasDS reports whether any server of the parent has any DS record for the zone.
-func hasDS(s *policy.Signing) bool { return anyDS(s, func([]byte) bool { return true }) }
+func hasDS(s *zonesign.Signing) bool { return anyDS(s, func([]byte) bool { return true }) }
 
 // parentless reports whether the policy declares that the zone has no parent, and no DS record contradicts that.
-func parentless(s *policy.Signing) bool { return s.Policy.ParentOrDefault().None && !hasDS(s) }
+func parentless(s *zonesign.Signing) bool { return s.Policy.ParentOrDefault().None && !hasDS(s) }
 
 // dsGone reports whether every server of the parent is known to have no DS record.
-func dsGone(s *policy.Signing) bool { return parentKnown(s) && !hasDS(s) }
+func dsGone(s *zonesign.Signing) bool { return parentKnown(s) && !hasDS(s) }
 
 // dsAdded reports whether the parent is known to have the DS record of a current key, or the zone needs none.
-func dsAdded(s *policy.Signing) bool {
+func dsAdded(s *zonesign.Signing) bool {
 	return parentKnown(s) && (allParentsHave(s, isCurrentAnchor) || parentless(s) || s.Standby && !hasDS(s))
 }
 
 // dsSwitched reports whether the parent has the new DS record and no old one. It also waits for unknown DS records of a
 // retiring algorithm, because strict validators want signatures for those.
-func dsSwitched(s *policy.Signing) bool {
+func dsSwitched(s *zonesign.Signing) bool {
 	obsolete := func(ds []byte) bool {
-		algorithm := policy.Algorithm(ds[dsAlgorithmAt])
+		algorithm := zonesign.Algorithm(ds[dsAlgorithmAt])
 		return algorithm != Algorithm(s) && slices.Contains(algorithms(s.Keys), algorithm)
 	}
 	return dsAdded(s) && !anyParentHas(s, isRetiring) && !anyDS(s, obsolete)
 }
 
 // mayHaveDS reports whether a DS record for the zone's own keys may have reached the parent at any time.
-func mayHaveDS(s *policy.Signing) bool {
+func mayHaveDS(s *zonesign.Signing) bool {
 	return s.Imported || s.Trusted || slices.ContainsFunc(s.Keys, isOffered)
 }
 
 // wantedDS returns the DS records that the parent should have, and the DNSKEY RDATA of those whose key is known.
-func wantedDS(s *policy.Signing) (ds, keys [][]byte) {
+func wantedDS(s *zonesign.Signing) (ds, keys [][]byte) {
 	for _, k := range s.Keys {
 		if k.Offered {
 			keys = append(keys, k.DNSKEY)
@@ -180,7 +180,7 @@ func wantedDS(s *policy.Signing) (ds, keys [][]byte) {
 
 // cdsRecords returns the CDS and CDNSKEY records to serve. A parent replaces its DS records with them, so they are
 // complete or absent.
-func cdsRecords(s *policy.Signing) (cds, cdnskey [][]byte) {
+func cdsRecords(s *zonesign.Signing) (cds, cdnskey [][]byte) {
 	switch {
 	case s.Leaving == stepRemoveDS && !isMultiSigner(s) && mayHaveDS(s): // RFC 8078 section 4
 		return [][]byte{{0, 0, 0, 0, 0}}, [][]byte{{0, 0, 3, 0, 0}}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // ServedKeys is what one nameserver shows of a zone's keys. Each list holds DNSKEY RDATA.
@@ -18,7 +18,7 @@ type ServedKeys struct {
 }
 
 // KnownKeys returns the DNSKEY RDATA of a zone's own and foreign keys, published or not.
-func KnownKeys(s *policy.Signing) (keys [][]byte) {
+func KnownKeys(s *zonesign.Signing) (keys [][]byte) {
 	for _, k := range s.Keys {
 		keys = append(keys, k.DNSKEY)
 	}
@@ -32,7 +32,7 @@ func KnownKeys(s *policy.Signing) (keys [][]byte) {
 
 // Faults returns, for each of the delegated servers, why its answers would fail validation after the current step, or
 // "". The text follows the server's name. Meridian's own servers pass once they answer with the current step.
-func Faults(s *policy.Signing, servers []ServedKeys) []string {
+func Faults(s *zonesign.Signing, servers []ServedKeys) []string {
 	faults := make([]string, len(servers))
 	if s.Leaving != "" || Step(s) != "" && !stepNeedsDelegation(s) {
 		return faults
@@ -55,7 +55,7 @@ func Faults(s *policy.Signing, servers []ServedKeys) []string {
 }
 
 // afterStep returns the Signing that follows the current step, with its DS records given out.
-func afterStep(s *policy.Signing) *policy.Signing {
+func afterStep(s *zonesign.Signing) *zonesign.Signing {
 	next := clone(s)
 	next.Delegation.Withheld = false
 	if Step(s) != "" {
@@ -66,7 +66,7 @@ func afterStep(s *policy.Signing) *policy.Signing {
 
 // fault tests a server against the three ways in which resolvers mix it with s: the parent's DS records with its keys,
 // Meridian's keys with its signatures, and its keys with Meridian's signatures, which are made by signers.
-func (v ServedKeys) fault(s *policy.Signing, signers [][]byte) string {
+func (v ServedKeys) fault(s *zonesign.Signing, signers [][]byte) string {
 	switch {
 	case len(v.Published) == 0:
 		return "answers unsigned"
@@ -100,7 +100,7 @@ func (v ServedKeys) fault(s *policy.Signing, signers [][]byte) string {
 }
 
 // expectedDS returns the DS records that the parent will have if the operator follows the status.
-func expectedDS(s *policy.Signing) [][]byte {
+func expectedDS(s *zonesign.Signing) [][]byte {
 	set, _ := wantedDS(s)
 	if foreignDSUnknown(s) { // the other signer's records stay
 		for _, a := range s.Parent.Servers {

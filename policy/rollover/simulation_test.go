@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // keySet has one bit for each key that a simulation has generated.
@@ -36,10 +36,10 @@ type simulation struct {
 	zone      *dnszone.Zone
 	generated [][]byte
 
-	signing, lagging *policy.Signing
+	signing, lagging *zonesign.Signing
 	zoneTTL          uint32
 	lingering        int64
-	parents          [2]policy.ParentAnswer
+	parents          [2]zonesign.ParentAnswer
 
 	ds, signatures cache[keySet]
 	keys           cache[keyAnswer]
@@ -50,7 +50,7 @@ func newSimulation(t *testing.T, seed uint64) *simulation {
 		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: LogPosition{1, 1}, zone: dnszone.New(dnszone.MustName("example.com")),
 		ds: cache[keySet]{}, signatures: cache[keySet]{}, keys: cache[keyAnswer]{},
 	}
-	sim.zoneTTL, sim.parents = sim.ttl(), [2]policy.ParentAnswer{{Server: "a", TTL: sim.ttl()}, {Server: "b", TTL: sim.ttl()}}
+	sim.zoneTTL, sim.parents = sim.ttl(), [2]zonesign.ParentAnswer{{Server: "a", TTL: sim.ttl()}, {Server: "b", TTL: sim.ttl()}}
 	sim.mustSet(nil, sim.zone.Set(sim.zone.Name, dnszone.RRset{Type: dnszone.TypeSOA, TTL: 5, Data: [][]byte{make([]byte, 22)}}))
 	return sim
 }
@@ -64,7 +64,7 @@ func (sim *simulation) GenerateKey(algorithm uint8, flags uint16) (_, record []b
 func (sim *simulation) Seal(_ string, value []byte) ([]byte, error) { return value, nil }
 
 // mustSet stores the next Signing, or fails the test on an error.
-func (sim *simulation) mustSet(s *policy.Signing, err error) {
+func (sim *simulation) mustSet(s *zonesign.Signing, err error) {
 	sim.Helper()
 	if err != nil {
 		sim.Fatal(err)
@@ -79,7 +79,7 @@ func (sim *simulation) oneIn(n int) bool { return sim.random.IntN(n) == 0 }
 
 func pick[T any](sim *simulation, choices ...T) T { return choices[sim.random.IntN(len(choices))] }
 
-func (sim *simulation) sign(p policy.SigningPolicy) {
+func (sim *simulation) sign(p zonesign.Policy) {
 	order, _ := FirstKeys(sim.zone, p)
 	keys, _ := order.Generate(sim)
 	sim.mustSet(Start(sim.zone, false, p, keys, sim.now))
@@ -105,16 +105,16 @@ func (sim *simulation) keysWhere(is func(record []byte) bool) (set keySet) {
 }
 
 // answer lets resolvers cache the answers of a nameserver that has s.
-func (sim *simulation) answer(s *policy.Signing) {
+func (sim *simulation) answer(s *zonesign.Signing) {
 	if s == nil {
-		s = &policy.Signing{KeyTTL: sim.zoneTTL}
+		s = &zonesign.Signing{KeyTTL: sim.zoneTTL}
 	}
-	those := func(is func(policy.ZoneKey) bool) keySet {
+	those := func(is func(zonesign.Key) bool) keySet {
 		return sim.keysWhere(func(record []byte) bool { i := keyIndex(s.Keys, record); return i >= 0 && is(s.Keys[i]) })
 	}
-	published, signers := those(func(k policy.ZoneKey) bool { return k.Published }), those(func(k policy.ZoneKey) bool { return k.SignsKeys })
+	published, signers := those(func(k zonesign.Key) bool { return k.Published }), those(func(k zonesign.Key) bool { return k.SignsKeys })
 	sim.keys.add(keyAnswer{published, signers}, sim.now.Clock, s.KeyTTL)
-	sim.signatures.add(those(func(k policy.ZoneKey) bool { return k.SignsZone }), sim.now.Clock, sim.zoneTTL)
+	sim.signatures.add(those(func(k zonesign.Key) bool { return k.SignsZone }), sim.now.Clock, sim.zoneTTL)
 }
 
 // tick simulates one second, in which servers may catch up and the leader checks the zone.
@@ -145,10 +145,10 @@ func (sim *simulation) leaderCheck(failures int) {
 	if s == nil {
 		return
 	}
-	view := &policy.ParentView{Servers: slices.Clone(sim.parents[:])}
+	view := &zonesign.ParentView{Servers: slices.Clone(sim.parents[:])}
 	for range failures {
 		i := sim.random.IntN(len(sim.parents))
-		view.Servers[i] = policy.ParentAnswer{Server: sim.parents[i].Server, Error: "no response"}
+		view.Servers[i] = zonesign.ParentAnswer{Server: sim.parents[i].Server, Error: "no response"}
 	}
 	served := sim.lagging != nil && sim.lagging.Changed == s.Changed
 	sim.mustSet(Advance(s, Findings{Changed: s.Changed, Served: served, LargestTTL: sim.zoneTTL, Parent: view}, sim.lingering, sim.now), nil)
@@ -166,7 +166,7 @@ func (sim *simulation) noteCachedTTL(ttl uint32) {
 
 // validate tries every mix of cached answers, as strictly as RFC 4035 section 2.2 allows.
 func (sim *simulation) validate() {
-	for _, algorithm := range []policy.Algorithm{8, 13, 15} {
+	for _, algorithm := range []zonesign.Algorithm{8, 13, 15} {
 		family := sim.keysWhere(func(record []byte) bool { return AlgorithmOf(record) == algorithm })
 		for ds := range sim.ds {
 			for keys := range sim.keys {
@@ -185,7 +185,7 @@ func (sim *simulation) validate() {
 
 // randomOperation does something that an operator might do at any moment.
 func (sim *simulation) randomOperation() {
-	p := policy.SigningPolicy{KeyTTL: units.Seconds(sim.ttl()), Margin: 1, Keys: pick(sim, "", "", policy.KeysSplit, policy.KeysSplit, policy.KeysCombined)}
+	p := zonesign.Policy{KeyTTL: units.Seconds(sim.ttl()), Margin: 1, Keys: pick(sim, "", "", zonesign.KeysSplit, zonesign.KeysSplit, zonesign.KeysCombined)}
 	switch s := sim.signing; {
 	case s == nil:
 		sim.sign(p)
@@ -202,7 +202,7 @@ func (sim *simulation) randomOperation() {
 		sim.parents[sim.random.IntN(2)].TTL = sim.ttl()
 		sim.leaderCheck(0)
 	default: // many of these are rejected
-		_ = sim.roll(pick(sim, Request{}, Request{Role: policy.KeyKSK}, Request{Role: policy.KeyZSK}, Request{Emergency: true}, Request{Algorithm: pick[policy.Algorithm](sim, 8, 13, 15)}))
+		_ = sim.roll(pick(sim, Request{}, Request{Role: zonesign.KeyKSK}, Request{Role: zonesign.KeyZSK}, Request{Emergency: true}, Request{Algorithm: pick[zonesign.Algorithm](sim, 8, 13, 15)}))
 	}
 }
 
@@ -217,7 +217,7 @@ func (sim *simulation) runUntil(states ...string) {
 }
 
 func TestNoMixOfCachedAnswersIsBogus(t *testing.T) {
-	seen := map[policy.SigningStep]bool{}
+	seen := map[zonesign.Step]bool{}
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim := newSimulation(t, seed)

@@ -9,13 +9,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const maxDefaultKeyTTL = 3600
 
 // Start begins signing a zone with the keys that FirstKeys specified. secondary is set if the zone comes from another
 // primary.
-func Start(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
+func Start(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
 	order, err := FirstKeys(z, p)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
@@ -24,8 +25,8 @@ func Start(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []polic
 }
 
 // Import signs a zone with the keys that signed it elsewhere.
-func Import(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
-	if len(keys) == 0 || len(keys) > MaxKeys || slices.ContainsFunc(keys, func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= headerSize }) {
+func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
+	if len(keys) == 0 || len(keys) > MaxKeys || slices.ContainsFunc(keys, func(k zonesign.Key) bool { return len(k.DNSKEY) <= headerSize }) {
 		return nil, apierr.Errorf(apierr.Invalid, "the import has no DNSSEC keys, too many, or an incomplete one; import between 1 and %d valid keys", MaxKeys)
 	}
 	keys = slices.Clone(keys)
@@ -44,8 +45,8 @@ func Import(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []poli
 }
 
 // newSigning returns a zone's first Signing. A secondary zone that arrives signed starts on standby.
-func newSigning(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
-	s := &policy.Signing{Zone: z.Name, Steps: []policy.SigningStep{stepSign}}
+func newSigning(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
+	s := &zonesign.Signing{Zone: z.Name, Steps: []zonesign.Step{stepSign}}
 	addKeys(s, keys, now)
 	s = Configure(s, z, p, now)
 	existing := existingKeys(z)
@@ -53,7 +54,7 @@ func newSigning(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []
 		s.FormerKeyTTL = z.Owner(z.Name).Find(dnszone.TypeDNSKEY).TTL
 	}
 	if secondary && len(existing) > 0 {
-		s.Standby, s.Steps = true, []policy.SigningStep{stepShare, stepAddDS, stepSign}
+		s.Standby, s.Steps = true, []zonesign.Step{stepShare, stepAddDS, stepSign}
 	}
 	beginStep(s, now)
 	return AddForeign(s, existing, now)
@@ -61,14 +62,14 @@ func newSigning(z *dnszone.Zone, secondary bool, p policy.SigningPolicy, keys []
 
 // Supersedes reports whether imported keys can replace a zone's own, because the parent trusts only them. That happens
 // when a zone that is moving in was first signed with new keys by mistake.
-func Supersedes(s *policy.Signing, keys []policy.ZoneKey) bool {
+func Supersedes(s *zonesign.Signing, keys []zonesign.Key) bool {
 	with := clone(s)
-	with.Keys = slices.DeleteFunc(slices.Clone(keys), func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= headerSize })
+	with.Keys = slices.DeleteFunc(slices.Clone(keys), func(k zonesign.Key) bool { return len(k.DNSKEY) <= headerSize })
 	return !s.Trusted && parentKnown(s) && allParentsHave(with, isAnchor)
 }
 
 // Repair replaces the private halves of a signed zone's keys. It never adds a key, so an old backup does no harm.
-func Repair(was *policy.Signing, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
+func Repair(was *zonesign.Signing, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
 	s, found := clone(was), false
 	var tags []uint16
 	for _, k := range keys {
@@ -85,9 +86,9 @@ func Repair(was *policy.Signing, keys []policy.ZoneKey, now LogPosition) (*polic
 }
 
 // Configure applies a signing policy. A different algorithm or key scheme makes a rollover [Due].
-func Configure(was *policy.Signing, z *dnszone.Zone, p policy.SigningPolicy, now LogPosition) *policy.Signing {
+func Configure(was *zonesign.Signing, z *dnszone.Zone, p zonesign.Policy, now LogPosition) *zonesign.Signing {
 	s := clone(was)
-	s.Policy, s.Denial, s.Validity = p, cmp.Or(p.Denial, policy.DenialNSEC), cmp.Or(p.Validity, policy.DefaultValidity)
+	s.Policy, s.Denial, s.Validity = p, cmp.Or(p.Denial, zonesign.DenialNSEC), cmp.Or(p.Validity, zonesign.DefaultValidity)
 	quarter := uint32(time.Duration(s.Validity) / 4 / time.Second)
 	s.KeyTTL = cmp.Or(uint32(p.KeyTTL), max(1, min(maxDefaultKeyTTL, z.SOA().TTL, quarter)))
 	if s.KeyTTL < was.KeyTTL {
@@ -99,7 +100,7 @@ func Configure(was *policy.Signing, z *dnszone.Zone, p policy.SigningPolicy, now
 
 // BeginUnsign begins unsigning a zone. If the zone has moved to another provider, its DS records stay, and so do its
 // signatures.
-func BeginUnsign(was *policy.Signing, moved bool, now LogPosition) *policy.Signing {
+func BeginUnsign(was *zonesign.Signing, moved bool, now LogPosition) *zonesign.Signing {
 	if moved && !was.Standby {
 		return setLeaving(was, stepHandOver, now)
 	}
@@ -107,15 +108,15 @@ func BeginUnsign(was *policy.Signing, moved bool, now LogPosition) *policy.Signi
 }
 
 // HandingOver reports whether a zone is being unsigned because it has moved to another provider.
-func HandingOver(s *policy.Signing) bool { return s.Leaving == stepHandOver }
+func HandingOver(s *zonesign.Signing) bool { return s.Leaving == stepHandOver }
 
 // CancelUnsign cancels [BeginUnsign], and resumes the step that it interrupted.
-func CancelUnsign(was *policy.Signing, now LogPosition) *policy.Signing {
+func CancelUnsign(was *zonesign.Signing, now LogPosition) *zonesign.Signing {
 	return setLeaving(was, "", now)
 }
 
 // setLeaving returns a copy of was with the given unsigning step, or with none if step is empty.
-func setLeaving(was *policy.Signing, step policy.SigningStep, now LogPosition) *policy.Signing {
+func setLeaving(was *zonesign.Signing, step zonesign.Step, now LogPosition) *zonesign.Signing {
 	s := clone(was)
 	if s.Leaving != step {
 		s.Leaving = step
@@ -125,7 +126,7 @@ func setLeaving(was *policy.Signing, step policy.SigningStep, now LogPosition) *
 }
 
 // Restored adapts a Signing from a backup to a cluster that never had it. The current step starts its wait again.
-func Restored(was *policy.Signing, now LogPosition) *policy.Signing {
+func Restored(was *zonesign.Signing, now LogPosition) *zonesign.Signing {
 	s := clone(was)
 	s.Parent.Since, s.Imported = 0, true
 	restartWait(s, now)
@@ -133,7 +134,7 @@ func Restored(was *policy.Signing, now LogPosition) *policy.Signing {
 }
 
 // CheckDelete rejects deleting a signed zone whose keys resolvers may still need.
-func CheckDelete(s *policy.Signing, clock int64) error {
+func CheckDelete(s *zonesign.Signing, clock int64) error {
 	var why string
 	switch {
 	case s.Leaving == stepHandOver && s.Wait.Over, !mayHaveDS(s):
@@ -157,7 +158,7 @@ func CheckDelete(s *policy.Signing, clock int64) error {
 }
 
 // CheckPolicy rejects a policy that would hide the parent's DS records from the safety checks.
-func CheckPolicy(s *policy.Signing, p policy.SigningPolicy) error {
+func CheckPolicy(s *zonesign.Signing, p zonesign.Policy) error {
 	if p.ParentOrDefault().None && hasDS(s) {
 		return apierr.Errorf(apierr.Unsafe, `the signing policy cannot declare that zone %s has no parent (the key "none" under "parent"): its parent has DS records for it`, s.Zone)
 	}

@@ -4,29 +4,29 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Request holds the options of a key rollover.
 type Request struct {
-	Role      policy.KeyRole   `json:"role,omitempty"`      // KeyKSK or KeyZSK; default all keys
-	Algorithm policy.Algorithm `json:"algorithm,omitempty"` // default the policy's
-	Emergency bool             `json:"emergency,omitempty"` // the KSK is lost, so it signs no new DNSKEY set
+	Role      zonesign.KeyRole   `json:"role,omitempty"`      // KeyKSK or KeyZSK; default all keys
+	Algorithm zonesign.Algorithm `json:"algorithm,omitempty"` // default the policy's
+	Emergency bool               `json:"emergency,omitempty"` // the KSK is lost, so it signs no new DNSKEY set
 }
 
 // NextKeys specifies the keys for a rollover, or returns why it cannot begin.
-func NextKeys(s *policy.Signing, r Request) (KeySpec, error) {
+func NextKeys(s *zonesign.Signing, r Request) (KeySpec, error) {
 	target := cmp.Or(s.Policy.Keys, keyScheme(s))
 	o := KeySpec{Algorithm: cmp.Or(r.Algorithm, s.Policy.Algorithm, Algorithm(s)), Roles: rolesOf(target)}
 	if r.Emergency { // a pending change of policy can wait
-		r.Role, o.Algorithm, target = cmp.Or(r.Role, policy.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), keyScheme(s)
+		r.Role, o.Algorithm, target = cmp.Or(r.Role, zonesign.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), keyScheme(s)
 	}
-	newAlgorithm := !slices.Equal(algorithms(s.Keys), []policy.Algorithm{o.Algorithm})
-	combined := keyScheme(s) == policy.KeysCombined
+	newAlgorithm := !slices.Equal(algorithms(s.Keys), []zonesign.Algorithm{o.Algorithm})
+	combined := keyScheme(s) == zonesign.KeysCombined
 	switch {
-	case r.Role != "" && r.Role != policy.KeyKSK && r.Role != policy.KeyZSK:
+	case r.Role != "" && r.Role != zonesign.KeyKSK && r.Role != zonesign.KeyZSK:
 		return o, apierr.Errorf(apierr.Invalid, "the role must be ksk or zsk, not %q; omit it to roll all keys", r.Role)
 	case r.Emergency && combined:
 		return o, apierr.Errorf(apierr.Unsafe, "zone %[1]s has a combined key (both KSK and ZSK), so a lost key cannot be replaced securely; the only option is to remove the DS record at the parent: run meridian zone unsign %[1]s, and sign the zone again once it is unsigned", s.Zone)
@@ -35,13 +35,13 @@ func NextKeys(s *policy.Signing, r Request) (KeySpec, error) {
 		return o, apierr.Errorf(apierr.Unsafe, "cannot start a rollover while zone %s is %s: it is waiting for %s", s.Zone, status.State, status.WaitText())
 	case newAlgorithm && len(s.Foreign) > 0:
 		return o, apierr.Errorf(apierr.Unsafe, "cannot change the algorithm of zone %s while it has foreign keys (those of another provider that signs it): all signers must use the same algorithm (RFC 4035 section 2.2)", s.Zone)
-	case combined && r.Role == policy.KeyZSK:
+	case combined && r.Role == zonesign.KeyZSK:
 		return o, apierr.Errorf(apierr.Invalid, "zone %s has one combined key and no ZSK to roll separately; start the rollover without naming a key role", s.Zone)
 	case combined || r.Role == "":
 	case newAlgorithm || target != keyScheme(s):
 		return o, apierr.Errorf(apierr.Invalid, "a change of algorithm or key scheme (combined or split keys) replaces all keys, so it cannot be done in an emergency rollover, or in a rollover of only the KSK or only the ZSK")
 	default:
-		o.Roles = []policy.KeyRole{r.Role}
+		o.Roles = []zonesign.KeyRole{r.Role}
 	}
 	for _, key := range s.Apex()[0].Data {
 		o.taken = append(o.taken, dnskey.Tag(key))
@@ -50,43 +50,43 @@ func NextKeys(s *policy.Signing, r Request) (KeySpec, error) {
 }
 
 // Roll begins a rollover to the keys that NextKeys specified.
-func Roll(was *policy.Signing, r Request, keys []policy.ZoneKey, now LogPosition) (*policy.Signing, error) {
+func Roll(was *zonesign.Signing, r Request, keys []zonesign.Key, now LogPosition) (*zonesign.Signing, error) {
 	order, err := NextKeys(was, r)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
 	}
-	only := policy.KeyCombined // both roles
+	only := zonesign.KeyCombined // both roles
 	if len(keys) == 1 {
 		only = keys[0].Role
 	}
 	s := clone(was)
 	for i, k := range s.Keys {
-		s.Keys[i].Retiring = only == policy.KeyCombined || only == k.Role
+		s.Keys[i].Retiring = only == zonesign.KeyCombined || only == k.Role
 	}
 	addKeys(s, keys, now)
 	switch {
 	case len(algorithms(s.Keys)) > 1: // RFC 6781 section 4.1.4
-		s.Steps = []policy.SigningStep{stepAddSignatures, stepPublish, stepSwitchDS, stepUnpublish, stepRemove}
-	case only == policy.KeyZSK: // RFC 7583 section 3.2.1
-		s.Steps = []policy.SigningStep{stepPublish, stepSwitchSignatures, stepRemove}
+		s.Steps = []zonesign.Step{stepAddSignatures, stepPublish, stepSwitchDS, stepUnpublish, stepRemove}
+	case only == zonesign.KeyZSK: // RFC 7583 section 3.2.1
+		s.Steps = []zonesign.Step{stepPublish, stepSwitchSignatures, stepRemove}
 	case r.Emergency: // RFC 7583 section 3.3.2
-		s.Steps = []policy.SigningStep{stepAddDS, stepReplaceKSK, stepSwitchDS, stepRemove}
-	case only == policy.KeyKSK: // RFC 7583 section 3.3.1
-		s.Steps = []policy.SigningStep{stepPublish, stepSwitchDS, stepRemove}
+		s.Steps = []zonesign.Step{stepAddDS, stepReplaceKSK, stepSwitchDS, stepRemove}
+	case only == zonesign.KeyKSK: // RFC 7583 section 3.3.1
+		s.Steps = []zonesign.Step{stepPublish, stepSwitchDS, stepRemove}
 	default:
-		s.Steps = []policy.SigningStep{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove}
+		s.Steps = []zonesign.Step{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove}
 	}
 	beginStep(s, now)
 	return s, nil
 }
 
 // Outdated reports whether the policy asks for another algorithm or key scheme than the zone has.
-func Outdated(s *policy.Signing) bool {
+func Outdated(s *zonesign.Signing) bool {
 	return cmp.Or(s.Policy.Algorithm, Algorithm(s)) != Algorithm(s) || cmp.Or(s.Policy.Keys, keyScheme(s)) != keyScheme(s)
 }
 
 // RollsAt returns when a key's lifetime ends, or 0 if it has none.
-func RollsAt(s *policy.Signing, k policy.ZoneKey) int64 {
+func RollsAt(s *zonesign.Signing, k zonesign.Key) int64 {
 	lifetime := s.Policy.ZSKLifetime
 	if isAnchor(k) {
 		lifetime = s.Policy.KSKLifetime
@@ -99,7 +99,7 @@ func RollsAt(s *policy.Signing, k policy.ZoneKey) int64 {
 
 // Due returns the next rollover that the policy asks for, and its time. The time is 0 if there is none, or if it cannot
 // begin.
-func Due(s *policy.Signing) (r Request, at int64) {
+func Due(s *zonesign.Signing) (r Request, at int64) {
 	if Step(s) != "" {
 		return r, 0
 	}
@@ -112,7 +112,7 @@ func Due(s *policy.Signing) (r Request, at int64) {
 	if Outdated(s) {
 		at = max(s.Wait.Began, 1)
 	}
-	if Outdated(s) || r.Role == policy.KeyCombined {
+	if Outdated(s) || r.Role == zonesign.KeyCombined {
 		r.Role = ""
 	}
 	if _, err := NextKeys(s, r); err != nil {

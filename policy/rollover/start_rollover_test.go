@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // secureSimulation returns a simulation whose zone is secure under the policy.
-func secureSimulation(t *testing.T, p policy.SigningPolicy) *simulation {
+func secureSimulation(t *testing.T, p zonesign.Policy) *simulation {
 	sim := newSimulation(t, 1)
 	sim.sign(p)
 	sim.runUntil(Secure)
@@ -29,18 +29,18 @@ func (sim *simulation) checkRollRejected(r Request, want string) {
 
 func TestUnsafeRolloversAreRefused(t *testing.T) {
 	sim := newSimulation(t, 1)
-	sim.sign(policy.SigningPolicy{})
+	sim.sign(zonesign.Policy{})
 	sim.checkRollRejected(Request{}, "is signing")
 	sim.runUntil(Secure)
 	sim.checkRollRejected(Request{Emergency: true}, "only option is to remove the DS")
-	sim.checkRollRejected(Request{Role: policy.KeyZSK}, "no ZSK")
+	sim.checkRollRejected(Request{Role: zonesign.KeyZSK}, "no ZSK")
 	_ = sim.roll(Request{})
 	sim.checkRollRejected(Request{}, "is rolling")
-	secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit}).checkRollRejected(Request{Role: policy.KeyZSK, Algorithm: 15}, "replaces all keys")
+	secureSimulation(t, zonesign.Policy{Keys: zonesign.KeysSplit}).checkRollRejected(Request{Role: zonesign.KeyZSK, Algorithm: 15}, "replaces all keys")
 }
 
 func TestLostKSKSignsNoNewKeySet(t *testing.T) {
-	sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit})
+	sim := secureSimulation(t, zonesign.Policy{Keys: zonesign.KeysSplit})
 	const lost, zsk keySet = 1, 2
 	if err := sim.roll(Request{Emergency: true}); err != nil || len(Describe(sim.signing).DS) != 2 {
 		t.Fatalf("%v: %+v", err, Describe(sim.signing))
@@ -60,7 +60,7 @@ func TestLostKSKSignsNoNewKeySet(t *testing.T) {
 
 func TestKeysRollAtTheEndOfTheirLifetime(t *testing.T) {
 	const lifetime = 10 * time.Minute
-	sim := secureSimulation(t, policy.SigningPolicy{Keys: policy.KeysSplit, ZSKLifetime: units.Duration(lifetime)})
+	sim := secureSimulation(t, zonesign.Policy{Keys: zonesign.KeysSplit, ZSKLifetime: units.Duration(lifetime)})
 	sim.runUntil(Rolling)
 	keys := sim.signing.Keys
 	if age := time.Duration(sim.now.Clock - keys[1].Created); age != lifetime || keys[0].Retiring || !keys[1].Retiring {
@@ -69,18 +69,18 @@ func TestKeysRollAtTheEndOfTheirLifetime(t *testing.T) {
 }
 
 func TestCDSIsCompleteOrAbsent(t *testing.T) {
-	sim := secureSimulation(t, policy.SigningPolicy{})
+	sim := secureSimulation(t, zonesign.Policy{})
 	_, zsk, _ := sim.GenerateKey(13, dnskey.FlagsZSK)
 	_, ksk, _ := sim.GenerateKey(13, dnskey.FlagsKSK)
 	for _, c := range []struct {
-		add          policy.ForeignRecord
+		add          zonesign.ForeignRecord
 		cds, cdnskey int
 	}{
-		{policy.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: zsk}, 0, 0},
-		{policy.ForeignRecord{Type: dnszone.TypeCDS, Data: dnskey.DS(sim.zone.Name, ksk)}, 2, 0},
-		{policy.ForeignRecord{Type: dnszone.TypeCDNSKEY, Data: ksk}, 2, 2},
+		{zonesign.ForeignRecord{Type: dnszone.TypeDNSKEY, Data: zsk}, 0, 0},
+		{zonesign.ForeignRecord{Type: dnszone.TypeCDS, Data: dnskey.DS(sim.zone.Name, ksk)}, 2, 0},
+		{zonesign.ForeignRecord{Type: dnszone.TypeCDNSKEY, Data: ksk}, 2, 2},
 	} {
-		sim.mustSet(AddForeign(sim.signing, []policy.ForeignRecord{c.add}, sim.now))
+		sim.mustSet(AddForeign(sim.signing, []zonesign.ForeignRecord{c.add}, sim.now))
 		if s := sim.signing; len(s.CDS) != c.cds || len(s.CDNSKEY) != c.cdnskey {
 			t.Errorf("after type %d: %d CDS and %d CDNSKEY, want %d and %d", c.add.Type, len(s.CDS), len(s.CDNSKEY), c.cds, c.cdnskey)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // The DNSSEC states of a zone.
@@ -24,7 +25,7 @@ const (
 // Status is a Signing as an operator sees it.
 type Status struct {
 	State   string
-	Step    policy.SigningStep
+	Step    zonesign.Step
 	Waiting string   // completes "waiting for"
 	Until   int64    // when that ends; 0 if it depends on others
 	Action  string   // the operator's next task, if any
@@ -47,7 +48,7 @@ func (s Status) WaitText() string {
 func timeText(clock int64) string { return time.Unix(0, clock).UTC().Format("2006-01-02 15:04:05Z") }
 
 // StateOf returns the DNSSEC state of a zone. Its Signing may be nil.
-func StateOf(s *policy.Signing) string {
+func StateOf(s *zonesign.Signing) string {
 	switch {
 	case s == nil:
 		return Unsigned
@@ -66,13 +67,13 @@ func StateOf(s *policy.Signing) string {
 }
 
 // Describe returns the Status of a zone. Its Signing may be nil.
-func Describe(s *policy.Signing) Status {
+func Describe(s *zonesign.Signing) Status {
 	if s == nil {
 		return Status{State: Unsigned}
 	}
 	status := Status{State: StateOf(s), Step: Step(s), DSWithoutKey: isBogus(s), Overridable: waitsForDelegation(s)}
 	status.DS, _ = wantedDS(s)
-	awaited := func(k policy.ZoneKey) bool { return isCurrentAnchor(k) && k.Offered }
+	awaited := func(k zonesign.Key) bool { return isCurrentAnchor(k) && k.Offered }
 	status.KeyWithoutDS = len(status.DS) > 0 && slices.ContainsFunc(s.Keys, awaited) && !allParentsHave(s, awaited) && !parentless(s)
 	status.Waiting, status.Until = waitingFor(s)
 	status.Action = operatorAction(s, status)
@@ -80,18 +81,18 @@ func Describe(s *policy.Signing) Status {
 }
 
 // isBogus reports whether a server of the parent has DS records of which none matches a key in use.
-func isBogus(s *policy.Signing) bool {
+func isBogus(s *zonesign.Signing) bool {
 	if s.Leaving == stepHandOver || foreignDSUnknown(s) {
 		return false
 	}
-	ours := matchesKeys(s, func(k policy.ZoneKey) bool { return k.Published && k.SignsKeys || s.Standby && s.Imported })
-	return slices.ContainsFunc(s.Parent.Servers, func(a policy.ParentAnswer) bool {
+	ours := matchesKeys(s, func(k zonesign.Key) bool { return k.Published && k.SignsKeys || s.Standby && s.Imported })
+	return slices.ContainsFunc(s.Parent.Servers, func(a zonesign.ParentAnswer) bool {
 		return len(a.DS) > 0 && !slices.ContainsFunc(a.DS, ours) && !slices.ContainsFunc(a.DS, matchesForeign(s, isKept))
 	})
 }
 
 // waitingFor returns Status.Waiting and Status.Until.
-func waitingFor(s *policy.Signing) (what string, until int64) {
+func waitingFor(s *zonesign.Signing) (what string, until int64) {
 	step := steps[Step(s)]
 	needsParent := step.parentReady != nil && !step.parentReady(s) || Step(s) == "" && !allParentsHave(s, isCurrentAnchor) && !parentless(s)
 	switch {
@@ -120,7 +121,7 @@ func waitingFor(s *policy.Signing) (what string, until int64) {
 }
 
 // operatorAction returns Status.Action: the operator's next task, or "".
-func operatorAction(s *policy.Signing, status Status) string {
+func operatorAction(s *zonesign.Signing, status Status) string {
 	var text string
 	switch step := status.Step; {
 	case step == stepHandOver && s.Wait.Over:
@@ -158,8 +159,8 @@ func operatorAction(s *policy.Signing, status Status) string {
 }
 
 // AtParent reports whether every server of the parent has a key's DS record.
-func AtParent(s *policy.Signing, key policy.ZoneKey) bool {
-	return allParentsHave(s, func(k policy.ZoneKey) bool { return k.ID == key.ID })
+func AtParent(s *zonesign.Signing, key zonesign.Key) bool {
+	return allParentsHave(s, func(k zonesign.Key) bool { return k.ID == key.ID })
 }
 
 // Warnings returns the problems with a zone's signing, beyond Status.Action.

@@ -6,61 +6,61 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // The steps. Their names are stored in the state.
 const (
-	stepSign             policy.SigningStep = "sign"
-	stepShare            policy.SigningStep = "share-keys"
-	stepPublish          policy.SigningStep = "publish-keys"
-	stepAddSignatures    policy.SigningStep = "add-signatures"
-	stepSwitchSignatures policy.SigningStep = "switch-signatures"
-	stepAddDS            policy.SigningStep = "add-ds"
-	stepSwitchDS         policy.SigningStep = "switch-ds"
-	stepReplaceKSK       policy.SigningStep = "replace-ksk"
-	stepUnpublish        policy.SigningStep = "unpublish-keys"
-	stepRemove           policy.SigningStep = "remove-keys"
-	stepRemoveDS         policy.SigningStep = "remove-ds"
-	stepHandOver         policy.SigningStep = "hand-over"
+	stepSign             zonesign.Step = "sign"
+	stepShare            zonesign.Step = "share-keys"
+	stepPublish          zonesign.Step = "publish-keys"
+	stepAddSignatures    zonesign.Step = "add-signatures"
+	stepSwitchSignatures zonesign.Step = "switch-signatures"
+	stepAddDS            zonesign.Step = "add-ds"
+	stepSwitchDS         zonesign.Step = "switch-ds"
+	stepReplaceKSK       zonesign.Step = "replace-ksk"
+	stepUnpublish        zonesign.Step = "unpublish-keys"
+	stepRemove           zonesign.Step = "remove-keys"
+	stepRemoveDS         zonesign.Step = "remove-ds"
+	stepHandOver         zonesign.Step = "hand-over"
 )
 
 // stepSpec defines a step's effect on the keys, and the conditions that it waits for.
 type stepSpec struct {
-	change          func(*policy.ZoneKey)      // applied to each key when the step begins
-	waitsForZoneTTL bool                       // wait for the zone's largest TTL, not just that of its keys
-	parentReady     func(*policy.Signing) bool // whether the parent has done its part; nil if it has none
-	description     string                     // describes, for the status, what servers must answer with
+	change          func(*zonesign.Key)          // applied to each key when the step begins
+	waitsForZoneTTL bool                         // wait for the zone's largest TTL, not just that of its keys
+	parentReady     func(*zonesign.Signing) bool // whether the parent has done its part; nil if it has none
+	description     string                       // describes, for the status, what servers must answer with
 }
 
 // steps defines each step of signing a zone and rolling its keys.
-var steps = map[policy.SigningStep]stepSpec{
-	stepSign: {waitsForZoneTTL: true, description: "signatures", change: func(k *policy.ZoneKey) {
-		k.Published, k.SignsKeys, k.SignsZone = true, isAnchor(*k), k.Role != policy.KeyKSK
+var steps = map[zonesign.Step]stepSpec{
+	stepSign: {waitsForZoneTTL: true, description: "signatures", change: func(k *zonesign.Key) {
+		k.Published, k.SignsKeys, k.SignsZone = true, isAnchor(*k), k.Role != zonesign.KeyKSK
 	}},
 	stepShare: {waitsForZoneTTL: true, description: "Meridian's keys"},
-	stepPublish: {description: "the new keys", change: func(k *policy.ZoneKey) {
+	stepPublish: {description: "the new keys", change: func(k *zonesign.Key) {
 		k.Published, k.SignsKeys = true, isAnchor(*k)
 	}},
-	stepAddSignatures: {waitsForZoneTTL: true, description: "signatures of the new algorithm", change: func(k *policy.ZoneKey) {
-		k.SignsKeys, k.SignsZone = isAnchor(*k), k.Role != policy.KeyKSK
+	stepAddSignatures: {waitsForZoneTTL: true, description: "signatures of the new algorithm", change: func(k *zonesign.Key) {
+		k.SignsKeys, k.SignsZone = isAnchor(*k), k.Role != zonesign.KeyKSK
 	}},
-	stepSwitchSignatures: {waitsForZoneTTL: true, description: "the new key's signatures", change: func(k *policy.ZoneKey) {
-		k.SignsZone = !k.Retiring && k.Role != policy.KeyKSK
+	stepSwitchSignatures: {waitsForZoneTTL: true, description: "the new key's signatures", change: func(k *zonesign.Key) {
+		k.SignsZone = !k.Retiring && k.Role != zonesign.KeyKSK
 	}},
-	stepAddDS: {parentReady: dsAdded, description: "the current keys", change: func(k *policy.ZoneKey) {
+	stepAddDS: {parentReady: dsAdded, description: "the current keys", change: func(k *zonesign.Key) {
 		k.Offered = k.Offered || isCurrentAnchor(*k)
 		// unbound checks a DNSKEY answer with the keys it has cached. Only the ZSK is in both the old and the new set.
 		k.SignsKeys = k.SignsKeys || k.SignsZone
 	}},
-	stepSwitchDS: {parentReady: dsSwitched, description: "the new CDS records", change: func(k *policy.ZoneKey) {
+	stepSwitchDS: {parentReady: dsSwitched, description: "the new CDS records", change: func(k *zonesign.Key) {
 		k.Offered, k.SignsKeys = isCurrentAnchor(*k), k.SignsKeys && isAnchor(*k)
 	}},
-	stepReplaceKSK: {description: "the new KSK", change: func(k *policy.ZoneKey) {
+	stepReplaceKSK: {description: "the new KSK", change: func(k *zonesign.Key) {
 		stays := !k.Retiring || !isAnchor(*k) // an interrupted rollover removes its ZSK later
 		k.Published, k.SignsKeys = stays, stays
 	}},
-	stepUnpublish: {description: "the new keys alone", change: func(k *policy.ZoneKey) {
+	stepUnpublish: {description: "the new keys alone", change: func(k *zonesign.Key) {
 		k.Published = !k.Retiring
 	}},
 	stepRemove:   {description: "the new keys alone"},
@@ -76,17 +76,17 @@ type LogPosition struct {
 
 // Findings holds the leader's observations of a zone.
 type Findings struct {
-	Changed    uint64             `json:"changed,omitempty"`    // Signing.Changed at the time of the check
-	Served     bool               `json:"served,omitempty"`     // every server answers with that change
-	Behind     []string           `json:"behind,omitempty"`     // otherwise, those that do not
-	LargestTTL uint32             `json:"largestTTL,omitempty"` // in the zone, if Served or with Delegation
-	Parent     *policy.ParentView `json:"parent,omitempty"`     // nil unless the parent was just asked
+	Changed    uint64               `json:"changed,omitempty"`    // Signing.Changed at the time of the check
+	Served     bool                 `json:"served,omitempty"`     // every server answers with that change
+	Behind     []string             `json:"behind,omitempty"`     // otherwise, those that do not
+	LargestTTL uint32               `json:"largestTTL,omitempty"` // in the zone, if Served or with Delegation
+	Parent     *zonesign.ParentView `json:"parent,omitempty"`     // nil unless the parent was just asked
 	// Delegation holds the Servers, Problem and TTL of a check of the delegated servers. It is nil without one.
-	Delegation *policy.DelegationView `json:"delegation,omitempty"`
+	Delegation *zonesign.DelegationView `json:"delegation,omitempty"`
 }
 
 // Step returns the current step, or "" for a zone at rest.
-func Step(s *policy.Signing) policy.SigningStep {
+func Step(s *zonesign.Signing) zonesign.Step {
 	if s.Leaving == "" && len(s.Steps) > 0 {
 		return s.Steps[0]
 	}
@@ -95,7 +95,7 @@ func Step(s *policy.Signing) policy.SigningStep {
 
 // Advance records findings, and moves to the next step if that is safe. It returns nil when signing has ended.
 // lingering is the zone's entry in State.Lingering.
-func Advance(was *policy.Signing, f Findings, lingering int64, now LogPosition) *policy.Signing {
+func Advance(was *zonesign.Signing, f Findings, lingering int64, now LogPosition) *zonesign.Signing {
 	if f.Changed != was.Changed {
 		return was
 	}
@@ -132,7 +132,7 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now LogPosition) 
 }
 
 // nextStep ends the current step, and begins the one that follows.
-func nextStep(s *policy.Signing, now LogPosition) {
+func nextStep(s *zonesign.Signing, now LogPosition) {
 	if Step(s) == stepSign {
 		offerFirstDS(s)
 	}
@@ -141,11 +141,11 @@ func nextStep(s *policy.Signing, now LogPosition) {
 }
 
 // Propagating reports whether the current step is still waiting for all servers to answer with its records.
-func Propagating(s *policy.Signing) bool { return Step(s) != "" && s.Wait.Until == 0 }
+func Propagating(s *zonesign.Signing) bool { return Step(s) != "" && s.Wait.Until == 0 }
 
 // stepFinished reports whether no resolver can depend on the records from before the current step. asked is set if the
 // parent was just checked.
-func stepFinished(s *policy.Signing, asked bool, clock int64) bool {
+func stepFinished(s *zonesign.Signing, asked bool, clock int64) bool {
 	switch name := Step(s); {
 	case name == stepHandOver: // it ends when the zone is deleted
 		return false
@@ -160,7 +160,7 @@ func stepFinished(s *policy.Signing, asked bool, clock int64) bool {
 }
 
 // beginStep starts the first of s.Steps, if there is one.
-func beginStep(s *policy.Signing, now LogPosition) {
+func beginStep(s *zonesign.Signing, now LogPosition) {
 	switch Step(s) {
 	case stepRemove:
 		s.Keys = slices.DeleteFunc(s.Keys, isRetiring)
@@ -176,29 +176,29 @@ func beginStep(s *policy.Signing, now LogPosition) {
 }
 
 // restartWait makes the current step wait from the beginning.
-func restartWait(s *policy.Signing, now LogPosition) {
-	s.Wait = policy.SigningWait{Began: now.Clock}
+func restartWait(s *zonesign.Signing, now LogPosition) {
+	s.Wait = zonesign.Wait{Began: now.Clock}
 	markChanged(s, now)
 }
 
 // markChanged records that the served records have changed, and recomputes the CDS and CDNSKEY records.
-func markChanged(s *policy.Signing, now LogPosition) {
+func markChanged(s *zonesign.Signing, now LogPosition) {
 	s.Changed = now.Index
 	s.CDS, s.CDNSKEY = cdsRecords(s)
 }
 
 // offerFirstDS marks the keys whose DS records are offered to the parent first. Of several imported keys, those that
 // the parent already has are enough.
-func offerFirstDS(s *policy.Signing) {
+func offerFirstDS(s *zonesign.Signing) {
 	chosen := anyParentHas(s, isAnchor)
 	for i, k := range s.Keys {
-		same := func(other policy.ZoneKey) bool { return bytes.Equal(other.DNSKEY, k.DNSKEY) }
+		same := func(other zonesign.Key) bool { return bytes.Equal(other.DNSKEY, k.DNSKEY) }
 		s.Keys[i].Offered = isAnchor(k) && (!chosen || anyParentHas(s, same))
 	}
 }
 
 // cacheTime returns how long the answers from before the current step may stay cached once no server gives them.
-func cacheTime(s *policy.Signing, largestTTL uint32, lingering, clock int64) int64 {
+func cacheTime(s *zonesign.Signing, largestTTL uint32, lingering, clock int64) int64 {
 	wait := KeysExpire(s, clock) - clock
 	if steps[Step(s)].waitsForZoneTTL {
 		wait = max(wait, ttlNanos(largestTTL), lingering-s.Wait.Began)
@@ -210,7 +210,7 @@ func cacheTime(s *policy.Signing, largestTTL uint32, lingering, clock int64) int
 }
 
 // KeysExpire returns when the DNSKEY sets that were served up to clock have expired from caches.
-func KeysExpire(s *policy.Signing, clock int64) int64 {
+func KeysExpire(s *zonesign.Signing, clock int64) int64 {
 	return max(s.KeysLinger, clock+ttlNanos(max(s.KeyTTL, s.FormerKeyTTL)))
 }
 
@@ -218,7 +218,7 @@ func KeysExpire(s *policy.Signing, clock int64) int64 {
 const minMargin = 5 * time.Second
 
 // withMargin adds the policy's safety margin to a wait. The default is 10%, and at least minMargin.
-func withMargin(s *policy.Signing, wait int64) int64 {
+func withMargin(s *zonesign.Signing, wait int64) int64 {
 	return wait + cmp.Or(int64(s.Policy.Margin), max(wait/10, int64(minMargin)))
 }
 
@@ -226,7 +226,7 @@ func withMargin(s *policy.Signing, wait int64) int64 {
 func ttlNanos(ttl uint32) int64 { return int64(ttl) * int64(time.Second) }
 
 // clone returns a copy of s with its own Keys and Foreign slices. Everything else is shared.
-func clone(s *policy.Signing) *policy.Signing {
+func clone(s *zonesign.Signing) *zonesign.Signing {
 	c := *s
 	c.Keys, c.Foreign = slices.Clone(s.Keys), slices.Clone(s.Foreign)
 	return &c

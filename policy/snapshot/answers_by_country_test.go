@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // TestReachMatchesExplain compares each country's distribution in a Reach with the explanation for that country, with
@@ -32,7 +32,7 @@ func TestReachMatchesExplain(t *testing.T) {
 			if c.Country == "" || i > 40 {
 				continue
 			}
-			x, err := s.Explain(ExplainQuery{Name: dnszone.MustName("s1.example.com"), Type: dnszone.TypeA, Somebody: policy.LatencySubject{Country: c.Country}, Assume: assume})
+			x, err := s.Explain(ExplainQuery{Name: dnszone.MustName("s1.example.com"), Type: dnszone.TypeA, Somebody: feed.LatencySubject{Country: c.Country}, Assume: assume})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -51,7 +52,7 @@ func audiencesOf(c *client) (list []audience) {
 // A sampledNetwork holds what the beacons of one network measured.
 type sampledNetwork struct {
 	asn  uint32
-	rtts []policy.RTT
+	rtts []feed.RTT
 }
 
 // latenciesSum identifies everything in a state that newLatencies reads.
@@ -64,10 +65,10 @@ func latenciesSum(s *policy.State) uint64 {
 
 // newLatencies indexes a state's round-trip times. From feature.Beacons, it rolls those of beacons up into audiences.
 func newLatencies(s *policy.State, table *geo.Table) *latencies {
-	t := &latencies{sum: latenciesSum(s), bySubject: map[string][]policy.RTT{}, audiences: map[audience][]sampledNetwork{}, strict: s.Feature >= feature.Beacons}
+	t := &latencies{sum: latenciesSum(s), bySubject: map[string][]feed.RTT{}, audiences: map[audience][]sampledNetwork{}, strict: s.Feature >= feature.Beacons}
 	for subject, l := range s.Latencies.All {
 		network, err := netip.ParsePrefix(subject)
-		if !t.strict || err != nil || !slices.ContainsFunc(l.Regions, policy.RTT.FromBeacons) {
+		if !t.strict || err != nil || !slices.ContainsFunc(l.Regions, feed.RTT.FromBeacons) {
 			t.bySubject[subject] = l.Regions
 			continue
 		}
@@ -135,11 +136,11 @@ func (r *ranker) tally(c audience, rtt *latencies) *tally {
 		return t.(*tally)
 	}
 	t := &tally{audience: c, children: make([]childSamples, len(r.regions)), pairs: map[[2]uint8]contest{}}
-	fastest := make([][]policy.RTT, len(r.regions)) // by child and network; nil if no network measured the child
+	fastest := make([][]feed.RTT, len(r.regions)) // by child and network; nil if no network measured the child
 	for i, regions := range r.regions {
 		var all []float64
 		for j, n := range networks {
-			var best policy.RTT
+			var best feed.RTT
 			for _, m := range n.rtts {
 				if slices.Contains(regions, m.Region) && (best.Ms == 0 || m.Ms < best.Ms) {
 					best = m
@@ -149,7 +150,7 @@ func (r *ranker) tally(c audience, rtt *latencies) *tally {
 				continue
 			}
 			if fastest[i] == nil {
-				fastest[i] = make([]policy.RTT, len(networks))
+				fastest[i] = make([]feed.RTT, len(networks))
 			}
 			all, t.children[i].samples = append(all, best.Ms), t.children[i].samples+best.Samples
 			best.Ms = geo.Biased(best.Ms, r.candidates[i].Bias)
@@ -172,7 +173,7 @@ func (r *ranker) tally(c audience, rtt *latencies) *tally {
 }
 
 // compare holds a contest between two children, given each network's time to them. ok is false if too few took part.
-func compare(c audience, networks []sampledNetwork, challenger, incumbent []policy.RTT) (result contest, ok bool) {
+func compare(c audience, networks []sampledNetwork, challenger, incumbent []feed.RTT) (result contest, ok bool) {
 	type ballot struct{ gain, margin float64 } // margin is the gain beyond what is needed
 	var ballots []ballot
 	byAS := map[uint32][2][]float64{}

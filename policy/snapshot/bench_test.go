@@ -7,7 +7,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -15,7 +17,7 @@ import (
 func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *policy.State {
 	s := policy.NewState()
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA", "ap": "SIN"} {
-		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
+		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	address := netip.MustParseAddr("10.0.0.0")
@@ -126,7 +128,7 @@ func decisionCases(t testing.TB) map[string]decisionCase {
 		o, _ := state.Services.Get("s0.example.com")
 		change(&o.Spec)
 		state.Services.Set("s0.example.com", o)
-		state.Latencies.Set("91.10.0.0/16", policy.Latency{Subject: "91.10.0.0/16", Regions: []policy.RTT{{Region: "ap", Ms: 5}}})
+		state.Latencies.Set("91.10.0.0/16", feed.Latency{Subject: "91.10.0.0/16", Regions: []feed.RTT{{Region: "ap", Ms: 5}}})
 		s, err := Compile(nil, state, Local{Geo: embedded(t)})
 		if err != nil {
 			t.Fatal(err)

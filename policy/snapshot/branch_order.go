@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -209,7 +209,7 @@ func rank(costs []childCost) []uint8 {
 // latencies holds the measured round-trip times by subject (a prefix, AS number or country).
 type latencies struct {
 	sum       uint64 // see latenciesSum
-	bySubject map[string][]policy.RTT
+	bySubject map[string][]feed.RTT
 	// From feature.Beacons, strict is true, and the times from beacons are in audiences instead of bySubject.
 	strict    bool
 	audiences map[audience][]sampledNetwork
@@ -234,11 +234,11 @@ func (t *latencies) lowest(c *client, regions []string, l *childCost) {
 			return
 		}
 	}
-	if c.asn != 0 && try(policy.LatencySubject{ASN: c.asn}.String()) {
+	if c.asn != 0 && try(feed.LatencySubject{ASN: c.asn}.String()) {
 		return
 	}
 	if c.place.Country != "" {
-		try(policy.LatencySubject{Country: c.place.Country}.String())
+		try(feed.LatencySubject{Country: c.place.Country}.String())
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -129,7 +129,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 		if n.Kind == "latency" {
 			g.asns = append(g.asns, rtt.sampledASNs()...)
 			for subject := range rtt.bySubject {
-				s, _ := policy.ParseLatencySubject(subject)
+				s, _ := feed.ParseLatencySubject(subject)
 				if s.Prefix.IsValid() {
 					g.prefixes = append(g.prefixes, s.Prefix)
 				} else if s.ASN != 0 {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // NumClassifiers returns the number of distinct classifiers in use.
@@ -30,7 +31,7 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 		}
 		s := recordsState(t, pools, list...)
 		for _, name := range indexes {
-			s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: name}}})
+			s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: name}}})
 		}
 		return s
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -230,7 +231,7 @@ func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
 }
 
 // serviceLoad returns the load reported for a service, or the zero Load if there is none.
-func (s *Snapshot) serviceLoad(service string) policy.Load {
+func (s *Snapshot) serviceLoad(service string) feed.Load {
 	l, _ := s.State.Loads.Get("service/" + service)
 	l.At, l.MaxAge = 0, 0 // the age matters only for expiry
 	return l

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -27,7 +28,7 @@ type ExplainQuery struct {
 	// Resolver if Client is a subnet, and Client if it is an address. Somebody is outside.
 	Source netip.Addr
 	// Somebody, if set, replaces Client with an arbitrary client in a country or an autonomous system.
-	Somebody policy.LatencySubject
+	Somebody feed.LatencySubject
 	// City narrows Somebody, which must be its country, to one city.
 	City *geo.City
 	// Assume lists hypothetical conditions for this query. "down:TARGET" and "up:TARGET" are verdicts. "drain:TARGET",
@@ -129,7 +130,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 	switch {
 	case q.City != nil:
 		x.Client = "city/" + q.City.ID()
-	case q.Somebody != (policy.LatencySubject{}):
+	case q.Somebody != (feed.LatencySubject{}):
 		x.Client = q.Somebody.String()
 	case q.Client.IsSingleIP():
 		x.Client = q.Client.Addr().String()
@@ -272,7 +273,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 
 // explainSticky adds to x which answer this client of a sticky service keeps.
 func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomeBuilder, r steer.Result, k policy.AnswerKind, q ExplainQuery) {
-	if q.Somebody != (policy.LatencySubject{}) {
+	if q.Somebody != (feed.LatencySubject{}) {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: each /%d (IPv4) or /%d (IPv6) keeps one of these answers while it is available", svc.sticky.IPv4, svc.sticky.IPv6))
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -173,7 +174,7 @@ func (x *Explanation) addScopeReason(svc *Service) {
 func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery) {
 	x.Reasons = append(x.Reasons, "each client network gets either a hostname or addresses, the same for every type, because a CNAME holds for all types")
 	src := svc.clientSource(q.query())
-	if q.Somebody != (policy.LatencySubject{}) || !src.addr.IsValid() {
+	if q.Somebody != (feed.LatencySubject{}) || !src.addr.IsValid() {
 		return
 	}
 	tmp.sticky = svc.sticky

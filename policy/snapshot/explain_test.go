@@ -9,6 +9,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -152,7 +154,7 @@ func TestUnmatchablePrefixWarnings(t *testing.T) {
 	s := tierState()
 	for _, cidr := range []string{"2001:0:102::/48", "2002:c000:201:7::/64", "2002:c000:200::/40", "2001::/32", "2001:db8::/64"} {
 		p := netip.MustParsePrefix(cidr)
-		s.Places.Set(cidr, policy.Object[policy.PlaceOverride]{Spec: policy.PlaceOverride{CIDR: p, Country: "DE"}})
+		s.Places.Set(cidr, policy.Object[location.Override]{Spec: location.Override{CIDR: p, Country: "DE"}})
 	}
 	w := strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "\n")
 	for cidr, deserted := range map[string]bool{
@@ -264,7 +266,7 @@ func TestWritersAreExplained(t *testing.T) {
 func TestScopeIsExplainedOnlyForAddresses(t *testing.T) {
 	compiled := compile(t, nil, tierState(), snapshot.Local{})
 	for _, q := range []snapshot.ExplainQuery{
-		{Client: netip.MustParsePrefix("192.0.2.7/32")}, {Somebody: policy.LatencySubject{Country: "DE"}}, {Somebody: policy.LatencySubject{ASN: 64500}},
+		{Client: netip.MustParsePrefix("192.0.2.7/32")}, {Somebody: feed.LatencySubject{Country: "DE"}}, {Somebody: feed.LatencySubject{ASN: 64500}},
 	} {
 		q.Name, q.Type = dnszone.MustName("www.example.com"), dnszone.TypeA
 		x, err := compiled.Explain(q)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -86,7 +87,7 @@ func (q *ExplainQuery) source() netip.Addr {
 	switch {
 	case q.Source.IsValid():
 		return q.Source
-	case q.Somebody != (policy.LatencySubject{}):
+	case q.Somebody != (feed.LatencySubject{}):
 		return netip.Addr{}
 	case q.query().Told:
 		return q.Resolver

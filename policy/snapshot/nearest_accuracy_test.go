@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -194,7 +195,7 @@ func accuracyState() *policy.State {
 	var nearest []policy.Branch
 	for i, at := range accuracyRegions {
 		name := fmt.Sprintf("r%d", i)
-		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{Lat: &at[0], Lon: &at[1]}}})
+		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{Lat: &at[0], Lon: &at[1]}}})
 		s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: policy.Pool{Name: name, Region: name,
 			Endpoints: []policy.Endpoint{{Name: "a", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}}})
 		nearest = append(nearest, policy.Branch{Steering: policy.Steering{Pool: name}})

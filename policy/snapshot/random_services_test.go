@@ -10,6 +10,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -90,7 +92,7 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 		if kind == "nearest" || kind == "latency" {
 			b.Bias = rapid.SampledFrom([]int{0, 0, 50, -50}).Draw(t, "bias")
 			if iata := rapid.SampledFrom(airports).Draw(t, "own place"); iata != "" {
-				b.Place = &policy.Place{IATA: iata}
+				b.Place = &location.Place{IATA: iata}
 			}
 		}
 		children = append(children, b)
@@ -160,25 +162,25 @@ func drawMatch(t *rapid.T, taken map[string]bool) *policy.Match {
 // drawMeasured adds random place overrides, round-trip times and loads to s.
 func drawMeasured(t *rapid.T, s *policy.State) {
 	for range rapid.IntRange(0, 2).Draw(t, "overrides") {
-		o := policy.PlaceOverride{CIDR: drawNet(t), Country: rapid.SampledFrom(countries).Draw(t, "country")}
-		s.Places.Set(o.ID(), policy.Object[policy.PlaceOverride]{Rev: s.Revision, Spec: o})
+		o := location.Override{CIDR: drawNet(t), Country: rapid.SampledFrom(countries).Draw(t, "country")}
+		s.Places.Set(o.ID(), policy.Object[location.Override]{Rev: s.Revision, Spec: o})
 	}
 	for range rapid.IntRange(0, 4).Draw(t, "measured") {
-		subject := policy.LatencySubject{Prefix: drawNet(t)}
+		subject := feed.LatencySubject{Prefix: drawNet(t)}
 		if rapid.IntRange(0, 3).Draw(t, "of") == 0 {
-			subject = policy.LatencySubject{Country: rapid.SampledFrom(countries).Draw(t, "country")}
+			subject = feed.LatencySubject{Country: rapid.SampledFrom(countries).Draw(t, "country")}
 		}
-		l := policy.Latency{Subject: subject.String()}
+		l := feed.Latency{Subject: subject.String()}
 		for _, r := range regions {
 			if rapid.Bool().Draw(t, "known") {
-				l.Regions = append(l.Regions, policy.RTT{Region: r, Ms: float64(rapid.IntRange(1, 300).Draw(t, "ms")), At: 1})
+				l.Regions = append(l.Regions, feed.RTT{Region: r, Ms: float64(rapid.IntRange(1, 300).Draw(t, "ms")), At: 1})
 			}
 		}
 		s.Latencies.Set(l.Subject, l)
 	}
 	for i := range rapid.IntRange(0, 3).Draw(t, "loads") {
 		target := rapid.SampledFrom([]string{"pool/p0", "pool/p1", "endpoint/p2/a", "region/r0", "service/s0.example.com"}).Draw(t, "target")
-		s.Loads.Set(target, policy.Load{Target: target, Value: float64(rapid.IntRange(0, 150).Draw(t, "load")), At: int64(i), MaxAge: units.Duration(time.Minute)})
+		s.Loads.Set(target, feed.Load{Target: target, Value: float64(rapid.IntRange(0, 150).Draw(t, "load")), At: int64(i), MaxAge: units.Duration(time.Minute)})
 	}
 }
 

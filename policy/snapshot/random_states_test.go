@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -91,7 +92,7 @@ func drawClient(t *rapid.T) netip.Addr {
 func region(name, iata string) policy.Object[policy.Region] {
 	r := policy.Region{Name: name, Provider: "cloud-" + name}
 	if iata != "" {
-		r.Place = &policy.Place{IATA: iata}
+		r.Place = &location.Place{IATA: iata}
 	}
 	return policy.Object[policy.Region]{Rev: 1, Spec: r}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -47,7 +48,7 @@ func recordsState(t testing.TB, pools []policy.Pool, services ...policy.Service)
 	}
 	s.Zones.Set(z.Name.Key(), z)
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA"} {
-		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: iata}}})
+		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
 	for _, p := range pools {
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})

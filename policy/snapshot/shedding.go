@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -92,7 +93,7 @@ func (s *Snapshot) explainShedding(x *Explanation, svc *Service, tree *steer.Tre
 		return steer.Class{Orders: orders}, nil
 	}
 	src := svc.clientSource(q.query())
-	single := q.Somebody == (policy.LatencySubject{}) && src.addr.IsValid()
+	single := q.Somebody == (feed.LatencySubject{}) && src.addr.IsValid()
 	if single {
 		c, _ := g.lookup(src.addr, src.bits)
 		at = int(c)

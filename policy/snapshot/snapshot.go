@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Snapshot is a State compiled for queries.
@@ -55,10 +56,10 @@ type Zone struct {
 	Owners      *cowtree.Tree[*dnszone.Owner] // by Name.Key; Owner.Service is set on steered names
 	Apex        *dnszone.Owner
 	SOA         *dnszone.RRset
-	NegativeTTL uint32          // TTL of the SOA in a negative answer (RFC 2308 section 3)
-	Signing     *policy.Signing // nil unless Meridian signs the zone
-	Presigned   bool            // it came from its primary with signatures, and is served with those
-	Expired     bool            // its primaries have been unreachable for too long
+	NegativeTTL uint32            // TTL of the SOA in a negative answer (RFC 2308 section 3)
+	Signing     *zonesign.Signing // nil unless Meridian signs the zone
+	Presigned   bool              // it came from its primary with signatures, and is served with those
+	Expired     bool              // its primaries have been unreachable for too long
 
 	static         *dnszone.Zone
 	overlaid       []overlay // the steered names overlaid on static

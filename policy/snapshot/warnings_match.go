@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // maxMatchWarnings is the number of one match's entries that get a warning each.
@@ -101,7 +102,7 @@ func (s *Snapshot) subdivisionAdvice(code string) string {
 }
 
 // placeWarnings warns of an override that applies to no client, or whose country is a mistake for another code.
-func (s *Snapshot) placeWarnings(key string, o *policy.PlaceOverride) (list []string) {
+func (s *Snapshot) placeWarnings(key string, o *location.Override) (list []string) {
 	switch source, loaded := s.geo.ASNSource(); {
 	case o.ASN == 0 && !geo.CanMatchClient(o.CIDR):
 		list = append(list, fmt.Sprintf("place %s matches no client: %s", key, unmatchableReason))

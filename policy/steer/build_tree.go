@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // Node is a branch of a compiled steering tree.
@@ -281,7 +282,7 @@ type centroid struct {
 }
 
 // add adds a place, if it has coordinates.
-func (c *centroid) add(p *policy.Place, weight float64) {
+func (c *centroid) add(p *location.Place, weight float64) {
 	if lat, lon, ok := p.Coordinates(); ok {
 		c.addPoint(geo.Point{Lat: lat, Lon: lon}, weight)
 	}

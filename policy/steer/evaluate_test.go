@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 const v4, v6 = policy.IPv4, policy.IPv6
@@ -252,7 +253,7 @@ func TestPlaces(t *testing.T) {
 		branch(failover(pool("us"), pool("us"))), branch(weighted(pool("us"), pool("eu"))), atAirport("SIN", branch(failover(pool("us")))), atAirport("FRA", pool("us")),
 	))
 	c := tree.Ordered[0].Children
-	iadCode := &policy.Place{IATA: "IAD"}
+	iadCode := &location.Place{IATA: "IAD"}
 	lat, lon, _ := iadCode.Coordinates()
 	if c[0].Place.Point != (geo.Point{Lat: lat, Lon: lon}) {
 		t.Errorf("a pool of one region is at %v, not exactly at its region's place", c[0].Place.Point)
@@ -405,7 +406,7 @@ func TestPoolEqual(t *testing.T) {
 		"ramp":   func(w *world) { w.s.Verdicts.Set("us/a@m", policy.Verdict{Status: policy.Up, Ramp: 50}) },
 		"drain":  func(w *world) { w.drain("pool/us") },
 		"place": func(w *world) {
-			w.s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us", Place: &policy.Place{IATA: "SIN"}}})
+			w.s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us", Place: &location.Place{IATA: "SIN"}}})
 		},
 		"address": edit(func(p *policy.Pool) { p.Endpoints[0].Addresses = p.Endpoints[0].Addresses[:1] }),
 		"hostname": edit(func(p *policy.Pool) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -32,7 +33,7 @@ func newWorld() *world {
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA", "ap": "SIN", "us2": "IAD", "nowhere": ""} {
 		r := policy.Region{Name: name, Provider: "cloud-" + name}
 		if iata != "" {
-			r.Place = &policy.Place{IATA: iata}
+			r.Place = &location.Place{IATA: iata}
 		}
 		w.s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: r})
 	}
@@ -128,7 +129,7 @@ func nearest(b ...policy.Branch) policy.Steering  { return policy.Steering{Neare
 func weight(n int, b policy.Branch) policy.Branch { b.Weight = &n; return b }
 func bias(n int, b policy.Branch) policy.Branch   { b.Bias = n; return b }
 func atAirport(iata string, b policy.Branch) policy.Branch {
-	b.Place = &policy.Place{IATA: iata}
+	b.Place = &location.Place{IATA: iata}
 	return b
 }
 func branch(s policy.Steering) policy.Branch { return policy.Branch{Steering: s} }

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // equalClasses returns classes of equal weight with the order us, ap, eu and the given added costs in kilometres.
@@ -27,7 +28,7 @@ func loadedWorld(load, apLoad float64) *world {
 		o, _ := w.s.Pools.Get(name)
 		o.Spec.Capacity = &policy.Capacity{Limit: 100, Low: 0.8, High: 0.9}
 		w.s.Pools.Set(name, o)
-		w.s.Loads.Set("pool/"+name, policy.Load{Target: "pool/" + name, Value: l})
+		w.s.Loads.Set("pool/"+name, feed.Load{Target: "pool/" + name, Value: l})
 	}
 	return w
 }

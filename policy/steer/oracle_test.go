@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -726,7 +727,7 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 		if kind == "nearest" || kind == "latency" {
 			b.Bias = rapid.SampledFrom([]int{0, 0, 0, 50}).Draw(t, "bias")
 			if b.Pool == "" || rapid.IntRange(0, 3).Draw(t, "given") == 0 {
-				b.Place = &policy.Place{IATA: rapid.SampledFrom([]string{"IAD", "FRA", "SIN"}).Draw(t, "place")}
+				b.Place = &location.Place{IATA: rapid.SampledFrom([]string{"IAD", "FRA", "SIN"}).Draw(t, "place")}
 			}
 		}
 		children = append(children, b)

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
 func FuzzGrant(f *testing.F) {
@@ -17,7 +17,7 @@ func FuzzGrant(f *testing.F) {
 		if err != nil {
 			return
 		}
-		written := FormatGrants([]policy.UpdateGrant{grant})[0]
+		written := FormatGrants([]tsigkey.Grant{grant})[0]
 		if again, err := ParseGrant(written); err != nil || !reflect.DeepEqual(again, grant) {
 			t.Errorf("%q is read again as %+v, %v", written, again, err)
 		}

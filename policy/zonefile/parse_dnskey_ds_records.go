@@ -7,10 +7,10 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/textfile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // bareKey matches the start of a DNSKEY's data alone, as dig +short and providers' consoles show it.
@@ -35,7 +35,7 @@ func NormalizeKeys(text string) string {
 
 // KeyRecords parses a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them. DS records become
 // CDS records, and signatures are skipped.
-func KeyRecords(zone dnszone.Name, text string) (list []policy.ForeignRecord, _ error) {
+func KeyRecords(zone dnszone.Name, text string) (list []zonesign.ForeignRecord, _ error) {
 	if text = string(textfile.Normalize([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}
@@ -64,7 +64,7 @@ func KeyRecords(zone dnszone.Name, text string) (list []policy.ForeignRecord, _ 
 		if err != nil {
 			return nil, apierr.Errorf(apierr.Invalid, "invalid %s record: %s", TypeString(header.Rrtype), messageOnly(err))
 		}
-		list = append(list, policy.ForeignRecord{Type: typ, Data: data})
+		list = append(list, zonesign.ForeignRecord{Type: typ, Data: data})
 	}
 	if err := parser.Err(); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "%s; give whole records, such as %s DNSKEY 257 3 13 ...", strings.TrimPrefix(err.Error(), "dns: "), zone.FQDN())

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
 // ParseGrant parses a grant of a TSIG key: NAME, *.NAME, name:NAME, subtree:NAME or acme:NAME, followed by optional
 // types.
-func ParseGrant(text string) (g policy.UpdateGrant, err error) {
+func ParseGrant(text string) (g tsigkey.Grant, err error) {
 	fields := strings.Fields(text)
 	if len(fields) == 0 {
 		return g, errors.New(`the grant is empty; write a name and optional types, such as "www.example.com A,AAAA"`)
@@ -28,7 +28,7 @@ func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 		if err != nil {
 			return g, err
 		}
-		if g.Match == policy.GrantACME && typ != dnszone.TypeTXT {
+		if g.Match == tsigkey.GrantACME && typ != dnszone.TypeTXT {
 			return g, fmt.Errorf("an acme: grant covers only TXT records, not %s", word)
 		}
 		g.Types = append(g.Types, typ)
@@ -39,12 +39,12 @@ func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 }
 
 // parseGrantName parses the first field of a grant, which selects the names.
-func parseGrantName(text string) (g policy.UpdateGrant, err error) {
+func parseGrantName(text string) (g tsigkey.Grant, err error) {
 	match, name, explicit := strings.Cut(text, ":")
-	if g.Match = policy.GrantMatch(match); !explicit {
-		g.Match, name = policy.GrantName, text
+	if g.Match = tsigkey.GrantMatch(match); !explicit {
+		g.Match, name = tsigkey.GrantName, text
 	}
-	if g.Match != policy.GrantName && g.Match != policy.GrantSubtree && g.Match != policy.GrantACME {
+	if g.Match != tsigkey.GrantName && g.Match != tsigkey.GrantSubtree && g.Match != tsigkey.GrantACME {
 		return g, fmt.Errorf("%q is not a kind of grant; write NAME, *.NAME, subtree:NAME or acme:NAME", match)
 	}
 	if g.Name, err = dnszone.ParseName(name); err != nil {
@@ -57,26 +57,26 @@ func parseGrantName(text string) (g policy.UpdateGrant, err error) {
 	if strings.Contains(name, ",") {
 		return g, fmt.Errorf("%q contains a comma; write one grant for each name, with a space before the types", name)
 	}
-	if g.Match == policy.GrantName {
+	if g.Match == tsigkey.GrantName {
 		name = strings.TrimPrefix(name, "*.")
 	}
 	if strings.Contains(name, "*") {
 		return g, fmt.Errorf("%q: * is allowed only in *.NAME; subtree:NAME and acme:NAME already cover all names below NAME", text)
 	}
 	if !explicit && g.Name.Wildcard() {
-		g.Match, g.Name = policy.GrantBelow, g.Name.Parent()
+		g.Match, g.Name = tsigkey.GrantBelow, g.Name.Parent()
 	}
 	return g, nil
 }
 
 // FormatGrants formats grants in the syntax of [ParseGrant].
-func FormatGrants(grants []policy.UpdateGrant) []string {
+func FormatGrants(grants []tsigkey.Grant) []string {
 	list := make([]string, len(grants))
 	for i, g := range grants {
 		text := g.Name.String()
-		if g.Match == policy.GrantBelow {
+		if g.Match == tsigkey.GrantBelow {
 			text = "*." + strings.TrimPrefix(text, ".")
-		} else if g.Match != policy.GrantName || g.Name.Wildcard() || strings.Contains(text, ":") {
+		} else if g.Match != tsigkey.GrantName || g.Name.Wildcard() || strings.Contains(text, ":") {
 			text = string(g.Match) + ":" + text
 		}
 		separator := " "

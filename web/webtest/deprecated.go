@@ -5,12 +5,13 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // This file keeps released names that have since been renamed or moved.
 
 // Deprecated: Use [Node.AddEvent].
-func (n *Node) Tell(ev policy.Event) { n.AddEvent(ev) }
+func (n *Node) Tell(ev notification.Event) { n.AddEvent(ev) }
 
 // Deprecated: Use [Node.DropEvents].
 func (n *Node) Forget(events uint64) { n.DropEvents(events) }

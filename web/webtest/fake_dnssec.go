@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // GenerateKey generates a DNSSEC key pair.
@@ -15,7 +15,7 @@ func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte,
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (n *Node) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
+func (n *Node) SignedZone(flat *dnszone.Zone, signing *zonesign.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	signer, err := sign.Open(signing, n.Open)
 	if err != nil {
 		return err
@@ -24,4 +24,4 @@ func (n *Node) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.T
 }
 
 // ServersNeeding returns no servers, as if the parent could not be reached.
-func (n *Node) ServersNeeding(context.Context, *policy.Signing, []uint16) []string { return nil }
+func (n *Node) ServersNeeding(context.Context, *zonesign.Signing, []uint16) []string { return nil }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // AddEvent adds an event to the node's event stream.
-func (n *Node) AddEvent(ev policy.Event) {
+func (n *Node) AddEvent(ev notification.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.emit(ev)
@@ -22,7 +22,7 @@ func (n *Node) DropEvents(events uint64) {
 }
 
 // emit numbers an event, stores it and wakes the streams. The caller must hold n.mu.
-func (n *Node) emit(ev policy.Event) {
+func (n *Node) emit(ev notification.Event) {
 	ev.Seq, ev.Node = uint64(len(n.events)+1), "ns1"
 	ev.At = Start.Add(time.Duration(ev.Seq) * time.Second)
 	n.events = append(n.events, ev)
@@ -31,8 +31,8 @@ func (n *Node) emit(ev policy.Event) {
 }
 
 // Events returns a channel of the retained events after a sequence number, followed by new ones.
-func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
-	out := make(chan policy.Event)
+func (n *Node) Events(ctx context.Context, after uint64) <-chan notification.Event {
+	out := make(chan notification.Event)
 	go func() {
 		defer close(out)
 		for {

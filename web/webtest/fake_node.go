@@ -19,7 +19,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -37,7 +39,7 @@ type Node struct {
 	state       *policy.State
 	outage      error
 	unreachable map[string]bool
-	events      []policy.Event
+	events      []notification.Event
 	dropped     uint64 // number of events that are no longer replayed
 	newEvent    chan struct{}
 	changed     chan struct{} // closed when the state changes
@@ -135,7 +137,7 @@ func (n *Node) Applied() int {
 }
 
 // Beacon records a client's measurements for [Node.Beacons].
-func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) {
+func (n *Node) Beacon(client netip.Addr, rtts []feed.RTT) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, r := range rtts {
@@ -199,7 +201,7 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 	n.changed = make(chan struct{})
 	if out.Refused == nil && !out.Replayed {
 		n.applied++
-		n.emit(policy.Event{Type: "change", Index: index, Object: out.Made, Text: change.KindOf(c.Body)})
+		n.emit(notification.Event{Type: "change", Index: index, Object: out.Made, Text: change.KindOf(c.Body)})
 	}
 	if out.Refused != nil {
 		return out, out.Refused
@@ -321,11 +323,11 @@ func (n *Node) Open(name string, sealed []byte) ([]byte, error) {
 }
 
 // Notifications reports one successful delivery to each receiver.
-func (n *Node) Notifications(context.Context) (policy.Notifications, error) {
-	out := policy.Notifications{Node: "ns1", Receivers: []policy.ReceiverStatus{}, Deliveries: []policy.Delivery{}}
+func (n *Node) Notifications(context.Context) (notification.Notifications, error) {
+	out := notification.Notifications{Node: "ns1", Receivers: []notification.ReceiverStatus{}, Deliveries: []notification.Delivery{}}
 	for name, o := range n.State().Receivers.All {
-		out.Receivers = append(out.Receivers, policy.ReceiverStatus{Name: name, Kind: o.Spec.Kind(), LastSuccess: Start})
-		out.Deliveries = append(out.Deliveries, policy.Delivery{ID: "d1", Receiver: name, At: Start, Status: policy.Delivered, Attempts: 1, Notices: 1, Text: "pool web-eu is down", Code: 200})
+		out.Receivers = append(out.Receivers, notification.ReceiverStatus{Name: name, Kind: o.Spec.Kind(), LastSuccess: Start})
+		out.Deliveries = append(out.Deliveries, notification.Delivery{ID: "d1", Receiver: name, At: Start, Status: notification.Delivered, Attempts: 1, Notices: 1, Text: "pool web-eu is down", Code: 200})
 	}
 	return out, nil
 }
@@ -336,11 +338,11 @@ func (n *Node) Preflight(_ context.Context, plan *policy.DrillPlan) []policy.Dri
 }
 
 // TestNotification returns a failed delivery.
-func (n *Node) TestNotification(_ context.Context, name string) (policy.Delivery, error) {
+func (n *Node) TestNotification(_ context.Context, name string) (notification.Delivery, error) {
 	if !n.State().Receivers.Has(name) {
-		return policy.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
+		return notification.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
-	return policy.Delivery{ID: "t1", Receiver: name, At: Start, Status: policy.Failed, Attempts: 1, Notices: 1, Text: "a test", Error: "connection refused", Test: true}, nil
+	return notification.Delivery{ID: "t1", Receiver: name, At: Start, Status: notification.Failed, Attempts: 1, Notices: 1, Text: "a test", Error: "connection refused", Test: true}, nil
 }
 
 // Ready always returns nil.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -255,7 +255,7 @@ Exits with 2 if verification fails.`,
 
 // verifiedAudit summarizes an audit export that passed verification: its first and last entries and their count.
 type verifiedAudit struct {
-	first, last policy.AuditLine
+	first, last auditlog.Line
 	n           int
 }
 
@@ -287,7 +287,7 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 	}
 	seen := head == ""
 	for line := range bytes.Lines(text) {
-		var l policy.AuditLine
+		var l auditlog.Line
 		if err := json.Unmarshal(line, &l); err != nil {
 			return v, fmt.Errorf("line %d (after entry %d) is not an audit entry: %v", v.n+1, v.last.Seq, err)
 		}
@@ -317,7 +317,7 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 
 // verifyAuditLine checks that l, decoded from text, is unaltered and directly follows last. If first is set, l has no
 // predecessor.
-func verifyAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, first bool) error {
+func verifyAuditLine(l auditlog.Line, text []byte, last auditlog.Line, first bool) error {
 	var encoded bytes.Buffer
 	enc := json.NewEncoder(&encoded)
 	enc.SetEscapeHTML(false)
@@ -340,7 +340,7 @@ func verifyAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, fir
 		sums[edit.ID()] = edit.After
 	}
 	for id, v := range l.After {
-		if want, ok := sums[id]; !ok || policy.AuditSum(v) != want {
+		if want, ok := sums[id]; !ok || auditlog.Sum(v) != want {
 			return fmt.Errorf("entry %d: %s does not match the recorded change, so the entry was altered; export the audit log again and compare", l.Seq, id)
 		}
 	}

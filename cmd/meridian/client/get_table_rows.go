@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -94,7 +95,7 @@ var objectColumns = map[string]resourceKind{
 	},
 	"places": {
 		heading: []string{"NETWORK", "PLACE", "CITY", "SUBDIVISION", "COUNTRY", "CONTINENT"},
-		rows: rowPerItem(func(o policy.PlaceOverride) []string {
+		rows: rowPerItem(func(o location.Override) []string {
 			return []string{o.ID(), orDash(placeText(o.Place)), orDash(o.City), orDash(o.Subdivision), orDash(o.Country), orDash(o.Continent)}
 		}),
 	},
@@ -252,7 +253,7 @@ func ruleRequirementsText(r *policy.SafetyRule) string {
 }
 
 // placeText formats a place as its IATA code, cloud region or coordinates.
-func placeText(p *policy.Place) string {
+func placeText(p *location.Place) string {
 	switch {
 	case p == nil:
 		return ""

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -62,7 +62,7 @@ keep their values. Each value expires after --max-age.`,
 			for _, arg := range args[1:] {
 				region, ms, err := parseAssignment(arg, "REGION=MS")
 				if err == nil {
-					err = policy.CheckRTT(ms)
+					err = feed.CheckRTT(ms)
 				}
 				if err != nil {
 					invalid = append(invalid, fmt.Errorf("%s: %w", arg, err))
@@ -128,7 +128,7 @@ func latencyForgetCommand(g *globalFlags) *cobra.Command {
 // latencyUndoCommands returns the command lines that restore a subject's current latencies after written is stored, or
 // after the subject is deleted if written is nil.
 func (c *apiClient) latencyUndoCommands(ctx context.Context, subject string, written []api.Measurement) (undoLines [][]string, err error) {
-	s, err := policy.ParseLatencySubject(subject)
+	s, err := feed.ParseLatencySubject(subject)
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +155,7 @@ func (c *apiClient) latencyUndoCommands(ctx context.Context, subject string, wri
 
 // measurementForSubject parses a network, country or AS number into a measurement that has no region or value.
 func measurementForSubject(text string) (m api.Measurement, err error) {
-	s, err := policy.ParseLatencySubject(text)
+	s, err := feed.ParseLatencySubject(text)
 	if s.Prefix.IsValid() {
 		m.Client = s.Prefix.String()
 	}
@@ -170,7 +170,7 @@ func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string,
 	}
 	params := api.ListLatencyParams{After: after}
 	if len(args) > 0 {
-		s, err := policy.ParseLatencySubject(args[0])
+		s, err := feed.ParseLatencySubject(args[0])
 		if err != nil {
 			return err
 		}

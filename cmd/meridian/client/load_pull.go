@@ -20,7 +20,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -87,7 +87,7 @@ func (p *loadPull) validate() error {
 	if p.every < time.Second || p.every > time.Hour {
 		return fmt.Errorf("--every must be between 1s and 1h, not %v", p.every)
 	}
-	return policy.CheckLoadTarget(p.target)
+	return feed.CheckLoadTarget(p.target)
 }
 
 // run pulls the loads and prints them, then repeats at each interval until interrupted, unless p.once is set.
@@ -169,7 +169,7 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 		})
 		text, _ := s.Value[1].(string)
 		value, invalid := strconv.ParseFloat(text, 64)
-		if err = cmp.Or(err, invalid, policy.CheckLoad(value)); err != nil {
+		if err = cmp.Or(err, invalid, feed.CheckLoad(value)); err != nil {
 			skipped = append(skipped, target+": "+err.Error())
 		} else {
 			loads = append(loads, api.LoadValue{Target: target, Value: value, MaxAge: max(3*p.every, 15*time.Second).String()})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -43,7 +43,7 @@ func tsigNames(ctx context.Context, c *apiClient) []string {
 // addTSIGPermissionFlags adds the flags that limit a key's dynamic updates.
 func addTSIGPermissionFlags(c *cobra.Command, key *api.TSIGKeyWrite) {
 	c.Flags().StringArrayVar(&key.Grants, "grant", nil, "what the key may update, such as acme:example.com (repeatable)")
-	c.Flags().IntVar(&key.UpdatesPerMinute, "updates-per-minute", policy.DefaultUpdateRate, "rate limit on each node")
+	c.Flags().IntVar(&key.UpdatesPerMinute, "updates-per-minute", tsigkey.DefaultUpdateRate, "rate limit on each node")
 	c.Flags().BoolVar(&key.SkipReview, "skip-review", false, "exempt the key's updates from review rules")
 }
 

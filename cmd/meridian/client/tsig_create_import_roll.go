@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -96,7 +96,7 @@ func (w *tsigWrite) createKey(cmd *cobra.Command, key api.TSIGKeyWrite) error {
 func addTSIGKeyFlags(c *cobra.Command) *api.TSIGKeyWrite {
 	key := new(api.TSIGKeyWrite)
 	addTSIGPermissionFlags(c, key)
-	c.Flags().StringVar(&key.Algorithm, "algorithm", policy.DefaultTSIGAlgorithm, "hmac-sha256, -sha384, -sha512, -sha224, -sha1 or -md5")
+	c.Flags().StringVar(&key.Algorithm, "algorithm", tsigkey.DefaultAlgorithm, "hmac-sha256, -sha384, -sha512, -sha224, -sha1 or -md5")
 	return key
 }
 

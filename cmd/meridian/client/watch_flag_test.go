@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -135,7 +135,7 @@ func TestWatchPrintsOnlyChanges(t *testing.T) {
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "woken"); code != 0 {
 		t.Fatal(text)
 	}
-	node.AddEvent(policy.Event{Type: "control", Text: "something happened"})
+	node.AddEvent(notification.Event{Type: "control", Text: "something happened"})
 	out.await(t, "reason: woken", 1)
 	if code := stop(); code != 0 || strings.Count(out.String(), "---\n") < 2 {
 		t.Errorf("exit code %d: documents are not separated:\n%s", code, out)

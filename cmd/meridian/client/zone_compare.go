@@ -16,8 +16,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/migrate"
 	"github.com/meridian-gtm/meridian/cmd/meridian/zonecompare"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -167,7 +167,7 @@ func (f *compareFlags) loadOldNames(cmd *cobra.Command, apex dnszone.Name, c *zo
 		if err := parseTSIGKeyFile(string(text), &key); err != nil {
 			return nil, fmt.Errorf("--key-file: %w", err)
 		}
-		signer := &zonecompare.Key{Name: key.Name, Algorithm: cmp.Or(key.Algorithm, policy.DefaultTSIGAlgorithm), Secret: key.Secret}
+		signer := &zonecompare.Key{Name: key.Name, Algorithm: cmp.Or(key.Algorithm, tsigkey.DefaultAlgorithm), Secret: key.Secret}
 		if c.Old, err = zonecompare.Transfer(cmd.Context(), c.Server, apex, signer); err != nil {
 			return nil, fmt.Errorf("the zone transfer with key %s failed: %w", key.Name, err)
 		}

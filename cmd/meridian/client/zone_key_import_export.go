@@ -16,10 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -207,7 +207,7 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 			return nil, err
 		}
 		files[filepath.Join(dir, base+".key")], files[filepath.Join(dir, base+".private")] = public, private
-		if status.Keys[i].Role == string(policy.KeyCombined) {
+		if status.Keys[i].Role == string(zonesign.KeyCombined) {
 			if files[filepath.Join(dir, base+".state")], err = keyfile.WriteCombinedState(pair, status.Keys[i].CreatedAt); err != nil {
 				return nil, err
 			}

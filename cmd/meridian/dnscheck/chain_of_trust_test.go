@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -27,11 +27,11 @@ func must[T any](v T, err error) T {
 
 // signedZone returns a zone signed with a new key, and its DS record. The signatures are valid for an hour from now
 // plus offset.
-func signedZone(name, records string, denial policy.Denial, offset time.Duration) (text, ds string) {
+func signedZone(name, records string, denial zonesign.Denial, offset time.Duration) (text, ds string) {
 	apex := dnszone.MustName(name)
 	private, key, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
-	signing := &policy.Signing{Zone: apex, Denial: denial, Validity: units.Duration(time.Hour), KeyTTL: 60,
-		Keys: []policy.ZoneKey{{DNSKEY: must(key, err), Published: true, SignsKeys: true, SignsZone: true}}}
+	signing := &zonesign.Signing{Zone: apex, Denial: denial, Validity: units.Duration(time.Hour), KeyTTL: 60,
+		Keys: []zonesign.Key{{DNSKEY: must(key, err), Published: true, SignsKeys: true, SignsZone: true}}}
 	z, _, err := zonefile.Parse(strings.NewReader(bareZone+records), apex, "", zonefile.Limits{})
 	for _, set := range signing.Apex() {
 		must(z, must(z, err).Set(apex, set))
@@ -46,13 +46,13 @@ func signedZone(name, records string, denial policy.Denial, offset time.Duration
 func TestCheck(t *testing.T) {
 	cases := []struct {
 		name, records string
-		denial        policy.Denial
+		denial        zonesign.Denial
 		offset        time.Duration
 		find, put     string // a regexp replacement that damages the zone and its DS
 		result, says  string
 	}{
 		{name: "good", result: Secure},
-		{name: "hashed.deep", denial: policy.DenialNSEC3, result: Secure},
+		{name: "hashed.deep", denial: zonesign.DenialNSEC3, result: Secure},
 		{name: "wild", records: "* CNAME elsewhere.invalid.", result: Secure},
 		{name: "renamed", records: "@ DNAME elsewhere.invalid.", result: Secure},
 		{name: "island", find: `.* DS .*`, result: Insecure, says: "may have cached"},
@@ -74,7 +74,7 @@ func TestCheck(t *testing.T) {
 		zones = append(zones, peertest.Zone{Name: c.name + ".test", Text: damage.ReplaceAllString(text, c.put)})
 		delegations += c.name + " NS ns.invalid.\n" + damage.ReplaceAllString(ds, c.put)
 	}
-	parent, anchor := signedZone("test", delegations, policy.DenialNSEC, 0)
+	parent, anchor := signedZone("test", delegations, zonesign.DenialNSEC, 0)
 	server := peertest.NewNameserver(t, peertest.NSD)
 	server.Start(append(zones, peertest.Zone{Name: "test", Text: parent})...)
 	options := Options{Resolver: server.Addr, Anchors: must(ParseAnchors(anchor))}
@@ -95,7 +95,7 @@ func TestCheck(t *testing.T) {
 	}
 
 	second := peertest.NewNameserver(t, peertest.NSD)
-	text, _ := signedZone("good.test", "", policy.DenialNSEC, 0)
+	text, _ := signedZone("good.test", "", zonesign.DenialNSEC, 0)
 	second.Start(peertest.Zone{Name: "good.test", Text: text})
 	options.Servers = []string{second.Addr}
 	expect("good.test", Bogus, "answers from "+server.Addr+" with keys from "+second.Addr)

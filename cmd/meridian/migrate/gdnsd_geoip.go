@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/location"
 )
 
 // translateMetaResource translates a metafo or geoip resource, or only its datacenter dc if that is not empty.
@@ -87,7 +88,7 @@ func (m *metaResource) mergeAnswerCounts() (r gdnsdResource) {
 // translateDatacenter translates an entry of dcmap. Its pools go in a region named after the datacenter.
 func (m *metaResource) translateDatacenter(dc string, v *vscfValue) (gdnsdResource, bool) {
 	g := m.g
-	var where *policy.Place
+	var where *location.Place
 	if lat, lon, ok := parseCoordinates(m.geoMap.get("auto_dc_coords").get(dc)); ok {
 		where = placeAt(lat, lon)
 	}

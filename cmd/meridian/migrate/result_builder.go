@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -164,7 +165,7 @@ func (b *builder) addPool(p policy.Pool) string {
 }
 
 // addRegion adds a region unless it exists, and returns its final name. The first non-nil place is kept.
-func (b *builder) addRegion(name string, at *policy.Place) string {
+func (b *builder) addRegion(name string, at *location.Place) string {
 	name = objectName(name)
 	for i := range b.regions {
 		if r := &b.regions[i]; r.Name == name {
@@ -309,4 +310,4 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 func ptr[T any](v T) *T { return &v }
 
 // placeAt returns a place with the given coordinates.
-func placeAt(lat, lon float64) *policy.Place { return &policy.Place{Lat: &lat, Lon: &lon} }
+func placeAt(lat, lon float64) *location.Place { return &location.Place{Lat: &lat, Lon: &lon} }

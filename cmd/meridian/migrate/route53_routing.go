@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -116,8 +117,8 @@ func parseFloat(text string) (float64, bool) {
 }
 
 // awsRegionPlace returns the place of an AWS region, or nil if it is unknown.
-func (r *route53Importer) awsRegionPlace(at position, region string) *policy.Place {
-	p := &policy.Place{Cloud: "aws/" + region}
+func (r *route53Importer) awsRegionPlace(at position, region string) *location.Place {
+	p := &location.Place{Cloud: "aws/" + region}
 	if _, _, ok := p.Coordinates(); !ok {
 		r.noteSkipped(at, `unknown AWS region %q; set its location yourself, in the "place" field of its steering branch`, region)
 		return nil

@@ -15,9 +15,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -73,7 +76,7 @@ func (n *Node) SealJoinKey(id, token string) ([]byte, error) {
 
 // Beacon records round-trip times that a client has measured. They are committed later, together with those of other
 // clients.
-func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) { n.beacons.Record(client, rtts) }
+func (n *Node) Beacon(client netip.Addr, rtts []feed.RTT) { n.beacons.Record(client, rtts) }
 
 // Snapshot returns the snapshot from which queries are being answered.
 func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
@@ -91,7 +94,7 @@ func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
 }
 
 // Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.
-func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
+func (n *Node) Events(ctx context.Context, after uint64) <-chan notification.Event {
 	return n.events.Subscribe(ctx, after)
 }
 
@@ -204,7 +207,7 @@ func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.D
 }
 
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
-func (n *Node) Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (policy.Delegation, error) {
+func (n *Node) Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (dnszone.Delegation, error) {
 	return n.delegations.Check(ctx, zone, resolver)
 }
 
@@ -219,12 +222,12 @@ func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte,
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (n *Node) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
+func (n *Node) SignedZone(flat *dnszone.Zone, signing *zonesign.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	return n.signing.SignedZone(flat, signing, at, yield)
 }
 
 // ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
-func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
+func (n *Node) ServersNeeding(ctx context.Context, s *zonesign.Signing, tags []uint16) []string {
 	return n.signing.ServersNeeding(ctx, s, tags)
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -91,7 +92,7 @@ func printGrowth(pools string, runs []*timings) {
 // steeredConfig returns a configuration of n services in the zone example.com.
 func steeredConfig(n int, shared bool) (c policy.Config) {
 	for i, iata := range []string{"IAD", "FRA", "SIN", "SFO", "GRU", "NRT"} {
-		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Place: &policy.Place{IATA: iata}})
+		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Place: &location.Place{IATA: iata}})
 	}
 	c.Monitors = []monitor.Monitor{{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}}
 	a := netip.MustParseAddr("10.0.0.0")

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -85,7 +86,7 @@ func (n *Node) notifyingMember() (m policy.Member, self bool, err error) {
 }
 
 // Notifications returns the delivery status of each receiver, as the leader knows it.
-func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err error) {
+func (n *Node) Notifications(ctx context.Context) (out notification.Notifications, err error) {
 	m, self, err := n.notifyingMember()
 	if err != nil || self {
 		return n.notifier.Status(), err
@@ -95,7 +96,7 @@ func (n *Node) Notifications(ctx context.Context) (out policy.Notifications, err
 }
 
 // TestNotification has the leader send a test notification to a receiver.
-func (n *Node) TestNotification(ctx context.Context, name string) (d policy.Delivery, err error) {
+func (n *Node) TestNotification(ctx context.Context, name string) (d notification.Delivery, err error) {
 	if !n.State().Receivers.Has(name) {
 		return d, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}

@@ -9,12 +9,12 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // signsAt reports whether a node's signature of example.test's SOA is valid at the given offset from now.
@@ -34,7 +34,7 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	signing := policy.SigningPolicy{Name: apex, Parent: &policy.ParentSettings{None: true}}
+	signing := zonesign.Policy{Name: apex, Parent: &zonesign.ParentSettings{None: true}}
 	order, err := rollover.FirstKeys(zone, signing)
 	if err != nil {
 		t.Fatal(err)

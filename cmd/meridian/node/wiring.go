@@ -34,6 +34,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -113,7 +114,7 @@ func (n *Node) connectReporting() {
 	}
 	n.backups = &backups.Scheduler{
 		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal, Log: n.log,
-		Audit: func(a policy.LocalAuditEntry) error { return n.breakGlass.Note(a) },
+		Audit: func(a auditlog.LocalEntry) error { return n.breakGlass.Note(a) },
 	}
 }
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -32,13 +32,13 @@ func canonicalTSIGKey(o Object) (Object, error) {
 		return nil, err
 	}
 	k.Algorithm = strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(k.Algorithm), "."), ".sig-alg.reg.int")
-	if k.Algorithm == policy.DefaultTSIGAlgorithm {
+	if k.Algorithm == tsigkey.DefaultAlgorithm {
 		k.Algorithm = ""
 	}
-	if k.UpdatesPerMinute == policy.DefaultUpdateRate {
+	if k.UpdatesPerMinute == tsigkey.DefaultUpdateRate {
 		k.UpdatesPerMinute = 0
 	}
-	var grants []policy.UpdateGrant
+	var grants []tsigkey.Grant
 	for i, text := range k.Grants {
 		g, err := zonefile.ParseGrant(text)
 		if err != nil {

@@ -45,7 +45,7 @@ func run(dbip, cityFile, airportDir, policy string) error {
 	if err != nil {
 		return err
 	}
-	if err := writePlaceTable(policy+"/place_table.gen.go", airports, regions); err != nil {
+	if err := writePlaceTable(policy+"/location/place_table.gen.go", airports, regions); err != nil {
 		return err
 	}
 	fmt.Printf("%d airports, %d cloud regions\n", len(airports), len(regions))

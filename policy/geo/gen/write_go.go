@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// writePlaceTable writes policy/place_table.gen.go.
+// writePlaceTable writes policy/location/place_table.gen.go.
 func writePlaceTable(file string, airports, regions map[string][2]float64) error {
 	var b bytes.Buffer
 	fmt.Fprint(&b, generatedHeader+"\n")
-	fmt.Fprintln(&b, "package policy")
+	fmt.Fprintln(&b, "package location")
 	table := func(comment, name string, decimals int, points map[string][2]float64) {
 		fmt.Fprintf(&b, "\n// %s\nvar %s = map[string][2]float64{\n", comment, name)
 		for _, key := range sortedKeys(points) {

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -87,7 +87,7 @@ func (c *Config) directory() string { return cmp.Or(c.Directory, acme.LetsEncryp
 
 // wantedCertificate returns the ID, directory and names of the configured certificate. The order and case of the names
 // do not affect the ID.
-func (c *Config) wantedCertificate() policy.Certificate {
+func (c *Config) wantedCertificate() acmecert.Certificate {
 	names := make([]string, len(c.Names))
 	for i, name := range c.Names {
 		names[i] = normalizeName(name)
@@ -95,7 +95,7 @@ func (c *Config) wantedCertificate() policy.Certificate {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	sum := sha256.Sum256([]byte(c.directory() + " " + strings.Join(names, " ")))
-	return policy.Certificate{ID: fmt.Sprintf("%x", sum[:8]), Directory: c.directory(), Names: names}
+	return acmecert.Certificate{ID: fmt.Sprintf("%x", sum[:8]), Directory: c.directory(), Names: names}
 }
 
 // normalizeName returns a name in lower-case ASCII without the final dot, or "" if it is not valid.

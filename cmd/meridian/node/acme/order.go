@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -138,7 +139,7 @@ func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Clien
 	if err != nil {
 		return nil, "", err
 	}
-	return auth.Challenges[i], zone, c.extend(ctx, policy.ACMEChallenge{Name: name, Text: text})
+	return auth.Challenges[i], zone, c.extend(ctx, acmecert.Challenge{Name: name, Text: text})
 }
 
 // awaitPropagation waits until all nameservers of the zones serve the proofs, or for propagationTimeout.

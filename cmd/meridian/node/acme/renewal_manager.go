@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/textfile"
@@ -45,7 +46,7 @@ type Node struct {
 // Manager keeps one node's certificate current.
 type Manager struct {
 	node    Node
-	want    policy.Certificate
+	want    acmecert.Certificate
 	account acme.Account
 	http    *http.Client
 	// notBefore is the end of the CA's last Retry-After, for when the state cannot hold it. Only Run uses it.
@@ -153,7 +154,7 @@ func (m *Manager) Run(ctx context.Context) {
 
 // renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
 // start.
-func (m *Manager) renewalDue(stored policy.Certificate, now int64) bool {
+func (m *Manager) renewalDue(stored acmecert.Certificate, now int64) bool {
 	if now < stored.Until && stored.Holder != m.node.Label || time.Unix(0, now).Before(m.notBefore) {
 		return false
 	}

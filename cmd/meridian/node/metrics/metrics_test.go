@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -136,7 +137,7 @@ func TestSharesFollowTheDemand(t *testing.T) {
 		t.Fatal(err)
 	}
 	for region, airport := range map[string]string{"us": "IAD", "eu": "FRA"} {
-		w.state.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Place: &policy.Place{IATA: airport}}})
+		w.state.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Place: &location.Place{IATA: airport}}})
 		w.state.Pools.Set(region, policy.Object[policy.Pool]{Spec: policy.Pool{Name: region, Region: region, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}})
 	}
 	nearest := policy.Steering{Nearest: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}

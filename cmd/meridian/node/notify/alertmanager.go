@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 const (
@@ -17,7 +17,7 @@ const (
 )
 
 // alertmanagerMessages encodes notices as Alertmanager requests. Firing alerts expire unless they are sent again.
-func alertmanagerMessages(r *policy.Receiver, list []policy.Notice, cluster string, now time.Time) (messages []message, err error) {
+func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, cluster string, now time.Time) (messages []message, err error) {
 	type alert struct {
 		Labels      map[string]string `json:"labels"`
 		Annotations map[string]string `json:"annotations"`
@@ -59,10 +59,10 @@ func alertmanagerMessages(r *policy.Receiver, list []policy.Notice, cluster stri
 // currentAlerts returns the notices to send to an Alertmanager: all firing ones, recently resolved ones, and the
 // one-off events in fresh. It repeats resolutions for a while, as Prometheus does, because the first may have been
 // lost, or in the future by Alertmanager's clock.
-func (n *Notifier) currentAlerts(r *policy.Receiver, fresh []policy.Notice) (list []policy.Notice) {
+func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.Notice) (list []notification.Notice) {
 	now, _ := n.firing()
 	added := map[string]bool{}
-	add := func(v policy.Notice) {
+	add := func(v notification.Notice) {
 		if !added[v.Key] && r.Wants(&v) {
 			added[v.Key] = true
 			list = append(list, v)
@@ -85,7 +85,7 @@ func (n *Notifier) currentAlerts(r *policy.Receiver, fresh []policy.Notice) (lis
 }
 
 // recentlyResolved returns the resolving notices of the last resendResolvedFor.
-func (n *Notifier) recentlyResolved() (list []policy.Notice) {
+func (n *Notifier) recentlyResolved() (list []notification.Notice) {
 	since := time.Unix(0, n.cfg.State().Clock).Add(-resendResolvedFor)
 	n.mu.Lock()
 	defer n.mu.Unlock()

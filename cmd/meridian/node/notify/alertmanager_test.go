@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -57,14 +58,14 @@ func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 // TestRealAlertmanager checks that an alert fires while a pool is down, and ends when it recovers.
 func TestRealAlertmanager(t *testing.T) {
 	url, fires := startAlertmanager(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}, Route: &policy.Route{Events: []string{"pool"}}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}, Route: &notification.Route{Events: []string{"pool"}}})
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
 	eventually(t, "it fires", func() bool { f := fires(); return len(f) == 1 && f[0] == "pool/eu" })
 	w.setVerdicts(policy.Up, "eu/a@web")
 	eventually(t, "it ends", func() bool { f := fires(); return f != nil && len(f) == 0 })
-	if d, err := n.Test(t.Context(), "am"); err != nil || d.Status != policy.Delivered || d.Code != 200 {
+	if d, err := n.Test(t.Context(), "am"); err != nil || d.Status != notification.Delivered || d.Code != 200 {
 		t.Errorf("%+v %v", d, err)
 	}
 }
@@ -72,11 +73,11 @@ func TestRealAlertmanager(t *testing.T) {
 // TestAlertmanagerWithSlowClock checks that alerts are resolved even if Alertmanager's clock is behind.
 func TestAlertmanagerWithSlowClock(t *testing.T) {
 	url, fires := startAlertmanager(t)
-	r := policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: url}}
+	r := notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}}
 	n := newTestCluster(t, 1, r).addNotifier()
-	post := func(now time.Time, v policy.Notice) {
+	post := func(now time.Time, v notification.Notice) {
 		t.Helper()
-		messages, err := alertmanagerMessages(&r, []policy.Notice{v}, "test", now)
+		messages, err := alertmanagerMessages(&r, []notification.Notice{v}, "test", now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +86,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 		}
 	}
 	for _, behind := range []time.Duration{300 * time.Millisecond, 4 * time.Second} {
-		down := policy.Notice{Event: "pool", Key: "pool/" + behind.String(), Firing: true, Severity: policy.Critical, Text: "down", At: time.Now().Add(behind)}
+		down := notification.Notice{Event: "pool", Key: "pool/" + behind.String(), Firing: true, Severity: notification.Critical, Text: "down", At: time.Now().Add(behind)}
 		post(time.Now().Add(behind), down)
 		if f := fires(); len(f) != 1 || f[0] != down.Key {
 			t.Fatalf("%v behind: %v fires", behind, f)
@@ -99,7 +100,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 	}
 	// With a larger skew, the repeated resolution ends the alert.
 	const behind = time.Minute
-	down := policy.Notice{Event: "pool", Key: "pool/x", Firing: true, Severity: policy.Critical, Text: "down", At: time.Now().Add(behind)}
+	down := notification.Notice{Event: "pool", Key: "pool/x", Firing: true, Severity: notification.Critical, Text: "down", At: time.Now().Add(behind)}
 	post(time.Now().Add(behind), down)
 	up := down
 	up.Firing, up.Resolves = false, true

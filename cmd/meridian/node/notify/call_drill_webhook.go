@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // callTimeout is how long a drill's webhook call is retried.
@@ -13,7 +13,7 @@ const callTimeout = 2 * time.Minute
 
 // Call calls a drill's webhook, and retries until it succeeds, fails permanently or callTimeout passes. It connects and
 // signs as for notifications. The call's key is sent as Idempotency-Key, so that the receiver can act only once.
-func (n *Notifier) Call(ctx context.Context, call policy.WebhookCall) (code int, err error) {
+func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (code int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	r, m := callMessage(call)
@@ -32,15 +32,15 @@ func (n *Notifier) Call(ctx context.Context, call policy.WebhookCall) (code int,
 }
 
 // CallOnce is like Call, but makes a single attempt.
-func (n *Notifier) CallOnce(ctx context.Context, call policy.WebhookCall) (code int, err error) {
+func (n *Notifier) CallOnce(ctx context.Context, call notification.WebhookCall) (code int, err error) {
 	r, m := callMessage(call)
 	code, _, err = n.send(ctx, r, m)
 	return code, err
 }
 
 // callMessage converts a webhook call to a receiver and a message for send.
-func callMessage(call policy.WebhookCall) (*policy.Receiver, message) {
-	return &policy.Receiver{Name: "call " + call.Key, Webhook: &policy.WebhookReceiver{URL: call.URL, Secret: call.Secret}},
+func callMessage(call notification.WebhookCall) (*notification.Receiver, message) {
+	return &notification.Receiver{Name: "call " + call.Key, Webhook: &notification.WebhookReceiver{URL: call.URL, Secret: call.Secret}},
 		message{id: call.Key, url: call.URL, body: call.Body, header: http.Header{
 			"Content-Type": {"application/json"}, "Idempotency-Key": {call.Key}, "User-Agent": {"Meridian"},
 		}}

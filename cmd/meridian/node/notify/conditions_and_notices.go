@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -72,7 +73,7 @@ func evaluate(s *policy.State) conditions {
 			if isDrained {
 				drained++
 			}
-			c := condition{down: isDown, since: h.Since, severity: policy.Warning, services: services[pool.Name]}
+			c := condition{down: isDown, since: h.Since, severity: notification.Warning, services: services[pool.Name]}
 			if region != "" {
 				c.regions = []string{region}
 				if inRegion[region] == nil {
@@ -106,18 +107,18 @@ func evaluate(s *policy.State) conditions {
 			continue
 		}
 		c := condition{
-			down: down > 0 && total-down < pool.MinAvailable.Of(total), since: since, severity: policy.Critical, regions: regions, services: services[pool.Name],
+			down: down > 0 && total-down < pool.MinAvailable.Of(total), since: since, severity: notification.Critical, regions: regions, services: services[pool.Name],
 			text: fmt.Sprintf("%d of its %d endpoints are down", down, total),
 		}
 		if c.down && (drained == down || inSwitchover(s, pool.Name)) {
 			c.markPlanned()
 		}
-		conds["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == policy.Critical
+		conds["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == notification.Critical
 	}
 	domains := health.DownDomains(s, nil)
 	for name, r := range inRegion {
 		why, ruled := domains["region/"+name]
-		c := condition{down: ruled || r.down == r.all, since: r.since, severity: policy.Critical, regions: []string{name}, services: r.services,
+		c := condition{down: ruled || r.down == r.all, since: r.since, severity: notification.Critical, regions: []string{name}, services: r.services,
 			text: fmt.Sprintf("%d of its %d endpoints are down", r.down, r.all)}
 		if ruled {
 			c.text = why
@@ -130,7 +131,7 @@ func evaluate(s *policy.State) conditions {
 	addPrimaries(s, services, conds)
 	addSignings(s, conds)
 	for _, o := range s.Services.All {
-		c := condition{down: true, severity: policy.Critical, services: []string{o.Spec.ID()}, text: "all of its pools are down"}
+		c := condition{down: true, severity: notification.Critical, services: []string{o.Spec.ID()}, text: "all of its pools are down"}
 		known, urgent := false, false
 		for pool := range s.PoolsOf(&o.Spec) {
 			one, ok := conds["pool/"+pool]
@@ -173,20 +174,20 @@ func describeDownVotes(v policy.Verdict) string {
 }
 
 // firing returns a notice for each condition that is down, sorted by key.
-func (conds conditions) firing(s *policy.State) (list []policy.Notice) {
+func (conds conditions) firing(s *policy.State) (list []notification.Notice) {
 	for key, c := range conds {
 		if c.down {
 			list = append(list, c.notice(s, key))
 		}
 	}
-	slices.SortFunc(list, func(a, b policy.Notice) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
 	return list
 }
 
 // notice returns the firing or resolving notice for a condition.
-func (c condition) notice(s *policy.State, key string) policy.Notice {
+func (c condition) notice(s *policy.State, key string) notification.Notice {
 	event, name, _ := strings.Cut(key, "/")
-	n := policy.Notice{Event: event, What: "down", Firing: true, Severity: c.severity, Key: key, Regions: c.regions, Services: c.services,
+	n := notification.Notice{Event: event, What: "down", Firing: true, Severity: c.severity, Key: key, Regions: c.regions, Services: c.services,
 		Text: fmt.Sprintf("%s %s is down: %s", event, name, c.text)}
 	if !c.down {
 		n.What, n.Firing, n.Resolves = "up", false, true
@@ -203,7 +204,7 @@ func (c condition) notice(s *policy.State, key string) policy.Notice {
 
 // stampNotice sets a notice's time, index and ID. A zero at means the state's clock. The ID depends only on the
 // cluster, the event and its time, so it is the same on every node.
-func stampNotice(s *policy.State, n policy.Notice, at int64) policy.Notice {
+func stampNotice(s *policy.State, n notification.Notice, at int64) notification.Notice {
 	if at == 0 {
 		at = s.Clock
 	}
@@ -223,11 +224,11 @@ func describeRejection(s *policy.State, e *apierr.Error) string {
 }
 
 // diffNotices returns the notices for the differences between two consecutive states and their conditions.
-func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list []policy.Notice) {
+func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list []notification.Notice) {
 	for key, c := range nextConds {
 		before, ok := oldConds[key]
 		switch {
-		case c.down && before.down && c.severity == policy.Critical && before.severity != policy.Critical:
+		case c.down && before.down && c.severity == notification.Critical && before.severity != notification.Critical:
 			c.since = 0 // a new notice ID, because it is no longer planned
 			list = append(list, c.notice(next, key))
 		case before.down && c.severity != before.severity: // the recovery must reach the receivers that got the problem
@@ -249,25 +250,25 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			list = append(list, n)
 		}
 	}
-	slices.SortFunc(list, func(a, b policy.Notice) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
 	add := func(event, what, key, severity, text string, at int64) {
-		list = append(list, stampNotice(next, policy.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}, at))
+		list = append(list, stampNotice(next, notification.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}, at))
 	}
 	for id, c := range next.Controls.All {
 		before, ok := old.Controls.Get(id)
 		switch {
 		case c.Phase == policy.Refused && before.Phase != policy.Refused:
-			add("safety", "refused", "control/"+id, policy.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
+			add("safety", "refused", "control/"+id, notification.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
 		case c.Phase == policy.Paused && before.Phase != policy.Paused && ok, c.Phase == policy.Returning && c.Problem != "" && before.Phase != policy.Returning:
 			what, phrase := "paused", "paused"
 			if c.Phase == policy.Returning {
 				what, phrase = "returning", "rolling back"
 			}
-			add("control", what, "control/"+id, policy.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
+			add("control", what, "control/"+id, notification.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
 		case !ok:
-			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.CreatedAt)
+			add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.CreatedAt)
 		case c.Active() && !before.Active():
-			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.Since())
+			add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.Since())
 		}
 	}
 	for id, c := range old.Controls.All {
@@ -279,12 +280,12 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			what = "expired"
 		}
 		if why, ok := DescribeControlEnd(next, c); ok {
-			add("control", what, "control/"+id, policy.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
+			add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
 		}
 	}
 	next.RequestLog.Ascend(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
 		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == apierr.Unsafe {
-			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), policy.Warning, describeRejection(next, o.Refused), int64(o.Index))
+			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), notification.Warning, describeRejection(next, o.Refused), int64(o.Index))
 			list[len(list)-1].At = time.Unix(0, next.Clock).UTC()
 		}
 		return true
@@ -295,37 +296,37 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		switch {
 		case r.Practice:
 		case r.Ended() && !(known && before.Ended()):
-			severity := policy.Info
+			severity := notification.Info
 			if r.Phase != policy.DrillDone {
-				severity = policy.Warning
+				severity = notification.Warning
 				text += fmt.Sprintf(" %s (%s): %s", wording.DrillPhase(r.Phase), r.Code, wording.WithTokenNames(next, r.Problem))
 			} else {
 				text += " is done"
 			}
 			add("drill", r.Phase, "drill/"+id, severity, text, r.EndedAt)
 		case !known:
-			add("drill", "put", "drill/"+id, policy.Info, fmt.Sprintf("%s was started by %s", text, wording.Actor(next, r.Actor)), r.CreatedAt)
+			add("drill", "put", "drill/"+id, notification.Info, fmt.Sprintf("%s was started by %s", text, wording.Actor(next, r.Actor)), r.CreatedAt)
 		}
 	}
 	for _, id := range next.Reports.Touched(old.Reports) { // only the report has the recovery time that the nodes measured
 		if v, _ := next.Reports.Get(id); v.Met != nil && !*v.Met && !old.Reports.Has(id) && next.Drills.Has(v.Drill) {
 			took := drill.RecoveryText(v.Reached, v.RTO)
 			text := fmt.Sprintf("drill %s (%s) missed its recovery target of %v: recovery took %v", v.Drill, v.Plan, v.RTO, took)
-			add("drill", "missed-rto", "drill/"+v.Drill, policy.Warning, text, v.At.Ended)
+			add("drill", "missed-rto", "drill/"+v.Drill, notification.Warning, text, v.At.Ended)
 		}
 	}
 	list = append(list, leaderlessFailures(old, next)...)
 	if old.ConfigRevision != next.ConfigRevision {
-		add("config", "changed", "config", policy.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
+		add("config", "changed", "config", notification.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
 	}
 	for id, m := range next.Members.All {
 		if !old.Members.Has(id) {
-			add("member", "joined", "member/"+m.Node, policy.Info, fmt.Sprintf("%s has joined", m.Node), 0)
+			add("member", "joined", "member/"+m.Node, notification.Info, fmt.Sprintf("%s has joined", m.Node), 0)
 		}
 	}
 	for id, m := range old.Members.All {
 		if !next.Members.Has(id) {
-			n := policy.Notice{Event: "member", What: "removed", Resolves: true, Severity: policy.Critical, Key: "member/" + m.Node, Text: m.Node + " was removed"}
+			n := notification.Notice{Event: "member", What: "removed", Resolves: true, Severity: notification.Critical, Key: "member/" + m.Node, Text: m.Node + " was removed"}
 			list = append(list, stampNotice(next, n, 0))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -24,7 +25,7 @@ func TestNoticesNameTokens(t *testing.T) {
 func TestMissedRecoveryTargetWarns(t *testing.T) {
 	old := policy.NewState()
 	old.Drills.Set("d2", policy.Drill{Phase: policy.DrillDone})
-	reported := func(took time.Duration) []policy.Notice {
+	reported := func(took time.Duration) []notification.Notice {
 		next, met := old.Clone(), took <= 30*time.Second
 		next.Reports.Set("d2", policy.EvacuationReport{Drill: "d2", Plan: "weekly", RTO: units.Duration(30 * time.Second), Reached: units.Duration(took), Met: &met})
 		return diffNotices(old, next, nil, nil)
@@ -33,7 +34,7 @@ func TestMissedRecoveryTargetWarns(t *testing.T) {
 		t.Errorf("a target that was met: %+v", got)
 	}
 	got := reported(31 * time.Second)
-	if len(got) != 1 || got[0].Severity != policy.Warning || got[0].Text != "drill d2 (weekly) missed its recovery target of 30s: recovery took 31s" {
+	if len(got) != 1 || got[0].Severity != notification.Warning || got[0].Text != "drill d2 (weekly) missed its recovery target of 30s: recovery took 31s" {
 		t.Errorf("%+v", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.
@@ -15,16 +16,16 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 		}
 		now := fmt.Sprintf("pool %s: %s is the primary", name, primary.Endpoint)
 		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
-			add("primary", primary.Lost != 0 && !inSwitchover(s, name), max(primary.Lost, primary.Since), policy.Critical,
+			add("primary", primary.Lost != 0 && !inSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
 				fmt.Sprintf("pool %s: %s", name, primary.DescribeVacancy()), now)
 		}
-		add("primaries", primary.Alarmed, primary.Contested, policy.Critical,
+		add("primaries", primary.Alarmed, primary.Contested, notification.Critical,
 			fmt.Sprintf("pool %s: %s. %s", name, primary.DescribeConflict(), primary.Advice()), now+", and no other server claims to be")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = h.Problem
 		}
-		add("handover", drained && (h.Told || h.Phase == policy.HandoverWaiting && h.Problem != ""), h.At, policy.Warning,
+		add("handover", drained && (h.Told || h.Phase == policy.HandoverWaiting && h.Problem != ""), h.At, notification.Warning,
 			fmt.Sprintf("pool %s: its primary %s is drained but still receives writes: %s", name, h.From, problem), now)
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -47,7 +47,7 @@ const (
 // channel that fires at the next state change.
 func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct{}) {
 	type running struct {
-		of   policy.Receiver
+		of   notification.Receiver
 		stop context.CancelFunc
 	}
 	var all sync.WaitGroup
@@ -126,7 +126,7 @@ func (n *Notifier) replicateProgress(ctx context.Context) {
 }
 
 // runReceiver delivers the notices after index upto to one receiver, until ctx ends.
-func (n *Notifier) runReceiver(ctx context.Context, r *policy.Receiver, lastIndex uint64) {
+func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, lastIndex uint64) {
 	seq := n.seqAfterIndex(lastIndex)
 	open := incidents{}
 	if keys, ok := n.cfg.State().Incidents.Get(r.Name); ok {
@@ -159,7 +159,7 @@ func (n *Notifier) runReceiver(ctx context.Context, r *policy.Receiver, lastInde
 		for i := range list {
 			index = max(index, list[i].Index)
 		}
-		list = slices.DeleteFunc(list, func(v policy.Notice) bool { return !r.Wants(&v) })
+		list = slices.DeleteFunc(list, func(v notification.Notice) bool { return !r.Wants(&v) })
 		if forgotten > 0 {
 			n.cfg.Log.Warn("notifications were dropped before they could be delivered", "receiver", r.Name, "notices", forgotten)
 		}
@@ -192,11 +192,11 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // deliver sends notices to a receiver, with retries, and updates its open incidents. It returns false if ctx ended
 // first.
-func (n *Notifier) deliver(ctx context.Context, r *policy.Receiver, list []policy.Notice, open incidents) bool {
+func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list []notification.Notice, open incidents) bool {
 	before := maps.Clone(open)
 	messages, err := n.buildMessages(r, list, open)
 	if err != nil {
-		n.recordDelivery(policy.Delivery{ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Status: policy.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
+		n.recordDelivery(notification.Delivery{ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Status: notification.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
 		return true
 	}
 	union := maps.Clone(before) // the union, until it is known which messages arrived
@@ -216,7 +216,7 @@ func (n *Notifier) deliver(ctx context.Context, r *policy.Receiver, list []polic
 }
 
 // buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
-func (n *Notifier) buildMessages(r *policy.Receiver, list []policy.Notice, open incidents) ([]message, error) {
+func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice, open incidents) ([]message, error) {
 	cluster := n.cfg.State().Cluster.ID
 	secret := func(ref *secrets.Ref) (string, error) {
 		v, err := n.cfg.Secret(ref.Secret)
@@ -233,7 +233,7 @@ func (n *Notifier) buildMessages(r *policy.Receiver, list []policy.Notice, open 
 		if err != nil {
 			return nil, err
 		}
-		if err := policy.CheckReceiverURL(to); err != nil {
+		if err := notification.CheckReceiverURL(to); err != nil {
 			return nil, fmt.Errorf("the secret %q is not a URL: %w", r.Slack.URL.Secret, err)
 		}
 		return slackMessages(r, to, list)
@@ -259,8 +259,8 @@ func (n *Notifier) buildMessages(r *policy.Receiver, list []policy.Notice, open 
 
 // sendWithRetry sends a message until it is accepted, permanently rejected or too old, and returns false if ctx ended
 // first. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
-func (n *Notifier) sendWithRetry(ctx context.Context, r *policy.Receiver, m message) bool {
-	d := policy.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
+func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, m message) bool {
+	d := notification.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
 	began, longest := time.Now(), initialBackoff
 	for {
 		code, after, err := n.send(ctx, r, m)
@@ -271,15 +271,15 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *policy.Receiver, m mess
 		d.Attempts++
 		switch {
 		case err == nil:
-			d.Status = policy.Delivered
+			d.Status = notification.Delivered
 		case code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout, time.Since(began) > retryFor:
-			d.Status, d.Error = policy.Failed, err.Error()
+			d.Status, d.Error = notification.Failed, err.Error()
 		default:
-			d.Status, d.Error = policy.Retrying, err.Error()
+			d.Status, d.Error = notification.Retrying, err.Error()
 		}
 		n.recordDelivery(d)
-		if d.Status != policy.Retrying {
-			if d.Status == policy.Failed {
+		if d.Status != notification.Retrying {
+			if d.Status == notification.Failed {
 				n.cfg.Log.Warn("gave up delivering a notification", "receiver", r.Name, "message", m.id, "attempts", d.Attempts, "error", d.Error)
 			}
 			return true
@@ -293,7 +293,7 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *policy.Receiver, m mess
 
 // send makes one attempt, and returns the status code and any Retry-After delay. Its error contains neither the URL nor
 // a credential.
-func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (code int, after time.Duration, err error) {
+func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message) (code int, after time.Duration, err error) {
 	defer func() {
 		if err != nil && n.cfg.Failed != nil {
 			n.cfg.Failed()
@@ -367,26 +367,26 @@ func (n *Notifier) newHTTPClient(plain bool) *http.Client {
 }
 
 // Test sends a test notification to a receiver, without retries, and returns the result.
-func (n *Notifier) Test(ctx context.Context, name string) (policy.Delivery, error) {
+func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery, error) {
 	s := n.cfg.State()
 	o, ok := s.Receivers.Get(name)
 	if !ok {
-		return policy.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
+		return notification.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
-	v := stampNotice(s, policy.Notice{Event: "config", What: "test", Firing: true, Severity: policy.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
-	d := policy.Delivery{Receiver: name, At: time.Now(), Status: policy.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []policy.Notice{v})}
-	fail := func(err error) (policy.Delivery, error) {
-		d.Status, d.Error = policy.Failed, err.Error()
+	v := stampNotice(s, notification.Notice{Event: "config", What: "test", Firing: true, Severity: notification.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
+	d := notification.Delivery{Receiver: name, At: time.Now(), Status: notification.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []notification.Notice{v})}
+	fail := func(err error) (notification.Delivery, error) {
+		d.Status, d.Error = notification.Failed, err.Error()
 		n.recordDelivery(d)
 		return d, nil
 	}
 	end := v
 	end.Firing, end.Resolves = false, true // resolve the test's incident at once
-	for _, one := range []policy.Notice{v, end} {
+	for _, one := range []notification.Notice{v, end} {
 		if one.Resolves && o.Spec.PagerDuty == nil && o.Spec.Alertmanager == nil {
 			break
 		}
-		messages, err := n.buildMessages(&o.Spec, []policy.Notice{one}, incidents{})
+		messages, err := n.buildMessages(&o.Spec, []notification.Notice{one}, incidents{})
 		if err != nil {
 			return fail(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 func TestOversizedReplyFailsOneAttempt(t *testing.T) {
@@ -20,7 +20,7 @@ func TestOversizedReplyFailsOneAttempt(t *testing.T) {
 	n := New(Config{
 		Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Check: func(netip.AddrPort) error { return nil }, Failed: func() { failures++ },
 	})
-	if _, err := n.CallOnce(t.Context(), policy.WebhookCall{URL: receiver.URL}); err == nil || !strings.Contains(err.Error(), "exceeded") || failures != 1 {
+	if _, err := n.CallOnce(t.Context(), notification.WebhookCall{URL: receiver.URL}); err == nil || !strings.Contains(err.Error(), "exceeded") || failures != 1 {
 		t.Errorf("%v, with %d failures counted", err, failures)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // This file keeps released names that have since been renamed or moved.
@@ -21,10 +22,10 @@ func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spa
 func (n *Notifier) Leads(before string, term uint64) { n.LeaderChanged(before, term) }
 
 // Deprecated: Use [Notifier.Status].
-func (n *Notifier) Standing() policy.Notifications { return n.Status() }
+func (n *Notifier) Standing() notification.Notifications { return n.Status() }
 
 // Deprecated: Use [Notifier.CallOnce].
-func (n *Notifier) Once(ctx context.Context, call policy.WebhookCall) (code int, err error) {
+func (n *Notifier) Once(ctx context.Context, call notification.WebhookCall) (code int, err error) {
 	return n.CallOnce(ctx, call)
 }
 

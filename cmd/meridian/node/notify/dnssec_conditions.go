@@ -5,7 +5,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // addSignings adds conditions for the signed zones that need an operator.
@@ -30,7 +32,7 @@ func (c conditions) withSignings(old, next *policy.State) conditions {
 
 // setSigning updates a zone's DNSSEC condition. A failing zone has a separate key, so that it pages even if a routine
 // action is already open.
-func (conds conditions) setSigning(zone dnszone.Name, s *policy.Signing) {
+func (conds conditions) setSigning(zone dnszone.Name, s *zonesign.Signing) {
 	routine, failing := "dnssec/"+zone.String(), "dnssec-bogus/"+zone.String()
 	delete(conds, routine)
 	delete(conds, failing)
@@ -39,12 +41,12 @@ func (conds conditions) setSigning(zone dnszone.Name, s *policy.Signing) {
 		return
 	}
 	prefix := "zone " + zone.String() + ": "
-	c := condition{event: policy.EventDNSSEC, down: true, since: max(s.Wait.Began, s.Parent.Since), downText: prefix + status.Action}
+	c := condition{event: notification.EventDNSSEC, down: true, since: max(s.Wait.Began, s.Parent.Since), downText: prefix + status.Action}
 	if status.DSWithoutKey {
-		c.severity, c.upText = policy.Critical, prefix+"the parent's DS records no longer break validation"
+		c.severity, c.upText = notification.Critical, prefix+"the parent's DS records no longer break validation"
 		conds[failing] = c
 	} else {
-		c.severity, c.upText = policy.Warning, prefix+"no longer waiting for you to "+status.Action
+		c.severity, c.upText = notification.Warning, prefix+"no longer waiting for you to "+status.Action
 		conds[routine] = c
 	}
 }

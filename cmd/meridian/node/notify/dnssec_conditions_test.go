@@ -8,11 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 func TestSigningNotices(t *testing.T) {
 	zone := dnszone.MustName("example.com")
-	key := policy.ZoneKey{DNSKEY: []byte{1, 1, 3, 13, 1}, Role: policy.KeyCombined, Published: true, SignsKeys: true, Offered: true}
+	key := zonesign.Key{DNSKEY: []byte{1, 1, 3, 13, 1}, Role: zonesign.KeyCombined, Published: true, SignsKeys: true, Offered: true}
 	old, was := policy.NewState(), conditions{}
 	for i, c := range []struct {
 		ds   [][]byte
@@ -24,8 +25,8 @@ func TestSigningNotices(t *testing.T) {
 		{[][]byte{dnskey.DS(zone, key.DNSKEY)}, []string{"dnssec critical up"}},
 	} {
 		next := old.Clone()
-		parent := policy.ParentView{Since: 1, Servers: []policy.ParentAnswer{{DS: c.ds}}}
-		next.Signings.Set(zone.Key(), policy.Signing{Zone: zone, Keys: []policy.ZoneKey{key}, Parent: parent})
+		parent := zonesign.ParentView{Since: 1, Servers: []zonesign.ParentAnswer{{DS: c.ds}}}
+		next.Signings.Set(zone.Key(), zonesign.Signing{Zone: zone, Keys: []zonesign.Key{key}, Parent: parent})
 		is := was.withSignings(old, next)
 		var got []string
 		for _, n := range diffNotices(old, next, was, is) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // Limits on a Notifier's memory.
@@ -36,20 +37,20 @@ type Notifier struct {
 	cfg Config
 
 	mu         sync.Mutex
-	notices    []policy.Notice // oldest first
-	first      int             // sequence number of notices[0]
-	more       chan struct{}   // closed when notices are added
-	conds      conditions      // of the newest state; nil while there is no receiver
+	notices    []notification.Notice // oldest first
+	first      int                   // sequence number of notices[0]
+	more       chan struct{}         // closed when notices are added
+	conds      conditions            // of the newest state; nil while there is no receiver
 	condsState *policy.State
-	lost       map[string]policy.Notice // unreachable members, by key
-	deliveries []policy.Delivery        // newest last
-	delivered  map[string]uint64        // by receiver: the last index delivered, to be replicated
-	receivers  map[string]policy.ReceiverStatus
+	lost       map[string]notification.Notice // unreachable members, by key
+	deliveries []notification.Delivery        // newest last
+	delivered  map[string]uint64              // by receiver: the last index delivered, to be replicated
+	receivers  map[string]notification.ReceiverStatus
 }
 
 // New returns a Notifier without notices.
 func New(cfg Config) *Notifier {
-	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]policy.Notice{}, delivered: map[string]uint64{}, receivers: map[string]policy.ReceiverStatus{}}
+	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]notification.Notice{}, delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{}}
 }
 
 // ObserveState derives the notices for the change from old to next. It must be called for each state in order.
@@ -84,14 +85,14 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 }
 
 // add queues one notice, taking the lock.
-func (n *Notifier) add(v policy.Notice) {
+func (n *Notifier) add(v notification.Notice) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.appendLocked([]policy.Notice{v})
+	n.appendLocked([]notification.Notice{v})
 }
 
 // appendLocked adds notices, drops the oldest if there are too many, and wakes the workers. The lock must be held.
-func (n *Notifier) appendLocked(list []policy.Notice) {
+func (n *Notifier) appendLocked(list []notification.Notice) {
 	if len(list) == 0 {
 		return
 	}
@@ -115,7 +116,7 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 	if was == lost || s.Receivers.Len() == 0 {
 		return
 	}
-	v := policy.Notice{Event: "member", What: "lost", Firing: true, Severity: policy.Critical, Key: key}
+	v := notification.Notice{Event: "member", What: "lost", Firing: true, Severity: notification.Critical, Key: key}
 	if lost {
 		v.Text = fmt.Sprintf("%s has not responded for %v; %s", node, silent.Round(time.Second), tolerance())
 	}
@@ -141,18 +142,18 @@ func (n *Notifier) LeaderChanged(before string, term uint64) {
 	if s.Receivers.Len() == 0 || before == "" || before == n.cfg.Node {
 		return
 	}
-	n.add(stampNotice(s, policy.Notice{Event: "leader", What: "changed", Severity: policy.Warning, Key: "leader",
+	n.add(stampNotice(s, notification.Notice{Event: "leader", What: "changed", Severity: notification.Warning, Key: "leader",
 		Text: fmt.Sprintf("%s is the new leader (term %d), replacing %s", n.cfg.Node, term, before)}, 0))
 }
 
 // noticesSince returns the notices from sequence number seq on, the next sequence number, how many notices since seq
 // were dropped, and a channel that is closed when more are added.
-func (n *Notifier) noticesSince(seq int) (list []policy.Notice, next, forgotten int, more <-chan struct{}) {
+func (n *Notifier) noticesSince(seq int) (list []notification.Notice, next, forgotten int, more <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	forgotten = max(0, n.first-seq)
 	at := max(seq, n.first) - n.first
-	return append([]policy.Notice(nil), n.notices[at:]...), n.first + len(n.notices), forgotten, n.more
+	return append([]notification.Notice(nil), n.notices[at:]...), n.first + len(n.notices), forgotten, n.more
 }
 
 // seqAfterIndex returns the sequence number of the first notice whose Raft index is above index.
@@ -168,7 +169,7 @@ func (n *Notifier) seqAfterIndex(index uint64) int {
 }
 
 // firing returns a notice for every current problem. known is false if this node has not evaluated a state yet.
-func (n *Notifier) firing() (list []policy.Notice, known bool) {
+func (n *Notifier) firing() (list []notification.Notice, known bool) {
 	n.mu.Lock()
 	pic, of := n.conds, n.condsState
 	for _, v := range n.lost {
@@ -190,15 +191,15 @@ func (n *Notifier) markDelivered(receiver string, index uint64) {
 
 // recordDelivery updates a receiver's status and the delivery log, where it replaces any earlier entry for the same
 // message.
-func (n *Notifier) recordDelivery(d policy.Delivery) {
+func (n *Notifier) recordDelivery(d notification.Delivery) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	st := n.receivers[d.Receiver]
 	st.Name = d.Receiver
 	switch d.Status {
-	case policy.Delivered:
+	case notification.Delivered:
 		st.LastSuccess, st.Failing = d.At, ""
-	case policy.Failed, policy.Retrying:
+	case notification.Failed, notification.Retrying:
 		st.LastFailure, st.Failing = d.At, d.Error
 	}
 	n.receivers[d.Receiver] = st
@@ -214,11 +215,11 @@ func (n *Notifier) recordDelivery(d policy.Delivery) {
 }
 
 // Status returns the status of each receiver, and this node's deliveries, newest first.
-func (n *Notifier) Status() policy.Notifications {
+func (n *Notifier) Status() notification.Notifications {
 	s := n.cfg.State()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	out := policy.Notifications{Node: n.cfg.Node, Receivers: []policy.ReceiverStatus{}, Deliveries: []policy.Delivery{}}
+	out := notification.Notifications{Node: n.cfg.Node, Receivers: []notification.ReceiverStatus{}, Deliveries: []notification.Delivery{}}
 	for name, o := range s.Receivers.All {
 		st := n.receivers[name]
 		st.Name, st.Kind = name, o.Spec.Kind()

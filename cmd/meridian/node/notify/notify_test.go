@@ -22,6 +22,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -196,20 +197,20 @@ func allBodies(p *fakeReceiver) string { return strings.Join(p.received(), "\n")
 
 func TestAWebhookIsSignedAndRetried(t *testing.T) {
 	p := newFakeReceiver(t, 503, 429)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL + "/x", Secret: &secrets.Ref{Secret: "hook"}}, Route: &policy.Route{Events: []string{"pool"}}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: p.URL + "/x", Secret: &secrets.Ref{Secret: "hook"}}, Route: &notification.Route{Events: []string{"pool"}}})
 	w.secrets["hook"] = "s3cret"
 	n := w.addNotifier()
 	w.setVerdicts(policy.Up, "us0/e0@web", "us0/e1@web", "eu/a@web")
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
 	eventually(t, "three attempts", func() bool {
-		return len(p.received()) >= 3 && len(n.Status().Deliveries) == 1 && n.Status().Deliveries[0].Status == policy.Delivered
+		return len(p.received()) >= 3 && len(n.Status().Deliveries) == 1 && n.Status().Deliveries[0].Status == notification.Delivered
 	})
 	var body webhookBody
 	if err := json.Unmarshal([]byte(p.received()[2]), &body); err != nil {
 		t.Fatal(err)
 	}
-	if len(body.Notices) != 1 || body.Notices[0].Key != "pool/eu" || body.Notices[0].What != "down" || body.Notices[0].Severity != policy.Critical || body.Cluster != "test" {
+	if len(body.Notices) != 1 || body.Notices[0].Key != "pool/eu" || body.Notices[0].What != "down" || body.Notices[0].Severity != notification.Critical || body.Cluster != "test" {
 		t.Errorf("%+v", body)
 	}
 	if a, b := p.received()[0], p.received()[2]; a != b {
@@ -229,8 +230,8 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 // A mass failure causes one message, not one per endpoint.
 func TestAMassFailureIsOneMessage(t *testing.T) {
 	hook, duty := newFakeReceiver(t), newFakeReceiver(t)
-	w := newTestCluster(t, 2000, policy.Receiver{Name: "hook", Webhook: &policy.WebhookReceiver{URL: hook.URL}},
-		policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: duty.URL}})
+	w := newTestCluster(t, 2000, notification.Receiver{Name: "hook", Webhook: &notification.WebhookReceiver{URL: hook.URL}},
+		notification.Receiver{Name: "duty", PagerDuty: &notification.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: duty.URL}})
 	w.secrets["key"] = "k3y"
 	n := w.addNotifier()
 	w.lead(n)
@@ -258,7 +259,7 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 
 func TestPagerDutyTriggersAndResolves(t *testing.T) {
 	p := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: p.URL}, Route: &policy.Route{Events: []string{"region"}}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "duty", PagerDuty: &notification.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: p.URL}, Route: &notification.Route{Events: []string{"region"}}})
 	w.secrets["key"] = "k3y"
 	n := w.addNotifier()
 	w.lead(n)
@@ -283,7 +284,7 @@ func TestSlackURLStaysSecret(t *testing.T) {
 	p := newFakeReceiver(t)
 	p.Close() // connections are refused
 	live := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "chat", Slack: &policy.SlackReceiver{URL: secrets.Ref{Secret: "url"}}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "chat", Slack: &notification.SlackReceiver{URL: secrets.Ref{Secret: "url"}}})
 	w.secrets["url"] = p.URL + "/T000/hidden"
 	n := w.addNotifier()
 	w.lead(n)
@@ -297,7 +298,7 @@ func TestSlackURLStaysSecret(t *testing.T) {
 	w.secrets["url"] = live.URL + "/T000/hidden"
 	w.mu.Unlock()
 	d, err := n.Test(t.Context(), "chat")
-	if err != nil || d.Status != policy.Delivered || !strings.Contains(allBodies(live), `"type":"mrkdwn","verbatim":true`) || !strings.Contains(allBodies(live), "this is a test") {
+	if err != nil || d.Status != notification.Delivered || !strings.Contains(allBodies(live), `"type":"mrkdwn","verbatim":true`) || !strings.Contains(allBodies(live), "this is a test") {
 		t.Errorf("%+v %v %s", d, err, allBodies(live))
 	}
 	if _, err := n.Test(t.Context(), "nobody"); apierr.KindOf(err) != apierr.NotFound {
@@ -307,7 +308,7 @@ func TestSlackURLStaysSecret(t *testing.T) {
 
 func TestAlertmanagerAlertsAreResent(t *testing.T) {
 	p := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "am", Alertmanager: &policy.AlertmanagerReceiver{URL: p.URL}, Route: &policy.Route{Severities: []string{policy.Critical}}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: p.URL}, Route: &notification.Route{Severities: []string{notification.Critical}}})
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
@@ -333,7 +334,7 @@ func TestAlertmanagerAlertsAreResent(t *testing.T) {
 // A new leader sends the undelivered notices, and does not repeat the delivered ones.
 func TestNewLeaderResumesDelivery(t *testing.T) {
 	p := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL}, Route: &policy.Route{Events: []string{"pool"}}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: p.URL}, Route: &notification.Route{Events: []string{"pool"}}})
 	first, second := w.addNotifier(), w.addNotifier()
 	w.setVerdicts(policy.Up, "us0/e0@web", "us0/e1@web", "eu/a@web")
 	stop := w.lead(first)
@@ -362,22 +363,22 @@ func (w *testCluster) leadWithoutWaiting(n *Notifier) {
 // Notifications go neither to addresses that probes may not reach, nor over plain HTTP to unlisted hosts (S-16).
 func TestNotificationAddressRestrictions(t *testing.T) {
 	p := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: p.URL}})
 	n := w.addNotifier()
 	n.cfg.Allow = nil
-	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != policy.Failed || !strings.Contains(d.Error, "plain HTTP") {
+	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || !strings.Contains(d.Error, "plain HTTP") {
 		t.Errorf("%+v %v", d, err)
 	}
 	n.cfg.Allow = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	n.cfg.Check = func(netip.AddrPort) error { return errors.New("refused: it is private") }
-	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != policy.Failed || !strings.Contains(d.Error, "it is private") {
+	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || !strings.Contains(d.Error, "it is private") {
 		t.Errorf("%+v %v", d, err)
 	}
 	n.cfg.Check = func(netip.AddrPort) error { return nil }
 	away := httptest.NewServer(http.RedirectHandler(p.URL, http.StatusTemporaryRedirect))
 	defer away.Close()
-	w.apply(change.PutObject{Config: policy.Config{Notifications: []policy.Receiver{{Name: "ops", Webhook: &policy.WebhookReceiver{URL: away.URL}}}}})
-	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != policy.Failed || d.Code != 307 {
+	w.apply(change.PutObject{Config: policy.Config{Notifications: []notification.Receiver{{Name: "ops", Webhook: &notification.WebhookReceiver{URL: away.URL}}}}})
+	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || d.Code != 307 {
 		t.Errorf("%+v %v", d, err)
 	}
 	if len(p.received()) != 0 {
@@ -388,7 +389,7 @@ func TestNotificationAddressRestrictions(t *testing.T) {
 // Controls, members, leaders and configuration changes also cause notices.
 func TestNonHealthEvents(t *testing.T) {
 	p := newFakeReceiver(t)
-	w := newTestCluster(t, 2, policy.Receiver{Name: "ops", Webhook: &policy.WebhookReceiver{URL: p.URL}})
+	w := newTestCluster(t, 2, notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: p.URL}})
 	n := w.addNotifier()
 	w.lead(n)
 	w.apply(change.PutControl{Target: "region/us", Action: policy.Drain})

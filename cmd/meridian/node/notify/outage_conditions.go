@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
@@ -20,15 +21,15 @@ func addOutages(s *policy.State, conds conditions) {
 			continue
 		}
 		service := conds["service/"+o.Service]
-		if !o.GaveWay && (!service.down || service.severity != policy.Critical) {
-			service.down, service.severity, service.since = true, policy.Critical, 0
+		if !o.GaveWay && (!service.down || service.severity != notification.Critical) {
+			service.down, service.severity, service.since = true, notification.Critical, 0
 			service.downText, service.upText, service.event = o.Summary(), "service "+o.Service+" is up again", "service"
 			conds["service/"+o.Service] = service
 		}
 		for _, control := range o.Holding {
-			key, severity, text := "stranded/"+control.ID, policy.Critical, o.Summary()+"; "+safety.Remedy(control)
+			key, severity, text := "stranded/"+control.ID, notification.Critical, o.Summary()+"; "+safety.Remedy(control)
 			if o.GaveWay {
-				key, severity, text = "gave-way/"+control.ID, policy.Warning, o.String()
+				key, severity, text = "gave-way/"+control.ID, notification.Warning, o.String()
 			}
 			c, ok := conds[key]
 			if !ok {
@@ -47,13 +48,13 @@ func addOutages(s *policy.State, conds conditions) {
 }
 
 // leaderlessFailures returns notices for failures that ended before there was a leader to decide a verdict.
-func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
+func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 	for _, id := range next.Reports.Touched(old.Reports) {
 		v, _ := next.Reports.Get(id)
 		if v.Code != drill.CodeNoLeader || old.Reports.Has(id) {
 			continue
 		}
-		n := policy.Notice{Event: "endpoint", What: "was-down", Severity: policy.Warning, Key: "report/" + id}
+		n := notification.Notice{Event: "endpoint", What: "was-down", Severity: notification.Warning, Key: "report/" + id}
 		subject, wholeRegion := strings.Join(v.Targets[:min(len(v.Targets), 4)], ", "), true
 		if more := len(v.Targets) - 4; more > 0 {
 			subject += fmt.Sprintf(" and %d more", more)
@@ -74,7 +75,7 @@ func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
 		}
 		delete(regions, "")
 		if n.Regions = slices.Sorted(maps.Keys(regions)); wholeRegion && len(regions) > 0 {
-			n.Event, n.Severity, subject = "region", policy.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
+			n.Event, n.Severity, subject = "region", notification.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
 		}
 		for service, o := range next.Services.Refs {
 			if slices.ContainsFunc(slices.Collect(next.PoolsOf(&o.Spec)), func(pool string) bool { return pools[pool] }) {

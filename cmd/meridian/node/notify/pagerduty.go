@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // overflowKey is the key of the incident that covers all problems without their own.
@@ -21,14 +21,14 @@ type incidents map[string]bool
 
 // overflowFiring reports whether any problem that a receiver wants has no incident of its own. It returns true if the
 // node has not evaluated a state yet.
-func (n *Notifier) overflowFiring(r *policy.Receiver, open incidents) bool {
+func (n *Notifier) overflowFiring(r *notification.Receiver, open incidents) bool {
 	list, known := n.firing()
-	return !known || slices.ContainsFunc(list, func(v policy.Notice) bool { return r.Wants(&v) && !open[v.Key] })
+	return !known || slices.ContainsFunc(list, func(v notification.Notice) bool { return r.Wants(&v) && !open[v.Key] })
 }
 
 // resolveStale returns resolving notices for open incidents whose problem has ended unnoticed. A new leader, or a
 // receiver whose route has changed, can miss a resolution. seq is the sequence number of the next notice.
-func (n *Notifier) resolveStale(r *policy.Receiver, open incidents, seq int) (list []policy.Notice) {
+func (n *Notifier) resolveStale(r *notification.Receiver, open incidents, seq int) (list []notification.Notice) {
 	firing, known := n.firing()
 	active := map[string]bool{overflowKey: open[overflowKey] && n.overflowFiring(r, open)}
 	if _, next, _, _ := n.noticesSince(seq); !known || next != seq { // newer notices take precedence
@@ -41,7 +41,7 @@ func (n *Notifier) resolveStale(r *policy.Receiver, open incidents, seq int) (li
 	for _, key := range slices.Sorted(maps.Keys(open)) {
 		if !active[key] {
 			event, _, _ := strings.Cut(key, "/")
-			list = append(list, stampNotice(s, policy.Notice{Event: event, What: "up", Resolves: true, Severity: policy.Critical, Key: key, Text: key + " is resolved"}, 0))
+			list = append(list, stampNotice(s, notification.Notice{Event: event, What: "up", Resolves: true, Severity: notification.Critical, Key: key, Text: key + " is resolved"}, 0))
 		}
 	}
 	return list
@@ -49,7 +49,7 @@ func (n *Notifier) resolveStale(r *policy.Receiver, open incidents, seq int) (li
 
 // replicateIncidents replicates a receiver's open incidents. If that fails and this node loses leadership before the
 // next call, an incident may have to be resolved by hand.
-func (n *Notifier) replicateIncidents(ctx context.Context, r *policy.Receiver, open incidents) {
+func (n *Notifier) replicateIncidents(ctx context.Context, r *notification.Receiver, open incidents) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if err := n.cfg.Incidents(ctx, r.Name, slices.Sorted(maps.Keys(open))); err != nil && ctx.Err() == nil {
@@ -59,9 +59,9 @@ func (n *Notifier) replicateIncidents(ctx context.Context, r *policy.Receiver, o
 
 // pagerDutyMessages encodes notices as PagerDuty triggers and resolves, and updates open. Problems beyond
 // maxIncidentsPerBatch share the overflow incident, which is resolved when none of them is left.
-func (n *Notifier) pagerDutyMessages(r *policy.Receiver, key string, list []policy.Notice, cluster string, open incidents) (messages []message, err error) {
+func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster string, open incidents) (messages []message, err error) {
 	_, url := r.URL()
-	event := func(action string, v policy.Notice, of []policy.Notice) {
+	event := func(action string, v notification.Notice, of []notification.Notice) {
 		body := map[string]any{"routing_key": key, "event_action": action, "dedup_key": dedupKey(cluster, v.Key), "client": "Meridian"}
 		if action == "trigger" {
 			body["payload"] = map[string]any{
@@ -76,21 +76,21 @@ func (n *Notifier) pagerDutyMessages(r *policy.Receiver, key string, list []poli
 		messages = append(messages, m)
 	}
 	opened, unrecorded := 0, 0
-	var rest []policy.Notice
+	var rest []notification.Notice
 	for _, v := range sortedByPriority(list) {
 		switch {
 		case v.Resolves && open[v.Key]:
 			delete(open, v.Key)
-			event("resolve", v, []policy.Notice{v})
+			event("resolve", v, []notification.Notice{v})
 		case v.Resolves && !open[overflowKey] && unrecorded < maxIncidentsPerBatch: // an older version may have opened it without a record
 			unrecorded++
-			event("resolve", v, []policy.Notice{v})
+			event("resolve", v, []notification.Notice{v})
 		case v.Firing && open[v.Key]:
-			event("trigger", v, []policy.Notice{v})
-		case v.Firing && opened < maxIncidentsPerBatch && len(open) < policy.MaxIncidents-1:
+			event("trigger", v, []notification.Notice{v})
+		case v.Firing && opened < maxIncidentsPerBatch && len(open) < notification.MaxIncidents-1:
 			opened++
 			open[v.Key] = true
-			event("trigger", v, []policy.Notice{v})
+			event("trigger", v, []notification.Notice{v})
 		case v.Firing:
 			rest = append(rest, v)
 		}
@@ -99,11 +99,11 @@ func (n *Notifier) pagerDutyMessages(r *policy.Receiver, key string, list []poli
 	case len(rest) > 0:
 		open[overflowKey] = true
 		v := rest[0]
-		v.Text, v.Key, v.Severity = summary(rest), overflowKey, policy.Critical
+		v.Text, v.Key, v.Severity = summary(rest), overflowKey, notification.Critical
 		event("trigger", v, rest)
 	case open[overflowKey] && len(list) > 0 && !n.overflowFiring(r, open):
 		delete(open, overflowKey)
-		event("resolve", policy.Notice{Key: overflowKey}, list)
+		event("resolve", notification.Notice{Key: overflowKey}, list)
 	}
 	return messages, err
 }

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -67,8 +68,8 @@ func (d *fakePagerDuty) incidents() []string {
 // newPagerDutyCluster returns a fake PagerDuty, and a cluster that sends it endpoint events.
 func newPagerDutyCluster(t *testing.T, endpoints int) (*fakePagerDuty, *testCluster) {
 	d := newFakePagerDuty(t)
-	w := newTestCluster(t, endpoints, policy.Receiver{Name: "duty", PagerDuty: &policy.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: d.URL},
-		Route: &policy.Route{Events: []string{"endpoint"}}})
+	w := newTestCluster(t, endpoints, notification.Receiver{Name: "duty", PagerDuty: &notification.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: d.URL},
+		Route: &notification.Route{Events: []string{"endpoint"}}})
 	w.secrets["key"] = "k3y"
 	t.Cleanup(func() {
 		for _, e := range d.wrong {
@@ -130,9 +131,9 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 	open := incidents{}
 	post := func(resolves bool) {
 		t.Helper()
-		var list []policy.Notice
+		var list []notification.Notice
 		for _, end := range []string{"a", "b"} {
-			list = append(list, policy.Notice{Event: "service", Key: "service/" + long + end + ".example.com", Firing: !resolves, Resolves: resolves, Severity: policy.Critical,
+			list = append(list, notification.Notice{Event: "service", Key: "service/" + long + end + ".example.com", Firing: !resolves, Resolves: resolves, Severity: notification.Critical,
 				Text: strings.Repeat("é", 1024), Services: []string{long}, At: time.Unix(1, 0)})
 		}
 		if !n.deliver(t.Context(), &r.Spec, list, open) {

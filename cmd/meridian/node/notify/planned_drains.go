@@ -6,12 +6,13 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // markPlanned lowers a failure to a warning, so that it pages nobody, because it follows from a drain.
 func (c *condition) markPlanned() {
-	c.severity = policy.Warning
+	c.severity = notification.Warning
 	c.text += " (expected during a drain)"
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // scenario feeds states to a notifier. It has a service in the regions us and eu.
@@ -21,7 +22,7 @@ type scenario struct {
 
 func newScenario(t *testing.T) *scenario {
 	s := policy.NewState()
-	s.Receivers.Set("r", policy.Object[policy.Receiver]{})
+	s.Receivers.Set("r", policy.Object[notification.Receiver]{})
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}}})
 	svc := policy.Service{Name: dnszone.MustName("www.example.com")}
 	for _, name := range []string{"us", "eu"} {
@@ -48,7 +49,7 @@ func (s *scenario) step(edit func(*policy.State), critical ...string) string {
 	list, _, _, _ := s.n.noticesSince(seq)
 	var got, texts []string
 	for _, v := range list {
-		if texts = append(texts, v.Text); v.Severity == policy.Critical {
+		if texts = append(texts, v.Text); v.Severity == notification.Critical {
 			got = append(got, v.Key+" "+v.What)
 		}
 	}

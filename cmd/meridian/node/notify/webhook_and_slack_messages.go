@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // Limits on messages, so that a mass failure causes one message and not ten thousand.
@@ -28,11 +28,11 @@ type message struct {
 	url     string
 	header  http.Header
 	body    []byte
-	notices []policy.Notice
+	notices []notification.Notice
 }
 
 // messageID returns an ID that depends only on the receiver and the notices, so it is the same on every node.
-func messageID(receiver string, list []policy.Notice) string {
+func messageID(receiver string, list []notification.Notice) string {
 	h := sha256.New()
 	fmt.Fprintln(h, receiver)
 	for i := range list {
@@ -42,7 +42,7 @@ func messageID(receiver string, list []policy.Notice) string {
 }
 
 // newMessage returns a message with body encoded as JSON.
-func newMessage(id, url string, body any, notices []policy.Notice) (message, error) {
+func newMessage(id, url string, body any, notices []notification.Notice) (message, error) {
 	b, err := json.Marshal(body)
 	return message{id: id, url: url, header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"meridian"}}, body: b, notices: notices}, err
 }
@@ -51,16 +51,16 @@ func newMessage(id, url string, body any, notices []policy.Notice) (message, err
 var eventPriority = []string{"service", "region", "pool", "member", "leader", "safety", "endpoint", "control", "config", "drill"}
 
 // sortedByPriority returns a copy of list in the order of eventPriority.
-func sortedByPriority(list []policy.Notice) []policy.Notice {
+func sortedByPriority(list []notification.Notice) []notification.Notice {
 	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b policy.Notice) int {
+	slices.SortStableFunc(list, func(a, b notification.Notice) int {
 		return slices.Index(eventPriority, a.Event) - slices.Index(eventPriority, b.Event)
 	})
 	return list
 }
 
 // summary returns one line with the most important notice's text and the number of others.
-func summary(list []policy.Notice) string {
+func summary(list []notification.Notice) string {
 	first := sortedByPriority(list)[0].Text
 	if len(list) == 1 {
 		return first
@@ -70,16 +70,16 @@ func summary(list []policy.Notice) string {
 
 // webhookBody is the JSON body of a webhook notification.
 type webhookBody struct {
-	ID      string          `json:"id"` // the same in retries, for deduplication
-	Cluster string          `json:"cluster"`
-	Node    string          `json:"node"`
-	Text    string          `json:"text"`
-	Notices []policy.Notice `json:"notices"`        // at most maxWebhookNotices, most important first
-	More    int             `json:"more,omitempty"` // how many are not listed
+	ID      string                `json:"id"` // the same in retries, for deduplication
+	Cluster string                `json:"cluster"`
+	Node    string                `json:"node"`
+	Text    string                `json:"text"`
+	Notices []notification.Notice `json:"notices"`        // at most maxWebhookNotices, most important first
+	More    int                   `json:"more,omitempty"` // how many are not listed
 }
 
 // webhookMessages encodes the notices as one webhook request, truncated to the maxWebhookNotices of highest priority.
-func (n *Notifier) webhookMessages(r *policy.Receiver, list []policy.Notice, cluster string) ([]message, error) {
+func (n *Notifier) webhookMessages(r *notification.Receiver, list []notification.Notice, cluster string) ([]message, error) {
 	all := sortedByPriority(list)
 	body := webhookBody{ID: messageID(r.Name, list), Cluster: cluster, Node: n.cfg.Node, Text: summary(list), Notices: all[:min(len(all), maxWebhookNotices)], More: max(0, len(all)-maxWebhookNotices)}
 	m, err := newMessage(body.ID, r.Webhook.URL, body, list)
@@ -97,7 +97,7 @@ func Sign(secret string, at time.Time, body []byte) string {
 }
 
 // slackMessages encodes the notices as one Slack message, truncated to the maxSlackLines of highest priority.
-func slackMessages(r *policy.Receiver, url string, list []policy.Notice) ([]message, error) {
+func slackMessages(r *notification.Receiver, url string, list []notification.Notice) ([]message, error) {
 	all := sortedByPriority(list)
 	var lines []string
 	for _, v := range all[:min(len(all), maxSlackLines)] {
@@ -105,9 +105,9 @@ func slackMessages(r *policy.Receiver, url string, list []policy.Notice) ([]mess
 		switch {
 		case v.Resolves:
 			sign = ":large_green_circle:"
-		case v.Severity == policy.Critical:
+		case v.Severity == notification.Critical:
 			sign = ":red_circle:"
-		case v.Severity == policy.Warning:
+		case v.Severity == notification.Warning:
 			sign = ":large_orange_circle:"
 		}
 		lines = append(lines, sign+" "+slackText(v.Text, 250))

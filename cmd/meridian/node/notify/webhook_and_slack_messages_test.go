@@ -6,16 +6,16 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // TestSlackTextLimit checks that a section has at most 3000 characters after escaping.
 func TestSlackTextLimit(t *testing.T) {
-	var list []policy.Notice
+	var list []notification.Notice
 	for i := range 2 * maxSlackLines {
-		list = append(list, policy.Notice{Event: "control", Text: strings.Repeat("<&>é"[i%3:], 300)})
+		list = append(list, notification.Notice{Event: "control", Text: strings.Repeat("<&>é"[i%3:], 300)})
 	}
-	messages, err := slackMessages(&policy.Receiver{Name: "chat"}, "https://hooks.example.com", list)
+	messages, err := slackMessages(&notification.Receiver{Name: "chat"}, "https://hooks.example.com", list)
 	if err != nil {
 		t.Fatal(err)
 	}

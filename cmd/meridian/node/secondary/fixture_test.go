@@ -21,6 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
@@ -47,7 +48,7 @@ type fixture struct {
 func newFixture(t *testing.T, options ...func(*Fetcher)) *fixture {
 	r, s := &fixture{t: t}, policy.NewState()
 	s.Feature = feature.Latest
-	s.TSIGKeys.Set(keyName.Key(), policy.TSIGKey{Name: keyName})
+	s.TSIGKeys.Set(keyName.Key(), tsigkey.Key{Name: keyName})
 	r.state.Store(s)
 	r.Fetcher = &Fetcher{
 		State: r.state.Load, Propose: r.apply, Inbox: new(Inbox), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
 // countingCluster accepts every change, and applies none.
@@ -32,7 +33,7 @@ func TestKeyWithoutGrantsWritesNothing(t *testing.T) {
 	zone, key := dnszone.MustName("example.org"), dnszone.MustName("transfer")
 	cluster := &countingCluster{state: policy.NewState()}
 	cluster.state.Zones.Set(zone.Key(), dnszone.New(zone))
-	cluster.state.TSIGKeys.Set(key.Key(), policy.TSIGKey{Name: key})
+	cluster.state.TSIGKeys.Set(key.Key(), tsigkey.Key{Name: key})
 	msg := new(dns.Msg).SetUpdate(zone.FQDN())
 	packet, err := msg.Pack()
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -30,7 +31,7 @@ func FuzzUpdate(f *testing.F) {
 	state := policy.NewState()
 	state.Feature = feature.Latest
 	state, _, _ = change.Apply(state, 1, change.Change{Body: change.PutZone{Zone: zone}})
-	state.TSIGKeys.Set(key.Key(), policy.TSIGKey{Name: key, Grants: []policy.UpdateGrant{grant}})
+	state.TSIGKeys.Set(key.Key(), tsigkey.Key{Name: key, Grants: []tsigkey.Grant{grant}})
 	update := func(t testing.TB, packet []byte) *dnszone.Zone {
 		r := &dnsserver.Request{Msg: new(dns.Msg), Packet: packet}
 		body := &change.UpdateZone{ID: change.UpdateID(key, nil, 1), Key: key, Zone: apex}

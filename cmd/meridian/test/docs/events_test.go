@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // TestDocsEvents compares the documented event types with the ones the code sends.
@@ -24,7 +24,7 @@ func TestDocsEvents(t *testing.T) {
 	}
 	for page, want := range map[string][]string{
 		"docs/api.md":           slices.Sorted(maps.Keys(sent)),
-		"docs/notifications.md": slices.Sorted(slices.Values(policy.NoticeEvents)),
+		"docs/notifications.md": slices.Sorted(slices.Values(notification.NoticeEvents)),
 	} {
 		if got := harness.FirstColumn(t, page, "Events"); !slices.Equal(got, want) {
 			t.Errorf("%s lists the events %v, but the code sends %v", page, got, want)

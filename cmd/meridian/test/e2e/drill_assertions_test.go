@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -257,7 +258,7 @@ func (d *drillRun) assertControlsOnce() {
 	}
 	made, gone := map[string]int{}, map[string][]policy.Control{}
 	for line := range bytes.Lines(b) {
-		var l struct{ Entry policy.AuditEntry }
+		var l struct{ Entry auditlog.Entry }
 		c.Must(json.Unmarshal(line, &l))
 		for _, e := range l.Entry.Edits {
 			if len(e.Before) == 0 {

@@ -54,8 +54,9 @@ const testTree = "cmd/meridian/test/"
 
 // policyLeaves are the packages below policy. A package that may import policy may import them too.
 var policyLeaves = []string{
-	"policy/apierr", "policy/cowtree", "policy/dnszone", "policy/feature", "policy/monitor", "policy/querystats", "policy/secrets",
-	"policy/tail", "policy/textfile", "policy/units",
+	"policy/acmecert", "policy/apierr", "policy/auditlog", "policy/cowtree", "policy/dnszone", "policy/feature", "policy/feed",
+	"policy/location", "policy/monitor", "policy/notification", "policy/querystats", "policy/schedule", "policy/secrets",
+	"policy/tail", "policy/textfile", "policy/tsigkey", "policy/units", "policy/zonesign",
 }
 
 // policyModel is a regular expression for policy, its leaves and their internal helpers.
@@ -80,6 +81,14 @@ var allowedImports = map[string][]string{
 	"policy/units":              {"policy/apierr", "policy/dnszone", "policy/internal/jsonform"},
 	"policy/querystats":         {"policy/units"},
 	"policy/monitor":            {"policy/apierr", "policy/dnszone", "policy/feature", "policy/secrets", "policy/units", "policy/internal/jsonform", "policy/internal/validate"},
+	"policy/acmecert":           {"policy/dnszone"},
+	"policy/auditlog":           {"policy/apierr", "policy/cowtree", "policy/internal/statehash"},
+	"policy/feed":               {"policy/units", "policy/internal/statehash"},
+	"policy/location":           {"policy/apierr"},
+	"policy/notification":       {"policy/apierr", "policy/dnszone", "policy/secrets", "policy/internal/validate"},
+	"policy/schedule":           {"policy/apierr", "policy/units", "policy/internal/statehash"},
+	"policy/tsigkey":            {"policy/dnszone"},
+	"policy/zonesign":           {"policy/apierr", "policy/dnszone", "policy/units", "policy/internal/jsonform"},
 	"policy":                    append([]string{"policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
 	"policy/message":            {}, // any package may import it
 	"policy/wording":            {"policy"},

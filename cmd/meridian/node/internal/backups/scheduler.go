@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
@@ -34,7 +35,7 @@ type Scheduler struct {
 	State         func() *policy.State
 	Unseal        func(name string, sealed []byte) ([]byte, error)
 	Log           *slog.Logger
-	Audit         func(policy.LocalAuditEntry) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
+	Audit         func(auditlog.LocalEntry) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
 
 	mu          sync.Mutex
 	newest      time.Time // time of the latest backup; zero if there is none
@@ -119,7 +120,7 @@ func (s *Scheduler) write(state *policy.State, now time.Time) error {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
 	}
-	act := policy.LocalAuditEntry{At: now.UTC(), Kind: policy.LocalAuditBackup, Actor: "node/" + s.Node, Call: "schedule", Text: backupSpec.Describe(s.path(now))}
+	act := auditlog.LocalEntry{At: now.UTC(), Kind: auditlog.LocalBackup, Actor: "node/" + s.Node, Call: "schedule", Text: backupSpec.Describe(s.path(now))}
 	if err := s.Audit(act); err != nil {
 		s.Log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
 	}

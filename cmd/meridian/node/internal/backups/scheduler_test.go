@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -125,7 +126,7 @@ func TestScheduledBackupsAreInTheNodesAuditLog(t *testing.T) {
 	b, log := newTestScheduler(t, nodeconfig.Backup{}), datadir.NewAuditLog(t.TempDir())
 	b.Audit = log.Note
 	b.writeIfDue(time.Now())
-	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != policy.LocalAuditBackup {
+	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != auditlog.LocalBackup {
 		t.Errorf("the log has %+v (%v)", list, err)
 	}
 }

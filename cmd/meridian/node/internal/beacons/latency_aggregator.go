@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -65,7 +66,7 @@ type Aggregator struct {
 }
 
 // Record records one client's measurements.
-func (a *Aggregator) Record(client netip.Addr, rtts []policy.RTT) {
+func (a *Aggregator) Record(client netip.Addr, rtts []feed.RTT) {
 	network := clientNetwork(client)
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -146,7 +147,7 @@ func (a *Aggregator) flush(ctx context.Context) {
 	m := changedLatencies(s, max(s.Clock, time.Now().UnixNano()), cells) // on a follower, s.Clock is the time of the last change
 	a.requeue(m.deferred)
 	if m.dropped > 0 {
-		a.Log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", policy.MaxLatencies, "left out", m.dropped)
+		a.Log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", feed.MaxLatencies, "left out", m.dropped)
 	}
 	if len(m.put) == 0 {
 		return
@@ -177,7 +178,7 @@ type latencyUpdate struct {
 // value's age.
 func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m latencyUpdate) {
 	subjects := map[string]int{} // number of regions that each network would have
-	space := policy.MaxLatencies - s.Latencies.Len()
+	space := feed.MaxLatencies - s.Latencies.Len()
 	for _, c := range cells {
 		if !s.Regions.Has(c.path.region) {
 			continue // the region was deleted meanwhile
@@ -202,7 +203,7 @@ func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m laten
 		}
 		switch {
 		case ok:
-		case !known && !met && space == 0, n == policy.MaxLatencyRegions:
+		case !known && !met && space == 0, n == feed.MaxLatencyRegions:
 			m.dropped++
 			continue
 		default:

@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // testAggregator is an aggregator whose proposals are applied immediately.
@@ -43,12 +44,12 @@ func newTestAggregator(t *testing.T) *testAggregator {
 // from records samples from a client to a region.
 func (g *testAggregator) from(client, region string, samples ...float64) {
 	for _, ms := range samples {
-		g.Aggregator.Record(netip.MustParseAddr(client), []policy.RTT{{Region: region, Ms: ms}})
+		g.Aggregator.Record(netip.MustParseAddr(client), []feed.RTT{{Region: region, Ms: ms}})
 	}
 }
 
 // rtt returns the stored latency from a network to a region.
-func (g *testAggregator) rtt(t *testing.T, subject, region string) policy.RTT {
+func (g *testAggregator) rtt(t *testing.T, subject, region string) feed.RTT {
 	t.Helper()
 	l, _ := g.Latest().Latencies.Get(subject)
 	r, ok := l.Region(region)
@@ -153,7 +154,7 @@ func TestBeaconsBlendByAge(t *testing.T) {
 			t.Errorf("it is %+v at %d", r, time.Now().UnixNano())
 		}
 		// An unchanged value is stored again just before it expires, and no earlier.
-		time.Sleep(time.Duration(policy.DefaultLatencyAge) - renewBefore - 1)
+		time.Sleep(time.Duration(feed.DefaultLatencyAge) - renewBefore - 1)
 		g.from("91.10.3.77", "us", 60)
 		g.flush(t.Context())
 		if len(g.Proposals()) != 2 {
@@ -177,7 +178,7 @@ func TestBeaconsAreMarked(t *testing.T) {
 	if r := g.rtt(t, "91.10.3.0/24", "eu"); !r.FromBeacons() {
 		t.Errorf("got %+v", r)
 	}
-	g.Current.Latencies.Set("91.10.4.0/24", policy.Latency{Subject: "91.10.4.0/24", Regions: []policy.RTT{{Region: "eu", Ms: 9, Samples: 1}}})
+	g.Current.Latencies.Set("91.10.4.0/24", feed.Latency{Subject: "91.10.4.0/24", Regions: []feed.RTT{{Region: "eu", Ms: 9, Samples: 1}}})
 	g.from("91.10.4.77", "eu", 140)
 	if g.flush(t.Context()); len(g.Proposals()) != 1 {
 		t.Errorf("it proposed %s", g.Summary())
@@ -214,9 +215,9 @@ func TestBeaconsAreBounded(t *testing.T) {
 	g := newTestAggregator(t)
 	client := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{91, byte(i >> 8), byte(i), 1}) }
 	for i := range maxPaths + 10 {
-		g.Aggregator.Record(client(i), []policy.RTT{{Region: "us", Ms: 5}})
+		g.Aggregator.Record(client(i), []feed.RTT{{Region: "us", Ms: 5}})
 		if i == maxPaths-1 {
-			g.Aggregator.Record(client(0), []policy.RTT{{Region: "us", Ms: 5}}) // seen again
+			g.Aggregator.Record(client(0), []feed.RTT{{Region: "us", Ms: 5}}) // seen again
 		}
 	}
 	cells := g.takeAll()
@@ -236,15 +237,15 @@ func TestBeaconsAreBounded(t *testing.T) {
 	}
 
 	g = newTestAggregator(t)
-	for i := range policy.MaxLatencies - 1 {
+	for i := range feed.MaxLatencies - 1 {
 		key := fmt.Sprintf("asn/%d", i+1)
-		g.Current.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1, At: time.Now().UnixNano()}}})
+		g.Current.Latencies.Set(key, feed.Latency{Subject: key, Regions: []feed.RTT{{Region: "us", Ms: 1, At: time.Now().UnixNano()}}})
 	}
 	g.from("91.10.3.77", "us", 40)
 	g.from("91.10.4.77", "us", 40)
 	g.from("91.10.3.77", "eu", 40)
 	g.flush(t.Context())
-	if n := g.Latest().Latencies.Len(); n != policy.MaxLatencies || g.rtt(t, "91.10.3.0/24", "eu").Ms != 40 || !strings.Contains(g.logs.String(), `"left out"=1`) {
+	if n := g.Latest().Latencies.Len(); n != feed.MaxLatencies || g.rtt(t, "91.10.3.0/24", "eu").Ms != 40 || !strings.Contains(g.logs.String(), `"left out"=1`) {
 		t.Errorf("%d subjects; the log is %q", n, g.logs.String())
 	}
 

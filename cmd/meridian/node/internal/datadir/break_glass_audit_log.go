@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 const (
@@ -26,7 +26,7 @@ type AuditLog struct {
 func NewAuditLog(dir string) *AuditLog { return &AuditLog{directory: dir} }
 
 // Note appends an entry, and returns once it is on disk.
-func (l *AuditLog) Note(act policy.LocalAuditEntry) error {
+func (l *AuditLog) Note(act auditlog.LocalEntry) error {
 	conn, err := json.Marshal(act)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (l *AuditLog) Note(act policy.LocalAuditEntry) error {
 }
 
 // Acts returns the latest entries, newest first. It skips lines that a crash has truncated.
-func (l *AuditLog) Acts() (list []policy.LocalAuditEntry, err error) {
+func (l *AuditLog) Acts() (list []auditlog.LocalEntry, err error) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	for _, name := range []string{AuditFile + ".old", AuditFile} {
@@ -68,7 +68,7 @@ func (l *AuditLog) Acts() (list []policy.LocalAuditEntry, err error) {
 		lines := bufio.NewScanner(io.LimitReader(f, 2*maxAuditBytes))
 		lines.Buffer(nil, maxAuditBytes)
 		for lines.Scan() {
-			var act policy.LocalAuditEntry
+			var act auditlog.LocalEntry
 			if json.Unmarshal(lines.Bytes(), &act) == nil && !act.At.IsZero() {
 				list = append(list, act)
 			}

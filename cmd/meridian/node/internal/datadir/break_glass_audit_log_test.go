@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 // The local audit log is bounded, keeps the newest entries, and tolerates a truncated line.
@@ -25,7 +25,7 @@ func TestAuditLogRotation(t *testing.T) {
 			f.Close()
 			continue
 		}
-		if err := a.Note(policy.LocalAuditEntry{At: time.Unix(int64(i), 0), Kind: policy.LocalAuditRefused, Call: fmt.Sprintf("GET /%d", i)}); err != nil {
+		if err := a.Note(auditlog.LocalEntry{At: time.Unix(int64(i), 0), Kind: auditlog.LocalRefused, Call: fmt.Sprintf("GET /%d", i)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -43,7 +43,7 @@ func TestAuditLogRotation(t *testing.T) {
 	if len(files) != 2 {
 		t.Errorf("%q", files)
 	}
-	if err := a.Note(policy.LocalAuditEntry{At: time.Unix(1, 0), Kind: policy.LocalAuditBreakGlass, Call: "POST /controls"}); err != nil {
+	if err := a.Note(auditlog.LocalEntry{At: time.Unix(1, 0), Kind: auditlog.LocalBreakGlass, Call: "POST /controls"}); err != nil {
 		t.Fatal(err)
 	}
 }

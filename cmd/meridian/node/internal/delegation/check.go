@@ -37,14 +37,14 @@ type Checker struct {
 }
 
 // Check checks how a zone's parent delegates it, and whether the delegated servers serve it.
-func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (policy.Delegation, error) {
+func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (dnszone.Delegation, error) {
 	z, ok := c.State().Zones.Get(zone.Key())
 	if !ok {
-		return policy.Delegation{}, apierr.Errorf(apierr.NotFound, "there is no zone %q", zone)
+		return dnszone.Delegation{}, apierr.Errorf(apierr.NotFound, "there is no zone %q", zone)
 	}
 	if c.running.Add(1) > maxConcurrentChecks {
 		c.running.Add(-1)
-		return policy.Delegation{}, apierr.Errorf(apierr.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
+		return dnszone.Delegation{}, apierr.Errorf(apierr.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
 	}
 	defer c.running.Add(-1)
 	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Port: "53", Resolvers: dnsquery.SystemResolvers(), OnFailure: c.QueryFailed}}
@@ -52,7 +52,7 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 	d.signed = signing != nil || c.State().Presigned(z)
 	out := d.run(ctx, z, resolver)
 	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
-		out.State, out.Warnings = policy.DelegationWarnings, append(out.Warnings, status.Action)
+		out.State, out.Warnings = dnszone.DelegationWarnings, append(out.Warnings, status.Action)
 	}
 	checkDelegatedToCluster(&out, memberAddresses(find.Nodes(c.State(), "")))
 	return out, nil
@@ -66,10 +66,10 @@ type zoneCheck struct {
 
 // run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
 // resolvers.
-func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) policy.Delegation {
+func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) dnszone.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	out := policy.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []policy.ParentServer{}, Servers: []policy.DelegatedServer{}, Warnings: []string{}}
+	out := dnszone.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []dnszone.ParentServer{}, Servers: []dnszone.DelegatedServer{}, Warnings: []string{}}
 	via := zc.Resolvers
 	check := false // the system's resolvers may have loopback or private addresses
 	if resolver.IsValid() {
@@ -82,7 +82,7 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 		name := dns.Fqdn(strings.Join(labels[i:], "."))
 		m, err := req(name, dns.TypeNS)
 		if err != nil {
-			out.State, out.Problem = policy.DelegationUnknown, fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
+			out.State, out.Problem = dnszone.DelegationUnknown, fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
 			return out
 		}
 		for _, rr := range m.Answer {
@@ -95,7 +95,7 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 		}
 	}
 	if out.Parent = strings.TrimSuffix(parent, "."); parent == "" {
-		out.State, out.Problem = policy.DelegationUnknown, "this resolver cannot find the parent zone"
+		out.State, out.Problem = dnszone.DelegationUnknown, "this resolver cannot find the parent zone"
 		return out
 	}
 	slices.Sort(hosts)
@@ -106,13 +106,13 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 }
 
 // queryParents asks each of the parent's servers for the zone's NS records, glue and DS records.
-func (zc *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
-	out.Parents = make([]policy.ParentServer, len(hosts))
+func (zc *zoneCheck) queryParents(ctx context.Context, out *dnszone.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
+	out.Parents = make([]dnszone.ParentServer, len(hosts))
 	var all sync.WaitGroup
 	for i, host := range hosts {
 		all.Go(func() {
 			p := &out.Parents[i]
-			*p = policy.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
+			*p = dnszone.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
 			to := dnsquery.ResolveHost(req, host)
 			m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeNS)
 			if err != nil {
@@ -148,7 +148,7 @@ func (zc *zoneCheck) queryParents(ctx context.Context, out *policy.Delegation, z
 }
 
 // queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
-func (zc *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
+func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, zone string, req func(string, uint16) (*dns.Msg, error)) {
 	glue := map[string][]string{}
 	var names []string
 	for _, p := range out.Parents {
@@ -159,7 +159,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, z
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	out.Servers = make([]policy.DelegatedServer, min(len(names), dnsquery.MaxNameservers))
+	out.Servers = make([]dnszone.DelegatedServer, min(len(names), dnsquery.MaxNameservers))
 	if len(names) > dnsquery.MaxNameservers {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("the parent lists %d nameservers, and only the first %d were checked", len(names), dnsquery.MaxNameservers))
 	}
@@ -167,7 +167,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, z
 	for i := range out.Servers {
 		all.Go(func() {
 			s := &out.Servers[i]
-			*s = policy.DelegatedServer{Name: names[i], Addresses: glue[names[i]]}
+			*s = dnszone.DelegatedServer{Name: names[i], Addresses: glue[names[i]]}
 			if len(s.Addresses) == 0 {
 				s.Addresses = dnsquery.ResolveHost(req, dns.Fqdn(names[i]))
 			}
@@ -191,7 +191,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *policy.Delegation, z
 
 // evaluate sets a delegation's state and warnings from the collected responses. signed reports whether the zone
 // is served with signatures.
-func evaluate(out *policy.Delegation, signed bool) {
+func evaluate(out *dnszone.Delegation, signed bool) {
 	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
 	reply := 0
 	for _, p := range out.Parents {
@@ -221,7 +221,7 @@ func evaluate(out *policy.Delegation, signed bool) {
 		}
 	}
 	if reply == 0 {
-		out.State, out.Problem = policy.DelegationUnknown, "no server of the parent zone responds; check from a machine with network access"
+		out.State, out.Problem = dnszone.DelegationUnknown, "no server of the parent zone responds; check from a machine with network access"
 		return
 	}
 	for _, s := range out.Servers {
@@ -231,7 +231,7 @@ func evaluate(out *policy.Delegation, signed bool) {
 	}
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
-	if out.State = policy.DelegationOK; len(out.Warnings) > 0 {
-		out.State = policy.DelegationWarnings
+	if out.State = dnszone.DelegationOK; len(out.Warnings) > 0 {
+		out.State = dnszone.DelegationWarnings
 	}
 }

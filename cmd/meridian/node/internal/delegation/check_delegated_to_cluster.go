@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // memberAddresses returns the IP addresses of the members' cluster, API and DNS listeners.
@@ -31,7 +32,7 @@ func isInternal(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a
 
 // checkDelegatedToCluster marks a delegation as wrong if none of the delegated servers has the address of one of the
 // nodes. It cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
-func checkDelegatedToCluster(out *policy.Delegation, nodes []netip.Addr) {
+func checkDelegatedToCluster(out *dnszone.Delegation, nodes []netip.Addr) {
 	var names []string
 	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !isInternal(a) })
 	for _, s := range out.Servers {
@@ -57,5 +58,5 @@ func checkDelegatedToCluster(out *policy.Delegation, nodes []netip.Addr) {
 	if len(old) > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("the zone's own NS records still list those servers (%s); replace them with your nodes first", strings.Join(old, ", ")))
 	}
-	out.State = policy.DelegationWarnings
+	out.State = dnszone.DelegationWarnings
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // A zone that is delegated only to other providers is wrong, even if its parent and its NS records agree.
@@ -25,12 +26,12 @@ func TestDelegationToOthers(t *testing.T) {
 		{"others in the same private network", private, []string{"a.example"}, []string{"10.0.0.2"}, []string{"servers outside this cluster", "still list"}},
 		{"servers without an address", outside, []string{"a.example"}, []string{""}, nil},
 	} {
-		out := policy.Delegation{State: policy.DelegationOK, Wanted: c.wanted}
+		out := dnszone.Delegation{State: dnszone.DelegationOK, Wanted: c.wanted}
 		for i, addr := range c.servers {
-			out.Servers = append(out.Servers, policy.DelegatedServer{Name: string(rune('a'+i)) + ".example", Addresses: strings.Fields(addr)})
+			out.Servers = append(out.Servers, dnszone.DelegatedServer{Name: string(rune('a'+i)) + ".example", Addresses: strings.Fields(addr)})
 		}
 		checkDelegatedToCluster(&out, memberAddresses([]policy.Member{c.member}))
-		if len(out.Warnings) != len(c.says) || (out.State == policy.DelegationOK) != (len(c.says) == 0) {
+		if len(out.Warnings) != len(c.says) || (out.State == dnszone.DelegationOK) != (len(c.says) == 0) {
 			t.Errorf("%s: %+v", c.what, out)
 			continue
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
@@ -79,15 +78,15 @@ func TestDelegation(t *testing.T) {
 		state             string
 		says              []string
 	}{
-		"right":         {good, []string{soa, "ns2.example. 60 IN A 127.0.0.1"}, loopback, true, policy.DelegationOK, nil},
-		"not delegated": {nil, []string{soa}, loopback, false, policy.DelegationWarnings, []string{"give the registrar the nameservers ns1.zone.example, ns2.example"}},
+		"right":         {good, []string{soa, "ns2.example. 60 IN A 127.0.0.1"}, loopback, true, dnszone.DelegationOK, nil},
+		"not delegated": {nil, []string{soa}, loopback, false, dnszone.DelegationWarnings, []string{"give the registrar the nameservers ns1.zone.example, ns2.example"}},
 		"no glue, another server, and DS": {
 			[]string{"zone.example. 60 IN NS ns1.zone.example.", "zone.example. 60 IN NS old.example."},
-			[]string{soa, "ns1.zone.example. 60 IN A 127.0.0.1", "zone.example. 60 IN DS 1 8 2 " + strings.Repeat("ab", 32)}, loopback, false, policy.DelegationWarnings,
+			[]string{soa, "ns1.zone.example. 60 IN A 127.0.0.1", "zone.example. 60 IN DS 1 8 2 " + strings.Repeat("ab", 32)}, loopback, false, dnszone.DelegationWarnings,
 			[]string{"does not list ns2.example", "no glue for the in-zone nameserver ns1.zone.example", "lists old.example", "has DS records", "the parent delegates to old.example, which does not serve the zone"},
 		},
-		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, policy.DelegationUnknown, nil},
-		"a resolver that may not be asked (S-16)": {good, []string{soa}, nil, true, policy.DelegationUnknown, nil},
+		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, dnszone.DelegationUnknown, nil},
+		"a resolver that may not be asked (S-16)": {good, []string{soa}, nil, true, dnszone.DelegationUnknown, nil},
 	} {
 		d := zoneCheck{Client: dnsquery.Client{Guard: probes.Guard{Allow: c.allow}, Port: startParentServer(t, c.referral, c.records...)}}
 		var resolver netip.Addr
@@ -95,7 +94,7 @@ func TestDelegation(t *testing.T) {
 			d.Resolvers, resolver = nil, netip.MustParseAddr("127.0.0.1")
 		}
 		got := d.run(t.Context(), z, resolver)
-		if got.State != c.state || (c.state == policy.DelegationUnknown) != (got.Problem != "") || len(got.Warnings) != len(c.says) || !slices.Equal(got.Wanted, []string{"ns1.zone.example", "ns2.example"}) {
+		if got.State != c.state || (c.state == dnszone.DelegationUnknown) != (got.Problem != "") || len(got.Warnings) != len(c.says) || !slices.Equal(got.Wanted, []string{"ns1.zone.example", "ns2.example"}) {
 			t.Errorf("%s: %+v", what, got)
 		}
 		for _, text := range c.says {
@@ -103,7 +102,7 @@ func TestDelegation(t *testing.T) {
 				t.Errorf("%s: nothing says %q: %q", what, text, got.Warnings)
 			}
 		}
-		if c.state == policy.DelegationOK && (len(got.Servers) != 2 || !got.Servers[0].Answers || got.Servers[0].Serial != 7 || got.Parent != "example") {
+		if c.state == dnszone.DelegationOK && (len(got.Servers) != 2 || !got.Servers[0].Answers || got.Servers[0].Serial != 7 || got.Parent != "example") {
 			t.Errorf("%s: %+v", what, got)
 		}
 	}

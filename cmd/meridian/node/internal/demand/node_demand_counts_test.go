@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -110,7 +111,7 @@ func TestOnlyLoadsReportedDuringADrillAreObserved(t *testing.T) {
 	checks := []policy.DrillCheck{{Forecast: &policy.LoadForecast{Loads: []policy.PredictedLoad{{Target: "region/eu"}}}}}
 	s.Drills.Set("d1", policy.Drill{ID: "d1", Checks: checks, Steps: []policy.DrillStepRun{{Kind: policy.StepDrain, StartedAt: 10, Controls: []string{"c1"}}}})
 	for i, want := range []float64{-1, 900, 900} {
-		s.Loads.Set("region/eu", policy.Load{Value: []float64{1000, 900, 800}[i], At: int64(10 + i), MaxAge: units.Duration(time.Hour)})
+		s.Loads.Set("region/eu", feed.Load{Value: []float64{1000, 900, 800}[i], At: int64(10 + i), MaxAge: units.Duration(time.Hour)})
 		svc.drills.record(s, time.Unix(1, 0))
 		if got := svc.WithObserved("d1", checks)[0].Forecast.Loads[0].Observed; (got == nil) != (want < 0) || got != nil && *got != want {
 			t.Errorf("report %d: observed %v, want %v", i, got, want)

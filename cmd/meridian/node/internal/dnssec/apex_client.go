@@ -16,8 +16,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -31,7 +31,7 @@ const (
 // instead.
 type apexClient struct {
 	dnsquery.Client
-	policy policy.SigningPolicy
+	policy zonesign.Policy
 }
 
 // apexAnswer holds one server's records of the requested type, or the reason for its failure.
@@ -45,7 +45,7 @@ type apexAnswer struct {
 }
 
 // newApexClient returns a client for the zone of a signing policy.
-func newApexClient(cfg nodeconfig.Config, p policy.SigningPolicy) *apexClient {
+func newApexClient(cfg nodeconfig.Config, p zonesign.Policy) *apexClient {
 	resolvers := cfg.Probing.Resolvers
 	if len(resolvers) == 0 {
 		resolvers = dnsquery.SystemResolvers()
@@ -55,21 +55,21 @@ func newApexClient(cfg nodeconfig.Config, p policy.SigningPolicy) *apexClient {
 }
 
 // clientFor is like newApexClient, but counts failures in the node's metrics.
-func (svc *Service) clientFor(p policy.SigningPolicy) *apexClient {
+func (svc *Service) clientFor(p zonesign.Policy) *apexClient {
 	k := newApexClient(svc.Config, p)
 	k.OnFailure = svc.QueryFailed
 	return k
 }
 
 // parentDS asks every server of the parent for the zone's DS records.
-func (c *apexClient) parentDS(ctx context.Context) *policy.ParentView {
+func (c *apexClient) parentDS(ctx context.Context) *zonesign.ParentView {
 	zone, servers, err := c.findParent(ctx)
 	if err != nil {
-		return &policy.ParentView{Problem: "cannot find the parent's nameservers: " + err.Error()}
+		return &zonesign.ParentView{Problem: "cannot find the parent's nameservers: " + err.Error()}
 	}
-	view := &policy.ParentView{Zone: zone}
+	view := &zonesign.ParentView{Zone: zone}
 	for _, a := range c.queryAll(ctx, servers, dns.TypeDS) {
-		view.Servers = append(view.Servers, policy.ParentAnswer{Server: a.server, DS: a.data, TTL: a.ttl, Error: a.failure})
+		view.Servers = append(view.Servers, zonesign.ParentAnswer{Server: a.server, DS: a.data, TTL: a.ttl, Error: a.failure})
 	}
 	return view
 }
@@ -105,8 +105,8 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 				hosts = append(hosts, dnsquery.NormalizeName(ns.Ns))
 			}
 		}
-		if len(hosts) > policy.MaxParentServers {
-			return "", nil, fmt.Errorf("the parent zone %s has more than %d nameservers, which is too many to check", parent, policy.MaxParentServers)
+		if len(hosts) > zonesign.MaxParentServers {
+			return "", nil, fmt.Errorf("the parent zone %s has more than %d nameservers, which is too many to check", parent, zonesign.MaxParentServers)
 		}
 		if slices.Sort(hosts); len(hosts) > 0 {
 			return parent, hosts, nil
@@ -118,7 +118,7 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 // resolve sends a recursive query to the policy's resolver, or else to the node's.
 func (c *apexClient) resolve(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
 	via, guarded := c.Resolvers, false
-	if addr, err := policy.ParseSigningAddress(c.policy.ParentOrDefault().Resolver); err == nil {
+	if addr, err := zonesign.ParseAddress(c.policy.ParentOrDefault().Resolver); err == nil {
 		if err := c.Guard.Check(addr); err != nil {
 			return nil, err
 		}
@@ -140,7 +140,7 @@ func (c *apexClient) queryAll(ctx context.Context, servers []string, typ uint16)
 	var all sync.WaitGroup
 	for i, server := range servers {
 		all.Go(func() {
-			if addr, err := policy.ParseSigningAddress(server); err == nil {
+			if addr, err := zonesign.ParseAddress(server); err == nil {
 				answers[i] = []apexAnswer{c.queryAddress(ctx, server, addr, typ)}
 			} else {
 				answers[i] = c.queryHost(ctx, server, typ)

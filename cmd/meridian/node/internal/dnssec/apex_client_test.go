@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -19,24 +19,24 @@ func TestApexClient(t *testing.T) {
 			"signed 77 DS 1 13 2 " + strings.Repeat("ab", 32) + "\n"},
 		peertest.Zone{Name: "child.test", Text: apex + "@ 60 DNSKEY 256 3 13 AQID\n"},
 	)
-	asker := func(zone string, parent policy.ParentSettings) *apexClient {
+	asker := func(zone string, parent zonesign.ParentSettings) *apexClient {
 		var cfg nodeconfig.Config
 		cfg.Probing.Allow, cfg.Probing.Resolvers = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, []string{ns.Addr}
-		k := newApexClient(cfg, policy.SigningPolicy{Name: dnszone.MustName(zone), Parent: &parent})
+		k := newApexClient(cfg, zonesign.Policy{Name: dnszone.MustName(zone), Parent: &parent})
 		_, k.Port, _ = strings.Cut(ns.Addr, ":")
 		return k
 	}
 
-	found := asker("signed.example", policy.ParentSettings{}).parentDS(t.Context()).Servers
+	found := asker("signed.example", zonesign.ParentSettings{}).parentDS(t.Context()).Servers
 	if len(found) != 2 || found[0].Error == "" || found[1].Server != "ns.example" || len(found[1].DS) != 1 || found[1].TTL != 77 {
 		t.Errorf("a parent with one broken server: %+v", found)
 	}
-	if view := asker("a.invalid", policy.ParentSettings{}).parentDS(t.Context()); !strings.Contains(view.Problem, "REFUSED") {
+	if view := asker("a.invalid", zonesign.ParentSettings{}).parentDS(t.Context()); !strings.Contains(view.Problem, "REFUSED") {
 		t.Errorf("a failing resolver: %+v", view)
 	}
 
 	// Only the parent's own authoritative answer can say that there is no DS record.
-	listed := policy.ParentSettings{Servers: []string{ns.Addr}}
+	listed := zonesign.ParentSettings{Servers: []string{ns.Addr}}
 	for zone, want := range map[string]string{
 		"plain.example":   "",
 		"missing.example": "",

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const (
@@ -65,7 +66,7 @@ func signedOnly(answers []apexAnswer, match func(rrsig []byte) bool) (servers []
 }
 
 // ServersNeeding lists the delegated servers of a zone that are seen to sign only with keys that have the given tags.
-func (svc *Service) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
+func (svc *Service) ServersNeeding(ctx context.Context, s *zonesign.Signing, tags []uint16) []string {
 	ctx, cancel := context.WithTimeout(ctx, 3*roundTimeout)
 	defer cancel()
 	answers, _ := svc.clientFor(s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
@@ -74,12 +75,12 @@ func (svc *Service) ServersNeeding(ctx context.Context, s *policy.Signing, tags 
 	})
 }
 
-// stillDelegated begins the entry of SigningWait.Behind for a zone whose delegation has not moved away yet.
+// stillDelegated begins the entry of zonesign.Wait.Behind for a zone whose delegation has not moved away yet.
 const stillDelegated = "the parent to stop delegating to "
 
 // holdForDelegation returns behind, or a reason to keep waiting if the parent still delegates to this cluster or its
 // secondaries.
-func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.State, s *policy.Signing, behind []string) []string {
+func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.State, s *zonesign.Signing, behind []string) []string {
 	var ours []string
 	if len(s.Wait.Behind) > 0 {
 		if names, ok := strings.CutPrefix(s.Wait.Behind[0], stillDelegated); ok {
@@ -113,7 +114,7 @@ func ownServers(answers []apexAnswer, own [][]byte, before []string) []string {
 
 // soaSignatures returns this cluster's current SOA signatures, and the previous ones that secondaries may still serve.
 // It returns none if this node cannot sign the zone.
-func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing) [][]byte {
+func (i *signingInspector) soaSignatures(state *policy.State, s *zonesign.Signing) [][]byte {
 	z, ok := state.Zones.Get(s.Zone.Key())
 	signer, err := sign.Open(s, i.Keys.Unseal)
 	if !ok || err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // Service holds the dependencies of a node's DNSSEC tasks.
@@ -48,7 +49,7 @@ func (svc *Service) Seal(name string, value []byte) ([]byte, error) {
 }
 
 // SignedZone yields the records of a zone with their signatures at a given time.
-func (svc *Service) SignedZone(flat *dnszone.Zone, signing *policy.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
+func (svc *Service) SignedZone(flat *dnszone.Zone, signing *zonesign.Signing, at time.Time, yield func(dnszone.Name, dnszone.RRset) bool) error {
 	signer, err := sign.Open(signing, svc.Keys.Unseal)
 	if err != nil {
 		return apierr.Errorf(apierr.Unavailable, "%v; try another node", err)

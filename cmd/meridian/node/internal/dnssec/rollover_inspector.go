@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 const (
@@ -79,7 +80,7 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 }
 
 // makeKeys generates the keys of an order, unless it was refused, which the zone's status reports.
-func (i *signingInspector) makeKeys(order rollover.KeySpec, refused error) []policy.ZoneKey {
+func (i *signingInspector) makeKeys(order rollover.KeySpec, refused error) []zonesign.Key {
 	if refused != nil {
 		return nil
 	}
@@ -149,7 +150,7 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 }
 
 // signersBehind lists the other signers that do not publish the keys that are about to sign.
-func (i *signingInspector) signersBehind(ctx context.Context, z *dnszone.Zone, s *policy.Signing) []string {
+func (i *signingInspector) signersBehind(ctx context.Context, z *dnszone.Zone, s *zonesign.Signing) []string {
 	keys := rollover.KeysToShare(s)
 	switch {
 	case len(keys) == 0:
@@ -164,18 +165,18 @@ func (i *signingInspector) signersBehind(ctx context.Context, z *dnszone.Zone, s
 
 // parentDS returns the DS records that a zone's parent publishes. If this cluster hosts the parent, they come from the
 // state.
-func (i *signingInspector) parentDS(ctx context.Context, state *policy.State, s *policy.Signing) *policy.ParentView {
+func (i *signingInspector) parentDS(ctx context.Context, state *policy.State, s *zonesign.Signing) *zonesign.ParentView {
 	settings, own := s.Policy.ParentOrDefault(), rollover.OwnParent(state, s.Zone)
 	switch {
 	case settings.None:
-		return &policy.ParentView{}
+		return &zonesign.ParentView{}
 	case own == nil || len(settings.Servers) > 0:
 		return i.clientFor(s.Policy).parentDS(ctx)
 	}
 	set := rollover.DSIn(own, s.Zone)
-	answer := policy.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}
+	answer := zonesign.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}
 	if behind := i.serversBehind(ctx, state, own.Name); len(behind) > 0 {
 		answer.Error = "waiting for " + strings.Join(behind, ", ")
 	}
-	return &policy.ParentView{Zone: own.Name, Servers: []policy.ParentAnswer{answer}}
+	return &zonesign.ParentView{Zone: own.Name, Servers: []zonesign.ParentAnswer{answer}}
 }

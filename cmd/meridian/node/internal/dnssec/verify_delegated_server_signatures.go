@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 // maxVerifications limits the signatures that one response can make the leader verify.
@@ -40,10 +41,10 @@ type addressCheck struct {
 
 // checkDelegation finds the servers that a zone's parent delegates to. If judge is set, it also reports those whose
 // answers would fail validation after the current step.
-func (i *signingInspector) checkDelegation(ctx context.Context, state *policy.State, z *dnszone.Zone, s *policy.Signing, judge bool) *policy.DelegationView {
+func (i *signingInspector) checkDelegation(ctx context.Context, state *policy.State, z *dnszone.Zone, s *zonesign.Signing, judge bool) *zonesign.DelegationView {
 	settings, c := s.Policy.ParentOrDefault(), i.clientFor(s.Policy)
 	if settings.None {
-		return &policy.DelegationView{}
+		return &zonesign.DelegationView{}
 	}
 	var r referral
 	if own := rollover.OwnParent(state, s.Zone); own != nil && len(settings.Servers) == 0 {
@@ -136,15 +137,15 @@ func (c *apexClient) referral(ctx context.Context) referral {
 }
 
 // checkServers queries the servers of a referral, and judges their answers at the time now.
-func (c *apexClient) checkServers(ctx context.Context, r referral, s *policy.Signing, now time.Time) *policy.DelegationView {
-	view, hosts := &policy.DelegationView{TTL: r.ttl, Problem: r.problem}, slices.Sorted(maps.Keys(r.glue))
+func (c *apexClient) checkServers(ctx context.Context, r referral, s *zonesign.Signing, now time.Time) *zonesign.DelegationView {
+	view, hosts := &zonesign.DelegationView{TTL: r.ttl, Problem: r.problem}, slices.Sorted(maps.Keys(r.glue))
 	for n, host := range hosts {
 		if n == dnsquery.MaxNameservers {
-			view.Servers = append(view.Servers, policy.ServerCheck{Server: host, Error: fmt.Sprintf("the zone has more than %d nameservers", n)})
+			view.Servers = append(view.Servers, zonesign.ServerCheck{Server: host, Error: fmt.Sprintf("the zone has more than %d nameservers", n)})
 			hosts = hosts[:n]
 			break
 		}
-		view.Servers = append(view.Servers, policy.ServerCheck{Server: host})
+		view.Servers = append(view.Servers, zonesign.ServerCheck{Server: host})
 	}
 	checks := make([][]addressCheck, len(hosts))
 	var all sync.WaitGroup
@@ -165,7 +166,7 @@ func (c *apexClient) checkServers(ctx context.Context, r referral, s *policy.Sig
 
 // checkServer queries each address of a server, fills in all of d but its Fault, and returns the answers. Like queryHost,
 // it ignores an address family that fails altogether if the other works.
-func (c *apexClient) checkServer(ctx context.Context, d *policy.ServerCheck, addresses []string, known [][]byte, now time.Time) []addressCheck {
+func (c *apexClient) checkServer(ctx context.Context, d *zonesign.ServerCheck, addresses []string, known [][]byte, now time.Time) []addressCheck {
 	if len(addresses) == 0 {
 		addresses = dnsquery.ResolveHost(func(name string, typ uint16) (*dns.Msg, error) { return c.resolve(ctx, name, typ) }, dns.Fqdn(d.Server))
 	}

@@ -10,10 +10,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -23,7 +23,7 @@ const testSOA = "@ 60 SOA ns.example. admin 1 60 60 60 60\n"
 func loopbackClient(zone, addr string) *apexClient {
 	var cfg nodeconfig.Config
 	cfg.Probing.Allow, cfg.Probing.Resolvers = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, []string{addr}
-	c := newApexClient(cfg, policy.SigningPolicy{Name: dnszone.MustName(zone), Parent: &policy.ParentSettings{Servers: []string{addr}}})
+	c := newApexClient(cfg, zonesign.Policy{Name: dnszone.MustName(zone), Parent: &zonesign.ParentSettings{Servers: []string{addr}}})
 	_, c.Port, _ = strings.Cut(addr, ":")
 	return c
 }
@@ -95,8 +95,8 @@ func TestCheckServers(t *testing.T) {
 		"plain.test":   "answers unsigned",
 		"lame.test":    "127.0.0.1: it returns REFUSED",
 	} {
-		key := policy.ZoneKey{DNSKEY: ours.DNSKEY, Role: policy.KeyCombined, Published: true, SignsKeys: true, SignsZone: true, Offered: true}
-		s := &policy.Signing{Zone: dnszone.MustName(zone), Keys: []policy.ZoneKey{key}}
+		key := zonesign.Key{DNSKEY: ours.DNSKEY, Role: zonesign.KeyCombined, Published: true, SignsKeys: true, SignsZone: true, Offered: true}
+		s := &zonesign.Signing{Zone: dnszone.MustName(zone), Keys: []zonesign.Key{key}}
 		r := referral{glue: map[string][]string{"gone.example": nil, "ns.example": {"127.0.0.1"}}}
 		servers := loopbackClient(zone, ns.Addr).checkServers(t.Context(), r, s, now).Servers
 		if got := servers[1].Fault + servers[1].Error; !strings.Contains(got, want) || want == "" && got != "" {

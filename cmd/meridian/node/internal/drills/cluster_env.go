@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
@@ -28,7 +29,7 @@ type ClusterEnv struct {
 	Evidence      func(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
 	FindResidual  func(context.Context, policy.ResidualQuery) policy.Residuals
 	Tails         func(context.Context, []tail.Query) []*tail.Curve
-	CallWebhook   func(context.Context, policy.WebhookCall) (code int, err error)
+	CallWebhook   func(context.Context, notification.WebhookCall) (code int, err error)
 	PatroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
 }
 

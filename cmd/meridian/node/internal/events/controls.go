@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -23,7 +24,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem))
 		}
 		if text != "" {
-			log.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
+			log.Emit(notification.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
 		}
 	}
 	for id, c := range old.Controls.All {
@@ -37,7 +38,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 		if c.Phase == policy.Returning && c.Problem != "" {
 			why = "rolled back: " + wording.WithTokenNames(next, c.Problem)
 		}
-		log.Emit(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
+		log.Emit(notification.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
 			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
 	}
 }

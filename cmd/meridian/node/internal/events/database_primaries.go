@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // emitPrimaries emits events for pools whose primary changed, was lost or is contested, and for handovers.
 func (log *Log) emitPrimaries(old, next *policy.State) {
 	emit := func(pool string, data any, format string, args ...any) {
-		log.Emit(policy.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})
+		log.Emit(notification.Event{Type: "primary", Index: next.Index, Object: "pool/" + pool, Data: data, Text: "pool " + pool + ": " + fmt.Sprintf(format, args...)})
 	}
 	for name, is := range next.Primaries.All {
 		was, known := old.Primaries.Get(name)

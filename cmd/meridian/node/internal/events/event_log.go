@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // maxEvents is how many events a node keeps for subscribers that reconnect.
@@ -17,7 +18,7 @@ type Log struct {
 
 	mu             sync.Mutex
 	seq            uint64
-	ring           []policy.Event                   // oldest first; only the last backlog entries are served
+	ring           []notification.Event             // oldest first; only the last backlog entries are served
 	added          chan struct{}                    // closed when an event is added
 	verdictChanges map[string][]policy.VerdictEvent // recent verdict changes by check, newest first
 
@@ -34,7 +35,7 @@ func New(node string) *Log {
 }
 
 // Emit adds an event, setting its sequence number, time and node.
-func (log *Log) Emit(ev policy.Event) {
+func (log *Log) Emit(ev notification.Event) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	log.seq++
@@ -47,19 +48,19 @@ func (log *Log) Emit(ev policy.Event) {
 }
 
 // Since returns the events after seq, and a channel that is closed when there are more.
-func (log *Log) Since(seq uint64) ([]policy.Event, <-chan struct{}) {
+func (log *Log) Since(seq uint64) ([]notification.Event, <-chan struct{}) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	i, first := len(log.ring), max(0, len(log.ring)-maxEvents)
 	for i > first && log.ring[i-1].Seq > seq {
 		i--
 	}
-	return append([]policy.Event(nil), log.ring[i:]...), log.added
+	return append([]notification.Event(nil), log.ring[i:]...), log.added
 }
 
 // Subscribe returns a channel of the events after seq, followed by new ones, until ctx is done.
-func (log *Log) Subscribe(ctx context.Context, seq uint64) <-chan policy.Event {
-	out := make(chan policy.Event)
+func (log *Log) Subscribe(ctx context.Context, seq uint64) <-chan notification.Event {
+	out := make(chan notification.Event)
 	go func() {
 		defer close(out)
 		for {

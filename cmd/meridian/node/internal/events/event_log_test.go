@@ -6,14 +6,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 func TestEventsAreBoundedAndInOrder(t *testing.T) {
 	e := New("ns1")
 	first := e.seq
 	for i := range maxEvents + 10 {
-		e.Emit(policy.Event{Type: "test", Index: uint64(i)})
+		e.Emit(notification.Event{Type: "test", Index: uint64(i)})
 	}
 	list, _ := e.Since(0)
 	if len(list) != maxEvents || list[0].Index != 10 {
@@ -36,13 +36,13 @@ func TestEventsGoOnAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old := New("ns1")
 		for range 5000 {
-			old.Emit(policy.Event{Type: "old"})
+			old.Emit(notification.Event{Type: "old"})
 		}
 		list, _ := old.Since(0)
 		last := list[len(list)-1].Seq
 		time.Sleep(5 * time.Millisecond) // the restart
 		next := New("ns1")
-		next.Emit(policy.Event{Type: "new"})
+		next.Emit(notification.Event{Type: "new"})
 		if list, _ := next.Since(last); len(list) != 1 {
 			t.Errorf("%d events after the restart", len(list))
 		}
@@ -53,7 +53,7 @@ func TestEventsWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := New("ns1")
 		for i := range 3 {
-			e.Emit(policy.Event{Index: uint64(i)})
+			e.Emit(notification.Event{Index: uint64(i)})
 		}
 		list, _ := e.Since(0)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -70,11 +70,11 @@ func TestEventsWatch(t *testing.T) {
 			t.Errorf("emitted twice: %+v", ev)
 		default:
 		}
-		e.Emit(policy.Event{Index: 3})
+		e.Emit(notification.Event{Index: 3})
 		if ev := <-ch; ev.Index != 3 {
 			t.Errorf("a live one: %d", ev.Index)
 		}
-		e.Emit(policy.Event{Index: 4}) // never read
+		e.Emit(notification.Event{Index: 4}) // never read
 		synctest.Wait()
 		cancel()
 		synctest.Wait()

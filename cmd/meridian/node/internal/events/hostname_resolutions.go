@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // emitResolutions emits events for hostnames whose addresses changed, or that stopped or resumed resolving.
@@ -30,7 +31,7 @@ func (log *Log) emitResolutions(old, next *policy.State) {
 			text = fmt.Sprintf("%s resolves again, to the same addresses", r.Name)
 		}
 		if text != "" {
-			log.Emit(policy.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
+			log.Emit(notification.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
 		}
 	}
 }

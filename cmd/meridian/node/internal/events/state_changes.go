@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -33,7 +34,7 @@ func (log *Log) EmitChanges(old, next *policy.State) {
 		log.emitResolutions(old, next)
 	}
 	if old.ConfigRevision != next.ConfigRevision {
-		log.Emit(policy.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
+		log.Emit(notification.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
 	}
 	log.emitSecondaryZones(old, next)
 	log.emitSignings(old, next)
@@ -43,24 +44,24 @@ func (log *Log) EmitChanges(old, next *policy.State) {
 	if old.Members.Sum() != next.Members.Sum() {
 		for id, m := range next.Members.All {
 			if was, ok := old.Members.Get(id); !ok {
-				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
+				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
 			} else if was.Voter != m.Voter {
 				text := "node %s is no longer a voter"
 				if m.Voter {
 					text = "node %s is now a voter"
 				}
-				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
+				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			} else if was.Absent != m.Absent {
 				text := "agent %s is reporting again, and its votes count"
 				if m.Absent {
 					text = "agent %s is absent: other vantages take over its probes"
 				}
-				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
+				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			}
 		}
 		for id, m := range old.Members.All {
 			if !next.Members.Has(id) {
-				log.Emit(policy.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
+				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
 			}
 		}
 	}
@@ -83,14 +84,14 @@ func (log *Log) emitDrills(old, next *policy.State) {
 				text += ": " + results
 			}
 		}
-		log.Emit(policy.Event{Type: "drill", Index: next.Index, Object: "drill/" + id, Text: text})
+		log.Emit(notification.Event{Type: "drill", Index: next.Index, Object: "drill/" + id, Text: text})
 	}
 }
 
 // emitSignals emits events for signals that changed status, became stale or fresh, or were deleted.
 func (log *Log) emitSignals(old, next *policy.State) {
 	emit := func(v policy.Signal, format string, args ...any) {
-		log.Emit(policy.Event{Type: "signal", Index: next.Index, Object: policy.SignalVantagePrefix + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
+		log.Emit(notification.Event{Type: "signal", Index: next.Index, Object: policy.SignalVantagePrefix + v.Name, Data: v, Text: fmt.Sprintf("signal "+v.Name+" "+format, args...)})
 	}
 	for name, v := range next.Signals.All {
 		was, ok := old.Signals.Get(name)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // emitVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
@@ -14,7 +15,7 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 	for id, v := range next.Verdicts.All {
 		was, _ := old.Verdicts.Get(id)
 		if v.Resumed && !was.Resumed {
-			log.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
+			log.Emit(notification.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
 				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", find.EndpointOfCheck(id))})
 		}
 		if was.Status == v.Status && was.Circuit() == v.Circuit() {
@@ -28,7 +29,7 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), describeBallots(v))
 		}
 		log.recordVerdictChange(edge)
-		log.Emit(policy.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
+		log.Emit(notification.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
 	}
 	if old.Verdicts.Len() > next.Verdicts.Len() {
 		log.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -15,13 +16,13 @@ import (
 func (log *Log) emitZones(old, next *policy.State) {
 	for key, z := range next.Zones.All {
 		if was, ok := old.Zones.Get(key); !ok || was.Rev != z.Rev {
-			log.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(),
+			log.Emit(notification.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(),
 				Text: fmt.Sprintf("zone %s is at revision %d with %d records", z.Name, z.Rev, z.Records)})
 		}
 	}
 	for key, z := range old.Zones.All {
 		if !next.Zones.Has(key) {
-			log.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
+			log.Emit(notification.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
 		}
 	}
 }
@@ -32,7 +33,7 @@ func (log *Log) emitSecondaryZones(old, next *policy.State) {
 	reply, transferred := 0, false
 	emit := func(zone dnszone.Name, text string) {
 		if reply++; reply <= alarms.MaxZonesListed {
-			log.Emit(policy.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
+			log.Emit(notification.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
 		}
 	}
 	for _, key := range next.Fetched.Touched(old.Fetched) {
@@ -58,7 +59,7 @@ func (log *Log) emitSecondaryZones(old, next *policy.State) {
 		}
 	}
 	if more := reply - alarms.MaxZonesListed; more > 0 {
-		log.Emit(policy.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
+		log.Emit(notification.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
 	}
 }
 
@@ -87,6 +88,6 @@ func (log *Log) emitSignings(old, next *policy.State) {
 		if is.Action != "" {
 			text += "; " + is.Action
 		}
-		log.Emit(policy.Event{Type: "dnssec", Index: next.Index, Object: "zone/" + zone, Text: text})
+		log.Emit(notification.Event{Type: "dnssec", Index: next.Index, Object: "zone/" + zone, Text: text})
 	}
 }

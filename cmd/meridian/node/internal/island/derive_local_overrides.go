@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -25,7 +26,7 @@ type Deps struct {
 	Leaderless func() time.Duration // returns how long the node has had no leader
 	Vantage    *vantage.Vantage
 	Publisher  Publisher
-	Emit       func(policy.Event)
+	Emit       func(notification.Event)
 	Log        *slog.Logger
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -44,7 +45,7 @@ func (v *localView) apply(l *snapshot.Local) {
 }
 
 // events describes how the view differs from an earlier value of local.
-func (v *localView) events(s *policy.State, was snapshot.Local) (list []policy.Event) {
+func (v *localView) events(s *policy.State, was snapshot.Local) (list []notification.Event) {
 	if !maps.Equal(was.Down, v.local.Down) {
 		names := make([]string, 0, len(v.local.Down))
 		for _, check := range slices.Sorted(maps.Keys(v.local.Down)) {
@@ -54,13 +55,13 @@ func (v *localView) events(s *policy.State, was snapshot.Local) (list []policy.E
 		if len(names) > 0 {
 			text = fmt.Sprintf("no leader: in island mode, this node has removed %s from its answers", strings.Join(names, ", "))
 		}
-		list = append(list, policy.Event{Type: "island", Index: s.Index, Text: text, Data: names})
+		list = append(list, notification.Event{Type: "island", Index: s.Index, Text: text, Data: names})
 	}
 	pools := slices.AppendSeq(slices.Collect(maps.Keys(was.Writers)), maps.Keys(v.local.Writers))
 	slices.Sort(pools)
 	for _, pool := range slices.Compact(pools) {
 		if w := v.local.Writers[pool]; w != was.Writers[pool] {
-			list = append(list, policy.Event{Type: "island", Index: s.Index, Object: "pool/" + pool, Text: describeWriters(s, pool, w)})
+			list = append(list, notification.Event{Type: "island", Index: s.Index, Object: "pool/" + pool, Text: describeWriters(s, pool, w)})
 		}
 	}
 	return list

@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -299,8 +300,8 @@ func TestMeasurementsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := nodetest.State(1)
 		s.Feature = feature.Latest
-		s.Loads.Set("pool/web", policy.Load{Target: "pool/web", At: s.Clock, MaxAge: units.Duration(30 * time.Second)})
-		s.Latencies.Set("asn/1", policy.Latency{Subject: "asn/1", Regions: []policy.RTT{
+		s.Loads.Set("pool/web", feed.Load{Target: "pool/web", At: s.Clock, MaxAge: units.Duration(30 * time.Second)})
+		s.Latencies.Set("asn/1", feed.Latency{Subject: "asn/1", Regions: []feed.RTT{
 			{Region: "eu", Ms: 1, At: s.Clock, MaxAge: units.Duration(40 * time.Second)}, {Region: "us", Ms: 1, At: s.Clock - int64(23*time.Hour+55*time.Minute)}}})
 		l := newTestLeader(t, s)
 		defer l.start(t)()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -22,7 +23,7 @@ type LeaderDeps struct {
 	ID        func() string                      // returns this node's member ID
 	OnElected func(previous string, term uint64) // called when this node succeeds the leader with that label
 	OnChange  func(hasLeader bool)               // called when the leader changes
-	Emit      func(policy.Event)
+	Emit      func(notification.Event)
 }
 
 // LeaderTracker remembers which leader a node follows, and for how long it has had none.
@@ -77,7 +78,7 @@ func (t *LeaderTracker) Update(st raftstore.Status) {
 		label = m.Node
 		text = fmt.Sprintf("%s is the leader (term %d)", label, st.Term)
 	}
-	t.Emit(policy.Event{Type: "leader", Index: t.State().Index, Object: label, Text: text})
+	t.Emit(notification.Event{Type: "leader", Index: t.State().Index, Object: label, Text: text})
 }
 
 // LeaderLabel returns the leader's label, or "" if this node has no leader.

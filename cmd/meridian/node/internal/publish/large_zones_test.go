@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
 func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
@@ -43,7 +44,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 	}
 	s := transferred(3)
 	s.Editions.Set(apex.Key(), policy.ZoneVersion{Zone: apex, Serial: 8})
-	s.Signings.Set(apex.Key(), policy.Signing{Zone: apex, Denial: policy.DenialNSEC3})
+	s.Signings.Set(apex.Key(), zonesign.Signing{Zone: apex, Denial: zonesign.DenialNSEC3})
 	publish(s, served)
 	if view.Snapshot().State.Editions.Has(apex.Key()) || view.Keys(apex) == nil {
 		t.Error("the old records need their old serial and the current keys")

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
 // Limits of a rateStore. A sample takes 32 bytes.
 const (
-	maxSeries        = 2 * policy.MaxLoads
+	maxSeries        = 2 * feed.MaxLoads
 	maxSamples       = 1 << 20 // in all series
 	maxSeriesSamples = 1024
 )

@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -63,8 +64,8 @@ func RunHandovers(ctx context.Context, term *leader.Term, switchover func(ctx co
 // Switcher asks a database's cluster manager to promote another primary.
 type Switcher struct {
 	Checks   func(*policy.State) *vantage.CheckList
-	Prober   *probes.Prober                                                  // makes the calls to Patroni
-	CallOnce func(context.Context, policy.WebhookCall) (code int, err error) // calls a webhook without retries
+	Prober   *probes.Prober                                                        // makes the calls to Patroni
+	CallOnce func(context.Context, notification.WebhookCall) (code int, err error) // calls a webhook without retries
 }
 
 // Switchover asks Patroni or the pool's webhook, once, to promote another primary. Only probes confirm the result.
@@ -107,7 +108,7 @@ func successors(s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) b
 func (sw *Switcher) callWebhook(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error {
 	w := pool.Switchover.Webhook
 	c, _ := s.Controls.Get(h.Control)
-	call := policy.WebhookCall{URL: w.URL, Secret: w.Secret, Key: fmt.Sprintf("switchover/%s/%d", pool.Name, h.At), Body: []byte(w.Body)}
+	call := notification.WebhookCall{URL: w.URL, Secret: w.Secret, Key: fmt.Sprintf("switchover/%s/%d", pool.Name, h.At), Body: []byte(w.Body)}
 	if w.Body == "" {
 		call.Body, _ = json.Marshal(struct { // plain strings always encode
 			Pool    string `json:"pool"`

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -22,7 +23,7 @@ const (
 // change, and another when the window closes.
 type Watcher struct {
 	query func(context.Context, policy.WindowQuery) policy.Window
-	emit  func(policy.Event)
+	emit  func(notification.Event)
 	todo  chan decisionGroup
 
 	mu   sync.Mutex
@@ -37,7 +38,7 @@ type decisionGroup struct {
 }
 
 // NewWatcher returns a watcher that reads windows with query, and passes events to emit.
-func NewWatcher(req func(context.Context, policy.WindowQuery) policy.Window, emit func(policy.Event)) *Watcher {
+func NewWatcher(req func(context.Context, policy.WindowQuery) policy.Window, emit func(notification.Event)) *Watcher {
 	return &Watcher{query: req, emit: emit, todo: make(chan decisionGroup, maxWatches)}
 }
 
@@ -187,12 +188,12 @@ func (g *decisionGroup) forServices() string {
 }
 
 // event returns the event for the group's window v.
-func (g *decisionGroup) event(v policy.Window, text string) policy.Event {
+func (g *decisionGroup) event(v policy.Window, text string) notification.Event {
 	object := g.by
 	if object == "" || g.cause == policy.DepartureVerdict {
 		object = g.query.Endpoints[0]
 	}
-	return policy.Event{Type: "window", Index: g.query.Index, Object: object, Text: text, Data: Event{
+	return notification.Event{Type: "window", Index: g.query.Index, Object: object, Text: text, Data: Event{
 		State: v.State, Cause: cmp.Or(g.cause, policy.DepartureSteering), Endpoints: g.query.Endpoints, Services: g.query.Services,
 		PublishedAt: v.PublishedAt, ClosesAt: v.ClosesAt, MaxTTL: v.MaxTTL,
 	}}

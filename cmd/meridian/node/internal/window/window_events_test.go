@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 func TestWindowEvents(t *testing.T) {
@@ -50,7 +51,7 @@ func TestWindowEvents(t *testing.T) {
 					v.ClosesAt = began.Add(33 * time.Second)
 				}
 				return v
-			}, func(ev policy.Event) {
+			}, func(ev notification.Event) {
 				reply = append(reply, fmt.Sprint(time.Since(began), " ", ev.Data.(Event).State, " ", ev.Text))
 			})
 			ctx, cancel := context.WithCancel(t.Context())

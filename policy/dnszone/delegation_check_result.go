@@ -1,4 +1,4 @@
-package policy
+package dnszone
 
 // The values of Delegation.State.
 const (

@@ -1,4 +1,6 @@
-package policy
+// Package acmecert defines the stored form of the TLS certificates that nodes order by ACME. It knows nothing of the
+// protocol, which the node's package acme speaks. Start reading at [Certificate].
+package acmecert
 
 import "github.com/meridian-gtm/meridian/policy/dnszone"
 
@@ -17,11 +19,11 @@ type Certificate struct {
 	Until    int64  `json:"until,omitempty"`
 	Failures int    `json:"failures,omitempty"` // consecutive
 	// Proofs are the TXT records of the current order, so that any node can remove them.
-	Proofs []ACMEChallenge `json:"proofs,omitempty"`
+	Proofs []Challenge `json:"proofs,omitempty"`
 }
 
-// ACMEChallenge is a TXT record that answers an ACME challenge.
-type ACMEChallenge struct {
+// Challenge is a TXT record that answers an ACME challenge.
+type Challenge struct {
 	Name dnszone.Name `json:"name"`
 	Text string       `json:"text"`
 }

@@ -1,4 +1,6 @@
-package policy
+// Package schedule defines when drills start, and the time windows in which drills and changes are allowed. It never
+// reads a clock. Start reading at [Window] and [Drill].
+package schedule
 
 import (
 	"fmt"
@@ -10,22 +12,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// TimeWindow is a period in UTC. It either recurs on some weekdays between two times of day, possibly across midnight,
+// Window is a period in UTC. It either recurs on some weekdays between two times of day, possibly across midnight,
 // or occurs once between two timestamps.
-type TimeWindow struct {
+type Window struct {
 	Days []string `json:"days,omitempty"` // "mon" to "sun": the days on which it begins; default every day
 	From string   `json:"from"`           // "22:00", or RFC 3339
 	To   string   `json:"to"`             // same format as From; exclusive
 }
 
-// Weekdays lists the day names that a TimeWindow accepts, indexed by time.Weekday.
+// Weekdays lists the day names that a Window accepts, indexed by time.Weekday.
 var Weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
 // MaxWindows is the maximum length of a list of TimeWindows.
 const MaxWindows = 50
 
 // Contains reports whether the time is within the window.
-func (w TimeWindow) Contains(at time.Time) bool {
+func (w Window) Contains(at time.Time) bool {
 	at = at.UTC()
 	if from, err := time.Parse(time.RFC3339, w.From); err == nil {
 		to, err := time.Parse(time.RFC3339, w.To)
@@ -48,7 +50,7 @@ func (w TimeWindow) Contains(at time.Time) bool {
 }
 
 // String formats the window on one line.
-func (w TimeWindow) String() string {
+func (w Window) String() string {
 	if len(w.Days) == 0 {
 		return w.From + " to " + w.To + " UTC"
 	}
@@ -68,7 +70,7 @@ func parseWindowTime(text string) (time.Duration, error) {
 }
 
 // ValidateWindows adds the problems of a list of windows to p.
-func ValidateWindows(p *apierr.Problems, at string, list []TimeWindow) {
+func ValidateWindows(p *apierr.Problems, at string, list []Window) {
 	if len(list) > MaxWindows {
 		p.Add(at, "there are %d time windows in this list; the limit is %d", len(list), MaxWindows)
 	}
@@ -77,7 +79,7 @@ func ValidateWindows(p *apierr.Problems, at string, list []TimeWindow) {
 	}
 }
 
-func (w TimeWindow) validate(p *apierr.Problems, at string) {
+func (w Window) validate(p *apierr.Problems, at string) {
 	for i, d := range w.Days {
 		if !slices.Contains(Weekdays, d) {
 			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is not a day; use one of %s", d, strings.Join(Weekdays, ", "))

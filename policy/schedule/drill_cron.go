@@ -1,4 +1,4 @@
-package policy
+package schedule
 
 import (
 	"strings"
@@ -11,16 +11,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// DrillSchedule starts runs of a drill plan automatically.
-type DrillSchedule struct {
+// Drill starts runs of a drill plan automatically.
+type Drill struct {
 	Cron   string         `json:"cron"`             // five fields, in UTC
 	Jitter units.Duration `json:"jitter,omitempty"` // maximum delay added to each start
 }
 
 // Next returns the first scheduled time after the given one, without jitter. The result is false if there is none
 // within five years.
-func (d DrillSchedule) Next(after time.Time) (time.Time, bool) {
-	s, err := d.parse()
+func (d Drill) Next(after time.Time) (time.Time, bool) {
+	s, err := d.Parse()
 	if err != nil {
 		return time.Time{}, false
 	}
@@ -28,8 +28,8 @@ func (d DrillSchedule) Next(after time.Time) (time.Time, bool) {
 	return next, !next.IsZero()
 }
 
-// parse parses the five-field cron expression. It rejects time zones and descriptors such as @daily.
-func (d DrillSchedule) parse() (cron.Schedule, error) {
+// Parse parses the five-field cron expression. It rejects time zones and descriptors such as @daily.
+func (d Drill) Parse() (cron.Schedule, error) {
 	if strings.ContainsAny(d.Cron, "=@") || len(strings.Fields(d.Cron)) != 5 || len(d.Cron) > 200 {
 		return nil, message.Errorf(`%q needs five fields: minute, hour, day of month, month and day of week in UTC, as in "0 9 * * 2"`, d.Cron)
 	}
@@ -42,7 +42,7 @@ func (d DrillSchedule) parse() (cron.Schedule, error) {
 
 // AddJitter adds the jitter to a scheduled time. The jitter is a hash of the plan's name and that time, so every leader
 // computes the same result.
-func (d DrillSchedule) AddJitter(plan string, instant time.Time) time.Time {
+func (d Drill) AddJitter(plan string, instant time.Time) time.Time {
 	if d.Jitter <= 0 {
 		return instant
 	}

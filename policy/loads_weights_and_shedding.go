@@ -81,3 +81,66 @@ func (s *State) CapacityTargets(pool string) (targets []string) {
 	}
 	return targets
 }
+
+// PoolLoad returns the pool's reported load, or else the sum of its endpoints' loads.
+func (s *State) PoolLoad(spec *Pool) (load float64, known bool) {
+	if l, ok := s.Loads.Get("pool/" + spec.Name); ok {
+		return l.Value, true
+	}
+	for i := range spec.Endpoints {
+		if l, ok := s.Loads.Get(EndpointID(spec.Name, spec.Endpoints[i].Name)); ok {
+			load, known = load+l.Value, true
+		}
+	}
+	return load, known
+}
+
+// RegionLoad returns the region's reported load, or else the sum of its pools' loads.
+func (s *State) RegionLoad(region string) (load float64, known bool) {
+	if l, ok := s.Loads.Get("region/" + region); ok {
+		return l.Value, true
+	}
+	for _, o := range s.Pools.All {
+		if o.Spec.Region == region {
+			if l, ok := s.PoolLoad(&o.Spec); ok {
+				load, known = load+l, true
+			}
+		}
+	}
+	return load, known
+}
+
+// MedianRTT returns the median round-trip time to a region in milliseconds. Each group of clients counts once.
+func (s *State) MedianRTT(region string) (ms float64, known bool) {
+	var list []float64
+	for _, l := range s.Latencies.All {
+		if r, ok := l.Region(region); ok {
+			list = append(list, r.Ms)
+		}
+	}
+	if len(list) == 0 {
+		return 0, false
+	}
+	slices.Sort(list)
+	n := len(list)
+	return (list[(n-1)/2] + list[n/2]) / 2, true
+}
+
+// MaxClientWeights is the maximum number of entries in State.Weights.
+const MaxClientWeights = 2000
+
+// ClientWeights is a coarse copy of the demand for one service, or for all services with the same layout. The leader
+// commits it so that safety rules give the same result on every node, whatever its census and geolocation data.
+type ClientWeights struct {
+	Key     string        `json:"key"`    // "service/www.example.com", or "layout/" and Layout
+	Layout  string        `json:"layout"` // identifies the client-dependent branches that Classes refers to
+	Source  string        `json:"source"` // "requests", "queries" or "population"
+	Volume  float64       `json:"volume"` // the service's demand relative to that of others
+	Classes []ClassWeight `json:"classes"`
+}
+
+// ClassWeight is the share of a service's clients that rank its branches in the same order.
+type ClassWeight struct {
+	Orders [][]uint8 `json:"orders"` // for each client-dependent branch, its children, best first
+	Share  float64   `json:"share"`
+}

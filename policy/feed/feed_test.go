@@ -1,4 +1,4 @@
-package policy
+package feed
 
 import (
 	"math"
@@ -94,36 +94,5 @@ func TestLatencyAndLoadLimits(t *testing.T) {
 	}
 	if d := (RTT{At: 5, MaxAge: 7}).ExpiresAt(); d != 12 {
 		t.Errorf("a round trip is due at %d", d)
-	}
-}
-
-// Empty measurement tables leave the state hash as it was before they existed, and every field of a measurement changes
-// the hash.
-func TestMeasurementsInStateHash(t *testing.T) {
-	empty := NewState()
-	if empty.Hash() != 0x75b39463bdb76e0f { // as it was at feature level 2
-		t.Errorf("the hash of the empty state is %#x", empty.Hash())
-	}
-	seen := map[uint64]string{empty.Hash(): "nothing"}
-	add := func(what string, change func(s *State)) {
-		s := empty.Clone()
-		change(s)
-		if other, ok := seen[s.Hash()]; ok {
-			t.Errorf("%s has the hash of %s", what, other)
-		}
-		seen[s.Hash()] = what
-	}
-	add("a latency", func(s *State) { s.Latencies.Set("asn/1", Latency{Subject: "asn/1"}) })
-	for what, r := range map[string]RTT{"region": {Region: "a"}, "ms": {Ms: 1}, "at": {At: 1}, "samples": {Samples: 1}, "age": {MaxAge: 1}} {
-		add(what, func(s *State) { s.Latencies.Set("asn/1", Latency{Subject: "asn/1", Regions: []RTT{r}}) })
-	}
-	for what, l := range map[string]Load{"a load": {}, "value": {Value: 1}, "load at": {At: 1}, "load age": {MaxAge: 1}} {
-		add(what, func(s *State) { s.Loads.Set("asn/1", l) })
-	}
-	for what, v := range map[string]Signal{"a signal": {}, "status": {Status: Up}, "reason": {Reason: "x"}, "actor": {Actor: "x"}, "signal at": {At: 1}, "signal age": {MaxAge: 1}, "stale": {Stale: true}} {
-		add(what, func(s *State) { s.Signals.Set("asn/1", v) })
-	}
-	if empty.Latencies.Len()+empty.Loads.Len()+empty.Signals.Len() != 0 {
-		t.Error("a clone shares its tables")
 	}
 }

@@ -1,4 +1,6 @@
-package policy
+// Package feed defines the latencies and loads that operators and clients report, with their limits. It knows nothing of
+// how steering uses them. Start reading at [Latency] and [Load].
+package feed
 
 import (
 	"encoding/binary"
@@ -8,31 +10,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Limits and defaults of latency and load measurements.
-const (
-	MaxLatencies      = 100_000 // subjects in State
-	MaxLatencyRegions = 64      // per subject
-	MaxLoads          = 10_000  // targets in State
-	MaxRTTMillis      = 60_000  // milliseconds of a round trip
-	MaxLoad           = 1e15    // keeps a float64 exact for whole numbers
-
-	DefaultLatencyAge = units.Duration(24 * time.Hour)
-	DefaultLoadAge    = units.Duration(time.Minute)
-	MinMeasuredAge    = units.Duration(time.Second)
-	MaxLatencyAge     = units.Duration(30 * 24 * time.Hour)
-	MaxLoadAge        = units.Duration(24 * time.Hour)
-)
-
 // Latency holds the measured round-trip times between one group of clients and the regions.
 type Latency struct {
-	Subject string `json:"subject"` // the clients, as formatted by Subject.String
+	Subject string `json:"subject"` // the clients, as formatted by LatencySubject.String
 	Regions []RTT  `json:"regions"` // sorted by region, without duplicates
 }
 
@@ -79,9 +65,9 @@ func (l Latency) With(r RTT) Latency {
 	return l
 }
 
-// hashLatency hashes a binary form, because JSON is too slow: one change may touch every subject, each with many
+// HashLatency hashes a binary form, because JSON is too slow: one change may touch every subject, each with many
 // regions.
-func hashLatency(key string, l Latency) uint64 {
+func HashLatency(key string, l Latency) uint64 {
 	b := append(make([]byte, 0, 64+48*len(l.Regions)), l.Subject...)
 	for _, r := range l.Regions {
 		b = append(b, 0)
@@ -97,85 +83,10 @@ func hashLatency(key string, l Latency) uint64 {
 	return statehash.Bytes(key, b)
 }
 
-// Load is the reported load of an endpoint, pool, region or service.
-type Load struct {
-	Target string         `json:"target"` // "endpoint/web/a", "pool/web", "region/us-east" or "service/www.example.com"
-	Value  float64        `json:"value"`  // 0 to MaxLoad, in the unit of the target's capacity
-	At     int64          `json:"at"`     // state clock when it was recorded
-	MaxAge units.Duration `json:"maxAge"`
-}
-
-// ExpiresAt returns the state clock at which the load expires.
-func (l Load) ExpiresAt() int64 { return l.At + int64(l.MaxAge) }
-
-// PoolLoad returns the pool's reported load, or else the sum of its endpoints' loads.
-func (s *State) PoolLoad(spec *Pool) (load float64, known bool) {
-	if l, ok := s.Loads.Get("pool/" + spec.Name); ok {
-		return l.Value, true
-	}
-	for i := range spec.Endpoints {
-		if l, ok := s.Loads.Get(EndpointID(spec.Name, spec.Endpoints[i].Name)); ok {
-			load, known = load+l.Value, true
-		}
-	}
-	return load, known
-}
-
-// RegionLoad returns the region's reported load, or else the sum of its pools' loads.
-func (s *State) RegionLoad(region string) (load float64, known bool) {
-	if l, ok := s.Loads.Get("region/" + region); ok {
-		return l.Value, true
-	}
-	for _, o := range s.Pools.All {
-		if o.Spec.Region == region {
-			if l, ok := s.PoolLoad(&o.Spec); ok {
-				load, known = load+l, true
-			}
-		}
-	}
-	return load, known
-}
-
-// MedianRTT returns the median round-trip time to a region in milliseconds. Each group of clients counts once.
-func (s *State) MedianRTT(region string) (ms float64, known bool) {
-	var list []float64
-	for _, l := range s.Latencies.All {
-		if r, ok := l.Region(region); ok {
-			list = append(list, r.Ms)
-		}
-	}
-	if len(list) == 0 {
-		return 0, false
-	}
-	slices.Sort(list)
-	n := len(list)
-	return (list[(n-1)/2] + list[n/2]) / 2, true
-}
-
-// CheckLoadTarget returns an error unless id has the form of an object that can have a load. The object need not exist.
-func CheckLoadTarget(id string) error {
-	kind, rest, _ := strings.Cut(id, "/")
-	switch kind {
-	case "endpoint", "pool", "region", "service":
-		if rest != "" {
-			return nil
-		}
-	}
-	return message.Errorf("%q cannot have a load; use endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
-}
-
 // CheckRTT returns an error unless ms is a valid round-trip time in milliseconds.
 func CheckRTT(ms float64) error {
 	if !(ms > 0 && ms <= MaxRTTMillis) {
 		return message.Errorf("a round-trip time must be above 0 and at most %d ms, not %v ms", MaxRTTMillis, ms)
-	}
-	return nil
-}
-
-// CheckLoad returns an error unless v is a valid load.
-func CheckLoad(v float64) error {
-	if !(v >= 0 && v <= MaxLoad) || math.IsInf(v, 0) {
-		return message.Errorf("a load must be between 0 and %g, not %v", float64(MaxLoad), v)
 	}
 	return nil
 }

@@ -1,4 +1,6 @@
-package policy
+// Package notification defines events, the notices made from them, and the receivers that get those notices. It sends
+// nothing: the node's package notify does. Start reading at [Receiver] and [Notice].
+package notification
 
 import (
 	"fmt"
@@ -69,8 +71,8 @@ var (
 // EventDNSSEC is the event of a signed zone that needs an operator. Routes may name it from feature.Zones.
 const EventDNSSEC = "dnssec"
 
-// routesDNSSEC reports whether the receiver's route lists DNSSEC events explicitly.
-func (r Receiver) routesDNSSEC() bool {
+// RoutesDNSSEC reports whether the receiver's route lists DNSSEC events explicitly.
+func (r Receiver) RoutesDNSSEC() bool {
 	return r.Route != nil && slices.Contains(r.Route.Events, EventDNSSEC)
 }
 
@@ -138,7 +140,9 @@ func (r *Receiver) URL() (at, url string) {
 	return "", ""
 }
 
-func (r *Receiver) validate(at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {
+// Validate adds the mistakes in r to p. at is its JSON pointer, and the keys of regions and owners are the regions and
+// the services' names that its route may refer to.
+func (r *Receiver) Validate(at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {
 	n := 0
 	for _, exists := range []bool{r.Webhook != nil, r.Slack != nil, r.PagerDuty != nil, r.Alertmanager != nil} {
 		if exists {
@@ -176,7 +180,7 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[dnszon
 	}
 	validateEachOneOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)
 	known := NoticeEvents
-	if !r.routesDNSSEC() { // stored refusals list the earlier events
+	if !r.RoutesDNSSEC() { // stored refusals list the earlier events
 		known = known[:slices.Index(known, EventDNSSEC)]
 	}
 	validateEachOneOf(p, at+"/route/events", "event", r.Route.Events, known)

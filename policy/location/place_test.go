@@ -1,4 +1,4 @@
-package policy
+package location
 
 import (
 	"math"
@@ -18,9 +18,9 @@ func TestPlaceCoordinates(t *testing.T) {
 	near(&Place{IATA: "fra"}, 50.03, 8.57)
 	near(&Place{IATA: "SIN"}, 1.36, 103.99)
 	near(&Place{Cloud: "aws/eu-central-1"}, 50.11, 8.68)
-	near(&Place{Lat: ptrTo(-33.5), Lon: ptrTo(179.9)}, -33.5, 179.9)
-	near(&Place{Lat: ptrTo(0.0), Lon: ptrTo(0.0)}, 0, 0)
-	for _, p := range []*Place{nil, {}, {IATA: "QQQ"}, {Cloud: "x/y"}, {Lat: ptrTo(1.0)}} {
+	near(&Place{Lat: new(-33.5), Lon: new(179.9)}, -33.5, 179.9)
+	near(&Place{Lat: new(0.0), Lon: new(0.0)}, 0, 0)
+	for _, p := range []*Place{nil, {}, {IATA: "QQQ"}, {Cloud: "x/y"}, {Lat: new(1.0)}} {
 		if lat, lon, ok := p.Coordinates(); ok {
 			t.Errorf("%+v is at %v %v", p, lat, lon)
 		}

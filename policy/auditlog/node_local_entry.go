@@ -1,0 +1,21 @@
+package auditlog
+
+import "time"
+
+// LocalEntry is an entry in a node's local, unreplicated audit log: a refused call, a break-glass action or a backup.
+type LocalEntry struct {
+	At     time.Time `json:"at"`
+	Kind   string    `json:"kind"`            // LocalRefused, LocalBreakGlass or LocalBackup
+	Actor  string    `json:"actor,omitempty"` // "" if the caller was not identified
+	Call   string    `json:"call"`            // method and path
+	Peer   string    `json:"peer,omitempty"`  // the caller's address
+	Text   string    `json:"text,omitempty"`
+	Missed int       `json:"missed,omitempty"` // number of preceding refusals that were over the limit and not recorded
+}
+
+// The kinds of local audit entry.
+const (
+	LocalRefused    = "refused"
+	LocalBreakGlass = "break-glass"
+	LocalBackup     = "backup"
+)
