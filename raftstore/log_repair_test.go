@@ -147,6 +147,32 @@ func TestLogWithoutChecksums(t *testing.T) {
 	}
 }
 
+// Damage that hides an entry's checksum does not make it pass for an entry of an earlier version.
+func TestLostChecksumIsDetected(t *testing.T) {
+	dir := t.TempDir()
+	d := must(openDisk(dir))
+	var stored []*raft.Log
+	for i := range uint64(6) {
+		stored = append(stored, &raft.Log{Index: i + 1, Term: 1, Data: []byte("right")})
+	}
+	if err := errors.Join(d.StoreLogs(stored), d.Close()); err != nil {
+		t.Fatal(err)
+	}
+	editLogOnDisk(t, dir, func(index uint64, value []byte) []byte {
+		if index == 2 || index == 4 || index == 5 { // an earlier version may have stored a run such as 4 and 5
+			return bytes.ReplaceAll(value, []byte("Extensions"), []byte("Extensionz"))
+		}
+		return nil
+	})
+	d = must(openDisk(dir))
+	defer d.Close()
+	for _, l := range stored {
+		if err := d.GetLog(l.Index, new(raft.Log)); errors.Is(err, errChecksum) != (l.Index == 2) {
+			t.Errorf("entry %d: %v", l.Index, err)
+		}
+	}
+}
+
 // An entry's header is repaired from its checksum alone, without a journal.
 func TestDamagedHeaderIsRepaired(t *testing.T) {
 	for _, kind := range []raft.LogType{raft.LogCommand, raft.LogNoop, raft.LogBarrier, raft.LogConfiguration} {

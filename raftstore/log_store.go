@@ -51,7 +51,7 @@ func openDisk(dir string) (disk, error) {
 
 // logFile is raft.db with a checksum on each log entry, because bbolt's pages have none. The checksum is put in
 // Extensions when the entry is first stored, and is replicated with it; older versions keep it and pass it on. An entry
-// without one was stored by such a version, and is accepted as it is.
+// without one was stored by such a version, and is accepted as it is, unless its neighbours have one.
 type logFile struct{ *raftboltdb.BoltStore }
 
 // corruptEntryError reports a log entry that is damaged or missing.
@@ -66,7 +66,7 @@ func (e *corruptEntryError) Error() string {
 
 func (e *corruptEntryError) Unwrap() error { return e.cause }
 
-var errChecksum = errors.New("the file that records when endpoints left the DNS answers fails its checksum, so it is damaged")
+var errChecksum = errors.New("its contents do not match its checksum")
 
 // GetLog reads an entry and verifies its checksum. After errChecksum, l holds the entry as it was read.
 func (f logFile) GetLog(index uint64, l *raft.Log) error {
@@ -76,10 +76,21 @@ func (f logFile) GetLog(index uint64, l *raft.Log) error {
 		return err
 	case err != nil: // any other error comes from decoding
 		return &corruptEntryError{index, err}
-	case l.Index != index || !checksumOK(l):
+	case l.Index != index || !checksumOK(l) || f.lostChecksum(l):
 		return &corruptEntryError{index, errChecksum}
 	}
 	return nil
+}
+
+// lostChecksum reports whether damage has hidden an entry's checksum: it has none, although the previous entry of its
+// term and the next entry do. Older versions store whole runs of entries without one.
+func (f logFile) lostChecksum(l *raft.Log) bool {
+	if hasChecksum(l) {
+		return false
+	}
+	var prev, next raft.Log
+	return f.BoltStore.GetLog(l.Index-1, &prev) == nil && prev.Term == l.Term && hasChecksum(&prev) &&
+		f.BoltStore.GetLog(l.Index+1, &next) == nil && hasChecksum(&next)
 }
 
 // StoreLogs stores entries, adding checksums to new ones and verifying those of replicated ones.
@@ -107,7 +118,8 @@ func checksum(l *raft.Log) []byte {
 	return binary.BigEndian.AppendUint32([]byte{checksumTag}, sum)
 }
 
+// hasChecksum reports whether an entry's Extensions field holds a checksum.
+func hasChecksum(l *raft.Log) bool { return len(l.Extensions) == 5 && l.Extensions[0] == checksumTag }
+
 // checksumOK reports whether an entry matches its checksum, or has none.
-func checksumOK(l *raft.Log) bool {
-	return len(l.Extensions) != 5 || l.Extensions[0] != checksumTag || bytes.Equal(l.Extensions, checksum(l))
-}
+func checksumOK(l *raft.Log) bool { return !hasChecksum(l) || bytes.Equal(l.Extensions, checksum(l)) }
