@@ -63,6 +63,9 @@ func (c *CatchUp) Run(ctx context.Context) {
 		defer late.Stop()
 	}
 	last, lastReply, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
+	// A node without a stored state asks twice, because the first replies may come from the minority in a partition
+	// that has ended since.
+	askAgain := !c.HasStoredState
 	for !c.Finished() && ctx.Err() == nil {
 		newest, ok := c.furthestPeer(ctx)
 		switch {
@@ -76,7 +79,11 @@ func (c *CatchUp) Run(ctx context.Context) {
 				continue
 			}
 			if took > maxCaughtUpLag && took < last { // more changes came in meanwhile, but the gap is shrinking
-				last = took
+				last, askAgain = took, false
+				continue
+			}
+			if askAgain {
+				askAgain = false
 				continue
 			}
 			c.Finish()
@@ -92,7 +99,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 }
 
 // furthestPeer returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
-// counting this node, or for serveStoredAfter.
+// counting this node only if it has its stored state, or for serveStoredAfter.
 func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, anyReplied bool) {
 	type reply struct {
 		Progress
@@ -114,6 +121,9 @@ func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, anyReplied
 		})
 	}
 	needed := (len(addrs) + 1) / 2
+	if !c.HasStoredState {
+		needed = len(addrs)/2 + 1
+	}
 	for range addrs {
 		t := <-answers
 		if t.err != nil {
