@@ -3,6 +3,7 @@ package faults
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -109,6 +110,29 @@ func (f *faultCluster) checkReady(i int) error {
 	n, _ := res.Body.Read(text)
 	if res.StatusCode != http.StatusOK {
 		return &harness.HTTPError{Status: res.StatusCode, Body: string(text[:n])}
+	}
+	return nil
+}
+
+// checkJournalled returns nil if node i's journal has reached the state that it serves. Publishing does not wait for that.
+func (f *faultCluster) checkJournalled(i int) error {
+	res, err := f.Client.Get("http://" + f.Nodes[i].APIAddr + "/metrics")
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	metrics, err := io.ReadAll(res.Body)
+	if err != nil {
+		return err
+	}
+	index := func(name string) (v float64) {
+		_, rest, _ := strings.Cut(string(metrics), "\nmeridian_"+name+"_index ")
+		_, err := fmt.Sscan(rest, &v)
+		f.Must(err)
+		return v
+	}
+	if journal, published := index("journal"), index("published"); journal < published {
+		return fmt.Errorf("the journal is at %v, and %v is published", journal, published)
 	}
 	return nil
 }

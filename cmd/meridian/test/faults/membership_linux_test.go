@@ -85,6 +85,7 @@ func TestFaultNodeComesBack(t *testing.T) {
 	w.awaitAnswer(t)
 	w.assertOnly(t, "a node that was away", currentBankAddress)
 
+	harness.Eventually(t, 30*time.Second, "its journal has what it serves", func() error { return f.checkJournalled(2) })
 	for i := range f.Nodes {
 		f.Nodes[i].Kill()
 	}
