@@ -54,7 +54,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 	}
 	for {
 		changed := s.changed.wait()
-		err := apierr.Errorf(apierr.NotLeader, "Raft is not running on this node, so it cannot update a member's record")
+		err := apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
 		var failed error = err
 		if inst := s.running.Load(); inst != nil {
 			if addr, id := inst.raft.LeaderWithID(); id == raft.ServerID(s.cfg.ServerID) {
@@ -117,7 +117,7 @@ func (s *Store) handleMembership(ctx context.Context, from string, body []byte) 
 	}
 	inst := s.running.Load()
 	if inst == nil {
-		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node, so it cannot update a member's record")
+		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
 	}
 	return nil, s.applyMembership(ctx, inst, m)
 }

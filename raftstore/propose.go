@@ -125,7 +125,7 @@ func outcomeUnknown(e change.Entry, cause error) error {
 func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome, error) {
 	inst := s.running.Load()
 	if inst == nil {
-		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node, so it cannot update a member's record")
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
 	}
 	addr, id := inst.raft.LeaderWithID()
 	switch {

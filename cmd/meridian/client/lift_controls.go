@@ -21,7 +21,7 @@ pool/web does not lift a drain on its region.
 
 With --over, clients return gradually and the drain is lifted at the end.`,
 		Example: "  meridian undrain region/us-east\n  meridian undrain c17\n  meridian undrain region/us-east --over 10m",
-		Args:    exactlyOneArg("TARGET or ID", "meridian get controls lists the drains and other overrides, with their IDs and targets"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
+		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
 
@@ -33,7 +33,7 @@ func liftCommand(g *globalFlags) *cobra.Command {
 		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
 down. Other controls that cover the same endpoints still apply.`,
 		Example: "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:    exactlyOneArg("TARGET or ID", "meridian get controls lists the drains and other overrides, with their IDs and targets"), ValidArgsFunction: completeArgs(g, controlNames("")),
+		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
 	}, "", "under any control")
 }
 

@@ -119,7 +119,7 @@ func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error
 	}
 	result, r, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.revision()})))
 	if isErrorKind(err, "stale") {
-		return errors.Join(err, errors.New("someone else made a change to the cluster after this restore was planned, so nothing was restored; preview again with --dry-run"))
+		return errors.Join(err, errors.New("someone else made a change to the cluster after this command read it, so nothing was changed; preview again with --dry-run"))
 	}
 	if err != nil {
 		return err

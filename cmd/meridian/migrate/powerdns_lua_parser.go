@@ -140,7 +140,7 @@ func (r *luaParser) describeNext() string {
 // parseStatement parses "return EXPR" or an if statement.
 func (r *luaParser) parseStatement() (*luaProgram, error) {
 	if r.depth++; r.depth > maxLuaDepth {
-		return nil, fmt.Errorf("hashes and arrays are nested more than %d deep", maxLuaDepth)
+		return nil, fmt.Errorf("the Lua code is nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
 	if r.accept("return") {
@@ -197,7 +197,7 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 
 func (r *luaParser) parseExpr() (e luaExpr, err error) {
 	if r.depth++; r.depth > maxLuaDepth {
-		return e, fmt.Errorf("hashes and arrays are nested more than %d deep", maxLuaDepth)
+		return e, fmt.Errorf("the Lua code is nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
 	if len(r.tokens) == 0 {
