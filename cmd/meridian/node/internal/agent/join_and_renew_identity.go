@@ -1,0 +1,134 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// ownRecord returns the agent's member record, as its configuration describes it.
+func (a *Agent) ownRecord() policy.Member {
+	m := policy.Member{
+		Node: a.cfg.Node, Region: a.cfg.Region, Cluster: a.cfg.Cluster.Advertise, Feature: feature.Latest, Agent: true, Budget: a.cfg.Probing.Budget,
+	}
+	if id := a.id.Load(); id != nil {
+		m.ID = *id
+	}
+	return m
+}
+
+// obtainIdentity loads the agent's identity, or obtains one by joining the cluster.
+func (a *Agent) obtainIdentity(ctx context.Context) error {
+	id, err := a.dir.Read(datadir.NodeIDFile)
+	if err != nil {
+		return err
+	}
+	if id != nil {
+		return a.loadIdentity(string(id))
+	}
+	if a.opts.Token == "" {
+		return apierr.Errorf(apierr.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role node", a.cfg.Node)
+	}
+	reserved, err := a.dir.ReserveID()
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	return membership.RetryJoin(ctx, a.cfg.Cluster.Join, func(addr string) (final bool, err error) {
+		if err = a.joinAt(ctx, addr, reserved); err == nil {
+			return true, nil
+		}
+		err = fmt.Errorf("joining at %s: %w", addr, err)
+		if membership.JoinFailedPermanently(err, began) {
+			return true, err
+		}
+		a.log.Warn("this agent has not joined yet; retrying", "error", err)
+		return false, err
+	})
+}
+
+// joinAt makes one attempt to join through the node at addr, and stores the certificate that it issues.
+func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
+	key, csr, err := datadir.NewKeyAndRequest(id)
+	if err != nil {
+		return err
+	}
+	m := a.ownRecord()
+	reply, err := peer.Join(ctx, addr, a.opts.Token, peer.JoinRequest{
+		NodeID: id, NodeLabel: m.Node, Region: m.Region, ClusterAddr: m.Cluster, CSR: csr, Feature: m.Feature, Agent: true, Budget: m.Budget,
+	})
+	if err != nil {
+		return err
+	}
+	if err := a.dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, nil); err != nil {
+		return err
+	}
+	if err := a.loadIdentity(id); err != nil {
+		return err
+	}
+	a.log.Info("this agent has joined the cluster", "cluster", reply.ClusterID, "at", addr)
+	return a.dir.Remove(datadir.NextIDFile)
+}
+
+// loadIdentity reads the certificate for id from the data directory and starts using it.
+func (a *Agent) loadIdentity(id string) error {
+	identity, err := a.dir.LoadIdentity(id)
+	if err != nil {
+		return err
+	}
+	if identity == nil || !identity.Agent {
+		return apierr.Errorf(apierr.Conflict, "%s is not the data directory of an agent; give this one an empty directory, and set MERIDIAN_TOKEN so that it can join", a.cfg.DataDir)
+	}
+	a.id.Store(&id)
+	a.port.SetIdentity(identity)
+	return nil
+}
+
+// maintainMembership announces changes in the agent's member record, and renews its certificate when that is due.
+func (a *Agent) maintainMembership(ctx context.Context) {
+	t := a.assignment.Load()
+	if t == nil {
+		return
+	}
+	m := a.ownRecord()
+	if m.Absent = t.Self.Absent; !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
+		a.tryEachNode(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
+			return rpc.CallJSON(ctx, a.port, addr, "announce", m, nil)
+		})
+	}
+	if time.Until(a.port.Identity().Expires()) <= membership.RenewWhenLeft {
+		a.tryEachNode(ctx, "renewing this agent's certificate", a.renewCertificate)
+	}
+}
+
+// tryEachNode calls do for one node after another until it succeeds. what describes the action in the log.
+func (a *Agent) tryEachNode(ctx context.Context, operation string, do func(ctx context.Context, addr string) error) {
+	var err error
+	for _, addr := range a.nodeAddrs() {
+		limit, cancel := context.WithTimeout(ctx, 5*time.Second)
+		err = do(limit, addr)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+	}
+	a.log.Warn(operation+"; retrying", "error", err)
+}
+
+// renewCertificate has the node at addr issue a new certificate, and starts using it.
+func (a *Agent) renewCertificate(ctx context.Context, addr string) error {
+	next, err := a.dir.RenewCertificate(*a.id.Load(), func(csr []byte) ([]byte, error) { return a.port.Call(ctx, addr, "renew", csr) })
+	if err == nil {
+		a.port.SetIdentity(next)
+	}
+	return err
+}
