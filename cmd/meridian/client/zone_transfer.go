@@ -20,8 +20,8 @@ import (
 func zoneTransferCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer",
-		Short: "Send zones to secondary name servers",
-		Long: `Let other name servers or a second DNS provider copy zones by AXFR and IXFR. To copy a
+		Short: "Send zones to secondary nameservers",
+		Long: `Let other nameservers or a second DNS provider copy zones by AXFR and IXFR. To copy a
 zone from another primary instead, use meridian zone secondary.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

@@ -13,7 +13,7 @@ import { configPaths } from './useEditor'
 const consequences: Record<string, string> = {
   service: 'Meridian stops choosing endpoints for this hostname. The pools that the service uses are kept.',
   safetyRule: 'Meridian no longer refuses the changes that this rule forbids. No clients move.',
-  zoneTransfer: 'The secondary name servers that copy these zones get no more changes, and keep serving old answers until their copy expires. Remove their NS records first.',
+  zoneTransfer: 'The secondary nameservers that copy these zones get no more changes, and keep serving old answers until their copy expires. Remove their NS records first.',
 }
 
 /** Deletes the edited object, or proposes that in a draft if a review rule covers it. */
