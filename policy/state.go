@@ -84,7 +84,7 @@ type State struct {
 	Staged      *cowtree.Tree[StagedWrite]
 	Requests    *cowtree.Tree[Outcome]                       // by request ID
 	RequestLog  *cowtree.Tree[string]                        // request IDs by log index, oldest first
-	Latencies   *cowtree.Tree[feed.Latency]                  // by Subject as text; empty below feature.Steering
+	Latencies   *cowtree.Tree[feed.Latency]                  // by feed.LatencySubject as text; empty below feature.Steering
 	Loads       *cowtree.Tree[feed.Load]                     // by target; empty below feature.Steering
 	Providers   *cowtree.Tree[Object[Provider]]              // empty below feature.Health
 	Signals     *cowtree.Tree[Signal]                        // by name; empty below feature.Health

@@ -19,7 +19,7 @@ import (
 // Key is a TSIG key with its secrets in the clear.
 type Key struct {
 	Name      dnszone.Name
-	Algorithm string   // one of policy.TSIGAlgorithms
+	Algorithm string   // one of tsigkey.Algorithms
 	Secrets   [][]byte // the current one, and the previous one while the key rolls
 }
 

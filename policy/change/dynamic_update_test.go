@@ -140,7 +140,7 @@ func TestUpdateGuards(t *testing.T) {
 func TestCertificateClaims(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Zones)
 	proof := acmecert.Challenge{Name: name("_acme-challenge.example.com"), Text: "x"}
-	claim := func(holder string, after int64, proofs ...policy.ACMEChallenge) bool {
+	claim := func(holder string, after int64, proofs ...acmecert.Challenge) bool {
 		b := ClaimCertificate{ID: "c", Holder: holder, Account: []byte(holder), Proofs: proofs}
 		return cl.acceptChange(Change{Clock: cl.s.Clock + after, Body: b}).Made != ""
 	}

@@ -55,23 +55,6 @@ func (o *Override) Validate(at string, p *apierr.Problems) {
 	}
 }
 
-// Continents lists the continent codes of the geolocation data.
-var Continents = []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}
-
-// IsISOCode reports whether s has from least to most capital letters. Digits are allowed too, except in two-letter
-// codes.
-func IsISOCode(s string, least, most int) bool {
-	if len(s) < least || len(s) > most {
-		return false
-	}
-	for _, r := range s {
-		if (r < 'A' || r > 'Z') && (most == 2 || r < '0' || r > '9') {
-			return false
-		}
-	}
-	return true
-}
-
 // CheckCIDR reports whether c is a canonical prefix that clients can match, and adds a problem if not.
 func CheckCIDR(at string, c netip.Prefix, p *apierr.Problems) bool {
 	switch {

@@ -70,3 +70,20 @@ func (p *Place) Validate(at string, problems *apierr.Problems) {
 		problems.Add(at, "a place needs exactly one of iata, cloud, or lat and lon")
 	}
 }
+
+// Continents lists the continent codes of the geolocation data.
+var Continents = []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}
+
+// IsISOCode reports whether s has from least to most capital letters. Digits are allowed too, except in two-letter
+// codes.
+func IsISOCode(s string, least, most int) bool {
+	if len(s) < least || len(s) > most {
+		return false
+	}
+	for _, r := range s {
+		if (r < 'A' || r > 'Z') && (most == 2 || r < '0' || r > '9') {
+			return false
+		}
+	}
+	return true
+}

@@ -1,6 +1,10 @@
 package notification
 
-import "time"
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/secrets"
+)
 
 // The severities of a Notice.
 const (
@@ -60,4 +64,12 @@ type Notifications struct {
 	Node       string           `json:"node"` // the leader, which does the deliveries
 	Receivers  []ReceiverStatus `json:"receivers"`
 	Deliveries []Delivery       `json:"deliveries"` // newest first, since that node became leader
+}
+
+// WebhookCall is one request to a webhook. Its key lets the recipient detect duplicates.
+type WebhookCall struct {
+	URL    string
+	Secret *secrets.Ref
+	Key    string // "d17/promote"
+	Body   []byte
 }

@@ -239,11 +239,3 @@ func (r *Receiver) Warnings() (list []string) {
 	}
 	return list
 }
-
-// WebhookCall is one request to a webhook. Its key lets the recipient detect duplicates.
-type WebhookCall struct {
-	URL    string
-	Secret *secrets.Ref
-	Key    string // "d17/promote"
-	Body   []byte
-}

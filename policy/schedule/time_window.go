@@ -23,7 +23,7 @@ type Window struct {
 // Weekdays lists the day names that a Window accepts, indexed by time.Weekday.
 var Weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
-// MaxWindows is the maximum length of a list of TimeWindows.
+// MaxWindows is the maximum length of a list of windows.
 const MaxWindows = 50
 
 // Contains reports whether the time is within the window.

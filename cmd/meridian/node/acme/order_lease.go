@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -59,7 +60,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 
 // extend acquires or renews the claim, and publishes additional proofs. It returns errClaimTaken if another node holds
 // the claim.
-func (c *claim) extend(ctx context.Context, proofs ...policy.ACMEChallenge) error {
+func (c *claim) extend(ctx context.Context, proofs ...acmecert.Challenge) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.body.Proofs = append(c.body.Proofs, proofs...)

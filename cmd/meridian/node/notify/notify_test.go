@@ -75,7 +75,7 @@ type testCluster struct {
 	secrets   map[string]string
 }
 
-func newTestCluster(t *testing.T, endpoints int, receivers ...policy.Receiver) *testCluster {
+func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Receiver) *testCluster {
 	w := &testCluster{t: t, state: policy.NewState(), moved: make(chan struct{}), secrets: map[string]string{}}
 	hash := sha256.Sum256([]byte("t"))
 	w.apply(change.InitCluster{Cluster: policy.Cluster{ID: "test"}, Member: policy.Member{ID: "1", Node: "ns1", Cluster: "192.0.2.1:7300", Feature: feature.Latest, Voter: true}, Token: policy.Token{ID: "t", Hash: hash[:], Role: "admin"}})

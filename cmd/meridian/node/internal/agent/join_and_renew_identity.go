@@ -110,7 +110,7 @@ func (a *Agent) maintainMembership(ctx context.Context) {
 	}
 }
 
-// tryEachNode calls do for one node after another until it succeeds. what describes the action in the log.
+// tryEachNode calls do for one node after another until it succeeds. operation describes the action in the log.
 func (a *Agent) tryEachNode(ctx context.Context, operation string, do func(ctx context.Context, addr string) error) {
 	var err error
 	for _, addr := range a.nodeAddrs() {

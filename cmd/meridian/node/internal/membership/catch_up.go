@@ -63,11 +63,12 @@ func (c *CatchUp) Run(ctx context.Context) {
 		defer late.Stop()
 	}
 	last, lastReply, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
-	// A node without a stored state asks twice, because the first replies may come from the minority in a partition
-	// that has ended since.
-	askAgain := !c.HasStoredState
+	// A node without a state asks twice, because the first replies may come from the minority in a partition that has
+	// ended since. It does not insist on a majority: serving a recent state is better than serving nothing.
+	empty := c.Position().Index == 0
+	askAgain := empty
 	for !c.Finished() && ctx.Err() == nil {
-		newest, ok := c.furthestPeer(ctx)
+		newest, ok := c.furthestPeer(ctx, empty)
 		switch {
 		case ok:
 			if newest.AheadFor >= serveStaleAfter {
@@ -99,8 +100,8 @@ func (c *CatchUp) Run(ctx context.Context) {
 }
 
 // furthestPeer returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
-// counting this node only if it has its stored state, or for serveStoredAfter.
-func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, anyReplied bool) {
+// counting this node unless it is empty, or for serveStoredAfter.
+func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress, anyReplied bool) {
 	type reply struct {
 		Progress
 		err error
@@ -121,7 +122,7 @@ func (c *CatchUp) furthestPeer(ctx context.Context) (newest Progress, anyReplied
 		})
 	}
 	needed := (len(addrs) + 1) / 2
-	if !c.HasStoredState {
+	if empty {
 		needed = len(addrs)/2 + 1
 	}
 	for range addrs {

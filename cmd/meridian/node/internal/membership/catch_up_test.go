@@ -53,7 +53,7 @@ func TestCatchUp(t *testing.T) {
 			func(d time.Duration) uint64 { return uint64(d / (2 * time.Millisecond)) }, 0, 6 * time.Second, 6 * time.Second},
 		{"new, and only a minority answers at first", false, true, others{"a": at(5), "b": until(time.Second, 0, 9), "c": until(time.Second, 0, 9)},
 			func(d time.Duration) uint64 { return uint64(d / (200 * time.Millisecond)) }, 0, 1800 * time.Millisecond, 1800 * time.Millisecond},
-		{"new, and two of four are silent", false, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, at(5), 0, 2 * serveStoredAfter, 2 * serveStoredAfter},
+		{"new, and two of four are silent", false, true, others{"a": at(silent), "b": at(5), "c": at(5), "d": at(silent)}, until(time.Millisecond, 0, 5), 0, 2 * serveStoredAfter, 2 * serveStoredAfter},
 		{"new and alone", false, false, others{"a": at(0)}, at(5), 0, never, never},
 		{"new, and it reaches nobody", false, true, others{"a": at(0)}, at(5), 0, serveStaleAfter, serveStaleAfter},
 	} {
