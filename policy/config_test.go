@@ -186,7 +186,7 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Services[0].TTL = &TTL{Min: 86401, Max: 86401} }, svc + "/ttl", "a TTL of 86401 s"},
 		{func(c *Config) { c.Services[0].LastResort = &LastResort{Steering: Steering{Pool: "gone"}} }, svc + "/lastResort/pool", `there is no pool "gone"`},
 		{func(c *Config) { c.Services[0].Families = "apart" }, svc + "/families", `unknown families value "apart"; use together or independent`},
-		{func(c *Config) { c.Services[0].Steer = Steering{} }, svc + "/steer", "exactly one of pool, template, failover, weighted, nearest, latency and geo; found 0"},
+		{func(c *Config) { c.Services[0].Steer = Steering{} }, svc + "/steer", "exactly one of pool, template, failover, weighted, nearest, latency and geo as a key, to say how it steers; found 0"},
 		{func(c *Config) { c.Services[0].Steer.Pool = "us" }, svc + "/steer", "needs exactly one of"},
 		{func(c *Config) { c.Services[0].Steer = Steering{Pool: "no"} }, svc + "/steer/pool", `there is no pool "no"`},
 		{func(c *Config) { c.Services[0].Steer = Steering{Pool: "us", MinAvailable: 1} }, svc + "/steer/minAvailable", "on the pool, not on its branch"},

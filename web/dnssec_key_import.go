@@ -163,7 +163,7 @@ func (im *keyImporter) selectKeys(p zonesign.Policy) error {
 		}
 	}
 	if len(im.keys) == 0 && len(im.Files) > 0 {
-		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to the activation dates in their files and the zone's DNSKEY set; import the active keys")
+		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to the dates in their files and the zone's DNSKEY set; import the active keys")
 	}
 	var keys []zonesign.Key
 	given := im.records()

@@ -53,7 +53,7 @@ func CheckFeatureLevel(s *policy.State, b Body) error {
 			return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it to a newer Meridian version", KindOf(b), level, m.Node, m.Feature)
 		}
 	}
-	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, and the cluster is at %d; every node supports the higher level and the leader raises it within seconds: try again", KindOf(b), level, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, and the cluster is at %d; every node supports the higher level, so run meridian cluster upgrade, or wait until cluster.upgradeAfter (a day by default) has passed and the leader raises it within seconds", KindOf(b), level, s.Feature)
 }
 
 // CheckProposal is like [CheckFeatureLevel] for the proposing node, but checks more cases and tells the operator how to upgrade.

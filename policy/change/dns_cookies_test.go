@@ -59,8 +59,8 @@ func TestRollCookies(t *testing.T) {
 
 func TestRollCookiesRefused(t *testing.T) {
 	cl := startCluster(t)
-	cl.reject(apierr.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
-	cl.reject(apierr.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
+	cl.reject(apierr.Conflict, `is at step "learn"`, RollCookies{Step: policy.CookieSign})
+	cl.reject(apierr.Conflict, `is at step "learn"`, RollCookies{Step: "nonsense"})
 	cl.reject(apierr.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
 	cl.reject(apierr.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
 	cl.reject(apierr.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})

@@ -75,5 +75,5 @@ func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 	if len(p) == 0 {
 		return nil
 	}
-	return apierr.New(apierr.Conflict, message.Sprintf("cannot change or delete this zone, because endpoints get their addresses from these records; change the endpoints first"), p...)
+	return apierr.New(apierr.Conflict, message.Sprintf("cannot create, change or delete this zone, because that would remove or hide records from which endpoints get their addresses; change the endpoints first"), p...)
 }

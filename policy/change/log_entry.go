@@ -136,10 +136,10 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 	}
 	n, used := binary.Uvarint(b[1:])
 	if used <= 0 || n > uint64(len(b)-1-used) {
-		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header in the Raft log")
+		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header")
 	}
 	if err := json.Unmarshal(b[1+used:1+used+int(n)], &e.head); err != nil {
-		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header in the Raft log: %v", err)
+		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header: %v", err)
 	}
 	e.body = b[1+used+int(n):]
 	return e, nil
@@ -167,7 +167,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 			err = unmarshalBody(e.body, c.Body)
 		}
 		if err != nil {
-			return c, apierr.Errorf(apierr.Unsupported, "cannot decode a Raft log entry: change %s has a broken body: %v", h.Kind, err)
+			return c, apierr.Errorf(apierr.Unsupported, "cannot decode a change: %s has a broken body: %v", h.Kind, err)
 		}
 		return c, nil
 	}

@@ -41,7 +41,7 @@ func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 				continue
 			}
 			if err := undoEdit(at, edit, revision); err != nil {
-				return false, apierr.Errorf(apierr.Conflict, "cannot roll back: the change to %s in revision %d cannot be undone: %v", edit.Object, e.Revision, err)
+				return false, apierr.Errorf(apierr.Conflict, "cannot reconstruct the earlier revision: the change to %s in revision %d cannot be undone: %v", edit.Object, e.Revision, err)
 			}
 		}
 		return true, nil
@@ -134,7 +134,7 @@ func (tx *txn) copyObjects(at *policy.State, force bool, rev uint64) (bool, erro
 			}
 			differ = true
 			if err := t.set(tx.State, key, is, rev); err != nil {
-				return false, apierr.Errorf(apierr.Conflict, "cannot roll back: %s%s cannot be brought back to its earlier state: %v", t.prefix, key, err)
+				return false, apierr.Errorf(apierr.Conflict, "%s%s cannot be brought back to its earlier state: %v", t.prefix, key, err)
 			}
 			if is == nil {
 				gone++

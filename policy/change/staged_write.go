@@ -66,7 +66,7 @@ func (b StageChunk) apply(tx *txn) error {
 		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
-		return apierr.Errorf(apierr.Invalid, "large changes in progress hold %d bytes, and together with this change's %d bytes they are over the limit of %d; try again when they have finished", total, len(b.Data), MaxStaged)
+		return apierr.Errorf(apierr.Invalid, "large changes in progress hold %d bytes, and together with the next %d bytes of this change they are over the limit of %d; try again when they have finished", total, len(b.Data), MaxStaged)
 	}
 	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {

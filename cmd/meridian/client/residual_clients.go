@@ -40,7 +40,7 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				}
 				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
 			} else if since != "" {
-				return errors.New("--since only works with a target, such as region/us-east, not with the ID of a drain; leave it out to list the clients seen since the drain's cached DNS answers expired")
+				return errors.New("--since only works with a target, such as region/us-east, not with the ID of a control (such as a drain); leave it out to list the clients seen since the cached DNS answers expired")
 			}
 			conn, err := g.connect()
 			if err != nil {

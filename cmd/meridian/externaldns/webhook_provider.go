@@ -140,7 +140,7 @@ func decodeRequest(w http.ResponseWriter, r *http.Request, into any) bool {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err == nil && bytes.Count(body, []byte(",")) > maxValues {
-		err = fmt.Errorf("the request body has more than %d values", maxValues)
+		err = fmt.Errorf("it has more than %d values", maxValues)
 	}
 	if err == nil {
 		err = json.Unmarshal(body, into)

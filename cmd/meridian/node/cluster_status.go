@@ -118,7 +118,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 		if remedy, ok := n.members.Remedy(); ok {
 			text += "; " + remedy
 		}
-		a.AddCritical("this node cannot follow the cluster's changes: %s", text)
+		a.AddCritical("cannot follow the cluster's changes: %s", text)
 	} else if st.Unsaved {
 		a.AddWarning("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}

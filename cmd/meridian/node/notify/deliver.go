@@ -221,7 +221,7 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 	secret := func(ref *secrets.Ref) (string, error) {
 		v, err := n.cfg.Secret(ref.Secret)
 		if err != nil {
-			return "", fmt.Errorf("the secret %q cannot be decrypted: %w", ref.Secret, err)
+			return "", fmt.Errorf("the secret %q cannot be read: %w", ref.Secret, err)
 		}
 		return v, nil
 	}
@@ -303,13 +303,13 @@ func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
 	if err != nil {
-		return 0, 0, errors.New("the notification's URL is not valid")
+		return 0, 0, errors.New("the receiver's URL is not valid")
 	}
 	req.Header = m.header.Clone()
 	if r.Webhook != nil && r.Webhook.Secret != nil {
 		key, err := n.cfg.Secret(r.Webhook.Secret.Secret)
 		if err != nil {
-			return 0, 0, fmt.Errorf("the secret %q cannot be decrypted: %w", r.Webhook.Secret.Secret, err)
+			return 0, 0, fmt.Errorf("the secret %q cannot be read: %w", r.Webhook.Secret.Secret, err)
 		}
 		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
 	}

@@ -60,7 +60,7 @@ func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	case abstains && onlyNode:
 		a.AddCritical("cannot reach any reference target (an address that tests this node's own network), so it cannot trust failed probes and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
-		a.AddWarning("cannot reach any reference target (an address in probing.reference that tests its own network), so it does not vote on health: check its network")
+		a.AddWarning("cannot reach any reference target (the addresses in probing.reference, or by default the other nodes), so it does not vote on health: check its network")
 	}
 }
 

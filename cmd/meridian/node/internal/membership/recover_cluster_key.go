@@ -20,7 +20,7 @@ func (m *Manager) serveClusterKey() {
 		if key := m.Dir.Key(); m.isClusterKey(key) {
 			return key, nil
 		}
-		return nil, apierr.Errorf(apierr.Unavailable, "this node was asked for the cluster's encryption key, but does not have the cluster's key either")
+		return nil, apierr.Errorf(apierr.Unavailable, "this node does not have the cluster's key either")
 	})
 }
 

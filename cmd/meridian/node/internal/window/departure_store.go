@@ -232,7 +232,7 @@ func decodeFile(data []byte) (r fileContents, err error) {
 	sum, err := strconv.ParseUint(string(data[:checksumLineLength-1]), 16, 32)
 	body := data[checksumLineLength : len(data)-1]
 	if err != nil || crc32.ChecksumIEEE(body) != uint32(sum) {
-		return r, errors.New("the file that records when endpoints left the DNS answers fails its checksum, so it is damaged")
+		return r, errors.New("the file fails its checksum, so it is damaged")
 	}
 	return r, json.Unmarshal(body, &r)
 }
