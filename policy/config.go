@@ -120,7 +120,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 	c.validateSigning(p)
 	validate.UniqueNames(p, "/notifications", c.Notifications, func(r notification.Receiver) string { return r.Name }, apierr.CheckLabel)
 	if n := len(c.Notifications); n > notification.MaxReceivers {
-		p.Add("/notifications", "there are %d receivers; the limit is %d", n, notification.MaxReceivers)
+		p.Add("/notifications", `there are %d receivers under "notifications"; the limit is %d`, n, notification.MaxReceivers)
 	}
 	validate.UniqueNames(p, "/reviewRules", c.ReviewRules, func(r ReviewRule) string { return r.Name }, apierr.CheckLabel)
 	if n := len(c.ReviewRules); n > MaxReviewRules {

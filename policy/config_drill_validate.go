@@ -43,7 +43,7 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 		}
 	}
 	if n != 1 {
-		p.Add(at, "a drill plan needs exactly one of evacuate, simulate or steps; found %d", n)
+		p.Add(at, "a drill plan needs exactly one of evacuate, simulate or steps; found %d of these keys, which say what the drill does", n)
 	}
 	v.validateTargets(at+"/evacuate", d.Evacuate)
 	if m := d.Simulate; m != nil {
@@ -111,7 +111,7 @@ func (v *planValidator) validateRamp(at string, r *RampPlan) {
 		}
 	}
 	if len(r.BackWhen) > 0 {
-		v.p.Add(at+"/backWhen", "a drill rolls back as a whole, so one ramp (gradual drain) cannot have its own backWhen setting (conditions for rolling back); move this to the plan's abortWhen")
+		v.p.Add(at+"/backWhen", `"backWhen" (conditions for rolling back) is not allowed on a drill's ramp (gradual drain), because a drill rolls back as a whole; move this to the plan's abortWhen`)
 	}
 }
 
@@ -258,7 +258,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	v.validateNodeLabel(at+"/ignoreVantage", st.IgnoreVantage)
 	v.validateNodeLabel(at+"/silenceNode", st.SilenceNode)
 	if st.Restore != "" && !v.names[st.Restore] {
-		p.Add(at+"/restore", "no earlier step is named %q; use the name of an earlier step, or all", st.Restore)
+		p.Add(at+"/restore", `no earlier step is named %q; set "restore" to the name of the earlier step that it should undo, or to "all"`, st.Restore)
 	}
 	v.names[st.Name] = true
 	if st.ApprovalsNeeded < 0 || st.ApprovalsNeeded > MaxApprovals {

@@ -216,7 +216,7 @@ func (c *Config) validateOwners(p *apierr.Problems) {
 // fixed set of characters and does not depend on the Unicode version.
 func CheckOwner(owner string) error {
 	if n := utf8.RuneCountInString(owner); n > MaxOwnerLength {
-		return apierr.Errorf(apierr.Invalid, "the owner has %d characters; the limit is %d", n, MaxOwnerLength)
+		return apierr.Errorf(apierr.Invalid, "the owner has %d characters; the limit is %d (the owner is a label for the tool or team that manages an object, such as terraform:eu)", n, MaxOwnerLength)
 	}
 	if strings.ContainsFunc(owner, isUnprintable) {
 		return apierr.Errorf(apierr.Invalid, "the owner %q has a character that cannot be printed; use plain text, such as terraform:eu", owner)

@@ -223,7 +223,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		}
 	}
 	if o.Monitor != "" && o.Monitors != nil {
-		p.Add(at+"/monitors", "pool %q has both monitor (%s) and monitors; use only one", o.Name, o.Monitor)
+		p.Add(at+"/monitors", `pool %q has both monitor (%s) and monitors as keys; use only one: "monitor" for a single monitor, or "monitors" for several`, o.Name, o.Monitor)
 	}
 	o.Monitors.Validate(at+"/monitors", monitors, p)
 	for i := range o.Endpoints {
@@ -232,7 +232,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 			p.AddMissing("monitor/"+e.Monitor, at+"/monitor", "there is no monitor %q", e.Monitor)
 		}
 		if e.Monitor != "" && e.Monitors != nil {
-			p.Add(at+"/monitors", "endpoint %q has both monitor (%s) and monitors; use only one", e.Name, e.Monitor)
+			p.Add(at+"/monitors", `endpoint %q has both monitor (%s) and monitors as keys; use only one: "monitor" for a single monitor, or "monitors" for several`, e.Name, e.Monitor)
 		}
 		e.Monitors.Validate(at+"/monitors", monitors, p)
 	}
@@ -262,7 +262,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if o.Unconfirmed != "" {
 		validate.OneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
 		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).ObservesRoles) {
-			p.Add(at+"/unconfirmed", `the key "unconfirmed" is for database pools, but not every endpoint of pool %q has a monitor that observes roles (primary or replica); remove the key, or add role: observe to the monitor (on http or https, set "roles")`, o.Name)
+			p.Add(at+"/unconfirmed", `the key "unconfirmed" is for database pools: every endpoint of pool %q needs a monitor that observes roles (primary or replica); add role: observe to the monitor ("roles" on http or https), or remove "unconfirmed"`, o.Name)
 		}
 	}
 	names := map[string]bool{}

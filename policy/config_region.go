@@ -160,6 +160,6 @@ func (c *Capacity) validate(at string, p *apierr.Problems) {
 		p.Add(at, "capacity must be above 0 and at most 1e15, not %v", c.Limit)
 	}
 	if d := c.WithDefaults(); !(d.Low > 0 && d.Low < d.High && d.High <= 10) {
-		p.Add(at, `low (%v) and high (%v) are fractions of the limit and must satisfy 0 < low < high <= 10; Meridian sends clients elsewhere when the load exceeds "high", and returns them below "low"`, d.Low, d.High)
+		p.Add(at, `the capacity settings low (%v) and high (%v) must satisfy 0 < low < high <= 10; both are fractions of the capacity limit: clients are sent elsewhere when the load is above "high", and return when it is below "low"`, d.Low, d.High)
 	}
 }

@@ -274,7 +274,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
-		p.Add(at+"/overall", `the key "overall" makes a rule's minimum count across all services, so it requires "atLeast" and cannot be used with "service"; correct those keys, or remove "overall"`)
+		p.Add(at+"/overall", `the key "overall" requires "atLeast" and cannot be used with "service", because it applies the "atLeast" minimum to all services together; set "atLeast" without "service", or remove "overall"`)
 	}
 	if a == nil {
 		return
@@ -289,7 +289,7 @@ func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 		a.Capacity.Validate(at+"/atLeast/capacity", "a share of the capacity", p)
 	}
 	if *a == (AtLeast{Healthy: true}) {
-		p.Add(at+"/atLeast", `the key "healthy" needs a minimum to count against, because it only leaves endpoints that are down out of that count; write, for example, atLeast: {regions: 1, healthy: true}`)
+		p.Add(at+"/atLeast", `the key "healthy" needs a minimum to count against: on its own it only says "count just the endpoints that are up"; add a minimum, as in atLeast: {regions: 1, healthy: true}`)
 	}
 	if *a == (AtLeast{}) {
 		p.Add(at+"/atLeast", "atLeast needs a minimum: set regions (1 or more), providers, or capacity (such as 50%%)")
@@ -309,7 +309,7 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 		case r.AtLeast == nil:
 			p.Add(pointer, `only atLeast applies to automation (automatic failover), and this safety rule has no "atLeast" key; add one, or list only operator and drill in "appliesTo"`)
 		case r.Overall:
-			p.Add(pointer, `the key "overall" (count across all services) cannot apply to automation (automatic failover), because each service falls back to its own lastResort; remove "overall", or list only operator and drill in "appliesTo"`)
+			p.Add(pointer, `a safety rule with "overall" (count across all services) cannot apply to automation (automatic failover), which handles each service separately; remove "overall", or list only operator and drill in "appliesTo"`)
 		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
 			p.Add(pointer, "only atLeast applies to automation (automatic failover), but this rule has other settings too; split it into two rules")
 		}

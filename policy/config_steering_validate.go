@@ -141,7 +141,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	if !s.InsideOnly() {
 		v.validateTree(at, &s.Steer, s.LastResort)
 	} else if s.LastResort != nil {
-		p.Add(at+"/lastResort", "this lastResort is for outside sources (queries from outside your own networks), but the service has no \"steer\" section for them; add one, or move \"lastResort\" into the \"inside\" section")
+		p.Add(at+"/lastResort", `this lastResort (the answer when everything is down) is for queries from outside your networks, but the service has no "steer" section for those queries; add one, or move "lastResort" into the "inside" section`)
 	}
 	if s.Inside != nil {
 		v.validateInside(at+"/inside", s.Inside)
@@ -218,7 +218,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		return
 	}
 	if len(children) == 0 || len(children) > MaxChildren {
-		p.Add(at+"/"+kind, "%s has %d branches; the allowed range is 1 to %d", kind, len(children), MaxChildren)
+		p.Add(at+"/"+kind, "%s has %d branches; the allowed range is 1 to %d branches in one steering list", kind, len(children), MaxChildren)
 	}
 	if s.MinAvailable < 0 || s.MinAvailable > len(children) {
 		p.Add(at+"/minAvailable", "minAvailable must be between 0 and the number of branches (%d), not %d", len(children), s.MinAvailable)

@@ -83,7 +83,7 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 		return nil, apierr.Errorf(apierr.Invalid, "the ID of the probing node has %d bytes; a health report allows %d", len(r.Vantage), math.MaxUint8)
 	}
 	if len(r.Opinions) > MaxOpinions {
-		return nil, apierr.Errorf(apierr.Invalid, "a health report has results for %d checks; %d are allowed: monitor fewer endpoints", len(r.Opinions), MaxOpinions)
+		return nil, apierr.Errorf(apierr.Invalid, "a health report has results for %d checks, but one report can hold at most %d; monitor fewer endpoints", len(r.Opinions), MaxOpinions)
 	}
 	flags := byte(0)
 	if r.Abstaining {
@@ -148,7 +148,7 @@ func appendReplication(b []byte, o *Opinion) []byte {
 func readReplication(b []byte, o *Opinion) error {
 	order := binary.LittleEndian
 	if int(b[0]) >= len(roleNumbers) {
-		return apierr.Errorf(apierr.Invalid, "a health report has the unknown role %d for a database; check that all nodes and agents run the same release", b[0])
+		return apierr.Errorf(apierr.Invalid, "a health report is malformed: it gives a database the unknown role %d, which is not the code for primary or replica; check that all nodes and agents run the same release", b[0])
 	}
 	o.Roles, o.Lag = true, LagUnknown
 	o.Standing = ReplicationStatus{
@@ -193,7 +193,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	n := int(order.Uint32(b[16:]))
 	b = b[20:]
 	if n > MaxOpinions {
-		return apierr.Errorf(apierr.Invalid, "a health report has results for %d checks; %d are allowed", n, MaxOpinions)
+		return apierr.Errorf(apierr.Invalid, "a received health report has results for %d checks, but one report can hold at most %d; check that all nodes and agents run the same release", n, MaxOpinions)
 	}
 	roles := len(b) - n*opinionSize
 	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
@@ -212,7 +212,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	for ; len(b) > 0; b = b[replicationSize:] {
 		i := int(order.Uint32(b))
 		if i >= n {
-			return apierr.Errorf(apierr.Invalid, "a health report gives a database role for probe result %d, but has only %d results; check that all nodes and agents run the same release", i, n)
+			return apierr.Errorf(apierr.Invalid, "a health report is malformed: it holds %[2]d probe results, but refers to a result at index %[1]d, past the end of that list; check that all nodes and agents run the same release", i, n)
 		}
 		if err := readReplication(b[4:], &got.Opinions[i]); err != nil {
 			return err

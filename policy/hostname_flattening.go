@@ -130,7 +130,7 @@ func (r *Resolution) failureText() (text message.Text) {
 	}
 	text = message.Sprintf("%s has failed to resolve since %s: %s", r.Name, time.Unix(0, r.Failing).UTC().Format(time.RFC3339), r.Error)
 	if len(r.Addresses) > 0 {
-		text = message.Sprintf("%s; its last addresses stay in use", text)
+		text = message.Sprintf("%s; its last addresses stay in use until the hostname resolves again", text)
 	}
 	return text
 }

@@ -56,10 +56,10 @@ func (m Member) Check() error {
 		return apierr.Errorf(apierr.Invalid, "the agent's cluster port %q is not a valid address and port", m.Cluster)
 	}
 	if m.Absent && !m.Agent {
-		return apierr.Errorf(apierr.Invalid, "node %s cannot be absent: only agents are left out of votes on endpoint health when they fall silent, and this member is a full node, not a probe-only agent", m.Node)
+		return apierr.Errorf(apierr.Invalid, `node %s cannot be absent: it is a full node, not a probe-only agent; "absent" means left out of health votes after going silent, and only agents are left out that way`, m.Node)
 	}
 	if len(m.DNS) > 100 || m.Budget < 0 {
-		return apierr.Errorf(apierr.Invalid, "the cluster member has %d addresses for DNS and a budget of %d probes a second; at most 100 addresses are allowed, and the budget cannot be negative", len(m.DNS), m.Budget)
+		return apierr.Errorf(apierr.Invalid, "the cluster member's settings are out of range: it has %d addresses for DNS (at most 100 are allowed), and a limit of %d probes a second (which must not be negative)", len(m.DNS), m.Budget)
 	}
 	return nil
 }

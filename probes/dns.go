@@ -132,7 +132,7 @@ func parseExpectedAnswers(q dns.Question, answers []string) ([]dns.RR, error) {
 	for i, a := range answers {
 		rr, err := dns.NewRR(q.Name + " 0 IN " + dns.TypeToString[q.Qtype] + " " + a)
 		if err != nil || rr == nil {
-			return nil, notSent(`not probed: the monitor's answer %d (in its "answers" list) is not valid %s record data`, i+1, dns.TypeToString[q.Qtype])
+			return nil, notSent(`not probed: entry %d in the DNS monitor's "answers" list is not valid data for a record of type %s`, i+1, dns.TypeToString[q.Qtype])
 		}
 		list = append(list, rr)
 	}

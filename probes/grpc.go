@@ -53,7 +53,7 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fail(monitor.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for the requested host", resp.StatusCode)
+		return fail(monitor.CauseProtocol, 0, "HTTP status %d, expected 200: either this is not a gRPC server, or a proxy in front of it has no backend for this host", resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBodyBytes))
 	if err != nil {

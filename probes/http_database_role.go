@@ -34,7 +34,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 		return err
 	}
 	if !ok && !accepted {
-		return fail(monitor.CauseStatus, uint16(second), "status %d from %s and %d from %s: the server is neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
+		return fail(monitor.CauseStatus, uint16(second), "got HTTP status %d from %s and %d from %s, so the server is neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
 	}
 	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	if ok {

@@ -35,7 +35,7 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 		"stopped":       {`{"state": "stopped", "role": "replica", ` + member + "}", 503, 503, policy.ReplicationStatus{}, "Patroni says that PostgreSQL is not running"},
 		"plain primary": {"yes", 200, 503, policy.ReplicationStatus{Role: monitor.RolePrimary}, ""},
 		"plain replica": {"{}", 404, 200, policy.ReplicationStatus{Role: monitor.RoleReplica}, ""},
-		"plain neither": {"", 503, 404, policy.ReplicationStatus{}, "status 503 from /primary and 404 from /replica?lag=16MB: the server is neither primary nor replica"},
+		"plain neither": {"", 503, 404, policy.ReplicationStatus{}, "got HTTP status 503 from /primary and 404 from /replica?lag=16MB, so the server is neither primary nor replica"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			at := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {

@@ -94,7 +94,7 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 		}
 	}
 	if !n.origin && n.method == http.MethodPost {
-		return nil, fail(monitor.CauseContent, 0, "the redirect would send the request body elsewhere (to another origin), so it is not followed")
+		return nil, fail(monitor.CauseContent, 0, "the probe did not follow a redirect, because that would send the request body to another host, port or scheme")
 	}
 	return &n, nil
 }

@@ -90,7 +90,7 @@ func TestErrorsDoNotRevealSecrets(t *testing.T) {
 
 	to.Secret = func(string) (string, error) { return "", fmt.Errorf("cannot open %q", "s3cr3t") }
 	s := probeOnce(t, to)
-	if s.OK || !s.Refused || s.Error != `not probed: secret "probe" cannot be opened; set it again` {
+	if s.OK || !s.Refused || s.Error != `not probed: secret "probe" is missing or cannot be decrypted; set it again with meridian secret set` {
 		t.Errorf("%+v", s)
 	}
 	to.Secret = nil

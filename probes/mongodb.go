@@ -62,12 +62,12 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	}
 	t.Trace.FirstByte = time.Since(sent)
 	if h.OK != 1 {
-		return fail(monitor.CauseContent, 0, "the server refused to report its role")
+		return fail(monitor.CauseContent, 0, "the server refused to report its role (primary or replica): it rejected the MongoDB commands hello and isMaster")
 	}
 	if h.Message == "isdbgrid" {
 		t.Trace.Standing, t.Trace.Status = policy.ReplicationStatus{Router: true}, "router"
 		if c.Role == monitor.RoleReplica {
-			return fail(monitor.CauseRole, 0, "the server is a router (mongos), expected a replica")
+			return fail(monitor.CauseRole, 0, "the server is a router (mongos), but the monitor expects a replica; probe a member of the replica set instead")
 		}
 		return nil
 	}

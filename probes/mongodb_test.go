@@ -72,7 +72,7 @@ func TestMongoDBMock(t *testing.T) {
 		"arbiter":            {"hello", bson.D{set, {Key: "arbiterOnly", Value: true}}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0, "is an arbiter, which has no data"},
 		"recovering": {"hello", bson.D{set, {Key: "secondary", Value: false}}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0,
 			"is neither primary nor secondary: it is starting or recovering, or has no replica set yet"},
-		"another command": {"ping", bson.D{}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0, "the server refused to report its role"},
+		"another command": {"ping", bson.D{}, monitor.MongoDBCheck{}, policy.ReplicationStatus{}, 0, "the server refused to report its role (primary or replica): it rejected the MongoDB commands hello and isMaster"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.check.TLS = monitor.TLSDisable

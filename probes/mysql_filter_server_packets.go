@@ -66,8 +66,8 @@ const (
 
 var (
 	errNotMySQL                  = fail(monitor.CauseProtocol, 0, "%s", notMySQLText)
-	errUnverifiedPasswordRequest = notSent("not probed: the server asks for the password but is not verified; set tls: verify, or pin its certificate or RSA key")
-	errKeyNotPinned              = notSent(`not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to the "pin" secret`)
+	errUnverifiedPasswordRequest = notSent("not probed: the password goes only to a verified server; set tls: verify in the monitor, or pin the server's certificate")
+	errKeyNotPinned              = notSent(`not probed: the server's RSA key is not trusted; add its public_key.pem to the secret in the monitor's "pin" setting`)
 )
 
 // Read passes on the server's packets after readPacket has accepted them.

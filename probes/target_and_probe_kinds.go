@@ -164,7 +164,7 @@ func (t *Target) openSecret(ref *secrets.Ref) (string, error) {
 	}
 	value, err := t.Secret(ref.Secret)
 	if err != nil {
-		return "", notSent("not probed: secret %q cannot be opened; set it again", ref.Secret)
+		return "", notSent("not probed: secret %q is missing or cannot be decrypted; set it again with meridian secret set", ref.Secret)
 	}
 	return value, nil
 }

@@ -66,7 +66,7 @@ func (e *corruptEntryError) Error() string {
 
 func (e *corruptEntryError) Unwrap() error { return e.cause }
 
-var errChecksum = errors.New("its contents do not match its checksum")
+var errChecksum = errors.New("the log entry's contents do not match its checksum")
 
 // GetLog reads an entry and verifies its checksum. After errChecksum, l holds the entry as it was read.
 func (f logFile) GetLog(index uint64, l *raft.Log) error {

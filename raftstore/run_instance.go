@@ -12,7 +12,7 @@ import (
 // stopTimeout bounds how long Run waits for a hanging disk when the node stops.
 const stopTimeout = 5 * time.Second
 
-var errDiskHung = errors.New("cannot stop Raft because the disk hangs")
+var errDiskHung = errors.New("cannot stop Raft because the disk hangs: Raft did not finish shutting down in time; check the disk that holds this node's data directory")
 
 // errInstanceEnded means that the Raft instance was shut down during a call.
 var errInstanceEnded = errors.New("this node's Raft was shut down while the request was in progress")

@@ -77,11 +77,11 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		s.writeError(c, apierr.Errorf(badRequest, `the parameter "inside" (show answers for internal clients) needs the service parameter, because each service lists its own internal networks; add service=NAME`))
 		return
 	case len(params.Assume) > 0 || params.Type != "":
-		s.writeError(c, apierr.Errorf(badRequest, "the parameters \"assume\" and \"type\" need the service parameter; add service=NAME, or leave them out to get all services"))
+		s.writeError(c, apierr.Errorf(badRequest, `the parameters "assume" (simulate a failure or other change) and "type" (DNS record type) need the service parameter; add service=NAME, or leave both out to get all services`))
 		return
 	}
 	if len(params.Assume) > maxAssumed {
-		s.writeError(c, apierr.Errorf(badRequest, `too many assumptions (%d) in the parameter "assume"; the limit is %d`, len(params.Assume), maxAssumed))
+		s.writeError(c, apierr.Errorf(badRequest, `too many assumptions (%d) in the parameter "assume", which lists what-if conditions such as down:region/eu-central; the limit is %d`, len(params.Assume), maxAssumed))
 		return
 	}
 	snap, err := s.cfg.Node.Snapshot()

@@ -75,7 +75,7 @@ func (s *server) authenticate(c *gin.Context) {
 // authenticateBreakGlass accepts the node's break-glass token, but only in a request from this machine.
 func (s *server) authenticateBreakGlass(c *gin.Context) {
 	if !isLocalRequest(c.Request) {
-		s.denyAccess(c, apierr.Errorf(unauthenticated, "the break-glass token works only on the node itself, without a proxy; connect to the socket %s in its data directory (curl --unix-socket)", policy.SocketName))
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "the break-glass token (for emergency access) works only on the node itself, without a proxy; log in to that machine and connect to the socket %s in the node's data directory (curl --unix-socket)", policy.SocketName))
 		return
 	}
 	s.authorize(c, caller{actor: "break-glass/" + s.cfg.Local.Node(), name: "the break-glass token", role: policy.RoleViewer, breakGlass: true})

@@ -36,7 +36,7 @@ func (s *server) PostBeacon(c *gin.Context) {
 	var p apierr.Problems
 	from := beaconClient(in.Client, c.Request, &p)
 	if n := len(in.Measurements); n < 1 || n > maxBeaconMeasurements {
-		p.Add("/measurements", "found %d measurements; send 1 to %d", n, maxBeaconMeasurements)
+		p.Add("/measurements", "found %d measurements of latency in the request; send 1 to %d", n, maxBeaconMeasurements)
 	}
 	var rtts []feed.RTT
 	for i, m := range in.Measurements {
@@ -49,7 +49,7 @@ func (s *server) PostBeacon(c *gin.Context) {
 		}
 		rtts = append(rtts, feed.RTT{Region: m.Region, Ms: m.Ms})
 	}
-	if err := p.Err("the beacon is not valid; nothing was recorded"); err != nil {
+	if err := p.Err("the beacon is not valid, so none of the client latency measurements in it were recorded"); err != nil {
 		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
@@ -75,7 +75,7 @@ func beaconClient(text string, r *http.Request, p *apierr.Problems) netip.Addr {
 	case err != nil || a.Zone() != "":
 		p.Add("/client", "%q is not an IP address, such as 91.10.3.77 or 2a02:8100::1", text)
 	case geo.Unroutable(a, a.BitLen()):
-		p.Add("/client", "%s, %s, is not publicly routable; send the client's public address, or set latencies for private networks with PUT %s/latency", source, a, basePath)
+		p.Add("/client", `%s, %s, is not publicly routable, so no latency can be recorded for that address; put the client's public address in the field "client", or set latencies for private networks with PUT %s/latency`, source, a, basePath)
 	}
 	return a
 }

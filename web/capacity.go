@@ -92,7 +92,7 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 	case params.At != "" && params.At != "now" && !q.Peak:
 		err = apierr.Errorf(badRequest, "the parameter \"at\" must be now or peak, not %q", params.At)
 	case len(q.Assume) > maxAssumed || len(q.Targets) > maxAssumed:
-		err = apierr.Errorf(badRequest, `too many assumptions or targets in the parameters "assume" and "lose"; the limit is %d of each`, maxAssumed)
+		err = apierr.Errorf(badRequest, `too many assumptions or targets: the parameters "assume" (what-if conditions) and "lose" (what to simulate losing, such as a region) may each be given at most %d times`, maxAssumed)
 	default:
 		comparison, err = s.compare(state, next, s.demand(c.Request.Context(), q.Peak))
 	}

@@ -181,7 +181,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 		return
 	}
 	if callerOf(c).breakGlass {
-		s.writeError(c, apierr.Errorf(forbidden, "%s is not a break-glass drain on this node, so the break-glass token cannot lift it", id))
+		s.writeError(c, apierr.Errorf(forbidden, "the break-glass (emergency) token can only undo drains that were made with it on this node, and %s is not a break-glass drain on this node; use an operator token instead", id))
 		return
 	}
 	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)

@@ -81,7 +81,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *zonesign.Policy) (zonesign.Policy, error) {
 	if given != nil {
 		if given.Name == "" {
-			return *given, apierr.Errorf(apierr.Invalid, `the signing policy needs "name": "%s", the zone's name; to keep the current DNSSEC settings, leave the policy out of the request`, zone)
+			return *given, apierr.Errorf(apierr.Invalid, `the signing policy in the request has no name; add "name": "%s" (the zone's name), or leave the policy out to keep the current DNSSEC settings`, zone)
 		}
 		if given.Name != zone {
 			return *given, apierr.Errorf(apierr.Invalid, "the path names zone %s, but the body names %s; use the same zone in both", zone, given.Name)
@@ -190,7 +190,7 @@ func (s *server) checkKeysUnused(ctx context.Context, signing *zonesign.Signing,
 		return nil
 	}
 	if servers := s.cfg.Node.ServersNeeding(ctx, signing, tags); len(servers) > 0 {
-		return apierr.Errorf(apierr.Unsafe, "zone %s is delegated to servers that still sign with these keys (%s), so the keys cannot be removed; first change the delegation, or finish those servers' key rollover",
+		return apierr.Errorf(apierr.Unsafe, "the keys cannot be removed yet: zone %s is delegated to nameservers that still sign with these keys; first change the delegation, or finish the key rollover on those nameservers (%s)",
 			signing.Zone, strings.Join(servers, ", "))
 	}
 	return nil

@@ -195,11 +195,10 @@ func (im *keyImporter) loneRole(state *policy.State) (zonesign.KeyRole, error) {
 	case slices.ContainsFunc(im.copied, isKSKRecord):
 		return "", nil
 	case len(im.copied) == 0 && im.keys[0].file.Role != string(zonesign.KeyKSK):
-		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together, "+
-			"or if the parent's DS record is for this key, as with CoreDNS, give its .key or .private file with --ksk", im.keys[0])
+		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together. If it is the only key and the parent's DS record points to it (as with CoreDNS), give its .key or .private file with --ksk", im.keys[0])
 	}
 	if state.Feature < feature.Moves {
-		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 and no KSK; importing such a key needs feature level %d, but the cluster is at %d; upgrade every node, then run meridian cluster upgrade",
+		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 (a ZSK) and no KSK; the cluster cannot import such a key until newer features are switched on (it needs feature level %d, and is at %d); upgrade every node, then run meridian cluster upgrade",
 			im.keys[0], feature.Moves, state.Feature)
 	}
 	return zonesign.KeyCombined, nil
@@ -212,10 +211,10 @@ func (im *keyImporter) checkRepair() error {
 		switch {
 		case im.own.has(k.DNSKEY):
 		case im.own.has(withOtherRole(k.DNSKEY)):
-			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role (KSK or ZSK), as key %[3]d. To correct that, import again once meridian zone status %[2]s shows the right KSK's DS record at the parent. Only if the parent has no DS record, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
+			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role (KSK instead of ZSK, or the reverse), as key %[3]d. To correct the role, wait until meridian zone status %[2]s shows that the parent has the DS record of the intended KSK, then import again. Only if the parent has no DS record at all: run meridian zone unsign %[2]s, wait until the zone is unsigned, then import again",
 				k.file.Name, im.zone.Name, dnskey.Tag(withOtherRole(k.DNSKEY)))
 		default:
-			im.warn("%s was skipped, because it is not one of the zone's keys, and an import into a signed zone only repairs the keys that it signs with; see meridian zone key list %s", k, im.zone.Name)
+			im.warn("%s was skipped, because it is not one of the zone's keys; the zone is already signed, so this import can only restore its existing keys, not add new ones; see meridian zone key list %s", k, im.zone.Name)
 		}
 	}
 	return nil
@@ -264,7 +263,7 @@ func (im *keyImporter) coversAllRoles() bool {
 func (im *keyImporter) warnOfMissingZSK() {
 	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
 	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !im.isSecondary && !slices.ContainsFunc(im.records(), isZSK) {
-		im.warn("no file was given for ZSK %d, so the KSK signs the whole zone as a combined key; the ZSK stays published, so answers still validate. For a separate ZSK after the migration, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
+		im.warn("no file was given for ZSK %d, so the KSK acts as a combined key and signs all records. The ZSK stays published, so answers still validate. To use a separate ZSK after the migration, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
 	}
 }
 
@@ -323,7 +322,7 @@ func (im *keyImporter) readPrivate(text []byte, file api.KeyFile) ([]dnskey.Pair
 	case len(known) > 0 && keyfile.OutOfUse(text, time.Now()):
 		return nil, nil
 	case len(im.copied) == 0 && file.Role == "":
-		return nil, errors.New("the matching .key file is missing, and the zone has no DNSKEY record for this private key, so its role is unknown; add either, or give its role: --ksk FILE for flags 257, --zsk FILE for flags 256")
+		return nil, errors.New("cannot tell whether this private key is a KSK or a ZSK: the matching .key file is missing, and the zone has no DNSKEY record for it; add one of those, or use --ksk FILE for flags 257, --zsk FILE for flags 256")
 	}
 	return []dnskey.Pair{pair}, err
 }
@@ -344,7 +343,7 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	switch {
 	case im.others.has(other.DNSKEY):
 		if file.Role == string(zonesign.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
-			im.warn("%s is not a %s, although it was given as one; its role is taken from the zone's DNSKEY records", uploadedKey{other, file}, strings.ToUpper(file.Role))
+			im.warn("%s is not a %s, although it was given as one; its role is taken from the zone's DNSKEY records, which list it in the other role (KSK or ZSK)", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil
 	case file.Role != "" || im.own.has(pair.DNSKEY):

@@ -88,7 +88,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	switch {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
-		return nil, apierr.Errorf(apierr.Invalid, "a draft with \"rollKeys\" or \"unsign\" takes nothing else but a title; put other changes in a separate draft")
+		return nil, apierr.Errorf(apierr.Invalid, `a draft (a proposed change) with the field "rollKeys" or "unsign" takes nothing else but a title; put other changes in a separate draft`)
 	case in.Unsign != nil && in.Unsign.Zone != "":
 		return change.EncodeBody(in.Unsign)
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
@@ -118,7 +118,7 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 	}
 	var p apierr.Problems
 	if in.Force {
-		p.Add("/force", "\"force\" applies only to \"rollback\" and \"undo\"; for \"changes\", set \"force\" on each change")
+		p.Add("/force", `the draft's top-level field "force" applies only to "rollback" and "undo"; in a draft with "changes", set "force" on each item of that list instead`)
 	}
 	batch, found := newChangesReader(c, state).read(changesRequest{Changes: in.Changes})
 	p = append(p, found...)

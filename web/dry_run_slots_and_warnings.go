@@ -33,7 +33,7 @@ func (s *server) acquirePlanSlot(c *gin.Context) bool {
 		}
 	})
 	if !acquired {
-		s.writeError(c, apierr.Errorf(apierr.TooMany, "this node is already computing %d plans or other costly requests, such as restores, which is its limit; retry or use another node", maxPlans))
+		s.writeError(c, apierr.Errorf(apierr.TooMany, "this node is already running %d costly requests, such as dry runs or restores, which is its limit; retry or use another node", maxPlans))
 	}
 	return acquired
 }

@@ -77,7 +77,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	after := strings.TrimPrefix(params.After, "endpoint/")
 	pool, name, ok := strings.Cut(after, "/")
 	if err == nil && after != "" && !ok {
-		err = apierr.Errorf(badRequest, "the parameter \"after\" must be the next value from the previous page, such as endpoint/web-us-east/a, not %q", params.After)
+		err = apierr.Errorf(badRequest, `the parameter "after" must be the value of the field "next" in the previous page of results, such as endpoint/web-us-east/a, not %q`, params.After)
 	}
 	if err != nil {
 		s.writeError(c, err)

@@ -152,7 +152,7 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 	case token.Role == policy.RoleNode:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining nodes; log in with another token", token.Name))
 	case token.Role == policy.RoleDrainStatus:
-		s.denyAccess(c, apierr.Errorf(forbidden, "token %s can only ask whether an endpoint is drained; log in with another token", token.Name))
+		s.denyAccess(c, apierr.Errorf(forbidden, "token %s can only ask whether an endpoint is drained (taken out of DNS answers), so it cannot be used to log in; log in with another token", token.Name))
 	default:
 		s.completeLogin(c, policy.Session{Token: token.ID})
 	}

@@ -83,7 +83,7 @@ func newRRsetPager(apex dnszone.Name, c *gin.Context, params api.ListRRsetsParam
 			p.afterType, err = zonefile.ParseType(params.After[i+1:])
 		}
 		if i < 0 || err != nil {
-			return nil, apierr.Errorf(badRequest, "the parameter \"after\" must be the next value from the previous page, such as mail.example.com./MX, not %q", params.After)
+			return nil, apierr.Errorf(badRequest, `the parameter "after" must be the value of the field "next" in the previous page of results, such as mail.example.com./MX, not %q`, params.After)
 		}
 	}
 	return p, nil

@@ -125,7 +125,7 @@ func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, k
 	if given == "" {
 		if stored, _ := s.cfg.Node.State().TSIGKeys.Get(key.Name.Key()); out.Replayed && !slices.Equal(stored.Sealed, sealed) {
 			s.writeError(c, apierr.Errorf(apierr.Conflict,
-				"an earlier request with this Idempotency-Key made the secret, which is shown only once; if you lost it, roll key %s again", key.Name))
+				"an earlier request with this Idempotency-Key made the secret, which is shown only once; if you lost it, generate a new TSIG secret with meridian tsig roll %s", key.Name))
 			return
 		}
 		made.Secret = base64.StdEncoding.EncodeToString(secret)

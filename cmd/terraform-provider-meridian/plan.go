@@ -91,7 +91,7 @@ func (r *managedResource) refusesSharedPool(ctx context.Context, w *write, repla
 		}
 		if replaces {
 			r.report(diags, diag.SeverityError, "Cannot replace pool "+w.id, fmt.Errorf(
-				"%w. To rename a shared pool, add the new pool as another resource, have every stack move its endpoints there, and then remove the old pool", foreignEndpointError(e)))
+				"%w. To rename a pool that other Terraform configurations add endpoints to, add the new pool as another resource, have each configuration move its endpoints there, and then remove the old pool", foreignEndpointError(e)))
 		} else {
 			r.report(diags, diag.SeverityWarning, "The deletion of pool "+w.id+" will be refused", foreignEndpointError(e))
 		}

@@ -105,8 +105,7 @@ func checkOwner(current, mine string, w *write) error {
 	if current == "" || current == mine || current == w.lastOwner {
 		return nil
 	}
-	return fmt.Errorf("it is managed by %q, and this resource writes as %q: %w. To stop managing it from here, use a removed block or `tofu state rm`. "+
-		`To take it over, first remove its owner, by applying it with owner: "" through the CLI`, current, mine, errForeign)
+	return fmt.Errorf("the object is managed by %q, but this resource's owner is %q: %w. To stop managing it from here, use a removed block or `tofu state rm`. To take it over, first apply it with owner: \"\" through the CLI", current, mine, errForeign)
 }
 
 // absentIfNotFound returns nil for a not-found refusal, and any other error unchanged.

@@ -27,7 +27,7 @@ const (
 )
 
 // ErrBusy means that a lease can grow only after Wait.
-var ErrBusy = errors.New("other large jobs are using the memory budget (the memory that this node sets aside for such jobs), so this job must wait for them to finish")
+var ErrBusy = errors.New("this job must wait for other large jobs to finish, because they are using the memory that this node sets aside for large jobs")
 
 // LimitError means that a job is too large for this node, even if it runs alone.
 type LimitError struct{ Limit, Memory int64 }

@@ -71,7 +71,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 		was = tx.auditBase
 	}
 	if omitted := recordAudit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
-		outcome.Warn(message.Coded(message.NoRollback, "this changed %d objects, more than the history keeps for one change (%d MiB), so you cannot roll back to an earlier state: no rollback reaches beyond revision %d", omitted, auditlog.MaxEditsSize>>20, next.Revision))
+		outcome.Warn(message.Coded(message.NoRollback, "this changed %d objects, more than the history can store for one change (%d MiB), so you cannot roll back this change or any earlier one: no rollback reaches beyond revision %d", omitted, auditlog.MaxEditsSize>>20, next.Revision))
 	}
 	recordOutcome(next, outcome.Stored(s.Feature))
 	return next, outcome, nil

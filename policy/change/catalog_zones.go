@@ -161,7 +161,7 @@ func (b ApproveCatalog) apply(tx *txn) error {
 	case !ok:
 		return NoSecondary(b.Catalog)
 	case catalog.Hold == "":
-		return apierr.Errorf(apierr.Conflict, "catalog zone %s has no dropped zones that wait for approval to be deleted; see meridian zone secondary status", b.Catalog)
+		return apierr.Errorf(apierr.Conflict, "there is nothing to approve: no zone that was removed from catalog zone %s is waiting to be deleted here; see meridian zone secondary status", b.Catalog)
 	case catalog.Last.Serial != b.Serial:
 		return apierr.Errorf(apierr.Stale, "catalog %s is now at serial %d, not %d as in your approval; review it again to see which zones would be deleted", b.Catalog, catalog.Last.Serial, b.Serial)
 	}

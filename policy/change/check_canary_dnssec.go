@@ -15,7 +15,7 @@ import (
 // only those in the state.
 func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
 	if isDNSSECDraft(v.Body) {
-		return apierr.Errorf(apierr.Unsafe, "a canary cannot roll keys or unsign a zone, because only some nodes serve a canary and all nodes must agree on the zone's DNSSEC keys; publish the draft without a canary")
+		return apierr.Errorf(apierr.Unsafe, "a canary cannot roll keys or unsign a zone: a canary tries a draft on only some nodes, but all nodes must use the same DNSSEC keys; publish the draft without a canary")
 	}
 	return checkCanaryDS(s, changedDS(s, after))
 }

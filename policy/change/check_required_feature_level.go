@@ -50,14 +50,14 @@ func CheckFeatureLevel(s *policy.State, b Body) error {
 	}
 	for _, m := range s.Members.All {
 		if m.Feature < level {
-			return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it to a newer Meridian version", KindOf(b), level, m.Node, m.Feature)
+			return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it, because its Meridian version is too old for this feature", KindOf(b), level, m.Node, m.Feature)
 		}
 	}
-	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, and the cluster is at %d; every node supports the higher level, so run meridian cluster upgrade, or wait until cluster.upgradeAfter (a day by default) has passed and the leader raises it within seconds", KindOf(b), level, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, but the cluster has switched on only level %d; run meridian cluster upgrade to raise it now, or the leader raises it within seconds once cluster.upgradeAfter (a day by default) has passed", KindOf(b), level, s.Feature)
 }
 
 // CheckProposal is like [CheckFeatureLevel] for the proposing node, but checks more cases and tells the operator how to upgrade.
-// The results and wording of CheckFeatureLevel cannot change, because they are in the states of running clusters.
+// The results of CheckFeatureLevel cannot change, because they are in the states of running clusters.
 func CheckProposal(s *policy.State, b Body) error {
 	what, level := KindOf(b), requiredLevel(b)
 	if outside := needsResolution(s, b); outside != "" {
@@ -81,10 +81,10 @@ func CheckProposal(s *policy.State, b Body) error {
 		return nil
 	}
 	if able, behind := s.SupportedFeatureLevel(); able < level {
-		return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, but %s supports only level %d; upgrade, then run meridian cluster upgrade",
+		return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, but %s supports only level %d; upgrade Meridian there to a version that has this feature, then run meridian cluster upgrade to switch it on",
 			what, level, strings.Join(behind, ", "), able)
 	}
-	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, but the cluster is at %d; every node supports a higher level, so run meridian cluster upgrade", what, level, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, but the cluster has switched on features only up to level %d; every node already supports the newer features, so run meridian cluster upgrade to switch them on", what, level, s.Feature)
 }
 
 // memberLevel returns the feature level that a member's settings need.

@@ -21,7 +21,7 @@ func (b InitCluster) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Conflict, "the cluster exists already, with id %s", tx.Cluster.ID)
 	}
 	if b.Feature > feature.Latest {
-		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d, the highest level that it supports; upgrade this node", b.Feature, feature.Latest)
+		return apierr.Errorf(apierr.Unsupported, "this node's Meridian version is too old for the features that the cluster is switching on: they need feature level %d, but it supports only up to level %d; upgrade this node", b.Feature, feature.Latest)
 	}
 	tx.bumpRevision()
 	tx.Cluster = b.Cluster
@@ -39,11 +39,11 @@ type RaiseFeature struct {
 
 func (b RaiseFeature) apply(tx *txn) error {
 	if b.Level > feature.Latest {
-		return apierr.Errorf(apierr.Unsupported, "feature level %d is above this version's %d, the highest level that it supports; upgrade this node", b.Level, feature.Latest)
+		return apierr.Errorf(apierr.Unsupported, "this node's Meridian version is too old for the features that the cluster is switching on: they need feature level %d, but it supports only up to level %d; upgrade this node", b.Level, feature.Latest)
 	}
 	for _, m := range tx.Members.All {
 		if m.Feature < b.Level {
-			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d can be enabled for the cluster", m.Node, m.Feature, b.Level)
+			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d is switched on for the cluster, because its Meridian version lacks the features of that level", m.Node, m.Feature, b.Level)
 		}
 	}
 	if tx.Feature < feature.Grants && b.Level >= feature.Grants && grantUsedSecrets(tx.State) {
@@ -59,7 +59,7 @@ func (b RaiseFeature) apply(tx *txn) error {
 // that do not support it.
 func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 	if len(f.Behind) > 0 {
-		return nil, apierr.Errorf(apierr.Conflict, "every member must support feature level %d, but these run an older version or have only just restarted: %s", feature.Latest, strings.Join(f.Behind, ", "))
+		return nil, apierr.Errorf(apierr.Conflict, "the new features (feature level %d) cannot be switched on until every member supports them, and these members run an older version or have only just restarted: %s", feature.Latest, strings.Join(f.Behind, ", "))
 	}
 	return &RaiseFeature{Level: feature.Latest}, nil
 }
@@ -80,7 +80,7 @@ func (b PutMember) apply(tx *txn) error {
 		return err
 	}
 	if b.Agent && b.Feature < tx.Feature {
-		return apierr.Errorf(apierr.Conflict, "the agent supports feature level %d, but the cluster is at %d; upgrade the agent", b.Feature, tx.Feature)
+		return apierr.Errorf(apierr.Conflict, "the agent's Meridian version is too old for this cluster: it supports feature level %d, but the cluster uses the newer features of level %d; upgrade the agent", b.Feature, tx.Feature)
 	}
 	for _, m := range tx.Members.All {
 		if b.Agent && m.ID != b.ID && m.Cluster == b.Cluster {

@@ -118,7 +118,7 @@ func (b *PutControl) validate(reason string) error {
 	case b.ExpiresIn < 0:
 		return apierr.Errorf(apierr.Invalid, `expiresIn of %v is in the past; set "expiresIn" to a positive duration`, b.ExpiresIn)
 	case b.ExpiresIn > maxExpiresIn:
-		return apierr.Errorf(apierr.Invalid, "expiresIn (%v) exceeds the limit of %v; use a shorter time, or omit it to %s until lifted (that is, with no expiry)", b.ExpiresIn, maxExpiresIn, b.Action)
+		return apierr.Errorf(apierr.Invalid, "expiresIn (%v) exceeds the limit of %v; use a shorter time, or omit expiresIn to keep the %s in effect until you lift it", b.ExpiresIn, maxExpiresIn, b.Action)
 	case b.StartsIn < 0 || b.StartsIn > maxStartsIn:
 		return apierr.Errorf(apierr.Invalid, "startsIn must be between 0 and %v, not %v", maxStartsIn, b.StartsIn)
 	case b.Action == policy.Share && b.Share == nil:

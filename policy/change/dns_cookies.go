@@ -20,7 +20,7 @@ func (b RollCookies) apply(tx *txn) error {
 		signing = c.Signing
 	}
 	if b.Step != c.Next() || b.From != signing {
-		return apierr.Errorf(apierr.Conflict, "this step of the DNS cookie key rollover is out of date: the rollover is at step %q with key %q signing, not at step %q with key %q, because another leader has taken this step", c.Next(), signing, b.Step, b.From)
+		return apierr.Errorf(apierr.Conflict, "this DNS cookie key rollover request is out of date, because another leader has taken this step: the rollover is at step %q (current key %q), but the request is for step %q (key %q)", c.Next(), signing, b.Step, b.From)
 	}
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {

@@ -228,7 +228,7 @@ func draftError(v policy.Draft, err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
-	return e.WithSummary(message.Sprintf("draft %s no longer applies: %s", v.ID, e.Summary()))
+	return e.WithSummary(message.Sprintf("draft %s no longer applies to the current configuration: %s", v.ID, e.Summary()))
 }
 
 // checkDraftConflicts rejects a draft if a later revision changed any object that the draft changes.
@@ -239,7 +239,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	changedByDraft := map[string]bool{}
 	list, omitted := auditEdits(tx.base, after)
 	if omitted > 0 {
-		return apierr.Errorf(apierr.Stale, "draft %s changes %d objects, too many to check for conflicts, and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
+		return apierr.Errorf(apierr.Stale, "draft %s is out of date, and changes too many objects (%d) to check for conflicts with later changes (it is based on revision %d; the configuration is now at %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
 	for _, e := range list {
 		changedByDraft[e.ID()] = true

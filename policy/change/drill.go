@@ -113,7 +113,7 @@ func (b StartDrill) apply(tx *txn) error {
 		code, problem := drill.WindowsText(&r.Plan, tx.Clock)
 		switch {
 		case tx.Clock-b.Due > missedAfter:
-			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "the cluster had no leader when the run was due, %v ago, so this scheduled drill was skipped", time.Duration(tx.Clock-b.Due).Round(time.Second))
+			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "this scheduled drill was skipped, because the cluster had no leader to start it when it was due, %v ago", time.Duration(tx.Clock-b.Due).Round(time.Second))
 		case code == "" && !busy.Empty():
 			code, problem = drill.CodeBusy, busy
 		}
@@ -240,7 +240,7 @@ func (b SettleDrill) apply(tx *txn) error {
 	}
 	m, ok := drill.RecordResult(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
 	if !ok {
-		return apierr.Errorf(apierr.Conflict, "step %d of drill %s is no longer waiting for this result", b.Step, b.ID)
+		return apierr.Errorf(apierr.Conflict, "a check result for step %d of drill %s was ignored, because the drill is no longer waiting for that step's result", b.Step, b.ID)
 	}
 	return tx.applyDrillTransition(r, m)
 }

@@ -34,10 +34,10 @@ func (tx *txn) checkFlattened() error {
 	steered, outside := tx.SteeredBy(hosts...), map[dnszone.Name]bool{}
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, at func() string) {
 		if s := steered[e.Hostname]; s != "" {
-			p.Add(at(), "%s flattens %s, which service %s steers; let that service steer this name too (names: [...]), or use its pools in your steering tree, because flattening copies a hostname's addresses and a steered name has no fixed ones", id, e.Hostname, s)
+			p.Add(at(), `%s flattens %s (copies its addresses), but service %s steers that name, so it has no fixed addresses; add your DNS name to that service's "names", or use that service's pools in your own service`, id, e.Hostname, s)
 		} else if n := tx.ExternalName(e.Hostname); n != "" && tx.Feature >= feature.Roles {
 			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
-				p.Add(at(), "%s flattens %s (answers with its addresses), which exceeds the limit of %d hostnames to resolve; give some endpoints addresses instead of a hostname, or omit resolve to return a CNAME", id, e.Hostname, policy.MaxResolutions)
+				p.Add(at(), "%s flattens %s (looks it up and answers with its addresses), but the cluster would exceed its limit of %d hostnames to resolve; give some endpoints addresses instead, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
 		} else if _, err := tx.Flatten(e.Hostname); err != nil && !tx.AwaitsPrimary(e.Hostname) {
 			p.Add(at(), "%s flattens %s (answers with its addresses), but %v; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, err)

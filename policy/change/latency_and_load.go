@@ -89,7 +89,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 			continue
 		}
 		if j, ok := seen[place{key, m.Region}]; ok {
-			p.Add(at, "%s and region %q are in /measurements/%d already, earlier in this request; send one measurement for each client group and region", key, m.Region, j)
+			p.Add(at, "this request has two latency measurements for clients %s and region %q; the first is at /measurements/%d; send only one for each client group and region", key, m.Region, j)
 			continue
 		}
 		seen[place{key, m.Region}] = i
@@ -171,7 +171,7 @@ func (b PutLoad) apply(tx *txn) error {
 		if err != nil {
 			p.Add(at+"/target", "%v", err)
 		} else if j, ok := seen[target]; ok {
-			p.Add(at+"/target", "%s is in /loads/%d already, earlier in this request; send one load value for each target", target, j)
+			p.Add(at+"/target", "this request has two load values for %s; the first is at /loads/%d; send only one for each target", target, j)
 		}
 		if l.Value == nil {
 			p.Add(at+"/value", `the value is missing; set the field "value" to the target's current load`)
@@ -189,7 +189,7 @@ func (b PutLoad) apply(tx *txn) error {
 		tx.Loads.Set(target, feed.Load{Target: target, Value: *l.Value, At: tx.Clock, MaxAge: l.MaxAge})
 	}
 	if n := tx.Loads.Len(); n > feed.MaxLoads && n > tx.base.Loads.Len() {
-		p.Add("/loads", "there would be loads of %d targets; the limit is %d", n, feed.MaxLoads)
+		p.Add("/loads", "the cluster would have to store the reported loads of %d targets; the limit is %d, so report the load of fewer targets", n, feed.MaxLoads)
 	}
 	tx.outcome.Revision = tx.Revision
 	return p.Err("the loads are not valid; nothing was changed")

@@ -136,10 +136,10 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 	}
 	n, used := binary.Uvarint(b[1:])
 	if used <= 0 || n > uint64(len(b)-1-used) {
-		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header")
+		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a configuration change with a broken header: the header's length is not valid")
 	}
 	if err := json.Unmarshal(b[1+used:1+used+int(n)], &e.head); err != nil {
-		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a change with a broken header: %v", err)
+		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a configuration change with a broken header, so its data may be damaged: %v", err)
 	}
 	e.body = b[1+used+int(n):]
 	return e, nil
@@ -150,7 +150,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
 	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax}
 	if only != nil && !only[h.Kind] {
-		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is nested inside another change that cannot contain this kind", h.Kind)
+		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft", h.Kind)
 	}
 	for _, k := range kinds {
 		if k.name != h.Kind {

@@ -66,7 +66,7 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 		list.AddCoded(message.InUse, first[object], "%s is in use by %s; remove those references first", object, text)
 	}
 	if n := len(deleted) - maxObjectsListed; n > 0 {
-		list.AddCoded(message.InUse, "", "and %d more in use; those objects cannot be deleted either", n)
+		list.AddCoded(message.InUse, "", "%d more objects are also still in use, so they cannot be deleted either", n)
 	}
 	list = append(list, others[:min(len(others), maxObjectsListed)]...)
 	if len(others) > maxObjectsListed {

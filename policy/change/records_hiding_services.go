@@ -53,7 +53,7 @@ func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
 			return g.Match != tsigkey.GrantName && g.Match != tsigkey.GrantACME && whole.Under(g.Name)
 		})
 		if slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Name.Under(whole) && !key.Allows(r.Name, r.Type) }) {
-			return refused.errorf("%s; to allow that, give key %s a grant for the updated names alone (a permission that lists those names, not a whole zone or wildcard)", d, b.Key)
+			return refused.errorf("%s; to allow this dynamic update, give TSIG key %s a grant (an update permission) that lists the updated names themselves, not a whole zone or wildcard", d, b.Key)
 		}
 		return nil
 	}

@@ -114,7 +114,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			types := tx.replaceableTypes(&services[i], n, z)
 			for _, typ := range types {
 				if services[i].Inside != nil && !tx.answersOutside(&services[i], typ) {
-					return apierr.Errorf(apierr.Invalid, `service %s has no outside answer (for clients not in inside.sources) to replace the %s records of %s, so outside clients would lose them; put their data in a pool, and use that pool in the service's "steer" section`, services[i].ID(), zonefile.TypeString(typ), n)
+					return apierr.Errorf(apierr.Invalid, `service %s would replace the %s records of %s but answer that type only for your own networks (inside.sources), so outside clients would lose them; put their data in a pool, and use it in the service's "steer" section`, services[i].ID(), zonefile.TypeString(typ), n)
 				}
 				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
 			}
@@ -148,11 +148,11 @@ func (tx *txn) keepRecords(before *policy.State) error {
 		}
 		z := tx.ZoneFor(n)
 		if z == nil || tx.isSecondary(z.Name) {
-			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because its zone comes from another primary; add the records there, then delete the service without --keep-records", n)
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records after its service is deleted, because its zone comes from another primary; add the records on that primary, then delete the service without --keep-records", n)
 		}
 		sets := answers(&before.Services.Ref(was[n]).Spec)
 		if len(sets) == 0 {
-			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records, because the service now has no answer for a client without a location; give the service a default branch with an available endpoint first", n)
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records: the answer to copy is missing, as the service now has no answer for a client without a location; give the service a default branch with an available endpoint first", n)
 		}
 		owners := []dnszone.Name{n}
 		if n.Wildcard() { // a wildcard record does not answer the names that attribute leaves take from it
@@ -184,7 +184,7 @@ func (tx *txn) updateZones(updates map[dnszone.Name][]Update) error {
 		}
 		for _, u := range updates[name] {
 			if mistakes := zonefile.NameErrorTexts(z, u.Name); u.Op == Replace && len(mistakes) > 0 {
-				return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records: %s", u.Name, mistakes[0])
+				return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records (static copies of what its service answers), because the zone would not be valid: %s", u.Name, mistakes[0])
 			}
 		}
 		if err := tx.putZone(z); err != nil {

@@ -16,7 +16,7 @@ type ResumeEndpoint struct {
 
 func (b ResumeEndpoint) apply(tx *txn) error {
 	if strings.TrimSpace(tx.change.Reason) == "" {
-		return apierr.Errorf(apierr.Invalid, `a resume needs a reason (--reason, or "reason") for the next person on call`)
+		return apierr.Errorf(apierr.Invalid, `a resume needs a reason: tell the next person on call why this endpoint may receive traffic again, with --reason (or "reason" in the API)`)
 	}
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err

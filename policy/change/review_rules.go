@@ -80,7 +80,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		if need := o.Spec.Needed(); len(have) < need {
 			if tx.isRestore {
 				if !slices.Contains(tx.change.Override, name) {
-					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft, so nobody can approve this restore; it can proceed only by overriding the rule", name, otherPeople(need), covered)))
+					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft, and only drafts can be approved; to restore this backup, an admin must override the rule", name, otherPeople(need), covered)))
 				}
 				continue
 			}
@@ -102,7 +102,7 @@ func (tx *txn) checkReviewRules() error {
 	for name, o := range tx.ReviewRules.All {
 		old, was := tx.base.ReviewRules.Get(name)
 		if known && (!was || old.Spec.Needed() != o.Spec.Needed()) && o.Spec.Needed() > n-1 {
-			return apierr.Errorf(apierr.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, otherPeople(o.Spec.Needed()), n)
+			return apierr.Errorf(apierr.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes, so require fewer approvals or add editors first", name, otherPeople(o.Spec.Needed()), n)
 		}
 	}
 	return nil

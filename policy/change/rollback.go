@@ -27,7 +27,7 @@ func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 	case revision == s.Revision:
 		return s, nil
 	case s.AuditHead == nil:
-		return nil, apierr.Errorf(apierr.NotFound, "revision history needs feature level %d, but the cluster is at %d", feature.Review, s.Feature)
+		return nil, apierr.Errorf(apierr.NotFound, "the cluster keeps no history of earlier revisions yet: revision history needs feature level %d, but the cluster is at %d; to switch on newer features, upgrade every node, then run meridian cluster upgrade", feature.Review, s.Feature)
 	case revision < s.AuditHead.Since:
 		return nil, apierr.Errorf(apierr.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
 	}

@@ -71,7 +71,7 @@ func CheckOverrideLevel(s *policy.State) error {
 	if s.Feature >= feature.Drill {
 		return nil
 	}
-	return apierr.Errorf(apierr.Conflict, "safety rule overrides need feature level %d on every node, and the cluster is at %d: upgrade every node", feature.Drill, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "this cluster has not switched on safety rule overrides yet: they need feature level %d on every node, and the cluster is at %d; upgrade every node, then run meridian cluster upgrade", feature.Drill, s.Feature)
 }
 
 // checkControlSafety is like checkSafety for one control of a change. The rules that the control overrides need not be

@@ -95,10 +95,10 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 
 func TestGate(t *testing.T) {
 	cl := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "window", TwoPeople: true, Targets: []string{"region/us"}})
-	cl.rejectChange(apierr.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change; turn it on first`, changeBy("ann", noon, drain("pool/us")))
+	cl.rejectChange(apierr.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change (controls are manual overrides, such as drains); turn it on first`, changeBy("ann", noon, drain("pool/us")))
 	cl.acceptChange(changeBy("ann", noon, drain("region/eu"))) // outside the rule's targets
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
-	cl.rejectChange(apierr.Unsafe, "requires two people, but ann also turned on switch window; someone else must either change the overrides (such as drains) on pool/us, or be the one who turns on the switch", changeBy("ann", noon, drain("pool/us")))
+	cl.rejectChange(apierr.Unsafe, "requires two people: one to turn on switch window, and another to change the overrides (such as drains) on pool/us; ann would be doing both, so ask someone else to take one of these steps", changeBy("ann", noon, drain("pool/us")))
 	made := cl.acceptChange(changeBy("bob", noon, drain("pool/us"))).Made
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
 	cl.rejectChange(apierr.Unsafe, "it on first", changeBy("bob", noon, DeleteControl{ID: made}))
@@ -130,7 +130,7 @@ func TestFreeze(t *testing.T) {
 	made := cl.acceptChange(changeBy("ann", before, drain("region/us"))).Made
 	cl.rejectChange(apierr.Unsafe, "wait until 2026-11-28 00:00:00 UTC", changeBy("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: 0, StartsIn: units.Duration(24 * time.Hour)}))
 	cl.acceptChange(changeBy("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: units.Duration(time.Minute), StartsIn: units.Duration(40 * time.Hour)}))
-	cl.rejectChange(apierr.Unsafe, `safety rule "friday" blocks taking anything out of service from 2026-11-27T00:00:00Z to 2026-11-28T00:00:00Z; wait until 2026-11-28 00:00:00 UTC`, changeBy("ann", noon, drain("region/eu")))
+	cl.rejectChange(apierr.Unsafe, `safety rule "friday" blocks taking anything out of service during the change freeze from 2026-11-27T00:00:00Z to 2026-11-28T00:00:00Z; wait until 2026-11-28 00:00:00 UTC`, changeBy("ann", noon, drain("region/eu")))
 	cl.acceptChange(changeBy("ann", noon, DeleteControl{ID: made})) // lifting never waits for a window
 	sunday := time.Date(2026, 11, 29, 5, 59, 0, 0, time.UTC)
 	cl.rejectChange(apierr.Unsafe, "wait until 2026-11-29 06:00:00 UTC", changeBy("ann", sunday, drain("region/eu")))

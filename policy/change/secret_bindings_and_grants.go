@@ -56,7 +56,7 @@ func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	var p apierr.Problems
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret && !impact.Allows(b, u) && len(p) < maxProblems {
-			p.Add("", "the secret is used by %s, which the new binding does not allow", u)
+			p.Add("", "the secret is used by %s, which the new binding does not allow; add that use to the binding (the list of the secret's allowed uses), or stop using the secret there", u)
 		}
 	}
 	if len(p) == 0 {
@@ -83,7 +83,7 @@ func (tx *txn) checkSecretUnused(secret string) error {
 	}
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret {
-			return apierr.Errorf(apierr.Conflict, "secret %s is used by %s; remove it there first", secret, u.Object)
+			return apierr.Errorf(apierr.Conflict, "secret %s is used by %s, so it cannot be deleted; remove the reference to the secret there first", secret, u.Object)
 		}
 	}
 	return nil

@@ -66,7 +66,7 @@ func (b StageChunk) apply(tx *txn) error {
 		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
-		return apierr.Errorf(apierr.Invalid, "large changes in progress hold %d bytes, and together with the next %d bytes of this change they are over the limit of %d; try again when they have finished", total, len(b.Data), MaxStaged)
+		return apierr.Errorf(apierr.Invalid, "too much data is being replicated at once: unfinished large changes (%d bytes) and the next part of this change (%d bytes) together are over the limit of %d; try again when the other changes have finished", total, len(b.Data), MaxStaged)
 	}
 	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {

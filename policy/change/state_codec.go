@@ -71,7 +71,7 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	case auditTag: // its bytes are hashed, so encoding must not change them
 		r, _ := s.Audit.Get(key)
 		if written, err := json.Marshal(r.Entry); err != nil || !bytes.Equal(written, r.Entry) {
-			return errors.New("the saved cluster state is damaged: an audit entry is missing or reformatted")
+			return errors.New("the saved cluster state is damaged: an audit entry is missing or reformatted (its JSON is not in the exact form that Meridian writes)")
 		}
 	}
 	return nil
@@ -218,7 +218,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 				return nil, fmt.Errorf("the state is damaged: its hash is %x, not %x", s.Hash(), hash)
 			}
 			if verify && !summed && s.Feature >= feature.Codes {
-				return nil, errors.New("the state is damaged: its checksum does not match")
+				return nil, errors.New("the saved cluster state is damaged: its checksum does not match its content")
 			}
 			return s, nil
 		default:

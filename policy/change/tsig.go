@@ -98,7 +98,7 @@ func (b DeleteTSIGKey) apply(tx *txn) error {
 		if len(users) > maxListed {
 			users = append(users[:maxListed], "and others")
 		}
-		return apierr.Errorf(apierr.Conflict, "TSIG key %s is used by %s; remove it there first", b.Name, strings.Join(users, ", "))
+		return apierr.Errorf(apierr.Conflict, "TSIG key %s is used by %s, so it cannot be deleted; remove the references to the key there first", b.Name, strings.Join(users, ", "))
 	}
 	tx.bumpRevision()
 	tx.TSIGKeys.Delete(b.Name.Key())

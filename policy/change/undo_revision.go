@@ -134,7 +134,7 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, l
 	}
 	edits = slices.DeleteFunc(entry.Edits, func(e auditlog.Edit) bool { return !Undoable(e) })
 	if len(edits) == 0 {
-		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): undo covers only the configuration and zones, and it changed neither", revision, entry.Kind)
+		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): that revision changed neither the configuration nor a zone, and undo covers only the configuration and zones", revision, entry.Kind)
 	}
 	return edits, lastChange, nil
 }

@@ -188,7 +188,7 @@ func readBackup(in io.Reader, level int, charge func(bytes int64) error, checkSy
 	}
 	defer r.Close()
 	if r.Feature > level {
-		return nil, r.Header, apierr.Errorf(apierr.Conflict, "the backup needs feature level %d, but this cluster is at %d; upgrade every node, then run meridian cluster upgrade", r.Feature, level)
+		return nil, r.Header, apierr.Errorf(apierr.Conflict, "the backup comes from a cluster with newer features switched on: it needs feature level %d, but this cluster is at %d; upgrade every node, then run meridian cluster upgrade", r.Feature, level)
 	}
 	var content, frames io.Reader = r, r
 	if charge != nil {
@@ -216,7 +216,7 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 	}
 	check := func(kind, key, name string, valid bool) error {
 		if key != name || !valid {
-			return message.Errorf("the %s %q is not valid cluster data", kind, key)
+			return message.Errorf("the %s %q is not valid cluster data: Meridian does not save it in this form, so the backup cannot be used", kind, key)
 		}
 		return nil
 	}

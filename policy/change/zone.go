@@ -110,7 +110,7 @@ func (tx *txn) checkRecordConflict(s *policy.Service, n dnszone.Name, z *dnszone
 	if err == nil || len(tx.replaceableTypes(s, n, z)) == 0 {
 		return err
 	}
-	return apierr.Errorf(apierr.Conflict, "%v; leave the records out, or first turn the service into records: meridian delete service/%s --keep-records", err, s.ID())
+	return apierr.Errorf(apierr.Conflict, "%v; leave the records out, or first turn the service into records (fixed ones, without steering): meridian delete service/%s --keep-records", err, s.ID())
 }
 
 // checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.
@@ -127,7 +127,7 @@ func (tx *txn) checkServiceConflict(s *policy.Service, n dnszone.Name, z *dnszon
 	}
 	for k := range policy.AnswerKinds {
 		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
-			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints", n, k.TypeName(), z.Name, s.ID(), k)
+			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; only one of the two can answer for that name and record type", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
 	switch {

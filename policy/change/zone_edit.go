@@ -84,7 +84,7 @@ func (b EditZone) Check() apierr.Problems {
 			b.checkFields(&p, at, q.Name, nil, q.Data, false)
 			checkNoType(&p, at, q.Type)
 		default:
-			p.Add(at+"/require", "unknown prerequisite %q; use %s, %s, %s, %s or %s", q.Require, RRsetExists, RRsetEquals, RRsetAbsent, NameInUse, NameNotInUse)
+			p.Add(at+"/require", `unknown prerequisite %q in the zone edit; set "require" to %s, %s, %s, %s or %s`, q.Require, RRsetExists, RRsetEquals, RRsetAbsent, NameInUse, NameNotInUse)
 		}
 	}
 	for i, u := range b.Updates {
@@ -98,7 +98,7 @@ func (b EditZone) Check() apierr.Problems {
 			b.checkFields(&p, at, u.Name, nil, u.Data, false)
 			checkNoType(&p, at, u.Type)
 		default:
-			p.Add(at+"/op", "unknown update %q; use %s, %s, %s, %s or %s", u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
+			p.Add(at+"/op", `unknown update %q in the zone edit; set "op" to %s, %s, %s, %s or %s`, u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
 		}
 		if u.TTL > dnszone.MaxTTL {
 			p.Add(at+"/ttl", "TTL %d exceeds the maximum of %d (RFC 2181 section 8)", u.TTL, dnszone.MaxTTL)
@@ -157,7 +157,7 @@ func (b EditZone) apply(tx *txn) error {
 		}
 	}
 	if len(failed) > 0 {
-		return apierr.New(apierr.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed", b.Zone), failed...)
+		return apierr.New(apierr.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed (the prerequisites are the conditions that this edit sets on the existing records)", b.Zone), failed...)
 	}
 	z := old.Copy()
 	last := map[dnszone.Name]int{} // index of the last update of each name

@@ -301,7 +301,7 @@ func (d *decoder) decodeList(n *yaml.Node, at string, v reflect.Value, depth int
 func (d *decoder) decodeMap(n *yaml.Node, at string, v reflect.Value, depth int) {
 	t := v.Type()
 	if t.Key().Kind() != reflect.String {
-		d.addProblem(n, at, "this program cannot read a %s from a document, because the keys of that Go map type are not strings; this is a bug in the program", t)
+		d.addProblem(n, at, "this is a bug in Meridian, not in your document: it cannot read a value into the Go type %s, because the keys of that map type are not strings", t)
 		return
 	}
 	if n.Kind != yaml.MappingNode {

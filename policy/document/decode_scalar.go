@@ -126,7 +126,7 @@ func (d *decoder) decodeScalar(n *yaml.Node, at string, v reflect.Value) {
 	case reflect.Float32, reflect.Float64:
 		d.decodeFloat(n, at, v)
 	default:
-		d.addProblem(n, at, "this program cannot read a %s from a document; this is a bug in the program", v.Type())
+		d.addProblem(n, at, "this is a bug in Meridian, not in your document: it cannot read a value into the Go type %s", v.Type())
 	}
 }
 

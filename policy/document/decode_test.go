@@ -105,7 +105,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:6:1: /region: unknown key "region"; did you mean "regions"?`,
 		}},
 		{"records of endpoints", "pools:\n  - name: a\n    endpoints:\n      - name: x\n        address: 192.0.2.1\n        records:\n          MX: [10 mx.example.com., ten mx]\n          HTTPS:\n            - 1 . alpn=h2 ipv4hint=192.0.2.1\n            - 1 . ipv4hint=192.0.2.1,192.0.2.9\n", []string{
-			`f:10:15: /pools/0/endpoints/0/records/HTTPS/1: hint 192.0.2.9 is not an address of endpoint "x", which has 192.0.2.1; clients that connect to the hinted address would bypass steering, so remove the hint`,
+			`f:10:15: /pools/0/endpoints/0/records/HTTPS/1: the record's ipv4hint or ipv6hint 192.0.2.9 is not an address of endpoint "x", which has 192.0.2.1; clients that connect to the hinted address would bypass steering, so remove the hint`,
 			`f:7:36: /pools/0/endpoints/0/records/MX/1: bad preference "ten": a number from 0 to 65535 is needed`,
 		}},
 		{"swapped letters", "{\"polos\": []}", []string{`f:1:2: /polos: unknown key "polos"; did you mean "pools"?`}},

@@ -130,7 +130,7 @@ func DecodeInto(data []byte, file string, into any) error {
 func DecodeIntoWithin(data []byte, file string, into any, charge func(bytes int64) error) error {
 	v := reflect.ValueOf(into)
 	if v.Kind() != reflect.Pointer || v.IsNil() {
-		return fmt.Errorf("document: DecodeInto needs a pointer to read into, not %T", into)
+		return fmt.Errorf("document: DecodeInto needs a pointer to read into, not %T; this is a bug in the calling program, not in your document", into)
 	}
 	d := newDecoder(file)
 	d.json.charge = charge

@@ -43,7 +43,7 @@ func (x *expander) expand(slot **yaml.Node) (size extent, p *apierr.Problem) {
 	if n.Kind == yaml.AliasNode {
 		size, complete := x.anchored[n.Alias]
 		if !complete && n.Alias.Kind != yaml.ScalarNode { // a scalar may be in an empty document, which is not expanded
-			return size, problemAt(n, "alias *%s is inside its own anchor", n.Value)
+			return size, problemAt(n, "alias *%s is inside its own anchor, so this YAML value would contain itself endlessly; remove the alias, or point it at another anchor", n.Value)
 		}
 		*slot = n.Alias
 		return size, x.count(n, size)

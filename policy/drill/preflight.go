@@ -236,7 +236,7 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds of a change in the DNS answers", max(longest, units.Seconds(ttlLeadTime(s, p)/units.Duration(time.Second)))))
 	}
 	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= feature.Failover {
-		add(CheckDetection, policy.CheckOK, message.Coded("detection", "a real failure would take up to %s longer than this drill, because monitor %s must first detect it", longest.Brief(), monitor))
+		add(CheckDetection, policy.CheckOK, message.Coded("detection", "recovery from a real failure would take up to %s longer than in this drill, because monitor %s must first detect the failure", longest.Brief(), monitor))
 	}
 	if least := minRecoveryTime(s, p) + switchoverTime(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= feature.Restore { // State keeps the list, and earlier versions lack this check
 		add(CheckRTO, policy.CheckWarn, message.Coded("rto-too-short", "the drill will miss its recovery target of %s: clients can cache answers for %s", p.RTO, least))

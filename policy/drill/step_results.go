@@ -70,7 +70,7 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
 		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {
-			m.note("window-open", "the TTL window closes in %s, when cached old answers expire; no confirmation from %s that the old answers are no longer served", left, strings.Join(res.Nodes, ", "))
+			m.note("window-open", "the TTL window closes in %s, when cached old answers expire; %s could not be reached and may still serve the old answers", left, strings.Join(res.Nodes, ", "))
 		} else {
 			m.note("window-open", "the TTL window closes in %s, when the old answers in resolvers' caches expire", left)
 		}

@@ -118,7 +118,7 @@ const subjectForms = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE 
 func ParseLatencySubject(text string) (LatencySubject, error) {
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "":
-		return LatencySubject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
+		return LatencySubject{}, message.Errorf("%q does not identify any clients; to say which clients the latency applies to, %s", text, subjectForms)
 	case "country":
 		code := strings.ToUpper(rest)
 		if len(code) != 2 || code[0] < 'A' || code[0] > 'Z' || code[1] < 'A' || code[1] > 'Z' {
@@ -137,7 +137,7 @@ func ParseLatencySubject(text string) (LatencySubject, error) {
 		if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
 			return LatencySubject{}, message.Errorf("%q has no prefix length; use a network, such as %s", text, netip.PrefixFrom(a, a.BitLen()))
 		}
-		return LatencySubject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
+		return LatencySubject{}, message.Errorf("%q does not identify any clients; to say which clients the latency applies to, %s", text, subjectForms)
 	}
 	if a := p.Addr(); a.Is4In6() {
 		if p.Bits() < 96 {

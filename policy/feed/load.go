@@ -28,7 +28,7 @@ func CheckLoadTarget(id string) error {
 			return nil
 		}
 	}
-	return message.Errorf("%q cannot have a load; use endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
+	return message.Errorf("%q cannot have a load; a load (current traffic) can be reported only for endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
 }
 
 // CheckLoad returns an error unless v is a valid load.

@@ -40,7 +40,7 @@ func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, erro
 	}
 	public := dnskey.Pair{DNSKEY: record}
 	if algorithmNames[public.Algorithm()] == "" {
-		return dnskey.Pair{}, fmt.Errorf("the key has algorithm %d, an %w", public.Algorithm(), dnskey.ErrAlgorithm)
+		return dnskey.Pair{}, fmt.Errorf("the key has algorithm %d, which is an %w", public.Algorithm(), dnskey.ErrAlgorithm)
 	}
 	if flags := public.Flags(); flags != dnskey.FlagsZSK && flags != dnskey.FlagsKSK {
 		return dnskey.Pair{}, fmt.Errorf("the key has flags %d, so it is revoked or not a zone key; expected 256 or 257", flags)
@@ -69,7 +69,7 @@ func ReadPrivate(text []byte, flags uint16) (dnskey.Pair, error) {
 		return dnskey.Pair{}, errors.New(`the private key has no valid Algorithm line, such as "Algorithm: 13 (ECDSAP256SHA256)"`)
 	}
 	if algorithmNames[uint8(algorithm)] == "" {
-		return dnskey.Pair{}, fmt.Errorf("the key has algorithm %d, an %w", algorithm, dnskey.ErrAlgorithm)
+		return dnskey.Pair{}, fmt.Errorf("the key has algorithm %d, which is an %w", algorithm, dnskey.ErrAlgorithm)
 	}
 	if n := bytes.Count(text, []byte("Private-key-format")); n > 1 {
 		return dnskey.Pair{}, fmt.Errorf("the file holds %d private keys; give each its own file", n)

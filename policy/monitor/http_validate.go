@@ -78,7 +78,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 	}
 	for _, k := range [][2]string{{"primary", c.Roles.Primary}, {"replica", c.Roles.Replica}} {
 		if k[1] == "" {
-			p.Add(at+"/roles/"+k[0], `the URL path that identifies a database %s is missing from "roles"; for Patroni, use %s: /%s`, k[0], k[0], k[0])
+			p.Add(at+"/roles/"+k[0], `"roles" is missing the URL path that tells whether a database server is a %s; for Patroni, use %s: /%s`, k[0], k[0], k[0])
 			continue
 		}
 		validateURLPath(p, at+"/roles/"+k[0], k[1])
@@ -90,7 +90,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 		{"path", c.Path != ""}, {"method", c.Method != ""}, {"headers", c.Headers != nil}, {"body", c.Body != nil}, {"followRedirects", c.FollowRedirects != 0},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, `this key cannot be combined with "roles", because each database role is probed at its own path and only the HTTP status decides the result; remove %s`, k.key)
+			p.Add(at+"/"+k.key, `the key "%[1]s" cannot be combined with "roles", which sends its own GET request for each database role (primary, replica) and judges the response itself; remove %[1]s`, k.key)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (m *Monitor) validateSignal(at string, p *apierr.Problems) {
 		{"quorum", !m.Quorum.IsZero()}, {"vantages", !m.Vantages.IsZero()}, {"target", m.Target != nil},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, "%s cannot be used with signal: a signal is reported, not probed, so probe settings do not apply to a signal monitor; remove this key", k.key)
+			p.Add(at+"/"+k.key, "%s cannot be used with signal: it is a probe setting, and a signal monitor sends no probes (an outside system reports the status to Meridian); remove this key", k.key)
 		}
 	}
 	if m.Exclusive {

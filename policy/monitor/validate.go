@@ -71,7 +71,7 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 		}
 	}
 	if m.Exclusive && m.acceptsAnyRole() {
-		p.Add(at+"/exclusive", `the key "exclusive" allows only one endpoint to be up, but this monitor accepts every role (primary and replicas alike); remove that key, and send writes through a steering branch with role: primary`)
+		p.Add(at+"/exclusive", `the key "exclusive" allows only one endpoint to be up, but this monitor accepts every role, so the primary and its replicas are all up; remove "exclusive", and set role: primary in the steering of the service for writes`)
 	}
 	for pointer, ref := range m.Secrets() {
 		if err := apierr.CheckLabel(ref.Secret); err != nil {

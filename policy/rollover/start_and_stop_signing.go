@@ -38,7 +38,7 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 		return nil, err
 	}
 	if Outdated(s) {
-		return nil, apierr.Errorf(apierr.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for another key scheme or algorithm; import them under a policy that matches them, and change the policy afterwards", keyScheme(s), Algorithm(s))
+		return nil, apierr.Errorf(apierr.Conflict, "the imported keys (scheme %s, algorithm %s) do not match the zone's signing policy, which asks for another key scheme (combined or split KSK/ZSK) or algorithm; make the policy match them, import, then change it back", keyScheme(s), Algorithm(s))
 	}
 	s.Imported = true
 	return s, nil
@@ -79,7 +79,7 @@ func Repair(was *zonesign.Signing, keys []zonesign.Key, now LogPosition) (*zones
 		}
 	}
 	if !found {
-		return nil, apierr.Errorf(apierr.Unsafe, "zone %s is already signed, and does not use the keys %v; other keys can only be imported into an unsigned zone", s.Zone, tags)
+		return nil, apierr.Errorf(apierr.Unsafe, "zone %s is already signed, and does not use the keys that you are importing (key tags %v); new keys can be imported only into an unsigned zone", s.Zone, tags)
 	}
 	markChanged(s, now)
 	return s, nil
@@ -171,7 +171,7 @@ func CheckUnsign(state *policy.State, z *dnszone.Zone) error {
 		return nil
 	}
 	if _, steered := SteeredTTLs(state)[z.Name]; steered {
-		return apierr.Errorf(apierr.Conflict, "zone %s arrives signed from its primary, whose signatures do not cover its services (the names that Meridian steers); before unsigning it here, delete those services, or unsign the zone at the primary", z.Name)
+		return apierr.Errorf(apierr.Conflict, "zone %s arrives signed from its primary, but those signatures do not cover its services (the names that Meridian steers). Before you turn off Meridian's signing, delete those services, or unsign the zone at the primary", z.Name)
 	}
 	return nil
 }

@@ -231,7 +231,7 @@ func (ck checker) liftAdvice(lead string, match func(policy.Control) bool) messa
 		return message.Text{}
 	}
 	if first != 0 {
-		return message.Sprintf("%s lift %s first, or wait until one of them ends at %s", lead, summarize(list), untilText(first))
+		return message.Sprintf("%s lift %s first, or wait until %s, when the first of these overrides expires", lead, summarize(list), untilText(first))
 	}
 	return message.Sprintf("%s lift %s first", lead, summarize(list))
 }

@@ -50,7 +50,7 @@ func (ck checker) limitBreaches(rule *policy.SafetyRule) (texts []message.Text) 
 	}
 	for i, m := range worse {
 		if i == maxListed {
-			texts = append(texts, message.Sprintf("is broken for %d more services", len(worse)-i))
+			texts = append(texts, message.Sprintf("would also be broken by this change for %d more services, which are not listed here", len(worse)-i))
 			break
 		}
 		remedy := ck.liftAdvice(":", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, m.service, nil) })

@@ -112,9 +112,9 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 		}
 		switch {
 		case !sw.On:
-			texts = append(texts, message.Sprintf("requires switch %s to be on before controls on %s change; turn it on first (meridian switch on %s --reason TEXT), then repeat the drain or other override", rule.Gate, both[0].Target, rule.Gate))
+			texts = append(texts, message.Sprintf("requires switch %s to be on before controls on %s change (controls are manual overrides, such as drains); turn it on first (meridian switch on %s --reason TEXT), then try again", rule.Gate, both[0].Target, rule.Gate))
 		case rule.TwoPeople && slices.ContainsFunc(both, same):
-			texts = append(texts, message.Sprintf("requires two people, but %s also turned on switch %s; someone else must either change the overrides (such as drains) on %s, or be the one who turns on the switch", sw.Actor, rule.Gate, both[0].Target))
+			texts = append(texts, message.Sprintf("requires two people: one to turn on switch %[2]s, and another to change the overrides (such as drains) on %[3]s; %[1]s would be doing both, so ask someone else to take one of these steps", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
 	if last, ok := ck.before.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && ck.by.Planned == 0 && now-last < int64(rule.MinBetween) {
@@ -123,7 +123,7 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 	if at := max(now, ck.by.Planned); len(puts)+len(ck.coveredControls(rule, ck.after.State, ck.controls.tightened)) > 0 {
 		for _, f := range rule.Freeze {
 			if end, in := f.Until(time.Unix(0, at)); in {
-				texts = append(texts, message.Sprintf("blocks taking anything out of service from %v; wait until %s", f, untilText(end.UnixNano())))
+				texts = append(texts, message.Sprintf("blocks taking anything out of service during the change freeze from %v; wait until %s", f, untilText(end.UnixNano())))
 			}
 		}
 	}

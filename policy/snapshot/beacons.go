@@ -267,18 +267,18 @@ func (x *Explanation) explainBeacons(path string, paths []string, costs []childC
 	order, changed := rank(costs), false
 	promote(order, costs, list, func(child, before uint8, c contest) {
 		changed = true
-		add("%s goes before %s: it is %.0f ms faster, by %s (latency that clients measured themselves)", paths[child], paths[before], c.gain, samplesText(c.samples, c.networks, c.audience))
+		add("%s goes before %s: clients measured it to be %.0f ms faster (based on %s)", paths[child], paths[before], c.gain, samplesText(c.samples, c.networks, c.audience))
 	})
 	if changed || len(order) < 2 {
 		return
 	}
 	for _, other := range order[1:] {
 		if c, ok := contestOf(list, other, order[0]); ok {
-			add("%s: beacons do not change the order of the branches; for %s against %s, these latency measurements from clients amount to %s", path, paths[other], paths[order[0]], samplesText(c.samples, c.networks, c.audience))
+			add("%s: latency measurements from clients (beacons) do not change the order in which destinations are tried; %s was compared with %s, using %s", path, paths[other], paths[order[0]], samplesText(c.samples, c.networks, c.audience))
 			return
 		}
 	}
-	add("%s: too few beacons to change the order of the branches (beacons are latency measurements from clients); %d networks must measure both branches, in the client's AS or across at least %d ASes in its country", path, minNetworks, minVoters)
+	add("%s: too few beacons to change the order of destinations (beacons are latency measurements from clients); at least %d client networks must measure both destinations, in this client's AS or across %d or more ASes in its country", path, minNetworks, minVoters)
 }
 
 // childBeacons returns a child's samples in the first tally that has enough networks, or else in the widest that has any.

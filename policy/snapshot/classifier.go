@@ -74,7 +74,7 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 const maxDivided = 64
 
 // errRefold means that the number of classifiers crossed maxDivided, so compilation must restart in the other mode.
-var errRefold = errors.New("the number of distinct ways to group clients for steering has crossed the limit for separate lookup tables, so compilation must restart with the other table layout")
+var errRefold = errors.New("internal signal, not a fault in your configuration: the number of client lookup tables needed for steering has crossed the threshold for sharing them, so the tables must be built again")
 
 // classifierFor returns the classifier for a tree. It reuses one from s or prev if possible.
 func (s *Snapshot) classifierFor(prev *Snapshot, t *steer.Tree) *classifier {

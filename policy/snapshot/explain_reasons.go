@@ -141,17 +141,17 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 	x.addBranchReasons()
 	add("%s", answeredFrom(r))
 	if r.Together {
-		add("answers use only regions that have both IPv4 and IPv6 (families: together)")
+		add(`answers use only regions that have both IPv4 and IPv6, so that A and AAAA queries lead to the same regions (the service's setting "families: together")`)
 	}
 	switch {
 	case x.TTL < ttl:
 		add("TTL %d s comes from a flattened hostname's records, and is below the service's %d s (flattened: Meridian resolves the hostname and returns its addresses)", x.TTL, ttl)
 	case svc.minTTL < svc.TTL && r.Need == 0:
-		add("TTL %d s is the maximum of the service's range (%d to %d s): no change is expected", x.TTL, svc.minTTL, svc.TTL)
+		add("TTL %d s is the maximum of the service's range (%d to %d s), because no change is expected in the health of the endpoints behind this answer", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL && r.Need == 1:
 		add("TTL %d s is the minimum of the service's range (%d to %d s): a change is coming, so resolvers should not cache this answer for long", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL:
-		add("TTL %d s is within the service's range (%d to %d s): no verdict can change in less than %v (a verdict is the decision that an endpoint is up or down)", x.TTL, svc.minTTL, svc.TTL, r.Need)
+		add("TTL %d s is within the service's range (%d to %d s), and follows how soon this answer could change: no endpoint that it depends on can be newly declared up or down in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
 	default:
 		add("TTL %d s is set by the service", x.TTL)
 	}
@@ -164,9 +164,9 @@ func (x *Explanation) addScopeReason(svc *Service) {
 	case x.Scope == 0:
 		add("scope 0: the answer does not depend on the client's address")
 	case svc.sticky != nil:
-		add("scope /%d is the widest network around the client that is steered the same way, and no wider than the sticky prefix (the network size whose clients are kept on one endpoint)", x.Scope)
+		add(`ECS scope /%d is the widest network around the client that is steered the same way, but no wider than the prefix length in the service's "sticky" setting, which keeps each client network on one endpoint`, x.Scope)
 	default:
-		add("scope /%d is the widest network around the client that is steered the same way", x.Scope)
+		add("ECS scope /%d is the widest network around the client that is steered the same way", x.Scope)
 	}
 }
 

@@ -151,7 +151,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 		}
 		for i, c := range n.Children {
 			if c.Place.Located && !svc.classifier.isFirstChoice(j, n, i) {
-				add("%s is not the nearest for any client, so it is only a fallback. %s", c.Path, s.geoAdvice())
+				add("%s is not the nearest destination for any client, so it is used only as a fallback. %s", c.Path, s.geoAdvice())
 			}
 			if !c.Place.Located {
 				add(`%s has no place (geographic location), so it is tried last; set the key "place" on its region`, c.Path)
@@ -165,7 +165,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 // satisfy.
 func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...any)) {
 	if n.Fence && !n.Default {
-		add(`%s has a fence and no default: clients that match no branch get an empty answer, because "fence: true" forbids sending them to another branch; add a "default" branch`, n.Path)
+		add(`%s has "fence: true" and no default, so clients that match no branch get an empty answer instead of being sent to another location's branch; add a "default" branch for them`, n.Path)
 	}
 	for _, c := range n.Children {
 		if c.Match == nil {

@@ -18,7 +18,7 @@ func (c *checker) checkAliasMode(name dnszone.Name, set dnszone.RRset) {
 			c.warnf(f, "%s %s has priority 0 (AliasMode), so clients ignore its parameters (RFC 9460 section 2.4.2)", name, typ)
 		}
 		if len(set.Data) > 1 {
-			c.warnf(f, "%s %s has priority 0 (AliasMode), so clients ignore the other records (%d) (RFC 9460 section 2.4.1)", name, typ, len(set.Data)-1)
+			c.warnf(f, "%s %s has a record with priority 0 (AliasMode), so clients ignore the other records of that name and type, %d in all (RFC 9460 section 2.4.1)", name, typ, len(set.Data)-1)
 			return
 		}
 	}

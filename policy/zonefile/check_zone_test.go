@@ -34,7 +34,7 @@ func TestWarnings(t *testing.T) {
 		{"a target in another zone's hands", "sub NS ns.example.net.\n@ MX 10 mail.sub\nd DNAME x.\n@ MX 20 mail.d\n", ""},
 		{"AliasMode", "a HTTPS 0 w.example.net.\nb HTTPS 0 w.example.net. alpn=h2\nc SVCB 1 .\nc SVCB 0 w.example.net.\nd HTTPS 1 . alpn=h2\nd HTTPS 2 .\n",
 			"z:8: b.example.com HTTPS has priority 0 (AliasMode), so clients ignore its parameters (RFC 9460 section 2.4.2)|" +
-				"z:10: c.example.com SVCB has priority 0 (AliasMode), so clients ignore the other records (1) (RFC 9460 section 2.4.1)"},
+				"z:10: c.example.com SVCB has a record with priority 0 (AliasMode), so clients ignore the other records of that name and type, 1 in all (RFC 9460 section 2.4.1)"},
 		{"delegations that need each other", "a NS ns.b\nb NS ns.c\nc NS ns.a\n", "z:7: a.example.com NS points to ns.b.example.com, which is below a delegation and has no glue: add its A or AAAA record|" +
 			"z:7: delegations a.example.com, b.example.com and c.example.com depend on each other for their name servers and have no glue, so none can be resolved; add an A or AAAA record|" +
 			"z:8: b.example.com NS points to ns.c.example.com, which is below a delegation and has no glue: add its A or AAAA record|z:9: c.example.com NS points to ns.a.example.com, which is below a delegation and has no glue: add its A or AAAA record"},

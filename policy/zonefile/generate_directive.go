@@ -206,7 +206,7 @@ func (t template) expand(i int64, maxLen int) (token, *diagnostic) {
 		switch {
 		case p.verb == 0:
 		case v < 0 && p.verb != 'd':
-			return token{}, t.errorf("the offset gives %d, which cannot be written in base %c; only base d (decimal) allows negative numbers", v, p.verb)
+			return token{}, t.errorf("adding the offset in ${offset,width,base} to the $GENERATE counter gives %d, which cannot be written in base %c; only base d (decimal) allows negative numbers", v, p.verb)
 		case p.verb == 'n' || p.verb == 'N':
 			b.WriteString(nibbles(v, p.width, p.verb))
 		default:

@@ -52,7 +52,7 @@ func TestGenerateBad(t *testing.T) {
 		{"$GENERATE 1-2 ${0,256} A 192.0.2.$", strings.Replace(badModifier, "%", `"${0,256}"`, 1)},
 		{"$GENERATE 1-2 ${} A 192.0.2.$", strings.Replace(badModifier, "%", `"${}"`, 1)},
 		{"$GENERATE 1-2 ${0,1,d,d} A 192.0.2.$", strings.Replace(badModifier, "%", `"${0,1,d,d}"`, 1)},
-		{"$GENERATE 1-2 ${-9,1,x} A 192.0.2.$", "z:7:15: the offset gives -8, which cannot be written in base x; only base d (decimal) allows negative numbers (made by $GENERATE for 1)"},
+		{"$GENERATE 1-2 ${-9,1,x} A 192.0.2.$", "z:7:15: adding the offset in ${offset,width,base} to the $GENERATE counter gives -8, which cannot be written in base x; only base d (decimal) allows negative numbers (made by $GENERATE for 1)"},
 		{"$GENERATE 254-300 t$ A 192.0.2.$", `z:7:24: bad address "192.0.2.256": the A record needs an IPv4 address like 192.0.2.1 (made by $GENERATE for 256)`},
 		{"$GENERATE 1-2 t$ FOO x", `z:7:18: unknown record type "FOO"; write TYPE and its number for one without a name (made by $GENERATE for 1)`},
 		{"$GENERATE 1-2 t$ TXT \"\"", `z:7: the TXT record has no data (made by $GENERATE for 1)`},

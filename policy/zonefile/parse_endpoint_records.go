@@ -71,7 +71,7 @@ func checkHints(p *apierr.Problems, at string, e *policy.Endpoint, data []byte) 
 			}
 			has = "has " + strings.Join(list, ", ")
 		}
-		p.Add(at, "hint %s is not an address of endpoint %q, which %s; clients that connect to the hinted address would bypass steering, so remove the hint", a, e.Name, has)
+		p.Add(at, "the record's ipv4hint or ipv6hint %s is not an address of endpoint %q, which %s; clients that connect to the hinted address would bypass steering, so remove the hint", a, e.Name, has)
 	}
 }
 

@@ -21,8 +21,8 @@ func TestRecords(t *testing.T) {
 		{"MX", "10 a. ; note|10 a. b.", `/records/MX/1: unexpected "b." after the data of the MX record`},
 		{"MX", "", "/records/MX/0: the MX record has no data"},
 		{"TXT", "a\nb", "/records/TXT/0: expected the data of only one record"},
-		{"HTTPS", "1 . ipv4hint=192.0.2.1,192.0.2.2", `/records/HTTPS/0: hint 192.0.2.2 is not an address of endpoint "e", which has 192.0.2.1, 2001:db8::1`},
-		{"SVCB", "1 x. ipv6hint=2001:db8::2", "/records/SVCB/0: hint 2001:db8::2 is not an address"},
+		{"HTTPS", "1 . ipv4hint=192.0.2.1,192.0.2.2", `/records/HTTPS/0: the record's ipv4hint or ipv6hint 192.0.2.2 is not an address of endpoint "e", which has 192.0.2.1, 2001:db8::1`},
+		{"SVCB", "1 x. ipv6hint=2001:db8::2", "/records/SVCB/0: the record's ipv4hint or ipv6hint 2001:db8::2 is not an address"},
 	} {
 		e := &policy.Endpoint{Name: "e", Addresses: own, Records: map[string][]string{c.typ: strings.Split(c.text, "|")}}
 		sets, problems := Records(e)

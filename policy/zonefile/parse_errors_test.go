@@ -58,7 +58,7 @@ func TestParseBad(t *testing.T) {
 		{"gateway", "w IPSECKEY 10 93 2 foo. AQNR\n", `z:7:15: bad gateway type "93": 0 to 3 exist (RFC 4025 section 2.3)`},
 		{"generic", "w A \\# 3 c00002\nw TYPE65280 \\# 2 01\nw TYPE65280 \\# 1 zz\nw TYPE65280 abc\nw MX \\# 4 000ac000\nw A \\#\n",
 			`z:7:8: the data is not valid for type A|z:8:16: the data has 2 hex digits, but its declared length of 2 bytes needs 4|z:9:18: "zz" is not hex|` +
-				"z:10:13: data of type TYPE65280 is written as \\# LENGTH HEX (RFC 3597)|z:11:9: the data is not valid uncompressed data for type MX; it must be the record's exact wire format, without name compression|z:12:5: \\# needs the length of the data and the data in hex"},
+				"z:10:13: data of type TYPE65280 is written as \\# LENGTH HEX (RFC 3597)|z:11:9: the data is not the exact wire format of a record of type MX; check the bytes, and write any names in full, without DNS name compression|z:12:5: \\# needs the length of the data and the data in hex"},
 		{"$INCLUDE", "$INCLUDE /etc/passwd\n$include x y.\n", `z:7:1: $INCLUDE is not supported: put the text of the included file in its place|z:8:1: $INCLUDE is not supported: put the text of the included file in its place`},
 		{"directives", "$FOO 1\n$TTL\n$TTL 1 2\n$ORIGIN\n  $TTL 5\n$TTL x\n$ORIGIN a..b\n",
 			"z:7:1: unknown directive $FOO; use $ORIGIN, $TTL or $GENERATE|z:8:1: $TTL needs one value, and has 0|z:9:1: $TTL needs one value, and has 2|z:10:1: $ORIGIN needs one value, and has 0|" +

@@ -330,7 +330,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 		return nil, err
 	}
 	if again, err := pack(rr, len(wire)); err != nil || !bytes.Equal(again, wire) {
-		return nil, fmt.Errorf("the data is not valid uncompressed data for type %s; it must be the record's exact wire format, without name compression", TypeString(typ))
+		return nil, fmt.Errorf("the data is not the exact wire format of a record of type %s; check the bytes, and write any names in full, without DNS name compression", TypeString(typ))
 	}
 	return rr, nil
 }

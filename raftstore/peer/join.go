@@ -98,7 +98,7 @@ func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinRep
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node at %s does not answer on its cluster port (it may not have joined itself yet): %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "cannot join through the node at %s: it does not answer on its cluster port with a TLS handshake, perhaps because it is not yet a cluster member itself: %v", addr, err)
 	}
 	return runJoinClient(conn, addr, JoinKey(token), request)
 }
@@ -299,7 +299,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxJoinFrame {
-		return nil, fmt.Errorf("a message of %d bytes is too large; %d are allowed", n, maxJoinFrame)
+		return nil, fmt.Errorf("a message of %d bytes is too large for the exchange in which a node joins the cluster; the limit is %d bytes", n, maxJoinFrame)
 	}
 	b := make([]byte, n)
 	_, err := io.ReadFull(r, b)

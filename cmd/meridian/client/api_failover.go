@@ -59,7 +59,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		return nil, errRequestCaptured
 	}
 	if f.dryRun && mayWrite(req) {
-		return nil, fmt.Errorf("--dry-run cannot preview %s %s, so it was not sent", req.Method, req.URL.Path)
+		return nil, fmt.Errorf("--dry-run cannot preview %s %s, so it was not sent; to really send this API request, run the command without --dry-run", req.Method, req.URL.Path)
 	}
 	f.once.Do(func() {
 		dialer := &net.Dialer{Timeout: 2 * time.Second}
@@ -119,7 +119,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 			return res, nil
 		}
 		if err == nil {
-			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response", base, res.Status); isProblem {
+			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response; check that --addr or MERIDIAN_ADDR leads to a running Meridian node", base, res.Status); isProblem {
 				_, err = readResponse(res, nil)
 				err = fmt.Errorf("%s: %w", base, err)
 			}

@@ -307,10 +307,10 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 		v.n++
 	}
 	if seq, err := strconv.ParseUint(wantSeq, 10, 64); !seen && err == nil && seq < v.first.Seq {
-		return v, fmt.Errorf("entry %d is not included: this log starts at entry %d, so look for the entry that --head names in an earlier export of the audit log", seq, v.first.Seq)
+		return v, fmt.Errorf("audit entry %d is not included: this log starts at entry %d, so the hash that you gave with --head cannot be checked; verify an earlier export of the audit log instead", seq, v.first.Seq)
 	}
 	if !seen {
-		return v, fmt.Errorf("entry %s is missing: the log now ends at entry %d, before the entry that --head names, so the audit log may have been cut short", wantSeq, v.last.Seq)
+		return v, fmt.Errorf("audit entry %s is missing: the log now ends at entry %d, but --head says that it once went further, so the newest entries may have been deleted", wantSeq, v.last.Seq)
 	}
 	return v, nil
 }
@@ -341,7 +341,7 @@ func verifyAuditLine(l auditlog.Line, text []byte, last auditlog.Line, first boo
 	}
 	for id, v := range l.After {
 		if want, ok := sums[id]; !ok || auditlog.Sum(v) != want {
-			return fmt.Errorf("entry %d: %s does not match the recorded change, so the entry was altered; export the audit log again and compare", l.Seq, id)
+			return fmt.Errorf("audit entry %d: the content shown for %s does not match the recorded change (its checksum differs), so the entry was altered; export the audit log again and compare", l.Seq, id)
 		}
 	}
 	return nil

@@ -51,7 +51,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 		v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
 		switch {
 		case ctx.Err() != nil:
-			return errors.New("stopped waiting; the control is still active, so the drain continues (see meridian get controls)")
+			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get controls)")
 		case err != nil && !isTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", id, err)
 		case err != nil:
@@ -101,7 +101,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 			if live {
 				fmt.Fprintln(out)
 			}
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the delegation", strings.Join(unconfirmedNodes(w), ", "))
+			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the zone's NS records", strings.Join(unconfirmedNodes(w), ", "))
 		}
 		pause := windowPollInterval
 		if left := time.Until(w.ClosesAt); !w.ClosesAt.IsZero() && left > 0 && left < pause {

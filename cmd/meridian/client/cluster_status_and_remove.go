@@ -91,7 +91,7 @@ quorum or health verdicts. The machine can rejoin with an empty data directory.
 Stop a node first. You cannot remove a node that was heard from in the last 10 seconds, or
 the node you are connected to. Agents can be removed while they run.`,
 		Example: "  meridian cluster remove ns3",
-		Args:    exactlyOneArg("NODE", "a name from meridian cluster status, or an ID"), ValidArgsFunction: completeArgs(g, memberNames),
+		Args:    exactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"), ValidArgsFunction: completeArgs(g, memberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

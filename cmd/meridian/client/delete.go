@@ -81,7 +81,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 		switch {
 		case kind == "endpoint" && strings.Contains(name, "/"):
 		case kind == "zone" && ok:
-			return fmt.Errorf("to delete a zone, run meridian zone delete %s", name)
+			return fmt.Errorf("this command does not delete zones; to delete a zone, run meridian zone delete %s", name)
 		case !ok || !known || kind != dropped.ID || name == "": // the API also accepts safetyRule, but this command only safety-rule
 			return fmt.Errorf("%q is not a valid KIND/NAME; the kinds are %s", object, strings.Join(objectKindIDs(), ", "))
 		case !dropped.Remove(&cfg, dropped.Plain(name)):

@@ -90,7 +90,7 @@ type countryAnswer struct {
 func (c *apiClient) describe(ctx context.Context, object string) (*objectDescription, error) {
 	kind, name, _ := strings.Cut(object, "/")
 	if name == "" {
-		return nil, fmt.Errorf("%q is not a valid object; use %s", object, describableForms)
+		return nil, fmt.Errorf("%q is not a valid object; give both its kind and its name, in one of these forms: %s", object, describableForms)
 	}
 	cfg, err := c.config(ctx)
 	if err != nil {

@@ -65,7 +65,7 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 		report, err = awaitReport(ctx, conn, id)
 	}
 	if r.Phase != "done" {
-		return fmt.Errorf("drill %s ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
+		return fmt.Errorf("failover drill %s did not complete: it ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
 	}
 	switch {
 	case r.Practice:

@@ -35,7 +35,7 @@ A service cannot be the target, because its clients have nowhere else to go.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			percent, err := strconv.Atoi(strings.TrimSuffix(args[1], "%"))
 			if err != nil || percent < 0 || percent > 100 {
-				return fmt.Errorf("%q is not a percentage from 0 to 100; give the share of its usual clients that %s should keep", args[1], args[0])
+				return fmt.Errorf("%q is not a percentage from 0 to 100; give a whole number that says how much of its usual traffic %s should keep", args[1], args[0])
 			}
 			f.body.Share = &percent
 			return f.run(cmd, g, args[0])

@@ -150,7 +150,7 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 		}
 	}
 	if len(skipped) > 0 {
-		return loads, fmt.Errorf("skipped %s of the Prometheus query that could not be stored as load values, such as %s", countText(len(skipped), "result"), skipped[0])
+		return loads, fmt.Errorf("skipped %s of the Prometheus query that Meridian could not store as load measurements; the first problem was: %s", countText(len(skipped), "result"), skipped[0])
 	}
 	return loads, nil
 }
@@ -163,7 +163,7 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 		target := labelPlaceholder.ReplaceAllStringFunc(p.target, func(name string) string {
 			value := s.Metric[name[1:len(name)-1]]
 			if value == "" {
-				err = fmt.Errorf("the series has no label %s, which --target uses as a placeholder; make the Prometheus query return that label, or change --target", name)
+				err = fmt.Errorf("a series in the Prometheus result has no label %s, but --target needs that label's value; make the query return the label, or change --target", name)
 			}
 			return cmp.Or(value, name)
 		})
@@ -230,7 +230,7 @@ func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
 		samples = make([]promSample, 1)
 		err = json.Unmarshal(reply.Data.Result, &samples[0].Value)
 	default:
-		return nil, fmt.Errorf("the query returns a %s, and not one number per series; wrap a range in a function such as rate()", reply.Data.ResultType)
+		return nil, fmt.Errorf("the Prometheus query returns a %s, but Meridian needs one number per series; if the query selects a time range, such as [5m], wrap it in a function such as rate()", reply.Data.ResultType)
 	}
 	if err == nil && len(samples) == 0 {
 		err = errors.New("the query returns no series; try it in Prometheus")

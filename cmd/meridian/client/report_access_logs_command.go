@@ -220,7 +220,7 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 		}
 	}
 	if unread != nil {
-		return fmt.Errorf("%w; until every line of the access log can be read and understood, this endpoint's traffic is unknown to Meridian", unread)
+		return fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until every line of its access log can be read and parsed", unread)
 	}
 	return nil
 }

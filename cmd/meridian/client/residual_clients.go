@@ -34,13 +34,13 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				at, err := time.Parse(time.RFC3339, since)
 				if err != nil {
 					if err := ago.UnmarshalText([]byte(since)); err != nil || ago <= 0 {
-						return errors.New("to list the clients that still reach a target, such as region/us-east, say when the list starts: add --since with a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")
+						return errors.New("a target such as region/us-east needs --since, to say how far back to look for clients that still reach it; give a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")
 					}
 					at = time.Now().Add(-time.Duration(ago))
 				}
 				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
 			} else if since != "" {
-				return errors.New("--since only works with a target, such as region/us-east, not with the ID of a control (such as a drain); leave it out to list the clients seen since the cached DNS answers expired")
+				return errors.New("--since only works with a target, such as region/us-east, not with an ID, such as c17; leave out --since to list the clients that still connected after their cached DNS answers should have expired")
 			}
 			conn, err := g.connect()
 			if err != nil {

@@ -40,7 +40,7 @@ it covers only while that switch is on.`,
 		Args:    exactlyOneArg("NAME", "such as change-window"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
-				return errors.New("changing a switch needs a reason: add --reason TEXT for the next person on call")
+				return errors.New("changing a switch needs a reason: add --reason TEXT for the next person on call (a safety switch allows or blocks traffic changes, such as drains)")
 			}
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err

@@ -51,7 +51,7 @@ that the name may have.`,
 		Args: exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
-				return errors.New("give --use, --to or --current to say what the secret may be used for and where it may be sent; to remove these limits, run meridian secret unbind")
+				return errors.New("no limit was given for the secret: give --use, --to or --current to restrict what it is used for and where it is sent; to remove its existing limits, run meridian secret unbind")
 			}
 			conn, err := g.connect()
 			if err != nil {
@@ -94,7 +94,7 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 		}
 	}
 	if len(b.Destinations) == 0 && slices.ContainsFunc(b.Uses, func(use string) bool { return use != "ca" && use != "oidc" }) {
-		return fmt.Errorf("secret %s has no destination yet for --current to copy, so the secret could still be sent anywhere; add --to with the hosts or networks that the secret may be sent to", secret.Name)
+		return fmt.Errorf("secret %s has no destination yet (Meridian sends it to no host), so --current cannot limit where it may be sent; add --to with the hosts or networks to allow", secret.Name)
 	}
 	return nil
 }

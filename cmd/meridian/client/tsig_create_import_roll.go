@@ -191,7 +191,7 @@ func readTSIGSecret(cmd *cobra.Command, file string) (string, error) {
 	case errors.Is(err, errEmptySecret), err == nil && strings.TrimSpace(secret) == "":
 		err = errors.New("the secret is empty; give it on standard input or with --secret-file")
 	case strings.ContainsAny(secret, "{:"):
-		err = errors.New("this looks like a key file; give only its base64 secret")
+		err = errors.New("this looks like a key file, but only the TSIG secret is expected here; give only its base64 secret")
 	}
 	if err != nil && cmd.Flags().Lookup("key-file") != nil {
 		err = fmt.Errorf("%w (for a whole key file, use --key-file)", err)

@@ -77,7 +77,7 @@ func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, z
 			fmt.Fprint(progress, shown)
 		}
 		if limit > 0 && time.Since(began) >= limit {
-			return fmt.Errorf("zone %s is still %s after %v; see meridian zone status %[1]s", status.Zone, signingStateText(status.State), limit)
+			return fmt.Errorf("stopped waiting for DNSSEC: zone %s is still %s after %v; see meridian zone status %[1]s", status.Zone, signingStateText(status.State), limit)
 		}
 		select {
 		case <-ctx.Done():
@@ -108,7 +108,7 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 			case status.State == "unsigned":
 				return fmt.Errorf("zone %[1]s is unsigned; run meridian zone sign %[1]s first", status.Zone)
 			case status.State == "leaving":
-				return fmt.Errorf("zone %[1]s is leaving DNSSEC, so it has no DS record to publish; to cancel, run meridian zone sign %[1]s", status.Zone)
+				return fmt.Errorf("zone %[1]s is leaving DNSSEC (signing is being turned off), so it has no DS record to publish; to keep the zone signed, run meridian zone sign %[1]s", status.Zone)
 			case len(status.Ds) == 0:
 				return fmt.Errorf("it is too early to publish a DS record: zone %s is waiting for %s", status.Zone, signingWaitText(status))
 			}

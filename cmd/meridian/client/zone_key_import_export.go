@@ -186,7 +186,7 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 	case dir == "-":
 		return nil, errors.New("--format bind writes several files; give a directory")
 	case slices.ContainsFunc(status.Keys, func(k api.ZoneKey) bool { return k.Retiring }):
-		return nil, fmt.Errorf("zone %s is in a rollover (its DNSSEC keys are being replaced), which another server cannot continue safely; finish it first, and follow it with meridian zone status", zone)
+		return nil, fmt.Errorf("zone %s is in a rollover (its DNSSEC keys are being replaced), which another server cannot continue safely; export the keys after the rollover ends (meridian zone status shows its progress)", zone)
 	}
 	secret := rand.Text()
 	file, r, err := decode[backup.ZoneKeys](readResponse(c.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))

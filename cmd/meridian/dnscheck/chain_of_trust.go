@@ -130,7 +130,7 @@ func (c *checker) checkInsecureDelegation(zone dnszone.Name, response *dns.Msg) 
 	}
 	sets := denialRRsets(response)
 	if len(sets) == 0 || response.Rcode == dns.RcodeNameError {
-		c.addProblem(fmt.Errorf("the signed parent does not prove that %s is an unsigned delegation; resolvers that validate DNSSEC will reject it, so check its NS records in the parent zone", zone))
+		c.addProblem(fmt.Errorf("the parent zone is signed but does not prove that %s is an unsigned delegation, so resolvers that validate DNSSEC will reject the child zone; check that the parent zone has NS records for it", zone))
 	}
 	for _, set := range sets {
 		_, err := set.verify(c.keys)

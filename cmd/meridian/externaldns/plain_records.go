@@ -90,7 +90,7 @@ func (b *batchBuilder) addPlain(r record) error {
 	}
 	rrset := b.editableRRset(r)
 	if slices.ContainsFunc(rrset.Records, func(old string) bool { return r.inSet(old) && !slices.Contains(texts, old) }) {
-		return errors.New("the record already exists with other data; delete it with meridian zone unset to let ExternalDNS take over")
+		return errors.New("the record already exists with other data, so ExternalDNS may not overwrite it; to let ExternalDNS take over, delete the existing record with meridian zone unset")
 	}
 	rrset.Records, rrset.Ttl = append(slices.DeleteFunc(rrset.Records, r.inSet), texts...), cmp.Or(r.TTL, defaultTTL)
 	return nil

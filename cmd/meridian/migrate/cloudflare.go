@@ -255,7 +255,7 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 			}
 			if m := branchOf[key]; isSubdivision {
 				m.Subdivisions = append(m.Subdivisions, place)
-				c.note(lb.at, "%s: some Cloudflare regions cover only part of a country, so locating their clients needs a city-level GeoIP database; set geo.database to one in each node's configuration", c.name)
+				c.note(lb.at, "%s: some Cloudflare regions cover only part of a country, so Meridian needs a city-level GeoIP database to tell which clients are in them; set geo.database to such a database in each node's configuration", c.name)
 			} else {
 				m.Countries = append(m.Countries, place)
 			}

@@ -54,7 +54,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		pool.MinAvailable.Count = max(p.MinimumOrigins, 0)
 	}
 	if pool.MinAvailable.Count > 1 {
-		c.note(p.at, `pool %s: when every pool has fewer healthy origins than its "minimum_origins", Meridian still answers with those healthy origins, and uses the fallback pool only when none is left`, p.Name)
+		c.note(p.at, `pool %s: Meridian uses the fallback pool later than Cloudflare does. If all pools drop below their "minimum_origins", it keeps answering with the remaining healthy origins, and falls back only when none is left`, p.Name)
 	}
 	simplifyEndpoints(&pool)
 	c.used = append(c.used, p)

@@ -295,7 +295,7 @@ func addRecords(zone *dnszone.Zone, owner dnszone.Name, typ string, ttl uint32, 
 		return err
 	}
 	if o := zone.Owner(owner); o != nil && o.Find(t) != nil {
-		return errors.New("an earlier entry has the same name and type")
+		return errors.New("this record set is skipped, because an earlier entry has the same name and type; merge the two entries into one")
 	}
 	set := dnszone.RRset{Type: t, TTL: ttl}
 	for _, text := range data {

@@ -31,7 +31,7 @@ func (b *builder) flattenIfNeeded(s pendingService) {
 			for i := range endpoints {
 				if e := &endpoints[i]; where != "" && e.IsCNAME() {
 					e.Resolve = flatten
-					b.note(s.at, "%s: a CNAME is not allowed %s, so the IPv4 and IPv6 addresses of %s are served instead", n, where, e.Hostname)
+					b.note(s.at, "%s: a CNAME is not allowed %s, so Meridian will look up %s itself and answer with its IPv4 and IPv6 addresses instead", n, where, e.Hostname)
 				}
 			}
 		}

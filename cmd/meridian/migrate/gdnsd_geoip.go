@@ -39,7 +39,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 	if dc != "" {
 		r, ok := m.datacenters[dc]
 		if !ok {
-			g.noteSkipped(s[0].at, "%s resource %s has no datacenter %q that can be translated", plugin, name, dc)
+			g.noteSkipped(s[0].at, "%s resource %s has no datacenter %q that can be translated: the datacenter is either missing from the gdnsd configuration or was skipped during this import", plugin, name, dc)
 		}
 		return r, ok
 	}
@@ -78,7 +78,7 @@ type metaResource struct {
 func (m *metaResource) mergeAnswerCounts() (r gdnsdResource) {
 	for _, d := range m.datacenters {
 		if r.answers > 0 && d.answers > 0 && r.answers != d.answers {
-			m.g.note(m.scope[0].at, "%s resource %s: in gdnsd, its datacenters return different numbers of addresses per answer; Meridian has one limit for the whole service, so every datacenter returns up to %d", m.plugin, m.name, max(r.answers, d.answers))
+			m.g.note(m.scope[0].at, "%s resource %s: gdnsd returns a different number of addresses per answer depending on the datacenter, but Meridian has one limit for the whole service, so answers for any datacenter may hold up to %d addresses", m.plugin, m.name, max(r.answers, d.answers))
 		}
 		r.answers = max(r.answers, d.answers)
 	}
@@ -160,7 +160,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	found := map[string]int{} // branch index by datacenter list
 	add := func(v *vscfValue, put func(*policy.Match)) {
 		if v.kind == '[' && len(v.list) == 0 {
-			g.noteSkipped(v.at, "this map entry has an empty datacenter list (answer NODATA), which can only be imported as the default of the whole map; the clients that it matches are steered as if it were absent")
+			g.noteSkipped(v.at, "this geoip map entry is skipped, so its clients are steered by the rest of the map: it has an empty datacenter list (a NODATA answer), which Meridian supports only as the map's top-level default")
 			return
 		}
 		key := strings.Join(v.strs(), "\x00")
@@ -181,7 +181,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	empty := fallback.kind == '[' && len(fallback.list) == 0
 	switch {
 	case len(geo.Geo) == 0 && empty:
-		g.noteSkipped(fallback.at, "geoip resource %s: its map returns no data for any client", m.name)
+		g.noteSkipped(fallback.at, "geoip resource %s is skipped, because its map returns no data for any client: the default is an empty datacenter list, and no other entry has a datacenter that could be imported", m.name)
 		return policy.Steering{}, false
 	case len(geo.Geo) == 0:
 		return tree, ok

@@ -45,7 +45,7 @@ func (g *gdnsdImporter) translateSimplefo(name string, s paramScope, region stri
 		for i, f := range list {
 			v := f[0].get(role)
 			if v == nil {
-				g.noteSkipped(f[0].at, "simplefo resource %s has no %s", name, role)
+				g.noteSkipped(f[0].at, `simplefo resource %s has no %s address; it needs both a "primary" and a "secondary" setting to be imported`, name, role)
 				return gdnsdResource{}, false
 			}
 			a, ok := g.parseAddress(v.at, v.str())
@@ -88,7 +88,7 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 		case pool.MinAvailable.Count == 0:
 			pool.MinAvailable.Count = least
 		case least != pool.MinAvailable.Count:
-			g.note(f[0].at, "multifo resource %s: Meridian has one minimum of available endpoints for both IPv4 and IPv6, so it uses %d, the smaller of gdnsd's minimums for IPv4 (%d) and IPv6 (%d)", name, min(least, pool.MinAvailable.Count), pool.MinAvailable.Count, least)
+			g.note(f[0].at, "multifo resource %s: gdnsd needs %[3]d healthy IPv4 addresses and %[4]d healthy IPv6 addresses to count the resource as up, but Meridian has one minimum for both families, so it uses the smaller, %[2]d", name, min(least, pool.MinAvailable.Count), pool.MinAvailable.Count, least)
 			pool.MinAvailable.Count = min(least, pool.MinAvailable.Count)
 		}
 	}
@@ -174,7 +174,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		res.answers = len(order)
 		g.note(s[0].at, `weighted resource %s has groups and sets "multi": Meridian picks %d endpoints per answer by weight, possibly from the same group, whereas gdnsd picks at most one from each group`, name, res.answers)
 	default:
-		g.note(s[0].at, "weighted resource %s with groups: Meridian returns one endpoint from the chosen group; gdnsd returns several", name)
+		g.note(s[0].at, "weighted resource %s has groups of addresses: Meridian answers with one endpoint from the group that it picks, whereas gdnsd answers with several", name)
 	}
 	return res, true
 }

@@ -53,7 +53,7 @@ func TestRoute53UntranslatedRecords(t *testing.T) {
 	for _, want := range []string{
 		"f:4: note: e: a CNAME is not allowed at the apex of a zone",
 		"f:6: not translated: w.e: health check x: pass the output of aws route53 list-health-checks with --health-checks",
-		"f:6: not translated: the AAAA records of w.e are steered differently from the previous ones, but a name can have only one steering tree: ",
+		"f:6: not translated: the AAAA records of w.e are steered differently from that name's records of another type, but Meridian uses one set of steering rules for all of a name's record types: ",
 		"leads back to itself",
 		`f:10: not translated: unknown AWS region "xx-moon-1"`,
 		"f:11: not translated: n.e: NAPTR records cannot be steered",

@@ -83,7 +83,7 @@ func decodeElements[T any, P element[T]](values []jsonValue) ([]T, error) {
 		if wrong := new(json.UnmarshalTypeError); !v.isObject() {
 			err = errors.New("expected an object")
 		} else if errors.As(err, &wrong) {
-			err = fmt.Errorf("%s cannot be a JSON %s", wrong.Field, wrong.Value)
+			err = fmt.Errorf("%s cannot be a JSON %s: the value of this field has the wrong type", wrong.Field, wrong.Value)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: in the entry that starts here: %w", v.at.file, v.at.line, err)

@@ -25,7 +25,7 @@ func (b *builder) mergeTrees(first, second *policy.Steering) error {
 			continue
 		}
 		if _, twice := merged[own]; twice {
-			return fmt.Errorf("pool %s of one record type corresponds to two different pools of the other record type, so the pools cannot be merged", own)
+			return fmt.Errorf("one of the name's record types (such as A) uses pool %s throughout where another (such as AAAA) uses two different pools, so the pools cannot be merged into one for both types", own)
 		}
 		p, err := mergePools(*b.findPool(own), b.findPool(other))
 		if err != nil {
@@ -56,16 +56,16 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 	}
 	switch {
 	case kind != kind2:
-		return fmt.Errorf("one record type is steered by %s where the other is steered by %s", kind, kind2)
+		return fmt.Errorf(`one of the name's record types (such as A) chooses its answer by the method "%s", but another (such as AAAA) by the method "%s"`, kind, kind2)
 	case len(own) != len(others):
 		return fmt.Errorf("the %s steering has %d branches (choices) for one record type and %d for the other", kind, len(own), len(others))
 	case !reflect.DeepEqual(first.LastResort, second.LastResort) && (lastResortTree(first.LastResort) == nil || lastResortTree(second.LastResort) == nil):
 		return fmt.Errorf("the two record types have different last resorts (what to answer when all endpoints are down)")
 	case first.Fence != second.Fence || (first.Default == nil) != (second.Default == nil):
-		return fmt.Errorf("one record type has a default answer for clients that match no location and the other has none, or only one keeps clients on their matched location when it is down")
+		return fmt.Errorf("the name's two record types (such as A and AAAA) fall back differently: only one has a default answer for clients that match no location, or only one fails over to another location when a client's own is down")
 	case kind == "pool":
 		if p, ok := pairs[second.Pool]; ok && p != first.Pool {
-			return fmt.Errorf("pool %s of one record type corresponds to two different pools of the other record type, %s and %s, so the pools cannot be merged", second.Pool, p, first.Pool)
+			return fmt.Errorf("one of the name's record types (such as AAAA) uses pool %s throughout where another (such as A) uses two different pools, %s and %s, so the pools cannot be merged into one for both types", second.Pool, p, first.Pool)
 		}
 		pairs[second.Pool] = first.Pool
 		return nil
@@ -74,7 +74,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 		x, y := own[i], others[i]
 		x.Steering, y.Steering = policy.Steering{}, policy.Steering{}
 		if !reflect.DeepEqual(x, y) {
-			return fmt.Errorf("branch (choice) %d of the %s steering has a different weight, distance bias, location or client match for each of the two record types", i+1, kind)
+			return fmt.Errorf(`the name's two record types (such as A and AAAA) disagree on choice number %d of their "%s" steering: its weight, location or distance bias differs, or the clients that it applies to`, i+1, kind)
 		}
 		if err := pairPools(&own[i].Steering, &others[i].Steering, pairs); err != nil {
 			return err

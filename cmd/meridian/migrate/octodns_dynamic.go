@@ -31,7 +31,7 @@ func (o *octodnsImporter) addDynamicRecord(r *octoRecord, steered map[dnszone.Na
 	}
 	if s := steered[r.owner]; s != nil {
 		if err := o.mergeTrees(&s.Steer, &steer); err != nil {
-			o.noteSkipped(r.at, "the %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", r.Type, r.owner, err)
+			o.noteSkipped(r.at, "the %s record of %s is steered differently from that name's earlier record of another type, but Meridian uses one set of steering rules for all of a name's record types: %v", r.Type, r.owner, err)
 		}
 		o.mergeTTL(r.at, s, r.ttl())
 		return
@@ -56,7 +56,7 @@ func (o *octodnsImporter) setLastResort(r *octoRecord, steer *policy.Steering) b
 		all.Hostname, addrs = e.Hostname, append(addrs, e.Addrs()...)
 	}
 	if err != nil {
-		o.noteSkipped(r.at, "%s: cannot use the record's top-level values, which are served when all its pools are down, as the last resort: %v", r.owner, err)
+		o.noteSkipped(r.at, "%s: the record is not imported, because its top-level values cannot be used as the answer for when all its pools are down, which Meridian calls the last resort: %v", r.owner, err)
 		return false
 	}
 	setAddresses(&all, addrs...)
@@ -191,7 +191,7 @@ func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string,
 		return "", false
 	case always < len(pool.Endpoints):
 		if always > 0 {
-			o.noteSkipped(at, `%s: pool %s: only some values have "status: up" (always up), which can only be imported if the whole pool has it, so all the pool's endpoints are health-checked`, r.owner, name)
+			o.noteSkipped(at, `%s: in pool %s, only some values have "status: up" (always up, never checked); Meridian checks either all of a pool's endpoints or none, so it will check them all`, r.owner, name)
 		}
 		pool.Monitor = o.monitorFor(r)
 	}

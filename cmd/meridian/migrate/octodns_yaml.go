@@ -16,7 +16,7 @@ import (
 // maxExpandedNodes limits the YAML nodes that aliases and includes may add to a file.
 const maxExpandedNodes = 1_000_000
 
-var errExpansion = fmt.Errorf("aliases and !include expand to more than %d values", maxExpandedNodes)
+var errExpansion = fmt.Errorf("the file is too large to import: its YAML aliases and !include tags expand to more than %d YAML values", maxExpandedNodes)
 
 // yamlExpander resolves aliases, merge keys and !include, as octoDNS does while loading a file.
 type yamlExpander struct {

@@ -118,10 +118,10 @@ func (p *pdnsImporter) addAlias(r steeredRecord, serviceIndex map[dnszone.Name]i
 func (p *pdnsImporter) mergeRecord(first *policy.Service, s luaService, typ string) {
 	err := p.mergeTrees(&first.Steer, &s.steer)
 	if err == nil && (s.sticky != (first.Sticky != nil) || max(s.answers, 1) != max(first.Answers, 1)) {
-		err = fmt.Errorf("they select endpoints differently (in the number of addresses per answer, or in whether a client always gets the same one)")
+		err = fmt.Errorf("the name's LUA records differ in how many addresses they return per answer, or in whether a client always gets the same address")
 	}
 	if err != nil {
-		p.noteSkipped(p.record.at, "the LUA %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", typ, p.record.owner, err)
+		p.noteSkipped(p.record.at, "the LUA %s record of %s is steered differently from that name's earlier LUA record of another type, but Meridian uses one set of steering rules for all of a name's record types: %v", typ, p.record.owner, err)
 	}
 }
 
@@ -308,7 +308,7 @@ func (p *pdnsImporter) noteUnusedArguments(call *luaExpr) {
 		n++
 	}
 	if len(call.items) > n {
-		p.noteSkipped(p.record.at, "%s: %s has %d arguments; those after argument %d are skipped", p.record.owner, call.text, len(call.items), n)
+		p.noteSkipped(p.record.at, "%s: the Lua function %s is called with %d arguments, but only the first %d can be imported; the rest are skipped", p.record.owner, call.text, len(call.items), n)
 	}
 }
 

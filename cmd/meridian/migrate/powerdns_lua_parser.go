@@ -201,7 +201,7 @@ func (r *luaParser) parseExpr() (e luaExpr, err error) {
 	}
 	defer func() { r.depth-- }()
 	if len(r.tokens) == 0 {
-		return e, fmt.Errorf("expected a value but the code ends")
+		return e, fmt.Errorf("expected a value but the code ends: the Lua code of this record is empty or incomplete")
 	}
 	t := r.tokens[0]
 	r.tokens = r.tokens[1:]

@@ -293,7 +293,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		}
 	}
 	if target := b.steeredTarget(trial.Pools); target != "" {
-		b.noteSkipped(s.at, "service %s would flatten %s (look it up and answer with its addresses), but that name is a steered service itself; give both names the same steering tree, or share one through a template", name, target)
+		b.noteSkipped(s.at, `service %s would flatten %s (answer with that name's addresses), but Meridian cannot flatten a name that it steers itself; give both names the same "steer" rules, or share the rules through a template`, name, target)
 		return false
 	}
 	var e *apierr.Error

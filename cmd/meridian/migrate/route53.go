@@ -244,7 +244,7 @@ func (r *route53Importer) treeForName(n dnszone.Name) *route53Tree {
 			whole = ptr(*t)
 		default:
 			if err := r.mergeTrees(&whole.steer, &t.steer); err != nil {
-				r.noteSkipped(group[0].at, "the %s records of %s are steered differently from the previous ones, but a name can have only one steering tree: %v", typ, n, err)
+				r.noteSkipped(group[0].at, "the %s records of %s are steered differently from that name's records of another type, but Meridian uses one set of steering rules for all of a name's record types: %v", typ, n, err)
 				continue
 			}
 			if t.ttl != 0 && whole.ttl != 0 && t.ttl != whole.ttl {

@@ -41,7 +41,7 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 	}
 	for _, other := range r.sets[target] {
 		if other.needsService() && len(r.setsOf(setKey{s.owner, other.Type})) == 0 {
-			r.note(s.at, "%s has no alias for the %s records of %s, so it gets its own copies of that name's pools; to take an endpoint out of the answers, drain both the original and the copy", s.owner, other.Type, target)
+			r.note(s.at, "%[1]s is an alias for only some record types of %[3]s (not %[2]s), so it gets its own copies of that name's endpoint pools; to take an endpoint out of the answers, drain it in both the original pool and the copy", s.owner, other.Type, target)
 		}
 	}
 	if s.AliasTarget.EvaluateTargetHealth {
@@ -61,7 +61,6 @@ func (r *route53Importer) noteTargetHealth(aliases []*recordSet) {
 			r.noteSkipped(s.at, "%s: EvaluateTargetHealth cannot be translated, because only AWS knows the health of %s; only health check %s applies", s.owner, s.AliasTarget.DNSName, s.HealthCheckId)
 			continue
 		}
-		r.noteSkipped(s.at, "%s: EvaluateTargetHealth: only AWS knows the health of %s, so it is unmonitored and never fails over. "+
-			"Give its pool a monitor, such as {name: web, https: {host: %s, path: /healthz}}", s.owner, s.AliasTarget.DNSName, s.owner)
+		r.noteSkipped(s.at, "%s: EvaluateTargetHealth: only AWS knows the health of %s, so it is unmonitored in Meridian and never fails over. To health-check this alias target, give its pool a monitor, such as {name: web, https: {host: %s, path: /healthz}}", s.owner, s.AliasTarget.DNSName, s.owner)
 	}
 }

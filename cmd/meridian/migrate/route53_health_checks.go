@@ -42,7 +42,7 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 	switch {
 	case err == nil && !slices.Contains(e.Addrs(), probed):
 		e.Probe = &monitor.ProbeTarget{Address: probed}
-		r.note(s.at, "%s: health check %s targets %s, so Meridian also probes that address for %s", s.owner, h.Id, probed, e.Name)
+		r.note(s.at, "%s: health check %s targets %s, which is not an address of endpoint %s; as in Route 53, Meridian probes that address to decide whether the endpoint is up", s.owner, h.Id, probed, e.Name)
 	case err == nil && len(e.Addrs()) > 1:
 		e.Probe = &monitor.ProbeTarget{Address: probed}
 	case err != nil && c.FullyQualifiedDomainName != "" && len(e.Records) == 0:
@@ -59,7 +59,7 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 		Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(4 * time.Second), Fall: n, Rise: n, Invert: c.Inverted,
 	}
 	if c.Disabled && c.Inverted {
-		r.noteSkipped(h.at, "health check %s is disabled and inverted, so Route 53 holds its endpoints down; drain them after you apply the document", h.Id)
+		r.noteSkipped(h.at, "health check %s is disabled and inverted, so Route 53 always treats its endpoints as down, but Meridian will serve them; to keep them out of answers, run meridian drain on them after you apply the imported configuration", h.Id)
 		return m, false
 	}
 	if c.Disabled {

@@ -163,7 +163,7 @@ func (r *route53Importer) geoTree(branches []policy.Branch, fallback *policy.Ste
 	s := policy.Steering{Geo: branches, Default: fallback}
 	if fallback == nil {
 		s.Fence = true
-		r.note(at, `there is no default record, so clients that match no location get NODATA, as in Route 53, and clients stay on their location even when all its records are down. To fail over, add a "default" and remove the "fence" setting`)
+		r.note(at, `there is no default record, so, as in Route 53, clients that match no location get NODATA, and a location whose records are all down does not fail over to another. To change that, add a "default" and remove "fence" from the imported service`)
 	}
 	return s
 }

@@ -113,7 +113,7 @@ func (n *Node) Ready() error {
 	case n.members.IsRemoved():
 		return errors.New(n.members.Problem())
 	case n.publisher.IsCorrupt():
-		return errors.New("this node's copy of the cluster's data differed from the majority's; it will answer again after it rejoins and catches up")
+		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
 	case err != nil:
 		return fmt.Errorf("the cluster's newest data cannot be compiled into DNS answers: %w", err)
 	case at.Index > 0:

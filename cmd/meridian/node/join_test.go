@@ -94,7 +94,7 @@ func TestSecondClusterIsRefused(t *testing.T) {
 	first.Cluster.Bootstrap, first.Cluster.Join = false, []string{second.Cluster.Listen}
 	n1, _ = startNode(t, first)
 	nodetest.Eventually(t, "it says why it does not join", func() bool {
-		return strings.Contains(n1.Cluster(t.Context()).Problem, "journal belongs to cluster "+was.Cluster.ID)
+		return strings.Contains(n1.Cluster(t.Context()).Problem, "the data on this node's disk belongs to cluster "+was.Cluster.ID)
 	})
 	nodetest.Eventually(t, "it answers by what it has, which nobody calls out of date", func() bool { return n1.Ready() == nil })
 	if s := n1.State(); s.Cluster.ID != was.Cluster.ID || s.Index < at {

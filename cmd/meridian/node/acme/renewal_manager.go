@@ -103,7 +103,7 @@ func (m *Manager) Problem() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.problem == nil && stored.Failures > 0 {
-		return errors.New("the last order failed; the node that placed it has logged the cause, so search the nodes' logs for the certificate error")
+		return errors.New("the last order failed to obtain a TLS certificate from the ACME certificate authority; the cause is in the log of the node that placed the order, so search each node's log for the certificate error")
 	}
 	return m.problem
 }

@@ -79,7 +79,7 @@ type pageHeader struct {
 	Names []string `json:"names"`
 }
 
-var errDamaged = errors.New("both copies of the header of this health history file, which lists the checks that it records, are damaged")
+var errDamaged = errors.New("this health history file is damaged: its header, which lists the recorded health checks, is unreadable, and so is the spare copy of the header")
 
 // openPage opens or creates a page. It returns errDamaged if the file exists but has no valid header.
 func openPage(path string) (*page, error) {
@@ -141,7 +141,7 @@ func (p *page) assignColumns(checks map[int]string) error {
 	}
 	body, err := json.Marshal(pageHeader{names[:]})
 	if err == nil && len(body) > headerSize-headerPrefixSize {
-		err = fmt.Errorf("the names of the health checks to record take %d bytes, which is more than the header of a health history file can hold", len(body))
+		err = fmt.Errorf("cannot record the history of more health checks in this file: their names take %d bytes, which is more than the file's header can hold", len(body))
 	}
 	for col := range checks {
 		if err == nil {

@@ -151,7 +151,7 @@ func (r *refresh) wantsSerial(serial uint32) (bool, error) {
 	case serial == r.Last.Serial:
 		return r.catalog && (len(r.Skipped) > 0 || r.Pending), nil // a skipped member's name may be free now
 	}
-	return false, fmt.Errorf("the primary's serial %d is older than %d, the serial of the copy here; raise it on the primary, or accept it with meridian zone secondary refresh %s --full",
+	return false, fmt.Errorf("the primary's serial %d is older than %d, which is the serial of this cluster's copy of the zone; raise the serial on the primary, or accept the older zone with meridian zone secondary refresh %s --full",
 		serial, r.Last.Serial, r.Zone)
 }
 

@@ -132,7 +132,9 @@ func TestFaultDeadAgents(t *testing.T) {
 		harness.Eventually(t, 100*time.Second, "the region leaves the answers", func() error { return f.checkLocalAnswer(i, 0, endpointOf(1)) })
 	}
 	t.Logf("the region left the answers %v after the agents died", time.Since(began).Round(time.Second))
-	harness.Eventually(t, 30*time.Second, "the agents are absent", func() error { return f.checkClusterCheck(1, 1, "are absent: other vantages have taken over") })
+	harness.Eventually(t, 30*time.Second, "the agents are absent", func() error {
+		return f.checkClusterCheck(1, 1, "are absent (no probe results for over a minute): other nodes and agents have taken over")
+	})
 	for _, i := range agents {
 		f.Start(i)
 	}

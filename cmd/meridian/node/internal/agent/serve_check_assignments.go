@@ -50,7 +50,7 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	s := as.State()
 	self, ok := s.Members.Get(from)
 	if !ok {
-		return nil, apierr.Errorf(apierr.Unavailable, "this node knows no member %s (yet); if that agent has just joined, it will retry by itself", from)
+		return nil, apierr.Errorf(apierr.Unavailable, "this node cannot assign probes to agent %s, because it does not know that agent as a cluster member; an agent that has just joined will retry by itself", from)
 	}
 	roles := s.Feature >= feature.Roles
 	digest := fmt.Sprintf("%x-%x-%x-%x", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())

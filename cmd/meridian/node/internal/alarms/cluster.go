@@ -93,9 +93,9 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	}
 	switch {
 	case c.Leader == "":
-		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; %d of %d voters can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
+		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case tolerance.Vantages < 0:
-		a.AddCritical("too few vantages vote on health, so failover cannot happen (a vantage is a node or agent that probes endpoints): %s", tolerance.DescribeVerdicts())
+		a.AddCritical("too few vantages vote on health (a vantage is a node or agent that probes endpoints), so endpoints cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
 	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
 		a.AddWarning("%s", tolerance.DescribeVerdicts())
 	}
@@ -106,7 +106,7 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 		a.AddWarning("%s silent (sending no probe results): after a minute without a report, other nodes and agents take over the probing", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.AddWarning("%s absent: other vantages have taken over the probing (a vantage is a node or agent that probes), and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
+		a.AddWarning("%s absent (no probe results for over a minute): other nodes and agents have taken over the probing, and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
 	}
 }
 
@@ -171,7 +171,7 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 		}
 		a.AddWarning("%s", text)
 	case len(levels) > 1:
-		a.AddWarning("nodes have different feature levels (%s)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
+		a.AddWarning("nodes support different sets of Meridian features (feature levels %s, where higher is newer)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 		t.Errorf("a certificate that has run out: %q", got)
 	}
 	ending.Version, ending.Certificate.Soon = "v1", false
-	if got := of(nil, member("ns1", "v1"), ending).Warnings; !slices.Equal(got, []string{"nodes have different feature levels (6 7); new features become available once every node is upgraded"}) {
+	if got := of(nil, member("ns1", "v1"), ending).Warnings; !slices.Equal(got, []string{"nodes support different sets of Meridian features (feature levels 6 7, where higher is newer); new features become available once every node is upgraded"}) {
 		t.Errorf("%q", got)
 	}
 }
@@ -73,12 +73,12 @@ func TestMissingMemberAlarms(t *testing.T) {
 		{"vvg", "v1", policy.FailureTolerance{}, nil, []string{"node g3 cannot be reached from v1", "if one more vantage is lost, verdicts are frozen", "if one more voter is lost, changes are blocked"}},
 		{"vvvvg", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil, []string{"node g5 cannot be reached from v1"}},
 		{"vgg", "", policy.FailureTolerance{Voters: -1, Vantages: -1},
-			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and verdicts are frozen; 1 of 3 voters can be reached from v1, and 2 are needed"},
+			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; 1 of 3 voting nodes can be reached from v1, and 2 are needed"},
 			[]string{"node g2 cannot be reached from v1", "node g3 cannot be reached from v1"}},
-		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health, so failover cannot happen (a vantage is a node or agent that probes endpoints): verdicts are frozen until 1 more vantage can be reached"},
+		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health (a vantage is a node or agent that probes endpoints), so endpoints cannot be marked up or down and failover cannot happen: verdicts are frozen until 1 more vantage can be reached"},
 			[]string{"agents s4, s5, s6 are silent (sending no probe results): after a minute without a report, other nodes and agents take over the probing"}},
 		{"vvvx", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil,
-			[]string{"agent x4 is absent: other vantages have taken over the probing (a vantage is a node or agent that probes), and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
+			[]string{"agent x4 is absent (no probe results for over a minute): other nodes and agents have taken over the probing, and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
 	} {
 		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
 		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {

@@ -42,7 +42,7 @@ func AddCertificateExpiry(a *policy.Alarms, section string, leaf *x509.Certifica
 // AddMissingReferences warns if a node at the cluster address addr has too few reference targets outside the regions.
 func AddMissingReferences(a *policy.Alarms, s *policy.State, addr string, targets []string) {
 	if !isLoopback(addr) && countExternalTargets(targets, s) < minReferenceTargets {
-		a.AddWarning("probing.reference needs %d targets outside your regions, which a node contacts to test its own network. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", minReferenceTargets)
+		a.AddWarning("probing.reference needs %d targets outside your regions, which a node contacts to test its own network. Without them, a node that is cut off may wrongly decide that the other regions are down, and send their clients elsewhere", minReferenceTargets)
 	}
 }
 
@@ -58,7 +58,7 @@ func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	switch {
 	case abstains && onlyNode:
-		a.AddCritical("cannot reach any reference target (an address that tests this node's own network), so it cannot trust failed probes and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
+		a.AddCritical("this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
 		a.AddWarning("cannot reach any reference target (the addresses in probing.reference, or by default the other nodes), so it does not vote on health: check its network")
 	}

@@ -129,7 +129,7 @@ func (c *apexClient) resolve(ctx context.Context, name string, typ uint16) (*dns
 	case err != nil:
 		return nil, errors.New("no resolver responds")
 	case m.Rcode != dns.RcodeSuccess && m.Rcode != dns.RcodeNameError:
-		return nil, fmt.Errorf("the resolver returns %s for %s", dns.RcodeToString[m.Rcode], name)
+		return nil, fmt.Errorf("the resolver returns the DNS error %s when asked for %s", dns.RcodeToString[m.Rcode], name)
 	}
 	return m, nil
 }

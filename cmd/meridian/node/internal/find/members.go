@@ -41,7 +41,7 @@ func Member(s *policy.State, label, own string) (policy.Member, error) {
 	if label == "" {
 		return policy.Member{}, apierr.Errorf(apierr.Unavailable, "this node has not joined its cluster yet")
 	}
-	return policy.Member{}, apierr.Errorf(apierr.Invalid, "there is no vantage %q; there are %s (a vantage is a node or agent that probes endpoints)", label, strings.Join(labels, ", "))
+	return policy.Member{}, apierr.Errorf(apierr.Invalid, "there is no vantage %q (a node or agent to probe from); choose one of %s", label, strings.Join(labels, ", "))
 }
 
 // IsRemoved reports whether a member was removed, so that its connections are refused.

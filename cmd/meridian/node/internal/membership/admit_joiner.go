@@ -58,7 +58,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 		return peer.JoinReply{}, err
 	}
 	if r.Feature < s.Feature {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "%s supports feature level %d, but the cluster is at %d: run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "%s runs a version of Meridian that is too old to join: it supports feature level %d, but the cluster already uses the newer features of level %d; run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
 	}
 	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.ReportedRecently(was.ID)) {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
@@ -68,7 +68,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 			continue
 		}
 		if member.Agent != r.Agent {
-			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "a member with another role has the label %q; choose another label, or remove that member (meridian cluster remove %s)", member.Node, member.Node)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `the name %q is taken by a cluster member with another role (node or agent); set a different name in the "node" setting, or remove that member (meridian cluster remove %s)`, member.Node, member.Node)
 		}
 		if member.Agent && m.mayBeRunning(id) {
 			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "an agent %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)

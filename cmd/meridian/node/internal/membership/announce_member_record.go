@@ -75,7 +75,7 @@ func (m *Manager) announce(ctx context.Context) error {
 func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var member policy.Member
 	if len(body) > maxAnnouncement {
-		return nil, apierr.Errorf(apierr.Invalid, "the member record has %d bytes; the limit is %d", len(body), maxAnnouncement)
+		return nil, apierr.Errorf(apierr.Invalid, "a node or agent sent %d bytes of details about itself (such as its name and addresses), but the limit is %d bytes", len(body), maxAnnouncement)
 	}
 	if err := json.Unmarshal(body, &member); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the member record: %v", err)
@@ -95,7 +95,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, nil
 	}
 	if !m.announceThrottle.allow(from, time.Now()) {
-		return nil, apierr.Errorf(apierr.TooMany, "a member may announce itself only once every %v, and this one did so too soon; it will retry by itself", MaintenanceInterval)
+		return nil, apierr.Errorf(apierr.TooMany, "a node or agent may update its own details (such as its addresses) only once every %v, and this update came too soon; it will retry by itself", MaintenanceInterval)
 	}
 	return nil, m.commitRecord(ctx, member)
 }

@@ -101,7 +101,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 		return err
 	}
 	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
-		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but this node's journal belongs to cluster %s; empty its data directory to change clusters", addr, reply.ClusterID, was)
+		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but the data on this node's disk belongs to cluster %s; to join the other cluster, empty this node's data directory", addr, reply.ClusterID, was)
 	}
 	if err := m.Dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 		case m.Token != "":
 			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case apierr.KindOf(err) == apierr.NotFound:
-			return reply, apierr.Errorf(apierr.NotFound, "the node that was contacted is starting, or runs an older version that needs a token to rejoin: upgrade it, or start this node with MERIDIAN_TOKEN")
+			return reply, apierr.Errorf(apierr.NotFound, "cannot rejoin the cluster without a token: the node that was contacted is still starting, or runs an older version that needs one; wait for it or upgrade it, or start this node with MERIDIAN_TOKEN")
 		default:
 			m.CheckRemoved(err, addr)
 			return reply, err

@@ -20,7 +20,7 @@ func (m *Manager) serveClusterKey() {
 		if key := m.Dir.Key(); m.isClusterKey(key) {
 			return key, nil
 		}
-		return nil, apierr.Errorf(apierr.Unavailable, "this node does not have the cluster's key either")
+		return nil, apierr.Errorf(apierr.Unavailable, "another node asked for the cluster's key (which encrypts stored secrets), but this node has no valid copy either")
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // errRejoin ends a run of the Raft store, after which the node joins under a new ID.
-var errRejoin = errors.New("this node has given up its id, and will rejoin the cluster under a new one")
+var errRejoin = errors.New("this node is leaving the cluster in order to join it again as a new member, with a new id")
 
 // Rejoin makes the running node give up its ID and join under a new one, authenticated by its certificate. It keeps
 // serving its current state until it has caught up. It gives up its vote first, so the other nodes must have a majority
@@ -70,7 +70,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 		ok = true
 	}
 	if !ok || was.Agent || from == r.NodeID {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node knows no member %s that could rejoin as %s; see meridian cluster status, or start the node with an empty data directory and MERIDIAN_TOKEN", from, r.NodeID)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node with id %s cannot rejoin under the new id %s: the old id is not a node of this cluster, or equals the new one; see meridian cluster status, or start that node with an empty data directory and MERIDIAN_TOKEN", from, r.NodeID)
 	}
 	r.Agent, r.Key = false, nil
 	return m.admit(ctx, r, from)

@@ -31,7 +31,7 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 	case !member.Agent && m.ReportedRecently(member.ID): // an agent neither votes nor serves DNS, so it may be running
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
 	case !member.Agent && m.mayBeRunning(member.ID):
-		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s has not been up long enough to know whether %s is running: try again in a few seconds", m.Config.Node, label)
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "cannot remove %[2]s yet: %[1]s, which received this request, has not been up long enough to know whether %[2]s is running; try again in a few seconds", m.Config.Node, label)
 	}
 	out, err := m.ForceRemove(ctx, member, c)
 	if err == nil {

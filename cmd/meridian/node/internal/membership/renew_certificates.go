@@ -41,7 +41,7 @@ func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
 		return err
 	}
 	if !checked && left > 0 && !ahead { // peers may refuse an invalid certificate, so that cannot wait for a check
-		return fmt.Errorf("this node must check its clock before it renews, and no other node responds; the certificate is valid until %s", id.Expires().UTC().Format(time.DateOnly))
+		return fmt.Errorf("this node cannot renew its cluster certificate yet: it must first compare its clock with another node's, and no other node responds; the certificate is valid until %s", id.Expires().UTC().Format(time.DateOnly))
 	}
 	authority, err := m.authority(s, func() time.Time { return now })
 	if err != nil {

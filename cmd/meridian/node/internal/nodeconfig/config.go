@@ -256,7 +256,7 @@ func (c *Config) Validate() error {
 // validateExposure rejects an unencrypted API on an address other than loopback, unless api.insecure allows it.
 func (c *Config) validateExposure(p *apierr.Problems, why string) {
 	if ip, ok := ValidateAddress(p, "/api/listen", c.API.Listen); ok && !ip.IsLoopback() && !c.HTTPS() && !c.API.Insecure {
-		p.Add("/api/listen", "%s is not loopback, and %s", c.API.Listen, why)
+		p.Add("/api/listen", "%s is not loopback, so other hosts can connect to it over plain HTTP, and %s", c.API.Listen, why)
 	}
 }
 

@@ -140,7 +140,7 @@ func (p *Publisher) SetControls(ctx context.Context, list []policy.Control) erro
 		}
 		select {
 		case <-ctx.Done():
-			return apierr.Errorf(apierr.Unavailable, "the change is committed, but this node has not confirmed that it serves it: %v", ctx.Err())
+			return apierr.Errorf(apierr.Unavailable, "the change is committed, but this node has not confirmed that its DNS answers reflect the change yet: %v", ctx.Err())
 		case <-advanced:
 		}
 	}

@@ -208,7 +208,7 @@ func (r *Recovery) checkNeeded() error {
 			return apierr.Errorf(apierr.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
 		}
 		if m.Last > r.remains.Last {
-			return apierr.Errorf(apierr.Conflict, "%s at %s has newer changes than this node: recover the cluster there, then start this node to join it", m.Node, m.Cluster)
+			return apierr.Errorf(apierr.Conflict, "node %s at %s has newer changes than this node, so recovering here would lose them: recover the cluster there, then start this node to join it", m.Node, m.Cluster)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func (p *OldProcess) AwaitRelease() error {
 		err = AwaitStep(p.conn)
 	}
 	if err != nil {
-		return fmt.Errorf("the process being replaced has exited: %w", err)
+		return fmt.Errorf("the restart's handover failed, because the old Meridian process, which this one is replacing, has exited: %w", err)
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (p *OldProcess) Dismiss() {
 }
 
 // ErrReplaced stops everything in a node but DNS, because a new process is taking over.
-var ErrReplaced = errors.New("handing over to a new process")
+var ErrReplaced = errors.New("this process is stopping, because a restart is handing over to a new process")
 
 // AwaitNewProcess starts a new process whenever a restart is requested, and returns the connection to the first that
 // asks to take over. It returns nil if ctx is done first.

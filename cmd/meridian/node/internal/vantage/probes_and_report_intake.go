@@ -89,7 +89,7 @@ func (v *Vantage) recordReport(from string, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	if r.Vantage != from {
-		return nil, apierr.Errorf(apierr.Invalid, "a report of vantage %s came from node %s, but a node may send only its own probe results", r.Vantage, from)
+		return nil, apierr.Errorf(apierr.Invalid, "node %[2]s sent a health report in the name of %[1]s, but a node may send only its own probe results", r.Vantage, from)
 	}
 	v.AddReport(r)
 	return nil, nil
