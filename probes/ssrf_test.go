@@ -165,7 +165,7 @@ func TestOneAllowedAddressIsEnough(t *testing.T) {
 	to = newTarget(t, closedAddr(t), defaultHTTPMonitor)
 	to.Guard = one
 	to.Check.Host, to.Resolver = "two.test", n.resolver()
-	wantError(t, probeOnce(t, to), "two.test has several addresses: those that this node is allowed to probe do not respond, and it is not allowed to probe the others")
+	wantError(t, probeOnce(t, to), "the addresses of two.test that this node may probe do not respond; it may not probe the others")
 
 	to.Check.Host = "missing.test"
 	wantError(t, probeOnce(t, to), "no address for missing.test")
