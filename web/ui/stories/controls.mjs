@@ -107,6 +107,7 @@ export default {
       })
       await s.confirm(page, page.getByRole('button', { name: 'Turn on' }), { reason: 'CHG-8' })
       await s.sees(page.getByRole('button', { name: 'Turn off' }))
+      await s.sees(page.getByRole('table', { name: 'Safety rules' }).getByRole('listitem'))
       await s.look(page, 'rules')
     })
     await s.step('the rule refuses a drain, until an admin overrides it', async () => {

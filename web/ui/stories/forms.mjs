@@ -31,7 +31,7 @@ export default {
       await f.open('Region options')
       await s.field(page, 'Availability zones').pressSequentially('a, b')
       await f.fill({ Capacity: '100' })
-      await s.field(page, 'Take clients back below').pressSequentially('0.05')
+      await s.field(page, 'Bring clients back when load is below').pressSequentially('0.05')
       await previewed('region')
       await f.save('Save changes')
       assert.deepEqual(await f.stored('/regions/iberia'), { name: 'iberia', place: { lat: 36.7, lon: -4.4 }, azs: ['a', 'b'], capacity: { limit: 100, low: 0.05 } })

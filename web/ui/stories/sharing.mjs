@@ -34,7 +34,7 @@ export default {
       await f.save('Save changes')
       assert.deepEqual(await f.stored(service), { name: 'shop.example.com', owner: 'terraform', steer: { template: 'europe-first' }, inside })
       await s.go(page, '/edit/service/shop.example.com', 'Edit service')
-      await page.getByLabel('Give all other sources no records').check()
+      await page.getByLabel('Give no addresses to other networks').check()
       await f.save('Save changes')
       assert.deepEqual((await f.stored(service)).inside, inside)
       await s.go(page, `${service}?client=10.0.0.1`)
@@ -76,9 +76,15 @@ export default {
       await s.sees(page.getByRole('row', { name: 'shared' }).getByText('terraform', { exact: true }))
       await s.sees(page.getByText('192.0.2.2 (managed by external-dns)'))
       await s.look(page, 'pools')
-      for (const [path, owner] of [['/services', 'terraform'], ['/services/shop.example.com', 'terraform'], ['/health/shared/b', 'external-dns']]) {
+      await s.put('PUT', '/notifications/oncall', { name: 'oncall', owner: 'terraform', webhook: { url: 'https://127.0.0.1:9/' }, route: { events: ['drill'] } })
+      for (const [path, owner] of [['/services', 'terraform'], ['/services/shop.example.com', 'terraform'], ['/health/shared/b', 'external-dns'], ['/access?tab=notifications', 'terraform']]) {
         await s.go(page, path)
         await s.sees(page.getByText(owner, { exact: true }))
+      }
+      await s.look(page, 'receivers')
+      for (const tab of await page.getByRole('tab').all()) {
+        const { x, width } = await tab.boundingBox()
+        assert.ok(x >= 0 && x + width <= s.variant.width, `the tab ${await tab.innerText()} is cut off`)
       }
     })
     await s.step('a form names the owners and keeps them, and can remove an endpoint that has one', async () => {

@@ -86,7 +86,7 @@ export default {
       await s.go(page, '/cluster', 'Cluster')
       await page.getByRole('table', { name: 'Members' }).getByRole('link', { name: 'ap-southeast', exact: true }).first().click()
       await page.waitForURL(/node=ap-southeast/)
-      await s.refused(page, page.getByRole('button', { name: 'Remove' }), /active in the last 10 s/)
+      await s.refused(page, page.getByRole('button', { name: 'Remove' }), /running within the last 10 seconds/)
       await page.getByRole('button', { name: 'Close' }).click()
       await page.waitForURL((u) => !u.search.includes('node='))
     })

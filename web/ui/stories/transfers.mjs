@@ -67,6 +67,17 @@ export default {
         await s.sees(page.getByRole('table', { name: 'Secondaries' }).getByText('current'), 120_000)
         await s.look(page, 'outgoing')
       })
+      await s.step('the zone page shows the serial that is served, which an edit has raised', async () => {
+        await s.put('PUT', '/zones/example.com/rrsets/note.example.com/TXT', { ttl: 60, records: ['"new"'] })
+        await s.go(page, '/zones/example.com', 'example.com')
+        await s.sees(page.getByText('Meridian raises this zone’s serial automatically'))
+        await s.until('the SOA row has the served serial', async () => {
+          const [{ serial }] = (await f.stored('/transfers?zone=example.com')).items
+          assert.match(await page.getByRole('row', { name: 'SOA' }).innerText(), new RegExp(`\\. ${serial} `))
+        })
+        await s.look(page, 'served serial')
+        await link('Outgoing transfers')
+      })
       await s.step('a secondary zone is copied from BIND, then promoted', async () => {
         await link('Secondary')
         await link('New secondary zone')

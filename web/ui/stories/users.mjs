@@ -48,6 +48,14 @@ export default {
       await s.sees(page.getByText('Not up (0)'))
       await s.put('DELETE', '/services/static.example.com')
     })
+    await s.step('a service with only an inside, whose pool has no region, counts no regions', async () => {
+      await pool('office')
+      await service('wiki.example.com', undefined, { inside: { sources: ['10.0.0.0/8'], steer: { pool: 'office' } } })
+      await s.go(page, '/services/wiki.example.com', 'wiki.example.com')
+      await s.sees(page.locator('.facts > div', { hasText: /^Endpoints1$/ }))
+      await s.put('DELETE', '/services/wiki.example.com')
+      await s.put('DELETE', '/pools/office?force=true')
+    })
     await s.step('services that are down or on their last resort come before the region that failed', async () => {
       await service('api.example.com', { pool: 'web-us-east' })
       await service('shop.example.com', { pool: 'web-us-east' }, { lastResort: { pool: 'sorry' } })
@@ -71,6 +79,18 @@ export default {
       assert.equal(await page.locator('[data-broken]').count(), 0)
       await s.go(page, '/services', 'Services')
       await state('Services', /shop/, 'down')
+    })
+    await s.step('a service whose inside is down is down, although its outside is up', async () => {
+      await service('git.example.com', { pool: 'web-eu-central' }, { inside: { sources: ['10.0.0.0/8'], steer: { pool: 'web-us-east' } } })
+      await state('Services', /git\./, 'inside down')
+      const steering = page.getByRole('table', { name: 'Services' }).getByText('inside: pool web-us-east')
+      assert.ok(await steering.evaluate((el) => el.scrollWidth <= el.clientWidth), 'the inside steering is cut off')
+      await s.look(page, 'inside down')
+      await s.go(page, '/', 'Overview')
+      await s.sees(users.getByText('git.example.com is down.'))
+      await users.getByRole('link', { name: 'git.example.com' }).click()
+      await s.sees(page.getByText('inside down'))
+      await s.put('DELETE', '/services/git.example.com')
     })
     await s.step('Health lists the failure first, even if its name belongs on a later page', async () => {
       const first = page.getByRole('table', { name: 'Endpoints by vantage' }).locator('[role=row][data-index="0"]')

@@ -44,7 +44,7 @@ export default {
       await page.reload()
       await s.sees(page.getByText('If region/eu-central is down'))
       await page.getByRole('button', { name: /^Remove assumption/ }).click()
-      await s.sees(page.getByText('Add an assumption to simulate'))
+      await s.sees(page.getByText('To simulate an outage or a drain'))
       const country = page.locator('svg path[data-country="AU"]').first()
       await country.click()
       await page.waitForURL(/(%2F|\/)AU/)

@@ -19,21 +19,21 @@ import IconZones from '@tabler/icons-react/dist/esm/icons/IconDatabase.mjs'
 /** The pages, in the order of the sidebar. `key` goes there after g. */
 export const pages = [
   { to: '/', label: 'Overview', key: 'o', icon: IconWorld, about: 'Traffic, problems and planned work' },
-  { to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and their steering' },
-  { to: '/templates', label: 'Templates', key: 't', icon: IconTemplates, about: 'Steering rules that services share' },
+  { to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and where their traffic goes' },
+  { to: '/templates', label: 'Templates', key: 't', icon: IconTemplates, about: 'Routing rules that several services share' },
   { to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of endpoints' },
   { to: '/monitors', label: 'Monitors', key: 'm', icon: IconMonitors, about: 'Health checks' },
   { to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
   { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which endpoints are up or down' },
   { to: '/controls', label: 'Controls', key: 'x', icon: IconControls, about: 'Drain, limit or force traffic by hand' },
-  { to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Limits on drains, freezes and switches' },
+  { to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Rules that block risky drains and changes' },
   { to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },
-  { to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Loads after losing a region or provider' },
+  { to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Predicted load if a region or provider fails' },
   { to: '/queries', label: 'Queries', key: 'q', icon: IconQueries, about: 'A live sample of DNS queries' },
   { to: '/drills', label: 'Drills', key: 'd', icon: IconDrill, about: 'Failover rehearsals and reports' },
   { to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Records, secondary zones, transfers and TSIG keys' },
   { to: '/changes', label: 'Changes', key: 'c', icon: IconChange, about: 'Drafts, history, rollback and audit log' },
-  { to: '/cluster', label: 'Cluster', key: 'n', icon: IconCluster, about: 'Nodes, leader, lag and vantages (probing nodes)' },
+  { to: '/cluster', label: 'Cluster', key: 'n', icon: IconCluster, about: 'Meridian’s nodes, their leader and replication lag' },
   { to: '/access', label: 'Access', key: 'a', icon: IconKey, about: 'Users, tokens, notifications, geographic data' },
 ] as const
 

@@ -37,7 +37,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
       </SimpleGrid>
       {details && (
         <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="xs">
-          {plan.action === 'share' && text('share', 'Percent to keep', 'The target keeps this share of its usual clients, and the rest are sent elsewhere.')}
+          {plan.action === 'share' && text('share', 'Percent to keep', 'The target keeps this percentage of its usual clients. Meridian sends the rest to other endpoints.')}
           {pace === 'even' && text('over', 'Spread over', 'Clients move in ten even steps during this time.')}
           {pace === 'steps' && text('steps', 'Percent kept after each step', `The list must end with ${last}.`)}
           {pace === 'steps' && text('every', 'Time between steps', 'The first step happens as soon as this change starts.')}
@@ -48,7 +48,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
       )}
       {pace !== 'once' && <Conditions plan={plan} change={change} />}
       {plan.action === 'drain' && (
-        <Checkbox label="Give way if nothing else works" description="If all other endpoints for a client are down, Meridian sends that client to the drained endpoints anyway. Do not select this option if you plan to shut down the drained servers."
+        <Checkbox label="Use the drained endpoints if all others are down" description="If all other endpoints for a client are down, Meridian sends that client to the drained endpoints anyway. Do not select this option if you plan to shut down the drained servers."
           checked={plan.giveWay} onChange={(e) => change({ giveWay: e.currentTarget.checked })} />
       )}
     </>

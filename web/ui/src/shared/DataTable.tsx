@@ -131,7 +131,7 @@ export function DataTable<T>({ label, rows, columns, id, open, filter, tools, no
                 ))}
               </div>
             </div>
-            {long ? box && <Long key={narrow ? 'narrow' : 'wide' /* heights that were measured are of the other layout */} rows={shown} {...{ id, one, narrow, box, scrollTo }} /> : <div role="rowgroup">{shown.map(one)}</div>}
+            {long ? box && <Long key={narrow ? 'narrow' : 'wide' /* heights that were measured are of the other layout */} rows={shown} measured={narrow || columns.some((c) => c.wrap)} {...{ id, one, narrow, box, scrollTo }} /> : <div role="rowgroup">{shown.map(one)}</div>}
           </div>
         </div>
       )}
@@ -144,6 +144,7 @@ interface LongProps<T> {
   id: (row: T) => string
   one: (row: T, i: number) => ReactNode
   narrow: boolean
+  measured: boolean // rows differ in height
   box: HTMLDivElement
   scrollTo: RefObject<((i: number) => void) | undefined>
 }
@@ -151,7 +152,7 @@ interface LongProps<T> {
 const own = { height: 37, contain: 'strict' } as const // its layout is nobody else's
 
 /** Of many rows, those in sight. */
-function Long<T>({ rows, id, one, narrow, box, scrollTo }: LongProps<T>) {
+function Long<T>({ rows, id, one, narrow, measured, box, scrollTo }: LongProps<T>) {
   const virtual = useVirtualizer({ count: rows.length, getScrollElement: () => box, useFlushSync: false, estimateSize: () => (narrow ? 84 : 37), overscan: 12, getItemKey: (i) => id(rows[i]!) })
   useEffect(() => {
     scrollTo.current = (i) => virtual.scrollToIndex(i)
@@ -160,7 +161,7 @@ function Long<T>({ rows, id, one, narrow, box, scrollTo }: LongProps<T>) {
   return (
     <div role="rowgroup" style={{ height: virtual.getTotalSize(), position: 'relative' }}>
       {virtual.getVirtualItems().map((v) => (
-        <div key={v.key} role="presentation" style={{ position: 'absolute', top: 0, left: 0, right: 0, transform: `translateY(${v.start}px)`, ...(narrow ? undefined : own) }} data-index={v.index} ref={narrow ? virtual.measureElement : undefined}>
+        <div key={v.key} role="presentation" style={{ position: 'absolute', top: 0, left: 0, right: 0, transform: `translateY(${v.start}px)`, ...(measured ? undefined : own) }} data-index={v.index} ref={measured ? virtual.measureElement : undefined}>
           {one(rows[v.index]!, v.index)}
         </div>
       ))}

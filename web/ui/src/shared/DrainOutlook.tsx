@@ -62,7 +62,7 @@ export default function DrainOutlook({ target, services, plan, change, mistakes,
   const others = services.length > 3 && <Text size="sm" c="dimmed" style={{ overflowWrap: 'anywhere' }}>and {count(services.length - 3)} more services: {services.slice(3, 9).join(', ')}{services.length > 9 ? ' …' : ''}</Text>
   return (
     <>
-      {outages.length > 0 && <Alert color="red" variant="light" title={`Nothing else is available after this ${plan.action === 'drain' ? 'drain' : 'change'}`}><List size="sm">{outages.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
+      {outages.length > 0 && <Alert color="red" variant="light" title={`Some clients have no other endpoint after this ${plan.action === 'drain' ? 'drain' : 'change'}`}><List size="sm">{outages.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
       <Text size="sm">{explanation(plan)}{!narrow && plan.action === 'drain' && ' The overview shows when it is safe to power off.'}</Text>
       {services.slice(0, first).map(one)}
       {narrow && services.length > 1 ? (

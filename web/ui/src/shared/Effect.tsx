@@ -30,7 +30,7 @@ export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effec
   const shown = effect.moves.slice(0, rows)
   return (
     <Stack gap={4}>
-      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Shares of clients are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
+      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>From</Table.Th><Table.Th>To</Table.Th><Table.Th ta="right" className="nowrap">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>
@@ -67,10 +67,10 @@ function SideEffect({ service, assume, rows, down, inside }: EffectProps & { ins
 /** What an object that is new does not do by itself, and what it takes. */
 const alone: Record<string, string> = {
   region: 'To send traffic to a new region, put a pool in the region and use that pool in a service.',
-  pool: 'To send traffic to a new pool, choose the pool in the steering of a service.',
-  monitor: 'To start the health checks of a new monitor, choose the monitor in a pool.',
+  pool: 'To send traffic to a new pool, edit a service and choose the pool under Steering.',
+  monitor: 'A new monitor runs no health checks until you edit a pool and choose the monitor there.',
   provider: 'To send traffic to a new provider, first set it as the provider of a region. Then put a pool in that region and use the pool in a service.',
-  template: 'To put a new template to use, choose the template in the steering of a service.',
+  template: 'To use a new template, edit a service and choose the template under Steering.',
 }
 
 /** Whose answers a change gives to others, the largest services first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */

@@ -48,7 +48,7 @@ export function LoadBars({ forecast, onlyAffected, explained }: { forecast: Sche
   return (
     <Stack gap="sm">
       {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => <LoadBar key={load.target} load={load} />)}
-      {!explained && <Text size="xs" c="dimmed">{barKey} Clients are {weightedBy(forecast.sources)}.</Text>}
+      {!explained && <Text size="xs" c="dimmed">{barKey} Client percentages are {weightedBy(forecast.sources)}.</Text>}
       {!!forecast.unreported?.length && <Text size="xs" c="dimmed">No load is reported for {forecast.unreported.slice(0, 5).join(', ')}.</Text>}
     </Stack>
   )

@@ -41,7 +41,7 @@ export function TailPanel({ tail }: { tail: Tail }) {
   return (
     <Panel title="Traffic leaving" note={tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'}>
       {times.length > 1 && (
-        <Chart label="Traffic as a share of its rate before" times={times} format={percent} most={most}
+        <Chart label="Remaining traffic, as a percentage of the earlier rate" times={times} format={percent} most={most}
           lines={[{ label: 'Still arriving', color: 'var(--m-accent)', values, fill: true }]} />
       )}
       <dl className="facts">

@@ -39,13 +39,13 @@ test.each<[Partial<Control>, string]>([
 test.each<[Partial<Control>, string]>([
   [{ window: { ...open, state: 'publishing' } }, 'every node'],
   [{ window: { state: 'incomplete', nodes: [{ node: 'ns2', id: '2', reachable: false }] } }, 'Cannot reach node ns2'],
-  [{ window: served }, 'web/a because a service has no alternative'],
+  [{ window: served }, 'web/a because a service has no other endpoint to use'],
   [{ window: served, overriddenBy: ['c2'] }, 'overridden by c2'],
   [{ window: closed, handovers: [{ pool: 'orders', from: 'pg1', control: 'c1', phase: 'waiting', at: at(0) }] }, 'new primary in orders'],
   [{ window: { ...served, nodes: [{ node: 'ns1', id: '1', reachable: true }] } }, 'Secondary nameservers may still return web/a'],
   [{ window: closed, outages: ['service www has no working endpoint'] }, 'Service www has no working endpoint'],
   [{ local: true }, 'this node only'],
-  [{ expiresAt: at(30) }, 'ends before'],
+  [{ expiresAt: at(30) }, 'will end before'],
 ])('%j is not safe: %s', (change, why) => {
   expect(progress({ ...drain, ...change }, 0)).toMatchObject({ text: 'Not safe to power off', detail: expect.stringContaining(why) })
 })

@@ -63,17 +63,17 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   if (!ramping && c.window.state === 'drained') return afterWindow(c, goal)
   const end = ramping ? rampEnd(c, now) : Date.parse(c.window.closesAt ?? '')
   if (Number.isNaN(end)) return notYet('Waiting for every node to apply the drain.', 'drained')
-  if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end) return notYet('The drain ends before cached answers expire.')
+  if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end) return notYet('This drain will end before cached DNS answers expire, so some clients may never leave.')
   if (ramping) return { state: 'drained', text: `${goal} in about ${timeLeft(end - now)}`, detail: `Ramping down. It still gets ${keeps(c)}.` }
   if (end <= now) return { state: 'drained', text: 'Confirming with every node…' }
-  const detail = `Waiting for cached DNS answers to expire${c.tail ? ', and then for measured traffic to leave' : ''}.`
+  const detail = `Waiting for cached DNS answers to expire${c.tail ? ', and then for the measured traffic to drop' : ''}.`
   return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail }
 }
 
 /** Once DNS caches have expired, measurements decide. Missing or old data is never taken for quiet. */
 function afterWindow({ tail, giveWay }: Control, goal: string): Progress {
   const found = `DNS caches have expired; ${tail?.text ?? 'traffic not measured'}`
-  const returns = giveWay ? 'Clients return if nothing else works.' : undefined
+  const returns = giveWay ? 'Meridian sends clients here again if all other endpoints are down.' : undefined
   if (!tail && goal === safe) return { state: 'drained', text: found, detail: returns }
   const detail = returns ? `${found}. ${returns}` : `${found}.`
   if (!tail || tail.state === 'gone') return { state: 'up', text: goal, detail }
@@ -95,8 +95,8 @@ function blocker(c: Control): string | undefined {
   }
   if (state === 'incomplete') return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`
   if (state !== 'draining' || c.phase === 'ramping' || !stillServed?.length) return undefined
-  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or your zone transfer settings do not send them drains.`
-  const cause = c.overriddenBy?.length ? `this drain is overridden by ${some(c.overriddenBy)}` : 'a service has no alternative'
+  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or the outgoing transfer is not set to pass drains on to them.`
+  const cause = c.overriddenBy?.length ? `this drain is overridden by ${some(c.overriddenBy)}` : 'a service has no other endpoint to use'
   return `DNS still returns ${some(stillServed.map(bare))} because ${cause}.`
 }
 

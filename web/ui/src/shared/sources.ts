@@ -1,6 +1,6 @@
-const names: Record<string, string> = { requests: 'request counts', queries: 'DNS queries', population: 'population' }
+const names: Record<string, string> = { requests: 'request counts', queries: 'DNS query counts', population: 'the population of each place' }
 
-/** Names the sources of the clients' weights, as in "weighted by request counts". */
+/** Names the sources of the clients' weights, as in "estimated from request counts". */
 export function weightedBy(sources: readonly string[] | undefined): string {
-  return `weighted by ${(sources?.length ? sources : ['population']).map((s) => names[s] ?? s).join(' and ')}`
+  return `estimated from ${(sources?.length ? sources : ['population']).map((s) => names[s] ?? s).join(' and ')}`
 }

@@ -1,6 +1,6 @@
 import { Button, Skeleton, Tabs } from '@mantine/core'
 import { getRouteApi } from '@tanstack/react-router'
-import { Suspense, lazy, useEffect, useRef } from 'react'
+import { Suspense, lazy } from 'react'
 
 import { useSession } from '../../api/guard'
 import { Actor } from '../../shared/Actor'
@@ -24,13 +24,11 @@ export default function Access() {
   const navigate = route.useNavigate()
   const me = useSession().data?.body
   const Part = parts[tab].of
-  const list = useRef<HTMLDivElement>(null)
-  useEffect(() => void list.current?.querySelector('[data-active]')?.scrollIntoView({ inline: 'center', block: 'nearest' }), [tab]) // it gives a promise in newer browsers; on a phone they are wider than the page
   return (
     <Page title="Access" lead={me && <>Logged in as <b><Actor id={me.actor} name={me.actorName} /></b> with the {me.role} role{me.scopes?.length ? `, limited to ${me.scopes.join(', ')}` : ''}{me.expiresAt && <>. Your session expires <Time at={me.expiresAt} /></>}.</>}
       actions={<Button component="a" href="/api/v1/docs" target="_blank" rel="noreferrer" size="compact-sm" variant="default">API reference</Button>}>
       <Tabs value={tab} onChange={(t) => void navigate({ search: { tab: t as Tab } })} keepMounted={false}>
-        <Tabs.List ref={list} mb="md" className="tabs" style={{ flexWrap: 'nowrap', overflowX: 'auto', overflowY: 'hidden' }}>
+        <Tabs.List mb="md" className="tabs">
           {(Object.keys(parts) as Tab[]).map((t) => <Tabs.Tab key={t} value={t} className="tab">{parts[t].label}</Tabs.Tab>)}
         </Tabs.List>
         <Tabs.Panel value={tab}><Suspense fallback={<Skeleton height={160} />}><Part /></Suspense></Tabs.Panel>

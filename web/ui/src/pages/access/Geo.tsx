@@ -89,7 +89,7 @@ function Overrides() {
   return (
     <Loaded of={places}>
       {({ body }) => body.items.length === 0
-        ? <EmptyState title="No overrides" command="meridian apply -f meridian.yaml" action={<Make />}>An override sets the location of a network. Use one for private networks or to correct the database. If several overrides match a client, the most specific network applies. An override for an AS number applies only if no network matches. In YAML, overrides are listed under <span className="mono">places</span>.</EmptyState>
+        ? <EmptyState title="No overrides" command="meridian apply -f meridian.yaml" action={<Make />}>An override tells Meridian where a network is located. Use one for a private network, or when the geolocation database is wrong. If several overrides match a client, the most specific network applies. An override for an AS number applies only if no network matches. In YAML, overrides are listed under <span className="mono">places</span>.</EmptyState>
         : <DataTable label="Overrides" rows={body.items} columns={withOwners(columns, body.items)} id={nameOf} tools={<><Text size="sm" fw={600}>Overrides</Text><Make /><CopyAs curl={{ path: '/places' }} cli="get places" json={body} /></>} />}
     </Loaded>
   )

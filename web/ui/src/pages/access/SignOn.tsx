@@ -69,7 +69,7 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
       <TextInput label="Issuer" placeholder="https://login.example.com" value={v.issuer} onChange={(e) => set({ issuer: e.currentTarget.value })} required spellCheck={false} data-autofocus />
       <Group grow align="flex-start">
         <TextInput label="Client ID" value={v.clientID} onChange={(e) => set({ clientID: e.currentTarget.value })} required spellCheck={false} />
-        <Select label="Client secret" description="Store the client secret with the command meridian secret set, then choose it here. Do not use this secret for anything else." data={names} value={v.clientSecret?.secret ?? null} onChange={(s) => set({ clientSecret: s ? { secret: s } : undefined })} clearable inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'No secret' }} />
+        <Select label="Client secret" description="Store the client secret with the command meridian secret set, then choose it here. The secret must be used only for single sign-on." data={names} value={v.clientSecret?.secret ?? null} onChange={(s) => set({ clientSecret: s ? { secret: s } : undefined })} clearable inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'No secret' }} />
       </Group>
       <ErrorBox error={secrets.error} title="Could not load secrets" />
       <TextInput label="Redirect URL" value={v.redirectURL} onChange={(e) => set({ redirectURL: e.currentTarget.value })} required spellCheck={false} />
@@ -77,7 +77,7 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
         <TextInput label="Groups claim" placeholder="groups" value={v.groupsClaim ?? ''} onChange={(e) => set({ groupsClaim: e.currentTarget.value || undefined })} spellCheck={false} />
         <TagsInput label="Allowed domains" placeholder={v.domains?.length ? '' : 'all'} value={v.domains ?? []} onChange={(d) => set({ domains: d.length ? d : undefined })} />
       </Group>
-      <Checkbox label="Trust e-mail addresses when the provider omits their verification status" checked={v.trustEmail ?? false} onChange={(e) => set({ trustEmail: e.currentTarget.checked || undefined })} />
+      <Checkbox label="Trust an e-mail address even if the provider does not say whether it is verified" checked={v.trustEmail ?? false} onChange={(e) => set({ trustEmail: e.currentTarget.checked || undefined })} />
       <Stack gap={6}>
         <Text size="sm" fw={500}>Role mapping (first match wins)</Text>
         {v.roles.map((r, i) => (

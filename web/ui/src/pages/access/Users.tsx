@@ -65,7 +65,7 @@ function Change({ user }: { user: User }) {
   return (
     <FormButton label="Edit" title={<>Edit <span className="mono">{user.name}</span></>} button={small} save={(reason) => save.mutateAsync(reason)} onOpen={() => { setRole(user.role); setScopes(user.scopes ?? []); setDisabled(user.disabled) }}>
       <RoleFields {...{ role, setRole, scopes, setScopes }} />
-      <Switch label="Disable this user" description={`Blocks login and ends ${user.sessions} open session${user.sessions === 1 ? '' : 's'} on every node.`} checked={disabled} onChange={(e) => setDisabled(e.currentTarget.checked)} />
+      <Switch label="Disable this user" description={`This blocks the user from logging in, and ends ${user.sessions} open session${user.sessions === 1 ? '' : 's'} on every node.`} checked={disabled} onChange={(e) => setDisabled(e.currentTarget.checked)} />
     </FormButton>
   )
 }

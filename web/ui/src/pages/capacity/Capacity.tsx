@@ -25,7 +25,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
         <Text size="sm">
           {forecast.moved > 0 ? `${percent(forecast.moved)} of clients move to another region.` : 'No clients move.'}
           {forecast.moved > 0 && forecast.addedKm !== undefined && ` On average, their new region is ${distanceText(forecast.addedKm)}.`}
-          {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have nowhere to go.`}
+          {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
           {forecast.at && <> These loads were reported at <Time at={forecast.at} full />.</>}
         </Text>
         <LoadBars forecast={forecast} explained />
@@ -37,8 +37,8 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
 // The results of a forecast, worst first, each with what it means for the whole page.
 const summaries = {
   overloaded: 'Some regions would get more load than they can take.',
-  stranded: 'Some clients would have nowhere to go.',
-  unknown: 'Meridian cannot predict every outage, because some regions have no capacity set or report no load.',
+  stranded: 'Some clients would have no available endpoint left.',
+  unknown: 'Meridian cannot predict the effect of every outage, because some regions have no capacity set or report no load.',
   tight: 'If any one region or provider fails, the other regions can take the traffic, but some would be close to their capacity.',
   ok: 'If any one region or provider fails, the other regions can take the traffic.',
 }
@@ -53,7 +53,7 @@ function Report({ report, lose, show }: { report: Schemas['CapacityReport']; los
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
       <Panel title={summaries[worst.result as keyof typeof summaries]} actions={<ResultBadge result={worst.result} />} style={{ gridColumn: '1 / -1' }}>
-        <Text size="sm" c="dimmed">The outages with the worst effect are listed first. {barKey} Shares of clients are {weightedBy(worst.sources)}.</Text>
+        <Text size="sm" c="dimmed">The outages with the worst effect are listed first. {barKey} Client percentages are {weightedBy(worst.sources)}.</Text>
       </Panel>
       <div ref={map} className="beside"><Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel></div>
       <Stack>

@@ -60,7 +60,7 @@ export default function Audit() {
   ], [])
   const asked = Object.entries(query).filter(([k, v]) => v !== undefined && k !== 'limit').map(([k, v]) => `${k}=${encodeURIComponent(String(v))}`).join('&')
   return (
-    <Page title="Changes" lead="Who did what, when and why. Entries are hash-chained, so tampering is detectable." actions={<CopyAs curl={{ path: `/audit${asked ? `?${asked}` : ''}` }} cli="audit" json={page.data?.body} />}>
+    <Page title="Changes" lead="Who did what, when and why. Each entry includes a hash of the previous entry, so you can detect tampering." actions={<CopyAs curl={{ path: `/audit${asked ? `?${asked}` : ''}` }} cli="audit" json={page.data?.body} />}>
       <Tabs />
       <div className={css.filters} role="search" aria-label="Audit log filters">
         <Field label="Object" placeholder="pool/web-us-east" value={search.object} set={(v) => set({ object: v })} />
@@ -115,7 +115,7 @@ function One({ entry }: { entry: Entry }) {
         <div><dt>Raft index</dt><dd className="num">{entry.index}</dd></div>
       </dl>
       <Diff edits={entry.edits} more={entry.more} none={entry.refused ? 'Nothing was changed.' : 'No field changes were recorded.'} />
-      {entry.omitted ? <Text size="xs" c="dimmed">{entry.omitted} changed objects were omitted because of the size limit.</Text> : null}
+      {entry.omitted ? <Text size="xs" c="dimmed">{entry.omitted} changed objects are not listed, because an audit entry has a size limit.</Text> : null}
       {entry.missed ? <Text size="xs" c="dimmed">{entry.missed} earlier refused requests were not logged.</Text> : null}
       <Text size="xs" c="dimmed">Hash <Code style={{ overflowWrap: 'anywhere' }}>{entry.hash}</Code></Text>
     </Stack>

@@ -60,13 +60,13 @@ export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Dr
   const refused = draft.canary?.state === 'running' ? 'A canary is already running.' : members.length === 1 ? 'A canary tries the draft on only some nodes, so it needs a cluster of at least two nodes.' : !fits ? problem ?? 'This draft conflicts with the current configuration.' : undefined
   return (
     <ConfirmAction label="Canary" title={`Try ${draft.id}, ${draft.title}, on some nodes?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/canary`, body: { nodes, for: time, hold: hold || undefined, abortWhen: when.length ? when : undefined }, reason: why }, cli: `draft canary ${draft.id}${nodes.map((n) => ` --node ${shell(n)}`).join('')} --for ${shell(time)}${hold ? ' --hold' : ''}${when.map((w) => ` --abort-when ${shell(w)}`).join('')}` })} needs="editor" reason="optional" danger={false} refused={refused} run={(r) => start.mutateAsync(r)}>
-      <Text size="sm">These nodes serve the draft to real resolvers, as a trial (a canary). All other nodes keep the published configuration.</Text>
+      <Text size="sm">These nodes answer real DNS queries with the draft’s configuration, as a trial (a canary). All other nodes keep the published configuration.</Text>
       <MultiSelect label="Nodes" data={members.map((m) => m.node)} value={nodes} onChange={setNodes} required hidePickedOptions placeholder={nodes.length ? '' : 'Choose nodes'} />
       <Group align="end">
         <Select label="Duration" data={times.map(([value, label]) => ({ value, label }))} value={time} onChange={(v) => setTime(v ?? '10m')} allowDeselect={false} w={150} />
         <Switch label="Do not publish automatically" checked={hold} onChange={(e) => setHold(e.currentTarget.checked)} mb={8} />
       </Group>
-      <TagsInput label="Abort when" description="The canary stops early if anything listed here goes down. To watch a pool, enter down:pool/NAME. The same form works for a region, provider or endpoint. To watch a status that your monitoring sends to Meridian, enter signal:NAME." value={when} onChange={setWhen} placeholder={when.length ? '' : 'signal:slo'} limit={80} data={[...signals.map((s) => `signal:${s.name}`), ...pools.map((p) => `down:pool/${p.name}`)]} clearButtonProps={{ 'aria-label': 'Clear' }} />
+      <TagsInput label="Abort when" description="The canary stops early if anything listed here goes down. To watch a pool, enter down:pool/NAME. For a region, provider or endpoint, write that word in place of pool. To watch a status that your monitoring sends to Meridian, enter signal:NAME." value={when} onChange={setWhen} placeholder={when.length ? '' : 'signal:slo'} limit={80} data={[...signals.map((s) => `signal:${s.name}`), ...pools.map((p) => `down:pool/${p.name}`)]} clearButtonProps={{ 'aria-label': 'Clear' }} />
       {effects.slice(0, 2).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={3} />)}
     </ConfirmAction>
   )

@@ -59,7 +59,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
       <dl className="facts">
         <div><dt>Based on revision</dt><dd className="num"><Go to="/changes/history/$revision" params={{ revision: String(draft.base) }}>{draft.base}</Go></dd></div>
         {open && previewed && <div><dt>Changes</dt><dd className="num">{count(changes.length + more)} in {more > 0 && 'at least '}{count(objects)} object{objects === 1 ? '' : 's'}</dd></div>}
-        {open && previewed && <div><dt>Clients affected</dt><dd className="num">{moved === 0 ? (records > 0 ? 'all that query a changed record' : 'none') : `up to ${percent(moved)} of a service`}</dd></div>}
+        {open && previewed && <div><dt>Clients affected</dt><dd className="num">{moved === 0 ? (records > 0 ? 'all clients that look up a changed record' : 'none') : `up to ${percent(moved)} of a service’s clients`}</dd></div>}
         <div><dt>Approvals</dt><dd className="num">{verdicts(draft).filter((r) => r.approve).length}</dd></div>
       </dl>
       <div className={css.two}>
@@ -144,7 +144,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
     <ConfirmAction label="Review" title={`Review ${draft.id}, ${draft.title}`} does={() => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/reviews`, body: { verdict, comment: comment.trim() || undefined } }, cli: `draft ${verdict} ${draft.id}${comment.trim() ? ` --comment ${shell(comment.trim())}` : ''}` })} needs="editor" reason="none" danger={false} button={{ variant: 'default' }}
       refused={own ? 'You cannot review your own draft.' : undefined} run={() => review.mutateAsync(undefined)}>
       <SegmentedControl aria-label="Verdict" value={verdict} onChange={(v) => setVerdict(v as 'approve' | 'reject')} data={[{ value: 'approve', label: 'Approve' }, { value: 'reject', label: 'Reject' }]} />
-      <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'The draft cannot be published until you approve it or its content changes.'}</Text>
+      <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'If you reject the draft, nobody can publish it until you approve it or its content is edited.'}</Text>
       <TextInput label="Comment" required={verdict === 'reject'} value={comment} onChange={(e) => setComment(e.currentTarget.value)} maxLength={1000} />
     </ConfirmAction>
   )

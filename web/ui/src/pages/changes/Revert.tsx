@@ -92,7 +92,7 @@ export function Undo({ revision, current }: { revision: Schemas['Revision']; cur
   }
   return (
     <ConfirmAction {...common} label="Undo this revision" run={undo.apply.mutateAsync} does={undo.does} onOpen={undo.open} refused={undo.refused}>
-      <Text size="sm">This reverts only revision {n} and keeps all later changes. The undo is recorded as a new revision.</Text>
+      <Text size="sm">This undoes only the changes of revision {n}, and keeps all later changes. The undo is recorded as a new revision.</Text>
       <Preview of={undo} />
     </ConfirmAction>
   )

@@ -32,7 +32,7 @@ export function Certificates() {
   if (!list) return null
   return (
     <Panel title="Endpoint certificates" note={`seen by this node's TLS probes${list.more ? `; showing the first ${list.items.length}` : ''}`}>
-      {list.items.length === 0 ? <Text size="sm" c="dimmed">No recent TLS probes. Add an HTTPS or TLS monitor to track when certificates expire.</Text>
+      {list.items.length === 0 ? <Text size="sm" c="dimmed">This node has not checked any TLS certificates recently. Add an HTTPS or TLS monitor to track when certificates expire.</Text>
         : <DataTable label="Endpoint certificates" rows={list.items} columns={columns} id={(r) => r.check} height="360px" />}
     </Panel>
   )

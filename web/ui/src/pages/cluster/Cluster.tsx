@@ -120,7 +120,7 @@ function Members({ c, stats, q, node }: { c: Cluster; stats?: Schemas['Stats']; 
     <Stack gap="sm">
       <DataTable label="Members" rows={rows} columns={columns} id={(r) => r.m.id} sortBy={{ key: 'node' }} filter={c.members.length > 8 || q ? { value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined, node }, replace: true }), placeholder: 'Node, region, role, address' } : undefined}
         open={(r) => void navigate({ search: { q, node: r.m.node }, resetScroll: false })} />
-      {c.members.length < 3 && <Stack gap={4}><Text size="sm" c="dimmed">A cluster needs three nodes to survive losing one. To add a node, point its configuration at this cluster:</Text><Command text={'meridian serve --config node.yaml   # cluster: {join: [' + (c.members[0]?.cluster ?? 'ADDRESS') + ']}'} /></Stack>}
+      {c.members.length < 3 && <Stack gap={4}><Text size="sm" c="dimmed">A cluster needs three nodes to survive the loss of one. To add a node, put this cluster’s address in the new node’s configuration:</Text><Command text={'meridian serve --config node.yaml   # cluster: {join: [' + (c.members[0]?.cluster ?? 'ADDRESS') + ']}'} /></Stack>}
     </Stack>
   )
 }

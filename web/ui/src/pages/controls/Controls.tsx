@@ -33,7 +33,7 @@ export default function Controls() {
       <Loaded of={controls}>
         {({ body: { items } }) => (items.length > 0 ? <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} /> : (
           <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
-            Only health checks and your configuration decide where traffic goes right now. Choose New control to drain a target, such as a region or a pool. You can also limit the target’s share of
+            Nobody has moved any traffic by hand, so traffic follows your configuration and health checks. Choose New control to drain a target (take it out of DNS answers), such as a region or a pool. You can also limit the target’s share of
             the traffic, or override its health checks.
           </EmptyState>
         ))}

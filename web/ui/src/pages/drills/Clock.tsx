@@ -14,7 +14,7 @@ import { Track } from './Steps'
 import { type Drill, clock, kindWord, phaseOf, progress, stepText } from './words'
 
 const about: Record<string, string> = {
-  window: 'until cached answers expire at resolvers that respect TTLs', 'lower-ttl': 'until answers with the longer TTL expire',
+  window: 'until cached answers expire at resolvers that respect TTLs', 'lower-ttl': 'until cached answers with the old, longer TTL expire',
   wait: 'until the next step',
 }
 

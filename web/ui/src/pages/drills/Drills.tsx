@@ -36,11 +36,11 @@ const plans: Column<PlanRow>[] = [
 const past: Column<Past>[] = [
   { key: 'id', title: 'Run', width: '92px', text: (r) => r.id, cell: (r) => r.report ? <Go to="/drills/reports/$id" params={{ id: r.id }} fw={600} className="mono">{r.id}</Go> : <Go to="/drills/$id" params={{ id: r.id }} fw={600} className="mono">{r.id}</Go> },
   { key: 'kind', title: 'Kind', width: '86px', sort: (r) => r.kind, text: (r) => r.kind, cell: (r) => r.kind },
-  { key: 'title', title: 'Title', width: 'minmax(150px, 1.4fr)', text: (r) => `${r.title} ${r.plan ?? ''} ${r.targets}`, cell: (r) => <span title={r.targets}>{r.title}{r.targets && r.targets !== r.title && <Text span size="xs" c="dimmed" className="mono"> {r.targets}</Text>}</span> },
+  { key: 'title', title: 'Title', width: 'minmax(150px, 1.4fr)', wrap: true, text: (r) => `${r.title} ${r.plan ?? ''} ${r.targets}`, cell: (r) => <span title={r.targets}>{r.title}{r.targets && r.targets !== r.title && <Text span size="xs" c="dimmed" className="mono"> {r.targets}</Text>}</span> },
   { key: 'result', title: 'Result', width: 'minmax(170px, 1fr)', sort: (r) => r.phase, text: (r) => `${r.phase} ${r.code ?? ''} ${r.practice ? 'practice' : ''} ${r.met === false ? 'target missed' : ''}`, cell: (r) => <><Result phase={r.phase} met={r.met} practice={r.practice} />{r.code && r.code !== r.phase && <Text span size="xs" c="dimmed"> ({r.code})</Text>}</> },
   { key: 'rto', title: 'Recovery', width: '210px', align: 'right', sort: (r) => (r.achieved ? parseDuration(r.achieved) : -1), cell: (r) => <Recovery {...r} /> },
   { key: 'actor', title: 'By', width: 'minmax(90px, .8fr)', text: (r) => r.actor ?? '', cell: (r) => <Text span size="sm" c="dimmed">{r.actor}</Text> },
-  { key: 'at', title: 'When', width: '128px', align: 'right', sort: (r) => (r.at ? -new Date(r.at).getTime() : 0), cell: (r) => r.at ? <Time at={r.at} /> : '' },
+  { key: 'at', title: 'When', width: '140px', align: 'right', sort: (r) => (r.at ? -new Date(r.at).getTime() : 0), cell: (r) => r.at ? <Time at={r.at} /> : '' },
 ]
 
 /** What was achieved against what was expected. */

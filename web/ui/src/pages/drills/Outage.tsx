@@ -8,7 +8,7 @@ export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
   return (
     <>
       <div>
-        <dt>{of.recovered ? 'First failure to recovery' : 'First failure to closed window'}</dt>
+        <dt>{of.recovered ? 'First failure to recovery' : 'First failure to cache expiry'}</dt>
         <dd className="num">{of.total && of.atLeast && 'at least '}{measured(of.total)}</dd>
       </div>
       <div><dt>Detection</dt><dd className="num">{measured(of.detection)}</dd></div>

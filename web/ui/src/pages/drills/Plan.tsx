@@ -63,7 +63,7 @@ function Shown({ got }: { got: Got<Plan> }) {
       {going && going.plan.name === plan.name && <RunningNow drill={going} />}
       <dl className="facts">
         <div><dt>Schedule</dt><dd>{plan.schedule ? <>{scheduleText(plan.schedule.cron)}{plan.schedule.jitter && parseDuration(plan.schedule.jitter) > 0 ? `, up to ${length(plan.schedule.jitter)} later` : ''}</> : 'on demand'}</dd></div>
-        {!plan.steps?.length && <div><dt>Holds for</dt><dd>{length(plan.hold ?? '15m')} after the TTL window</dd></div>}
+        {!plan.steps?.length && <div><dt>Holds for</dt><dd>{length(plan.hold ?? '15m')} after cached DNS answers expire</dd></div>}
         {rampText(plan) && <div><dt>Clients</dt><dd>{rampText(plan)}</dd></div>}
         <div><dt>Recovery target</dt><dd>{plan.rto ? recoveryText(plan.rto) : 'none'}</dd></div>
         <div><dt>Approvals</dt><dd>{plan.approvals ? `${plan.approvals} required` : 'none'}</dd></div>
@@ -83,10 +83,10 @@ function Shown({ got }: { got: Got<Plan> }) {
         </div>
       </div>
       {assume.length > 0 ? <Preview assume={assume} service={service} set={(s) => void navigate({ search: { service: s }, replace: true })} />
-        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. DNS answers change only if the remaining nodes reach a different decision about the health of an endpoint.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another name server. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
+        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which endpoints are up. DNS answers change only if that decision is different from before.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
         <div><Panel title="Runs" note={String(mine.length)}>
-          {mine.length === 0 ? <Text size="sm" c="dimmed">No runs yet. Try a practice run: it runs the safety checks and shows the timing of each step. A practice run changes nothing.</Text> : (
+          {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has not run yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
             <ul className="plainlist">{mine.slice(0, 12).map((d) => (
               <li key={d.id} className="change"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Group gap="xs"><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>
@@ -107,7 +107,7 @@ function Start({ plan, refused, assume }: { plan: Plan; refused?: string; assume
       run={async (reason) => { const made = await start.mutateAsync(reason); void navigate({ to: '/drills/$id', params: { id: (made.body as { id: string }).id } }) }}>
       <Text size="sm">{planText(plan)}{plan.steps?.length ? '' : <>, hold for {length(plan.hold ?? '15m')} after cached DNS answers expire, then restore</>}. {plan.approvals ? `The drill starts after ${plan.approvals} other ${plan.approvals === 1 ? 'person approves' : 'people approve'} it.` : 'The drill starts immediately.'}</Text>
       {assume.length > 0 && !practice && !plan.practice && <Alert color="yellow" variant="light" title="This moves real traffic"><Text size="sm">The drill removes <b className="mono">{assume.map((a) => a.slice(a.indexOf(':') + 1)).join(', ')}</b> from DNS answers. You can abort at any time. Clients return as their cached answers expire.</Text></Alert>}
-      <Switch checked={practice || !!plan.practice} disabled={plan.practice} onChange={(e) => setPractice(e.currentTarget.checked)} label="Practice: run preflight and show the timing without changing anything" />
+      <Switch checked={practice || !!plan.practice} disabled={plan.practice} onChange={(e) => setPractice(e.currentTarget.checked)} label="Practice: check that the drill could start and show its timing, without moving traffic" />
     </ConfirmAction>
   )
 }

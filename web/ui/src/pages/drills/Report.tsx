@@ -59,7 +59,7 @@ function Shown({ report }: { report: Report }) {
       actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`drill report ${report.id}`} json={report} /></>}>
       <dl className="facts">
         {report.outage && <Outage of={report.outage} />}
-        <div><dt>{report.outage ? 'Decision to closed window' : 'Recovery time'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>
+        <div><dt>{report.outage ? 'Failover decision to cache expiry' : 'Recovery time'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>
         <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>
         {report.met !== undefined && <div><dt>Result</dt><dd><StatusBadge state={report.met ? 'up' : 'degraded'} word={report.met ? 'met' : 'missed'} /></dd></div>}
         {at >= 0 && <div><dt>Trend</dt><dd>{than && before ? <>{than} (<Go to="/drills/reports/$id" params={{ id: before.id }} className="mono">{before.id}</Go>)</> : 'first measured run'}</dd></div>}
@@ -68,7 +68,7 @@ function Shown({ report }: { report: Report }) {
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
       </dl>
       {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.code ?? 'Did not complete'}><Text size="sm">{report.problem}</Text></Alert>}
-      {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm the removal and may have served old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
+      {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm that the endpoints were removed from DNS answers, and may have kept serving the old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
       {report.cut && <Alert variant="light" color="yellow" title="Report truncated"><Text size="sm">Reports are limited to 64 KiB. Some steps, checks, nodes or timeline entries are omitted.</Text></Alert>}
       {!report.practice && <Panel title="Milestones" note={failoverText(report.at)}><Times at={report.at} /></Panel>}
       <div className={css.two}>
@@ -76,8 +76,8 @@ function Shown({ report }: { report: Report }) {
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
           {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} /></Panel> : null}
           {report.tail && <TailPanel tail={report.tail} />}
-          {report.residual && <Panel title="Traffic after the TTL window" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
-          {!report.residual && report.at.closed && <Panel title="Traffic after the TTL window"><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. It cannot tell whether clients kept using the endpoints after cached DNS answers expired.</Text></Panel>}
+          {report.residual && <Panel title="Traffic after cached answers expired" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
+          {!report.residual && report.at.closed && <Panel title="Traffic after cached answers expired"><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. Meridian therefore cannot tell whether clients kept using the endpoints after cached DNS answers expired.</Text></Panel>}
           <PredictedLoads checks={report.checks} />
           {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan`}><Trend reports={of} /></Panel>}
           {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}><Checks checks={report.checks} /></Panel> : null}

@@ -67,8 +67,8 @@ describe('a ramp', () => {
 })
 
 describe('a failover', () => {
-  it('says how long it went unseen, from the first failing probe to the verdict', () => {
-    expect(failoverText({ first: '2026-01-02T03:04:05Z', decided: '2026-01-02T03:04:08Z' })).toBe('3 s from the first failing probe to the verdict')
+  it('says how long it went unseen, from the first failed health check until the failure was confirmed', () => {
+    expect(failoverText({ first: '2026-01-02T03:04:05Z', decided: '2026-01-02T03:04:08Z' })).toBe('3 s from the first failed health check until the failure was confirmed')
     expect(failoverText({ decided: '2026-01-02T03:04:08Z' })).toBeUndefined()
   })
 })

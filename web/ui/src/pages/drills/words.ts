@@ -160,7 +160,7 @@ export function rampText(p: Pick<Plan, 'ramp' | 'returnOver'>): string | undefin
 /** How long a failure went without a verdict. */
 export function failoverText(at: Report['at']): string | undefined {
   if (!at.first || !at.decided) return undefined
-  return `${span(new Date(at.decided).getTime() - new Date(at.first).getTime())} from the first failing probe to the verdict`
+  return `${span(new Date(at.decided).getTime() - new Date(at.first).getTime())} from the first failed health check until the failure was confirmed`
 }
 
 /** A length of time of a report: milliseconds count here. */

@@ -11,7 +11,7 @@ import { type Kind, idOf, nounOf } from './model/objects'
 import { configPaths } from './useEditor'
 
 const consequences: Record<string, string> = {
-  service: 'Meridian stops choosing endpoints for this hostname. The pools that the service uses are kept.',
+  service: 'Meridian stops answering DNS queries for this hostname with the service’s endpoints. The pools that the service uses are kept.',
   safetyRule: 'Meridian no longer refuses the changes that this rule forbids. No clients move.',
   zoneTransfer: 'The secondary nameservers that copy these zones get no more changes, and keep serving old answers until their copy expires. Remove their NS records first.',
 }
@@ -33,12 +33,12 @@ export function DeleteObject({ kind, name, revision, next, done }: { kind: Kind;
   return (
     <ConfirmAction label="Delete" title={`${title}?`} needs="editor" reason="optional" type={service && !rule ? name : undefined} run={remove.mutateAsync}>
       <Text size="sm">
-        {consequences[kind.name] ?? `You can delete a ${nounOf(kind)} only if nothing uses it, so no clients move.`}
+        {consequences[kind.name] ?? `No clients move, because you can delete a ${nounOf(kind)} only when nothing uses it.`}
         {rule && ` Review rule ${rule} requires approval, so this creates a draft.`}
       </Text>
       {service && (
         <Checkbox
-          label="Keep its current answers as records" description="The name keeps resolving, without health checks or steering."
+          label="Keep its current answers as records" description="The hostname keeps resolving from static DNS records, without health checks or failover."
           checked={!!keepRecords} onChange={(e) => setKeepRecords(e.currentTarget.checked || undefined)}
         />
       )}

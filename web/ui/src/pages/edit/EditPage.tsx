@@ -57,11 +57,11 @@ const forms: Form[] = [
     start: () => ({ safetyRules: [{ name: '' }] }), fields: <SafetyRuleForm />,
   },
   {
-    list: 'secondaryZones', lead: 'Meridian copies a secondary zone from your other name servers, called its primaries.',
+    list: 'secondaryZones', lead: 'Meridian copies a secondary zone from your other nameservers, called its primaries.',
     start: () => ({ secondaryZones: [{ name: '', primaries: [] }] }), fields: <SecondaryZoneForm />, home: '/zones?tab=secondary', undeletable: true,
   },
   {
-    list: 'zoneTransfers', lead: 'An outgoing transfer lets other name servers, called secondaries, copy zones from Meridian.',
+    list: 'zoneTransfers', lead: 'An outgoing transfer lets other nameservers, called secondaries, copy zones from Meridian.',
     start: () => ({ zoneTransfers: [{ name: '', zones: [] }] }), fields: <ZoneTransferForm />, home: '/zones?tab=transfers',
   },
 ]

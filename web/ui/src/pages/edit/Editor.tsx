@@ -57,7 +57,7 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
               data={[{ value: 'Form', label: 'Form', disabled: work.unreadable }, 'YAML']} />
           )}
           {!work.asText && editor.undo && <Button size="compact-sm" variant="default" onClick={editor.undo}>Undo</Button>}
-          {editor.dirty && <p className="edit-note from-sm">Not saved yet. This browser keeps your changes if you leave.</p>}
+          {editor.dirty && <p className="edit-note from-sm">Not saved yet. This browser remembers your edits if you leave the page.</p>}
           <Group gap="xs" ml="auto">
             {kind && name && work.base && afterDelete && <DeleteObject kind={kind} name={name} revision={work.base.revision} next={afterDelete} done={editor.forget} />}
             {editor.dirty && (
@@ -94,7 +94,7 @@ function Notice({ editor, noun }: { editor: EditorState; noun: string }) {
   if (editor.outdated) {
     return (
       <Alert ref={reveal} color="yellow" title={`Someone else changed this ${noun}`}>
-        You can apply your changes to the latest version. If someone else changed the same field, your value replaces theirs. Check the preview before you save.
+        You can load the latest version and keep your edits on top of it. If you and someone else changed the same field, your value replaces theirs. Check the preview before you save.
         <Group gap="xs" mt="xs">
           <Button size="compact-sm" disabled={editor.work.unreadable} onClick={editor.loadLatest}>Load latest and keep my changes</Button>{discard}
         </Group>

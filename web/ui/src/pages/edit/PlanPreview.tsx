@@ -45,7 +45,7 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
       {first.slice(0, 3).map((e) => <FirstAnswers key={e.service + e.inside} effect={e} />)}
       {readdressed && <Text size="sm">Clients of the changed endpoints get the new address or records as their cached answers expire.</Text>}
       {showEffects && (moving.length > 0 || (first.length === 0 && !readdressed)) && <Effects list={moving} edits={edits.length ? [] : changes} rows={6} />}
-      {rechecked && <p className="edit-note">Clients can still move later if the changed health check gives different results.</p>}
+      {rechecked && <p className="edit-note">Clients may move later, if the changed health check marks different endpoints as up or down.</p>}
       {unprobed && edits.length > 0 && <p className="edit-note">Clients may move once the new endpoints pass their health checks.</p>}
       {warnings.length > 0 && <Alert color="yellow" p="xs" role="note"><ul className="edit-list">{warnings.map((w) => <li key={w}>{w}</li>)}</ul></Alert>}
       {created.length > 0 && (

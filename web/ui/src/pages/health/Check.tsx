@@ -18,7 +18,7 @@ export function Check({ check }: { check: Schemas['CheckHealth'] }) {
   const notes = [
     check.circuit && `circuit ${check.circuit}`, v.ramp < 100 && `${v.ramp} % of weight restored`, v.penalty && parseDuration(v.penalty) > 0 && `recovery delayed by ${v.penalty}`,
     v.waits === 'rival' && `conflicts with another endpoint: ${v.rivals?.join(', ')}`, v.waits === 'operator' && 'waiting for an operator', v.resumed && 'resumed by an operator',
-    v.waits === 'penalty' && 'passes its probes, and is served if nothing else is available',
+    v.waits === 'penalty' && 'passes its health checks again, but for now gets traffic only if no other endpoint is available',
   ].filter(Boolean).join(' · ')
   return (
     <Panel title={<>Monitor <span className="mono">{check.monitor}</span></>} note={<>{v.since > 0 && <>{stateWord[v.status]} for <Since ns={v.since} /></>}{notes && ` · ${notes}`}</>}

@@ -41,21 +41,21 @@ export default function Endpoint() {
   const e = health.data?.body
   if (!e) return <Page title={id}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
-  const resumable = waits ? undefined : 'There is nothing to resume: this endpoint is not waiting for an operator.'
+  const resumable = waits ? undefined : 'There is nothing to resume, because this endpoint is not being held down until an operator resumes it.'
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
     <Page title={id} status={<StatusBadge state={e.state} word={endpointWord(e)} />} lead={e.why}
       actions={(
         <>
           <ConfirmAction label="Resume" title={`Resume ${target}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>
-            <Text size="sm">Once the nodes that probe it agree that this endpoint is up, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
+            <Text size="sm">When the health checks show that this endpoint is up, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
           </ConfirmAction>
           {e.controls?.[0] ? <Lift id={e.controls[0]} /> : <DrainAction target={target} services={used} />}
           <EditLink variant="default" to={`/edit/pool/${pool}?endpoint=${encodeURIComponent(name)}`}>Edit endpoint</EditLink>
           <CopyAs curl={{ path: `/health/${id}` }} cli={`get health ${shell(id)}`} json={e} />
         </>
       )}>
-      {e.warning && <Alert color="yellow" variant="light" title="Probes may be checking another server">{e.warning}</Alert>}
+      {e.warning && <Alert color="yellow" variant="light" title="The health check may be reaching the wrong server">{e.warning}</Alert>}
       {waits && <Alert color="yellow" variant="light" title="Waiting for an operator">Monitor <b className="mono">{waits.monitor}</b> has <span className="mono">resume: manual</span>, so this endpoint stays down until you resume it, even if its probes succeed.</Alert>}
       <Facts rows={[
         ['Effective status', <StatusBadge key="s" state={e.effective} />],

@@ -43,7 +43,7 @@ export default function Health() {
   const items = useMemo(() => failuresFirst(...(paged ? [down, degraded] : []), health.data?.body.items), [paged, down, degraded, health.data])
   const query = new URLSearchParams(Object.entries(asked).map(([k, v]) => [k, String(v)]))
   return (
-    <Page title="Health" lead="Endpoints that are down come first. Each probing node has a column that shows its latest result. The probing nodes vote on whether an endpoint is up. The result of that vote is called the verdict."
+    <Page title="Health" lead="Endpoints that are down come first. Each Meridian node that runs health checks has a column with its latest result. These nodes vote on whether an endpoint is up, and the State column shows the outcome."
       actions={<>{!!health.data?.body.items.length && <EditLink to="/new/endpoint" variant="default">New endpoint</EditLink>}<CopyAs curl={{ path: `/health?${query}` }} cli={`get health${asked.state ? ` --state ${asked.state}` : ''}`} json={health.data?.body} /></>}>
       <Loaded of={health} lines={8}>
         {({ body }) => body.items.length === 0 && total(body.counts) === 0 && !q && !search.monitor

@@ -25,7 +25,7 @@ export function msText(ms: number): string {
 
 export function voiceText(v: Voice): string {
   const parts = [v.status === 'up' ? 'up' : v.status]
-  if (v.abstaining) parts.push('abstains: cannot reach its reference targets')
+  if (v.abstaining) parts.push('not voting, because this node’s own network seems to be down')
   else if (!v.fresh) parts.push('too old to count')
   if (v.against) parts.push(v.against === 1 ? 'the last probe disagrees' : `the last ${v.against} probes disagree`)
   if (v.latency) parts.push(msText(parseDuration(v.latency)))

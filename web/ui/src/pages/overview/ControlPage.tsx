@@ -53,13 +53,13 @@ export default function ControlPage() {
     <Page title={`${controlName(c)}: ${targetText(c.target)}`} lead={<span className="anywhere">{c.reason}</span>} actions={actions}>
       <Panel>
         <Countdown control={c} large />
-        {drains(c) && !c.tail && <Text size="xs" c="dimmed" mt="xs">The countdown applies to resolvers that respect TTLs. Clients that keep a connection open, or that remember an address, can stay longer.</Text>}
+        {drains(c) && !c.tail && <Text size="xs" c="dimmed" mt="xs">The countdown assumes that resolvers respect TTLs. Clients that keep a connection open, or that cache the address themselves, may keep using these endpoints for longer.</Text>}
       </Panel>
       {c.problem && <Alert color="yellow" variant="light">{c.problem}</Alert>}
       {c.tail && <TailPanel tail={c.tail} />}
       <Facts control={c} />
       {c.window.nodes.length > 0 && <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />}
-      <DataTable label="Endpoints" rows={covered} columns={endpointColumns} id={(e) => e.endpoint} none="The target of this control has no endpoints, so no traffic is affected." />
+      <DataTable label="Endpoints" rows={covered} columns={endpointColumns} id={(e) => e.endpoint} none="This manual override covers no endpoints, so no traffic is affected." />
       {c.covers && c.covers.count > covered.length && <Text size="xs" c="dimmed">Showing {covered.length} of {c.covers.count} endpoints.</Text>}
     </Page>
   )

@@ -24,6 +24,7 @@ import { type State, StateIcon, stateWord } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { total } from '../../shared/traffic'
 import WorldMap from '../../shared/map/WorldMap'
+import { sidePools } from '../services/sides'
 import { Asked } from './Asked'
 import { Changes, Happenings } from './Latest'
 import { Planned } from './Planned'
@@ -61,13 +62,13 @@ export default function Overview() {
     const regionsOfPool = new Map(pools.data?.body.items.map((p) => [p.name, new Set([p.region, ...p.endpoints.map((e) => e.region)].filter(Boolean))]))
     return (services.data?.body.items ?? []).map((s) => {
       const pools = [...poolsOf(s, trees)]
-      return { name: serviceName(s), pools, usual: usualPools(s, trees), regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
+      return { name: serviceName(s), pools, usual: sidePools(s, trees), regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
     })
   }, [services.data, pools.data, templates.data])
   const specs = useMemo(() => new Map(services.data?.body.items.map((s) => [serviceName(s), s])), [services.data])
   const unmeasured = useMemo(() => {
     const measured = new Set(groups?.filter((g) => g.counts.up + g.counts.degraded > 0).map((g) => g.pool))
-    return uses.filter((u) => u.usual.some((side) => !side.some((p) => measured.has(p)))).length
+    return uses.filter((u) => u.usual.some((side) => !side.pools.some((p) => measured.has(p)))).length
   }, [uses, groups])
   const servicesOf = (target: string) => uses.filter((u) => (target.startsWith('pool/') ? u.pools.includes(bare(target)) : u.regions.has(bare(target)))).map((u) => u.name)
   const rows = useMemo<RegionRow[]>(() => {
@@ -93,7 +94,7 @@ export default function Overview() {
   const many = top.length > 2 * colors // a bar of that many says nothing, nor do colours that many have
   const body = answers.data?.body
   return (
-    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving between regions. The map shows this with arcs until cached DNS answers have expired.' : 'See whether your services are up, where their traffic goes, and what needs attention.'}
+    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving between regions. Curved lines on the map show the moves until cached DNS answers have expired.' : 'See whether your services are up, where their traffic goes, and what needs attention.'}
       actions={<CopyAs curl={{ path: '/answers' }} cli="get health" json={body} />}>
       <Users services={specs} unmeasured={unmeasured} />
       <Asked controls={controls.data.body.items} servicesOf={servicesOf} />
@@ -129,7 +130,7 @@ export default function Overview() {
 
 function mapNote({ services, leftOut, sources }: Schemas['Answers']): string {
   const covered = leftOut ? `${count(services)} of ${count(services + leftOut)} services` : `${count(services)} service${services === 1 ? '' : 's'}`
-  return `This is an estimate for ${covered}. Shares of clients are ${weightedBy(sources)}. Click a place to see the DNS answer that clients there get.`
+  return `The map covers ${covered}. Client percentages are ${weightedBy(sources)}. Click a place to see the DNS answer that clients there get.`
 }
 
 const Counters = memo(function Counters({ groups, services }: { groups?: Parameters<typeof standing>[0]; services?: number }) {
@@ -149,14 +150,6 @@ const Counters = memo(function Counters({ groups, services }: { groups?: Paramet
     </div>
   )
 })
-
-/** Lists the pools of each side of a service: the outside, unless it has no steering, and the inside if there is one. */
-function usualPools(s: Schemas['Service'], templates: Map<string, unknown>): string[][] {
-  const outside = [...poolsOf(s.steer, templates)]
-  if (!s.inside) return [outside]
-  const inside = [...poolsOf(s.inside.steer, templates)]
-  return outside.length ? [outside, inside] : [inside]
-}
 
 /** A rate of a second with no more digits than mean something. */
 function rate(v: number): string {

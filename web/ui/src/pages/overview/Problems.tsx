@@ -6,6 +6,7 @@ import { Countdown } from '../../shared/Countdown'
 import { Go } from '../../shared/Go'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
+import { Points } from '../../shared/Points'
 import { StateIcon } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { type Trouble, useTroubles } from './troubles'
@@ -38,6 +39,7 @@ function List({ troubles, old, planned }: { troubles: Trouble[]; old: boolean; p
           <div>
             <Text size="sm" lh={1.35}>{t.what}</Text>
             {t.why && <Text size="xs" c="dimmed" lineClamp={2}>{t.why}</Text>}
+            {t.points && <Text component="div" size="xs" c="dimmed"><Points of={t.points} most={3} /></Text>}
             {t.control && <Countdown control={t.control} />}
           </div>
           <Stack gap={0} align="flex-end">

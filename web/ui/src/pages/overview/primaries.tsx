@@ -10,7 +10,7 @@ export function primaryTroubles(list: readonly Schemas['Primary'][]): Trouble[] 
     const h = p.handover
     const out: Trouble[] = []
     if (p.lostAt && (p.endpoint || p.before) && h?.phase !== 'switching') {
-      out.push({ key: `lost/${p.pool}`, rank: 1, state: 'down', since: p.lostAt, to, what: <>Pool {pool} has no primary</>, why: p.endpoint ? `Writes still go to ${p.endpoint} until another server is promoted.` : 'Its last primary is no longer in the pool.' })
+      out.push({ key: `lost/${p.pool}`, rank: 1, state: 'down', since: p.lostAt, to, what: <>Pool {pool} has no primary</>, why: p.endpoint ? `Writes still go to ${p.endpoint} until another server is promoted.` : 'The server that was last the primary is no longer in the pool.' })
     }
     if (p.rivals?.length) {
       const claims = [...(p.endpoint && !p.lostAt ? [p.endpoint] : []), ...p.rivals]

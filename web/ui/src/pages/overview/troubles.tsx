@@ -16,7 +16,7 @@ import { ControlLink } from './Planned'
 import { primaryTroubles } from './primaries'
 
 /** One line of the Problems panel. A lower rank is more urgent. */
-export interface Trouble { key: string; rank: number; state: State; what: ReactNode; why?: string; since?: string; to?: ReactNode; control?: Control }
+export interface Trouble { key: string; rank: number; state: State; what: ReactNode; why?: string; points?: string[]; since?: string; to?: ReactNode; control?: Control }
 
 const few = 5 // up to this many endpoints of a region get a line each
 const ruleWords: Record<string, string> = { broken: 'is violated', unhealthy: 'is not met because endpoints are down', acting: 'is keeping endpoints in DNS answers although they are down' }
@@ -35,7 +35,8 @@ export function useTroubles(): Trouble[] | undefined {
   const failing = [...useFailingStates().keys()]
   if (!groups || !bad || !primaries || !controls || !safety || !cluster) return undefined
   const rules = safety.filter((s) => ruleWords[s.state]).map((s): Trouble => ({
-    key: `rule/${s.rule}`, rank: 2, state: 'degraded', what: <>Safety rule {name(s.rule)} {ruleWords[s.state]}</>, why: s.says.join('; '),
+    key: `rule/${s.rule}`, rank: 2, state: 'degraded', what: <>Safety rule {name(s.rule)} {ruleWords[s.state]}</>, points: s.says,
+    to: <Go to="/safety-rules">Rules</Go>,
   }))
   return [...primaryTroubles(primaries), ...clusterTroubles(cluster, failing), ...endpointTroubles(groups, bad, controls), ...rules, ...controlTroubles(controls)]
     .sort((a, b) => a.rank - b.rank || (b.since ?? '').localeCompare(a.since ?? ''))
@@ -79,7 +80,7 @@ function endpointTroubles(groups: readonly PoolHealth[], bad: readonly EndpointH
     list.push({
       key: 'unknown', rank: 3, state: 'unknown', to: health({ state: 'unknown' }), since: silent.map((s) => s.since ?? '').sort().at(-1),
       what: `${count(silent.reduce((sum, s) => sum + s.count.unknown, 0))} endpoints in ${silent.length} regions have not been checked yet`,
-      why: 'They have not been probed yet, or too few of the nodes that probe them have reported.',
+      why: 'Their health checks have not run yet, or too few nodes have reported a result.',
     })
   }
   const forcing = new Set(controls.filter((c) => c.action === 'force-down').map((c) => c.id))

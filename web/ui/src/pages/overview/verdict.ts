@@ -28,11 +28,11 @@ export function usersVerdict(counts: Schemas['ServiceCount'] | undefined, unmeas
 
 /** Completes a sentence that begins with a failing service's name. */
 export function servesText({ serves }: Failing, spec?: Schemas['Service']): string {
-  if (serves === 'drained') return 'has only drained endpoints left for some or all clients, so Meridian still sends those clients there.'
+  if (serves === 'drained') return 'still sends some or all clients to drained endpoints, because no other endpoint is available for those clients.'
   if (serves === 'drained-down') return 'is down. Some or all clients are sent to endpoints that are both drained and down, because there are no others.'
   if (serves === 'nothing') return 'is down. No endpoint is available for some or all clients, so they get an empty answer.'
   const separate = [spec, spec?.inside].some((side) => typeof (side?.lastResort ?? side?.steer?.lastResort) === 'object')
   return separate
     ? 'is running on its last resort, which is the fallback that you configured. None of its usual endpoints is available for some or all clients.'
-    : 'is down. No endpoint is available for some or all clients, so Meridian gives those clients its last resort answer. That answer may include endpoints that are down.'
+    : 'is down. No endpoint is available for some or all clients, so Meridian gives those clients a fallback answer (the last resort). That answer may include endpoints that are down.'
 }

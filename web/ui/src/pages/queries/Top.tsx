@@ -23,7 +23,7 @@ export function Top({ title, list, pick, picked, text = (k) => k, mono }: { titl
         ))}
       </div>
       {list.length > 0 && rest > 0 && <Text size="xs" c="dimmed" mt={4} ta="right">Other or none: {shares.at(-1)}</Text>}
-      {rest < 0 && <Text size="xs" c="dimmed" mt={4}>One query can count in several rows.</Text>}
+      {rest < 0 && <Text size="xs" c="dimmed" mt={4}>The same query can be counted in more than one row.</Text>}
     </Panel>
   )
 }

@@ -9,6 +9,7 @@ import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { withOwners } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
+import { Points } from '../../shared/Points'
 import { type State, StatusBadge } from '../../shared/Status'
 import { EditLink } from '../edit/EditLink'
 import { Saved } from '../edit/Saved'
@@ -25,8 +26,8 @@ const columns: Column<Row>[] = [
     cell: ({ rule: { name } }) => <Go to="/edit/$kind/$name" params={{ kind: 'safety-rule', name }} fw={600} className="mono">{name}</Go>,
   },
   { key: 'state', title: 'State', width: '120px', cell: ({ standing }) => standing && <StatusBadge state={looks[standing.state]} word={standing.state} /> },
-  { key: 'wants', title: 'Requires', width: 'minmax(200px, 2fr)', wrap: true, cell: (r) => r.standing?.wants.join('; ') },
-  { key: 'says', title: 'Details', width: 'minmax(200px, 2fr)', wrap: true, cell: (r) => !!r.standing?.says.length && <Text span size="sm" c="dimmed">{r.standing.says.join('; ')}</Text> },
+  { key: 'wants', title: 'Requires', width: 'minmax(200px, 2fr)', wrap: true, cell: (r) => r.standing && <Points of={r.standing.wants} /> },
+  { key: 'says', title: 'Details', width: 'minmax(200px, 2fr)', wrap: true, cell: (r) => !!r.standing?.says.length && <Text component="div" size="sm" c="dimmed"><Points of={r.standing.says} /></Text> },
   { key: 'edit', title: '', width: '68px', align: 'right', cell: (r) => <EditLink to={`/edit/safety-rule/${r.rule.name}`} size="compact-xs" variant="default">Edit</EditLink> },
 ]
 

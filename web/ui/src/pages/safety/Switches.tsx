@@ -31,7 +31,7 @@ export function Switches({ rules }: { rules: Schemas['SafetyRule'][] }) {
   const names = [...new Set([...stored.map((s) => s.name), ...rules.flatMap((r) => r.gate ?? [])])].sort()
   const rows = names.map((name): Row => ({ name, rules: rules.filter((r) => r.gate === name).map((r) => r.name), set: stored.find((s) => s.name === name) }))
   return rows.length > 0 && (
-    <Panel title="Switches" note="A switch works like a change window that you open and close by hand. A safety rule that uses a switch allows drains and other manual traffic changes only while the switch is on.">
+    <Panel title="Switches" note="A switch is a change window that you open and close by hand. If a safety rule names a switch, the rule allows drains and other manual traffic changes only while that switch is on.">
       <DataTable label="Switches" rows={rows} columns={columns} id={(r) => r.name} />
     </Panel>
   )
@@ -44,7 +44,7 @@ function Turn({ name, on }: { name: string; on: boolean }) {
     <ConfirmAction label={`Turn ${word}`} title={`Turn ${word} the switch ${name}?`} needs="editor" danger={false} button={{ size: 'compact-xs' }} run={turn.mutateAsync}
       does={(reason) => ({ curl: { method: 'PUT', path: `/switches/${name}`, body: { on, reason } }, cli: `switch ${word} ${shell(name)}${because(reason)}` })}>
       <Text size="sm">
-        {on ? 'While this switch is on, operators can make manual traffic changes, such as drains. All other safety limits still apply. Turn the switch off again when the work is done.' : 'While this switch is off, its safety rules block manual traffic changes on the targets that they protect. For example, operators cannot start or end a drain there. Existing changes stay in place until they expire. Automatic failover keeps working.'}
+        {on ? 'While this switch is on, operators can make manual traffic changes, such as drains. All other safety limits still apply. Turn the switch off again when the work is done.' : 'While this switch is off, the safety rules that use it block manual traffic changes. For example, operators cannot start or end a drain on a target that these rules protect. Existing changes stay in place until they expire. Automatic failover keeps working.'}
       </Text>
     </ConfirmAction>
   )

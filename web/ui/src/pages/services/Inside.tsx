@@ -19,8 +19,8 @@ export function Inside({ inside, explained, endpoints }: { inside: Schemas['Insi
   return (
     <Panel title="Inside steering">
       <Text size="sm" mb="sm" className="anywhere">
-        Queries that come from <span className="mono">{inside.sources.slice(0, listed).join(', ')}</span>{more > 0 && ` and ${more} more networks`} get these answers
-        instead. These answers are never sent to other networks. Zone transfers leave them out too.
+        Queries that come from <span className="mono">{inside.sources.slice(0, listed).join(', ')}</span>{more > 0 && ` and ${more} more networks`} get the answers
+        shown here instead of the public ones. Meridian never sends these answers to other networks, and leaves them out of zone transfers.
       </Text>
       <Pipeline label="The inside steering tree" tree={tree} explained={explained} endpoints={endpoints} />
     </Panel>

@@ -8,7 +8,7 @@ import type { Explained } from '../../api/explain'
 import { useFailingStates } from '../../api/failing'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
-import { groupBy, poolsOf, standing } from '../../api/standing'
+import { type Standing, groupBy, poolsOf } from '../../api/standing'
 import { ClientSelect, clientText } from '../../shared/ClientSelect'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { countryName } from '../../shared/Effect'
@@ -33,6 +33,7 @@ import { Endpoints } from './Endpoints'
 import { History } from './History'
 import { Inside } from './Inside'
 import { WeightsButton, weighable } from './Weights'
+import { serviceStanding } from './sides'
 import { ttlText, useEndpoints, usePoolHealth, useTemplates } from './uses'
 import { Go } from '../../shared/Go'
 
@@ -56,8 +57,8 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const answers = useAnswers(name, insideOnly(service) || undefined)
   const body = answers.data?.body
   const pools = useMemo(() => [...poolsOf(service, templates)], [service, templates])
-  const s = useMemo(() => standing((groups ?? []).filter((g) => pools.includes(g.pool))), [pools, groups])
   const failing = useFailingStates().get(serviceName(service))
+  const s = useMemo(() => serviceStanding(service, templates, Map.groupBy(groups ?? [], (g) => g.pool), failing), [service, templates, groups, failing])
   const { list, byPool } = useEndpoints(pools)
   const tree = useMemo(() => readTree(service.steer, templates), [service, templates])
   const client = search.client ?? `country/${body?.countries[0]?.country || 'US'}`
@@ -65,7 +66,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const explain = useQuery({ ...get('/explain', { params: { query: { name: asked, client } } }), placeholderData: (old) => old })
   const x = explain.data?.body as Explained | undefined
   return (
-    <Page title={name} status={s.all > 0 && <StatusBadge state={failing ?? s.state} word={failing ? `${failing}, on its last resort` : s.count.unknown < s.all ? `${count(s.up)}/${count(s.all)} up` : s.unchecked === s.all ? 'not monitored' : 'not checked yet'} />}
+    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.word ?? (failing ? `${failing}, on its last resort` : s.count.unknown < s.all ? `${count(s.up)}/${count(s.all)} up` : 'not checked yet')} />}
       lead={service.names && service.names.length > 0 ? `Also serves ${service.names.filter((n) => n !== name).slice(0, 8).join(', ')}` : undefined}
       actions={<>
         <EditLink to={`/edit/service/${encodeURIComponent(name)}`}>Edit</EditLink>
@@ -119,7 +120,7 @@ function Outcome({ x, client, name }: { x: Explained; client: string; name: stri
   )
 }
 
-function Facts({ service, ttl, s }: { service: Schemas['Service']; ttl?: number; s?: ReturnType<typeof standing> }) {
+function Facts({ service, ttl, s }: { service: Schemas['Service']; ttl?: number; s?: Standing }) {
   const last = service.lastResort ?? service.steer.lastResort
   const facts: [string, ReactNode][] = [
     ['TTL', <>{ttlText(service.ttl)}{ttl !== undefined && typeof service.ttl === 'object' && <Text span size="xs" c="dimmed"> now {ttl} s</Text>}</>],
@@ -127,7 +128,7 @@ function Facts({ service, ttl, s }: { service: Schemas['Service']; ttl?: number;
     ['Sticky', service.sticky ? (typeof service.sticky === 'string' ? 'by client network' : `/${service.sticky.ipv4 ?? 24}, /${service.sticky.ipv6 ?? 56}`) : 'no'],
     ['IPv4 and IPv6', service.families === 'independent' ? 'steered independently' : 'steered together'],
     ['Last resort', typeof last === 'object' ? 'a separate branch' : { all: 'all endpoints', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
-    ['Endpoints', s ? `${count(s.all)} in ${s.regions.length} region${s.regions.length === 1 ? '' : 's'}` : '–'],
+    ['Endpoints', !s ? '–' : s.regions.length === 0 ? count(s.all) : `${count(s.all)} in ${s.regions.length} region${s.regions.length === 1 ? '' : 's'}`],
   ]
   if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])
   return <dl className="facts">{facts.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>
@@ -146,7 +147,7 @@ function Live({ name, answers }: { name: string; answers: ReturnType<typeof useA
   const [unanswered, ...regionTexts] = topPercents([body?.nothing ?? 0, ...shares.values()], 11)
   const countryTexts = topPercents(body?.countries.map((c) => c.weight) ?? [], 8)
   return (
-    <Panel title="Traffic by region" note={body && `Answers to ${body.type} queries. Shares of clients are ${weightedBy(body.sources)}. Click a country to see the DNS answer that clients there get.`}>
+    <Panel title="Traffic by region" note={body && `Answers to ${body.type} queries. Client percentages are ${weightedBy(body.sources)}. Click a country to see the DNS answer that clients there get.`}>
       {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
       {!body && !answers.error && <Skeleton height={200} />}
       {body && (

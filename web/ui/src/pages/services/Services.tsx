@@ -23,15 +23,22 @@ const route = getRouteApi('/app/services')
 const columns: Column<ServiceRow>[] = [
   { key: 'name', title: 'Service', width: 'minmax(180px, 2fr)', sort: (r) => r.name, text: (r) => [r.name, readable(r.name), ...(r.service.names ?? [])].join(' '),
     cell: (r) => <><Go to="/services/$name" params={{ name: r.name }} size="sm" fw={600} className="mono">{r.name}</Go><Readable name={r.name} />{(r.service.names?.length ?? 0) > 1 && <Text span size="xs" c="dimmed"> and {r.service.names!.length - (r.service.name ? 0 : 1)} more names</Text>}</> },
-  { key: 'state', title: 'State', width: '144px', sort: (r) => urgency[r.standing.state], cell: (r) => <StatusBadge state={r.standing.state} word={unmonitoredWord(r.standing)} /> },
+  { key: 'state', title: 'State', width: '184px', sort: (r) => urgency[r.standing.state], cell: (r) => <StatusBadge state={r.standing.state} word={r.standing.word} /> },
   { key: 'health', title: 'Endpoints up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
-  { key: 'steer', title: 'Steering', width: 'minmax(120px, 1fr)', sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => [summary(r.service.steer), r.service.inside && `inside: ${summary(r.service.inside.steer)}`].filter(Boolean).join('; ') },
+  { key: 'steer', title: 'Steering', width: 'minmax(160px, 1.8fr)', long: true, sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => <Steering of={r.service} /> },
   { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
   { key: 'ttl', title: 'TTL', width: '110px', align: 'right', cell: (r) => <span className="num">{ttlText(r.service.ttl)}</span> },
 ]
 
-const needsAttention = (r: ServiceRow) => r.standing.state !== 'up' && !unmonitoredWord(r.standing)
+function Steering({ of }: { of: ServiceRow['service'] }) {
+  const outside = summary(of.steer)
+  if (!of.inside) return outside
+  const inside = `inside: ${summary(of.inside.steer)}`
+  return <div className="twolines" title={`${outside}\n${inside}`.trim()}>{outside && <>{outside}<br /></>}{inside}</div>
+}
+
+const needsAttention = (r: ServiceRow) => r.standing.state !== 'up' && !r.standing.unmonitored
 
 export default function Services() {
   const { q, only } = route.useSearch()
@@ -41,7 +48,7 @@ export default function Services() {
   const troubled = useMemo(() => rows?.filter(needsAttention).length ?? 0, [rows])
   const create = <EditLink to="/new/service">New service</EditLink>
   return (
-    <Page title="Services" lead="The hostnames that Meridian steers, and the health of their endpoints"
+    <Page title="Services" lead="The hostnames whose traffic Meridian directs, and the health of their endpoints"
       actions={<>{!!rows?.length && create}<CopyAs curl={{ path: '/services' }} cli="get services" json={services.data?.body} /></>}>
       <Loaded of={services} lines={10}>
         {() => rows?.length === 0 ? (

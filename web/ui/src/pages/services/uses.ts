@@ -5,13 +5,14 @@ import type { Schemas } from '../../api/client'
 import { useFailingStates } from '../../api/failing'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
-import { type EndpointHealth, type PoolHealth, type Standing, poolsOf, standing } from '../../api/standing'
+import { type EndpointHealth, type PoolHealth, poolsOf } from '../../api/standing'
+import { type ServiceStanding, serviceStanding } from './sides'
 
 export interface ServiceRow {
   service: Schemas['Service']
   name: string
   pools: string[]
-  standing: Standing
+  standing: ServiceStanding
 }
 
 /** How the endpoints of each pool stand, a group for each of their regions. */
@@ -49,8 +50,7 @@ export function useServices() {
     return services.data?.body.items.map((service): ServiceRow => {
       const pools = [...poolsOf(service, templates)]
       const name = serviceName(service)
-      const s = standing(pools.flatMap((p) => byPool.get(p) ?? []))
-      return { service, name, pools, standing: { ...s, state: failing.get(name) ?? s.state } }
+      return { service, name, pools, standing: serviceStanding(service, templates, byPool, failing.get(name)) }
     })
   }, [services.data, groups, templates, failing])
   return { services, rows }

@@ -77,7 +77,7 @@ function Assume({ list, set }: { list: string[]; set: (l: string[]) => void }) {
           </PillGroup>
           <ActionIcon.Group><Button size="compact-xs" variant="subtle" onClick={() => set([])}>Clear</Button></ActionIcon.Group>
         </Group>
-      ) : <Text size="xs" c="dimmed">Add an assumption to simulate an outage or a drain. Live traffic is not affected.</Text>}
+      ) : <Text size="xs" c="dimmed">To simulate an outage or a drain, add it here as an assumption. Live traffic is not affected.</Text>}
     </>
   )
 }

@@ -17,8 +17,8 @@ export function CityNote({ x, assume }: { x: Explained; assume: string[] }) {
   if (!coarse || !real || served(real) === served(x)) return null
   return (
     <Alert color="yellow" variant="light" p="xs" mt="sm" role="note">
-      This node locates clients by country only, so real clients in {x.place?.city} get the answer for {countryName(country)}:{' '}
-      <b className="mono">{served(real) || 'no records'}</b>. Load a city database to steer by city.
+      This node’s geolocation database knows only countries, so real clients in {x.place?.city} get the answer for {countryName(country)}:{' '}
+      <b className="mono">{served(real) || 'no records'}</b>. To route clients by city, load a geolocation database that has cities.
     </Alert>
   )
 }

@@ -98,7 +98,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
         {shown && client.startsWith('city/') && <CityNote x={shown} assume={y ? assume : []} />}
       </Panel>
       {shown && (
-        <Panel title="Why" note={y ? 'The highlighted steps happen only because of the outages or drains that you assumed.' : undefined}>
+        <Panel title="Why" note={y ? 'The highlighted lines are caused by the outages or drains that you are simulating.' : undefined}>
           <div className={css.why}>
             {tree && <Pipeline tree={tree} explained={shown} endpoints={byPool} />}
             <div className={css.told}>
@@ -111,7 +111,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
       {shown && <Signature x={shown} />}
       {service
         ? <World q={q} inside={insideOnly(service) || shown?.side === 'inside' || undefined} name={serviceName(service)} explained={shown} set={set} />
-        : <Panel title="Traffic by region"><Text size="sm" c="dimmed">This name is not a Meridian service, so every client gets the same answer.</Text></Panel>}
+        : <Panel title="Traffic by region"><Text size="sm" c="dimmed">Meridian does not direct traffic for this name (it is not a service), so every client gets the same answer.</Text></Panel>}
     </>
   )
 }
@@ -144,7 +144,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
   const textsBefore = worldShares(now.data?.body)
   const pick = (country: string, at: [number, number]) => void clientAt(country, at).then((client) => { if (client) set({ client }) })
   return (
-    <Panel title="Traffic by region" note={body && `Shares of clients are ${weightedBy(body.sources)}. Click a place to see the DNS answer that clients there get.`}
+    <Panel title="Traffic by region" note={body && `Client percentages are ${weightedBy(body.sources)}. Click a place to see the DNS answer that clients there get.`}
       actions={changed && <SegmentedControl size="xs" aria-label="What the map shows" value={show} onChange={(v) => set({ show: v === 'then' ? undefined : v as Show })} data={[{ value: 'now', label: 'Now' }, { value: 'then', label: 'Simulated' }, { value: 'moved', label: 'Changes only' }]} />}>
       {!body && <Skeleton height={260} />}
       {body && (

@@ -38,7 +38,7 @@ export default function DelegationPage() {
 function Shown({ d }: { d: Delegation }) {
   return (
     <>
-      {d.state === 'ok' && <Alert color="green" variant="light" title="The delegation is correct"><Text size="sm">Every server of the parent zone that Meridian checked delegates to {d.wanted.join(', ')}. Each of these name servers answers for the zone.</Text></Alert>}
+      {d.state === 'ok' && <Alert color="green" variant="light" title="The delegation is correct"><Text size="sm">Meridian checked the parent zone’s nameservers, and each one that it asked delegates this zone to {d.wanted.join(', ')}. Each of these nameservers answers for the zone.</Text></Alert>}
       {d.state === 'unknown' && <Alert color="gray" variant="light" title="This node could not check the delegation"><Text size="sm">{d.problem}</Text></Alert>}
       {d.warnings.length > 0 && <Alert color="yellow" variant="light" title={d.warnings.length === 1 ? '1 problem to fix' : `${d.warnings.length} problems to fix`}><List size="sm" spacing={4}>{d.warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
       <Registrar d={d} />

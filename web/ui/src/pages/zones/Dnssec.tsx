@@ -58,7 +58,7 @@ export default function DnssecPage() {
 function Notices({ status }: { status: Dnssec }) {
   return (
     <>
-      {status.dsWithoutKey && <Alert color="red" variant="light" title="Validating resolvers reject this zone">None of the parent's DS records matches a key in use.</Alert>}
+      {status.dsWithoutKey && <Alert color="red" variant="light" title="Validating resolvers reject this zone">None of the DS records in the parent zone matches a key that this zone uses.</Alert>}
       {status.action && <Alert color="yellow" variant="light" title="Your next step">{sentence(status.action)}</Alert>}
       {status.state === 'waiting-for-ds' && status.policy?.parent?.none && !status.waiting && !status.action && (
         <Alert variant="light" title="Nothing is left to do">The zone is signed. It has no parent zone, so there is no DS record to publish.</Alert>
@@ -98,7 +98,7 @@ function Chain({ status }: { status: Dnssec }) {
   const tags = (does: (k: Key) => boolean) => status.keys.filter(does).map((k) => k.tag).join(' and ')
   const validity = parseDuration(status.validity)
   const links: [tags: string, holds: string, missing: string][] = [
-    [tags((k) => k.dsAtParent), 'The parent has a DS record for key', 'The parent is not known to have a DS record for these keys'],
+    [tags((k) => k.dsAtParent), 'The parent has a DS record for key', 'Meridian has not seen a DS record for these keys in the parent zone'],
     [tags((k) => k.signsKeys), 'The key set is signed by key', 'Meridian does not sign the key set yet'],
     [tags((k) => k.signsZone), 'Answers are signed by key', 'Meridian does not sign answers yet'],
   ]
@@ -108,7 +108,7 @@ function Chain({ status }: { status: Dnssec }) {
       <Stack gap={6}>
         {links.map(([keys, holds, missing]) => <Text key={holds} size="sm"><StateIcon state={keys ? 'up' : broken} /> {keys ? `${holds} ${keys}` : missing}.</Text>)}
         <Text size="sm" c="dimmed">
-          Signatures are valid for {span(validity)} and renewed with {span(validity / 2)} left. {denials[status.denial ?? 'nsec']} proves that a name does not exist.
+          Signatures are valid for {span(validity)}, and Meridian renews them {span(validity / 2)} before they expire. To prove that a name does not exist, Meridian uses {denials[status.denial ?? 'nsec']}.
         </Text>
       </Stack>
     </Panel>

@@ -24,7 +24,7 @@ export function ShownOnce({ made, close }: { made?: KeySecret; close: () => void
   return (
     <Modal opened={!!made} onClose={close} title="Copy the new secret" size="lg" centered closeOnClickOutside={false} closeOnEscape={false} closeButtonProps={{ 'aria-label': 'Close' }}>
       <Stack gap="md">
-        <Alert color="yellow" variant="light">You will not see this secret again. Copy it now to the name server or client that will use this key.</Alert>
+        <Alert color="yellow" variant="light">You will not see this secret again. Copy it now to the nameserver or client that will use this key.</Alert>
         <NativeSelect label="Format" data={Object.keys(keyFormats)} value={format} onChange={(e) => setFormat(e.currentTarget.value)} data-autofocus />
         <Code block className="command">{text}</Code>
         <Group justify="flex-end">
@@ -38,7 +38,7 @@ export function ShownOnce({ made, close }: { made?: KeySecret; close: () => void
 
 function SecretInput({ value, set }: { value: string; set: (secret: string) => void }) {
   return (
-    <TextInput {...literal} label="Existing secret" description="If the other name server or client already has a secret, paste it here in base64. Leave this empty to generate one."
+    <TextInput {...literal} label="Existing secret" description="If the other nameserver or client already has a secret, paste it here in base64. Leave this empty to generate one."
       classNames={{ input: 'mono' }} value={value} onChange={(e) => set(e.currentTarget.value.trim())} />
   )
 }
@@ -60,7 +60,7 @@ function UpdateFields({ value, set }: { value: Updates; set: (next: Updates) => 
         <>
           <TextInput {...literal} label="Updates per minute" placeholder="6000" inputMode="numeric" maw={220} error={badRate(value) && 'Enter a whole number.'}
             value={value.rate} onChange={(e) => set({ ...value, rate: e.currentTarget.value.trim() })} />
-          <Checkbox label="Exempt its updates from review rules" description="If a review rule requires approval for zone changes, Meridian refuses this key’s dynamic updates. Select this option to accept the updates without approval."
+          <Checkbox label="Accept this key’s updates without review" description="If a review rule requires approval for zone changes, Meridian refuses this key’s dynamic updates. Select this option to accept the updates without approval."
             checked={value.skipReview} onChange={(e) => set({ ...value, skipReview: e.currentTarget.checked })} />
         </>
       )}

@@ -22,7 +22,7 @@ export function Keys() {
     { key: 'name', title: 'Key', width: 'minmax(130px, 1fr)', sort: (k) => k.name, cell: (k) => <b className="mono">{k.name}</b> },
     { key: 'state', title: 'State', width: '110px', cell: (k) => <StatusBadge state={k.rolling ? 'drained' : 'up'} word={k.rolling ? 'rolling' : 'active'} /> },
     { key: 'algorithm', title: 'Algorithm', width: '120px', cell: (k) => k.algorithm },
-    { key: 'age', title: 'Secret set', width: '120px', cell: (k) => <Time at={k.rolledAt ?? k.createdAt} /> },
+    { key: 'age', title: 'Secret set', width: '140px', cell: (k) => <Time at={k.rolledAt ?? k.createdAt} /> },
     { key: 'used', title: 'Used by', width: 'minmax(130px, 1.3fr)', wrap: true, cell: (k) => k.usedBy?.join(', ') || 'No transfer' },
     { key: 'grants', title: 'May update', width: 'minmax(130px, 1.3fr)', wrap: true, cell: (k) => k.grants.slice(0, 3).join('; ') + (k.grants.length > 3 ? ` and ${k.grants.length - 3} more` : '') || 'Nothing' },
     {
@@ -36,7 +36,7 @@ export function Keys() {
       <Loaded of={keys}>
         {({ body: { items } }) => (items.length > 0 ? <DataTable label="TSIG keys" rows={items} columns={columns} id={(k) => k.name} /> : (
           <EmptyState title="No TSIG keys yet" command="meridian tsig create transfer">
-            Choose New TSIG key to create a key or to import an existing one. Other name servers, DHCP servers and certificate clients can then use the key.
+            Choose New TSIG key to create a key or to import an existing one. Other nameservers, DHCP servers and certificate clients can then use the key.
           </EmptyState>
         ))}
       </Loaded>

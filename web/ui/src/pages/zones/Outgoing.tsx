@@ -29,18 +29,18 @@ const columns: Column<Transfer>[] = [
 const peers: Column<Peer>[] = [{ key: 'zone', title: 'Zone', width: 'minmax(150px, 1fr)', cell: (p) => <span className="mono">{p.zone}</span> }, ...peerColumns]
 const most = 200
 
-/** The settings that let other name servers copy zones, and how current those servers are. */
+/** The settings that let other nameservers copy zones, and how current those servers are. */
 export function Outgoing() {
   const transfers = useQuery(get('/zone-transfers'))
   const items = transfers.data?.body.items ?? []
   const create = <EditLink to="/new/zone-transfer">New outgoing transfer</EditLink>
   return (
-    <ZonesPage tab="transfers" lead="Other name servers, called secondaries, can copy these zones from Meridian."
+    <ZonesPage tab="transfers" lead="Other nameservers, called secondaries, can copy these zones from Meridian."
       actions={items.length > 0 && <>{create}<CopyAs curl={{ path: '/zone-transfers' }} cli="get zone-transfers" json={transfers.data?.body} /></>}>
       <Loaded of={transfers}>
         {() => (items.length > 0 ? <><DataTable label="Outgoing transfers" rows={items} columns={withOwners(columns, items)} id={(t) => t.name} /><Peers /></> : (
           <EmptyState title="No outgoing transfers yet" command="meridian zone transfer enable example.com --to 192.0.2.53" action={create}>
-            Meridian refuses every zone transfer until you allow it. Allow one so that a second DNS provider, or your own name servers, can serve your zones too.
+            Meridian refuses every zone transfer until you allow it. Create an outgoing transfer so that a second DNS provider, or your own nameservers, can serve your zones too.
           </EmptyState>
         ))}
       </Loaded>

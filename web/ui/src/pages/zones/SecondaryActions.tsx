@@ -32,7 +32,7 @@ function Refresh({ status: { name }, size }: Props) {
   return (
     <ConfirmAction label="Refresh" title={`Check the primaries of ${name} now?`} needs="editor" reason="none" danger={false} button={{ size }}
       onOpen={() => setFull(undefined)} run={refresh.mutateAsync} does={() => ({ cli: `zone secondary refresh ${shell(name)}${full ? ' --full' : ''}` })}>
-      <Checkbox label="Transfer the whole zone again" description="This also accepts a serial number that is older than the one Meridian has."
+      <Checkbox label="Transfer the whole zone again" description="Meridian then accepts the primary’s copy even if its serial number is older than the one that Meridian has."
         checked={!!full} onChange={(e) => setFull(e.currentTarget.checked || undefined)} />
     </ConfirmAction>
   )
@@ -88,11 +88,11 @@ export function Held({ status }: Props) {
         <Group key={member} justify="space-between" gap="xs" py={4}>
           <Text size="sm">The new zone <b className="mono">{member}</b> lies below another zone that Meridian serves.</Text>
           <ConfirmAction label="Approve" title={`Start copying ${member}?`} needs="editor" reason="optional" run={(reason) => admit.mutateAsync({ member, reason })}>
-            <Text size="sm">If you approve, the name server that publishes the catalog decides the answers for {member} and every name below it.</Text>
+            <Text size="sm">If you approve, whoever runs the catalog’s primary nameserver controls the DNS records for {member} and every name below it.</Text>
           </ConfirmAction>
         </Group>
       ))}
-      {awaiting.length > listed && <Text size="sm">More zones are waiting. They appear here as you approve these.</Text>}
+      {awaiting.length > listed && <Text size="sm">More zones are waiting for approval. They appear here after you approve the zones above.</Text>}
     </Alert>
   )
 }

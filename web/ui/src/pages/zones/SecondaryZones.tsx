@@ -36,7 +36,7 @@ const columns: Column<Row>[] = [
   { key: 'act', title: '', width: '300px', align: 'right', long: true, cell: (s) => <SecondaryActions status={s} size="compact-xs" removable /> },
 ]
 
-/** The zones and catalogs that Meridian copies from other name servers. */
+/** The zones and catalogs that Meridian copies from other nameservers. */
 export function SecondaryZones() {
   const { q = '' } = route.useSearch()
   const navigate = route.useNavigate()
@@ -48,7 +48,7 @@ export function SecondaryZones() {
   const rows = (status.data?.body.items ?? []).map((s): Row => ({ ...s, settings: settings.get(s.name) }))
   const create = <EditLink to="/new/secondary-zone">New secondary zone</EditLink>
   return (
-    <ZonesPage tab="secondary" lead="Meridian copies these zones from your other name servers, and can add health checks and failover to hostnames in them."
+    <ZonesPage tab="secondary" lead="Meridian copies these zones from your other nameservers, and can add health checks and failover to hostnames in them."
       actions={rows.length > 0 && <>{create}<CopyAs curl={{ path: '/secondary-status' }} cli="zone secondary status" json={status.data?.body} /></>}>
       {rows.filter((s) => s.catalog).map((s) => <Held key={s.name} status={s} />)}
       <Loaded of={status}>
@@ -57,7 +57,7 @@ export function SecondaryZones() {
             filter={{ value: q, placeholder: 'Zone, state', set: (v) => void navigate({ search: { tab: 'secondary', q: v || undefined }, replace: true }) }} />
         ) : (
           <EmptyState title="No secondary zones yet" command="meridian zone secondary add example.org --primary 192.0.2.53" action={create}>
-            Add a secondary zone to try Meridian while your current name server stays in charge of the records. To finish the migration later, promote the zone. Meridian then becomes the primary name server.
+            Add a secondary zone to try Meridian while your current nameserver stays in charge of the records. To finish the migration later, promote the zone. Meridian then becomes the primary nameserver.
           </EmptyState>
         ))}
       </Loaded>

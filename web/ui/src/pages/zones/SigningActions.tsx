@@ -72,7 +72,7 @@ export function OverrideWait({ status: { zone, waiting }, etag }: Props) {
       does={(reason) => ({ curl: { method: 'POST', path: `/zones/${zone}/dnssec/override`, reason }, cli: `zone override-wait ${shell(zone)}${because(reason)}` })}>
       {waiting && <Text size="sm" className="anywhere">Meridian is waiting for {waiting}.</Text>}
       <Text size="sm">
-        Go on only if you know that these nameservers are fine, for example because a firewall hides one from Meridian. If one of them does not sign with the
+        Continue only if you are sure that these nameservers work correctly. For example, a firewall may simply be blocking Meridian’s checks. If one of the nameservers does not sign with the
         zone’s keys, validating resolvers will reject the zone.
       </Text>
     </ConfirmAction>

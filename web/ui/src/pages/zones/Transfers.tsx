@@ -38,7 +38,7 @@ export function Source({ zone }: { zone: string }) {
         )}
         {s.problem && <Text size="sm" c="var(--m-down-text)">{s.problem}</Text>}
         {s.unanswered?.map((text) => <Text key={text} size="sm" c="var(--m-down-text)">{text}</Text>)}
-        {hidden.length > 0 && <Text size="sm">Meridian answers with a service instead of these copied records: {hidden.slice(0, listed).join(', ')}{hidden.length > listed && ` and ${hidden.length - listed} more`}.</Text>}
+        {hidden.length > 0 && <Text size="sm">These records from the primary are not served, because a Meridian service answers for the same names: {hidden.slice(0, listed).join(', ')}{hidden.length > listed && ` and ${hidden.length - listed} more`}.</Text>}
       </Stack>
     </Panel>
   )
@@ -56,7 +56,7 @@ export function Secondaries({ zone }: { zone: string }) {
   const status = useQuery({ ...get('/transfers', { params: { query: { zone } } }), refetchInterval }).data?.body.items[0]
   if (!status) return null
   return (
-    <Panel title="Secondaries" note={`serial ${status.serial}; they ${status.followHealth ? 'follow' : 'do not follow'} failovers and drains`}
+    <Panel title="Secondaries" note={`Meridian serves serial ${status.serial}. Failovers and drains ${status.followHealth ? 'are' : 'are not'} passed on to these secondaries.`}
       actions={<Go to="/zones" search={{ tab: 'transfers' }}>Outgoing transfers</Go>}>
       <DataTable label="Secondaries" rows={status.secondaries} columns={peerColumns} id={(p) => p.address} none="No server has transferred this zone yet." />
     </Panel>

@@ -23,6 +23,7 @@ import { Secondaries, Source } from './Transfers'
 import { saveZone, zoneText } from './files'
 import { type RRset, absolute, page, pageSize, relative, types } from './records'
 import type { Browse } from './route'
+import { serialOf, useServedSoa } from './useServedSoa'
 
 const route = getRouteApi('/app/zones/$zone')
 
@@ -37,19 +38,21 @@ export default function Zone() {
   const records = useQuery({ queryKey: ['/zones/{zone}/rrsets', zone, search], queryFn: ({ signal }) => page(zone, search, signal), placeholderData: keepPreviousData, retry: false })
   const [edit, setEdit] = useState<{ of?: RRset; etag?: string }>()
   const secondary = summary?.secondary
-  const whyNot = useWhyNot('editor') ?? (secondary ? 'This zone is a copy. Edit the records on its primary name server.' : undefined)
+  const whyNot = useWhyNot('editor') ?? (secondary ? 'This zone is a copy. Edit the records on its primary nameserver.' : undefined)
   const save = useMutation({ mutationFn: () => saveZone(zone) })
   const etag = records.data?.etag
   const steered = useMemo(() => (services ?? []).flatMap((s) => s.names ?? [serviceName(s)]).filter((n) => n.toLowerCase() === zone.toLowerCase() || n.toLowerCase().endsWith(`.${zone.toLowerCase()}`)), [services, zone])
   const remove = useWrite((reason: string) => write('delete', '/zones/{zone}', { params: { path: { zone } } } as never, { etag, reason }), ['/zones', '/revisions'])
+  const servedSoa = useServedSoa(zone)
+  const writtenSoa = records.data?.items.find((r) => r.type === 'SOA')?.records[0]
   const go = (b: Browse, replace = false) => void navigate({ search: b, replace })
   const columns = useMemo<Column<RRset>[]>(() => [
     { key: 'name', title: 'Name', width: 'minmax(160px, 1.1fr)', cell: (r) => <span className="mono" title={r.name}>{relative(r.name, zone)}</span> },
     { key: 'type', title: 'Type', width: '84px', cell: (r) => <Text span size="sm" fw={600}>{r.type}</Text> },
     { key: 'ttl', title: 'TTL', width: '92px', align: 'right', cell: (r) => <span className="num">{r.ttl} s</span> },
-    { key: 'records', title: 'Records', long: true, width: 'minmax(240px, 2.6fr)', cell: (r) => <span className="mono" title={r.records.slice(0, 30).join('\n')}>{r.records.slice(0, 3).join(', ')}{r.records.length > 3 && <Text span size="xs" c="dimmed"> and {r.records.length - 3} more</Text>}</span> },
+    { key: 'records', title: 'Records', long: true, width: 'minmax(240px, 2.6fr)', cell: (r) => r.type === 'SOA' && servedSoa ? <span className="mono" title={servedSoa}>{servedSoa}</span> : <span className="mono" title={r.records.slice(0, 30).join('\n')}>{r.records.slice(0, 3).join(', ')}{r.records.length > 3 && <Text span size="xs" c="dimmed"> and {r.records.length - 3} more</Text>}</span> },
     { key: 'act', title: '', width: '136px', align: 'right', cell: (r) => !secondary && <Group gap={6} justify="flex-end" wrap="nowrap"><Button size="compact-xs" variant="default" aria-label={`Edit ${r.name} ${r.type}`} onClick={() => setEdit({ of: r, etag })}>Edit</Button><Remove zone={zone} of={r} etag={etag} /></Group> },
-  ], [zone, etag, secondary])
+  ], [zone, etag, secondary, servedSoa])
   const data = records.data
   return (
     <Page title={zone} lead={summary && `${readable(zone) ? `${readable(zone)}: ` : ''}${summary.records.toLocaleString('en')} records, last changed in revision ${summary.revision}`}
@@ -70,7 +73,8 @@ export default function Zone() {
       <ErrorBox error={save.error} />
       {secondary && <Source zone={zone} />}
       <Secondaries zone={zone} />
-      {steered.length > 0 && <Text size="sm" c="dimmed">Meridian chooses the answers for services separately for each client. These services are therefore not listed below: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
+      {steered.length > 0 && <Text size="sm" c="dimmed">The following hostnames are services, whose answers depend on the client, so they are not in the list of records: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
+      {!secondary && servedSoa && writtenSoa && serialOf(servedSoa) !== serialOf(writtenSoa) && <Text size="sm" c="dimmed">Meridian raises this zone’s serial automatically, and now serves serial {serialOf(servedSoa)}. When you edit the SOA record, the form shows the serial that was last saved ({serialOf(writtenSoa)}).</Text>}
       <Filters zone={zone} search={search} go={go} />
       <Loaded of={records} lines={8}>
         {({ items, next }) => (

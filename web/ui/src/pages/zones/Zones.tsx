@@ -52,7 +52,7 @@ function Zones() {
   const columns = useMemo<Column<Row>[]>(() => [
     { key: 'name', title: 'Zone', width: 'minmax(200px, 2fr)', sort: (r) => r.z.name, text: (r) => `${r.z.name} ${readable(r.z.name) ?? ''}`, cell: (r) => <><Go to="/zones/$zone" params={{ zone: bareName(r.z.name) }} fw={600} className="mono">{bareName(r.z.name)}</Go><Readable name={bareName(r.z.name)} /></> },
     { key: 'source', title: 'Role', width: '110px', cell: (r) => (r.z.secondary ? 'secondary' : 'primary') },
-    { key: 'dnssec', title: 'DNSSEC', width: '150px', sort: (r) => r.z.dnssec ?? '', cell: (r) => (r.z.secondary && r.z.dnssec === 'unsigned' ? 'as at its primary' : <SigningBadge state={r.z.dnssec} />) },
+    { key: 'dnssec', title: 'DNSSEC', width: '150px', sort: (r) => r.z.dnssec ?? '', cell: (r) => (r.z.secondary && r.z.dnssec === 'unsigned' ? 'set on its primary' : <SigningBadge state={r.z.dnssec} />) },
     { key: 'records', title: 'Records', align: 'right', width: '130px', sort: (r) => r.z.records, cell: (r) => <span className="num">{count(r.z.records)}</span> },
     { key: 'services', title: 'Steered by', align: 'right', width: '140px', sort: (r) => r.services, cell: (r) => <span className="num">{count(r.services)} service{r.services === 1 ? '' : 's'}</span> },
     { key: 'revision', title: 'Last changed in revision', align: 'right', width: 'minmax(170px, 1fr)', sort: (r) => r.z.revision, cell: (r) => <span className="num">{r.z.revision}</span> },
@@ -62,7 +62,7 @@ function Zones() {
     <ZonesPage lead="The DNS zones that Meridian serves." actions={<>{zones.data?.body.items.length !== 0 && <PutZone done={open} />}<CopyAs curl={{ path: '/zones' }} cli="zone list" json={zones.data?.body} /></>}>
       <Loaded of={zones}>
         {({ body }) => body.items.length === 0
-          ? <EmptyState title="No zones yet" command="meridian zone import example.com.zone" action={<PutZone done={open} />}>A zone holds the DNS records of a domain. Import a zone file or start with an empty zone, then add services to steer its names.</EmptyState>
+          ? <EmptyState title="No zones yet" command="meridian zone import example.com.zone" action={<PutZone done={open} />}>A zone holds the DNS records of a domain. Import a zone file or start with an empty zone, then add a service for each hostname whose traffic Meridian should direct.</EmptyState>
           : <DataTable label="Zones" rows={rows} columns={columns} id={(r) => r.z.name} sortBy={{ key: 'name' }} open={(r) => open(r.z.name)}
               filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined }, replace: true }), placeholder: 'Zone' }} />}
       </Loaded>

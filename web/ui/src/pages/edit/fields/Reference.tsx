@@ -39,6 +39,6 @@ export function Reference({ list, at, set, ...props }: Props & { list: Related |
 export function Secret({ set, ...props }: Props) {
   const names = useQuery(get('/secrets')).data?.body.items.map((s) => s.name) ?? []
   const offers = (typed: string) => matching(names.map((name) => ({ label: name, pick: () => set(name) })), typed)
-  const description = names.length ? undefined : 'Store one first: meridian secret set'
+  const description = names.length ? undefined : 'Store a secret first, with the command meridian secret set'
   return <Picker {...props} placeholder="Choose a secret" description={description} offers={offers} clear={() => set('')} />
 }

@@ -52,11 +52,11 @@ function scenario(c: Choices): VariantSpec {
         is: has('simulate/down'), start: (o) => simulate(o, { down: chosen(o) }),
       },
       {
-        label: 'Lose a vantage', help: 'A vantage is a node that runs health checks. The drill ignores the results from one such node.', fields: [node('simulate/vantage', c)],
+        label: 'Lose a vantage', help: 'The drill ignores the health check results from one Meridian node (a vantage), as if that node had failed.', fields: [node('simulate/vantage', c)],
         is: has('simulate/vantage'), start: (o) => simulate(o, { vantage: '' }),
       },
       {
-        label: 'Lose a name server', help: 'One node stops answering DNS queries.', fields: [node('simulate/nameserver', c)],
+        label: 'Lose a nameserver', help: 'One node stops answering DNS queries.', fields: [node('simulate/nameserver', c)],
         is: has('simulate/nameserver'), start: (o) => simulate(o, { nameserver: '' }),
       },
       { label: 'Runbook', help: 'The drill runs a list of steps that you define below.', is: has('steps'), start: () => ({ steps: [] }) },
@@ -67,7 +67,7 @@ function scenario(c: Choices): VariantSpec {
 const main: Spec[] = [
   { key: 'title', label: 'Title', hint: 'Evacuate Frankfurt', wide: true },
   { key: 'hold', label: 'Hold for', type: 'duration', hint: '15m', help: 'How long the drill continues after cached DNS answers have expired', when: lacks('steps') },
-  { key: 'rto', label: 'Recovery target', type: 'duration', hint: 'No target', help: 'The report shows whether clients moved within this time, such as 90s' },
+  { key: 'rto', label: 'Recovery target', type: 'duration', hint: 'No target', help: 'Enter a time, such as 90s. The report shows whether clients moved within that time.' },
   { key: 'approvals', label: 'Approvals', type: 'number', hint: '0', help: 'How many other people must approve each run' },
 ]
 
@@ -93,11 +93,11 @@ export function DrillForm() {
   const plan = objectOf(valueAt(doc, at))
   const cron = textOf(valueAt(plan, '/schedule/cron'))
   const unsafe = useQuery(get('/safety')).data?.body.targets?.filter((t) => !t.allowed && listOf(plan.evacuate).includes(t.target)) ?? []
-  const pace: Spec[] = [ramp(choices), returnOver('returnOver'), { key: 'lowerTTL', label: 'Lower TTLs first, for services with a minimum TTL', type: 'flag', on: true }]
+  const pace: Spec[] = [ramp(choices), returnOver('returnOver'), { key: 'lowerTTL', label: 'Before the drill, lower each service’s TTL to its minimum TTL, if it has one', type: 'flag', on: true }]
   const safeguards: Spec[] = [
     conditions('abortWhen', 'Abort when', choices),
-    { key: 'expires', label: 'Time limit', type: 'duration', hint: 'Automatic', help: 'Traffic is restored after this time, even if the cluster has lost its leader' },
-    { key: 'practice', label: 'Practice only: runs change nothing', type: 'flag' },
+    { key: 'expires', label: 'Time limit', type: 'duration', hint: 'Automatic', help: 'After this time, Meridian ends the drill and restores traffic, even if the cluster has lost its leader' },
+    { key: 'practice', label: 'Practice only: this plan never moves traffic', type: 'flag' },
   ]
   const schedule: Spec[] = [
     { key: 'schedule/cron', label: 'Cron schedule', hint: 'On demand', help: cron ? scheduleText(cron) : 'In UTC, such as 0 9 * * 2' },

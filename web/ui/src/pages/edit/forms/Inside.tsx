@@ -30,7 +30,7 @@ export function InsideSection({ at }: { at: string }) {
           <Grid at={inside} specs={[sources, lastResort]} />
           <Branch at={`${inside}/steer`} name="inside steering" />
           <LastResort at={inside} name="the inside" />
-          <Checkbox label="Give all other sources no records" description="Only your own networks then get addresses. Your routing rules for other clients are removed. Anyone outside gets an empty answer (NODATA), so they can still tell that the hostname exists."
+          <Checkbox label="Give no addresses to other networks" description="Only clients in your own networks then get addresses, and this service’s routing rules for other clients are removed. Other clients get an empty answer (NODATA), which still reveals that the hostname exists."
             checked={isInsideOnly(doc, at)} onChange={({ currentTarget: { checked } }) => edit((d) => answerOutside(d, !checked))} />
         </>
       )}

@@ -16,7 +16,7 @@ const timing: Spec[] = [
   { key: 'interval', label: 'Interval', type: 'duration', hint: '10s', help: '200ms to 1h' },
   { key: 'timeout', label: 'Timeout', type: 'duration', hint: 'Half the interval, up to 5s' },
   { key: 'fall', label: 'Failures until down', type: 'number', hint: '3' },
-  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'After one failed probe, all probing nodes repeat the check at this interval. If the interval is too short, a quick restart of your server can cause a failover.' },
+  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover.' },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
 ]
 
@@ -24,7 +24,7 @@ const recovery: Spec[] = [
   { key: 'holdDown', label: 'Stay down for at least', type: 'duration', hint: '0s' },
   { key: 'ramp', label: 'Return traffic over', type: 'duration', hint: '0s' },
   { key: 'resume', label: 'Resume', type: 'choice', hint: 'Automatically', options: { manual: 'Manually' } },
-  { key: 'invert', label: 'Invert the result', type: 'flag', help: 'A failure counts as up, and a success as down.' },
+  { key: 'invert', label: 'Invert the result', type: 'flag', help: 'The endpoint counts as up when the check fails, and as down when the check succeeds.' },
 ]
 
 const voting: Spec[] = [
@@ -43,7 +43,7 @@ const voting: Spec[] = [
       },
     ],
   },
-  { key: 'quorum/agree', short: 'agree', label: 'Votes to mark down', type: 'number', hint: 'majority', help: 'How many probing nodes must see the failure: majority, all, any or a number' },
+  { key: 'quorum/agree', short: 'agree', label: 'Votes to mark down', type: 'number', hint: 'majority', help: 'How many nodes must see a failure before the endpoint is marked down. Enter majority, all, any or a number.' },
   ...['regions', 'providers', 'continents'].map((key): Spec => ({ key: `quorum/${key}`, short: 'agree', label: `Minimum ${key} that agree`, type: 'number', hint: '0' })),
   ...under('target', probeTarget),
   { key: 'exclusive', label: 'Allow only one endpoint per pool to be up', type: 'flag' },

@@ -19,12 +19,12 @@ const main: Spec[] = [
 ]
 
 const options: Spec[] = [
-  { key: 'minAvailable', label: 'Minimum available endpoints', type: 'number', hint: '1', help: 'Enter a number or a percentage. If fewer endpoints are available, clients are sent to another pool.' },
-  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If the share of healthy endpoints falls below this percentage, DNS answers include the failed endpoints too. This protects the last healthy endpoints from overload.' },
+  { key: 'minAvailable', label: 'Minimum available endpoints', type: 'number', hint: '1', help: 'Enter a number or a percentage. If the pool has fewer available endpoints than this, clients are sent to another pool.' },
+  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If the share of healthy endpoints falls below this percentage, Meridian puts the failed endpoints back into DNS answers. This keeps the few healthy endpoints from being overloaded with all the traffic.' },
   ...capacity,
   {
     key: 'unconfirmed', label: 'Unconfirmed database primary', type: 'choice', hint: 'Keep the last primary', options: { refuse: 'Refuse writers (SERVFAIL)' },
-    help: 'Each node confirms which database server is the primary by asking Meridian’s leader or a manager such as Patroni. Choose what the node answers when it gets no confirmation.',
+    help: 'Choose what a Meridian node answers when it cannot confirm which database server is the primary. A node normally gets this confirmation from Meridian’s leader, or from a database manager such as Patroni.',
   },
   {
     label: 'Draining a database primary', keys: ['onDrain', 'switchover'],

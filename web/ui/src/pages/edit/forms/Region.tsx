@@ -12,13 +12,13 @@ const watermark = { type: 'number', short: 'limit', when: has('capacity'), help:
 
 export const capacity: FieldSpec[] = [
   { key: 'capacity/limit', short: 'limit', label: 'Capacity', type: 'number', hint: 'Unlimited', help: 'Use the same unit as the load that you report to Meridian, such as requests per second' },
-  { ...watermark, key: 'capacity/low', label: 'Take clients back below', hint: '0.8' },
+  { ...watermark, key: 'capacity/low', label: 'Bring clients back when load is below', hint: '0.8' },
   { ...watermark, key: 'capacity/high', label: 'Keep the load below', hint: '1' },
 ]
 
 const options: Spec[] = [
   { key: 'provider', label: 'Provider', help: 'Who hosts the region, such as aws' },
-  { key: 'continent', label: 'Continent', type: 'choice', options: continents, help: 'Used when a monitor needs probes from several continents to agree' },
+  { key: 'continent', label: 'Continent', type: 'choice', options: continents, help: 'A monitor can require that nodes on several continents agree before it marks an endpoint down' },
   { key: 'azs', label: 'Availability zones', type: 'words', help: 'Separate with commas' },
   { key: 'downWhen/region', label: 'Region is down at', type: 'percent', hint: 'Off', help: 'The whole region counts as down once this percentage of its endpoints is down' },
   { key: 'downWhen/az', label: 'Availability zone is down at', type: 'percent', hint: 'Off', help: 'A whole availability zone counts as down once this percentage of its endpoints is down' },

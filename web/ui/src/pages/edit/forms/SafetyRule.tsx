@@ -33,7 +33,7 @@ function Freezes() {
       {listOf(valueAt(doc, list)).map((_, i, all) => (
         <div key={i} className="edit-card" role="group" aria-label={`Freeze ${i + 1}`}>
           <div className="edit-row">
-            <p className="edit-caption edit-grow">During this freeze, nobody can start a manual override, such as a drain. Ending an override is still allowed.</p>
+            <p className="edit-caption edit-grow">During this change freeze, nobody can start a manual traffic change, such as a drain. People can still end an existing one.</p>
             <div className="edit-tools"><RemoveButton name={`freeze ${i + 1}`} at={all.length > 1 ? `${list}/${i}` : list} /></div>
           </div>
           <Grid at={`${list}/${i}`} specs={period} />
@@ -56,9 +56,9 @@ export function SafetyRuleForm() {
   const scope: Spec[] = [
     {
       key: 'appliesTo', label: 'Applies to', type: 'choices', hint: 'Operators and drills', wide: true, options: { operator: 'Operators', drill: 'Drills', automation: 'Automation' },
-      help: 'Choose whose actions the rule limits. If you choose Automation, the rule also keeps traffic spread out when every endpoint for a client seems to be down. The rule never delays a failover.',
+      help: 'Choose whose actions the rule limits. Automation applies when every endpoint for a client seems to be down. If the service’s fallback answer would then break this rule, Meridian answers with all endpoints that are not drained instead. The rule never delays a failover.',
     },
-    { key: 'overall', label: 'Count what stays in service across all services together', type: 'flag', when: lacks('service') },
+    { key: 'overall', label: 'Apply these minimums to all services together, instead of to each service', type: 'flag', when: lacks('service') },
   ]
   const maximum: Spec[] = [
     { key: 'atMost/drained', label: 'Most drained at once', type: 'number', hint: 'No limit', help: 'A number of regions, providers, availability zones or pools' },
@@ -68,8 +68,8 @@ export function SafetyRuleForm() {
   ]
   const timing: Spec[] = [
     { key: 'minBetween', label: 'Time between controls', type: 'duration', hint: 'No minimum', help: 'From 1s to 24h' },
-    { key: 'gate', label: 'Switch that must be on', hint: 'None', help: 'A switch works like a change window: this rule allows controls only while the switch is on. Enter any name to create a switch. A new switch is off until an editor turns it on from the Safety rules page.', wide: true },
-    { key: 'twoPeople', label: 'The person who turns the switch on cannot also set the control', type: 'flag', when: has('gate') },
+    { key: 'gate', label: 'Switch that must be on', hint: 'None', help: 'A switch is a change window that you open and close by hand. This rule allows manual traffic changes, such as drains, only while the switch is on. Enter any name to create a switch. A new switch is off until an editor turns it on from the Safety rules page.', wide: true },
+    { key: 'twoPeople', label: 'Require two people: one turns the switch on, and another makes the traffic change', type: 'flag', when: has('gate') },
     targets('targets', 'Only for controls on', 'All targets', 'The other settings in this section apply only to the targets that you choose here.'),
   ]
   return (

@@ -50,11 +50,11 @@ function Zone({ zone }: { zone: NewZone }) {
   const error = useError(['/zone'])
   return (
     <div className="edit-inset">
-      <p className="edit-note">This hostname needs a new zone. After saving, open the zone on the Zones page to see which name servers to enter at your registrar.</p>
+      <p className="edit-note">This hostname needs a new zone. After saving, open the zone on the Zones page to see which nameservers to enter at your registrar.</p>
       <div className="edit-grid">
         <NativeSelect label="New zone" data={zoneChoices(nameOf(valueAt(doc, at)), zones)} value={zone.name}
           onChange={(e) => chooseZone({ ...chosenZone, name: e.currentTarget.value })} />
-        <TextInput {...helpBelow} label="Name server" placeholder={zone.server} error={error} spellCheck={false} value={chosenZone?.server ?? ''}
+        <TextInput {...helpBelow} label="Nameserver" placeholder={zone.server} error={error} spellCheck={false} value={chosenZone?.server ?? ''}
           onChange={(e) => chooseZone({ ...chosenZone, server: e.currentTarget.value.replace(/\s/g, '') })} />
       </div>
     </div>
@@ -76,7 +76,7 @@ export function ServiceForm() {
         {zone && needsZone && <Zone zone={zone} />}
         <More label="Service options" at={at} specs={options} />
       </Section>
-      <Section title="Steering" about="Choose how clients are sent to pools. Each choice in a rule is called a branch. To put one rule inside another, change a branch’s type from Pool to a rule such as Failover.">
+      <Section title="Steering" about="Choose how clients are sent to pools. A rule, such as Failover, chooses between several branches. Each branch is either a pool or another rule, depending on the type that you give it.">
         {isInsideOnly(doc, at) ? <p className="edit-note">Queries from outside your networks get no records.</p> : <Branch at={`${at}/steer`} name="steering" />}
         <LastResort at={at} name="the service" />
       </Section>

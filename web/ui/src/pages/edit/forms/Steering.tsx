@@ -37,7 +37,7 @@ function places(): Spec[] {
 
 const weight: FieldSpec = { key: 'weight', label: 'Weight', type: 'number', hint: '1' }
 const distance: Spec[] = [
-  { key: 'bias', label: 'Bias', type: 'number', hint: '0', help: 'Enter -99 to 99. A higher value makes this branch seem closer, so it gets more clients.' },
+  { key: 'bias', label: 'Bias', type: 'number', hint: '0', help: 'Enter -99 to 99. A higher value makes Meridian treat this branch as closer to clients, so the branch gets more of them.' },
   { ...weight, help: 'If several branches have the same location, their weights decide how clients are split between them' },
   { ...place, hint: 'Same as its region' },
 ]
@@ -49,7 +49,7 @@ const childOptions: Partial<Record<BranchKind, Spec[]>> = {
   geo: under('match', [
     { key: 'subdivisions', label: 'States or provinces', type: 'words', help: 'ISO 3166-2 codes, such as US-CA' },
     { key: 'asns', label: 'AS numbers', type: 'numbers', help: 'Separate with commas' },
-    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. A client can pretend to be in one of these networks. To keep addresses private, use the option “Give my own networks different answers” instead.' },
+    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. Anyone can claim to be in one of these networks, so this does not keep addresses private. For private addresses, use the option “Give my own networks different answers” instead.' },
   ]),
 }
 
@@ -60,7 +60,7 @@ const ownOptions: Spec[] = [
   },
   { key: 'minAvailable', label: 'Minimum available branches', type: 'number', hint: '1', when: (o) => !isLeaf(branchKind(o)) },
   lastResort,
-  { key: 'fence', label: 'Keep clients in their best match, even if it is down', type: 'flag', when: (o) => branchKind(o) === 'geo' },
+  { key: 'fence', label: 'Keep clients on the branch for their location, even if that branch is down', type: 'flag', when: (o) => branchKind(o) === 'geo' },
 ]
 
 const kindOptions = Object.entries(branchKinds).map(([value, { label }]) => ({ value, label }))

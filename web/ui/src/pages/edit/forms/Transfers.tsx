@@ -36,7 +36,7 @@ const secondaryOptions: Spec[] = [
     variants: [{ label: 'Plain TCP', is: lacks('tls'), start: () => ({}) }, { label: 'TLS', is: has('tls'), start: () => ({ tls: {} }), fields: tls }],
   },
   { key: 'serveExpired', label: 'Keep answering after the zone expires', type: 'flag', help: 'A zone expires when its primaries have been unreachable for too long. The SOA record of the zone sets this time limit.' },
-  { key: 'catalog', label: 'This is a catalog zone', type: 'flag', help: 'A catalog lists other zones. Meridian copies each of them with these settings.' },
+  { key: 'catalog', label: 'This is a catalog zone', type: 'flag', help: 'A catalog zone is a list of other zones. Meridian copies every zone in the list, using the settings in this form.' },
 ]
 
 export function SecondaryZoneForm() {
@@ -45,7 +45,7 @@ export function SecondaryZoneForm() {
   const name = plain(nameOf(valueAt(doc, at)))
   const main: Spec[] = [
     { key: 'name', label: 'Zone', hint: 'example.org', required: true, fixed: !!base },
-    { key: 'primaries', label: 'Primaries', type: 'words', hint: '192.0.2.53', required: true, wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. They must allow transfers to every node.' },
+    { key: 'primaries', label: 'Primaries', type: 'words', hint: '192.0.2.53', required: true, wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. These servers must allow zone transfers to every Meridian node.' },
   ]
   return (
     <>
@@ -62,7 +62,7 @@ export function SecondaryZoneForm() {
 }
 
 const transferOptions: Spec[] = [
-  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones. Meridian does not notify them of changes, and does not check their copies.', wide: true },
+  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones. Meridian does not notify these servers of changes, or check whether their copies are up to date.', wide: true },
   { key: 'catalog', label: 'Catalog zone', hint: 'None', help: 'Enter a zone name that you do not use yet. Meridian publishes the list of your zones under that name, so that secondaries can add new zones automatically.' },
   { key: 'requireTLS', label: 'Accept transfers only over TLS', type: 'flag', help: 'First set dns.tls in the node.yaml of every node.' },
 ]
@@ -76,8 +76,8 @@ export function ZoneTransferForm() {
       key: 'zones', label: 'Zones', type: 'choices', options: [...zones.map(plain), '*'], custom: /^(\*\.)?[\w-]+(\.[\w-]+)*$/, required: true, wide: true,
       help: 'Choose * for all zones, or type *.example.com for all zones below a name.',
     },
-    { key: 'secondaries', label: 'Secondaries', type: 'words', hint: '192.0.2.53', wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. Meridian tells them of every change.' },
-    { key: 'followHealth', label: 'Pass failovers and drains on to the secondaries', type: 'flag', help: 'Without this, secondaries keep answering with endpoints that are down or drained.' },
+    { key: 'secondaries', label: 'Secondaries', type: 'words', hint: '192.0.2.53', wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. Meridian notifies these servers whenever a zone changes.' },
+    { key: 'followHealth', label: 'Pass failovers and drains on to the secondaries', type: 'flag', help: 'If this option is off, secondaries keep answering with endpoints that are down or drained.' },
   ]
   return (
     <>

@@ -5,8 +5,8 @@ export interface Check { label: string; about: string; main: FieldSpec[]; more?:
 
 const port = (standard?: number): FieldSpec => ({ key: 'port', label: 'Port', type: 'number', hint: standard?.toString(), required: !standard })
 const serviceHelp = '{service} is the service’s hostname'
-const sni: FieldSpec = { key: 'sni', label: 'Server name (SNI)', help: 'The name to request and verify' }
-const legacyTLS: FieldSpec = { key: 'legacyTLS', label: 'Allow old TLS servers', type: 'flag', help: 'TLS 1.0, RSA key exchange, renegotiation and common names' }
+const sni: FieldSpec = { key: 'sni', label: 'Server name (SNI)', help: 'The hostname to send in the TLS handshake and to expect in the certificate' }
+const legacyTLS: FieldSpec = { key: 'legacyTLS', label: 'Allow old TLS servers', type: 'flag', help: 'Also accepts TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates that have only a common name' }
 const trust = [secret('ca', 'CA certificates'), secret('clientCertificate', 'Client certificate and key'), legacyTLS]
 const insecure: FieldSpec = { key: 'insecure', label: 'Skip certificate verification', type: 'flag' }
 const tlsModes = { require: 'On, without verification', disable: 'Off' }
@@ -19,7 +19,7 @@ const maxLag: FieldSpec = { key: 'maxLag', label: 'Maximum replica lag', type: '
 const certificates = { Certificates: [sni, ...trust] }
 
 const web = (label: string, standard: number, more: Check['more']): Check => ({
-  label, about: 'Checks the response to a request.',
+  label, about: 'Sends a request and checks the response.',
   main: [
     { key: 'path', label: 'Path', hint: '/', when: lacks('roles') },
     port(standard),
@@ -42,8 +42,8 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
       { key: 'body/json/equals', label: 'JSON value', when: has('body/json') },
       { key: 'headers', label: 'Response headers', type: 'headers', help: 'One “Name: regular expression” per line', wide: true },
       { key: 'maxLatency', label: 'Maximum response time', type: 'duration', hint: 'The timeout' },
-      { key: 'roles/primary', label: 'Path for a database primary', help: 'Meridian requests this path to find the primary. For Patroni, enter /primary' },
-      { key: 'roles/replica', label: 'Path for a database replica', help: 'Meridian requests this path to find replicas. For Patroni, enter /replica' },
+      { key: 'roles/primary', label: 'Path for a database primary', help: 'Meridian requests this URL path from each server to find out whether it is the primary. For Patroni, enter /primary' },
+      { key: 'roles/replica', label: 'Path for a database replica', help: 'Meridian requests this URL path from each server to find out whether it is a replica. For Patroni, enter /replica' },
     ],
     ...more,
   },
@@ -81,7 +81,7 @@ export const checks: Record<string, Check> = {
     },
   },
   grpc: {
-    label: 'gRPC', about: 'Calls the standard health service.',
+    label: 'gRPC', about: 'Calls the standard gRPC health service.',
     main: [
       port(),
       { key: 'service', label: 'gRPC service', hint: 'The whole server' },
@@ -133,7 +133,7 @@ export const checks: Record<string, Check> = {
     main: [port(27017), tlsMode, { ...role, hint: 'Detect the role', options: roles }, { ...maxLag, when: undefined }],
   },
   exec: {
-    label: 'Command', about: 'Runs a program that must exit with 0.',
+    label: 'Command', about: 'Runs a program. The check passes if the program exits with status 0.',
     main: [{ key: 'command', label: 'Command', type: 'lines', required: true, wide: true, help: 'On the first line, enter the name of a program listed under probing.exec in node.yaml. Then add one argument per line.' }],
   },
   signal: {

@@ -32,7 +32,7 @@ export function ramp(c: Choices): VariantSpec {
       {
         label: 'In custom steps', is: has('ramp/steps'), start: start({ steps: [75, 50, 25, 0], every: '2m' }),
         fields: [
-          { key: 'ramp/steps', label: 'Percent kept', type: 'numbers', help: 'The percentage of traffic left after each step. The last must be 0.', required: true },
+          { key: 'ramp/steps', label: 'Percent kept', type: 'numbers', help: 'Enter the percentage of traffic that remains after each step. The last number must be 0.', required: true },
           { key: 'ramp/every', label: 'Time between steps', type: 'duration', help: '1s to 24h', required: true },
           pause,
         ],
@@ -52,7 +52,7 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
   { key: 'drain', label: 'Drain', help: 'Removes the targets from all DNS answers.', start: [], fields: [targets('drain', c), ramp(c)] },
   { key: 'forceDown', label: 'Simulate an outage', help: 'Treats the targets as down.', start: [], fields: [targets('forceDown', c)] },
   { key: 'ignoreVantage', label: 'Ignore a vantage', help: 'Ignores the health check results from one probing node.', start: '', fields: [node('ignoreVantage', c)] },
-  { key: 'silenceNode', label: 'Silence a name server', help: 'The node stops answering DNS queries.', start: '', fields: [node('silenceNode', c)] },
+  { key: 'silenceNode', label: 'Silence a nameserver', help: 'The node stops answering DNS queries.', start: '', fields: [node('silenceNode', c)] },
   { key: 'window', label: 'TTL window', help: 'Waits until cached answers expire.', start: true },
   {
     key: 'untilBelow', label: 'Traffic has left', help: 'Waits until cached DNS answers expire. The step then waits until traffic to the targets falls below the share that you choose.', start: '1%',
@@ -62,15 +62,15 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
     key: 'restore', label: 'Restore', help: 'Undoes one earlier step, or all of them.', start: 'all',
     fields: [{ key: 'restore', label: 'Step to undo', type: 'choice', options: [...new Set(['all', ...restorable])], required: true }, returnOver('over')],
   },
-  { key: 'webhook', label: 'Webhook', help: 'Sends a POST and expects 2xx. Retries for two minutes.', start: { url: '' }, fields: webhook },
+  { key: 'webhook', label: 'Webhook', help: 'Sends an HTTP POST request and expects a 2xx response. If the request fails, Meridian retries for two minutes.', start: { url: '' }, fields: webhook },
   {
     key: 'approvals', label: 'Approval', help: 'Waits for other people to approve.', start: 1,
     fields: [{ key: 'approvals', label: 'Approvals needed', type: 'number', required: true }],
   },
   {
-    key: 'waitFor', label: 'Wait for a condition', help: 'Waits until a target is up, or until your monitoring reports a signal as up.', start: '',
+    key: 'waitFor', label: 'Wait for a condition', help: 'Waits until a target is up, or until your own monitoring sends Meridian an “up” status (a signal).', start: '',
     fields: [{ key: 'waitFor', label: 'Condition', options: c.waits, custom: /^(signal:|up:endpoint\/)./, required: true }],
   },
-  { key: 'wait', label: 'Wait', help: 'Pauses for 1s to 24h.', start: '5m', fields: [{ key: 'wait', label: 'Duration', type: 'duration', required: true }] },
+  { key: 'wait', label: 'Wait', help: 'Pauses the drill for a time between 1 second and 24 hours.', start: '5m', fields: [{ key: 'wait', label: 'Duration', type: 'duration', required: true }] },
   { key: 'parallel', label: 'In parallel', help: 'Runs several steps at the same time.', start: [] },
 ]

@@ -69,7 +69,7 @@ export function asRemovals(doc: Json, base?: Base): Part[] {
 function forField(message: string, code?: string): string {
   const value = /".*?"/.exec(message)?.[0] ?? 'this'
   if (code === 'bad-address') return `${value} is not an IP address. Enter only the address, such as 192.0.2.1 or 2001:db8::1, with no port, brackets or http://.`
-  if (code === 'needs-replace') return 'The zone already has records at this name. To switch to the service without a gap, select “Replace the existing records”.'
+  if (code === 'needs-replace') return 'The zone already has records at this name. To replace those records with this service without any downtime, select “Replace the existing records”.'
   if (code === 'unknown-airport' && value.length > '"FRA"'.length) return `No location matches ${value}. Try the English name, a larger city nearby, an airport code (FRA) or coordinates (50.11, 8.68).`
   return message.replace(/^[a-z]+ /, (word) => word[0]!.toUpperCase() + word.slice(1))
 }

@@ -69,7 +69,7 @@ export function readText(text: string, list?: string): { doc?: Json; issues: Iss
   try {
     values = valuesOf(trees, list)
   } catch {
-    return fail('An alias (*name) has no anchor, refers to itself or is used too often.')
+    return fail('A YAML alias (*name) is not valid. It has no matching anchor (&name), refers to itself, or is used too many times.')
   }
   const expected = list ? `The document needs a "${list}" list with one entry.` : 'Start with a list of objects, such as "pools:".'
   const odd = trees.find((_, i) => values[i] !== null && !isObject(values[i]))?.contents

@@ -2,11 +2,11 @@ import { type Json, listOf, objectOf, only, without } from './json'
 
 export const branchKinds = {
   pool: { label: 'Pool', about: '' },
-  failover: { label: 'Failover', about: 'Clients go to the first available branch, in the order listed below.' },
-  weighted: { label: 'Weighted', about: 'Available branches share the clients by weight.' },
-  nearest: { label: 'Nearest', about: 'Clients go to the nearest available branch.' },
-  latency: { label: 'Lowest latency', about: 'Clients go to the branch with the lowest measured latency, or to the nearest branch if there are no measurements.' },
-  geo: { label: 'By location', about: 'Clients go to the branch that matches their location most exactly. For example, a country wins over a continent.' },
+  failover: { label: 'Failover', about: 'Clients go to the first branch (pool or rule) in the list below that has available endpoints.' },
+  weighted: { label: 'Weighted', about: 'Clients are split between the available branches (pools or rules) in proportion to their weights.' },
+  nearest: { label: 'Nearest', about: 'Clients go to the nearest branch (pool or rule) that has available endpoints.' },
+  latency: { label: 'Lowest latency', about: 'Clients go to the branch (pool or rule) with the lowest measured latency. If there are no measurements, they go to the nearest branch.' },
+  geo: { label: 'By location', about: 'Clients go to the branch (pool or rule) that best matches their location. For example, a branch for their country is preferred to a branch for their continent.' },
   template: { label: 'Template', about: '' },
 }
 
