@@ -53,7 +53,7 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate plans; remove it from a plan with \"simulate\", or add a lowerTTL step to a plan with \"steps\"")
 	}
 	if (d.Ramp != nil || d.BackOver != 0) && len(d.Evacuate) == 0 {
-		p.Add(at, "the keys \"ramp\" and \"returnOver\" apply only to evacuate plans; remove them from a plan with \"simulate\"; in a plan with \"steps\", set \"ramp\" on the drain step and \"over\" on the restore step")
+		p.Add(at, `the keys "ramp" and "returnOver" apply only to evacuate plans, and this drill plan has no "evacuate"; remove them; if the plan has "steps", set "ramp" on its drain step and "over" on its restore step instead`)
 	}
 	v.validateRamp(at+"/ramp", d.Ramp)
 	v.validateReturnTime(at+"/returnOver", d.BackOver)
@@ -111,7 +111,7 @@ func (v *planValidator) validateRamp(at string, r *RampPlan) {
 		}
 	}
 	if len(r.BackWhen) > 0 {
-		v.p.Add(at+"/backWhen", `"backWhen" (conditions for rolling back) is not allowed on a drill's ramp (gradual drain), because a drill rolls back as a whole; move this to the plan's abortWhen`)
+		v.p.Add(at+"/backWhen", `"backWhen" is not allowed in a drill, because a drill rolls back as a whole, not one step at a time; move this to the plan's abortWhen, the conditions that stop the drill`)
 	}
 }
 
@@ -149,7 +149,7 @@ func (v *planValidator) validateSimulation(at string, m *DrillSimulation) {
 		}
 	}
 	if n != 1 {
-		v.p.Add(at, `the key "simulate" needs exactly one of down, vantage or nameserver; found %d ("down" treats targets as down, "vantage" ignores one node's probe results, "nameserver" stops one node answering DNS)`, n)
+		v.p.Add(at, `the key "simulate" needs exactly one of down, vantage or nameserver, but has %d; use "down" to treat targets as down, "vantage" to ignore one node's probe results, or "nameserver" to stop one node answering DNS`, n)
 	}
 	v.validateTargets(at+"/down", m.Down)
 	v.validateNodeLabel(at+"/vantage", m.Vantage)

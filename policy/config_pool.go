@@ -262,7 +262,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if o.Unconfirmed != "" {
 		validate.OneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
 		if !o.allMonitoredBy(monitors, all, (*monitor.Monitor).ObservesRoles) {
-			p.Add(at+"/unconfirmed", `the key "unconfirmed" is for database pools: every endpoint of pool %q needs a monitor that observes roles (primary or replica); add role: observe to the monitor ("roles" on http or https), or remove "unconfirmed"`, o.Name)
+			p.Add(at+"/unconfirmed", `the setting "unconfirmed" is only for database pools, but not every endpoint of pool %q has a monitor that tells primary from replica; remove the setting, or add "role: observe" to the monitor ("roles" for http or https)`, o.Name)
 		}
 	}
 	names := map[string]bool{}
@@ -293,7 +293,7 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	case e.Hostname == "" && len(addrs) == 0 && len(e.Records) == 0:
 		p.Add(at, "endpoint %q needs an address, a hostname or records", e.Name)
 	case e.Hostname == "" && len(addrs) == 0 && pool.MonitorsOf(e) != nil && (e.Probe == nil || !e.Probe.Address.IsValid()):
-		p.Add(at, "endpoint %q has only records, so there is no address to probe; set probe: {address: ...}, or move it to a pool without a monitor", e.Name)
+		p.Add(at, "endpoint %q has only records, so there is no address to probe; tell its monitor where to connect with probe: {address: ...}, or move the endpoint to a pool without a monitor", e.Name)
 	}
 	switch {
 	case e.Resolve != "" && e.Resolve != "flatten":

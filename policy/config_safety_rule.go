@@ -240,7 +240,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	}
 	if a := r.AtMost; a != nil {
 		if a.Drained < 1 {
-			p.Add(at+"/atMost/drained", `the number drained at once must be at least 1, not %d; to block all drains, use a gate (the "gate" key names a switch that must be on before anyone can drain)`, a.Drained)
+			p.Add(at+"/atMost/drained", `the number drained at once must be at least 1, not %d; to block all drains, use a gate instead: name a switch in the rule's "gate" key and leave that switch off`, a.Drained)
 		}
 		if a.Of != "" {
 			validate.OneOf(p, at+"/atMost/of", "of", a.Of, "region", "provider", "az", "pool")
@@ -259,7 +259,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 			p.Add(at+"/gate", "%v", err)
 		}
 	} else if r.TwoPeople {
-		p.Add(at+"/twoPeople", `twoPeople requires a gate: it means that one person turns on the switch named in "gate" and another makes the change; add "gate", or remove "twoPeople"`)
+		p.Add(at+"/twoPeople", `twoPeople requires a gate, but this safety rule has none; add "gate" with the name of a switch, which one person must turn on before another can drain, or remove "twoPeople"`)
 	}
 	if r.MinBetween != 0 {
 		validate.Between(p, at+"/minBetween", "a time between changes", r.MinBetween, units.Duration(time.Second), MaxMinBetween)
@@ -274,7 +274,7 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
-		p.Add(at+"/overall", `the key "overall" requires "atLeast" and cannot be used with "service", because it applies the "atLeast" minimum to all services together; set "atLeast" without "service", or remove "overall"`)
+		p.Add(at+"/overall", `the key "overall" sets one minimum for all services together, so it requires "atLeast" in the same safety rule and does not allow "service"; correct those keys, or remove "overall"`)
 	}
 	if a == nil {
 		return
@@ -289,7 +289,7 @@ func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 		a.Capacity.Validate(at+"/atLeast/capacity", "a share of the capacity", p)
 	}
 	if *a == (AtLeast{Healthy: true}) {
-		p.Add(at+"/atLeast", `the key "healthy" needs a minimum to count against: on its own it only says "count just the endpoints that are up"; add a minimum, as in atLeast: {regions: 1, healthy: true}`)
+		p.Add(at+"/atLeast", `"healthy: true" needs a minimum to count against; add one, as in atLeast: {regions: 1, healthy: true}, which requires one region with an endpoint that is up`)
 	}
 	if *a == (AtLeast{}) {
 		p.Add(at+"/atLeast", "atLeast needs a minimum: set regions (1 or more), providers, or capacity (such as 50%%)")
@@ -307,11 +307,11 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 			p.Add(pointer, "%q is listed twice", who)
 		case who != ForAutomation:
 		case r.AtLeast == nil:
-			p.Add(pointer, `only atLeast applies to automation (automatic failover), and this safety rule has no "atLeast" key; add one, or list only operator and drill in "appliesTo"`)
+			p.Add(pointer, `this safety rule has no "atLeast" key, the only kind of limit that automatic failover obeys, so it cannot apply to automation; add "atLeast", or list only operator and drill in "appliesTo"`)
 		case r.Overall:
 			p.Add(pointer, `a safety rule with "overall" (count across all services) cannot apply to automation (automatic failover), which handles each service separately; remove "overall", or list only operator and drill in "appliesTo"`)
 		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
-			p.Add(pointer, "only atLeast applies to automation (automatic failover), but this rule has other settings too; split it into two rules")
+			p.Add(pointer, `this safety rule applies to automatic failover, which obeys only "atLeast", but the rule has other settings too; split it into two rules, and list automation in "appliesTo" only in the one with "atLeast"`)
 		}
 	}
 }

@@ -141,7 +141,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	if !s.InsideOnly() {
 		v.validateTree(at, &s.Steer, s.LastResort)
 	} else if s.LastResort != nil {
-		p.Add(at+"/lastResort", `this lastResort (the answer when everything is down) is for queries from outside your networks, but the service has no "steer" section for those queries; add one, or move "lastResort" into the "inside" section`)
+		p.Add(at+"/lastResort", `the service has no "steer" section, so it answers only internal clients, and its top-level "lastResort" is never used; to set their answer for when everything is down, move "lastResort" into the "inside" section`)
 	}
 	if s.Inside != nil {
 		v.validateInside(at+"/inside", s.Inside)
@@ -240,7 +240,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		}
 		v.validateOptions(at, kind, c)
 		if c.To != nil {
-			p.Add(at+"/to", `"to" is allowed only in documents (as read by meridian apply); here, remove the key "to" and put the keys under it directly on the branch`)
+			p.Add(at+"/to", `the key "to" is allowed only in documents for meridian apply, not in this request; remove "to" and move its contents up one level, into the steering branch itself`)
 			continue
 		}
 		v.validateBranch(at, &c.Steering, depth+1)
@@ -255,7 +255,7 @@ func (v *treeValidator) validateRole(at, role string, pool *Pool) {
 	}
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; !v.detectsRole(role, pool, e) {
-			v.p.Add(at, "role %s needs a monitor that detects roles, but endpoint %q of pool %q has none; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", role, e.Name, pool.Name)
+			v.p.Add(at, `this branch selects database servers with the role %s, but endpoint %q of pool %q has no monitor that detects roles; add "role: observe" to its postgres, mysql or redis monitor, or "roles" to its http or https monitor`, role, e.Name, pool.Name)
 			return
 		}
 	}

@@ -65,9 +65,9 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	var r Ramp
 	switch {
 	case kept >= 100:
-		return nil, apierr.Errorf(apierr.Invalid, "a ramp (gradual traffic shift) to 100 %% changes nothing; remove the ramp, or set a lower percentage of traffic for the target to keep")
+		return nil, apierr.Errorf(apierr.Invalid, "a ramp shifts traffic away gradually, but here the target would keep 100 %% of its traffic, so the ramp changes nothing; remove the ramp, or set a lower percentage")
 	case (p.Over != 0) == (len(p.Steps) > 0):
-		return nil, apierr.Errorf(apierr.Invalid, `a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}; this ramp (gradual traffic shift) has both "over" and "steps", or neither, so give exactly one`)
+		return nil, apierr.Errorf(apierr.Invalid, `a ramp, which shifts traffic gradually, needs exactly one of the keys "over" and "steps"; a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}`)
 	case p.Over != 0 && p.Every != 0:
 		return nil, apierr.Errorf(apierr.Invalid, `the key "every" applies only to a ramp (gradual traffic shift) with "steps"; with "over", the time between steps is calculated, so remove "every"`)
 	case p.Over < 0 || p.Over > MaxRampOver:

@@ -209,7 +209,7 @@ func (c *Config) validateProbeRates(monitors map[string]int, p *apierr.Problems)
 					rates[host] += 1 / time.Duration(m.Interval).Seconds()
 					if rates[host] > MaxTargetRate && !reported[host] {
 						reported[host] = true
-						p.Add(fmt.Sprintf("/pools/%d/endpoints/%d", i, j), "adding this endpoint's health checks to the others would make each node or agent probe the host %s more than %d times a second; use a longer interval or fewer monitors", host, MaxTargetRate)
+						p.Add(fmt.Sprintf("/pools/%d/endpoints/%d", i, j), "with this endpoint added, each node or agent would probe the host %s more than %d times a second in total; use a longer interval or fewer monitors", host, MaxTargetRate)
 					}
 				}
 			}

@@ -54,7 +54,7 @@ func (s Signal) Validate(p *apierr.Problems) {
 		p.Add("/name", "%v", err)
 	}
 	if s.Status != Up && s.Status != Down {
-		p.Add("/status", "a signal (a health status that you report to Meridian) must be up or down; you cannot set it to stale, which happens automatically when the signal is not reported again in time")
+		p.Add("/status", "the status that you report for a health signal must be up or down; you cannot report stale, because Meridian sets that itself when your reports stop arriving")
 	}
 	validate.Line(p, "/reason", "the reason", s.Reason, MaxSignalReason)
 	validate.Between(p, "/maxAge", "a maximum age", s.MaxAge, MinSignalAge, MaxSignalAge)

@@ -56,7 +56,7 @@ func (m Member) Check() error {
 		return apierr.Errorf(apierr.Invalid, "the agent's cluster port %q is not a valid address and port", m.Cluster)
 	}
 	if m.Absent && !m.Agent {
-		return apierr.Errorf(apierr.Invalid, `node %s cannot be absent: it is a full node, not a probe-only agent; "absent" means left out of health votes after going silent, and only agents are left out that way`, m.Node)
+		return apierr.Errorf(apierr.Invalid, `node %s cannot be marked absent, because it is a full node; "absent" applies only to probe-only agents that have stopped reporting`, m.Node)
 	}
 	if len(m.DNS) > 100 || m.Budget < 0 {
 		return apierr.Errorf(apierr.Invalid, "the cluster member's settings are out of range: it has %d addresses for DNS (at most 100 are allowed), and a limit of %d probes a second (which must not be negative)", len(m.DNS), m.Budget)

@@ -56,7 +56,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	if err != nil {
 		var r *notSentError
 		if errors.As(err, &r) && attempted.Load() {
-			return nil, fail(monitor.CauseUnreachable, 0, "the addresses of %s that this node may probe do not respond; it may not probe the others", host)
+			return nil, fail(monitor.CauseUnreachable, 0, "cannot connect to %s: some of its addresses do not respond, and this node is not allowed to probe the others", host)
 		}
 		return nil, err
 	}

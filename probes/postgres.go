@@ -165,7 +165,7 @@ var postgresBaseConfig = sync.OnceValues(func() (*pgconn.Config, error) {
 func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*pgconn.Config, error) {
 	blank, err := postgresBaseConfig()
 	if err != nil {
-		return nil, notSent("not probed: the environment of this node has PG variables (PostgreSQL's PG* settings) that cannot be read; unset them")
+		return nil, notSent("not probed: a PostgreSQL environment variable (PG*) on this node has an unusable value; unset the PG variables")
 	}
 	cfg := blank.Copy()
 	cfg.Host, cfg.Port = s.t.Check.Host, uint16(s.t.port(c.Port))

@@ -165,7 +165,7 @@ func TestOneAllowedAddressIsEnough(t *testing.T) {
 	to = newTarget(t, closedAddr(t), defaultHTTPMonitor)
 	to.Guard = one
 	to.Check.Host, to.Resolver = "two.test", n.resolver()
-	wantError(t, probeOnce(t, to), "the addresses of two.test that this node may probe do not respond; it may not probe the others")
+	wantError(t, probeOnce(t, to), "cannot connect to two.test: some of its addresses do not respond, and this node is not allowed to probe the others")
 
 	to.Check.Host = "missing.test"
 	wantError(t, probeOnce(t, to), "no address for missing.test")

@@ -64,7 +64,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	if f.delivered < f.state.Index {
-		return nil, fmt.Errorf("cannot take a raft snapshot yet: Raft is still replaying its log; it has reached entry %[2]d, and must first catch up with this node's stored data, which is at entry %[1]d", f.state.Index, f.delivered)
+		return nil, fmt.Errorf("cannot take a raft snapshot yet: Raft is still replaying its log, and has reached only entry %[2]d of %[1]d", f.state.Index, f.delivered)
 	}
 	return fsmSnapshot{f.state, &f.appliedBytes, f.appliedBytes.Load()}, nil
 }

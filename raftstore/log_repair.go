@@ -48,7 +48,7 @@ func (s *Store) repairLog(d disk, snaps raft.SnapshotStore, trans raft.Transport
 		return d.DeleteRange(first, scan.lastDamaged)
 	}
 	if !scan.covers || scan.covered.Term == 0 || (scan.termGuessed || scan.votersUnknown) && !scan.isSingleNode() {
-		return fmt.Errorf("%w: entry %d is damaged and cannot be recovered from the journal (this node's own copy of the cluster data)", errLogLost, scan.lastDamaged)
+		return fmt.Errorf("%w: log entry %d is damaged and cannot be recovered from this node's other files", errLogLost, scan.lastDamaged)
 	}
 	if scan.covered.ConfigurationIndex == 0 { // a single-node cluster
 		scan.covered.Configuration.Servers = []raft.Server{{ID: raft.ServerID(scan.id), Address: raft.ServerAddress(s.cfg.LocalAddr)}}

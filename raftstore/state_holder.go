@@ -196,7 +196,7 @@ func (s *Store) Wait(ctx context.Context, index uint64) error {
 		select {
 		case <-ch:
 		case <-ctx.Done():
-			return apierr.Errorf(apierr.Unavailable, "this node is still catching up with the cluster's changes: it is at index %d of the Raft log and has not reached %d, which the request needs: %v", s.State().Index, index, context.Cause(ctx))
+			return apierr.Errorf(apierr.Unavailable, "this node is still catching up with the cluster's changes: it is at index %d of the Raft log, and the request needs index %d: %v", s.State().Index, index, context.Cause(ctx))
 		}
 	}
 	return nil

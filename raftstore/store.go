@@ -254,7 +254,7 @@ func (s *Store) validateLogEnd(log raft.LogStore, snaps raft.SnapshotStore) erro
 		last = max(last, list[0].Index)
 	}
 	if applied := s.State().Index; last < applied {
-		return &corruptEntryError{last + 1, fmt.Errorf("the Raft log is missing its newest entries: it ends too early, because this node's stored copy of the cluster data has already reached entry %d", applied)}
+		return &corruptEntryError{last + 1, fmt.Errorf("the Raft log is missing its newest entries: it ends before entry %d, which this node has already applied", applied)}
 	}
 	return nil
 }

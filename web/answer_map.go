@@ -74,10 +74,10 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		}
 		service = name.String()
 	case params.Inside:
-		s.writeError(c, apierr.Errorf(badRequest, `the parameter "inside" (show answers for internal clients) needs the service parameter, because each service lists its own internal networks; add service=NAME`))
+		s.writeError(c, apierr.Errorf(badRequest, `the parameter "inside" needs the service parameter: it shows the DNS answers for one service's internal clients; add service=NAME`))
 		return
 	case len(params.Assume) > 0 || params.Type != "":
-		s.writeError(c, apierr.Errorf(badRequest, `the parameters "assume" (simulate a failure or other change) and "type" (DNS record type) need the service parameter; add service=NAME, or leave both out to get all services`))
+		s.writeError(c, apierr.Errorf(badRequest, `the parameters "assume" and "type" need the service parameter, because they apply only to a single service; add service=NAME, or leave both out to get all services`))
 		return
 	}
 	if len(params.Assume) > maxAssumed {

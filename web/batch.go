@@ -201,7 +201,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		return b
 	}
 	if n := in.configChanges(); n > 1 && n*r.objects > maxValidatedObjects {
-		p.Add("/changes", `the request has %d separate configuration changes, and checking each against all %d objects would block other writes for too long; merge them into one, {"config":{"document":…,"merge":true}}, or send %d at a time`, n, r.objects, max(1, maxValidatedObjects/r.objects))
+		p.Add("/changes", `the request has too many separate configuration changes (%d) for a configuration of %d objects; send at most %d at a time, or merge them into one change: {"config":{"document":…,"merge":true}}`, n, r.objects, max(1, maxValidatedObjects/r.objects))
 		return b
 	}
 	for i, item := range in.Changes {

@@ -75,7 +75,7 @@ func beaconClient(text string, r *http.Request, p *apierr.Problems) netip.Addr {
 	case err != nil || a.Zone() != "":
 		p.Add("/client", "%q is not an IP address, such as 91.10.3.77 or 2a02:8100::1", text)
 	case geo.Unroutable(a, a.BitLen()):
-		p.Add("/client", `%s, %s, is not publicly routable, so no latency can be recorded for that address; put the client's public address in the field "client", or set latencies for private networks with PUT %s/latency`, source, a, basePath)
+		p.Add("/client", `cannot record latency: %s, %s, is not publicly routable; put the client's public address in the field "client", or set latencies for private networks with PUT %s/latency`, source, a, basePath)
 	}
 	return a
 }

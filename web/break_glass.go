@@ -39,7 +39,7 @@ func (noLocal) Node() string               { return "" }
 func (noLocal) Is(string) bool             { return false }
 func (noLocal) Controls() []policy.Control { return nil }
 func (noLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (policy.Control, error) {
-	return c, apierr.Errorf(apierr.Unsupported, "break-glass access is not available on this node, so it cannot take endpoints out of its own DNS answers in an emergency")
+	return c, apierr.Errorf(apierr.Unsupported, "cannot make an emergency drain: break-glass access is not available on this node")
 }
 func (noLocal) Lift(_ context.Context, id string) error {
 	return apierr.Errorf(apierr.NotFound, "there is no control %q (a control is an override, such as a drain)", id)

@@ -76,7 +76,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	state := s.cfg.Node.State()
 	control, ok := state.Controls.Get(out.Made)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s (an override, such as a drain) was created at index %d of the Raft log, but has since expired or been lifted", out.Made, out.Index))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "the traffic override %s was created, but has since expired or been lifted, so it is no longer in effect (it was created at Raft index %d)", out.Made, out.Index))
 		return
 	}
 	recordWarnings := make(chan []string, 1)
@@ -181,7 +181,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 		return
 	}
 	if callerOf(c).breakGlass {
-		s.writeError(c, apierr.Errorf(forbidden, "the break-glass (emergency) token can only undo drains that were made with it on this node, and %s is not a break-glass drain on this node; use an operator token instead", id))
+		s.writeError(c, apierr.Errorf(forbidden, "the break-glass (emergency) token cannot undo %s: it can only undo drains that it made on this node; use an operator token instead", id))
 		return
 	}
 	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)

@@ -81,7 +81,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *zonesign.Policy) (zonesign.Policy, error) {
 	if given != nil {
 		if given.Name == "" {
-			return *given, apierr.Errorf(apierr.Invalid, `the signing policy in the request has no name; add "name": "%s" (the zone's name), or leave the policy out to keep the current DNSSEC settings`, zone)
+			return *given, apierr.Errorf(apierr.Invalid, `the signing policy in the request has no name; it must be named after its zone, so add "name": "%s" to the policy`, zone)
 		}
 		if given.Name != zone {
 			return *given, apierr.Errorf(apierr.Invalid, "the path names zone %s, but the body names %s; use the same zone in both", zone, given.Name)

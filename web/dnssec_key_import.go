@@ -195,10 +195,10 @@ func (im *keyImporter) loneRole(state *policy.State) (zonesign.KeyRole, error) {
 	case slices.ContainsFunc(im.copied, isKSKRecord):
 		return "", nil
 	case len(im.copied) == 0 && im.keys[0].file.Role != string(zonesign.KeyKSK):
-		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together. If it is the only key and the parent's DS record points to it (as with CoreDNS), give its .key or .private file with --ksk", im.keys[0])
+		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together. If this key alone signs the zone and the parent's DS record points to it, give its .key or .private file with --ksk", im.keys[0])
 	}
 	if state.Feature < feature.Moves {
-		return "", apierr.Errorf(apierr.Conflict, "%s has flags 256 (a ZSK) and no KSK; the cluster cannot import such a key until newer features are switched on (it needs feature level %d, and is at %d); upgrade every node, then run meridian cluster upgrade",
+		return "", apierr.Errorf(apierr.Conflict, "%s is a ZSK without a KSK, and the cluster cannot import such a key until it is upgraded to feature level %d (it is at %d); upgrade every node, then run meridian cluster upgrade",
 			im.keys[0], feature.Moves, state.Feature)
 	}
 	return zonesign.KeyCombined, nil
@@ -211,10 +211,10 @@ func (im *keyImporter) checkRepair() error {
 		switch {
 		case im.own.has(k.DNSKEY):
 		case im.own.has(withOtherRole(k.DNSKEY)):
-			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role (KSK instead of ZSK, or the reverse), as key %[3]d. To correct the role, wait until meridian zone status %[2]s shows that the parent has the DS record of the intended KSK, then import again. Only if the parent has no DS record at all: run meridian zone unsign %[2]s, wait until the zone is unsigned, then import again",
+			return apierr.Errorf(apierr.Conflict, "%[1]s: zone %[2]s already uses this key in the other role (KSK or ZSK), as key %[3]d. To change its role, import again once meridian zone status %[2]s shows the intended KSK's DS record at the parent. Only if the parent has no DS record at all: run meridian zone unsign %[2]s, and import once the zone is unsigned",
 				k.file.Name, im.zone.Name, dnskey.Tag(withOtherRole(k.DNSKEY)))
 		default:
-			im.warn("%s was skipped, because it is not one of the zone's keys; the zone is already signed, so this import can only restore its existing keys, not add new ones; see meridian zone key list %s", k, im.zone.Name)
+			im.warn("%s was skipped: the zone is already signed with other keys, and this import cannot add new ones; see meridian zone key list %s", k, im.zone.Name)
 		}
 	}
 	return nil
@@ -263,7 +263,7 @@ func (im *keyImporter) coversAllRoles() bool {
 func (im *keyImporter) warnOfMissingZSK() {
 	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
 	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !im.isSecondary && !slices.ContainsFunc(im.records(), isZSK) {
-		im.warn("no file was given for ZSK %d, so the KSK acts as a combined key and signs all records. The ZSK stays published, so answers still validate. To use a separate ZSK after the migration, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
+		im.warn("no file was given for ZSK %d, so the KSK will sign all records as a combined key; answers still validate. To use a separate ZSK after the migration, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
 	}
 }
 
@@ -343,7 +343,7 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	switch {
 	case im.others.has(other.DNSKEY):
 		if file.Role == string(zonesign.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
-			im.warn("%s is not a %s, although it was given as one; its role is taken from the zone's DNSKEY records, which list it in the other role (KSK or ZSK)", uploadedKey{other, file}, strings.ToUpper(file.Role))
+			im.warn("%s is not a %s according to the zone's DNSKEY records, so its role is taken from those records, not from your request", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil
 	case file.Role != "" || im.own.has(pair.DNSKEY):

@@ -88,7 +88,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	switch {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
-		return nil, apierr.Errorf(apierr.Invalid, `a draft (a proposed change) with the field "rollKeys" or "unsign" takes nothing else but a title; put other changes in a separate draft`)
+		return nil, apierr.Errorf(apierr.Invalid, `a draft that rolls DNSSEC keys ("rollKeys") or turns off signing ("unsign") can have no other field but "title"; put other changes in a separate draft`)
 	case in.Unsign != nil && in.Unsign.Zone != "":
 		return change.EncodeBody(in.Unsign)
 	case in.RollKeys == nil || in.RollKeys.Zone == "":

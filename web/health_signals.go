@@ -67,7 +67,7 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	w := s.awaitPublication(c, out)
 	v, ok := s.cfg.Node.State().Signals.Get(name)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.Conflict, "signal %s was set at index %d of the Raft log, but has since been deleted by another request", name, out.Index))
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "health signal %s was set, but another request has since deleted it; set it again if you still need it (it was set at Raft index %d)", name, out.Index))
 		return
 	}
 	s.writeJSON(c, http.StatusOK, api.SignalWritten{

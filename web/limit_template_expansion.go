@@ -45,7 +45,7 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 		}
 	}
 	if added := after.total - before.total; added > maxExpansion {
-		return apierr.Errorf(apierr.Invalid, "the request is too large: once filled in, templates would add %d branches to the routing rules of the services that use them; the limit is %d per request, so change fewer services at a time", added, maxExpansion)
+		return apierr.Errorf(apierr.Invalid, "the request is too large: the services' templates would add %d routing branches in total, and the limit is %d per request; change fewer services at a time", added, maxExpansion)
 	}
 	return nil
 }

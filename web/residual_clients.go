@@ -129,7 +129,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 			p.Add(at+"/heartbeat", "the heartbeat interval %v is not between 1s and 2m", *o.Heartbeat)
 		}
 		if o.Client != "" || o.Count != nil || o.Endpoint == "" {
-			p.Add(at, `a heartbeat needs an endpoint, and must not have the fields "client" or "count", because it only confirms that traffic reporting still works; report clients in a separate item without "heartbeat"`)
+			p.Add(at, `a heartbeat needs an endpoint, and must not have the fields "client" or "count"; report client traffic in a separate item without "heartbeat"`)
 		}
 	} else if err != nil {
 		p.Add(at+"/client", "%q is not an IP address or prefix, such as 192.0.2.7 or 192.0.2.0/24", o.Client)
@@ -193,7 +193,7 @@ func renderResiduals(list []policy.ResidualTraffic, since time.Time) []api.Resid
 func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.GetResidualParams) (q policy.ResidualQuery, endpoints []string, err error) {
 	switch {
 	case (params.Control == "") == (params.Target == ""):
-		return q, nil, apierr.Errorf(badRequest, "set exactly one of the parameters control=ID (a drain or other override) or target=TARGET (such as an endpoint), to say whose remaining clients to list")
+		return q, nil, apierr.Errorf(badRequest, `to list the clients that still connect, set exactly one of the parameters "control" (the ID of a drain or other override) and "target" (such as an endpoint)`)
 	case params.Control != "":
 		v, ok := state.Controls.Get(params.Control)
 		if !ok {
@@ -201,7 +201,7 @@ func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.G
 		}
 		w := s.controlWindow(c.Request.Context(), state, v)
 		if w.ClosesAt.IsZero() {
-			return q, nil, apierr.Errorf(apierr.Conflict, `cannot count the clients left after %s yet: it is not known when the old DNS answers expire from caches (the state of that wait is %s); retry later, or use the parameters "target" and "since" instead of "control"`, v.ID, w.State)
+			return q, nil, apierr.Errorf(apierr.Conflict, `cannot list the clients that still connect despite override %s: it is not yet known when cached DNS answers expire (state: %s); retry later, or use the parameters "target" and "since" instead of "control"`, v.ID, w.State)
 		}
 		q.Since, endpoints = w.ClosesAt.Round(0), state.WindowOf(v, 0).Endpoints
 	default:

@@ -191,7 +191,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		}
 	}
 	if len(lost) > 0 {
-		return nil, apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Alternatively, set each of these secrets in this cluster (meridian secret set NAME) and restore again; the restore then keeps the values that you set. Nothing was changed",
+		return nil, apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set these secrets yourself with meridian secret set NAME, then restore again. Nothing was changed",
 			strings.Join(lost, ", "), why)
 	}
 	change.Reseal(from, all)

@@ -87,11 +87,11 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 	case !ok:
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
 	case who.role == policy.RoleDrainStatus && required != policy.RoleDrainStatus:
-		return apierr.Errorf(forbidden, "%s has the role %s, which can only call GET %s/drained (to ask whether an endpoint is taken out of DNS answers); for this request, use another token with the role %s", who.name, who.role, basePath, required)
+		return apierr.Errorf(forbidden, "%s has the role %s, which can only call GET %s/drained; for this request, use another token with the role %s", who.name, who.role, basePath, required)
 	case !policy.RolePermits(who.role, required):
 		return apierr.Errorf(forbidden, "%s has the role %s; this request needs the role %s (%s)", who.name, who.role, required, who.roleAdvice(required))
 	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call]:
-		return apierr.Errorf(forbidden, "%s is limited to scopes (%s), meaning that it may change only those objects, so it cannot call %s; use a token or user without that limit", who.name, strings.Join(who.scopes, ", "), call)
+		return apierr.Errorf(forbidden, "%s is limited to certain objects (its scopes: %s), so it cannot call %s; use a token or user without that limit", who.name, strings.Join(who.scopes, ", "), call)
 	}
 	return nil
 }

@@ -105,7 +105,7 @@ func checkOwner(current, mine string, w *write) error {
 	if current == "" || current == mine || current == w.lastOwner {
 		return nil
 	}
-	return fmt.Errorf("the object is managed by %q, but this resource's owner is %q: %w. To stop managing it from here, use a removed block or `tofu state rm`. To take it over, first apply it with owner: \"\" through the CLI", current, mine, errForeign)
+	return fmt.Errorf("the object is managed by %q, but this resource's owner is %q: %w. To stop managing it from here, use a removed block or `tofu state rm`. To take it over, first clear its owner: set owner: \"\" with `meridian apply`", current, mine, errForeign)
 }
 
 // absentIfNotFound returns nil for a not-found refusal, and any other error unchanged.

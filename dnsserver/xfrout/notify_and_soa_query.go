@@ -31,7 +31,7 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.N
 	if err == nil && response.Rcode != dns.RcodeSuccess {
 		err = fmt.Errorf("the secondary answers %s; check that it has the zone and accepts NOTIFY from node %s", dns.RcodeToString[response.Rcode], s.cfg.Node)
 		if to.Key != "" && response.IsTsig() == nil {
-			err = fmt.Errorf("%w, and that it has the secret of key %s (the TSIG key that signs the NOTIFY messages to this secondary)", err, to.Key)
+			err = fmt.Errorf("%w, and that it has the secret of key %s, which Meridian uses to sign its NOTIFY messages with TSIG", err, to.Key)
 		}
 	}
 	if err != nil {

@@ -61,7 +61,7 @@ func TestMembers(t *testing.T) {
 	}
 	agent.Absent = true
 	cl.accept(PutMember{agent})
-	cl.reject(apierr.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
+	cl.reject(apierr.Invalid, "applies only to probe-only agents", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
 	cl.accept(DeleteMember{ID: "m4"})
 	cl.reject(apierr.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
 	cl.accept(DeleteMember{"m2"})

@@ -162,7 +162,7 @@ func canaryProblem(s *policy.State, v policy.Draft, now int64) message.Text {
 	}
 	for _, actor := range []string{v.Author, v.Canary.Actor} {
 		if !s.MayEdit(actor) {
-			return message.Coded("no-permission", "%s, who wrote the draft or started its canary (a trial on some nodes), no longer has permission to make changes", actor)
+			return message.Coded("no-permission", "the draft's trial run cannot continue, because %s no longer has permission to make changes; both the draft's author and whoever started the trial need that permission", actor)
 		}
 	}
 	if _, reject := s.Approvers(v); len(reject) > 0 {

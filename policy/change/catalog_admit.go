@@ -84,7 +84,7 @@ func (b AdmitMember) apply(tx *txn) error {
 	m := catalog.Awaiting[i]
 	for name, rule := range tx.ReviewRules.Refs {
 		if slices.Contains(rule.Spec.Kinds, "zone") || slices.Contains(rule.Spec.Kinds, "secondary-zone") {
-			return apierr.Errorf(apierr.Unsafe, `review rule %s requires a review of new zones, so zone %s cannot be added directly from the catalog; propose a draft for review that delegates it in zone %s, or that adds it to "secondaryZones"`, name, m.Zone, m.Parent)
+			return apierr.Errorf(apierr.Unsafe, `review rule %s requires a review of new zones, so zone %s cannot be added directly from the catalog zone; propose a draft that adds it to "secondaryZones", or that adds NS records for it to its parent zone %s`, name, m.Zone, m.Parent)
 		}
 	}
 	if !tx.addCatalogMember(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {

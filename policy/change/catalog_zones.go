@@ -133,7 +133,7 @@ func (tx *txn) dropUnused(zones []policy.SecondaryZoneState, instead string) err
 		if users := servicesInZones(tx.State, zones); len(users) > 1 && tx.Feature >= feature.Codes {
 			use = listUsers(users) + " steer names there"
 		}
-		return apierr.Errorf(apierr.Conflict, "nothing was deleted, because %s; remove that dependency first, or keep the records with %s", use, instead)
+		return apierr.Errorf(apierr.Conflict, "no zone was deleted, because %s; remove that dependency first, or use %s to keep serving the records", use, instead)
 	}
 	for _, f := range zones {
 		tx.dropFetched(f.Zone)

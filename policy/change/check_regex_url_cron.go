@@ -101,5 +101,5 @@ func (tx *txn) enforceProposerSyntax(err error) error {
 	if err != nil {
 		return apierr.Errorf(apierr.Invalid, "%s; also, %v", summary, err)
 	}
-	return apierr.Errorf(apierr.Invalid, "%s on the node that received it; to find the invalid value, run meridian check with the Meridian version of that node", summary)
+	return apierr.Errorf(apierr.Invalid, "%s on the node that received it; to see which value is wrong, run meridian check on your configuration, using the same Meridian version as that node", summary)
 }

@@ -53,7 +53,7 @@ func CheckFeatureLevel(s *policy.State, b Body) error {
 			return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it, because its Meridian version is too old for this feature", KindOf(b), level, m.Node, m.Feature)
 		}
 	}
-	return apierr.Errorf(apierr.Conflict, "%s needs feature level %d, but the cluster has switched on only level %d; run meridian cluster upgrade to raise it now, or the leader raises it within seconds once cluster.upgradeAfter (a day by default) has passed", KindOf(b), level, s.Feature)
+	return apierr.Errorf(apierr.Conflict, "%s is not switched on in this cluster yet: it needs feature level %d, and the cluster is at level %d; run meridian cluster upgrade, or wait for the automatic switch after cluster.upgradeAfter (a day by default)", KindOf(b), level, s.Feature)
 }
 
 // CheckProposal is like [CheckFeatureLevel] for the proposing node, but checks more cases and tells the operator how to upgrade.

@@ -26,7 +26,7 @@ func (b RecordWeights) apply(tx *txn) error {
 		tx.Weights.Set(w.Key, w)
 	}
 	if n := tx.Weights.Len(); n > policy.MaxClientWeights {
-		return apierr.Errorf(apierr.Invalid, "there would be %d sets of weights (the per-service measurements of client demand that safety rules use); the limit is %d", n, policy.MaxClientWeights)
+		return apierr.Errorf(apierr.Invalid, "cannot store more measurements of where each service's clients come from: there would be %d sets of these client weights, and the limit is %d", n, policy.MaxClientWeights)
 	}
 	return nil
 }

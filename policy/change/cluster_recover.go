@@ -28,7 +28,7 @@ func RecoveredIndex(s *policy.State, now int64) uint64 {
 
 func (b RecoverCluster) apply(tx *txn) error {
 	if tx.Cluster.ID == "" || b.Member.ID == "" || tx.Members.Has(b.Member.ID) || tx.Removed.Has(b.Member.ID) {
-		return apierr.Errorf(apierr.Conflict, "cannot recover the cluster: either the data directory holds no cluster, or the node did not come with a new ID (its ID is missing or was used before); run the recovery again on the data directory of a surviving node")
+		return apierr.Errorf(apierr.Conflict, "cannot recover the cluster: the data directory holds no cluster, or the recovery did not provide this node with a new ID; run the recovery again on the data directory of a surviving node")
 	}
 	var lost []string
 	for id, m := range tx.Members.All {

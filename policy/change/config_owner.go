@@ -73,7 +73,7 @@ func (tx *txn) warnOfOwner(what string, stored, given *string, changed bool) {
 // warnOfKept warns of objects or endpoints that a write omits but does not delete. kept holds their names by owner.
 func (tx *txn) warnOfKept(what string, kept map[string][]string) {
 	for _, owner := range slices.Sorted(maps.Keys(kept)) {
-		tx.warnCoded(message.OwnedKept, "your change omits %[2]s %[3]s, managed by %[1]s; nothing that has an owner is deleted just by being omitted, so it is left alone", owner, what, listNames(kept[owner]))
+		tx.warnCoded(message.OwnedKept, "your change omits the following, but it is not deleted, because it is managed by %s: %s %s", owner, what, listNames(kept[owner]))
 	}
 }
 
@@ -95,7 +95,7 @@ func (tx *txn) withoutOwned(kind policy.ObjectKind, names []string) []string {
 		if owner := kind.OwnerOf(object); owner != nil {
 			kept[*owner] = append(kept[*owner], name)
 		} else if len(owners) > 0 {
-			tx.warnCoded(message.OwnedKept, "your configuration omits pool %[2]s, but the pool is not deleted, because it has endpoints managed by %[1]s", listNames(owners), name)
+			tx.warnCoded(message.OwnedKept, "a pool that your configuration omits is not deleted, because it has endpoints managed by %s: pool %s", listNames(owners), name)
 		}
 		return len(owners) > 0
 	})

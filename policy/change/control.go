@@ -130,7 +130,7 @@ func (b *PutControl) validate(reason string) error {
 	case b.Action == policy.Share && t.Kind == "service":
 		return apierr.Errorf(apierr.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go (a share sends some of a target's clients elsewhere); set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
-		return apierr.Errorf(apierr.Invalid, "only a drain can give way (be ignored when nothing else is available); remove giveWay from this %s", b.Action)
+		return apierr.Errorf(apierr.Invalid, "remove giveWay from this %s, because only a drain can give way: the option lets a drained target keep serving when nothing else is available", b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
 		return apierr.Errorf(apierr.Invalid, `a %s takes effect immediately; only drains and shares can have a ramp (a schedule that moves traffic in steps), so remove the "ramp" setting`, b.Action)
 	}

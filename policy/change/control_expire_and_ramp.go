@@ -14,7 +14,7 @@ import (
 func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	switch {
 	case c.Action != policy.Drain && c.Action != policy.Share:
-		return apierr.Errorf(apierr.Invalid, `override %s is a %s, which cannot be ended gradually as a drain or a share can; omit the "over" setting (--over) to end it immediately`, c.ID, c.Action)
+		return apierr.Errorf(apierr.Invalid, `cannot end override %s gradually, because it is a %s; only a drain or a traffic share can end gradually, so omit "over" (--over) to end it immediately`, c.ID, c.Action)
 	case over < 0 || over > policy.MaxRampOver:
 		return apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) must be between 0 and %v, not %v`, policy.MaxRampOver, over)
 	}
@@ -43,7 +43,7 @@ type ExpireControls struct{}
 
 func (ExpireControls) apply(tx *txn) error {
 	if len(tx.change.Override) > 0 {
-		return apierr.Errorf(apierr.Invalid, "the cluster's internal request to start scheduled drains and end expired ones asks to override a safety rule, which this kind of request may not do; send it without an override")
+		return apierr.Errorf(apierr.Invalid, "the request to start and end scheduled drains was refused, because it may not override safety rules; send it without an override")
 	}
 	tx.checkPerControl = true
 	var all []policy.Control

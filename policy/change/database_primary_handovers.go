@@ -91,7 +91,7 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 			continue
 		}
 		if o.Spec.OnDrain == policy.DrainRefuse {
-			p.Add("", "%s is the primary of pool %s, which has onDrain: refuse, so its database primary cannot be drained; promote another server first", primary.Endpoint, name)
+			p.Add("", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, name)
 		} else if to, why := tx.Successor(&o.Spec, nil); to == "" {
 			p.Add("", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, name, strings.Join(why, ", "))
 		}

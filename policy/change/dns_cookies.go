@@ -20,7 +20,7 @@ func (b RollCookies) apply(tx *txn) error {
 		signing = c.Signing
 	}
 	if b.Step != c.Next() || b.From != signing {
-		return apierr.Errorf(apierr.Conflict, "this DNS cookie key rollover request is out of date, because another leader has taken this step: the rollover is at step %q (current key %q), but the request is for step %q (key %q)", c.Next(), signing, b.Step, b.From)
+		return apierr.Errorf(apierr.Conflict, "a step in rotating the DNS cookie key was skipped, because another leader has taken this step already: the rotation is at step %q with key %q, but the request was for step %q with key %q", c.Next(), signing, b.Step, b.From)
 	}
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {

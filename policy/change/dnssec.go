@@ -142,7 +142,7 @@ func (b SignZone) apply(tx *txn) error {
 	}
 	if first && len(s.Foreign) > 0 {
 		if len(tx.outcome.Warnings) < maxProblems {
-			tx.warnf("the zone's other DNSKEY records stay published as foreign keys (keys of another DNS provider); when that provider has stopped signing the zone, run meridian zone key remove-foreign %s all", z.Name)
+			tx.warnf("the zone already has DNSKEY records from another DNS provider, and they stay published; once that provider has stopped signing the zone, remove them with: meridian zone key remove-foreign %s all", z.Name)
 		}
 	}
 	if ttl := tx.largestTTL(z); ttl > time.Duration(s.Validity)/2 {

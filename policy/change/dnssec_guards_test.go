@@ -150,7 +150,7 @@ func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
 		cl.accept(PutZone{zone(t, apex, hidden+" A")})
 		warns(cl, child) // only a warning at the previous level, as in its logs
 		cl.accept(DeleteZone{name(childZone)})
-		cl.withLevel(feature.Guards).reject(apierr.Unsafe, "would hide names", child)
+		cl.withLevel(feature.Guards).reject(apierr.Unsafe, "would break names under it", child)
 		cl.accept(Batch{[]Part{{Body: child}, {Body: delegate}}})
 	}
 }

@@ -239,7 +239,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	changedByDraft := map[string]bool{}
 	list, omitted := auditEdits(tx.base, after)
 	if omitted > 0 {
-		return apierr.Errorf(apierr.Stale, "draft %s is out of date, and changes too many objects (%d) to check for conflicts with later changes (it is based on revision %d; the configuration is now at %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
+		return apierr.Errorf(apierr.Stale, "draft %[1]s is based on revision %[3]d, but the configuration is now at revision %[4]d, and the draft changes too many objects (%[2]d) to check for conflicts; submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
 	for _, e := range list {
 		changedByDraft[e.ID()] = true

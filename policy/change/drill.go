@@ -151,7 +151,7 @@ func (b StepDrill) apply(tx *txn) error {
 	}
 	move, ok := drill.Next(tx.State, r, tx.Clock)
 	if !ok {
-		return apierr.Errorf(apierr.Conflict, "the drill %s has nothing to do now, so it cannot be advanced to its next step yet", b.ID)
+		return apierr.Errorf(apierr.Conflict, "drill %s is not ready for its next step yet, so the request to advance it was refused", b.ID)
 	}
 	return tx.applyDrillTransition(r, move)
 }

@@ -34,7 +34,7 @@ func (tx *txn) checkFlattened() error {
 	steered, outside := tx.SteeredBy(hosts...), map[dnszone.Name]bool{}
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, at func() string) {
 		if s := steered[e.Hostname]; s != "" {
-			p.Add(at(), `%s flattens %s (copies its addresses), but service %s steers that name, so it has no fixed addresses; add your DNS name to that service's "names", or use that service's pools in your own service`, id, e.Hostname, s)
+			p.Add(at(), `%s cannot copy the addresses of %s, because service %s steers that name, so its addresses vary; add your DNS name to that service's "names", or use its pools in your own service`, id, e.Hostname, s)
 		} else if n := tx.ExternalName(e.Hostname); n != "" && tx.Feature >= feature.Roles {
 			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
 				p.Add(at(), "%s flattens %s (looks it up and answers with its addresses), but the cluster would exceed its limit of %d hostnames to resolve; give some endpoints addresses instead, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, policy.MaxResolutions)
@@ -75,5 +75,5 @@ func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 	if len(p) == 0 {
 		return nil
 	}
-	return apierr.New(apierr.Conflict, message.Sprintf("cannot create, change or delete this zone, because that would remove or hide records from which endpoints get their addresses; change the endpoints first"), p...)
+	return apierr.New(apierr.Conflict, message.Sprintf("this zone change was refused, because some endpoints get their addresses from DNS records that it would remove or hide; change those endpoints first"), p...)
 }

@@ -213,7 +213,7 @@ func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 		v, _ := cl.s.Members.Get("m1")
 		v.Feature = feature.Steering
 		cl.accept(PutMember{v})
-		cl.reject(apierr.Conflict, "the leader raises it within seconds", b)
+		cl.reject(apierr.Conflict, "or wait for the automatic switch after cluster.upgradeAfter", b)
 		cl.accept(RaiseFeature{feature.Steering})
 		cl.accept(b)
 	}

@@ -150,7 +150,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
 	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax}
 	if only != nil && !only[h.Kind] {
-		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft", h.Kind)
+		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft; send it in a request of its own", h.Kind)
 	}
 	for _, k := range kinds {
 		if k.name != h.Kind {

@@ -70,7 +70,7 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 	}
 	list = append(list, others[:min(len(others), maxObjectsListed)]...)
 	if len(others) > maxObjectsListed {
-		list.Add("", "there are more errors, which are not shown and may be caused by the ones listed here")
+		list.Add("", "more errors are not shown; fix the listed ones first, because they may be causing the rest")
 	}
 	return apierr.New(apierr.Invalid, message.Constant("cannot delete objects that are still in use"), list...).WithCode(message.InUse)
 }

@@ -77,7 +77,7 @@ func (b DeleteEndpoint) apply(tx *txn) error {
 	case i < 0:
 		return apierr.Errorf(apierr.NotFound, "pool %q has no endpoint %q", b.Pool, b.Name)
 	case len(next.Endpoints) == 1 && next.Owner == nil:
-		return apierr.Errorf(apierr.Conflict, `%s is the last endpoint of pool %s, and only a pool with an owner may be empty; delete the pool, or set its "owner" field to the tool that manages it`, b.Name, b.Pool)
+		return apierr.Errorf(apierr.Conflict, `cannot delete %s, the last endpoint of pool %s; delete the whole pool instead, or first set the pool's "owner" field to the tool that manages it, because only a pool with an owner may be empty`, b.Name, b.Pool)
 	}
 	next.Endpoints = slices.Delete(slices.Clone(next.Endpoints), i, i+1)
 	return tx.replacePool(&next, "")

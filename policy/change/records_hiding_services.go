@@ -28,7 +28,7 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 		case update && o.Cut():
 			return refused.errorf("a dynamic update cannot change the NS and DNAME records at %s, because they decide whether service %s answers; change them through the API", o.At, o.Service)
 		case update:
-			return refused.errorf("%s records at %s bypass service %s (clients that use them are not steered), so a dynamic update cannot change them; change them through the API, or add an endpoint to the service", zonefile.TypeString(o.Type), o.At, o.Service)
+			return refused.errorf("a dynamic update may not change the %s records at %s, because they let clients bypass service %s and its traffic steering; change them through the API, or add an endpoint to the service", zonefile.TypeString(o.Type), o.At, o.Service)
 		case !tx.change.Scopes.Allow(before, scope):
 			return apierr.Errorf(apierr.Forbidden, "this needs the scope %s, because after this change %s; ask an admin to grant the scope or to make the change", scope, o)
 		}
@@ -53,7 +53,7 @@ func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
 			return g.Match != tsigkey.GrantName && g.Match != tsigkey.GrantACME && whole.Under(g.Name)
 		})
 		if slices.ContainsFunc(b.Updates, func(r UpdateRecord) bool { return r.Name.Under(whole) && !key.Allows(r.Name, r.Type) }) {
-			return refused.errorf("%s; to allow this dynamic update, give TSIG key %s a grant (an update permission) that lists the updated names themselves, not a whole zone or wildcard", d, b.Key)
+			return refused.errorf("%s; to allow this dynamic update, give TSIG key %s a grant for the exact names being updated; a grant for the whole zone or wildcard is not enough", d, b.Key)
 		}
 		return nil
 	}

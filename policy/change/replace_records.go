@@ -114,7 +114,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			types := tx.replaceableTypes(&services[i], n, z)
 			for _, typ := range types {
 				if services[i].Inside != nil && !tx.answersOutside(&services[i], typ) {
-					return apierr.Errorf(apierr.Invalid, `service %s would replace the %s records of %s but answer that type only for your own networks (inside.sources), so outside clients would lose them; put their data in a pool, and use it in the service's "steer" section`, services[i].ID(), zonefile.TypeString(typ), n)
+					return apierr.Errorf(apierr.Invalid, `service %s cannot replace the %s records of %s: it answers that type only for your internal networks, so outside clients would lose them; put the records' values in a pool, and use that pool in the service's "steer" section`, services[i].ID(), zonefile.TypeString(typ), n)
 				}
 				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
 			}
@@ -152,7 +152,7 @@ func (tx *txn) keepRecords(before *policy.State) error {
 		}
 		sets := answers(&before.Services.Ref(was[n]).Spec)
 		if len(sets) == 0 {
-			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records: the answer to copy is missing, as the service now has no answer for a client without a location; give the service a default branch with an available endpoint first", n)
+			return apierr.Errorf(apierr.Conflict, "cannot replace the service at %s with static records: the service has no answer for a client without a location, so there is nothing to copy; give it a default answer first, or do not ask to keep the records", n)
 		}
 		owners := []dnszone.Name{n}
 		if n.Wildcard() { // a wildcard record does not answer the names that attribute leaves take from it

@@ -233,7 +233,7 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 			tx.warnf("%s is not restored from the backup: %v", what, err)
 			continue
 		}
-		tx.outcome.Warn(message.Coded(message.ControlBack, "the restore also brings back a traffic override that was in the backup; check whether it is still needed: %s comes back, as control/%s: lift it if it is over", what, c.ID))
+		tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back, as control/%s: lift it if it is over", what, c.ID))
 	}
 }
 

@@ -47,7 +47,7 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 	case manual == 0:
 		return apierr.Errorf(apierr.Conflict, "%s recovers automatically, because none of its monitors has resume: manual, so there is nothing to resume; if it is drained, use meridian undrain", b.Endpoint)
 	case down == 0:
-		return apierr.Errorf(apierr.Conflict, "%s is not held down by a monitor with resume: manual (which keeps a failed endpoint down until an operator resumes it); there is nothing to resume", b.Endpoint)
+		return apierr.Errorf(apierr.Conflict, "%s is not held down by a monitor with resume: manual, so there is nothing to resume; an endpoint waits for an operator to resume it only after such a monitor marks it down", b.Endpoint)
 	}
 	tx.bumpRevision()
 	return nil

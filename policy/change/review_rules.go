@@ -80,7 +80,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		if need := o.Spec.Needed(); len(have) < need {
 			if tx.isRestore {
 				if !slices.Contains(tx.change.Override, name) {
-					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft, and only drafts can be approved; to restore this backup, an admin must override the rule", name, otherPeople(need), covered)))
+					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but there is no way to approve the restore of a backup; to restore this backup, an admin must override the rule", name, otherPeople(need), covered)))
 				}
 				continue
 			}

@@ -95,10 +95,10 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 
 func TestGate(t *testing.T) {
 	cl := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "window", TwoPeople: true, Targets: []string{"region/us"}})
-	cl.rejectChange(apierr.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change (controls are manual overrides, such as drains); turn it on first`, changeBy("ann", noon, drain("pool/us")))
+	cl.rejectChange(apierr.Unsafe, `safety rule "gated" requires switch window to be on before drains or other overrides on pool/us are changed; turn it on first`, changeBy("ann", noon, drain("pool/us")))
 	cl.acceptChange(changeBy("ann", noon, drain("region/eu"))) // outside the rule's targets
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
-	cl.rejectChange(apierr.Unsafe, "requires two people: one to turn on switch window, and another to change the overrides (such as drains) on pool/us; ann would be doing both, so ask someone else to take one of these steps", changeBy("ann", noon, drain("pool/us")))
+	cl.rejectChange(apierr.Unsafe, "requires two people: ann turned on switch window, so someone else must change the drains or other overrides on pool/us", changeBy("ann", noon, drain("pool/us")))
 	made := cl.acceptChange(changeBy("bob", noon, drain("pool/us"))).Made
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
 	cl.rejectChange(apierr.Unsafe, "it on first", changeBy("bob", noon, DeleteControl{ID: made}))

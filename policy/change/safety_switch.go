@@ -37,7 +37,7 @@ func (b PutSwitch) apply(tx *txn) error {
 	tx.bumpRevision()
 	tx.Switches.Set(b.Name, policy.Switch{Name: b.Name, On: b.On, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock})
 	if len(tx.RulesGatedBy(b.Name)) == 0 {
-		tx.warnf(`no safety rule uses switch %s, so it has no effect; to allow drains only while this switch is on, name it as the "gate" of a rule (safetyRules: [{name: ..., gate: %s}])`, b.Name, b.Name)
+		tx.warnf(`no safety rule uses switch %s, so the switch has no effect; to allow drains only while the switch is on, add "gate: %s" to a safety rule`, b.Name, b.Name)
 	}
 	return nil
 }

@@ -205,12 +205,12 @@ func fallingSerialText(s *policy.State, zone dnszone.Name, serial uint32) (_ mes
 	if s.Feature < feature.Secondaries || !e.Transferred() || f.Full || dnszone.SerialAfter(serial, e.Serial) {
 		return message.Text{}, false
 	}
-	return message.Coded("signed-serial-falls", "serial %d is signed and is not served: Meridian's secondaries already have serial %d and would ignore this one; raise the primary's serial above theirs before you publish a DS record, or run meridian zone secondary refresh --full", serial, e.Serial), true
+	return message.Coded("signed-serial-falls", "the zone's version with serial %d is signed and is not served: Meridian's secondaries already have serial %d and would ignore it; publish no DS record until you raise the primary's serial above theirs or run meridian zone secondary refresh --full", serial, e.Serial), true
 }
 
 // blockedText explains that a signed version of a zone is not served because the zone has a steered name.
 func blockedText(serial uint32, steered dnszone.Name) message.Text {
-	return message.Coded("signed-and-steered", "serial %d is signed by the primary and is not served: the primary cannot sign Meridian's answers for the steered name %s; before you publish a DS record, delete that name's service, or take over signing with meridian zone sign", serial, steered)
+	return message.Coded("signed-and-steered", "the zone's version with serial %d is not served: it is signed by the primary, which cannot sign Meridian's answers for the steered name %s; publish no DS record until you delete that name's service or take over signing with meridian zone sign", serial, steered)
 }
 
 // steeredNameFunc returns a steered name that is in a zone, or would be once the zone is transferred. It returns "" if

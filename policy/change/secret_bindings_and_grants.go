@@ -62,7 +62,7 @@ func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	if len(p) == 0 {
 		return nil
 	}
-	refusal := apierr.Errorf(apierr.Conflict, "the binding excludes current uses of secret %s, which would stop working; add them to the binding (the list of the secret's allowed uses), or remove those uses first", secret)
+	refusal := apierr.Errorf(apierr.Conflict, "the new binding, which lists where secret %s may be used, leaves out places that use the secret now; add those places to the binding, or stop using the secret there first", secret)
 	refusal.Problems = p
 	return refusal
 }
@@ -144,7 +144,7 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 			u.Secret, u, impact.Scope(u.Secret))
 	}
 	if !impact.Allows(secret.Binding, u) {
-		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; an admin can replace the binding (the list of the secret's allowed uses) with meridian secret bind %s", u.Secret, u, u.Secret)
+		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; the binding lists where the secret may be used, and an admin can replace it with meridian secret bind %s", u.Secret, u, u.Secret)
 	}
 	return nil
 }

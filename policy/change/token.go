@@ -37,7 +37,7 @@ func (b PutToken) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Invalid, "a token's lifetime must be between %v and %v, not %v", policy.MinTokenLife, policy.MaxTokenLife, b.ExpiresIn)
 	}
 	if b.Token.AllowsJoin() != (len(b.JoinKey) > 0) {
-		return apierr.Errorf(apierr.Invalid, "the request for a new token is malformed: tokens with the role %s or %s must have a join key (which lets new nodes join the cluster), and others must not; use meridian token create, which takes care of this", policy.RoleAdmin, policy.RoleNode)
+		return apierr.Errorf(apierr.Invalid, "cannot create the token: the request must have a join key, for adding nodes to the cluster, if the token's role is %s or %s, and must not have one otherwise; use meridian token create, which does this for you", policy.RoleAdmin, policy.RoleNode)
 	}
 	for id, t := range tx.Tokens.All {
 		if id == b.ID {

@@ -79,7 +79,7 @@ func (b UpdateUser) apply(tx *txn) error {
 		}
 		u.Role, u.Scopes = b.Role, b.Scopes
 	} else if len(b.Scopes) > 0 {
-		return apierr.Errorf(apierr.Invalid, "scopes require a role in the same request; to change a user's scopes (the limits on what the user may do), send the user's role too, even if it stays the same")
+		return apierr.Errorf(apierr.Invalid, "scopes require a role in the same request: to change the scopes that limit what this user may do, send the user's role too, even if it stays the same")
 	}
 	if b.Disabled != nil {
 		u.Disabled = *b.Disabled

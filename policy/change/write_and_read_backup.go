@@ -216,7 +216,7 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 	}
 	check := func(kind, key, name string, valid bool) error {
 		if key != name || !valid {
-			return message.Errorf("the %s %q is not valid cluster data: Meridian does not save it in this form, so the backup cannot be used", kind, key)
+			return message.Errorf("the %s %q is not valid cluster data, so this backup cannot be used", kind, key)
 		}
 		return nil
 	}

@@ -110,7 +110,7 @@ func (tx *txn) checkRecordConflict(s *policy.Service, n dnszone.Name, z *dnszone
 	if err == nil || len(tx.replaceableTypes(s, n, z)) == 0 {
 		return err
 	}
-	return apierr.Errorf(apierr.Conflict, "%v; leave the records out, or first turn the service into records (fixed ones, without steering): meridian delete service/%s --keep-records", err, s.ID())
+	return apierr.Errorf(apierr.Conflict, "%v; leave the records out of your change, or first replace the service with ordinary DNS records: meridian delete service/%s --keep-records", err, s.ID())
 }
 
 // checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.

@@ -157,7 +157,7 @@ func (b EditZone) apply(tx *txn) error {
 		}
 	}
 	if len(failed) > 0 {
-		return apierr.New(apierr.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed (the prerequisites are the conditions that this edit sets on the existing records)", b.Zone), failed...)
+		return apierr.New(apierr.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed, because this edit applies only if the existing records meet its conditions", b.Zone), failed...)
 	}
 	z := old.Copy()
 	last := map[dnszone.Name]int{} // index of the last update of each name

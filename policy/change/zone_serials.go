@@ -77,7 +77,7 @@ func (tx *txn) checkTransfers(was *policy.State) error {
 	}
 	for _, key := range tx.Zones.Touched(was.Zones) {
 		if e := tx.Editions.Ref(key); e != nil && e.Catalog && tx.Zones.Has(key) && edition.Catalogs(tx.State)[e.Zone] != nil {
-			return apierr.Errorf(apierr.Conflict, "%s is the catalog of zone-transfer/%s (the zone that lists which zones secondaries should copy), so another zone cannot have that name; rename that catalog zone first", e.Zone, e.Transfers[0])
+			return apierr.Errorf(apierr.Conflict, "a zone cannot be named %s: that name already belongs to the catalog zone of zone-transfer/%s; rename that catalog zone first", e.Zone, e.Transfers[0])
 		}
 	}
 	return nil
@@ -90,7 +90,7 @@ func (tx *txn) checkTransfer(t *policy.ZoneTransfer) error {
 	}
 	if t.Catalog != "" {
 		if z := tx.ZoneFor(t.Catalog); z != nil && (z.Owner(t.Catalog) != nil || len(tx.SteeredBy(t.Catalog)) > 0) {
-			return apierr.Errorf(apierr.Conflict, "the catalog %s would hide that name in the zone %s, which already has records or a service there; give the catalog zone (the list of zones for secondaries) an unused name, such as catalog.invalid", t.Catalog, z.Name)
+			return apierr.Errorf(apierr.Conflict, "the catalog zone cannot be named %s: zone %s already has records or a service at that name, and the catalog would hide them; choose an unused name, such as catalog.invalid", t.Catalog, z.Name)
 		}
 	}
 	for _, zone := range t.Zones {

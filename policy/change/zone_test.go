@@ -125,7 +125,7 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org (answers with its addresses), but lb.example.org is not in any hosted zone; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME",
 		"none.example.com": "the zone example.com has no none.example.com",
 		"note.example.com": "note.example.com has neither A nor AAAA records",
-		"example.com":      "endpoint/p/lb flattens example.com (copies its addresses), but service example.com steers that name, so it has no fixed addresses; add your DNS name to that service",
+		"example.com":      "endpoint/p/lb cannot copy the addresses of example.com, because service example.com steers that name, so its addresses vary; add your DNS name to that service",
 	} {
 		cl.reject(apierr.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}

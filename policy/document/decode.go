@@ -271,7 +271,7 @@ func (d *decoder) inlineTo(b *policy.Branch, n *yaml.Node, at string) {
 		}
 	}
 	if both != nil {
-		d.addProblem(to, at+"/to", `a steering branch can name its destination either under "to" or with keys directly on the branch, not both; this one has "to" and %s`, strings.Join(both, ", "))
+		d.addProblem(to, at+"/to", `this steering branch gives its destination twice: under "to", and with %s next to "to"; keep only one of the two`, strings.Join(both, ", "))
 		return
 	}
 	b.Steering, b.To = *b.To, nil

@@ -184,7 +184,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:6:25: /services/0/ttl: "ttl" has no value; give it one or remove the key`,
 		}},
 		{"to beside keys", "services:\n  - name: a\n    steer:\n      nearest:\n        - pool: x\n          to: {pool: y}\n          minAvailable: 1\n", []string{
-			`f:6:11: /services/0/steer/nearest/0/to: a steering branch can name its destination either under "to" or with keys directly on the branch, not both; this one has "to" and "pool", "minAvailable"`,
+			`f:6:11: /services/0/steer/nearest/0/to: this steering branch gives its destination twice: under "to", and with "pool", "minAvailable" next to "to"; keep only one of the two`,
 		}},
 		{"unknown alias", "regions:\n  - {name: ä, provider: *b}\n", []string{
 			`f:2:25: alias *b has no anchor before it; define &b first, or put the value in quotes`,

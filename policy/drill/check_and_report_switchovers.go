@@ -55,7 +55,7 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 		case primary.Lost != 0:
 			add(policy.CheckFail, "no-primary", "pool %s has no primary now", pool.Name)
 		case pool.OnDrain == policy.DrainRefuse:
-			add(policy.CheckFail, "drain-refused", "%s is the primary of pool %s, which has onDrain: refuse, so its database primary cannot be drained; promote another server first", primary.Endpoint, pool.Name)
+			add(policy.CheckFail, "drain-refused", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, pool.Name)
 		case to == "":
 			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
 		case pool.OnDrain != policy.DrainSwitchover:

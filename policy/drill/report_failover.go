@@ -203,7 +203,7 @@ func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident,
 	add(v.At.First, "failing", "the first probe failed")
 	const margin = int64(5 * time.Second) // for vantages that probe at other moments, and for their reports
 	if enough := v.At.First + fallTime(s, v.Targets); v.At.First != 0 && v.At.Decided > enough+margin {
-		add(enough, "waiting", "enough probes had failed, but the endpoints were not yet marked down: the cluster waited for a quorum of the probing nodes and agents to agree, or for a leader")
+		add(enough, "waiting", "enough probes had failed, but the endpoints were not yet marked down: the cluster waited for a quorum of its probing locations to agree, or for a leader to be elected")
 	}
 	if one.elected != 0 {
 		add(v.At.Decided, "down", targets+" removed in island mode, while the cluster had no leader")

@@ -194,7 +194,7 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 				continue
 			}
 			if c, ok := rn.s.Controls.Get(id); !ok || c.Phase == policy.Returning {
-				return CodeLifted, message.Coded(CodeLifted, "control %s (an override, such as a drain), which drill step %s had set, was lifted before the drill restored it", id, r.Steps[i].Name)
+				return CodeLifted, message.Coded(CodeLifted, "the traffic override %s, set by drill step %s, was lifted before the drill itself was due to remove it", id, r.Steps[i].Name)
 			}
 		}
 	}

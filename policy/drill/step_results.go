@@ -66,7 +66,7 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 	case st.Kind == policy.StepUntilBelow:
-		m.finishStep(step, message.Coded("traffic-left", "the TTL window has closed (cached old answers have expired), and traffic is below %s", st.UntilBelow))
+		m.finishStep(step, message.Coded("traffic-left", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s", st.UntilBelow))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
 		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {

@@ -205,7 +205,7 @@ func (rn *runner) pollDrain(i int) bool {
 		c, _ := rn.s.Controls.Get(id) // a lifted control would already have ended the run
 		ramping = ramping || c.Phase != policy.InForce
 		if problem.Empty() && c.Phase == policy.Paused {
-			problem = message.Coded("ramp-paused", "the gradual traffic move for %s is paused at %d %% of its usual traffic: %s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))
+			problem = message.Coded("ramp-paused", "the gradual traffic move for %[1]s is paused, and %[1]s now gets %[2]d %% of its usual traffic: %[3]s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))
 		}
 	}
 	switch {

@@ -78,7 +78,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 	}
 	for _, k := range [][2]string{{"primary", c.Roles.Primary}, {"replica", c.Roles.Replica}} {
 		if k[1] == "" {
-			p.Add(at+"/roles/"+k[0], `"roles" is missing the URL path that tells whether a database server is a %s; for Patroni, use %s: /%s`, k[0], k[0], k[0])
+			p.Add(at+"/roles/"+k[0], `"roles" has no URL path for checking whether a database server is a %s; add one, such as %s: /%s for Patroni`, k[0], k[0], k[0])
 			continue
 		}
 		validateURLPath(p, at+"/roles/"+k[0], k[1])

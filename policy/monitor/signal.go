@@ -54,6 +54,6 @@ func (m *Monitor) validateSignal(at string, p *apierr.Problems) {
 		}
 	}
 	if m.Exclusive {
-		p.Add(at+"/exclusive", `the key "exclusive" cannot be used with signal: it allows only one endpoint to be up, but a signal (an externally reported status) gives every endpoint in a pool the same status; remove "exclusive"`)
+		p.Add(at+"/exclusive", `the key "exclusive" cannot be used with signal: a signal monitor gives all endpoints in a pool the same status, but "exclusive" allows only one to be up; remove "exclusive"`)
 	}
 }

@@ -53,7 +53,7 @@ func (m *Monitor) Trust() TLSTrust {
 func (t TLSTrust) rejectWithoutTLS(at, advice string, p *apierr.Problems) {
 	for _, s := range t.secretFields() {
 		if s.ref != nil {
-			p.Add(at+"/"+s.key, "%s applies only to TLS; %s", s.key, advice)
+			p.Add(at+"/"+s.key, `the key "%s" applies only to TLS, which this monitor does not use; %s`, s.key, advice)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 		}
 	}
 	if m.Exclusive && m.acceptsAnyRole() {
-		p.Add(at+"/exclusive", `the key "exclusive" allows only one endpoint to be up, but this monitor accepts every role, so the primary and its replicas are all up; remove "exclusive", and set role: primary in the steering of the service for writes`)
+		p.Add(at+"/exclusive", `the key "exclusive" allows only one endpoint to be up, but this monitor counts both the primary database and its replicas as up; remove "exclusive"; to send writes to the primary, set role: primary in the service's steering`)
 	}
 	for pointer, ref := range m.Secrets() {
 		if err := apierr.CheckLabel(ref.Secret); err != nil {

@@ -163,7 +163,7 @@ func delegationWarnings(s *zonesign.Signing) (list []string) {
 // until the zone is next secure with no DS change pending.
 func OverrideDelegation(was *zonesign.Signing, now LogPosition) (*zonesign.Signing, error) {
 	if !waitsForDelegation(was) {
-		return nil, apierr.Errorf(apierr.Conflict, "there is no wait to override: zone %[1]s is not waiting for its delegation (the nameservers that its parent lists), and other DNSSEC waits cannot be skipped; see meridian zone status %[1]s", was.Zone)
+		return nil, apierr.Errorf(apierr.Conflict, "there is no wait to override: zone %[1]s is not waiting for its delegation to point to the right nameservers, and that is the only DNSSEC wait that you can skip; see meridian zone status %[1]s", was.Zone)
 	}
 	s := clone(was)
 	s.Delegation.Overridden = slices.Clone(s.Delegation.Overridden)

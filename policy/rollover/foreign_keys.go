@@ -157,7 +157,7 @@ func RemoveForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, cach
 		}
 	}
 	if s.Changed != was.Changed && anyDS(s, matchesForeign(s, isRemoved)) && !anyDS(s, matchesForeign(s, isKept)) && (s.Standby || !allParentsHave(s, isAnchor)) {
-		return nil, apierr.Errorf(apierr.Unsafe, "cannot remove another provider's keys: resolvers trust zone %[1]s only through these foreign keys; first publish the DS record of Meridian's own key at the parent (see meridian zone status %[1]s)", s.Zone)
+		return nil, apierr.Errorf(apierr.Unsafe, "cannot remove the other provider's DNSSEC keys yet: resolvers can validate zone %[1]s only through these keys; first publish the DS record of Meridian's own key at the parent; see meridian zone status %[1]s", s.Zone)
 	}
 	reviseWithheld(s, now)
 	return s, nil

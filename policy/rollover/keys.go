@@ -126,7 +126,7 @@ func FirstKeys(z *dnszone.Zone, p zonesign.Policy) (KeySpec, error) {
 		theirs := AlgorithmOf(r.Data)
 		o.Algorithm, o.taken = cmp.Or(o.Algorithm, theirs), append(o.taken, dnskey.Tag(r.Data))
 		if theirs != o.Algorithm || !theirs.Supported() {
-			return o, apierr.Errorf(apierr.Unsafe, "zone %s already has a DNSKEY record of algorithm %d, but its existing keys and Meridian's new ones must all use one algorithm (8, 13 or 15); make them match, or delete the DNSKEY records if the parent has no DS record", z.Name, theirs)
+			return o, apierr.Errorf(apierr.Unsafe, "cannot sign zone %s: it already has a DNSKEY record of algorithm %d, but its old and new keys must all use the same algorithm, one of 8, 13 or 15; make them match, or delete the DNSKEY records if the parent has no DS record", z.Name, theirs)
 		}
 	}
 	o.Algorithm = cmp.Or(o.Algorithm, dnskey.ECDSAP256)

@@ -18,7 +18,7 @@ func CheckDelegation(before, after *policy.State, zone dnszone.Name) error {
 	case holder.Name == zone:
 		return apierr.Errorf(apierr.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; keep those NS records until %[1]s is deleted", zone, parent.Name)
 	case answersUnder(before, holder, zone):
-		return apierr.Errorf(apierr.Unsafe, "the new zone %[1]s would hide names that work now: its signed parent %[2]s has no NS records to delegate it, so validating resolvers would reject every name in it; add those NS records to %[2]s first", zone, parent.Name)
+		return apierr.Errorf(apierr.Unsafe, "creating zone %[1]s would break names under it that resolve now: its signed parent %[2]s does not delegate it, so validating resolvers would reject them; first add NS records for the new zone to %[2]s", zone, parent.Name)
 	}
 	return nil
 }

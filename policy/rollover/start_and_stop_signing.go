@@ -38,7 +38,7 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 		return nil, err
 	}
 	if Outdated(s) {
-		return nil, apierr.Errorf(apierr.Conflict, "the imported keys (scheme %s, algorithm %s) do not match the zone's signing policy, which asks for another key scheme (combined or split KSK/ZSK) or algorithm; make the policy match them, import, then change it back", keyScheme(s), Algorithm(s))
+		return nil, apierr.Errorf(apierr.Conflict, `the imported keys (%s keys, algorithm %s) are not the kind that the zone's signing policy asks for; set "keys" and "algorithm" in the policy to match, and import again; you can change the policy back afterwards`, keyScheme(s), Algorithm(s))
 	}
 	s.Imported = true
 	return s, nil
@@ -171,7 +171,7 @@ func CheckUnsign(state *policy.State, z *dnszone.Zone) error {
 		return nil
 	}
 	if _, steered := SteeredTTLs(state)[z.Name]; steered {
-		return apierr.Errorf(apierr.Conflict, "zone %s arrives signed from its primary, but those signatures do not cover its services (the names that Meridian steers). Before you turn off Meridian's signing, delete those services, or unsign the zone at the primary", z.Name)
+		return apierr.Errorf(apierr.Conflict, "cannot stop signing zone %s: its primary's signatures do not cover its services, so the names that Meridian steers would fail DNSSEC validation; first delete those services, or unsign the zone at the primary", z.Name)
 	}
 	return nil
 }

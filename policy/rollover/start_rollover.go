@@ -29,7 +29,7 @@ func NextKeys(s *zonesign.Signing, r Request) (KeySpec, error) {
 	case r.Role != "" && r.Role != zonesign.KeyKSK && r.Role != zonesign.KeyZSK:
 		return o, apierr.Errorf(apierr.Invalid, "the role must be ksk or zsk, not %q; omit it to roll all keys", r.Role)
 	case r.Emergency && combined:
-		return o, apierr.Errorf(apierr.Unsafe, "zone %[1]s has a combined key (both KSK and ZSK), so a lost key cannot be replaced securely; the only option is to remove the DS record at the parent: run meridian zone unsign %[1]s, and sign the zone again once it is unsigned", s.Zone)
+		return o, apierr.Errorf(apierr.Unsafe, "zone %[1]s has one combined key as KSK and ZSK, so an emergency rollover cannot replace it; if it is lost, the only option is to remove the DS record at the parent: run meridian zone unsign %[1]s, then sign again once unsigned", s.Zone)
 	case Step(s) != "":
 		status := Describe(s)
 		return o, apierr.Errorf(apierr.Unsafe, "cannot start a rollover while zone %s is %s: it is waiting for %s", s.Zone, status.State, status.WaitText())

@@ -43,7 +43,7 @@ func emptiedTree(id string, was, is *steer.EndpointCounts, remedy func() message
 		i := slices.IndexFunc(was.Fenced, func(old steer.FencedCounts) bool { return old.Path == f.Path })
 		for k := range policy.AnswerKinds {
 			if i >= 0 && was.Fenced[i].Endpoints[k] > 0 && f.Endpoints[k] == 0 && f.Out[k] > 0 && is.Endpoints[k] > 0 {
-				list = append(list, message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and a fence keeps its clients there ("fence: true" forbids failover to other branches), so they would go to drained endpoints; add another region to it%s`, id, k, f.Path, remedy()))
+				list = append(list, message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, k, f.Path, remedy()))
 			}
 		}
 	}

@@ -128,7 +128,7 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			return in
 		})
 		list = append(list, measure{"together", float64(max(0, len(out)-1)), float64(max(0, 1-len(out))),
-			message.Sprintf("does not allow %s to be drained together%s; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
+			message.Sprintf("does not allow %s%s to be drained together; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
 	}
 	return list
 }

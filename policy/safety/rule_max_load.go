@@ -27,7 +27,7 @@ func (ck checker) loadBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	}
 	svc := ck.after.guardedService(rule)
 	if len(f.unweighted) > 0 && (svc == nil || slices.Contains(f.unweighted, svc.ID())) {
-		return []message.Text{message.Sprintf("cannot be checked yet: the load forecast needs the weights (traffic shares) of the client groups of %s, which the leader is still computing after a configuration change; try again in a few seconds", summarize(f.unweighted))}
+		return []message.Text{message.Sprintf("cannot be checked yet: the load forecast needs the weights that say how the traffic of %s is split among its clients, and the cluster's leader is still computing them; try again in a few seconds", summarize(f.unweighted))}
 	}
 	for i := range f.Targets {
 		t := &f.Targets[i]

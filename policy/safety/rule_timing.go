@@ -112,9 +112,9 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 		}
 		switch {
 		case !sw.On:
-			texts = append(texts, message.Sprintf("requires switch %s to be on before controls on %s change (controls are manual overrides, such as drains); turn it on first (meridian switch on %s --reason TEXT), then try again", rule.Gate, both[0].Target, rule.Gate))
+			texts = append(texts, message.Sprintf("requires switch %s to be on before drains or other overrides on %s are changed; turn it on first with meridian switch on %s --reason TEXT", rule.Gate, both[0].Target, rule.Gate))
 		case rule.TwoPeople && slices.ContainsFunc(both, same):
-			texts = append(texts, message.Sprintf("requires two people: one to turn on switch %[2]s, and another to change the overrides (such as drains) on %[3]s; %[1]s would be doing both, so ask someone else to take one of these steps", sw.Actor, rule.Gate, both[0].Target))
+			texts = append(texts, message.Sprintf("requires two people: %s turned on switch %s, so someone else must change the drains or other overrides on %s", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
 	if last, ok := ck.before.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && ck.by.Planned == 0 && now-last < int64(rule.MinBetween) {

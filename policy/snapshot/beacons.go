@@ -274,11 +274,11 @@ func (x *Explanation) explainBeacons(path string, paths []string, costs []childC
 	}
 	for _, other := range order[1:] {
 		if c, ok := contestOf(list, other, order[0]); ok {
-			add("%s: latency measurements from clients (beacons) do not change the order in which destinations are tried; %s was compared with %s, using %s", path, paths[other], paths[order[0]], samplesText(c.samples, c.networks, c.audience))
+			add("%s: clients' latency measurements (beacons) do not change the order of destinations, so %s is still tried after %s (based on %s)", path, paths[other], paths[order[0]], samplesText(c.samples, c.networks, c.audience))
 			return
 		}
 	}
-	add("%s: too few beacons to change the order of destinations (beacons are latency measurements from clients); at least %d client networks must measure both destinations, in this client's AS or across %d or more ASes in its country", path, minNetworks, minVoters)
+	add("%s: too few beacons to change the order of destinations; beacons are latency measurements, and must come from at least %d client networks for both destinations, in this client's AS or in %d or more ASes of its country", path, minNetworks, minVoters)
 }
 
 // childBeacons returns a child's samples in the first tally that has enough networks, or else in the widest that has any.

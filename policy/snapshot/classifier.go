@@ -74,7 +74,7 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 const maxDivided = 64
 
 // errRefold means that the number of classifiers crossed maxDivided, so compilation must restart in the other mode.
-var errRefold = errors.New("internal signal, not a fault in your configuration: the number of client lookup tables needed for steering has crossed the threshold for sharing them, so the tables must be built again")
+var errRefold = errors.New("the client location lookup tables must be rebuilt, because their number has changed; Meridian does this automatically, and you need not do anything")
 
 // classifierFor returns the classifier for a tree. It reuses one from s or prev if possible.
 func (s *Snapshot) classifierFor(prev *Snapshot, t *steer.Tree) *classifier {

@@ -151,7 +151,7 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 	case svc.minTTL < svc.TTL && r.Need == 1:
 		add("TTL %d s is the minimum of the service's range (%d to %d s): a change is coming, so resolvers should not cache this answer for long", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL:
-		add("TTL %d s is within the service's range (%d to %d s), and follows how soon this answer could change: no endpoint that it depends on can be newly declared up or down in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
+		add("TTL %d s was chosen from the service's range (%d to %d s), because no endpoint that affects this answer can be newly declared up or down in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
 	default:
 		add("TTL %d s is set by the service", x.TTL)
 	}
@@ -164,7 +164,7 @@ func (x *Explanation) addScopeReason(svc *Service) {
 	case x.Scope == 0:
 		add("scope 0: the answer does not depend on the client's address")
 	case svc.sticky != nil:
-		add(`ECS scope /%d is the widest network around the client that is steered the same way, but no wider than the prefix length in the service's "sticky" setting, which keeps each client network on one endpoint`, x.Scope)
+		add(`ECS scope /%d is the widest network around the client that is steered the same way; it is never wider than the prefix length in the service's "sticky" setting`, x.Scope)
 	default:
 		add("ECS scope /%d is the widest network around the client that is steered the same way", x.Scope)
 	}

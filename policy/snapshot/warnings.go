@@ -165,7 +165,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 // satisfy.
 func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...any)) {
 	if n.Fence && !n.Default {
-		add(`%s has "fence: true" and no default, so clients that match no branch get an empty answer instead of being sent to another location's branch; add a "default" branch for them`, n.Path)
+		add(`%s has "fence: true" and no default, so clients that match no branch get an empty answer; add a "default" branch for them`, n.Path)
 	}
 	for _, c := range n.Children {
 		if c.Match == nil {

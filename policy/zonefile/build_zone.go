@@ -77,7 +77,7 @@ func (p *parser) rejectRootSOA(soa *recordSet) bool {
 	if common == "" || common == dnszone.Root {
 		return false
 	}
-	p.fail(diagnosticAt(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the root; use %s as its owner", common.FQDN()))
+	p.fail(diagnosticAt(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the DNS root (.) instead of at the zone's apex; write %s as the SOA record's name", common.FQDN()))
 	return true
 }
 

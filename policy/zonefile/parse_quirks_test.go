@@ -14,7 +14,7 @@ func TestZoneNameFromExports(t *testing.T) {
 	for _, c := range []struct{ name, in, want string }{
 		{"an absolute SOA and relative names, as of hosting panels", "$TTL 1h\nExample.COM. 1d IN SOA ns1.example.org. h.example.org. ( 1 2 3\n 4 5 )\nexample.com. NS ns1.example.org.\nexample.com. NS ns2.example.org.\nwww CNAME example.com.\n", ""},
 		{"relative names alone, as of Windows", "$TTL 1h\n@ SOA dc1.example.com. h 1 2 3 4 5\n" + twoServers + "www A 192.0.2.1\n", "z:2:1: cannot tell the zone's name"},
-		{"the SOA at the root, as of old exports", "$ORIGIN .\n@ 1h SOA a.example.com. h.example.com. 1 2 3 4 5\nexample.com. NS ns1.example.org.\nwww.example.com. A 192.0.2.1\n", "z:2: the preceding $ORIGIN puts the SOA record at the root; use example.com. as its owner"},
+		{"the SOA at the root, as of old exports", "$ORIGIN .\n@ 1h SOA a.example.com. h.example.com. 1 2 3 4 5\nexample.com. NS ns1.example.org.\nwww.example.com. A 192.0.2.1\n", "z:2: the preceding $ORIGIN puts the SOA record at the DNS root (.) instead of at the zone's apex; write example.com. as the SOA record's name"},
 	} {
 		z, _, err := Parse(strings.NewReader(c.in), "", "z", Limits{})
 		switch {

@@ -241,7 +241,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if config := p.vacant.Load(); config != nil && p.identity.Load() == nil {
 			return config, nil
 		}
-		return nil, errors.New("another node asked whether this node's data directory is empty; this node refused the connection, which means no, because it may already hold a cluster's data")
+		return nil, errors.New("refused another node's check for an empty data directory, because this node may already hold a cluster's data")
 	}
 	joining := len(hello.SupportedProtos) == 1 && hello.SupportedProtos[0] == protoJoin
 	if !joining { // the leader may connect just before this node receives its certificate

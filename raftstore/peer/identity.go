@@ -174,7 +174,7 @@ func memberOf(cert *x509.Certificate, clusterID string) (node string, agent bool
 		}
 	}
 	if server == agent {
-		return "", false, fmt.Errorf("the certificate (%s) is not valid for a member of cluster %s: its DNS names must mark it as either a node or an agent (which only runs probes), but they mark it as neither or both", strings.Join(cert.DNSNames, ", "), clusterID)
+		return "", false, fmt.Errorf("the certificate (%s) is not valid for a member of cluster %s: its DNS names must state exactly one role, either node or probe agent", strings.Join(cert.DNSNames, ", "), clusterID)
 	}
 	if err := validateLabel("node id", node); err != nil {
 		return "", false, err

@@ -98,7 +98,7 @@ func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinRep
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "cannot join through the node at %s: it does not answer on its cluster port with a TLS handshake, perhaps because it is not yet a cluster member itself: %v", addr, err)
+		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "cannot join through the node at %s, which may not be a cluster member yet: the TLS handshake on its cluster port failed: %v", addr, err)
 	}
 	return runJoinClient(conn, addr, JoinKey(token), request)
 }
@@ -131,7 +131,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 		return JoinReply{}, apierr.Errorf(apierr.Invalid, "the node at %s does not accept this join token (or is rate-limiting joins); create a new token and try again", addr)
 	}
 	if !hmac.Equal(theirs[32:], joinProof(key, "server", exporter, mine, theirs[:32])) {
-		return JoinReply{}, apierr.Errorf(apierr.Invalid, "the server at %s does not know the join token: it is not a node of this cluster, or the connection is being intercepted", addr)
+		return JoinReply{}, apierr.Errorf(apierr.Invalid, "cannot join: the server at %s could not prove that it knows the join token; either it is not a node of this cluster, or the connection is being intercepted", addr)
 	}
 	body, err := json.Marshal(request)
 	if err != nil {

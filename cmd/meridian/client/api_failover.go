@@ -59,7 +59,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		return nil, errRequestCaptured
 	}
 	if f.dryRun && mayWrite(req) {
-		return nil, fmt.Errorf("--dry-run cannot preview %s %s, so it was not sent; to really send this API request, run the command without --dry-run", req.Method, req.URL.Path)
+		return nil, fmt.Errorf("--dry-run cannot preview this command, so its API request (%s %s) was not sent; to make the change for real, run the command without --dry-run", req.Method, req.URL.Path)
 	}
 	f.once.Do(func() {
 		dialer := &net.Dialer{Timeout: 2 * time.Second}

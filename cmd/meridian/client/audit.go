@@ -307,7 +307,7 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 		v.n++
 	}
 	if seq, err := strconv.ParseUint(wantSeq, 10, 64); !seen && err == nil && seq < v.first.Seq {
-		return v, fmt.Errorf("audit entry %d is not included: this log starts at entry %d, so the hash that you gave with --head cannot be checked; verify an earlier export of the audit log instead", seq, v.first.Seq)
+		return v, fmt.Errorf("cannot check the --head hash, because its audit entry %d is not included in this log, which starts at entry %d; verify an earlier export of the audit log instead", seq, v.first.Seq)
 	}
 	if !seen {
 		return v, fmt.Errorf("audit entry %s is missing: the log now ends at entry %d, but --head says that it once went further, so the newest entries may have been deleted", wantSeq, v.last.Seq)

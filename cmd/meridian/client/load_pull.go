@@ -150,7 +150,7 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 		}
 	}
 	if len(skipped) > 0 {
-		return loads, fmt.Errorf("skipped %s of the Prometheus query that Meridian could not store as load measurements; the first problem was: %s", countText(len(skipped), "result"), skipped[0])
+		return loads, fmt.Errorf("skipped %s of the Prometheus query, which could not be stored as load measurements; the first problem was: %s", countText(len(skipped), "result"), skipped[0])
 	}
 	return loads, nil
 }

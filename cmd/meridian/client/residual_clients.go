@@ -40,7 +40,7 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				}
 				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
 			} else if since != "" {
-				return errors.New("--since only works with a target, such as region/us-east, not with an ID, such as c17; leave out --since to list the clients that still connected after their cached DNS answers should have expired")
+				return errors.New("--since only works with a target, such as region/us-east; when you give the ID of a drain or other traffic override, such as c17, leave out --since")
 			}
 			conn, err := g.connect()
 			if err != nil {

@@ -51,7 +51,7 @@ that the name may have.`,
 		Args: exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
-				return errors.New("no limit was given for the secret: give --use, --to or --current to restrict what it is used for and where it is sent; to remove its existing limits, run meridian secret unbind")
+				return errors.New("say how the secret may be used: give --use for its purposes, --to for the hosts it may be sent to, or --current to allow only what it does now; to remove all limits, run meridian secret unbind")
 			}
 			conn, err := g.connect()
 			if err != nil {
@@ -83,7 +83,7 @@ that the name may have.`,
 // secret.
 func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	if len(secret.Uses) == 0 {
-		return fmt.Errorf("nothing uses secret %s yet, so --current has nothing to copy; give --use and --to instead", secret.Name)
+		return fmt.Errorf("--current limits a secret to its present uses, but nothing uses secret %s yet; list the allowed uses and hosts with --use and --to instead", secret.Name)
 	}
 	for _, u := range secret.Uses {
 		if !slices.Contains(b.Uses, u.Use) {
@@ -94,7 +94,7 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 		}
 	}
 	if len(b.Destinations) == 0 && slices.ContainsFunc(b.Uses, func(use string) bool { return use != "ca" && use != "oidc" }) {
-		return fmt.Errorf("secret %s has no destination yet (Meridian sends it to no host), so --current cannot limit where it may be sent; add --to with the hosts or networks to allow", secret.Name)
+		return fmt.Errorf("--current limits a secret to the hosts it is sent to now, but secret %s has no destination yet; add --to with the hosts or networks to allow", secret.Name)
 	}
 	return nil
 }

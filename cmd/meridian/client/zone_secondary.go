@@ -255,7 +255,7 @@ you approve it with --member. Its primary then controls all names at and below i
 			return err
 		}
 		if status.Hold == "" && len(status.Awaiting) > 0 {
-			return fmt.Errorf("the catalog zone lists new zones that Meridian transfers only after you approve them; name the new member to approve with --member: %s", awaitingMembersText(status))
+			return fmt.Errorf("the catalog zone lists new zones that need your approval before Meridian transfers them; name the zone to approve with --member: %s", awaitingMembersText(status))
 		}
 		params.Serial = status.Serial
 		zones := countText(len(status.Held), "zone") + ": " + shortList(status.Held)
@@ -296,7 +296,7 @@ Meridian. Answers stay the same. Records that services hide are deleted.`,
 			return err
 		}
 		if status.MemberOf != "" {
-			return fmt.Errorf("zone %s comes from catalog %s, so it cannot become a primary zone on its own; promote the whole catalog zone, or first make this zone a standalone secondary with meridian zone secondary add", w.zone, status.MemberOf)
+			return fmt.Errorf("zone %s comes from catalog %s, so it cannot become a primary zone on its own; promote the whole catalog, or first detach this zone from it with meridian zone secondary add", w.zone, status.MemberOf)
 		}
 		return w.send(func() (*http.Response, error) { return w.conn.DeleteSecondaryZone(w.cmd.Context(), w.zone, nil) },
 			"", fmt.Sprintf("%s is no longer a secondary zone.", w.zone), printReAddHint)

@@ -86,7 +86,7 @@ func defaultTransferName(zone string) string {
 // enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
 func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, dryRun *dryRunner) error {
 	if err := apierr.CheckLabel(given.Name); err != nil {
-		return fmt.Errorf("%w; Meridian saves zone transfer settings under a name (by default, based on the first zone's name), so give a valid one with --name", err)
+		return fmt.Errorf("%w; these zone transfer settings need a valid name to be saved under, so choose one with --name", err)
 	}
 	conn, err := g.connect()
 	if err != nil {

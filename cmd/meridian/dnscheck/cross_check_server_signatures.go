@@ -48,7 +48,7 @@ func (s serverSample) verify(all []serverSample) error {
 	for _, other := range all {
 		for _, set := range s.sets {
 			if _, err := set.verify(recordsOfType[*dns.DNSKEY](other.keys.records)); err != nil {
-				return fmt.Errorf("answers from %s with keys from %s fail DNSSEC validation (the first server's signatures were checked against the second server's DNSKEY records): %w", s.server, other.server, err)
+				return fmt.Errorf("DNSSEC validation fails when a resolver checks answers from %s with keys from %s: %w", s.server, other.server, err)
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func (s rrset) verify(keys []*dns.DNSKEY) (expires time.Time, err error) {
 		}
 	}
 	if err == nil {
-		err = fmt.Errorf("%s is signed by keys %v, but needs a signature by one of the keys that validating resolvers trust for it: %v", s, signers, keyTags(keys))
+		err = fmt.Errorf("%s is signed by keys %v, but DNSSEC validation needs a signature by one of the keys %v", s, signers, keyTags(keys))
 	}
 	return expires, err
 }

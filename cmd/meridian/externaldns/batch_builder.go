@@ -79,7 +79,7 @@ func (b *batchBuilder) validateRecord(r record) error {
 	case b.mirror.zoneFor(r.Name) != nil:
 		return nil
 	case b.mirror.zoneFor(r.subjectName()) != nil:
-		return errors.New("the TXT record in which ExternalDNS notes that it owns the zone's apex would be named outside the zone; run ExternalDNS with --txt-prefix=_%{record_type}. so that the name is inside the zone")
+		return errors.New("ExternalDNS tracks each name that it owns with a TXT record, but for the zone's apex that record's name falls outside the zone; run ExternalDNS with --txt-prefix=_%{record_type}. to keep it inside")
 	}
 	return errors.New("the record's name is in no zone that this provider manages; import the zone into Meridian, and check that the provider's --zone flag does not leave it out")
 }

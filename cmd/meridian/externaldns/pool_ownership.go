@@ -127,7 +127,7 @@ func (b *batchBuilder) checkServiceConsent(service *policy.Service, pool, target
 	}
 	for _, name := range service.Owners() {
 		if scope := "service/" + name.String(); !b.mirror.scopes.Allow(nil, scope) {
-			return fmt.Errorf("pool %s answers for %s, so adding endpoints changes that name's DNS answers, but the provider's API token lacks the scope %s; run the provider with a token that has this scope", pool, name, scope)
+			return fmt.Errorf("cannot add endpoints to pool %s, which serves %s: this provider's API token lacks the scope %s; run the provider with a token that has this scope", pool, name, scope)
 		}
 	}
 	return nil

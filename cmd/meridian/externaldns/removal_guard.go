@@ -85,5 +85,5 @@ func (g *removalGuard) filter(changes []*nameChange) ([]*nameChange, error) {
 	if len(held) > shown {
 		held = append(held[:shown], fmt.Sprintf("and %d more", len(held)-shown))
 	}
-	return pass, fmt.Errorf("kept %s: ExternalDNS wants to remove the records of these names, but has not listed them as wanted since the provider started, so it may be ignoring their annotations. From version 0.22, it ignores those that start with external-dns.alpha.kubernetes.io/, unless you pass that as its --annotation-prefix. If the removal is intended, run the provider with --allow-removal NAME", strings.Join(held, ", "))
+	return pass, fmt.Errorf("kept %s: ExternalDNS asked to delete these names, possibly by mistake. From version 0.22, it ignores external-dns.alpha.kubernetes.io/ annotations unless you pass that as its --annotation-prefix. If the removal is intended, run this provider with --allow-removal NAME", strings.Join(held, ", "))
 }

@@ -160,7 +160,7 @@ func (b *batchBuilder) addSteered(r record) error {
 		case isForeign(pool.Endpoints[i].Owner):
 			return fmt.Errorf("endpoint %s/%s is managed by %s, so it is left alone; use another pool", pool.Name, want.Name, *pool.Endpoints[i].Owner)
 		case !canShareEndpoint(pool.Endpoints[i], want, r):
-			return fmt.Errorf("pool %s already has %s as an endpoint, but another owner added it or its settings differ from this record's annotations; put this record in another pool", pool.Name, target)
+			return fmt.Errorf("pool %s already has %s as an endpoint, with other settings or another owner, so this record cannot share it; put this record in another pool", pool.Name, target)
 		}
 		pool.Endpoints[i].Owner = b.mirror.owner
 		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, b.mirror.ownsService(r.Name), guest}.String()

@@ -115,7 +115,7 @@ func (c *cloudflareImporter) addBalancer(lb *cfBalancer) {
 	s := policy.Service{Name: name, TTL: c.serviceTTL(lb.at, ttl, ttl), Steer: steer}
 	if slices.ContainsFunc(c.used, func(p *cfPool) bool { return p.OriginSteering.Policy == "hash" }) {
 		s.Sticky = &policy.Sticky{}
-		c.note(lb.at, `%s: Cloudflare's hash steering of origins was imported as the "sticky" setting (each client network keeps its endpoint), which applies to all pools of the service, not only those that used hash`, name)
+		c.note(lb.at, `%s: a pool uses Cloudflare's hash steering, so the imported service is "sticky": each client network keeps getting the same endpoint. Unlike at Cloudflare, this applies to all of the service's pools`, name)
 	}
 	if slices.ContainsFunc(c.used, func(p *cfPool) bool { return len(p.Origins) > 1 }) && s.Sticky == nil {
 		c.note(position{file: lb.at.file}, `each DNS answer of the imported service holds one endpoint, chosen by weight; to return several, set the service's "answers" field`)
@@ -143,7 +143,7 @@ func (c *cloudflareImporter) noteBalancerFields() {
 	}
 	for _, network := range lb.Networks {
 		if network != "cloudflare" {
-			c.note(lb.at, `%s: the entry %s in the load balancer's "networks" list is ignored, because it only has a meaning at Cloudflare; Meridian gives the same answers on all networks`, c.name, network)
+			c.note(lb.at, `%s: Cloudflare's "networks" entry %s is ignored, because Meridian has no such setting`, c.name, network)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 		c.note(lb.at, "%s: country_pools, region_pools and pop_pools are skipped, because steering_policy is %s", c.name, kind)
 	}
 	if s := lb.LocationStrategy; (kind == "geo" || kind == "proximity") && s.PreferECS != "always" && cmp.Or(s.PreferECS, "proximity") != kind {
-		c.note(lb.at, `%s: Meridian locates clients by their EDNS client subnet, or else by their resolver's address, so some may be steered differently than at Cloudflare, where "location_strategy" used the mode %s`, c.name, cmp.Or(s.Mode, "pop"))
+		c.note(lb.at, `%s: Cloudflare's "location_strategy" (mode %s) is not imported, so some clients may get a different pool. Meridian locates clients by their EDNS client subnet, or else by their resolver's address`, c.name, cmp.Or(s.Mode, "pop"))
 	}
 	switch kind {
 	case "", "off":

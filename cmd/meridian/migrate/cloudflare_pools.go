@@ -54,7 +54,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		pool.MinAvailable.Count = max(p.MinimumOrigins, 0)
 	}
 	if pool.MinAvailable.Count > 1 {
-		c.note(p.at, `pool %s: Meridian uses the fallback pool later than Cloudflare does. If all pools drop below their "minimum_origins", it keeps answering with the remaining healthy origins, and falls back only when none is left`, p.Name)
+		c.note(p.at, `pool %s: Cloudflare switches to the fallback pool once every pool has fewer healthy origins than its "minimum_origins"; Meridian switches only when no healthy origin is left`, p.Name)
 	}
 	simplifyEndpoints(&pool)
 	c.used = append(c.used, p)
@@ -142,7 +142,7 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 	if retries := *cmp.Or(from.Retries, ptr(2)); retries > 0 && m.Fall == 1 {
 		m.Fall, m.Confirm = min(1+retries, 100), m.Timeout // a retry starts as soon as an attempt times out
 	} else if retries > 0 {
-		c.note(from.at, `monitor %s: Cloudflare's "retries" setting is ignored, because "consecutive_down" is also set and became the monitor's "fall" setting (the number of failed probes in a row that mark an endpoint down)`, from.ID)
+		c.note(from.at, `monitor %s: Cloudflare's "retries" setting is ignored; "consecutive_down" alone decides how many failed probes in a row mark an endpoint down (the imported monitor's "fall" setting)`, from.ID)
 	}
 	switch kind {
 	case "http":

@@ -119,7 +119,7 @@ func TestOctodnsBackupValues(t *testing.T) {
 		t.Error(configYAML(t, r))
 	}
 	for text, want := range map[string]string{
-		"  {type: A, value: nonsense., " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n":                                       "last resort:",
+		"  {type: A, value: nonsense., " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n":                                       "field, is not valid:",
 		"  {type: A, value: 192.0.2.1, colour: red}\n":                                                                                   `www.e.example A: unknown field "colour"`,
 		"  {type: A, value: 192.0.2.1, octodns: {cloudflare: {proxied: true}}}\n":                                                        "octodns.cloudflare is provider-specific",
 		"  {type: A, value: 192.0.2.1, octodns: {healthcheck: {timeout: 3}}, " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n": "octodns.healthcheck.timeout",

@@ -192,5 +192,5 @@ func TestPowerDNSAlias(t *testing.T) {
 	wantText(t, zoneText(t, r), "SOA")
 	r = importPowerDNS(t, apexRecords+"@ 60 ALIAS www\nwww 60 LUA A \"'192.0.2.1'\"\nx 60 ALIAS @\n")
 	wantText(t, configYAML(t, r), "{name: example.com, ttl: 60, steer: {pool: www.example.com}}")
-	wantText(t, notesText(r), "not translated: service x.example.com would flatten example.com")
+	wantText(t, notesText(r), "not translated: service x.example.com is not imported: it would answer with the addresses of example.com")
 }

@@ -81,7 +81,7 @@ func (b *builder) noteStaticRecords(s pendingService, pools []policy.Pool) {
 		for _, z := range b.zones {
 			for _, typ := range types {
 				if o := z.Owner(n); o != nil && o.Find(typ) != nil {
-					b.noteSkipped(s.at, "%s is steered but also has static %s records in the zone, and meridian apply refuses a name with both; move those records from the zone file to the service's endpoints", n, zonefile.TypeString(typ))
+					b.noteSkipped(s.at, "%s has both a Meridian service (dynamic answers) and static %s records, which meridian apply refuses; remove those records from the zone file and add their values to the service as endpoints", n, zonefile.TypeString(typ))
 				}
 			}
 		}

@@ -119,7 +119,7 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 		}
 		res, ok := g.translateReference(r.at, ref)
 		if !ok { // translateReference has noted the reason
-			g.noteSkipped(r.at, "%s: its resource could not be translated from gdnsd's plugin configuration, so this DYNA or DYNC record is left out; the other messages of this import say why", r.owner)
+			g.noteSkipped(r.at, "%s: this DYNA or DYNC record is left out, because the gdnsd plugin resource that it points to could not be translated; the other messages of this import say why", r.owner)
 			continue
 		}
 		serviceIndex[key] = len(g.services)

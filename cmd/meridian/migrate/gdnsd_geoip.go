@@ -39,7 +39,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 	if dc != "" {
 		r, ok := m.datacenters[dc]
 		if !ok {
-			g.noteSkipped(s[0].at, "%s resource %s has no datacenter %q that can be translated: the datacenter is either missing from the gdnsd configuration or was skipped during this import", plugin, name, dc)
+			g.noteSkipped(s[0].at, "%s resource %s has no datacenter %q to import: it is either missing from the gdnsd configuration or was skipped earlier in this import", plugin, name, dc)
 		}
 		return r, ok
 	}
@@ -49,7 +49,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 	if v := s.get("skip_first"); v.isTrue() {
 		m.skipFirst = true
 		if plugin == "geoip" && m.geoMap.get("auto_dc_coords") != nil {
-			g.noteSkipped(v.at, `the "skip_first" setting of resource %s is only partly imported: Meridian drops the first datacenter of each explicit list, but cannot skip the nearest one where datacenters are ordered by distance`, name)
+			g.noteSkipped(v.at, `gdnsd's "skip_first" setting in resource %s is only partly imported: Meridian skips the first datacenter in lists that you wrote out, but does not skip the nearest one when it chooses by distance`, name)
 		}
 	}
 	r := m.mergeAnswerCounts()
@@ -78,7 +78,7 @@ type metaResource struct {
 func (m *metaResource) mergeAnswerCounts() (r gdnsdResource) {
 	for _, d := range m.datacenters {
 		if r.answers > 0 && d.answers > 0 && r.answers != d.answers {
-			m.g.note(m.scope[0].at, "%s resource %s: gdnsd returns a different number of addresses per answer depending on the datacenter, but Meridian has one limit for the whole service, so answers for any datacenter may hold up to %d addresses", m.plugin, m.name, max(r.answers, d.answers))
+			m.g.note(m.scope[0].at, "%s resource %s: answers from any of its datacenters may now hold up to %d addresses, because Meridian has one limit per service, while gdnsd had a different limit per datacenter", m.plugin, m.name, max(r.answers, d.answers))
 		}
 		r.answers = max(r.answers, d.answers)
 	}
@@ -160,7 +160,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	found := map[string]int{} // branch index by datacenter list
 	add := func(v *vscfValue, put func(*policy.Match)) {
 		if v.kind == '[' && len(v.list) == 0 {
-			g.noteSkipped(v.at, "this geoip map entry is skipped, so its clients are steered by the rest of the map: it has an empty datacenter list (a NODATA answer), which Meridian supports only as the map's top-level default")
+			g.noteSkipped(v.at, "this geoip map entry is skipped, because it has an empty datacenter list, which Meridian supports only as the map's top-level default; its clients are steered by the rest of the map instead of getting NODATA")
 			return
 		}
 		key := strings.Join(v.strs(), "\x00")
@@ -181,7 +181,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	empty := fallback.kind == '[' && len(fallback.list) == 0
 	switch {
 	case len(geo.Geo) == 0 && empty:
-		g.noteSkipped(fallback.at, "geoip resource %s is skipped, because its map returns no data for any client: the default is an empty datacenter list, and no other entry has a datacenter that could be imported", m.name)
+		g.noteSkipped(fallback.at, "geoip resource %s is skipped, because it would give no client an address: its map's default lists no datacenter, and no other entry has a datacenter that could be imported", m.name)
 		return policy.Steering{}, false
 	case len(geo.Geo) == 0:
 		return tree, ok

@@ -151,7 +151,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		g.noteSkipped(last[0].at, `weighted resource %s: addrs_v4 and addrs_v6 have different "multi" or "up_thresh" settings, but the import can keep only one set, so both address families use those of addrs_v4`, name)
 	}
 	if order[0] != "" {
-		g.note(s[0].at, `weighted resource %s has groups, so its "up_thresh" setting is ignored: Meridian treats the resource as available while any one of its addresses is up`, name)
+		g.note(s[0].at, `weighted resource %s divides its addresses into groups, and Meridian cannot apply "up_thresh" to groups, so that setting is ignored: the resource counts as up while any one of its addresses is up`, name)
 	}
 	var branches []policy.Branch
 	for _, o := range order {

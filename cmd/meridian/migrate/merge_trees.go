@@ -25,7 +25,7 @@ func (b *builder) mergeTrees(first, second *policy.Steering) error {
 			continue
 		}
 		if _, twice := merged[own]; twice {
-			return fmt.Errorf("one of the name's record types (such as A) uses pool %s throughout where another (such as AAAA) uses two different pools, so the pools cannot be merged into one for both types", own)
+			return fmt.Errorf("the name's two record types, such as A and AAAA, group their endpoints differently: one type has the single pool %s where the other has two pools, so the pools cannot be merged", own)
 		}
 		p, err := mergePools(*b.findPool(own), b.findPool(other))
 		if err != nil {
@@ -62,10 +62,10 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 	case !reflect.DeepEqual(first.LastResort, second.LastResort) && (lastResortTree(first.LastResort) == nil || lastResortTree(second.LastResort) == nil):
 		return fmt.Errorf("the two record types have different last resorts (what to answer when all endpoints are down)")
 	case first.Fence != second.Fence || (first.Default == nil) != (second.Default == nil):
-		return fmt.Errorf("the name's two record types (such as A and AAAA) fall back differently: only one has a default answer for clients that match no location, or only one fails over to another location when a client's own is down")
+		return fmt.Errorf("the name's two record types, such as A and AAAA, fall back differently: only one of them has a default answer, or only one of them fails over to other locations")
 	case kind == "pool":
 		if p, ok := pairs[second.Pool]; ok && p != first.Pool {
-			return fmt.Errorf("one of the name's record types (such as AAAA) uses pool %s throughout where another (such as A) uses two different pools, %s and %s, so the pools cannot be merged into one for both types", second.Pool, p, first.Pool)
+			return fmt.Errorf("the name's two record types, such as A and AAAA, group their endpoints differently: one type has the single pool %s where the other has two pools, %s and %s, so the pools cannot be merged", second.Pool, p, first.Pool)
 		}
 		pairs[second.Pool] = first.Pool
 		return nil
@@ -74,7 +74,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 		x, y := own[i], others[i]
 		x.Steering, y.Steering = policy.Steering{}, policy.Steering{}
 		if !reflect.DeepEqual(x, y) {
-			return fmt.Errorf(`the name's two record types (such as A and AAAA) disagree on choice number %d of their "%s" steering: its weight, location or distance bias differs, or the clients that it applies to`, i+1, kind)
+			return fmt.Errorf(`the name's two record types, such as A and AAAA, have different "%[2]s" routing rules: rule number %[1]d must have the same weight, location, bias and matching clients for both types`, i+1, kind)
 		}
 		if err := pairPools(&own[i].Steering, &others[i].Steering, pairs); err != nil {
 			return err
@@ -86,7 +86,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 // mergePools returns a copy of p in which each endpoint also has the addresses and records of its counterpart in q.
 func mergePools(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
 	if len(p.Endpoints) != len(q.Endpoints) || p.MinAvailable != q.MinAvailable || p.Region != q.Region {
-		return p, fmt.Errorf("the pools of the two record types differ in size, region or minimum of available endpoints (pool %s has %d endpoints and %s has %d)", p.Name, len(p.Endpoints), q.Name, len(q.Endpoints))
+		return p, fmt.Errorf("pools %[1]s and %[3]s cannot be merged into one pool for both record types: they must have the same region, the same minimum of available endpoints and the same number of endpoints (they have %[2]d and %[4]d)", p.Name, len(p.Endpoints), q.Name, len(q.Endpoints))
 	}
 	if p.Monitor != q.Monitor {
 		return p, fmt.Errorf("pools %s and %s have different monitors (health checks), so they cannot be merged into one pool for both record types", p.Name, q.Name)

@@ -85,7 +85,7 @@ func (o *octodnsImporter) addAliases(list []octoAlias, steered map[dnszone.Name]
 			s.Steer = o.flattenedTree(r.owner, target)
 		}
 		if a.typ != "" {
-			o.note(position{file: r.at.file}, "after the import, an alias of type A or AAAA serves both the IPv4 and the IPv6 addresses of its target, not only those of its own type")
+			o.note(position{file: r.at.file}, "an alias for only A records, or only AAAA records, becomes an alias for both after the import: it serves both the IPv4 and the IPv6 addresses of its target")
 		}
 		steered[r.owner] = s
 	}
@@ -111,7 +111,7 @@ func (o *octodnsImporter) copyTarget(a octoAlias) {
 	typ, err := zonefile.ParseType(a.typ)
 	owner := o.zone.Owner(a.target)
 	if err != nil || owner == nil || owner.Find(typ) == nil {
-		o.noteSkipped(r.at, "%s: the alias cannot be imported, because this zone has no static %s records at its target %s to copy; add the target's records to the zone under the alias's name", r.what(), a.typ, a.target)
+		o.noteSkipped(r.at, "%[1]s: the alias cannot be imported, because its target %[3]s has no static %[2]s records in this zone; replace the alias with ordinary records", r.what(), a.typ, a.target)
 	} else if err := o.zone.Set(r.owner, *owner.Find(typ)); err != nil {
 		o.noteSkipped(r.at, "%s: %v", r.what(), err)
 	} else {

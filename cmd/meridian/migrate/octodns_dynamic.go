@@ -56,7 +56,7 @@ func (o *octodnsImporter) setLastResort(r *octoRecord, steer *policy.Steering) b
 		all.Hostname, addrs = e.Hostname, append(addrs, e.Addrs()...)
 	}
 	if err != nil {
-		o.noteSkipped(r.at, "%s: the record is not imported, because its top-level values cannot be used as the answer for when all its pools are down, which Meridian calls the last resort: %v", r.owner, err)
+		o.noteSkipped(r.at, `%s: the record is not imported, because its default answer, in the top-level "value" or "values" field, is not valid: %v`, r.owner, err)
 		return false
 	}
 	setAddresses(&all, addrs...)

@@ -169,7 +169,7 @@ func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy
 			return tree, err
 		}
 		if (own.answers != s.answers || own.sticky != s.sticky) && i > 0 {
-			p.note(p.record.at, `%s: the if/else branches of its Lua code select addresses differently, but Meridian's "answers" (addresses per answer) and "sticky" (same address for a client) settings apply to the whole service`, p.record.owner)
+			p.note(p.record.at, `%s: the if/else branches of its Lua code select addresses differently, but Meridian uses one method for all branches; check "answers" (addresses per answer) and "sticky" (same address for a client) in the imported service`, p.record.owner)
 		}
 		s.answers, s.sticky = max(s.answers, own.answers), s.sticky || own.sticky
 		if a.condition == nil {

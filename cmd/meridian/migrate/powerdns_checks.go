@@ -79,7 +79,7 @@ func (p *pdnsImporter) monitoredTree(m monitor.Monitor, addrs, options *luaExpr,
 	switch b := options.keys["backupSelector"].text; b {
 	case "", "random", "all":
 		if nested := len(addrs.items) > 1 && addrs.items[0].kind == '{'; nested || cmp.Or(b, "random") != cmp.Or(selector, "random") {
-			p.note(p.record.at, "%s: when all addresses are down, PowerDNS applies backupSelector %s to all of them; Meridian answers as if all were up", p.record.owner, cmp.Or(b, "random"))
+			p.note(p.record.at, "%s: when all addresses are down, PowerDNS picks among all of them with backupSelector %s, but Meridian ignores that option and answers as if all were up", p.record.owner, cmp.Or(b, "random"))
 		}
 	case "empty":
 		resort = &policy.LastResort{Mode: policy.ResortNoData}

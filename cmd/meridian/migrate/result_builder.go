@@ -293,7 +293,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		}
 	}
 	if target := b.steeredTarget(trial.Pools); target != "" {
-		b.noteSkipped(s.at, `service %s would flatten %s (answer with that name's addresses), but Meridian cannot flatten a name that it steers itself; give both names the same "steer" rules, or share the rules through a template`, name, target)
+		b.noteSkipped(s.at, `service %s is not imported: it would answer with the addresses of %s, but that name is also a Meridian service, and one service cannot look up another; give both names the same "steer" rules, or a shared template`, name, target)
 		return false
 	}
 	var e *apierr.Error

@@ -32,7 +32,7 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 		return nil
 	}
 	if s.HealthCheckId != "" {
-		r.noteSkipped(s.at, "%s: the alias's health check is skipped; the health checks of the records that it points to apply instead", s.owner)
+		r.noteSkipped(s.at, "%s: the health check set on this alias is not imported; Meridian uses only the health checks of the alias's target records", s.owner)
 	}
 	t := r.treeFor(key)
 	if t == nil {
@@ -41,7 +41,7 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 	}
 	for _, other := range r.sets[target] {
 		if other.needsService() && len(r.setsOf(setKey{s.owner, other.Type})) == 0 {
-			r.note(s.at, "%[1]s is an alias for only some record types of %[3]s (not %[2]s), so it gets its own copies of that name's endpoint pools; to take an endpoint out of the answers, drain it in both the original pool and the copy", s.owner, other.Type, target)
+			r.note(s.at, "alias %[1]s gets separate copies of the endpoints of its target %[3]s, because the target also has %[2]s records and the alias does not; to take an endpoint out of service, drain both the original and its copy", s.owner, other.Type, target)
 		}
 	}
 	if s.AliasTarget.EvaluateTargetHealth {

@@ -42,7 +42,7 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 	switch {
 	case err == nil && !slices.Contains(e.Addrs(), probed):
 		e.Probe = &monitor.ProbeTarget{Address: probed}
-		r.note(s.at, "%s: health check %s targets %s, which is not an address of endpoint %s; as in Route 53, Meridian probes that address to decide whether the endpoint is up", s.owner, h.Id, probed, e.Name)
+		r.note(s.at, "%[1]s: health check %[2]s probes %[3]s rather than an address of the endpoint %[4]s itself; Meridian does the same as Route 53, so the endpoint is up or down according to the health of %[3]s", s.owner, h.Id, probed, e.Name)
 	case err == nil && len(e.Addrs()) > 1:
 		e.Probe = &monitor.ProbeTarget{Address: probed}
 	case err != nil && c.FullyQualifiedDomainName != "" && len(e.Records) == 0:

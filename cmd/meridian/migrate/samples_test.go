@@ -103,7 +103,7 @@ func TestNotes(t *testing.T) {
 			"testdata/gdnsd/config:13: not translated: service type burnin: extmon",
 			"testdata/gdnsd/config:65: not translated: cannot match the city EU FR Paris",
 			"testdata/gdnsd/zones/shop.example:18: not translated: plugin reflect generates its own answers",
-			"testdata/gdnsd/zones/shop.example:18: not translated: where.shop.example: its resource could not be translated",
+			"testdata/gdnsd/zones/shop.example:18: not translated: where.shop.example: this DYNA or DYNC record is left out, because the gdnsd plugin resource that it points to could not be translated",
 		},
 		"route53": {
 			"health-checks.json:49: not translated: health check 44444444-dddd of type CALCULATED",

@@ -89,7 +89,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
 		case <-longLivedCtx.Done():
-			return errors.New("the part of this node that saves changes to disk, or the part that turns them into DNS answers, has stopped; look for the cause in the node's log, and restart the node")
+			return errors.New("this node is shutting down, because one of its essential background tasks has stopped; look for the cause in the node's log, and restart the node")
 		case <-workCtx.Done():
 			return nil
 		}

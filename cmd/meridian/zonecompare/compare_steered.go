@@ -146,7 +146,7 @@ func agree(name dnszone.Name, old *sample, own possible, f *findings) bool {
 		switch {
 		case slices.Contains(old.records, record), own.sticky && (len(old.records) > 0 || own.mayBeEmpty):
 		case samplesNeeded(own.chance[record]) > maxSamples:
-			f.warn("%s: the old server never answered with %s, but Meridian gives that record in only %.2g%% of answers, which is too rare to tell whether the two differ", name, record, 100*own.chance[record])
+			f.warn("%s: cannot tell whether the old server also has the record %s: it was not seen there, but even Meridian returns it in only %.2g%% of answers, which is too rare to compare by sampling", name, record, 100*own.chance[record])
 		default:
 			return false
 		}

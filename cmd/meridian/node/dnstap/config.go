@@ -26,7 +26,7 @@ type Config struct {
 // Validate adds the section's problems to p.
 func (c *Config) Validate(p *apierr.Problems) {
 	if n := c.sampleEvery(); n < 1 || n > maxEvery {
-		p.Add("/dnstap/every", "the sampling rate (send one query in N) of %d must be between 1 (every query) and %d; to turn dnstap off, remove the section", n, maxEvery)
+		p.Add("/dnstap/every", "dnstap logs one query in every N, and N must be between 1 (every query) and %[2]d, not %[1]d; to turn dnstap off, remove the section", n, maxEvery)
 	}
 	const at = "/dnstap/address"
 	network, address := c.collectorAddr()

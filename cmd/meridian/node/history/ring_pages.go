@@ -141,7 +141,7 @@ func (p *page) assignColumns(checks map[int]string) error {
 	}
 	body, err := json.Marshal(pageHeader{names[:]})
 	if err == nil && len(body) > headerSize-headerPrefixSize {
-		err = fmt.Errorf("cannot record the history of more health checks in this file: their names take %d bytes, which is more than the file's header can hold", len(body))
+		err = fmt.Errorf("cannot add more health checks to this history file: the list of their names would take %d bytes, which does not fit in the file's header", len(body))
 	}
 	for col := range checks {
 		if err == nil {

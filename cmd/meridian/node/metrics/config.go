@@ -27,7 +27,7 @@ type Config struct {
 func (c *Config) Validate(p *apierr.Problems) {
 	check := func(at string, value *int) {
 		if n := limitOrDefault(value); n < 0 || n > maxLimit {
-			p.Add(at, "the limit on how many objects get metrics of their own is out of range: %d must be between 0 (totals only) and %d", n, maxLimit)
+			p.Add(at, "this limit on per-object metrics is %d, but must be between 0 and %d; with 0, only totals are exported", n, maxLimit)
 		}
 	}
 	check("/metrics/maxServices", c.MaxServices)

@@ -90,7 +90,7 @@ func (t *transfer) tooLarge() error {
 // written to the log.
 func describeBudgetError(err error) error {
 	if e, ok := errors.AsType[*budget.LimitError](err); ok {
-		return fmt.Errorf("the zone is too large to transfer: it is over the limit of what the leader can spare of its %d MiB of memory; give every node more memory, as any of them can become the leader", e.Memory>>20)
+		return fmt.Errorf("the zone is too large to transfer: it needs more than the cluster's leader can spare of its %d MiB of memory; add memory to every node, because any node can become the leader", e.Memory>>20)
 	}
 	return err
 }

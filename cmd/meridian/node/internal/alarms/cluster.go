@@ -103,10 +103,10 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 		a.AddWarning("%s", tolerance.DescribeChanges())
 	}
 	if len(silent) > 0 {
-		a.AddWarning("%s silent (sending no probe results): after a minute without a report, other nodes and agents take over the probing", describeAgents(silent))
+		a.AddWarning("%s silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.AddWarning("%s absent (no probe results for over a minute): other nodes and agents have taken over the probing, and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove %s)", describeAgents(absent), absent[0])
+		a.AddWarning("%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before an endpoint is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
 	}
 }
 

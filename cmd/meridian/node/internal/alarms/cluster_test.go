@@ -76,9 +76,9 @@ func TestMissingMemberAlarms(t *testing.T) {
 			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; 1 of 3 voting nodes can be reached from v1, and 2 are needed"},
 			[]string{"node g2 cannot be reached from v1", "node g3 cannot be reached from v1"}},
 		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few vantages vote on health (a vantage is a node or agent that probes endpoints), so endpoints cannot be marked up or down and failover cannot happen: verdicts are frozen until 1 more vantage can be reached"},
-			[]string{"agents s4, s5, s6 are silent (sending no probe results): after a minute without a report, other nodes and agents take over the probing"}},
+			[]string{"agents s4, s5, s6 are silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing"}},
 		{"vvvx", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil,
-			[]string{"agent x4 is absent (no probe results for over a minute): other nodes and agents have taken over the probing, and marking an endpoint down now needs votes from two regions; remove agents that will not return (meridian cluster remove x4)"}},
+			[]string{"agent x4 is absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before an endpoint is marked down. If an agent is gone for good, run meridian cluster remove x4"}},
 	} {
 		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
 		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {

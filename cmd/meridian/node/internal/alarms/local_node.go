@@ -60,7 +60,7 @@ func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	case abstains && onlyNode:
 		a.AddCritical("this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
-		a.AddWarning("cannot reach any reference target (the addresses in probing.reference, or by default the other nodes), so it does not vote on health: check its network")
+		a.AddWarning("this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, or by default the other nodes")
 	}
 }
 

@@ -113,7 +113,7 @@ func decodeControls(data []byte) (list []policy.Control, err error) {
 	}
 	for _, c := range kept {
 		if c.Sum != 0 && c.Sum != c.sum() {
-			err = fmt.Errorf("the saved copy of drain %s, which takes %s out of this node's DNS answers, is damaged (its checksum does not match), so it is not loaded", c.ID, c.Target)
+			err = fmt.Errorf("the saved copy of drain %s is damaged (wrong checksum) and was not loaded, so that drain no longer keeps %s out of this node's DNS answers", c.ID, c.Target)
 			continue
 		}
 		list = append(list, c.Control)
@@ -209,7 +209,7 @@ func (ctl *Controller) Lift(ctx context.Context, id string) error {
 		}
 	}
 	if len(left) == len(list) {
-		return apierr.Errorf(apierr.NotFound, "there is no control %q on this node: no local drain (an emergency drain on this node only) has that ID; it may have expired or been ended already", id)
+		return apierr.Errorf(apierr.NotFound, "there is no emergency drain with the ID %q on this node; it may have expired or been ended already", id)
 	}
 	return ctl.set(ctx, left)
 }

@@ -53,7 +53,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		}
 		switch {
 		case w.State == policy.WindowPublishing:
-			return until, nil, fmt.Errorf("the drill (a rehearsed failover) has made a change, but not every node has started to serve that change yet")
+			return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to reach the DNS answers of every node")
 		case len(w.StillServed) > 0:
 			return until, nil, fmt.Errorf("the endpoints %v are still served in DNS answers", w.StillServed)
 		case until.IsZero():
@@ -67,13 +67,13 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		case p.PublishedAt.After(until):
 			until = p.PublishedAt
 		case p.PublishedAt.IsZero() && p.Reachable:
-			return until, nil, fmt.Errorf("the drill (a rehearsed failover) has made a change, but node %s has not started to serve that change yet", p.Node)
+			return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to reach the DNS answers of node %s", p.Node)
 		case p.PublishedAt.IsZero():
 			lost = append(lost, p.Node)
 		}
 	}
 	if until.IsZero() {
-		return until, nil, fmt.Errorf("the drill (a rehearsed failover) has made a change, but no node has started to serve that change yet")
+		return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to take effect: no node's DNS answers reflect it yet")
 	}
 	slices.Sort(lost)
 	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil

@@ -26,7 +26,7 @@ func (svc *Service) Probe(ctx context.Context, id, label, monitor string) (polic
 		return policy.ProbeResult{}, err
 	}
 	if c.Monitor.Signal != nil {
-		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "monitor %s follows the signal %s, a status that is reported to Meridian from outside, so there is nothing to probe; see meridian get signals", c.Monitor.Name, c.Monitor.Signal.Name)
+		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "monitor %s takes its status from the signal %s, which an outside system reports to Meridian, so there is nothing to probe; see meridian get signals", c.Monitor.Name, c.Monitor.Signal.Name)
 	}
 	m, err := find.Member(s, label, svc.ID())
 	if err != nil {

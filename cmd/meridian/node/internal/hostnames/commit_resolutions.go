@@ -123,7 +123,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 		}
 	}
 	if required && len(p) > 0 {
-		return p.Err(`the hostnames of some endpoints have no addresses, which Meridian needs because those endpoints set "resolve: flatten" (answer with the hostname's addresses); nothing was changed`)
+		return p.Err(`nothing was changed, because the hostnames of some endpoints cannot be resolved; those endpoints set "resolve: flatten", so Meridian needs their IP addresses to put in its DNS answers`)
 	}
 	if len(list) == 0 {
 		return nil

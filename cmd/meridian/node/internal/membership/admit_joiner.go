@@ -71,10 +71,10 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `the name %q is taken by a cluster member with another role (node or agent); set a different name in the "node" setting, or remove that member (meridian cluster remove %s)`, member.Node, member.Node)
 		}
 		if member.Agent && m.mayBeRunning(id) {
-			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "an agent %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `an agent %q is in the cluster and alive at %s, so that name is taken; give the joining agent another name in its "node" setting`, member.Node, member.Cluster)
 		}
 		if id != r.Replaces && m.mayBeRunning(id) {
-			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "a node %q is in the cluster and alive at %s; start this one with another label", member.Node, member.Cluster)
+			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `a node %q is in the cluster and alive at %s, so that name is taken; give the joining node another name in its "node" setting`, member.Node, member.Cluster)
 		}
 		m.Log.Warn("a node is rejoining with an empty data directory; removing its old membership", "member", member.Node, "old", id, "new", r.NodeID)
 		if _, err := m.ForceRemove(ctx, member, change.Change{Actor: actor}); err != nil {

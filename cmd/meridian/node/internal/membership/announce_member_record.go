@@ -85,7 +85,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
 	}
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
-		return nil, apierr.Errorf(apierr.Unavailable, "the membership details of node %s cannot be updated now, because this node does not know it as a member, or has no leader; see meridian cluster status", from)
+		return nil, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
 	}
 	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
 	if member.Agent {

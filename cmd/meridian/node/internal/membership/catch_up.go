@@ -244,7 +244,7 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 		return p, err
 	}
 	if reply.Applied == 0 {
-		return p, errors.New("the node that was asked for its replication progress has no cluster data yet")
+		return p, errors.New("cannot tell whether this node is up to date by comparing it with another node, because that node has no cluster data yet")
 	}
 	local := m.State().Position()
 	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}

@@ -138,7 +138,7 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 		case m.Token != "":
 			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case apierr.KindOf(err) == apierr.NotFound:
-			return reply, apierr.Errorf(apierr.NotFound, "cannot rejoin the cluster without a token: the node that was contacted is still starting, or runs an older version that needs one; wait for it or upgrade it, or start this node with MERIDIAN_TOKEN")
+			return reply, apierr.Errorf(apierr.NotFound, "this node cannot rejoin the cluster without a token, because the node that it contacted is still starting or runs an older version; wait for that node or upgrade it, or start this node with MERIDIAN_TOKEN")
 		default:
 			m.CheckRemoved(err, addr)
 			return reply, err

@@ -70,7 +70,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 		ok = true
 	}
 	if !ok || was.Agent || from == r.NodeID {
-		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node with id %s cannot rejoin under the new id %s: the old id is not a node of this cluster, or equals the new one; see meridian cluster status, or start that node with an empty data directory and MERIDIAN_TOKEN", from, r.NodeID)
+		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "node %s cannot rejoin under the new id %s: only a current node of this cluster can rejoin, and its id must change; see meridian cluster status, or start that node with an empty data directory and MERIDIAN_TOKEN", from, r.NodeID)
 	}
 	r.Agent, r.Key = false, nil
 	return m.admit(ctx, r, from)

@@ -35,7 +35,7 @@ func (c *Config) validateACME(p *apierr.Problems) {
 	case c.Role == RoleAgent:
 		p.Add("/acme", "an agent does not serve TLS; remove the \"acme\" section")
 	case !c.ACMEForAPI() && !c.ACMEForDNS():
-		p.Add("/acme", `no listener would use the certificate from the "acme" section: the API and DNS over TLS each have their own certificate files, are left out of acme.for, or are off; remove those files from the configuration, fix acme.for, or set dns.tls.listen`)
+		p.Add("/acme", `no listener would use the certificate from the "acme" section; remove the section, or let the API or DNS over TLS use it: that listener must be turned on, be allowed by acme.for, and have no certificate files of its own`)
 	case c.ACMEForAPI() && c.API.Insecure && len(c.ACME.For) == 0:
 		p.Add("/acme", "the \"acme\" section turns on HTTPS for the API, but api.insecure asks for plain HTTP; remove api.insecure, or keep plain HTTP by setting acme.for to [dns]")
 	}

@@ -203,7 +203,7 @@ func (c *Config) Validate() error {
 		p.Add("/cluster/grace", "the grace period must be between 1s and 1h, not %v", c.Cluster.Grace)
 	}
 	if u := time.Duration(c.Cluster.UpgradeAfter); u < time.Second || u > 8760*time.Hour {
-		p.Add("/cluster/upgradeAfter", "the delay before an upgraded cluster enables new features is out of range: %v must be between 1s and 8760h", c.Cluster.UpgradeAfter)
+		p.Add("/cluster/upgradeAfter", "the delay before an upgraded cluster enables new features must be between 1s and 8760h, not %v", c.Cluster.UpgradeAfter)
 	}
 	if m := c.Cluster.RaftMultiplier; m < 1 || m > 20 {
 		p.Add("/cluster/raftMultiplier", "the Raft timeout multiplier %v must be between 1 and 20", m)

@@ -65,7 +65,7 @@ func (p *OldProcess) AwaitRelease() error {
 		err = AwaitStep(p.conn)
 	}
 	if err != nil {
-		return fmt.Errorf("the restart's handover failed, because the old Meridian process, which this one is replacing, has exited: %w", err)
+		return fmt.Errorf("the restart failed: the old Meridian process exited before it had handed over to this new one: %w", err)
 	}
 	return nil
 }

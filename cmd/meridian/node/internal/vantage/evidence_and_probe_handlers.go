@@ -50,7 +50,7 @@ func HandleProbe(ctx context.Context, p *probes.Prober, find func(check string) 
 	}
 	c := find(req.Check)
 	if c == nil || c.Key != req.Key {
-		return nil, apierr.Errorf(apierr.Conflict, "the vantage (the node or agent that probes) has not received the latest version of this check; try again in a moment")
+		return nil, apierr.Errorf(apierr.Conflict, "the node or agent that was asked to probe does not have the latest version of this health check yet; try again in a moment")
 	}
 	r, err := p.ProbeNow(ctx, *c)
 	if err != nil {
