@@ -66,7 +66,7 @@ const (
 
 var (
 	errNotMySQL                  = fail(monitor.CauseProtocol, 0, "%s", notMySQLText)
-	errUnverifiedPasswordRequest = notSent("not probed: the password is not sent to an unverified server; set tls: verify in the monitor, or pin its certificate")
+	errUnverifiedPasswordRequest = notSent("not probed: the password is not sent to an unverified server; set tls: verify, or pin its certificate or RSA key")
 	errKeyNotPinned              = notSent(`not probed: the server's RSA key is not trusted; add its public_key.pem to the secret in the monitor's "pin" setting`)
 )
 

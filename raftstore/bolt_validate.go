@@ -111,7 +111,7 @@ type keyRange struct{ from, below []byte }
 // validatePage validates a page of a bucket's tree, and all pages below it.
 func (w *boltWalker) validatePage(id uint64, depth int, in keyRange) error {
 	if id < 2 || id >= w.limit || w.seen[id] || depth > boltMaxDepth {
-		return fmt.Errorf("the database file is damaged: it has an invalid reference to page %d (the file has %d pages; the reference is at B-tree depth %d)", id, w.limit, depth)
+		return fmt.Errorf("it has an invalid reference to page %d (the file has %d pages; the reference is at B-tree depth %d)", id, w.limit, depth)
 	}
 	w.seen[id] = true
 	head := make([]byte, boltPageHeader)

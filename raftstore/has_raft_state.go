@@ -11,7 +11,7 @@ import (
 )
 
 // errLogLost means that Raft's log or votes are lost, so the node must not vote under its ID again.
-var errLogLost = errors.New("this node's Raft log is lost or damaged, so the node may not vote in leader elections under its old id: it could vote twice in one election")
+var errLogLost = errors.New("this node could vote twice in one election, so it may not vote in leader elections under its old id: its Raft log is lost or damaged")
 
 // HasRaftState reports whether dir holds the node's Raft log and votes, damaged or not. If it does not, the node may have
 // voted and forgotten for whom, and must not vote under its ID again. For a single-node cluster, which has made

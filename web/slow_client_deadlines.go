@@ -66,7 +66,7 @@ func (b *pacedBody) Read(p []byte) (n int, _ error) {
 		n, b.err = b.move(b.ReadCloser.Read, p)
 	}
 	if errors.Is(b.err, os.ErrDeadlineExceeded) {
-		b.err = fmt.Errorf("the request body arrived too slowly; send at least %s every %v. While other large requests are waiting, the minimum rises to %s every %[2]v", formatSize(paceBytes), stallTimeout, formatSize(blockingPaceBytes))
+		b.err = fmt.Errorf("it arrived too slowly; send at least %s every %v. While other large requests are waiting, the minimum rises to %s every %[2]v", formatSize(paceBytes), stallTimeout, formatSize(blockingPaceBytes))
 	}
 	return n, b.err
 }

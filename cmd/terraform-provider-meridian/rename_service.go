@@ -48,7 +48,7 @@ func renameItems(ctx context.Context, s *session, w *write, put tfconfig.Object)
 	if other, _, err := source.fetch(ctx, s, w.newID); err != nil {
 		return nil, err
 	} else if service.ID(other.Object) == w.newID {
-		return nil, fmt.Errorf("the service cannot be renamed, because another service already has the new name; choose a different name: %w", errExists)
+		return nil, fmt.Errorf("the service cannot be renamed, because another service already has the new first name: %w", errExists)
 	}
 	items := []any{tfconfig.Object{"ifMatch": put["ifMatch"], "deleteObject": tfconfig.Object{"object": "service/" + w.id}}}
 	if w.planned.flag("keep_records") {

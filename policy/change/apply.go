@@ -71,7 +71,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 		was = tx.auditBase
 	}
 	if omitted := recordAudit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
-		outcome.Warn(message.Coded(message.NoRollback, "you cannot undo this change or any earlier one, because it changed %d objects, which is too much for the history's limit of %d MiB per change: no rollback reaches beyond revision %d", omitted, auditlog.MaxEditsSize>>20, next.Revision))
+		outcome.Warn(message.Coded(message.NoRollback, "you cannot undo this change or roll back past it, because it changed %d objects, which is too much for the history's limit of %d MiB per change: no rollback reaches beyond revision %d", omitted, auditlog.MaxEditsSize>>20, next.Revision))
 	}
 	recordOutcome(next, outcome.Stored(s.Feature))
 	return next, outcome, nil

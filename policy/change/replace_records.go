@@ -148,7 +148,7 @@ func (tx *txn) keepRecords(before *policy.State) error {
 		}
 		z := tx.ZoneFor(n)
 		if z == nil || tx.isSecondary(z.Name) {
-			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records after its service is deleted, because its zone comes from another primary; add the records on that primary, then delete the service without --keep-records", n)
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records after its service is deleted, because another server is its zone's primary; add the records on that server, then delete the service without --keep-records", n)
 		}
 		sets := answers(&before.Services.Ref(was[n]).Spec)
 		if len(sets) == 0 {

@@ -140,7 +140,7 @@ func decodeRequest(w http.ResponseWriter, r *http.Request, into any) bool {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err == nil && bytes.Count(body, []byte(",")) > maxValues {
-		err = fmt.Errorf("the webhook request is too large to decode, because its JSON has more than %d values (counted by its commas)", maxValues)
+		err = fmt.Errorf("this one cannot be decoded, because it has more than %d values (counted by its commas)", maxValues)
 	}
 	if err == nil {
 		err = json.Unmarshal(body, into)

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -89,7 +90,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
 		case <-longLivedCtx.Done():
-			return errors.New("this node is shutting down, because one of its essential background tasks has stopped; look for the cause in the node's log, and restart the node")
+			return fmt.Errorf("this node is shutting down, because one of its essential background tasks failed: %w", context.Cause(longLivedCtx))
 		case <-workCtx.Done():
 			return nil
 		}
