@@ -8,7 +8,7 @@ export default {
     const page = await s.login()
     const f = forms(s, page)
     const link = (name, within = page) => within.getByRole('link', { name, exact: true }).click()
-    const edit = (name) => link('Edit', page.getByRole('row', { name }))
+    const edit = (name) => link(/^Edit /, page.getByRole('row', { name }))
     const previewed = async (what) => {
       await s.sees(f.preview.and(page.locator('[aria-busy=false]')).locator('ul, section'))
       await s.look(page, what)
