@@ -39,7 +39,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
         <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="xs">
           {plan.action === 'share' && text('share', 'Percent to keep', 'The target keeps this percentage of its usual clients. Meridian sends the rest to other endpoints.')}
           {pace === 'even' && text('over', 'Spread over', 'Clients move in ten even steps during this time.')}
-          {pace === 'steps' && text('steps', 'Percent kept after each step', `The list must end with ${last}.`)}
+          {pace === 'steps' && text('steps', 'Percent kept after each step', `The last percentage in the list must be ${last}.`)}
           {pace === 'steps' && text('every', 'Time between steps', 'The first step happens as soon as this change starts.')}
           {plan.start === 'delay' && text('delay', 'Delay', 'You can schedule up to 90 days ahead.')}
           {plan.start === 'time' && text('time', `Start time (${plan.utc ? 'UTC' : 'your local time'})`, 'You can schedule up to 90 days ahead.', 'datetime-local')}

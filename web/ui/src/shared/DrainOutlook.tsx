@@ -63,7 +63,7 @@ export default function DrainOutlook({ target, services, plan, change, mistakes,
   return (
     <>
       {outages.length > 0 && <Alert color="red" variant="light" title={`Some clients have no other endpoint after this ${plan.action === 'drain' ? 'drain' : 'change'}`}><List size="sm">{outages.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
-      <Text size="sm">{explanation(plan)}{!narrow && plan.action === 'drain' && ' The overview shows when it is safe to power off.'}</Text>
+      <Text size="sm">{explanation(plan)}{!narrow && plan.action === 'drain' && ' The overview shows when you can safely power off the drained servers.'}</Text>
       {services.slice(0, first).map(one)}
       {narrow && services.length > 1 ? (
         <details className="reasons" onToggle={(e) => setUnfolded(e.currentTarget.open)}>

@@ -29,7 +29,7 @@ export function progress(c: Control, now: number): Progress {
     case 'refused':
       return { state: 'degraded', text: 'Did not start' }
     case 'paused':
-      return { state: 'degraded', text: 'Ramp paused', detail: `It still gets ${keeps(c)}.` }
+      return { state: 'degraded', text: 'Ramp paused', detail: `The target still gets ${keeps(c)}.` }
     case 'returning':
       return { state: 'drained', text: 'Traffic is returning', detail: `It now gets ${keeps(c)}.` }
   }
@@ -64,7 +64,7 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   const end = ramping ? rampEnd(c, now) : Date.parse(c.window.closesAt ?? '')
   if (Number.isNaN(end)) return notYet('Waiting for every node to apply the drain.', 'drained')
   if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end) return notYet('This drain will end before cached DNS answers expire, so some clients may never leave.')
-  if (ramping) return { state: 'drained', text: `${goal} in about ${timeLeft(end - now)}`, detail: `Ramping down. It still gets ${keeps(c)}.` }
+  if (ramping) return { state: 'drained', text: `${goal} in about ${timeLeft(end - now)}`, detail: `Ramping down. The target still gets ${keeps(c)}.` }
   if (end <= now) return { state: 'drained', text: 'Confirming with every node…' }
   const detail = `Waiting for cached DNS answers to expire${c.tail ? ', and then for the measured traffic to drop' : ''}.`
   return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail }
@@ -90,7 +90,7 @@ function blocker(c: Control): string | undefined {
   if (c.covers?.count === 0) return 'This drain no longer covers any endpoint.'
   if (c.handovers?.length) {
     const waiting = c.handovers.some((h) => h.phase === 'waiting')
-    const next = waiting ? 'Promote a replica or lift the drain.' : 'A switchover is under way.'
+    const next = waiting ? 'Promote a database replica to primary, or lift (end) the drain.' : 'A switchover is under way.'
     return `Waiting for a new primary in ${some(c.handovers.map((h) => h.pool))}. ${next}`
   }
   if (state === 'incomplete') return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`

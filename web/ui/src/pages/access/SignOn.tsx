@@ -35,7 +35,7 @@ export default function SignOn() {
           <Group gap="xs">
             <Edit of={body} etag={etag} />
             <ConfirmAction label="Turn off" title={`Turn off single sign-on with ${body.issuer}?`} does={(why) => ({ curl: { method: 'DELETE', path: '/access/oidc', reason: why }, cli: `oidc delete${because(why)}` })} needs="admin" run={(reason) => remove.mutateAsync(reason)}>
-              <Text size="sm">Everyone who logged in through this provider is logged out and cannot use it again. Local users and tokens keep working.</Text>
+              <Text size="sm">This logs out everyone who used this provider, and nobody can log in through it any more. Local users and tokens keep working.</Text>
             </ConfirmAction>
             <CopyAs curl={{ path: '/access/oidc' }} cli="oidc show" json={body} />
           </Group>
@@ -69,7 +69,7 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
       <TextInput label="Issuer" placeholder="https://login.example.com" value={v.issuer} onChange={(e) => set({ issuer: e.currentTarget.value })} required spellCheck={false} data-autofocus />
       <Group grow align="flex-start">
         <TextInput label="Client ID" value={v.clientID} onChange={(e) => set({ clientID: e.currentTarget.value })} required spellCheck={false} />
-        <Select label="Client secret" description="Store the client secret with the command meridian secret set, then choose it here. The secret must be used only for single sign-on." data={names} value={v.clientSecret?.secret ?? null} onChange={(s) => set({ clientSecret: s ? { secret: s } : undefined })} clearable inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'No secret' }} />
+        <Select label="Client secret" description="Store the client secret with the command meridian secret set, then choose it here. Do not use this secret for anything else." data={names} value={v.clientSecret?.secret ?? null} onChange={(s) => set({ clientSecret: s ? { secret: s } : undefined })} clearable inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'No secret' }} />
       </Group>
       <ErrorBox error={secrets.error} title="Could not load secrets" />
       <TextInput label="Redirect URL" value={v.redirectURL} onChange={(e) => set({ redirectURL: e.currentTarget.value })} required spellCheck={false} />

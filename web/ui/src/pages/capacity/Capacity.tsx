@@ -24,7 +24,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
       <Stack gap="sm">
         <Text size="sm">
           {forecast.moved > 0 ? `${percent(forecast.moved)} of clients move to another region.` : 'No clients move.'}
-          {forecast.moved > 0 && forecast.addedKm !== undefined && ` On average, their new region is ${distanceText(forecast.addedKm)}.`}
+          {forecast.moved > 0 && forecast.addedKm !== undefined && ` For these clients, the new region is on average ${distanceText(forecast.addedKm)}.`}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
           {forecast.at && <> These loads were reported at <Time at={forecast.at} full />.</>}
         </Text>

@@ -66,7 +66,7 @@ export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Dr
         <Select label="Duration" data={times.map(([value, label]) => ({ value, label }))} value={time} onChange={(v) => setTime(v ?? '10m')} allowDeselect={false} w={150} />
         <Switch label="Do not publish automatically" checked={hold} onChange={(e) => setHold(e.currentTarget.checked)} mb={8} />
       </Group>
-      <TagsInput label="Abort when" description="The canary stops early if anything listed here goes down. To watch a pool, enter down:pool/NAME. For a region, provider or endpoint, write that word in place of pool. To watch a status that your monitoring sends to Meridian, enter signal:NAME." value={when} onChange={setWhen} placeholder={when.length ? '' : 'signal:slo'} limit={80} data={[...signals.map((s) => `signal:${s.name}`), ...pools.map((p) => `down:pool/${p.name}`)]} clearButtonProps={{ 'aria-label': 'Clear' }} />
+      <TagsInput label="Abort when" description="This trial (the canary) stops early if anything that you list here goes down. Enter down:pool/NAME, down:region/NAME, down:provider/NAME or down:endpoint/NAME. To watch a status that your monitoring sends to Meridian, enter signal:NAME." value={when} onChange={setWhen} placeholder={when.length ? '' : 'signal:slo'} limit={80} data={[...signals.map((s) => `signal:${s.name}`), ...pools.map((p) => `down:pool/${p.name}`)]} clearButtonProps={{ 'aria-label': 'Clear' }} />
       {effects.slice(0, 2).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={3} />)}
     </ConfirmAction>
   )

@@ -144,7 +144,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
     <ConfirmAction label="Review" title={`Review ${draft.id}, ${draft.title}`} does={() => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/reviews`, body: { verdict, comment: comment.trim() || undefined } }, cli: `draft ${verdict} ${draft.id}${comment.trim() ? ` --comment ${shell(comment.trim())}` : ''}` })} needs="editor" reason="none" danger={false} button={{ variant: 'default' }}
       refused={own ? 'You cannot review your own draft.' : undefined} run={() => review.mutateAsync(undefined)}>
       <SegmentedControl aria-label="Verdict" value={verdict} onChange={(v) => setVerdict(v as 'approve' | 'reject')} data={[{ value: 'approve', label: 'Approve' }, { value: 'reject', label: 'Reject' }]} />
-      <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'If you reject the draft, nobody can publish it until you approve it or its content is edited.'}</Text>
+      <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'Rejecting the draft blocks publishing. The block ends when you approve the draft, or when someone edits its content.'}</Text>
       <TextInput label="Comment" required={verdict === 'reject'} value={comment} onChange={(e) => setComment(e.currentTarget.value)} maxLength={1000} />
     </ConfirmAction>
   )

@@ -56,11 +56,11 @@ export function NodeDetail({ c, name, stats }: { c: Cluster; name: string; stats
 function Remove({ c, m }: { c: Cluster; m: Member }) {
   const remove = useWrite((reason: string) => write('delete', '/cluster/members/{node}', { params: { path: { node: m.id } } }, { reason }), ['/cluster', '/health'])
   const votes = quorum(c)
-  const refused = m.node === c.node ? 'You are connected to this node. Remove it from the UI of another node.' : !m.agent && parseDuration(m.lastHeard) < 10_000 ? 'This node was running within the last 10 seconds. Stop the node before you remove it.' : undefined
+  const refused = m.node === c.node ? 'You are connected to this node. To remove it, open another node’s web UI.' : !m.agent && parseDuration(m.lastHeard) < 10_000 ? 'This node was running within the last 10 seconds. Stop the node before you remove it.' : undefined
   const after = votes.voters - (m.voter ? 1 : 0)
   return (
     <ConfirmAction label="Remove" title={`Permanently remove ${m.node} from the cluster?`} does={(why) => ({ curl: { method: 'DELETE', path: `/cluster/members/${m.id}`, reason: why }, cli: `cluster remove ${m.id}${because(why)}` })} needs="admin" type={m.node} refused={refused} run={(reason) => remove.mutateAsync(reason)}>
-      <Text size="sm">{m.voter ? `The cluster goes from ${votes.voters} voting nodes to ${after}, and then needs ${Math.floor(after / 2) + 1} running to accept changes.` : 'This node does not vote in leader elections.'} Meridian no longer uses this node’s health check results{m.dns?.length ? `, and the node stops serving DNS at ${m.dns.join(', ')}. Remove the node from your NS records and at your registrar too` : ''}.</Text>
+      <Text size="sm">{m.voter ? `The cluster goes from ${votes.voters} voting nodes to ${after}. At least ${Math.floor(after / 2) + 1} must then be running for the cluster to accept changes.` : 'This node does not vote in leader elections.'} Meridian no longer uses this node’s health check results{m.dns?.length ? `, and the node stops serving DNS at ${m.dns.join(', ')}. Remove the node from your NS records and at your registrar too` : ''}.</Text>
       <Text size="sm">The removed node’s ID cannot be used again. To add the same machine back later, empty its data directory first.</Text>
     </ConfirmAction>
   )

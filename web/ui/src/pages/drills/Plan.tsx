@@ -83,7 +83,7 @@ function Shown({ got }: { got: Got<Plan> }) {
         </div>
       </div>
       {assume.length > 0 ? <Preview assume={assume} service={service} set={(s) => void navigate({ search: { service: s }, replace: true })} />
-        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which endpoints are up. DNS answers change only if that decision is different from before.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
+        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which endpoints are up. DNS answers change only if an endpoint’s state changes as a result.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
         <div><Panel title="Runs" note={String(mine.length)}>
           {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has not run yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
@@ -117,7 +117,7 @@ function Remove({ got }: { got: Got<Plan> }) {
   const remove = useWrite((reason: string) => write('delete', '/drill-plans/{name}', { params: { path: { name: got.body.name } } }, { etag: got.etag, reason }), ['/drill-plans', '/config', '/revisions'])
   return (
     <ConfirmAction label="Delete" title={`Delete the plan ${got.body.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/drill-plans/${got.body.name}`, reason: why }, cli: `delete ${shell(`drill-plan/${got.body.name}`)}${because(why)}` })} needs="editor" run={async (reason) => { await remove.mutateAsync(reason); void navigate({ to: '/drills' }) }}>
-      <Stack gap={4}><Text size="sm">{got.body.schedule && `Scheduled runs (${scheduleText(got.body.schedule.cron)}) stop. `}If this drill is running now, that run continues. Past reports are kept. No clients move.</Text></Stack>
+      <Stack gap={4}><Text size="sm">{got.body.schedule && `The drill will no longer run on its schedule (${scheduleText(got.body.schedule.cron)}). `}If this drill is running now, that run continues. Past reports are kept. No clients move.</Text></Stack>
     </ConfirmAction>
   )
 }

@@ -11,8 +11,8 @@ import { type Kind, idOf, nounOf } from './model/objects'
 import { configPaths } from './useEditor'
 
 const consequences: Record<string, string> = {
-  service: 'Meridian stops answering DNS queries for this hostname with the service’s endpoints. The pools that the service uses are kept.',
-  safetyRule: 'Meridian no longer refuses the changes that this rule forbids. No clients move.',
+  service: 'DNS answers for this hostname will no longer contain the service’s endpoints. The pools that the service uses are kept.',
+  safetyRule: 'Once you delete this rule, it no longer blocks risky changes. No clients move.',
   zoneTransfer: 'The secondary nameservers that copy these zones get no more changes, and keep serving old answers until their copy expires. Remove their NS records first.',
 }
 

@@ -41,7 +41,7 @@ export default function Endpoint() {
   const e = health.data?.body
   if (!e) return <Page title={id}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
-  const resumable = waits ? undefined : 'There is nothing to resume, because this endpoint is not being held down until an operator resumes it.'
+  const resumable = waits ? undefined : 'There is nothing to resume. This endpoint is not waiting for an operator to put it back in service.'
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
     <Page title={id} status={<StatusBadge state={e.state} word={endpointWord(e)} />} lead={e.why}

@@ -48,7 +48,7 @@ export default function Login() {
             <Tabs.Panel value="password">
               <form onSubmit={(e) => void enter(e, () => write('post', '/session', { body: { user, password } }))}>
                 <Stack gap="sm">
-                  {noUsers && <Text size="sm" c="dimmed">There are no users yet. Log in with a token, then create one under Access.</Text>}
+                  {noUsers && <Text size="sm" c="dimmed">There are no users yet. Log in with a token, then create a user under Access.</Text>}
                   <TextInput label="User" name="user" autoComplete="username" value={user} onChange={(e) => setUser(e.currentTarget.value)} required autoFocus spellCheck={false} autoCapitalize="none" />
                   <PasswordInput label="Password" name="password" autoComplete="current-password" value={password} onChange={(e) => setPassword(e.currentTarget.value)} required />
                   <Button type="submit" loading={busy}>Log in</Button>

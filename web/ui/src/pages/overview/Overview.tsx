@@ -94,7 +94,7 @@ export default function Overview() {
   const many = top.length > 2 * colors // a bar of that many says nothing, nor do colours that many have
   const body = answers.data?.body
   return (
-    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving between regions. Curved lines on the map show the moves until cached DNS answers have expired.' : 'See whether your services are up, where their traffic goes, and what needs attention.'}
+    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving between regions. The map shows each move as a curved line, which disappears once cached DNS answers expire.' : 'See whether your services are up, where their traffic goes, and what needs attention.'}
       actions={<CopyAs curl={{ path: '/answers' }} cli="get health" json={body} />}>
       <Users services={specs} unmeasured={unmeasured} />
       <Asked controls={controls.data.body.items} servicesOf={servicesOf} />

@@ -70,7 +70,7 @@ function endpointTroubles(groups: readonly PoolHealth[], bad: readonly EndpointH
   if (manyUnchecked) {
     list.push({
       key: 'unchecked', rank: 5, state: 'unknown', to: health({ state: 'unknown' }),
-      what: `${count(unchecked)} endpoints are not monitored`, why: 'Add a monitor to their pools so that Meridian can detect failures.',
+      what: `${count(unchecked)} endpoints are not monitored`, why: 'Add a monitor to the pools of these endpoints so that Meridian can detect failures.',
     })
   }
   const standings = groupBy(groups, (g) => g.region)
@@ -80,7 +80,7 @@ function endpointTroubles(groups: readonly PoolHealth[], bad: readonly EndpointH
     list.push({
       key: 'unknown', rank: 3, state: 'unknown', to: health({ state: 'unknown' }), since: silent.map((s) => s.since ?? '').sort().at(-1),
       what: `${count(silent.reduce((sum, s) => sum + s.count.unknown, 0))} endpoints in ${silent.length} regions have not been checked yet`,
-      why: 'Their health checks have not run yet, or too few nodes have reported a result.',
+      why: 'The health checks for these endpoints have not run yet, or too few nodes have reported a result.',
     })
   }
   const forcing = new Set(controls.filter((c) => c.action === 'force-down').map((c) => c.id))

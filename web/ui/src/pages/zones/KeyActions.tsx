@@ -137,7 +137,7 @@ export function DeleteKey({ of }: { of: Key }) {
     <ConfirmAction label="Delete" title={`Delete the key ${of.name}?`} needs="admin" reason="optional" type={of.name} button={small} run={remove.mutateAsync}
       refused={of.usedBy?.length ? `This key is still used by ${of.usedBy.join(', ')}. Choose another key there first.` : undefined}
       does={(reason) => ({ curl: { method: 'DELETE', path: `/tsig-keys/${of.name}`, reason }, cli: `tsig delete ${shell(of.name)}${because(reason)}` })}>
-      <Text size="sm">Meridian refuses every request that is signed with this key. You cannot get its secret back.</Text>
+      <Text size="sm">Once you delete this key, Meridian refuses every request signed with it. You cannot get its secret back.</Text>
     </ConfirmAction>
   )
 }

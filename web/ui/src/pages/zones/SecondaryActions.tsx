@@ -32,7 +32,7 @@ function Refresh({ status: { name }, size }: Props) {
   return (
     <ConfirmAction label="Refresh" title={`Check the primaries of ${name} now?`} needs="editor" reason="none" danger={false} button={{ size }}
       onOpen={() => setFull(undefined)} run={refresh.mutateAsync} does={() => ({ cli: `zone secondary refresh ${shell(name)}${full ? ' --full' : ''}` })}>
-      <Checkbox label="Transfer the whole zone again" description="Meridian then accepts the primary’s copy even if its serial number is older than the one that Meridian has."
+      <Checkbox label="Transfer the whole zone again" description="If you select this, Meridian accepts the primary’s copy even if its serial number is older than the one that Meridian has."
         checked={!!full} onChange={(e) => setFull(e.currentTarget.checked || undefined)} />
     </ConfirmAction>
   )
@@ -78,8 +78,8 @@ export function Held({ status }: Props) {
       {hold && (
         <Group justify="space-between" gap="xs" py={4}>
           <Text size="sm">The catalog no longer lists {dropped}, but Meridian keeps serving them: {hold}</Text>
-          <ConfirmAction label="Approve" title={`Accept that ${name} dropped these zones?`} needs="editor" reason="optional" run={approve.mutateAsync} onOpen={() => setKeep(undefined)}>
-            <Text size="sm">Meridian deletes {dropped}, unless you keep them.</Text>
+          <ConfirmAction label="Approve" title={`Approve the removal of these zones from the catalog ${name}?`} needs="editor" reason="optional" run={approve.mutateAsync} onOpen={() => setKeep(undefined)}>
+            <Text size="sm">Meridian will delete {dropped}, unless you select the option below.</Text>
             <Checkbox label="Keep them as ordinary zones" checked={!!keep} onChange={(e) => setKeep(e.currentTarget.checked || undefined)} />
           </ConfirmAction>
         </Group>

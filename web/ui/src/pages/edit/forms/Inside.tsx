@@ -30,7 +30,7 @@ export function InsideSection({ at }: { at: string }) {
           <Grid at={inside} specs={[sources, lastResort]} />
           <Branch at={`${inside}/steer`} name="inside steering" />
           <LastResort at={inside} name="the inside" />
-          <Checkbox label="Give no addresses to other networks" description="Only clients in your own networks then get addresses, and this service’s routing rules for other clients are removed. Other clients get an empty answer (NODATA), which still reveals that the hostname exists."
+          <Checkbox label="Give no addresses to other networks" description="If you select this, only clients in your own networks get addresses. This service’s routing rules for other clients are removed. Other clients get an empty answer (NODATA), which still reveals that the hostname exists."
             checked={isInsideOnly(doc, at)} onChange={({ currentTarget: { checked } }) => edit((d) => answerOutside(d, !checked))} />
         </>
       )}

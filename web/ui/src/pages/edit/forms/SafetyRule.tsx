@@ -56,7 +56,7 @@ export function SafetyRuleForm() {
   const scope: Spec[] = [
     {
       key: 'appliesTo', label: 'Applies to', type: 'choices', hint: 'Operators and drills', wide: true, options: { operator: 'Operators', drill: 'Drills', automation: 'Automation' },
-      help: 'Choose whose actions the rule limits. Automation applies when every endpoint for a client seems to be down. If the service’s fallback answer would then break this rule, Meridian answers with all endpoints that are not drained instead. The rule never delays a failover.',
+      help: 'Choose whose actions the rule limits. “Automation” means the fallback answer that Meridian gives when all of a client’s endpoints are down. If that answer would break this rule, Meridian instead returns all undrained endpoints. The rule never delays a failover.',
     },
     { key: 'overall', label: 'Apply these minimums to all services together, instead of to each service', type: 'flag', when: lacks('service') },
   ]
@@ -64,7 +64,7 @@ export function SafetyRuleForm() {
     { key: 'atMost/drained', label: 'Most drained at once', type: 'number', hint: 'No limit', help: 'A number of regions, providers, availability zones or pools' },
     { key: 'atMost/of', label: 'Counted in', type: 'choice', hint: 'Regions', options: { provider: 'Providers', az: 'Availability zones', pool: 'Pools' }, when: has('atMost') },
     { key: 'maxLoad', label: 'Highest predicted load', type: 'percent', hint: 'No limit', help: 'A percentage of the capacity of each region and pool' },
-    targets('neverTogether', 'Never drained together', 'Choose two or more targets', 'Only one of these can be drained at a time.'),
+    targets('neverTogether', 'Never drained together', 'Choose two or more targets', 'Only one of these targets can be drained at a time.'),
   ]
   const timing: Spec[] = [
     { key: 'minBetween', label: 'Time between controls', type: 'duration', hint: 'No minimum', help: 'From 1s to 24h' },

@@ -49,7 +49,7 @@ const childOptions: Partial<Record<BranchKind, Spec[]>> = {
   geo: under('match', [
     { key: 'subdivisions', label: 'States or provinces', type: 'words', help: 'ISO 3166-2 codes, such as US-CA' },
     { key: 'asns', label: 'AS numbers', type: 'numbers', help: 'Separate with commas' },
-    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. Anyone can claim to be in one of these networks, so this does not keep addresses private. For private addresses, use the option “Give my own networks different answers” instead.' },
+    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. Do not use this field to hide addresses, because any client can claim to be in these networks. For private addresses, use the option “Give my own networks different answers” instead.' },
   ]),
 }
 

@@ -77,7 +77,7 @@ export function ZoneTransferForm() {
       help: 'Choose * for all zones, or type *.example.com for all zones below a name.',
     },
     { key: 'secondaries', label: 'Secondaries', type: 'words', hint: '192.0.2.53', wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. Meridian notifies these servers whenever a zone changes.' },
-    { key: 'followHealth', label: 'Pass failovers and drains on to the secondaries', type: 'flag', help: 'If this option is off, secondaries keep answering with endpoints that are down or drained.' },
+    { key: 'followHealth', label: 'Pass failovers and drains on to the secondaries', type: 'flag', help: 'If you leave this off, secondary nameservers keep sending clients to endpoints that are down or drained.' },
   ]
   return (
     <>
