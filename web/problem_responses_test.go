@@ -12,7 +12,7 @@ func TestMalformedParameters(t *testing.T) {
 		"/revisions/99999999999999999999": `revision must be a whole number from 0 to 18446744073709551615, not "99999999999999999999"`,
 		"/revisions/-1":                   `revision must be a whole number from 0 to 18446744073709551615, not "-1"`,
 		"/revisions?limit=many":           `limit must be a whole number`,
-		"/audit?refused=maybe":            `refused must be true or false, not "maybe"`,
+		"/audit?refused=maybe":            `"refused" must be true or false, not "maybe"`,
 		"/audit?since=yesterday":          `since must be an RFC 3339 time, such as 2026-01-02T03:04:05Z, not "yesterday"`,
 	} {
 		res := r.call("GET", path, "")
