@@ -121,7 +121,7 @@ func TestServerThatCannotSign(t *testing.T) {
 	if m := s.queryFrom(t, "udp", "127.0.0.1", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
 		t.Errorf("without DO:\n%v", m)
 	}
-	if err := s.CheckSigning(); err == nil || !strings.Contains(err.Error(), "example.test: no cluster key") {
+	if err := s.CheckSigning(); err == nil || !strings.Contains(err.Error(), "example.test for DNSSEC signing: no cluster key") {
 		t.Errorf("CanSign: %v", err)
 	}
 	if n := s.metric(t, "meridian_dnssec_signing_failures_total", "key"); n != 2 {

@@ -45,7 +45,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		{steps(out, DrillStep{Name: "out", Window: true}), "/steps/1/name", "already used or reserved"},
 		{steps(DrillStep{Name: "x"}), "/steps/0", "exactly one of"},
 		{steps(DrillStep{Name: "x", Window: true, Wait: s}), "/steps/0", "exactly one of"},
-		{steps(DrillStep{Name: "back", Restore: "out"}), "/steps/0/restore", `named "out"; use`},
+		{steps(DrillStep{Name: "back", Restore: "out"}), "/steps/0/restore", `named "out"; set`},
 		{steps(DrillStep{Name: "x", Window: true, Ramp: &RampPlan{Over: 10 * s}}), "/steps/0/ramp", "applies only to drain"},
 		{steps(DrillStep{Name: "out", Drain: away, Over: 10 * s}), "/steps/0/over", "applies only to restore"},
 		{steps(DrillStep{Name: "x", Webhook: &DrillWebhook{URL: "ftp://x.example"}}), "/steps/0/webhook/url", ""},

@@ -43,7 +43,7 @@ func TestInvalidSteeringTrees(t *testing.T) {
 	}
 	for _, want := range []string{
 		"/regions/0/capacity: capacity must be above 0 and at most 1e15, not -5",
-		"/pools/0/capacity: low (0.9) and high (0.5)",
+		"/pools/0/capacity: the capacity settings low (0.9) and high (0.5)",
 		"/pools/0/endpoints/1: address ::ffff:192.0.2.1 is IPv4 written as IPv6",
 		"/templates/0: templates form a cycle: a -> b -> a",
 		`/templates/2/steer/template: there is no template "nowhere"`,

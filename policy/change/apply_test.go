@@ -53,7 +53,7 @@ func TestMembers(t *testing.T) {
 		"region":           func(a *policy.Member) { a.Region = "<b>" },
 		"is not valid":     func(a *policy.Member) { a.Cluster = "x y:1" },
 		"address and port": func(a *policy.Member) { a.Cluster = "" },
-		"a budget of -1":   func(a *policy.Member) { a.Budget = -1 },
+		"a limit of -1":    func(a *policy.Member) { a.Budget = -1 },
 	} {
 		bad := agent
 		spoil(&bad)

@@ -191,7 +191,7 @@ func TestEditIsValidatedLikeAWholeZone(t *testing.T) {
 		{"no records", apierr.Invalid, "/updates/0/records", "there are no records", []Update{{Add, name("example.com"), dnszone.TypeA, 5, nil}}},
 		{"records too many", apierr.Invalid, "/updates/0/records", "are not allowed", []Update{{DeleteName, name("example.com"), 0, 0, a}}},
 		{"a type where the name is meant", apierr.Invalid, "/updates/0/type", "is not allowed", []Update{{DeleteName, name("mail.example.com"), dnszone.TypeMX, 0, nil}}},
-		{"an unknown update", apierr.Invalid, "/updates/0/op", `"increment"; use`, []Update{{"increment", name("example.com"), 0, 0, nil}}},
+		{"an unknown update", apierr.Invalid, "/updates/0/op", `"increment" in the zone edit; set`, []Update{{"increment", name("example.com"), 0, 0, nil}}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			o := withRecords(t).reject(c.kind, c.want, EditZone{Zone: name("example.com"), Updates: append(c.u, Update{Add, name("fine.example.com"), dnszone.TypeA, 5, a})})
@@ -202,7 +202,7 @@ func TestEditIsValidatedLikeAWholeZone(t *testing.T) {
 	}
 	cl := withRecords(t)
 	cl.reject(apierr.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
-	cl.reject(apierr.Invalid, `"whenever"; use`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
+	cl.reject(apierr.Invalid, `"whenever" in the zone edit; set`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
 	// Other types beside a steered name, and addresses at one that is delegated away, are fine.
 	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), dnszone.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
 }

@@ -114,7 +114,7 @@ func TestProbeIsRefused(t *testing.T) {
 		"no such endpoint":    {"endpoint/web/x", "", "", apierr.NotFound, "web/x"},
 		"not monitored":       {"loose/a", "", "", apierr.Conflict, "no monitor checks endpoint/loose/a"},
 		"another monitor":     {"web/a", "", "http", apierr.Invalid, "it is checked by tcp"},
-		"no such vantage":     {"web/a", "ns9", "", apierr.Invalid, "there are ns1, ns2"},
+		"no such vantage":     {"web/a", "ns9", "", apierr.Invalid, "one of ns1, ns2"},
 		"asked twice at once": {"web/b", "ns1", "", apierr.TooMany, "less than 1s ago"},
 	} {
 		if c.kind == apierr.TooMany {
