@@ -15,7 +15,7 @@ import (
 
 // TestDocsEvents compares the documented event types with the ones the code sends.
 func TestDocsEvents(t *testing.T) {
-	literal := regexp.MustCompile(`policy\.Event\{[^}]*?\bType: +"(\w+)"`)
+	literal := regexp.MustCompile(`notification\.Event\{[^}]*?\bType: +"(\w+)"`)
 	sent := map[string]bool{}
 	for _, text := range goSources(t, "cmd/meridian/node", "web") {
 		for _, m := range literal.FindAllStringSubmatch(text, -1) {
