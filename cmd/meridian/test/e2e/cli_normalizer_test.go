@@ -44,6 +44,7 @@ func newNormalizer(c *harness.Cluster) *normalizer {
 		{`(?m)^#\d+  `, "#12  "},
 		{`(?m)^Entries \d+ to \d+ (.*) \d+:[0-9a-f]{64}`, "Entries 1 to 12 $1 12:7b92e4f4e3a58541..."},
 		{`--for \d+h\d+m\d+s`, "--for 2h0m0s"}, // the remaining time
+		{`--for \d+m\d+s`, "--for 5m0s"},
 		{`-r\d+\.(zone|yaml|backup)`, "-r12.$1"},
 		{`of cluster [0-9a-f]{16}`, "of cluster 5c0a1e2f3b4d5c6e"},
 		{`; \d+ (KiB|bytes)`, "; 12 KiB"},
