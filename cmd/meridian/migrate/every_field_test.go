@@ -120,7 +120,7 @@ func TestRoute53Aliases(t *testing.T) {
 	wantText(t, notesText(read(alias("w.e.", "A", "lb.example.net.", primary))), "not translated: w.e: "+unmonitored)
 	wantText(t, notesText(read(alias("w.e.", "A", "x.e.", primary), alias("x.e.", "A", "lb.example.net.", ""))), "not translated: x.e: "+unmonitored)
 	wantText(t, notesText(read(alias("w.e.", "TXT", "a.e.", ""))), "not translated: w.e: its target a.e has no TXT records")
-	wantText(t, notesText(read(alias("w.e.", "HTTPS", "cdn.example.net.", ""))), "not translated: w.e HTTPS: only addresses")
+	wantText(t, notesText(read(alias("w.e.", "HTTPS", "cdn.example.net.", ""))), "not translated: w.e HTTPS: this alias points to the external name")
 }
 
 func TestOctodnsValues(t *testing.T) {

@@ -131,7 +131,7 @@ func TestLuaErrors(t *testing.T) {
 		";while true do end":                     `only if and return statements are supported, not "while"`,
 		";if x('a') then return '192.0.2.1' end": `x(): the supported conditions are country`,
 		";if country('a') return 'b'":            `"then" is missing before "return"`,
-		strings.Repeat("{", 99):                  "nested more than 32 deep",
+		strings.Repeat("{", 99):                  "the Lua code is nested more than 32 deep",
 	} {
 		p := &pdnsImporter{builder: &builder{}, record: steeredRecord{data: []zoneToken{{text: "A"}}}}
 		_, err := p.translateLua([]zoneToken{{text: text, quoted: true}})
