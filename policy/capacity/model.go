@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// A Model knows where clients go now, and predicts where they go in a changed world. It is not safe for concurrent use.
+// A Model knows where clients go now, and predicts where they go in a changed world. Predicting does not modify it.
 type Model struct {
 	before, after *World
 	units         []*unit
@@ -234,10 +234,13 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 // shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the
 // model must place them where they are.
 func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
+	rest := steer.Overflow{Part: 1, Class: steer.Class{Orders: orders}}
+	if s.Sheds.Len() == 0 {
+		return []steer.Overflow{rest}
+	}
 	var class [1]steer.WeightedClass
 	class[0].Orders = orders
 	tree.AddOverflows(s, class[:], k, together)
-	rest := steer.Overflow{Part: 1, Class: steer.Class{Orders: orders}}
 	for _, o := range class[0].Overflows {
 		rest.Part -= o.Part
 	}
@@ -297,7 +300,8 @@ type transfer struct {
 }
 
 // transfers returns who moves if the world becomes w, in which the endpoints in lost are unreachable.
-func (m *Model) transfers(w *World, lost map[string]policy.Status) (list []transfer) {
+func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
+	list := make([]transfer, 0, len(m.units))
 	for _, u := range m.units {
 		tree := m.treeIn(w, u)
 		if tree == nil || tree == u.tree && u.former == nil && !hasEndpoint(tree, lost) {
@@ -358,44 +362,6 @@ func (m *Model) appendTransfers(list []transfer, u *unit, class int, was, then [
 				list = append(list, transfer{u, class, from.site, to.site, part, u.weights[class] * part / (s.flow + s.former), pending})
 			}
 		}
-	}
-	return list
-}
-
-// Predict returns the forecast for the model's change.
-func (m *Model) Predict(loads Loads) *Forecast {
-	return m.noteInside(m.forecast(m.transfers(m.after, nil), nil, m.siteLoads(loads)), m.insidePools(), nil)
-}
-
-// Lose returns a forecast for the loss of each target, in addition to the model's change. Each forecast is for the
-// loads, among the candidates, that leave the least headroom.
-func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
-	type loss struct {
-		transfers []transfer
-		endpoints map[string]policy.Status
-		worst     siteLoads
-		at        int
-		use       float64
-	}
-	losses := make([]loss, len(targets))
-	for i, target := range targets {
-		l := &losses[i]
-		l.endpoints = m.after.endpointsOf(target)
-		l.transfers, l.use = m.transfers(m.after.Assuming(l.endpoints), l.endpoints), -1
-	}
-	for at, c := range candidates {
-		loads := m.siteLoads(c.Loads)
-		for i := range losses {
-			l := &losses[i]
-			if use := m.highestUse(l.transfers, loads); use > l.use {
-				l.worst, l.at, l.use = loads, at, use
-			}
-		}
-	}
-	list, inside := make([]*Forecast, len(targets)), m.insidePools()
-	for i, l := range losses {
-		list[i] = m.noteInside(m.forecast(l.transfers, l.endpoints, l.worst), inside, l.endpoints)
-		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
 	}
 	return list
 }

@@ -3,6 +3,7 @@ package capacity
 import (
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/edition"
@@ -10,14 +11,24 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// A World is a state in which steering trees can be evaluated. It is not safe for concurrent use.
+// A World is a state in which steering trees can be evaluated. It is safe for concurrent use.
 type World struct {
 	state       *policy.State
 	inputs      steer.PoolInputs
 	ownControls map[string]bool // the services that a control targets directly
 	resolve     func(key poolKey) *steer.Pool
-	pools       map[poolKey]*steer.Pool
+	pools       *poolCache
 	assumed     map[string]policy.Status // by endpoint ID
+}
+
+// poolCache holds the pools that a world has resolved.
+type poolCache struct {
+	mu    sync.Mutex
+	byKey map[poolKey]*steer.Pool
+}
+
+func newPoolCache(s *policy.State) *poolCache {
+	return &poolCache{byKey: make(map[poolKey]*steer.Pool, s.Pools.Len())}
 }
 
 // poolKey identifies a pool as one service sees it. service is "" for all services without controls of their own.
@@ -26,7 +37,7 @@ type poolKey struct{ service, pool string }
 // NewWorld returns the world of a state. compiled, if not nil, returns pools that are already resolved against s and
 // inputs.
 func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name string) *steer.Pool) *World {
-	w := &World{state: s, inputs: inputs, ownControls: map[string]bool{}, pools: make(map[poolKey]*steer.Pool, s.Pools.Len())}
+	w := &World{state: s, inputs: inputs, ownControls: map[string]bool{}, pools: newPoolCache(s)}
 	for _, c := range s.Controls.All {
 		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
 			w.ownControls[t.Name] = true
@@ -77,7 +88,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 		return w
 	}
 	next := *w
-	next.pools, next.assumed = make(map[poolKey]*steer.Pool, w.state.Pools.Len()), maps.Clone(statuses)
+	next.pools, next.assumed = newPoolCache(w.state), maps.Clone(statuses)
 	for id, status := range w.assumed {
 		if _, ok := statuses[id]; !ok {
 			next.assumed[id] = status
@@ -136,10 +147,12 @@ func (w *World) undisturbed() *World {
 
 // pool returns the resolved pool for key, which is cached.
 func (w *World) pool(key poolKey) *steer.Pool {
-	p, ok := w.pools[key]
+	w.pools.mu.Lock()
+	defer w.pools.mu.Unlock()
+	p, ok := w.pools.byKey[key]
 	if !ok {
 		p = w.resolve(key)
-		w.pools[key] = p
+		w.pools.byKey[key] = p
 	}
 	return p
 }

@@ -1,0 +1,58 @@
+package capacity
+
+import (
+	"runtime"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Predict returns the forecast for the model's change.
+func (m *Model) Predict(loads Loads) *Forecast {
+	return m.noteInside(m.forecast(m.transfers(m.after, nil), nil, m.siteLoads(loads)), m.insidePools(), nil)
+}
+
+// Lose returns a forecast for the loss of each target, in addition to the model's change. Each forecast is for the
+// loads, among the candidates, that leave the least headroom.
+func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
+	type loss struct {
+		transfers []transfer
+		endpoints map[string]policy.Status
+		worst     siteLoads
+		at        int
+		use       float64
+	}
+	losses := make([]loss, len(targets))
+	inParallel(len(targets), func(i int) {
+		l := &losses[i]
+		l.endpoints = m.after.endpointsOf(targets[i])
+		l.transfers, l.use = m.transfers(m.after.Assuming(l.endpoints), l.endpoints), -1
+	})
+	for at, c := range candidates {
+		loads := m.siteLoads(c.Loads)
+		for i := range losses {
+			l := &losses[i]
+			if use := m.highestUse(l.transfers, loads); use > l.use {
+				l.worst, l.at, l.use = loads, at, use
+			}
+		}
+	}
+	list, inside := make([]*Forecast, len(targets)), m.insidePools()
+	inParallel(len(targets), func(i int) {
+		l := &losses[i]
+		list[i] = m.noteInside(m.forecast(l.transfers, l.endpoints, l.worst), inside, l.endpoints)
+		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
+	})
+	return list
+}
+
+// inParallel calls f for each index below n, with at most one call per processor at a time.
+func inParallel(n int, f func(i int)) {
+	var g errgroup.Group
+	g.SetLimit(runtime.GOMAXPROCS(0))
+	for i := range n {
+		g.Go(func() error { f(i); return nil })
+	}
+	_ = g.Wait() // no call fails
+}
