@@ -7,7 +7,7 @@ export async function places(s) {
   ])
   return [
     '/', '/services', '/health', '/what-if', '/drills', '/drills/new', '/drills/new?what=steps', '/zones', '/changes', '/changes/new', '/changes/new?object=document', '/changes/history', '/changes/audit', '/cluster', '/queries',
-    '/controls', '/safety-rules', '/templates', ...['secondary', 'transfers', 'keys'].map((t) => `/zones?tab=${t}`),
+    '/capacity', '/controls', '/safety-rules', '/templates', ...['secondary', 'transfers', 'keys'].map((t) => `/zones?tab=${t}`),
     '/pools', '/monitors', '/regions', '/new/service', ...of('/edit/pool', pools.slice(0, 2).map((p) => p.name)),
     ...['users', 'tokens', 'roles', 'sign-on', 'notifications', 'geo'].map((t) => `/access?tab=${t}`), '/no/such/page',
     ...of('/services', services.slice(0, 12).map((v) => v.name ?? v.names[0])), ...of('/zones', zones.slice(0, 12).map((z) => z.name.replace(/\.$/, ''))),
