@@ -116,7 +116,10 @@ func (f *faultCluster) checkReady(i int) error {
 
 // checkJournalled returns nil if node i's journal has reached the state that it serves. Publishing does not wait for that.
 func (f *faultCluster) checkJournalled(i int) error {
-	res, err := f.Client.Get("http://" + f.Nodes[i].APIAddr + "/metrics")
+	req, err := http.NewRequest(http.MethodGet, "http://"+f.Nodes[i].APIAddr+"/metrics", nil)
+	f.Must(err)
+	req.Header.Set("Authorization", "Bearer "+harness.AdminToken)
+	res, err := f.Client.Do(req)
 	if err != nil {
 		return err
 	}
