@@ -24,10 +24,11 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
   const width = (value: number) => `${(100 * value) / scale}%`
   const color = stateColor[states[load.result] ?? 'unknown']
   const predicted = load.predicted === undefined && load.result === 'overloaded' ? `over ${loadText(load.atLeast)}` : loadText(load.predicted)
+  const unused = load.now === 0 && load.predicted === 0 // drained, down or a standby, so its capacity does not help
   return (
     <Stack gap={4}>
       <Group justify="space-between" gap="xs">
-        <Group gap="xs"><Text size="sm" className="mono">{load.target}</Text><ResultBadge result={load.result} /></Group>
+        <Group gap="xs"><Text size="sm" className="mono">{load.target}</Text>{unused ? <Text size="sm" c="dimmed">takes no load</Text> : <ResultBadge result={load.result} />}</Group>
         <Text size="sm" className="num">{loadText(load.now)} now, <b>{predicted}</b> predicted, {load.limit ? `capacity ${loadText(load.limit)}` : 'no capacity set'}</Text>
       </Group>
       <div className={css.bar} aria-hidden>

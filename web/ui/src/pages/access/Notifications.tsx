@@ -58,7 +58,7 @@ function Deliveries({ items }: { items: Delivery[] }) {
     { key: 'status', title: 'State', width: '118px', sort: (d) => d.status, text: (d) => d.status, cell: (d) => <StatusBadge state={how[d.status][0]} word={how[d.status][1]} /> },
     { key: 'attempts', title: 'Attempts', width: '84px', align: 'right', sort: (d) => d.attempts, cell: (d) => <span className="num">{d.attempts}</span> },
     { key: 'at', title: 'Last attempt', width: '128px', sort: (d) => d.at, cell: (d) => <Time at={d.at} /> },
-    { key: 'error', title: 'Response', long: true, width: 'minmax(120px, 1.4fr)', text: (d) => d.error ?? '', cell: (d) => (d.error || d.code) && <Text span size="xs" c="dimmed" title={d.error}>{[d.code && `HTTP ${d.code}`, d.error].filter(Boolean).join(' ')}</Text> },
+    { key: 'error', title: 'Response', long: true, wrap: true, width: 'minmax(120px, 1.4fr)', text: (d) => d.error ?? '', cell: (d) => (d.error || d.code) && <Text span size="xs" c="dimmed" title={d.error}>{[d.code && `HTTP ${d.code}`, d.error].filter(Boolean).join(' ')}</Text> },
   ], [])
   if (items.length === 0) return <Text size="sm" c="dimmed">No notifications have been sent since the cluster elected its current leader.</Text>
   return <DataTable label="Deliveries" rows={items} columns={columns} id={(d) => `${d.id} ${d.receiver} ${d.at}`} height="420px" />

@@ -53,7 +53,7 @@ function Report({ report, lose, show }: { report: Schemas['CapacityReport']; los
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
       <Panel title={summaries[worst.result as keyof typeof summaries]} actions={<ResultBadge result={worst.result} />} style={{ gridColumn: '1 / -1' }}>
-        <Text size="sm" c="dimmed">The outages with the worst effect are listed first. {barKey} Client percentages are {weightedBy(worst.sources)}.</Text>
+        <Text size="sm" c="dimmed">Outages that the other regions could not absorb are listed first. {barKey} Client percentages are {weightedBy(worst.sources)}.</Text>
       </Panel>
       <div ref={map} className="beside"><Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel></div>
       <Stack>

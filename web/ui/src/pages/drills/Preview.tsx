@@ -61,13 +61,14 @@ export function Preview({ assume, service, set }: { assume: string[]; service?: 
   const shade = useShade(body, color, groups)
   const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
   const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
+  const assumedState = (region: string) => (assume.includes(`down:region/${region}`) ? 'down' : assume.includes(`drain:region/${region}`) ? 'drained' : undefined)
   if (assume.length === 0) return null
   return (
     <Panel title="Who moves" note={`based on the current state${touched.length > 1 ? `; ${count(touched.length)} services affected` : ''}`} actions={names.length > 1 && <Select size="xs" w={240} aria-label="Service" data={names} value={shown ?? null} onChange={(v) => { if (v) set(v) }} searchable limit={80} allowDeselect={false} />}>
       {names.length === 0 && services ? <Text size="sm" c="dimmed">There are no services yet, so no clients move.</Text> : answers.error && !body ? <ErrorBox error={answers.error} /> : (
         <div className={css.preview}>
           <div>
-            <WorldMap label={`World map of the region that would serve ${shown} in each country. The table lists the changes.`} shade={shade} markers={markers(points ?? [], standings, shares, color)} />
+            <WorldMap label={`World map of the region that would serve ${shown} in each country. The table lists the changes.`} shade={shade} markers={markers(points ?? [], standings, shares, color).map((m) => ({ ...m, state: assumedState(m.id) ?? m.state }))} />
             {body && <Shares of={body} color={color} />}
           </div>
           <Stack gap="xs">

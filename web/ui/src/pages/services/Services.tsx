@@ -27,7 +27,7 @@ const columns: Column<ServiceRow>[] = [
   { key: 'health', title: 'Endpoints up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
   { key: 'steer', title: 'Steering', width: 'minmax(160px, 2.3fr)', long: true, sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => <Steering of={r.service} /> },
-  { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
+  { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', wrap: true, text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
   { key: 'ttl', title: 'TTL', width: '110px', align: 'right', cell: (r) => <span className="num">{ttlText(r.service.ttl)}</span> },
 ]
 
