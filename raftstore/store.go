@@ -135,7 +135,7 @@ func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error
 	opened, abandoned := make(chan result), make(chan struct{})
 	go func() {
 		inst := &instance{ended: make(chan struct{}), barrierWanted: make(chan struct{}, 1)}
-		r := result{err: errors.New("Raft's start-up was aborted before it returned a result or an error")}
+		r := result{err: errors.New("starting Raft was aborted before it returned a result or an error")}
 		defer func() { // runs on Goexit too
 			if p := recover(); p != nil {
 				r.err = fmt.Errorf("opening Raft: panic: %v", p)
