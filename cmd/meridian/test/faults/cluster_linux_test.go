@@ -129,7 +129,7 @@ func (f *faultCluster) checkJournalled(i int) error {
 		return err
 	}
 	index := func(name string) (v float64) {
-		_, rest, _ := strings.Cut(string(metrics), "\nmeridian_"+name+"_index ")
+		_, rest, _ := strings.Cut(string(metrics), "\nmeridian_node_"+name+"_index ")
 		_, err := fmt.Sscan(rest, &v)
 		f.Must(err)
 		return v
