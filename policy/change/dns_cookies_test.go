@@ -65,6 +65,6 @@ func TestRollCookiesRefused(t *testing.T) {
 	cl.reject(apierr.Invalid, `"a" has a secret of 0 `, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
 	cl.reject(apierr.Invalid, `"a" has a secret of 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
 	cl.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 1})
-	cl.reject(apierr.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
+	cl.reject(apierr.Conflict, `with key "a", but`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
 	cl.reject(apierr.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
 }
