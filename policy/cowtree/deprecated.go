@@ -3,7 +3,11 @@ package cowtree
 // This file keeps released names that have since been renamed or moved.
 
 // Deprecated: Use [Tree.Descend].
-func (t *Tree[V]) Down(start string, yield func(key string, v V) bool) { t.Descend(start, yield) }
+func (t *Tree[V]) Down(start string, yield func(key string, v V) bool) {
+	t.values(descending, start, yield)
+}
 
 // Deprecated: Use [Tree.Ascend].
-func (t *Tree[V]) From(start string, yield func(key string, v V) bool) { t.Ascend(start, yield) }
+func (t *Tree[V]) From(start string, yield func(key string, v V) bool) {
+	t.values(ascending, start, yield)
+}
