@@ -10,7 +10,7 @@
 // server.
 //
 // Start at server.go, which lists the middleware in order. auth.go and role_permissions.go
-// decide who may use a route, propose_change.go turns a request into a change, and
+// decide who may use a route, propose.go turns a request into a change, and
 // problem_responses.go maps errors to statuses. Most other files hold the handlers of one
 // resource; config_objects.go serves every kind of configuration object.
 package web

@@ -2,7 +2,7 @@
 //
 // It works on packed messages. The TSIG code of miekg/dns cannot sign those, verify a signed NOTAUTH response, or
 // accept the unsigned messages that a transfer may contain. The package must not know how keys are stored, and reads no
-// clock. Start reading at [Sign] and [Accept] in sign_and_verify.go.
+// clock. Start reading at [Sign] and [Accept] in mac.go.
 package tsig
 
 import (

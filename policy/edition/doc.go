@@ -7,6 +7,6 @@
 // services with [StaleServices] and has every node call [Refresh].
 //
 // All of this runs inside change.Apply, so its results are part of the data format: changing them needs a feature
-// level. The package must not depend on node-local state, a clock or the network. Start reading at update_serials.go, then
+// level. The package must not depend on node-local state, a clock or the network. Start reading at serials.go, then
 // zone_version.go.
 package edition

@@ -29,6 +29,13 @@ const (
 	Owners    = 12 // objects and endpoints have owners, and endpoints can be written one at a time
 	Inside    = 12 // a service can answer inside sources from a tree of their own
 	Forecasts = 12 // committed weights of clients, the safety rule maxLoad, and predicted loads in drills
+
+	// Transfers keep every steered name and fit the limits of BIND, and a zone that starts arriving signed cannot lower
+	// its serial.
+	Secondaries = 12
+
+	// Drills wait for traffic to leave and report how it did, and servers have tokens to ask whether they are drained.
+	Tail = 12
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -1,5 +1,5 @@
 // Package geo locates IP addresses, and finds the widest prefix around an address that has the same location. It opens
-// no files and knows nothing of services or health. Start reading at address_to_place_table.go.
+// no files and knows nothing of services or health. Start reading at place_table.go.
 //
 // A [Table] maps every address to a place. It comes from the country data embedded in the binary ([Embedded]) or from
 // the bytes of a MaxMind City or Country file ([Load]). [Table.Divide] groups the places into the classes that a

@@ -5,5 +5,5 @@
 // changed since its revision. A plain record becomes an RRset. A record with steering annotations becomes endpoints of
 // a pool, which carry a label for each name that claims them, so the provider stores no state of its own.
 //
-// Start reading at [Provider.Handler], then apply_changes.go.
+// Start reading at [Provider.Handler], then apply.go.
 package externaldns

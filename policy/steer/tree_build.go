@@ -2,7 +2,7 @@
 // class of clients prefers the branches, it returns a distribution of endpoints and optionally a trace of the reasons.
 //
 // It knows nothing of client addresses, queries or the clock: package snapshot maps clients to classes. Package edition
-// stores its results in the state, so changing those needs a feature level. Start reading at build_tree.go, then pool_members.go and
+// stores its results in the state, so changing those needs a feature level. Start reading at tree_build.go, then pool_members.go and
 // evaluate.go.
 package steer
 

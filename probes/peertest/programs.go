@@ -2,7 +2,7 @@
 // has its own directory, and most listen on a loopback address that no client uses as its source. A test is skipped if
 // the program is not installed.
 //
-// The package knows nothing of Meridian itself. Start reading at run_programs.go, which runs programs; the other files each
+// The package knows nothing of Meridian itself. Start reading at programs.go, which runs programs; the other files each
 // cover one product or helper.
 package peertest
 

@@ -13,9 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Target is a check together with the settings and state of one probe of it.
@@ -54,59 +52,6 @@ func (t *Target) requireVerifiedServer(credential, advice string) error {
 		return nil
 	}
 	return notSent("not probed: the server's certificate is not valid, so %s was not sent; %s", credential, advice)
-}
-
-// Kind is the probe function for one kind of monitor. It makes one attempt on a new connection, returns when ctx is
-// done, and leaves no goroutines or connections behind. The caller sets Sample.Started.
-type Kind func(ctx context.Context, t Target) policy.Sample
-
-// Kinds returns all probe functions, by their key in a monitor.
-func Kinds() map[string]Kind {
-	return map[string]Kind{
-		"http":      newKind(probeHTTP),
-		"https":     newKind(probeHTTPS),
-		"tcp":       newKind(probeTCP),
-		"tls":       newKind(probeTLS),
-		"icmp":      newKind(probeICMP),
-		"dns":       newKind(probeDNS),
-		"grpc":      newKind(probeGRPC),
-		"udp":       newKind(probeUDP),
-		"postgres":  newKind(probePostgres),
-		"mysql":     newKind(probeMySQL),
-		"redis":     newKind(probeRedis),
-		"cassandra": newKind(probeCassandra),
-		"mongodb":   newKind(probeMongoDB),
-		"exec":      newKind(probeExec),
-	}
-}
-
-// kindOf returns the key of a monitor's probe function in Kinds.
-func kindOf(m monitor.Monitor) string { return m.Kind() }
-
-// newKind wraps a probe function as a Kind, which loads the TLS settings, times the probe, recovers from panics and
-// builds the sample.
-func newKind(probe func(context.Context, *Target) error) Kind {
-	return func(ctx context.Context, t Target) policy.Sample {
-		if t.Trace == nil {
-			t.Trace = new(Trace)
-		}
-		start := time.Now()
-		err := t.loadTrust(t.Check.Monitor.Trust())
-		if err == nil {
-			err = catchPanic(func() error { return probe(ctx, &t) })
-		}
-		s := policy.Sample{OK: err == nil, Took: units.Duration(time.Since(start) - t.Trace.excluded)}
-		t.Trace.copyTo(&s)
-		if err != nil {
-			s.Refused = isLocalError(err)
-			if !s.Refused && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				err = ctx.Err() // report the timeout, not the closed connection
-			}
-			f := t.explainAndCount(kindOf(t.Check.Monitor), err)
-			s.Cause, s.Detail, s.Error = f.cause, f.detail, f.text
-		}
-		return s
-	}
 }
 
 // isLocalError reports whether err is caused by this node, and so implies nothing about the target.
