@@ -39,7 +39,7 @@ test: peers ## every test, with the race detector
 	$(GO) test $(RACE) -vet off -gcflags all=-dwarf=false -timeout 40m ./...
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
-PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir ./cmd/meridian/node/internal/recovery
+PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
 	$(STATIC) $(GO) test -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)

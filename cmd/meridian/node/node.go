@@ -14,26 +14,20 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/backups"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/beacons"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/cookies"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/evidence"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/residual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/switchover"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -101,7 +95,7 @@ type Node struct {
 	dns        *dnsserver.Server
 	publisher  *publish.Publisher
 	confirmer  *publish.Confirmer
-	cookieKeys cookies.Loader
+	cookieKeys leader.CookieLoader
 	signing    *dnssec.Service
 	outgoing   *transfers.Outgoing
 	incoming   *transfers.Incoming
@@ -112,20 +106,20 @@ type Node struct {
 	crashes   *crashloop.Guard
 	resolver  *hostnames.Resolver
 	hostnames *hostnames.Service
-	beacons   *beacons.Aggregator
-	switcher  *switchover.Switcher
+	beacons   *traffic.BeaconAggregator
+	switcher  *leader.Switcher
 	drillEnv  *drills.ClusterEnv
 
 	// Reporting to operators.
 	events      *events.Log
-	evidence    *evidence.Service
+	evidence    *vantage.Inspector
 	recorder    *window.Recorder
 	windows     *window.Service
-	residual    *residual.Service
-	traffic     *traffic.Service
+	residual    *window.Residual
+	traffic     *traffic.Queries
 	delegations *delegation.Checker
 	notifier    *notify.Notifier
-	backups     *backups.Scheduler
+	backups     *datadir.BackupScheduler
 	telemetry   telemetry
 }
 
@@ -165,7 +159,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	if err := n.openDNS(); err != nil {
 		return nil, err
 	}
-	n.cookieKeys = cookies.Loader{Unseal: n.dir.Unseal, SetKeys: n.dns.SetCookieKeys, Log: n.log}
+	n.cookieKeys = leader.CookieLoader{Unseal: n.dir.Unseal, SetKeys: n.dns.SetCookieKeys, Log: n.log}
 	n.publisher = publish.New(cfg.Node, n.dns, n.events, n.log)
 	n.publisher.UseValidationCache(&n.validated)
 	n.openRecorder()

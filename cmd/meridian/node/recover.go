@@ -4,18 +4,18 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/recovery"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 )
 
 // Recovery rebuilds a one-node cluster from a stopped node's data directory, after the majority has been lost
 // permanently. The node cannot start until the Recovery is closed.
-type Recovery = recovery.Recovery
+type Recovery = membership.Recovery
 
 // RecoveryPeer is another node of the cluster that is being recovered.
-type RecoveryPeer = recovery.Peer
+type RecoveryPeer = membership.RecoveryPeer
 
 // NewRecovery reads a node's data and contacts the other nodes. It returns an error if recovery is unnecessary or
 // would lose data, and changes nothing.
 func NewRecovery(ctx context.Context, cfg Config, log *slog.Logger) (*Recovery, error) {
-	return recovery.New(ctx, cfg, log)
+	return membership.NewRecovery(ctx, cfg, log)
 }

@@ -9,13 +9,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/cookies"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/switchover"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -174,7 +172,7 @@ func (n *Node) runReporter(ctx context.Context) error {
 // lead runs all of the leader's duties until ctx is done.
 func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	term := &leader.Term{Actor: n.actor(), State: store.State, Clock: store.Clock, Propose: store.Propose, Log: n.log}
-	roller := &cookies.Roller{Term: term, Seal: n.dir.Seal}
+	roller := &leader.CookieRoller{Term: term, Seal: n.dir.Seal}
 	d := leader.Duties{
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
 		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated,
@@ -189,7 +187,7 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	duties.Go(func() {
 		_ = timing.Every(ctx, hostnames.ResolveInterval, func() { n.hostnames.CommitResolutions(ctx, term) })
 	})
-	duties.Go(func() { switchover.RunHandovers(ctx, term, n.switcher.Switchover) })
+	duties.Go(func() { leader.RunHandovers(ctx, term, n.switcher.Switchover) })
 	duties.Go(func() { n.notifier.RunDelivery(ctx, n.Changed) })
 	d.Run(ctx)
 }

@@ -9,10 +9,10 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/demand"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/residual"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
@@ -89,8 +89,8 @@ func (n *Node) Gather() ([]*dto.MetricFamily, error) {
 type telemetry struct {
 	metrics *metrics.Collector
 	dnstap  *dnstap.Sender // nil without a collector
-	demand  *demand.Service
-	loads   *residual.Service // keeps the history of loads
+	demand  *traffic.Demand
+	loads   *window.Residual // keeps the history of loads
 }
 
 // openTelemetry creates the exporters and registers their metrics.
@@ -104,7 +104,7 @@ func (n *Node) openTelemetry() {
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
 		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},
 	}, func() float64 { return 1 }))
-	t.demand = &demand.Service{
+	t.demand = &traffic.Demand{
 		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log,
 		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
 		Commit: func(ctx context.Context, b change.Body) error {

@@ -8,23 +8,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/backups"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/beacons"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/evidence"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/residual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/switchover"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -90,15 +85,15 @@ func (n *Node) connectCluster() {
 	})
 	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}
 	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver}
-	n.beacons = &beacons.Aggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}
-	n.switcher = &switchover.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.CallOnce}
+	n.beacons = &traffic.BeaconAggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}
+	n.switcher = &leader.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.CallOnce}
 }
 
 // connectReporting creates the components that answer operators' questions. It needs the DNS server, the publisher, the
 // recorder and the notifier, and the confirmer and switcher from connectCluster.
 func (n *Node) connectReporting() {
 	served := n.publisher.Snapshot
-	n.evidence = &evidence.Service{
+	n.evidence = &vantage.Inspector{
 		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, Vantage: n.vantage,
 		Snapshot: served, Local: n.publisher.LocalInputs, RecentChanges: n.events.RecentChanges,
 	}
@@ -106,13 +101,13 @@ func (n *Node) connectReporting() {
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
 		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.leaders.Leaderless, Started: n.started,
 	}
-	n.residual = &residual.Service{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
-	n.traffic = traffic.New(traffic.Deps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
+	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
+	n.traffic = traffic.NewQueries(traffic.QueryDeps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
 	n.drillEnv = &drills.ClusterEnv{
 		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle,
 		Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,
 	}
-	n.backups = &backups.Scheduler{
+	n.backups = &datadir.BackupScheduler{
 		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal, Log: n.log,
 		Audit: func(a auditlog.LocalEntry) error { return n.breakGlass.Note(a) },
 	}

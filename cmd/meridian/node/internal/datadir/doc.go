@@ -1,3 +1,4 @@
-// Package datadir manages a member's data directory: its identity, the cluster key, the journal and the local audit
-// log. It names every file there, and never contacts other members. Start with [Dir].
+// Package datadir manages the files that a member writes: its identity, the cluster key, the journal, the local audit
+// log and scheduled backups. It names every file in the data directory, and never contacts other members. Start with
+// [Dir].
 package datadir

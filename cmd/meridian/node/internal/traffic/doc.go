@@ -1,3 +1,4 @@
-// Package traffic reports query rates and sampled queries for the whole cluster. It only reads the DNS server's
-// counters and samples, so queries never wait for it. Start with [Service].
+// Package traffic measures what clients do: query rates and samples ([Queries]), the census of client networks and the
+// peak loads ([Demand]), and the round-trip times that clients report ([BeaconAggregator]). The measurements stay on
+// their node and are merged on request; only coarse weights and latencies are committed. Queries never wait for it.
 package traffic

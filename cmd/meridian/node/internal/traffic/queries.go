@@ -15,8 +15,8 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// Deps holds the dependencies of a [Service].
-type Deps struct {
+// QueryDeps holds the dependencies of a [Queries].
+type QueryDeps struct {
 	Node     string        // this node's label
 	ID       func() string // returns this node's member ID
 	State    func() *policy.State
@@ -26,23 +26,23 @@ type Deps struct {
 	Log      *slog.Logger
 }
 
-// Service reports the query rates and sampled queries of all nodes. The node runs its two collectors.
-type Service struct {
-	Deps
+// Queries reports the query rates and sampled queries of all nodes. The node runs its two collectors.
+type Queries struct {
+	QueryDeps
 	Rates   *rateHistory
 	Sampler *querySampler
 	counts  countCache
 }
 
-// New returns a Service for a process that started at the given time.
-func New(cfg Deps, started time.Time) *Service {
-	s := &Service{Deps: cfg, Rates: newRateHistory(cfg.DNS.Totals, started)}
+// NewQueries returns the Queries for a process that started at the given time.
+func NewQueries(cfg QueryDeps, started time.Time) *Queries {
+	s := &Queries{QueryDeps: cfg, Rates: newRateHistory(cfg.DNS.Totals, started)}
 	s.Sampler = &querySampler{set: cfg.DNS.SetSampling, samples: cfg.DNS.DrainSamples, country: s.countryOf, node: cfg.Node}
 	return s
 }
 
 // RegisterHandlers registers the calls by which other nodes read query rates and control query sampling.
-func (svc *Service) RegisterHandlers(port *peer.Port) {
+func (svc *Queries) RegisterHandlers(port *peer.Port) {
 	port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.localStats()) })
 	port.Handle("sample", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var r querystats.SampleRequest

@@ -116,14 +116,14 @@ func (c *countCache) get(s *snapshot.Snapshot) (querystats.EndpointCount, querys
 }
 
 // localStats returns this node's query rates.
-func (svc *Service) localStats() querystats.NodeStats {
+func (svc *Queries) localStats() querystats.NodeStats {
 	s := svc.Rates.stats(time.Now())
 	s.Node, s.ID = svc.Node, svc.ID()
 	return s
 }
 
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
-func (svc *Service) Stats(ctx context.Context) querystats.Summary {
+func (svc *Queries) Stats(ctx context.Context) querystats.Summary {
 	state := svc.State()
 	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(state, ""), time.Second, "stats", struct{}{}, func(context.Context) (querystats.NodeStats, error) { return svc.localStats(), nil })
 	out := querystats.Summary{Nodes: []querystats.NodeStats{}, Missing: []string{}, Index: state.Index, Services: querystats.ServiceCount{Items: []querystats.DegradedService{}}}

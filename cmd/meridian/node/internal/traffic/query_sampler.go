@@ -203,24 +203,24 @@ type queriesRequest struct {
 }
 
 // Sample turns query sampling on or off on every node, waiting at most a second, and returns the resulting status.
-func (svc *Service) Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample {
+func (svc *Queries) Sample(ctx context.Context, r querystats.SampleRequest) querystats.QuerySample {
 	svc.Log.Info("query sampling changed", "oneOf", r.Every, "for", time.Duration(r.For))
 	return svc.gatherSamples(ctx, "sample", r, func() querystats.QuerySample { return svc.configureLocal(r) }, 0)
 }
 
 // Queries returns the latest sampled queries of all nodes, newest first. It waits at most a second.
-func (svc *Service) Queries(ctx context.Context, limit int) querystats.QuerySample {
+func (svc *Queries) Queries(ctx context.Context, limit int) querystats.QuerySample {
 	return svc.gatherSamples(ctx, "queries", queriesRequest{limit}, func() querystats.QuerySample { return svc.Sampler.result(limit, time.Now()) }, limit)
 }
 
 // configureLocal turns sampling on or off on this node, and returns its status.
-func (svc *Service) configureLocal(r querystats.SampleRequest) querystats.QuerySample {
+func (svc *Queries) configureLocal(r querystats.SampleRequest) querystats.QuerySample {
 	svc.Sampler.configure(r, time.Now())
 	return svc.Sampler.result(0, time.Now())
 }
 
 // gatherSamples makes a sampling call to every node, and merges the replies.
-func (svc *Service) gatherSamples(ctx context.Context, call string, req any, local func() querystats.QuerySample, limit int) querystats.QuerySample {
+func (svc *Queries) gatherSamples(ctx context.Context, call string, req any, local func() querystats.QuerySample, limit int) querystats.QuerySample {
 	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, call, req, func(context.Context) (querystats.QuerySample, error) { return local(), nil })
 	out := querystats.QuerySample{Items: []querystats.SampledQuery{}, Missing: []string{}}
 	for _, r := range replies {
@@ -267,7 +267,7 @@ func mergeSample(out *querystats.QuerySample, reply querystats.QuerySample, now 
 }
 
 // countryOf returns the country in which this node locates an address, or "".
-func (svc *Service) countryOf(a netip.Addr) string {
+func (svc *Queries) countryOf(a netip.Addr) string {
 	if snap := svc.Snapshot(); snap != nil {
 		return snap.Locate(a).Country
 	}

@@ -1,3 +1,4 @@
-// Package window tracks which endpoints have left a node's answers, and how long resolvers may still cache them. It
-// only observes the publisher, and never affects answers. Start with [Tracker], then [Service].
+// Package window follows what happens after an endpoint has left a node's answers: how long resolvers may still cache
+// it, and which traffic still reaches it. It only observes, and never affects answers. Start with [Tracker], then
+// [Service] and [Residual].
 package window

@@ -1,0 +1,297 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// Recovery rebuilds a one-node cluster from a node's data directory, after the majority has been lost permanently. The
+// node must be stopped, and cannot start until the Recovery is closed.
+type Recovery struct {
+	cfg     nodeconfig.Config
+	log     *slog.Logger
+	dir     *datadir.Dir
+	remains *raftstore.SalvagedLog
+
+	id        string // the node's new ID
+	cert, key []byte
+	port      *peer.Port
+	others    []RecoveryPeer
+	stop      func()
+}
+
+// RecoveryPeer is another node of the cluster that is being recovered.
+type RecoveryPeer struct {
+	policy.Member
+	Answers bool // it responded, and the other fields come from it
+	epoch   uint64
+	raftstore.Standing
+}
+
+// NewRecovery reads a node's data and contacts the other nodes. It returns an error if recovery is unnecessary or would
+// lose data, and changes nothing.
+func NewRecovery(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (_ *Recovery, err error) {
+	r := &Recovery{cfg: cfg, log: log, dir: datadir.New(cfg.DataDir), id: datadir.RandomID(), stop: func() {}}
+	defer func() {
+		if err != nil {
+			r.Close()
+		}
+	}()
+	if cfg.Role == nodeconfig.RoleAgent {
+		return nil, apierr.Errorf(apierr.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
+	}
+	if _, err := os.Stat(r.dir.Path(datadir.RecoveredDir)); err == nil {
+		return nil, apierr.Errorf(apierr.Conflict, "the cluster in the data directory %s is already recovered; start the node (meridian serve)", cfg.DataDir)
+	}
+	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // fails if the node runs, and keeps it from starting
+	if err != nil {
+		return nil, fmt.Errorf("cannot listen on the cluster port: %w; stop the node first, or check cluster.listen", err)
+	}
+	r.stop = func() { _ = listener.Close() }
+	if err := r.readState(); err != nil {
+		return nil, err
+	}
+	if err := r.openPort(listener); err != nil {
+		return nil, err
+	}
+	r.queryPeers(ctx)
+	if slices.ContainsFunc(r.others, func(m RecoveryPeer) bool { return m.Led }) { // its leader may have died a moment ago
+		select {
+		case <-time.After(raftstore.LeaderContactTimeout):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		r.queryPeers(ctx)
+	}
+	return r, r.checkNeeded()
+}
+
+// readState finds the newest state in the journal and Raft's files.
+func (r *Recovery) readState() error {
+	if err := r.dir.LoadKey(); err != nil {
+		return err
+	}
+	if _, err := os.Stat(r.dir.Path(datadir.JournalDir)); err != nil {
+		return fmt.Errorf("there is no node data in %s: %w", r.cfg.DataDir, err)
+	}
+	_, journalled, err := journal.Open(r.dir.Path(datadir.JournalDir), r.log)
+	if err != nil {
+		return err
+	}
+	if r.remains, err = raftstore.Salvage(r.dir.Path(datadir.RaftDir), journalled, r.log); err != nil {
+		return err
+	}
+	if r.remains.State.Cluster.ID == "" {
+		return apierr.Errorf(apierr.NotFound, "%s contains no cluster state", r.cfg.DataDir)
+	}
+	return nil
+}
+
+// openPort issues the node's new identity, and starts a cluster port with it for calling the others.
+func (r *Recovery) openPort(listener net.Listener) error {
+	cluster := r.remains.State.Cluster
+	authority := peer.Authority{ClusterID: cluster.ID, Certificate: cluster.CA}
+	var err error
+	if authority.Key, err = r.dir.Unseal(datadir.AuthorityKeyName, cluster.CAKey); err != nil {
+		return fmt.Errorf("%w; copy %s from any other node of the cluster", err, datadir.ClusterKeyFile)
+	}
+	var csr []byte
+	if r.key, csr, err = datadir.NewKeyAndRequest(r.id); err != nil {
+		return err
+	}
+	if r.cert, err = authority.Issue(csr, r.id); err != nil {
+		return err
+	}
+	identity, err := peer.NewIdentity(r.id, cluster.ID, cluster.CA, r.cert, r.key)
+	if err != nil {
+		return err
+	}
+	if r.port, err = peer.New(peer.Config{Listener: listener, Identity: identity, Logger: r.log}); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = r.port.Run(ctx)
+	}()
+	r.stop = func() { cancel(); <-ended }
+	return nil
+}
+
+// queryPeers asks for the status of the nodes listed in the state and in cluster.join.
+func (r *Recovery) queryPeers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	s := r.remains.State
+	old, _ := r.dir.Read(datadir.NodeIDFile)
+	r.others = nil
+	addrs := slices.Clone(r.cfg.Cluster.Join)
+	for _, m := range find.Nodes(s, string(old)) {
+		if m.Node != r.cfg.Node {
+			r.others = append(r.others, RecoveryPeer{Member: m})
+			addrs = append(addrs, m.Cluster)
+		}
+	}
+	slices.Sort(addrs)
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for _, addr := range slices.Compact(addrs) {
+		if addr == r.cfg.Cluster.Advertise {
+			continue
+		}
+		all.Go(func() {
+			var reply rpc.StatusReply
+			if rpc.CallJSON(ctx, r.port, addr, "status", struct{}{}, &reply) != nil {
+				return
+			}
+			at := RecoveryPeer{Member: reply.Member, Answers: true, epoch: reply.Published.Epoch}
+			at.Standing, _ = raftstore.QueryStatus(ctx, r.port, addr)
+			at.Cluster = addr
+			mu.Lock()
+			defer mu.Unlock()
+			r.others = append(slices.DeleteFunc(r.others, func(m RecoveryPeer) bool { return m.ID == at.ID }), at)
+		})
+	}
+	all.Wait()
+	slices.SortFunc(r.others, func(a, b RecoveryPeer) int { return strings.Compare(a.Node, b.Node) })
+}
+
+// checkNeeded returns an error if the cluster is still alive or already recovered, or if another node has newer data.
+func (r *Recovery) checkNeeded() error {
+	s, voters, liveVoters := r.remains.State, 0, 0
+	if r.remains.Short == nil { // a node with incomplete data cannot vote
+		liveVoters++
+	}
+	for _, m := range find.Nodes(s, "") {
+		if m.Voter {
+			voters++
+		}
+	}
+	for _, m := range r.others {
+		if was, _ := s.Members.Get(m.ID); m.Answers && was.Voter {
+			liveVoters++
+		}
+		if m.epoch > s.Epoch {
+			return apierr.Errorf(apierr.Conflict, "%s at %s reports that the cluster is already recovered: start this node to join it", m.Node, m.Cluster)
+		}
+	}
+	if liveVoters > voters/2 && len(r.others) > 0 {
+		return apierr.Errorf(apierr.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", liveVoters, voters)
+	}
+	for _, m := range r.others {
+		if m.Led { // its majority may consist of nodes unknown here
+			return apierr.Errorf(apierr.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
+		}
+		if m.Last > r.remains.Last {
+			return apierr.Errorf(apierr.Conflict, "node %s at %s has newer changes than this node, so recovering here would lose them: recover the cluster there, then start this node to join it", m.Node, m.Cluster)
+		}
+	}
+	return nil
+}
+
+// State returns the newest state that the node has.
+func (r *Recovery) State() *policy.State { return r.remains.State }
+
+// Short returns the reason that State may be older than what the node once had, or nil.
+func (r *Recovery) Short() error { return r.remains.Short }
+
+// Others returns the other nodes, sorted by label.
+func (r *Recovery) Others() []RecoveryPeer { return r.others }
+
+// Close releases the data directory and cluster port, so that the node can start.
+func (r *Recovery) Close() {
+	r.stop()
+	if r.remains != nil {
+		r.remains.Close()
+	}
+}
+
+// Run writes the data of the new cluster beside the node's existing data, which it leaves untouched. The node's next
+// start swaps them.
+func (r *Recovery) Run() (err error) {
+	s := r.remains.State
+	member := MemberRecord(r.cfg, r.id)
+	member.Voter = true
+	next, out, err := change.Apply(s, change.RecoveredIndex(s, time.Now().UnixNano()), change.Change{
+		Actor: "node/" + r.cfg.Node, Reason: "the majority was lost", Body: change.RecoverCluster{Member: member},
+	})
+	if err == nil && out.Refused != nil {
+		err = out.Refused
+	}
+	if err != nil {
+		return err
+	}
+	staging := datadir.New(r.dir.Path(datadir.RecoveringDir))
+	if err := os.RemoveAll(staging.Root()); err != nil { // left by an interrupted run
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(staging.Root()))
+		}
+	}()
+	if err := staging.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
+		return err
+	}
+	if err := staging.Write(datadir.ServerIDFile, []byte(r.id)); err != nil {
+		return err
+	}
+	if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
+		return err
+	}
+	if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {
+		return err
+	}
+	if err := chownLike(staging.Root(), r.cfg.DataDir); err != nil {
+		return err
+	}
+	if err := atomicfile.SyncDir(staging.Root()); err != nil {
+		return err
+	}
+	if err := os.Rename(staging.Root(), r.dir.Path(datadir.RecoveredDir)); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(r.cfg.DataDir)
+}
+
+// chownLike gives everything in dir the owner of from. Recovery may run as root, while the node runs as its own user.
+func chownLike(dir, from string) error {
+	info, err := os.Stat(from)
+	if err != nil {
+		return err
+	}
+	owner, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || os.Getuid() != 0 {
+		return nil
+	}
+	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		return os.Lchown(path, int(owner.Uid), int(owner.Gid))
+	})
+}

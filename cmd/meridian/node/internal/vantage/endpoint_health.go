@@ -1,0 +1,224 @@
+package vantage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/probes"
+)
+
+// Inspector answers questions about the health of endpoints, from this node's data and from other vantages.
+type Inspector struct {
+	Node          string        // this node's label
+	ID            func() string // returns this node's member ID
+	State         func() *policy.State
+	Peers         *rpc.Client
+	Vantage       *Vantage
+	Store         *history.Store
+	Snapshot      func() *snapshot.Snapshot                // returns the served snapshot, or nil
+	Local         func() snapshot.Local                    // returns the node's local inputs
+	RecentChanges func(check string) []policy.VerdictEvent // returns a check's latest verdict changes
+}
+
+// evidenceTimeout is how long another vantage has to return its samples.
+const evidenceTimeout = time.Second
+
+// Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
+// vantages' reports. Health makes no calls to other members.
+func (svc *Inspector) Health(match func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
+	v := svc.view()
+	var list []policy.EndpointHealth
+	for _, o := range v.state.Pools.All {
+		for i := range o.Spec.Endpoints {
+			if h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i]); match(&h) {
+				v.addReports(&h)
+				list = append(list, h)
+			}
+		}
+	}
+	return list
+}
+
+// healthView holds the inputs for reading endpoints' health at one moment.
+type healthView struct {
+	state    *policy.State
+	snap     *snapshot.Snapshot // may be nil
+	forces   policy.ActiveControls
+	checks   *CheckList
+	prober   *probes.Prober // may be nil
+	now      int64
+	opinions func() []health.VantageReport // lazy, because no endpoint may match
+}
+
+// view captures the current inputs.
+func (svc *Inspector) view() *healthView {
+	s := svc.State()
+	checks := svc.Vantage.Checks(s)
+	local := svc.Local()
+	return &healthView{
+		state: s, snap: svc.Snapshot(), forces: s.WithControls(local.Controls).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
+		opinions: sync.OnceValue(func() []health.VantageReport {
+			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
+		}),
+	}
+}
+
+// endpointHealth returns an endpoint's health, without the vantages' reports.
+func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
+	is := v.state.Health(pool, e, nil)
+	h := policy.EndpointHealth{
+		Endpoint: policy.EndpointID(pool.Name, e.Name), Pool: pool.Name, Region: e.RegionOr(pool),
+		Measured: is.Status, Effective: is.Status.String(), Checks: []policy.CheckHealth{},
+	}
+	if is.Since != 0 {
+		h.Since = time.Unix(0, is.Since)
+	}
+	for _, at := range v.checks.ByEndpoint[h.Endpoint] {
+		h.Checks = append(h.Checks, v.state.HealthOf(&v.checks.Checks[at], v.now))
+		if c := &v.checks.Checks[at]; h.Warning == "" && FollowsRedirects(*c) && v.prober != nil {
+			h.Warning = v.prober.RedirectWarning(c.ID)
+		}
+	}
+	if r, ok := v.state.ResolutionOf(e); ok {
+		h.Resolved = r.View()
+	}
+	if v.snap != nil {
+		if status, why, ok := v.snap.Effective(pool.Name, e.Name); ok {
+			h.Effective, h.Why = status.String(), why
+		}
+	}
+	if st := v.state.ReplicationStatusOf(pool, e); st != nil {
+		primary, _ := v.state.Primaries.Get(pool.Name)
+		h.Role, h.Lagging, h.Writers = st.Role, st.Lagging, primary.Endpoint == e.Name
+	}
+	f := v.forces.EffectOn(pool, e)
+	if h.Controls = f.IDs(); f.Drained != "" {
+		h.Effective = "drained"
+	}
+	h.SetState()
+	if v.isHealthyStandby(&h) {
+		h.State = policy.Up.String()
+	}
+	return h
+}
+
+// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the
+// primary.
+func (v *healthView) isHealthyStandby(h *policy.EndpointHealth) bool {
+	return h.State == policy.Down.String() && h.Role == monitor.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
+		m, ok := v.state.Monitors.Get(c.Monitor)
+		return c.Verdict.Status == policy.Down && !(ok && m.Spec.RequiresPrimary())
+	})
+}
+
+// addReports adds the vantages' opinions and the replication lag to h.
+func (v *healthView) addReports(h *policy.EndpointHealth) {
+	for i, at := range v.checks.ByEndpoint[h.Endpoint] {
+		h.Checks[i].Reports = append(h.Checks[i].Reports, opinionsOn(v.opinions(), at)...)
+	}
+	h.Lag = medianLag(h.Checks)
+}
+
+// medianLag returns the median replication lag in the fresh reports, or nil if there is none.
+func medianLag(checks []policy.CheckHealth) *units.Duration {
+	var lags []units.Duration
+	for _, c := range checks {
+		for _, r := range c.Reports {
+			if r.Fresh && r.Lag != nil {
+				lags = append(lags, *r.Lag)
+			}
+		}
+	}
+	if len(lags) == 0 {
+		return nil
+	}
+	slices.Sort(lags)
+	return &lags[len(lags)/2]
+}
+
+// opinionsOn returns the vantages' opinions of the check at a position in the check list, sorted by vantage.
+func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpinion {
+	var list []policy.VantageOpinion
+	for _, v := range opinions {
+		o := &v.Opinions[check]
+		if *o == (policy.Opinion{}) {
+			continue
+		}
+		opinion := policy.VantageOpinion{
+			Vantage: v.Node, Status: o.Status, Fresh: v.Age <= health.DefaultFreshFor, Abstaining: v.Abstaining, Against: o.Against,
+			Cause: o.Cause, Error: o.Cause.Text(o.Detail), Latency: o.Took(), Age: v.Age, Role: o.Standing.Role, Term: o.Standing.Term,
+		}
+		if o.Standing.Role == monitor.RoleReplica && o.Lag >= 0 {
+			opinion.Lag = &o.Lag
+		}
+		list = append(list, opinion)
+	}
+	slices.SortFunc(list, func(a, b policy.VantageOpinion) int { return strings.Compare(a.Vantage, b.Vantage) })
+	return list
+}
+
+// Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
+// a second, and the recent verdict changes that this node has seen.
+func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+	v := svc.view()
+	pool, e, err := find.Endpoint(v.state, id)
+	if err != nil {
+		return policy.EndpointHealth{}, err
+	}
+	h := v.endpointHealth(pool, e)
+	v.addReports(&h)
+	var req EvidenceRequest
+	for _, at := range v.checks.ByEndpoint[h.Endpoint] {
+		if c := &v.checks.Checks[at]; c.Monitor.Signal == nil { // signals have no samples
+			req.Checks = append(req.Checks, c.ID)
+		}
+	}
+	var answers []rpc.Reply[EvidenceReply]
+	if len(req.Checks) > 0 {
+		answers = svc.gatherSamples(ctx, v.state, req)
+	}
+	for i := range h.Checks {
+		c := &h.Checks[i]
+		c.History = svc.RecentChanges(c.Check)
+		if !slices.Contains(req.Checks, c.Check) {
+			continue
+		}
+		for _, r := range answers {
+			seen := policy.VantageSamples{Vantage: r.Node, Samples: r.Value[c.Check]}
+			if r.Err != nil {
+				seen.Error = unreachableText(r.Err)
+			}
+			if seen.Samples == nil {
+				seen.Samples = []policy.SampleView{}
+			}
+			c.Samples = append(c.Samples, seen)
+		}
+	}
+	return h, nil
+}
+
+// gatherSamples asks all vantages for their samples, and returns the replies sorted by label.
+func (svc *Inspector) gatherSamples(ctx context.Context, s *policy.State, req EvidenceRequest) []rpc.Reply[EvidenceReply] {
+	members := find.Vantages(s)
+	slices.SortFunc(members, func(a, b policy.Member) int {
+		return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.ID, b.ID))
+	})
+	return rpc.Broadcast(ctx, svc.Peers, members, evidenceTimeout, "evidence", req, func(context.Context) (EvidenceReply, error) {
+		return CollectEvidence(svc.Vantage.Prober, req), nil
+	})
+}
+
+// unreachableText returns a short message for a vantage that did not answer.
+func unreachableText(err error) string { return health.TruncateError("unreachable: " + err.Error()) }

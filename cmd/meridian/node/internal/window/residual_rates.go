@@ -1,0 +1,140 @@
+package window
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/tail"
+)
+
+// Limits of a rateStore. A sample takes 32 bytes.
+const (
+	maxSeries        = 2 * feed.MaxLoads
+	maxSamples       = 1 << 20 // in all series
+	maxSeriesSamples = 1024
+)
+
+// seriesKey identifies a series by destination, source, and whether it holds reported loads.
+type seriesKey struct {
+	name, source string
+	load         bool
+}
+
+// rateStore keeps the recent traffic of endpoints and load targets over time. It has no clients in it, so that a flood
+// of networks cannot push out the time before a drain.
+type rateStore struct {
+	mu      sync.Mutex
+	series  map[seriesKey]*tail.Series
+	loadsAt map[string]int64 // state clock of each target's last recorded load
+}
+
+// update calls change on a series, which it creates if there is room. The caller must hold r.mu.
+func (r *rateStore) update(k seriesKey, change func(*tail.Series)) {
+	s := r.series[k]
+	if s == nil {
+		if len(r.series) >= maxSeries {
+			return
+		}
+		if r.series == nil {
+			r.series = map[seriesKey]*tail.Series{}
+		}
+		s = &tail.Series{Name: k.name, Source: k.source, Load: k.load}
+		r.series[k] = s
+	}
+	change(s)
+	s.Compact(r.samplesEach())
+}
+
+// samplesEach returns how many samples each series may keep. There must be at least one series.
+func (r *rateStore) samplesEach() int { return min(maxSamples/len(r.series), maxSeriesSamples) }
+
+// addObservations records the observations that name an endpoint.
+func (r *rateStore) addObservations(batch []policy.Observation) {
+	batch = slices.SortedStableFunc(slices.Values(batch), func(a, b policy.Observation) int { return a.At.Compare(b.At) })
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, o := range batch {
+		if o.Endpoint != "" {
+			r.update(seriesKey{name: o.Endpoint, source: o.Source}, o.AddTo)
+		}
+	}
+}
+
+// addLoads records the loads in s that are new.
+func (r *rateStore) addLoads(s *policy.State) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.loadsAt == nil {
+		r.loadsAt = map[string]int64{}
+	}
+	for target, l := range s.Loads.All {
+		if r.loadsAt[target] != l.At {
+			r.loadsAt[target] = l.At
+			r.update(seriesKey{name: target, load: true}, func(s *tail.Series) {
+				s.SetLoad(l.At/int64(time.Second), l.Value, int64(l.MaxAge)/int64(time.Second))
+			})
+		}
+	}
+}
+
+// prune drops the series that ended long before now, and shrinks the others to their share of the memory.
+func (r *rateStore) prune(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	oldest := now.Add(-time.Duration(policy.ObservationRetention))
+	for k, s := range r.series {
+		if s.End() < oldest.Unix() {
+			delete(r.series, k)
+		} else {
+			s.Compact(r.samplesEach())
+		}
+	}
+	for target, at := range r.loadsAt {
+		if at < oldest.UnixNano() {
+			delete(r.loadsAt, target)
+		}
+	}
+}
+
+// seriesQuery selects series by name, and their samples by time.
+type seriesQuery struct {
+	Logs  map[string]bool `json:"logs"`
+	Loads map[string]bool `json:"loads"`
+	Since int64           `json:"since"` // Unix seconds
+}
+
+// find returns copies of the series that q selects.
+func (r *rateStore) find(q seriesQuery) (found []tail.Series) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for k, s := range r.series {
+		if k.load && !q.Loads[k.name] || !k.load && !q.Logs[k.name] {
+			continue
+		}
+		if first := slices.IndexFunc(s.Samples, func(one tail.Sample) bool { return one.To > q.Since }); first >= 0 {
+			part := *s
+			part.Samples = slices.Clone(s.Samples[first:])
+			found = append(found, part)
+		}
+	}
+	return found
+}
+
+// addSources adds to found the logs that have reported on q's targets, even if only with heartbeats.
+func (r *rateStore) addSources(found logSources, q policy.ResidualQuery) {
+	names := map[string]bool{}
+	for _, name := range q.Names {
+		names[name] = true
+	}
+	for _, s := range r.find(seriesQuery{Logs: names}) {
+		found.Naming[s.Source] = true
+		if slices.ContainsFunc(s.Samples, func(one tail.Sample) bool {
+			return one.Exact && one.To > q.Since.Unix()+1 && (q.Until.IsZero() || one.From < q.Until.Unix())
+		}) {
+			found.Current[s.Source] = true
+		}
+	}
+}
