@@ -78,7 +78,7 @@ func TestKdig(t *testing.T) {
 				t.Errorf("%v: without %q kdig says\n%.2000s", at, text, out)
 			}
 		}
-		if strings.Contains(out, ";; ERROR") || at.network != "udp" && strings.Contains(out, ";; WARNING") {
+		if strings.Contains(out, ";; ERROR") || (at.network != "udp" && strings.Contains(out, ";; WARNING")) {
 			t.Errorf("%v: kdig says\n%.2000s", at, out)
 		}
 	}

@@ -52,7 +52,7 @@ func TestStaleQueries(t *testing.T) {
 			case "beat":
 				s.heartbeat(pauses)
 			case "worker":
-				if !w.serveBatch() || w.queued < c.answers || c.answers == 0 && w.queued > 0 {
+				if !w.serveBatch() || w.queued < c.answers || (c.answers == 0 && w.queued > 0) {
 					t.Errorf("%d answers to the first batch, want %d", w.queued, c.answers)
 				}
 				s.heartbeat(pauses)

@@ -80,7 +80,7 @@ func (p *threadPriority) adjust(backlogged bool, now int64) {
 		p.backlogTime = max(p.backlogTime-passed/recoveryFactor, 0)
 	}
 	p.backlogged, p.last = backlogged, now
-	flooded := p.backlogTime == int64(floodAfter) || p.flooded && p.backlogTime > 0
+	flooded := p.backlogTime == int64(floodAfter) || (p.flooded && p.backlogTime > 0)
 	if flooded == p.flooded || !p.allowed {
 		return
 	}

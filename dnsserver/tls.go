@@ -44,7 +44,7 @@ func (c Config) validateTLS(problems *apierr.Problems) {
 	switch files := c.TLS.Cert != "" || c.TLS.Key != ""; {
 	case files && len(c.TLS.Listen) == 0:
 		problems.Add("/dns/tls", "there is a certificate, but no address to serve DNS over TLS on; add listen: [\":853\"]")
-	case (files || len(c.TLS.Listen) > 0 && c.TLS.Certificate == nil) && (c.TLS.Cert == "" || c.TLS.Key == ""):
+	case (files || (len(c.TLS.Listen) > 0 && c.TLS.Certificate == nil)) && (c.TLS.Cert == "" || c.TLS.Key == ""):
 		problems.Add("/dns/tls", "DNS over TLS needs both cert and key, the PEM files of a certificate and its key")
 	}
 }

@@ -119,7 +119,7 @@ func TestTLSVersionsAndProtocols(t *testing.T) {
 		conn := tls.Client(dial(t, s.TLSAddrs()[0], ""), config)
 		ok := isAnswered(t, conn, "www.example.test")
 		state := conn.ConnectionState()
-		if ok != (c.version != 0) || ok && state.Version != c.version {
+		if ok != (c.version != 0) || (ok && state.Version != c.version) {
 			t.Errorf("%s: answered %v in version %x", c.what, ok, state.Version)
 		}
 		if want := strings.Join(config.NextProtos, ""); ok && state.NegotiatedProtocol != want {
@@ -243,7 +243,7 @@ func TestTLSPadding(t *testing.T) {
 		padded := false
 		for _, o := range exchange(t, c.network, s.addr(c.network), q).IsEdns0().Option {
 			p, ok := o.(*dns.EDNS0_PADDING)
-			padded = padded || ok && len(p.Padding) > 300
+			padded = padded || (ok && len(p.Padding) > 300)
 		}
 		if padded != (c.asks && c.network == "tcp-tls") {
 			t.Errorf("%s, asked %v: padded %v", c.network, c.asks, padded)

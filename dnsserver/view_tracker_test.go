@@ -52,7 +52,7 @@ func TestPublishOnlyForward(t *testing.T) {
 		if _, ok := vs.publish(v); ok != c.ok {
 			t.Errorf("publishing %v: %v", c.at, ok)
 		}
-		if now := vs.current.Load(); c.ok && now != v || !c.ok && now != before {
+		if now := vs.current.Load(); (c.ok && now != v) || (!c.ok && now != before) {
 			t.Errorf("after %v the view is at %v", c.at, now.Position())
 		}
 	}

@@ -39,7 +39,7 @@ type OIDCRole struct {
 // Match returns the first role mapping that matches the e-mail address or one of the groups.
 func (o *OIDC) Match(email string, groups []string) (OIDCRole, bool) {
 	for _, r := range o.Roles {
-		if r.Group != "" && slices.Contains(groups, r.Group) || r.Email != "" && email != "" && strings.EqualFold(r.Email, email) {
+		if (r.Group != "" && slices.Contains(groups, r.Group)) || (r.Email != "" && email != "" && strings.EqualFold(r.Email, email)) {
 			return r, true
 		}
 	}
@@ -99,5 +99,5 @@ func (o *OIDC) CheckAt(level int) error {
 
 func isLoopback(host string) bool {
 	a, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && a.IsLoopback()
+	return host == "localhost" || (err == nil && a.IsLoopback())
 }

@@ -81,7 +81,7 @@ func parseScope(level int, text string) (s scope, err error) {
 		if s.name, err = dnszone.ParseName(rest); err != nil || rest == "" || strings.Contains(rest, "*") {
 			return s, apierr.Errorf(apierr.Invalid, "scope %q does not name a %s; use %s/www.example.com, %s/*.example.com for its subdomains, or %s/*", text, kind, kind, kind, kind)
 		}
-	case kind == "region" || kind == "pool" || kind == "secret" && level >= feature.Grants:
+	case kind == "region" || kind == "pool" || (kind == "secret" && level >= feature.Grants):
 		if s.matchAll {
 			return s, nil
 		}

@@ -62,7 +62,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		if err != nil {
 			got = err.Problems
 		}
-		if c.pointer == "-" && len(got) > 0 || c.pointer != "-" && (len(got) != 1 || got[0].Pointer != "/drillPlans/0"+c.pointer || !strings.Contains(got[0].Message, c.text)) {
+		if (c.pointer == "-" && len(got) > 0) || (c.pointer != "-" && (len(got) != 1 || got[0].Pointer != "/drillPlans/0"+c.pointer || !strings.Contains(got[0].Message, c.text))) {
 			t.Errorf("%+v: %v, want %s %q", c.plan, got, c.pointer, c.text)
 		}
 	}

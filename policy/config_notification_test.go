@@ -72,7 +72,7 @@ func TestReceiverWarnings(t *testing.T) {
 	} {
 		r := &notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: url}}
 		list := r.Warnings()
-		if (want == "") != (len(list) == 0) || want != "" && (len(list) != 1 || !strings.Contains(list[0], want) || !strings.Contains(list[0], "webhook.secret") || strings.Contains(list[0], "abcdef")) {
+		if (want == "") != (len(list) == 0) || (want != "" && (len(list) != 1 || !strings.Contains(list[0], want) || !strings.Contains(list[0], "webhook.secret") || strings.Contains(list[0], "abcdef"))) {
 			t.Errorf("%s: %q", url, list)
 		}
 	}

@@ -227,6 +227,6 @@ func CheckOwner(owner string) error {
 // isUnprintable reports whether r is a control character, a line separator, invisible or a change of direction, or
 // stands for invalid UTF-8.
 func isUnprintable(r rune) bool {
-	return unicode.IsControl(r) || r == 0xad || r == 0x61c || r >= 0x200b && r <= 0x200f || r >= 0x2028 && r <= 0x202e ||
-		r >= 0x2060 && r <= 0x206f || r == 0xfeff || r == utf8.RuneError
+	return unicode.IsControl(r) || r == 0xad || r == 0x61c || (r >= 0x200b && r <= 0x200f) || (r >= 0x2028 && r <= 0x202e) ||
+		(r >= 0x2060 && r <= 0x206f) || r == 0xfeff || r == utf8.RuneError
 }

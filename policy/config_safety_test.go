@@ -58,7 +58,7 @@ func TestSafetyRulesAreChecked(t *testing.T) {
 		if err != nil {
 			got = err.Problems
 		}
-		if c.pointer == "" && len(got) > 0 || c.pointer != "" && (len(got) != 1 || got[0].Pointer != "/safetyRules/0"+c.pointer || !strings.Contains(got[0].Message, c.text)) {
+		if (c.pointer == "" && len(got) > 0) || (c.pointer != "" && (len(got) != 1 || got[0].Pointer != "/safetyRules/0"+c.pointer || !strings.Contains(got[0].Message, c.text))) {
 			t.Errorf("%+v: %v, want %s %q", c.rule, got, c.pointer, c.text)
 		}
 	}
@@ -85,7 +85,7 @@ func TestFreezeUntil(t *testing.T) {
 			t.Fatal(err)
 		}
 		end, in := c.f.Until(at)
-		if in != (c.ends != "") || in && end.Format(time.RFC3339) != c.ends {
+		if in != (c.ends != "") || (in && end.Format(time.RFC3339) != c.ends) {
 			t.Errorf("%v at %s: %v %v, want %q", c.f, c.at, end, in, c.ends)
 		}
 	}

@@ -209,7 +209,7 @@ func equalBranches(x, y []Branch) bool {
 	}
 	for i := range x {
 		a, b := &x[i], &y[i]
-		if a.Pool != b.Pool || a.Template != b.Template || !(isSimpleBranch(a) && isSimpleBranch(b)) && !reflect.DeepEqual(a, b) {
+		if a.Pool != b.Pool || a.Template != b.Template || (!(isSimpleBranch(a) && isSimpleBranch(b)) && !reflect.DeepEqual(a, b)) {
 			return false
 		}
 	}

@@ -137,7 +137,7 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Contro
 				share = c.ID
 			}
 		}
-		r.Near = r.Near || by == "" && c.HasStepsLeft()
+		r.Near = r.Near || (by == "" && c.HasStepsLeft())
 		if reported != nil {
 			reported(c, by)
 		}

@@ -286,7 +286,7 @@ func decidedBy(claims []claimant, at int) string {
 	p, by := &claims[at], ByManager
 	for i := range claims {
 		switch c := &claims[i]; {
-		case i == at || p.Decided && !c.Decided:
+		case i == at || (p.Decided && !c.Decided):
 		case p.Term > c.Term && c.Term != 0 && p.Cluster == c.Cluster && p.Cluster != 0:
 			by = ByTerm
 		default:
@@ -308,7 +308,7 @@ func (p *Primary) outranks(c claimant, gone, follows bool) bool {
 	if p.Term != 0 && c.Term != 0 && p.Cluster != 0 && p.Cluster == c.Cluster && p.Term != c.Term {
 		return c.Term < p.Term && !follows && !(c.Decided && gone)
 	}
-	return !c.Decided && (p.Decided || !gone && slices.Contains(p.Rivals, c.name))
+	return !c.Decided && (p.Decided || (!gone && slices.Contains(p.Rivals, c.name)))
 }
 
 // conflictAlarmDue is like [Primary.AlarmDue], but gives a promotion time to finish. A promoted server takes writes
@@ -317,7 +317,7 @@ func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
 	if !p.AlarmDue(now) {
 		return false
 	}
-	return s.Feature < feature.Failover || now-p.Contested >= int64(conflictAlarmDelay) || len(p.Claims()) > 1 && !s.hasSentinels(pool)
+	return s.Feature < feature.Failover || now-p.Contested >= int64(conflictAlarmDelay) || (len(p.Claims()) > 1 && !s.hasSentinels(pool))
 }
 
 // hasSentinels reports whether any monitor of the pool asks Redis Sentinels.

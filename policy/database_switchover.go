@@ -174,7 +174,7 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 		st, h, force := s.ReplicationStatusOf(pool, e), s.Health(pool, e, nil), f.EffectOn(pool, e)
 		problem := ""
 		switch {
-		case force.Drained != "" || out != nil && out(e):
+		case force.Drained != "" || (out != nil && out(e)):
 			problem = "is drained"
 		case st == nil || st.Role == "":
 			problem = "is down"
@@ -235,7 +235,7 @@ func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seco
 		return nil, exists
 	}
 	h := was
-	if !exists || was.From != primary.Endpoint || was.Phase != HandoverWaiting && pool.OnDrain != DrainSwitchover { // the pool was edited meanwhile
+	if !exists || was.From != primary.Endpoint || (was.Phase != HandoverWaiting && pool.OnDrain != DrainSwitchover) { // the pool was edited meanwhile
 		h = Handover{From: primary.Endpoint, Control: control, At: now, Phase: HandoverWaiting}
 		if pool.OnDrain == DrainSwitchover {
 			h.Phase, h.Until = HandoverLowering, now

@@ -174,8 +174,8 @@ func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			if all || addrs[e.Address] || len(e.Addresses) > 0 && addrs[e.Addresses[0]] || e.Probe != nil && addrs[e.Probe.Address] ||
-				e.Hostname != "" && hosts[strings.TrimSuffix(e.Hostname.String(), ".")] {
+			if all || addrs[e.Address] || (len(e.Addresses) > 0 && addrs[e.Addresses[0]]) || (e.Probe != nil && addrs[e.Probe.Address]) ||
+				(e.Hostname != "" && hosts[strings.TrimSuffix(e.Hostname.String(), ".")]) {
 				pools = append(pools, o.Spec)
 				break
 			}

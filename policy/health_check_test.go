@@ -104,7 +104,7 @@ func TestProbeRateLimit(t *testing.T) {
 			conf.Pools = append(conf.Pools, Pool{Name: fmt.Sprintf("p%d", i), Monitor: m.Name, Endpoints: []Endpoint{{Name: "a", Address: netip.MustParseAddr(c.addr)}}})
 		}
 		err := conf.Validate()
-		if c.refused == "" && err != nil || c.refused != "" && (err == nil || !strings.Contains(err.Error(), c.refused) || !strings.Contains(err.Error(), "more than 100 times a second")) {
+		if (c.refused == "" && err != nil) || (c.refused != "" && (err == nil || !strings.Contains(err.Error(), c.refused) || !strings.Contains(err.Error(), "more than 100 times a second"))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

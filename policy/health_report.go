@@ -196,7 +196,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		return apierr.Errorf(apierr.Invalid, "a received health report has results for %d checks, but one report can hold at most %d; check that all nodes and agents run the same release", n, MaxOpinions)
 	}
 	roles := len(b) - n*opinionSize
-	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
+	if roles < 0 || (!got.Roles && roles != 0) || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
 		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes does not hold the %d probe results that it announces; check that all nodes and agents run the same release", whole, n)
 	}
 	got.Opinions = make([]Opinion, n)

@@ -48,7 +48,7 @@ func TestHealthCombinesMonitors(t *testing.T) {
 			s.Verdicts.Set(id, Verdict{Check: id, Status: status, Ramp: []int{50, 20, 80}[i]})
 		}
 		h := s.Health(pool, &pool.Endpoints[0], down)
-		if h.Status != c.want || h.Status == Up && h.Ramp != c.ramp || h.Own != c.own {
+		if h.Status != c.want || (h.Status == Up && h.Ramp != c.ramp) || h.Own != c.own {
 			t.Errorf("%s of %+v (%s): %+v", c.votes, c.set, c.reason, h)
 		}
 	}

@@ -110,7 +110,7 @@ func TestFlatten(t *testing.T) {
 		if err != nil {
 			got = append(got, err.Error())
 		}
-		if text := strings.Join(got, ", "); !strings.Contains(text, want) || err == nil && text != want {
+		if text := strings.Join(got, ", "); !strings.Contains(text, want) || (err == nil && text != want) {
 			t.Errorf("%s: %s, want %s", n, text, want)
 		}
 	}
@@ -170,7 +170,7 @@ func TestFlattenExternalNames(t *testing.T) {
 		if text := strings.Join(got, ", "); text != c.want {
 			t.Errorf("%s at level %d: %s, want %s", c.host, c.level, text, c.want)
 		}
-		if n := s.ExternalName(dnszone.MustName(c.host)); n != "" && n.String() != c.wait || n == "" && c.wait != "" {
+		if n := s.ExternalName(dnszone.MustName(c.host)); (n != "" && n.String() != c.wait) || (n == "" && c.wait != "") {
 			t.Errorf("%s: the vantages resolve %q, want %q", c.host, n, c.wait)
 		}
 	}

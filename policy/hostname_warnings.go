@@ -65,7 +65,7 @@ func (p *Pool) Warnings() (list []string) {
 
 // hostnameMistake explains why clients cannot resolve the endpoint's hostname. It returns "" if nothing suggests that.
 func (e *Endpoint) hostnameMistake() string {
-	if e.Hostname == "" || isHostName(e.Hostname) && (e.Hostname.Labels() > 1 || e.Flattens()) {
+	if e.Hostname == "" || (isHostName(e.Hostname) && (e.Hostname.Labels() > 1 || e.Flattens())) {
 		return ""
 	}
 	text := unescaped(e.Hostname)

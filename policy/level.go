@@ -133,7 +133,7 @@ func (s *Steering) usesSteeringLevel() bool {
 // feature.Roles.
 func (c *Config) usesRolesLevel() bool {
 	return slices.ContainsFunc(c.Services, func(s Service) bool {
-		return s.Steer.usesRolesLevel() || s.LastResort != nil && s.LastResort.usesRolesLevel()
+		return s.Steer.usesRolesLevel() || (s.LastResort != nil && s.LastResort.usesRolesLevel())
 	}) ||
 		slices.ContainsFunc(c.Templates, func(t Template) bool { return t.Steer.usesRolesLevel() }) ||
 		slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.OnDrain != "" || o.Switchover != nil })
@@ -142,7 +142,7 @@ func (c *Config) usesRolesLevel() bool {
 // usesRolesLevel reports whether any branch or last resort selects a database role, which needs the roles feature
 // level.
 func (s *Steering) usesRolesLevel() bool {
-	if s.Role != "" || s.LastResort != nil && s.LastResort.usesRolesLevel() {
+	if s.Role != "" || (s.LastResort != nil && s.LastResort.usesRolesLevel()) {
 		return true
 	}
 	_, children := s.Kind()
@@ -157,5 +157,5 @@ func (s *Steering) usesRolesLevel() bool {
 // usesDrillLevel reports whether the rule has a setting that needs feature.Drill.
 func (r *SafetyRule) usesDrillLevel() bool {
 	return r.Overall || r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.TwoPeople || r.MinBetween != 0 || len(r.Freeze) > 0 ||
-		len(r.Targets) > 0 || slices.Contains(r.AppliesTo, ForAutomation) || r.AtLeast != nil && (r.AtLeast.Providers != 0 || r.AtLeast.Capacity != 0)
+		len(r.Targets) > 0 || slices.Contains(r.AppliesTo, ForAutomation) || (r.AtLeast != nil && (r.AtLeast.Providers != 0 || r.AtLeast.Capacity != 0))
 }

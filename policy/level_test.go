@@ -108,7 +108,7 @@ func TestTLSSettings(t *testing.T) {
 		}
 		var p apierr.Problems
 		m.Validate("", &p)
-		if problem == "" && len(p) != 0 || problem != "" && (len(p) != 1 || p[0].Pointer != problem) {
+		if (problem == "" && len(p) != 0) || (problem != "" && (len(p) != 1 || p[0].Pointer != problem)) {
 			t.Errorf("%s: %v, want a problem at %q", text, p, problem)
 		}
 		if level := (&Config{Monitors: []monitor.Monitor{m}}).Feature(); level != feature.Failover {

@@ -51,7 +51,7 @@ func TestZoneFor(t *testing.T) {
 		"xsub.example.com": "example.com", "com": "", ".": "", "example.net": "",
 	} {
 		z := s.ZoneFor(dnszone.MustName(name))
-		if got := ""; z != nil && z.Name.String() != want || z == nil && want != got {
+		if got := ""; (z != nil && z.Name.String() != want) || (z == nil && want != got) {
 			t.Errorf("ZoneFor(%s) is %v, want %q", name, z, want)
 		}
 	}

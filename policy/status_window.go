@@ -123,7 +123,7 @@ func (w Window) Unreachable() (nodes []string) {
 
 // Removes reports whether the control removes its target from answers, now or at the end of its ramp.
 func (c *Control) Removes() bool {
-	return c.Action == ForceDown || (c.Action == Drain || c.Action == Share) && (c.KeptPercent() <= 0 || c.Ramp != nil)
+	return c.Action == ForceDown || ((c.Action == Drain || c.Action == Share) && (c.KeptPercent() <= 0 || c.Ramp != nil))
 }
 
 // WindowOf returns the query for the TTL window of a control. index is the log index of the change that put the control

@@ -40,7 +40,7 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 // to remove all of that traffic.
 func (s *State) TailOf(c Control) (tail.Query, bool) {
 	t, err := ParseTarget(c.Target)
-	if err != nil || !c.Active() || !c.Removes() || c.Action == Share && c.Share > 0 {
+	if err != nil || !c.Active() || !c.Removes() || (c.Action == Share && c.Share > 0) {
 		return tail.Query{}, false
 	}
 	if t.Kind == "service" { // the endpoints' logs include other services
@@ -70,7 +70,7 @@ func (s *State) EndpointsNamed(name string) iter.Seq2[*Pool, *Endpoint] {
 		for _, o := range s.Pools.Refs {
 			for i := range o.Spec.Endpoints {
 				e := &o.Spec.Endpoints[i]
-				if (slices.Contains(e.Addrs(), addr) || e.Hostname != "" && e.Hostname.String() == name) && !yield(&o.Spec, e) {
+				if (slices.Contains(e.Addrs(), addr) || (e.Hostname != "" && e.Hostname.String() == name)) && !yield(&o.Spec, e) {
 					return
 				}
 			}

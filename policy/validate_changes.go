@@ -49,7 +49,7 @@ func (v *treeValidator) validateChangedPools(before, s *State) (pools []Pool, ok
 		is.Spec.validate("", regions, v.monitors, v.c.Regions, v.c.Monitors, v.p)
 		var had []hostProbe
 		if was := before.Pools.Ref(name); was != nil {
-			if v.poolTraits(&is.Spec)&^v.poolTraits(&was.Spec) != 0 || !is.Spec.keepsTargetsOf(&was.Spec) && s.refersToTargets() {
+			if v.poolTraits(&is.Spec)&^v.poolTraits(&was.Spec) != 0 || (!is.Spec.keepsTargetsOf(&was.Spec) && s.refersToTargets()) {
 				return nil, false
 			}
 			had = v.c.probesOf(&was.Spec, v.monitors)
@@ -121,7 +121,7 @@ func (v *treeValidator) validateChangedServices(before, s *State) (services []Se
 		switch {
 		case is == nil && was != nil && !slices.ContainsFunc(was.Spec.Owners(), s.refersToService):
 			continue
-		case is == nil || was != nil && !slices.Equal(was.Spec.Owners(), is.Spec.Owners()):
+		case is == nil || (was != nil && !slices.Equal(was.Spec.Owners(), is.Spec.Owners())):
 			return nil, false
 		case was == nil:
 			added = append(added, is.Spec.Owners()...)
@@ -135,7 +135,7 @@ func (v *treeValidator) validateChangedServices(before, s *State) (services []Se
 		services = append(services, is.Spec)
 	}
 	slices.Sort(added)
-	return services, len(added) == 0 || len(before.SteeredBy(added...)) == 0 && len(slices.Compact(added)) == len(added)
+	return services, len(added) == 0 || (len(before.SteeredBy(added...)) == 0 && len(slices.Compact(added)) == len(added))
 }
 
 // loadPoolsOf replaces the validator's pools with those that a service uses.

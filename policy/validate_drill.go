@@ -136,7 +136,7 @@ func minPlanDuration(d *DrillPlan) (all units.Duration) {
 
 // validateOptionalDuration adds a problem unless v is 0 or between least and most.
 func validateOptionalDuration(p *apierr.Problems, at, what string, v, least, most units.Duration) {
-	if v != 0 && v < least || v > most || v < 0 {
+	if (v != 0 && v < least) || v > most || v < 0 {
 		p.Add(at, "%s must be between %v and %v, not %v", what, least, most, v)
 	}
 }
@@ -287,7 +287,7 @@ func (w *DrillWebhook) validate(at string, p *apierr.Problems) {
 			p.Add(at+"/secret/secret", "%v", err)
 		}
 	}
-	if len(w.Body) > MaxDrillWebhook || w.Body != "" && !json.Valid([]byte(w.Body)) {
+	if len(w.Body) > MaxDrillWebhook || (w.Body != "" && !json.Valid([]byte(w.Body))) {
 		p.Add(at+"/body", "the webhook's body must be valid JSON of at most %d bytes", MaxDrillWebhook)
 	}
 }

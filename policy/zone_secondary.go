@@ -70,7 +70,7 @@ func (z *SecondaryZone) Addresses() []netip.AddrPort {
 
 // AcceptsNotify reports whether a NOTIFY may start a refresh. key is the one that signed it, or "".
 func (z *SecondaryZone) AcceptsNotify(from netip.Addr, key dnszone.Name) bool {
-	return key != "" && key == z.Key ||
+	return (key != "" && key == z.Key) ||
 		slices.ContainsFunc(z.Addresses(), func(a netip.AddrPort) bool { return a.Addr() == from }) ||
 		slices.ContainsFunc(z.AllowNotify, func(p netip.Prefix) bool { return p.Contains(from) })
 }
@@ -260,13 +260,13 @@ type HiddenSet struct {
 // hide records only in secondary zones; in other zones, a clash is refused. In both, a delegation beats the service.
 func (s *State) VisibleRRsets(svc *Service, z *dnszone.Zone, name dnszone.Name, sets []dnszone.RRset) []dnszone.RRset {
 	below := name != z.Name
-	if len(sets) == 0 || !s.Fetched.Has(z.Name.Key()) || below && (&dnszone.Owner{RRsets: sets}).Find(dnszone.TypeNS) != nil {
+	if len(sets) == 0 || !s.Fetched.Has(z.Name.Key()) || (below && (&dnszone.Owner{RRsets: sets}).Find(dnszone.TypeNS) != nil) {
 		return sets
 	}
 	return slices.DeleteFunc(slices.Clone(sets), func(set dnszone.RRset) bool {
 		kind, steerable := AnswerKindOf(set.Type)
 		return set.Type == dnszone.TypeCNAME || s.AnyEndpoint(svc, func(e *Endpoint) bool {
-			return below && e.IsCNAME() || steerable && (e.Has(kind) || e.Flattens() && kind.IsAddress())
+			return (below && e.IsCNAME()) || (steerable && (e.Has(kind) || (e.Flattens() && kind.IsAddress())))
 		})
 	})
 }

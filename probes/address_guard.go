@@ -89,7 +89,7 @@ func (g Guard) Check(to netip.AddrPort) error {
 func (g Guard) isOwnListener(to netip.AddrPort) bool {
 	return slices.ContainsFunc(g.Own, func(o netip.AddrPort) bool {
 		a := o.Addr().Unmap()
-		return o.Port() == to.Port() && (a == to.Addr() || a.IsUnspecified() && (to.Addr().IsLoopback() || to.Addr().IsUnspecified()))
+		return o.Port() == to.Port() && (a == to.Addr() || (a.IsUnspecified() && (to.Addr().IsLoopback() || to.Addr().IsUnspecified())))
 	})
 }
 

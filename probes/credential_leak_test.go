@@ -138,7 +138,7 @@ func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 			l := &recordingServer{cert: cert}
 			to := newTarget(t, serveTCP(t, func(conn net.Conn) { c.with(l, conn) }), c.m)
 			to.Secret = func(string) (string, error) { return peertest.Password, nil }
-			if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "not probed") || !strings.Contains(s.Error, "password") && !strings.Contains(s.Error, "authorization") {
+			if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "not probed") || (!strings.Contains(s.Error, "password") && !strings.Contains(s.Error, "authorization")) {
 				t.Errorf("%+v", s)
 			}
 			if text := l.received(); strings.Contains(text, peertest.Password) {

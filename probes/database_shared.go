@@ -33,7 +33,7 @@ func (t *Target) checkRole(s replicationState, role string, maxLag units.Duratio
 		if s.lagKnown {
 			lag = units.Duration(s.lag)
 		}
-		t.Trace.Lag, t.Trace.Standing.Lagging = lag, !s.lagKnown || maxLag != 0 && lag > maxLag
+		t.Trace.Lag, t.Trace.Standing.Lagging = lag, !s.lagKnown || (maxLag != 0 && lag > maxLag)
 		t.Trace.Status += ", " + policy.LagText(lag)
 	}
 	if s.Role != "" && s.reason != "" {

@@ -63,7 +63,7 @@ func TestDialHedged(t *testing.T) {
 					open.Add(1)
 					return conns[i], nil
 				})
-				if took := time.Since(began); took != c.took || !errors.Is(err, c.err) || err == nil && conn != conns[c.conn] {
+				if took := time.Since(began); took != c.took || !errors.Is(err, c.err) || (err == nil && conn != conns[c.conn]) {
 					t.Errorf("%v after %v, want %v after %v", err, took, c.err, c.took)
 				}
 				if conn != nil {

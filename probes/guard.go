@@ -52,7 +52,7 @@ func panicSite() string {
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)]) // skip the deferred function too
 	for {
 		frame, more := frames.Next()
-		if host, _, ok := strings.Cut(frame.Function, "/"); ok && strings.Contains(host, ".") || !more {
+		if host, _, ok := strings.Cut(frame.Function, "/"); (ok && strings.Contains(host, ".")) || !more {
 			return path.Base(frame.Function)
 		}
 	}

@@ -108,8 +108,8 @@ func webCases(s webSite, full bool) (cases []webCase) {
 						}
 						// A redirect to another name would leave loopback, or the host that curl was given.
 						leaves := r.FollowRedirects > 0 && c.Host != www
-						usual := c.Host == www && !c.Insecure && (i == 0 || i == 1 && r.FollowRedirects > 0)
-						if !leaves && (c.secure || c.SNI == "") && (full || usual || r.Path == "/named" && (i == 0 || c.SNI == "" && (c.Host == "") == (mode != "verify"))) {
+						usual := c.Host == www && !c.Insecure && (i == 0 || (i == 1 && r.FollowRedirects > 0))
+						if !leaves && (c.secure || c.SNI == "") && (full || usual || (r.Path == "/named" && (i == 0 || (c.SNI == "" && (c.Host == "") == (mode != "verify"))))) {
 							cases = append(cases, c)
 						}
 					}

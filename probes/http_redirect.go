@@ -59,7 +59,7 @@ func defaultPort(scheme string) int {
 // itself, because that name may resolve to other servers than the one being probed.
 func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	to, err := h.url.Parse(location)
-	if err != nil || to.Hostname() == "" || to.Scheme != "http" && to.Scheme != "https" {
+	if err != nil || to.Hostname() == "" || (to.Scheme != "http" && to.Scheme != "https") {
 		return nil, fail(monitor.CauseContent, 0, "redirected to a URL that is not http or https")
 	}
 	if host, err := dnszone.ASCIIName(to.Host); err == nil {
@@ -73,7 +73,7 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 		first = h.first
 	}
 	n := hop{method: h.method, url: to, serverName: to.Hostname(), first: first}
-	if status == http.StatusSeeOther || h.method == http.MethodPost && status < 303 {
+	if status == http.StatusSeeOther || (h.method == http.MethodPost && status < 303) {
 		if n.method != http.MethodHead {
 			n.method = http.MethodGet
 		}

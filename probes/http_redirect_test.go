@@ -88,10 +88,10 @@ func TestRedirectToSteeredName(t *testing.T) {
 	} {
 		check := peerTarget(t, port, monitor.Monitor{HTTP: &monitor.HTTPCheck{Host: "example.com", Path: "/" + c.to, FollowRedirects: 1, Authorization: replayPassword}}).Check
 		p.SetChecks([]policy.Check{check})
-		if got := p.sample(t.Context(), check, nil); got.OK != c.stays || !c.stays && got.Detail != http.StatusBadGateway {
+		if got := p.sample(t.Context(), check, nil); got.OK != c.stays || (!c.stays && got.Detail != http.StatusBadGateway) {
 			t.Errorf("%s: %+v", c.to, got)
 		}
-		if warning := p.RedirectWarning(check.ID); (warning != "") != c.warn || c.warn && !strings.Contains(warning, c.to) {
+		if warning := p.RedirectWarning(check.ID); (warning != "") != c.warn || (c.warn && !strings.Contains(warning, c.to)) {
 			t.Errorf("%s: warning %q", c.to, warning)
 		}
 	}

@@ -93,7 +93,7 @@ func (c *mysqlFilter) readPacket() error {
 		return err
 	}
 	size, seq := int(head[0])|int(head[1])<<8|int(head[2])<<16, head[3]
-	if size == 0 || size > maxSessionBytes || c.phase <= mysqlLogin && size > maxMySQLLoginBytes {
+	if size == 0 || size > maxSessionBytes || (c.phase <= mysqlLogin && size > maxMySQLLoginBytes) {
 		return errNotMySQL
 	}
 	body := make([]byte, size)
@@ -102,7 +102,7 @@ func (c *mysqlFilter) readPacket() error {
 	case err != nil:
 	case c.phase == mysqlResult:
 	case body[0] == mysqlErr:
-		if size < 4 || body[3] == '#' && size < 9 {
+		if size < 4 || (body[3] == '#' && size < 9) {
 			err = errNotMySQL
 		}
 	case c.phase == mysqlGreeting:

@@ -37,7 +37,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 	sources, err := mysqlSources(ctx, conn, strings.Contains(vars["version"], "MariaDB"))
 	denied, rds := hasMySQLErrorNumber(err, mysqlAccessDenied), strings.HasPrefix(vars["datadir"], "/rdsdbdata/")
 	switch {
-	case !writable && (vars["aurora_version"] != "" || denied && rds): // Aurora's readers share storage; RDS for MariaDB denies the query
+	case !writable && (vars["aurora_version"] != "" || (denied && rds)): // Aurora's readers share storage; RDS for MariaDB denies the query
 		s.Role, s.reason = monitor.RoleReplica, "the service does not report it"
 		return s, nil
 	case denied && (rds || role == monitor.RolePrimary):
@@ -180,7 +180,7 @@ func isMySQLGroupMember(ctx context.Context, conn driver.Conn, standalone bool) 
 	}
 	if standalone { // it may never have joined
 		rows, err := mysqlRows(ctx, conn, mysqlGroupStateQuery)
-		if err == nil && (len(rows) == 0 || rows[0]["state"] == "OFFLINE") || unlessServerError(err) != nil {
+		if (err == nil && (len(rows) == 0 || rows[0]["state"] == "OFFLINE")) || unlessServerError(err) != nil {
 			return false, err
 		}
 	}

@@ -246,12 +246,12 @@ func gotReply(s *policy.Sample, m *monitor.Monitor) bool {
 		monitor.CauseProtocol, monitor.CauseRole, monitor.CauseLag:
 		return true
 	}
-	return s.OK || s.Phases.Connect > 0 && !isConnectionless(m) // a hanging server's kernel still accepts connections
+	return s.OK || (s.Phases.Connect > 0 && !isConnectionless(m)) // a hanging server's kernel still accepts connections
 }
 
 // isConnectionless reports whether a monitor probes over UDP or ICMP.
 func isConnectionless(m *monitor.Monitor) bool {
-	return m.ICMP != nil || m.UDP != nil || m.DNS != nil && m.DNS.Protocol != "tcp"
+	return m.ICMP != nil || m.UDP != nil || (m.DNS != nil && m.DNS.Protocol != "tcp")
 }
 
 // AnyReplies tries the targets of checks once, subject to the Guard, and reports whether any of them replied. It only opens a TCP

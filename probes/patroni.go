@@ -59,7 +59,7 @@ func (m *PatroniMember) UnmarshalJSON(b []byte) error {
 			m.priority = float64(n)
 		}
 	}
-	m.Tags.NoFailover = truthy(raw.Tags.NoFailover) || raw.Tags.NoFailover == nil && m.priority <= 0
+	m.Tags.NoFailover = truthy(raw.Tags.NoFailover) || (raw.Tags.NoFailover == nil && m.priority <= 0)
 	return nil
 }
 
@@ -97,7 +97,7 @@ func (c *PatroniCluster) Successor(candidates []string) (name string, why []stri
 		switch m := c.Members[i]; {
 		case m.Role != "replica" && !m.synchronous():
 			why = append(why, name+" is not a replica")
-		case m.State != "running" && m.State != "streaming" || string(m.Lag) == `"unknown"`:
+		case (m.State != "running" && m.State != "streaming") || string(m.Lag) == `"unknown"`:
 			why = append(why, name+" is not replicating")
 		case m.Tags.NoFailover:
 			why = append(why, name+" has the tag nofailover, or a failover_priority of 0")

@@ -118,7 +118,7 @@ const (
 // reason, if known.
 func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replicationState, error) {
 	var s replicationState
-	if len(role) != 2 || lag != nil && len(lag) != 3 || term != nil && len(term) != 2 {
+	if len(role) != 2 || (lag != nil && len(lag) != 3) || (term != nil && len(term) != 2) {
 		return s, errNotPostgres
 	}
 	if term != nil {

@@ -131,7 +131,7 @@ type replyCounts struct{ sampled, ok int }
 // add adds n to the counts that apply to the job's last sample. Pass -1 to remove the job.
 func (c *replyCounts) add(j *job, n int) {
 	s, ok := j.recent.last()
-	if !ok || s.Refused || j.invert && !j.replied { // an inverted monitor expects silence, so it proves nothing
+	if !ok || s.Refused || (j.invert && !j.replied) { // an inverted monitor expects silence, so it proves nothing
 		return
 	}
 	c.sampled += n
@@ -289,7 +289,7 @@ func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	j := d.job
-	if len(j.tasks) == 0 || j.confirm != nil && j.confirm.Stale(d.at) {
+	if len(j.tasks) == 0 || (j.confirm != nil && j.confirm.Stale(d.at)) {
 		return
 	}
 	p.replies.add(j, -1)

@@ -98,7 +98,7 @@ func (s *sentinelPoll) confirmPrimary(t *Target, runID string) (confirmed bool, 
 	for 2*yes <= s.n && 2*no < s.n {
 		vote := <-s.votes // every vote arrives by the deadline, if only as an error
 		switch {
-		case vote.err == nil && (vote.runID == runID && runID != "" || vote.address == t.Trace.Address.String()):
+		case vote.err == nil && ((vote.runID == runID && runID != "") || vote.address == t.Trace.Address.String()):
 			yes, epoch = yes+1, max(epoch, vote.epoch)
 			continue
 		case failed == nil:

@@ -107,7 +107,7 @@ func TestNoProbeReachesLoopback(t *testing.T) {
 			to := newTarget(t, at, m)
 			to.Guard = Guard{}
 			to.Check.Host, to.Resolver = c.host, n.resolver()
-			if s := probeOnce(t, to); s.OK || s.Error == "" || c.refused && !s.Refused {
+			if s := probeOnce(t, to); s.OK || s.Error == "" || (c.refused && !s.Refused) {
 				t.Errorf("%s of %s: %+v", kindOf(m), c.host, s)
 			}
 		}

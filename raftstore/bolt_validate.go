@@ -139,7 +139,7 @@ func (w *boltWalker) validatePage(id uint64, depth int, in keyRange) error {
 func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRange) error {
 	le := binary.LittleEndian
 	flags, count := le.Uint16(b[8:]), uint64(le.Uint16(b[10:]))
-	if flags != boltBranch && flags != boltLeaf || boltPageHeader+16*count > uint64(len(b)) || flags == boltBranch && count == 0 {
+	if (flags != boltBranch && flags != boltLeaf) || boltPageHeader+16*count > uint64(len(b)) || (flags == boltBranch && count == 0) {
 		return fmt.Errorf("page %d of the database file is not a valid B-tree branch or leaf page (flags %#x, %d entries)", id, flags, count)
 	}
 	key := func(i uint64) []byte { // nil if the element is out of bounds
@@ -164,7 +164,7 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 			return fmt.Errorf("entry %d of page %d in the database file points outside that page's data", i, id)
 		}
 		k := key(i)
-		if i > 0 && bytes.Compare(k, key(i-1)) <= 0 || bytes.Compare(k, in.from) < 0 || in.below != nil && bytes.Compare(k, in.below) >= 0 {
+		if (i > 0 && bytes.Compare(k, key(i-1)) <= 0) || bytes.Compare(k, in.from) < 0 || (in.below != nil && bytes.Compare(k, in.below) >= 0) {
 			return fmt.Errorf("the keys of page %d are out of order in the database file", id)
 		}
 		var err error

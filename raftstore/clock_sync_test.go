@@ -113,7 +113,7 @@ func TestRestartedLeaderKeepsClusterClock(t *testing.T) {
 		nd.start()
 		eventually(t, "the restarted node to lead", func() bool {
 			old := c.leader()
-			return old == nd || old.store.running.Load().raft.LeadershipTransfer().Error() == nil && c.leader() == nd
+			return old == nd || (old.store.running.Load().raft.LeadershipTransfer().Error() == nil && c.leader() == nd)
 		})
 	})
 	if !roughlyEqual(got, time.Hour) {

@@ -18,7 +18,7 @@ var errLogLost = errors.New("this node could vote twice in one election, so it m
 // no promises to others, a raft snapshot is enough.
 func HasRaftState(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, logFileName))
-	if err == nil && info.Size() > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if (err == nil && info.Size() > 0) || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
 		return true
 	}
 	if _, err := os.Stat(filepath.Join(dir, "snapshots")); err != nil { // opening the store would create it

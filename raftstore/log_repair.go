@@ -47,7 +47,7 @@ func (s *Store) repairLog(d disk, snaps raft.SnapshotStore, trans raft.Transport
 	if !scan.snapshotUnreadable && scan.lastDamaged <= scan.snapshotIndex { // a snapshot covers all damaged entries
 		return d.DeleteRange(first, scan.lastDamaged)
 	}
-	if !scan.covers || scan.covered.Term == 0 || (scan.termGuessed || scan.votersUnknown) && !scan.isSingleNode() {
+	if !scan.covers || scan.covered.Term == 0 || ((scan.termGuessed || scan.votersUnknown) && !scan.isSingleNode()) {
 		return fmt.Errorf("%w: log entry %d is damaged and cannot be recovered from this node's other files", errLogLost, scan.lastDamaged)
 	}
 	if scan.covered.ConfigurationIndex == 0 { // a single-node cluster

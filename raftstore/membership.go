@@ -112,7 +112,7 @@ func (s *Store) handleMembership(ctx context.Context, from string, body []byte) 
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "a request from node %s to change the cluster's membership cannot be read: %v", from, err)
 	}
-	if !slices.Contains([]string{"nonvoter", "voter", "remove"}, m.Op) || m.ID == "" || m.Addr == "" && m.Op != "remove" {
+	if !slices.Contains([]string{"nonvoter", "voter", "remove"}, m.Op) || m.ID == "" || (m.Addr == "" && m.Op != "remove") {
 		return nil, apierr.Errorf(apierr.Invalid, "node %s sent a malformed request to change the cluster's membership: %+v", from, m)
 	}
 	inst := s.running.Load()

@@ -216,7 +216,7 @@ func (s *Store) Held() bool { return s.holder.isHeld() }
 // node opened without a state, it also does so until the node has reapplied its whole log.
 func (s *Store) ReplicatedPosition() policy.Position {
 	inst, newest := s.running.Load(), s.holder.newest()
-	if !newest.Members.Has(s.cfg.ServerID) || s.cfg.Initial == nil && (inst == nil || inst.raft.AppliedIndex() < inst.lastIndexAtOpen) {
+	if !newest.Members.Has(s.cfg.ServerID) || (s.cfg.Initial == nil && (inst == nil || inst.raft.AppliedIndex() < inst.lastIndexAtOpen)) {
 		return policy.Position{}
 	}
 	return newest.Position()

@@ -78,10 +78,10 @@ func (s *server) auditFilter(p api.ListAuditParams) func(auditlog.Entry) bool {
 // record concerns its zone.
 func entryAffects(e auditlog.Entry, object string) bool {
 	after := func(id string) bool {
-		return id == object || strings.HasSuffix(object, "/") && strings.HasPrefix(id, object)
+		return id == object || (strings.HasSuffix(object, "/") && strings.HasPrefix(id, object))
 	}
 	return after(e.Object) || slices.ContainsFunc(e.Edits, func(edit auditlog.Edit) bool {
-		return after(edit.Object) || edit.Zone != "" && after("zone/"+edit.Zone)
+		return after(edit.Object) || (edit.Zone != "" && after("zone/"+edit.Zone))
 	})
 }
 

@@ -35,7 +35,7 @@ const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERID
 // rejects requests without valid credentials, unless the route is public.
 func (s *server) authenticate(c *gin.Context) {
 	path := c.FullPath()
-	if publicPaths[path] || publicRoutes[routeOf(c)] || path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/") || path == "/metrics" && !s.cfg.MetricsNeedToken && isLocalRequest(c.Request) {
+	if publicPaths[path] || publicRoutes[routeOf(c)] || (path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/")) || (path == "/metrics" && !s.cfg.MetricsNeedToken && isLocalRequest(c.Request)) {
 		return
 	}
 	if c.GetHeader("Authorization") == "" {

@@ -119,7 +119,7 @@ func isLoopbackHost(host string) bool {
 	}
 	name, _, _ := strings.Cut(host, ":")
 	a, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	return name == "localhost" || err == nil && a.IsLoopback()
+	return name == "localhost" || (err == nil && a.IsLoopback())
 }
 
 // clientAddress returns the client's IP address: the connection's peer, or the client that a trusted proxy names

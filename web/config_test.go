@@ -106,7 +106,7 @@ func TestTTLAndSizeWarnings(t *testing.T) {
 		}
 		w := decode[api.ConfigResult](r.call("PUT", "/config?dryRun=true", doc, "Content-Type", "application/yaml").wantStatus(200))
 		all := strings.Join(w.Warnings, "\n")
-		if c.want == "" && (strings.Contains(all, "TTL") || strings.Contains(all, "octets")) || !strings.Contains(all, c.want) {
+		if (c.want == "" && (strings.Contains(all, "TTL") || strings.Contains(all, "octets"))) || !strings.Contains(all, c.want) {
 			t.Errorf("%s: warned of %q, want %q", what, w.Warnings, c.want)
 		}
 	}

@@ -37,7 +37,7 @@ func describeOutages(all []safety.Outage, id string) (texts []string, gaveWay bo
 	for i := range all {
 		o := &all[i]
 		holds := slices.ContainsFunc(o.Holding, func(c *policy.Control) bool { return c.ID == id && c.GiveWay })
-		if !slices.Contains(o.Controls, id) || o.GaveWay && !holds {
+		if !slices.Contains(o.Controls, id) || (o.GaveWay && !holds) {
 			continue
 		}
 		if gaveWay = gaveWay || o.GaveWay; len(texts) < maxOutages {

@@ -47,7 +47,7 @@ func (p *pace) move(transfer func([]byte) (int, error), b []byte) (int, error) {
 		_ = p.setDeadline(p.end)
 	}
 	p.moved, p.waited = p.moved+n, p.waited+time.Since(start)
-	if p.moved >= blockingPaceBytes || p.moved >= paceBytes && !p.lease.Blocking() {
+	if p.moved >= blockingPaceBytes || (p.moved >= paceBytes && !p.lease.Blocking()) {
 		p.moved, p.waited = 0, 0
 	}
 	return n, err

@@ -137,7 +137,7 @@ func TestConcurrentInvalidRequestsAreAllRefusedSoon(t *testing.T) {
 					}
 				})
 				defer c.Close()
-				if status := statusFrom(c); status != 422 && status != 429 || time.Since(start) > 5*time.Second {
+				if status := statusFrom(c); (status != 422 && status != 429) || time.Since(start) > 5*time.Second {
 					t.Errorf("status %d after %v", status, time.Since(start))
 				}
 			})

@@ -45,7 +45,7 @@ func dependentWarnings(before, after *policy.State) (list []string) {
 		var services []string
 		for id, o := range before.Services.All {
 			for side := range o.Spec.Sides {
-				if usesTemplate(before, &side.Steer, name, 0) || side.LastResort != nil && usesTemplate(before, &side.LastResort.Steering, name, 0) {
+				if usesTemplate(before, &side.Steer, name, 0) || (side.LastResort != nil && usesTemplate(before, &side.LastResort.Steering, name, 0)) {
 					services = append(services, id)
 					break
 				}

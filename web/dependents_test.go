@@ -32,7 +32,7 @@ services:
 	} {
 		plan := decode[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", text, "Content-Type", yaml).wantStatus(200))
 		at := slices.IndexFunc(plan.Warnings, func(w string) bool { return strings.Contains(w, "the change to") })
-		if want == "" && at >= 0 || want != "" && (at < 0 || plan.Warnings[at] != want) {
+		if (want == "" && at >= 0) || (want != "" && (at < 0 || plan.Warnings[at] != want)) {
 			t.Errorf("%s: %q, want %q", text, plan.Warnings, want)
 		}
 	}

@@ -342,7 +342,7 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	other := dnskey.Pair{DNSKEY: withOtherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
 	switch {
 	case im.others.has(other.DNSKEY):
-		if file.Role == string(zonesign.KeyZSK) || file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord) {
+		if file.Role == string(zonesign.KeyZSK) || (file.Role != "" && slices.ContainsFunc(im.others, isKSKRecord)) {
 			im.warn("%s is not a %s according to the zone's DNSKEY records, so its role is taken from those records, not from your request", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil

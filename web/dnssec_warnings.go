@@ -66,7 +66,7 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 	var keys bool
 	for _, u := range edit.Updates {
 		if u.Op == change.Add || u.Op == change.Replace {
-			ttl, keys = max(ttl, u.TTL), keys || u.Name == edit.Zone && slices.Contains(keyTypes, u.Type)
+			ttl, keys = max(ttl, u.TTL), keys || (u.Name == edit.Zone && slices.Contains(keyTypes, u.Type))
 		}
 	}
 	if keys {

@@ -87,7 +87,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 // encodeSigningDraft returns the encoded change of a draft that rolls a zone's keys or unsigns it.
 func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	switch {
-	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
+	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || (in.RollKeys != nil && in.Unsign != nil):
 		return nil, apierr.Errorf(apierr.Invalid, `a draft that rolls DNSSEC keys ("rollKeys") or turns off signing ("unsign") can have no other field but "title"; put other changes in a separate draft`)
 	case in.Unsign != nil && in.Unsign.Zone != "":
 		return change.EncodeBody(in.Unsign)

@@ -102,7 +102,7 @@ func (id eventID) covers(ev notification.Event) bool { return ev.Node == id.node
 // gapEvent returns the encoded "gap" event for a client that would miss events between id and next, or "" if none are
 // missing.
 func (id eventID) gapEvent(next notification.Event) string {
-	if id.node == "" || id.node == next.Node && next.Seq <= id.seq+1 {
+	if id.node == "" || (id.node == next.Node && next.Seq <= id.seq+1) {
 		return ""
 	}
 	ev := notification.Event{Seq: next.Seq - 1, Type: "gap", At: next.At, Node: next.Node,

@@ -65,7 +65,7 @@ func chainOfTrust(keys []api.ZoneKey, status rollover.Status, subject string, ke
 		if k.SignsKeys {
 			signKeys = append(signKeys, fmt.Sprintf("key %d signs the DNSKEY set", k.Tag))
 		}
-		if keySet && k.SignsKeys || !keySet && k.SignsZone {
+		if (keySet && k.SignsKeys) || (!keySet && k.SignsZone) {
 			signAnswer = append(signAnswer, fmt.Sprintf("key %d signs %s", k.Tag, subject))
 		}
 	}

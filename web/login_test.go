@@ -197,7 +197,7 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 	var lastBody string
 	for _, c := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", strings.Repeat("x", 5000)}, {"nobody", annaPassword}, {"gone", annaPassword}, {"no such name!", annaPassword}, {"", ""}} {
 		w := attacker.logIn(c[0], c[1])
-		if w.Code != 401 || lastBody != "" && lastBody != w.Body.String() || len(attacker.cookies) > 0 {
+		if w.Code != 401 || (lastBody != "" && lastBody != w.Body.String()) || len(attacker.cookies) > 0 {
 			t.Errorf("%q: %d %s", c, w.Code, w.Body)
 		}
 		lastBody = w.Body.String()

@@ -113,7 +113,7 @@ func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err erro
 func (s *server) waitForChange(c *gin.Context, index uint64, wait time.Duration, resp func(*policy.State) uint64) {
 	first := s.cfg.Node.State()
 	s.waitForState(c, wait, func(state *policy.State) bool {
-		return first.Index > index || state.Index > index && resp(state) != resp(first)
+		return first.Index > index || (state.Index > index && resp(state) != resp(first))
 	})
 }
 

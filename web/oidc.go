@@ -357,7 +357,7 @@ func verifiedEmail(cfg *policy.OIDC, claims map[string]any) (email, advice strin
 	claim, found := claims["email_verified"]
 	verified, _ := claim.(bool)
 	switch {
-	case email == "" || verified || !found && cfg.TrustEmail:
+	case email == "" || verified || (!found && cfg.TrustEmail):
 		return email, ""
 	case !found:
 		return "", "; the provider does not report whether your address is verified (email_verified): if users cannot choose their own address there, an admin can set trustEmail: true"

@@ -97,7 +97,7 @@ func newMockProvider(t *testing.T) *mockProvider {
 		sum := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
 		id, secret, _ := r.BasicAuth()
 		secret, _ = url.QueryUnescape(secret) // RFC 6749 section 2.3.1
-		if p.authStyle == "post" && secret != "" || p.authStyle == "basic" && secret == "" {
+		if (p.authStyle == "post" && secret != "") || (p.authStyle == "basic" && secret == "") {
 			p.wrongAuthStyle++
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusUnauthorized)

@@ -19,7 +19,7 @@ func TestPasswordLengthIgnoresSpaces(t *testing.T) {
 		"correct horse battery":     "",
 	} {
 		err := validatePassword("/password", password)
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v", password, err)
 		}
 	}

@@ -67,7 +67,7 @@ func TestObservationsAreChecked(t *testing.T) {
 	}
 	lines := "{\"client\":\"192.0.2.1\",\"endpoint\":\"192.0.2.1\"}\n\n{\"client\":\"192.0.2.0/23\",\"service\":\"www.example.com\"}\n"
 	a := r.call("PUT", "/observations", lines, "Content-Type", "application/x-ndjson")
-	if a.status != http.StatusAccepted || !strings.Contains(string(a.body), `"observations": 2`) && !strings.Contains(string(a.body), `"observations":2`) {
+	if a.status != http.StatusAccepted || (!strings.Contains(string(a.body), `"observations": 2`) && !strings.Contains(string(a.body), `"observations":2`)) {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

@@ -25,7 +25,7 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 	page := api.RevisionPage{Items: []api.Revision{}, Current: state.Revision, Oldest: oldestRevision(state)}
 	err = change.Audit(state, func(_ auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		switch {
-		case e.Revision == 0 || params.Before != 0 && e.Revision >= params.Before:
+		case e.Revision == 0 || (params.Before != 0 && e.Revision >= params.Before):
 		case len(page.Items) == limit:
 			page.Next = page.Items[limit-1].Revision
 			return false

@@ -98,7 +98,7 @@ func (p *rrsetPager) visit(name dnszone.Name, set dnszone.RRset) bool {
 		return false // names are sorted, so no later one matches
 	}
 	wanted := p.typ == 0 || set.Type == p.typ
-	if p.visited == maxPageWalk || wanted && (len(p.page.Items) == p.limit || p.textBytes >= maxPageText) {
+	if p.visited == maxPageWalk || (wanted && (len(p.page.Items) == p.limit || p.textBytes >= maxPageText)) {
 		p.page.Next = p.after.FQDN() + "/" + zonefile.TypeString(p.afterType)
 		return false
 	}

@@ -165,7 +165,7 @@ func (v secondaryView) stateName(f *policy.SecondaryZoneState) string {
 		return "expired"
 	case edition.ExpiredSignatures(v.state, f, v.now) != "":
 		return "bogus"
-	case f.Held || f.Hold != "" || len(f.Awaiting) > 0 && f.Problem == "":
+	case f.Held || f.Hold != "" || (len(f.Awaiting) > 0 && f.Problem == ""):
 		return "held"
 	case f.Problem != "":
 		return "failing"

@@ -145,7 +145,7 @@ func TestUIPageFallback(t *testing.T) {
 		r.Header.Set("Accept", c.accept)
 		w := serve(newTestServer(), r)
 		media := w.Header().Get("Content-Type")
-		if w.Code != c.status || strings.HasPrefix(media, "text/html") != c.page || !c.page && media != "application/problem+json" {
+		if w.Code != c.status || strings.HasPrefix(media, "text/html") != c.page || (!c.page && media != "application/problem+json") {
 			t.Errorf("%s %s for %s: %d %s, want %d", c.method, c.path, c.accept, w.Code, media, c.status)
 		}
 	}

@@ -49,7 +49,7 @@ func transferredZones(state *policy.State, params api.ListTransfersParams) (zone
 	}
 	state.Editions.Ascend(name.Key(), func(_ string, e policy.ZoneVersion) bool {
 		switch {
-		case !e.Transferred() || params.After != "" && e.Zone == name:
+		case !e.Transferred() || (params.After != "" && e.Zone == name):
 		case len(zones) == limit:
 			next = zones[limit-1].String()
 		default:

@@ -25,7 +25,7 @@ func TestEveryCommandHasHelp(t *testing.T) {
 		if c.Short == "" {
 			t.Errorf("%s has no Short", c.CommandPath())
 		}
-		if c.HasSubCommands() || len(c.Flags().FlagUsages()) == 0 && c.Long == "" {
+		if c.HasSubCommands() || (len(c.Flags().FlagUsages()) == 0 && c.Long == "") {
 			return
 		}
 		for l := range strings.Lines(c.Long + "\n" + c.Example) {

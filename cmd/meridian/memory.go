@@ -43,7 +43,7 @@ func memoryCgroups(root fs.FS) (dirs []string) {
 	for _, line := range readLines(root, "proc/self/mountinfo") {
 		before, after, _ := strings.Cut(line, " - ")
 		mount, system := strings.Fields(before), strings.Fields(after)
-		if len(mount) < 5 || len(system) < 3 || groups[system[0]] == "" || system[0] == "cgroup" && !hasMemory(system[2]) {
+		if len(mount) < 5 || len(system) < 3 || groups[system[0]] == "" || (system[0] == "cgroup" && !hasMemory(system[2])) {
 			continue
 		}
 		// A container mounts its own cgroup as the top. Backslashes, as in systemd's names, are escaped here.

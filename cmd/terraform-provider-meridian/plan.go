@@ -80,7 +80,7 @@ func (r *managedResource) refusesSharedPool(ctx context.Context, w *write, repla
 	if _, read := r.session.refreshed.Load(objectKey{r.Name, w.id}); read && w.creates() { // as with -replace
 		replaces = true
 	}
-	if r.Name != "pool" || !replaces && !w.deletes() {
+	if r.Name != "pool" || (!replaces && !w.deletes()) {
 		return false
 	}
 	pool, _, err := objectChanges{r.Kind}.fetch(ctx, r.session, w.id)

@@ -103,7 +103,7 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 			a = "http://" + a
 		}
 		u, err := url.Parse(strings.TrimSuffix(strings.TrimSuffix(a, "/"), apiPath))
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 			fail("addresses", tfconfig.Quote(a)+" is not an HTTP or HTTPS address such as https://ns1.example.com:8080.")
 		}
 		t.nodes = append(t.nodes, u)

@@ -25,7 +25,7 @@ func (tokenStore) attributes() map[string]schema.Attribute {
 // plan replaces a token whose meaning changes, because the API cannot edit one.
 func (tokenStore) plan(w *write) (replacedBy []string, _ error) {
 	r := &managedResource{Resource: tfconfig.Find("token")}
-	if prior, _ := r.objectOf(w.prior); w.creates() || tfconfig.IsKnown(w.object) && r.Same(prior, w.object) {
+	if prior, _ := r.objectOf(w.prior); w.creates() || (tfconfig.IsKnown(w.object) && r.Same(prior, w.object)) {
 		return nil, nil
 	}
 	for _, f := range r.Shape.Fields {
@@ -49,7 +49,7 @@ func findToken(ctx context.Context, s *session, name string) (*api.Token, error)
 
 func (tokenStore) read(ctx context.Context, s *session, id string, state attributes) (tfconfig.Object, error) {
 	t, err := findToken(ctx, s, id)
-	if known := state.text("token_id"); t == nil || known != "" && known != t.Id { // the latter is someone else's
+	if known := state.text("token_id"); t == nil || (known != "" && known != t.Id) { // the latter is someone else's
 		return nil, err
 	}
 	token := tfconfig.Token{Name: t.Name, Role: string(t.Role), Scopes: t.Scopes}

@@ -77,7 +77,7 @@ func checkZoneEmpty(ctx context.Context, s *session, zone string) error {
 		return err
 	}
 	for _, set := range page.Items {
-		if set.Name != zone+"." || set.Type != "SOA" && set.Type != "NS" {
+		if set.Name != zone+"." || (set.Type != "SOA" && set.Type != "NS") {
 			return fmt.Errorf("the zone still has records, such as %s %s. Delete them, or set force = true and apply that before you destroy the zone", set.Name, set.Type)
 		}
 	}

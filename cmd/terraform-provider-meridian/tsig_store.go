@@ -25,7 +25,7 @@ func (tsigStore) attributes() map[string]schema.Attribute {
 
 // setsSecret reports whether a write gives a TSIG key a new secret. Removing the version keeps the current one.
 func setsSecret(w *write) bool {
-	return w.creates() || w.changes("secret_wo_version") && !w.planned["secret_wo_version"].IsNull()
+	return w.creates() || (w.changes("secret_wo_version") && !w.planned["secret_wo_version"].IsNull())
 }
 
 // plan refuses a new algorithm under the same name. The API cannot edit it, and a replacement would cut off the peers.

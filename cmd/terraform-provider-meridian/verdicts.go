@@ -58,7 +58,7 @@ func (r *managedResource) poolsTakingOver(ctx context.Context, w *write) ([]stri
 			return []string{pool}, nil
 		}
 	}
-	if r.Name != "service" && r.Name != "template" || w.creates() || w.deletes() {
+	if (r.Name != "service" && r.Name != "template") || w.creates() || w.deletes() {
 		return nil, nil
 	}
 	prior, _ := r.objectOf(w.prior) // it was validated before it was stored
@@ -83,7 +83,7 @@ func (r *managedResource) poolsTakingOver(ctx context.Context, w *write) ([]stri
 func (s *session) addSteered(ctx context.Context, o tfconfig.Object, found map[objectKey]bool) (err error) {
 	tfconfig.Walk(o, "", func(key string, leaf any) {
 		name, _ := leaf.(string)
-		if err != nil || name == "" || key != "pool" && key != "template" || found[objectKey{key, name}] {
+		if err != nil || name == "" || (key != "pool" && key != "template") || found[objectKey{key, name}] {
 			return
 		}
 		if found[objectKey{key, name}] = true; key == "template" {

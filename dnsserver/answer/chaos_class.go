@@ -21,7 +21,7 @@ var (
 
 // chaosText returns the answer to a question of class CH, or "" if the server has none.
 func (r *Responder) chaosText() string {
-	if r.q.Class != wire.ClassCH || r.q.Type != dnszone.TypeTXT && r.q.Type != dnszone.TypeANY {
+	if r.q.Class != wire.ClassCH || (r.q.Type != dnszone.TypeTXT && r.q.Type != dnszone.TypeANY) {
 		return ""
 	}
 	for i := range versionNames {

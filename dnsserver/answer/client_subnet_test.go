@@ -83,7 +83,7 @@ func FuzzECS(f *testing.F) {
 			t.Fatalf("%x is well formed, and answered with %x\n%v", data, back, m)
 		}
 		scope := int(back[3])
-		if source := int(data[2]); source == 0 && scope != 0 || len(m.Answer) == 0 && scope != 0 || prefix.IsValid() && scope > prefix.Addr().BitLen() {
+		if source := int(data[2]); (source == 0 && scope != 0) || (len(m.Answer) == 0 && scope != 0) || (prefix.IsValid() && scope > prefix.Addr().BitLen()) {
 			t.Fatalf("%x has scope %d\n%v", data, scope, m)
 		} else if scope == 0 || scope >= source {
 			return

@@ -79,7 +79,7 @@ func (v validator) validate(m *dns.Msg) error {
 	for seen := map[string]bool{}; !seen[name] && len(seen) < maxChain; {
 		seen[name] = true
 		zone := v.zoneOf(name, typ)
-		if zone == "" || chainEndsBefore(m, zone) && len(seen) > 1 && !hasAnswerFor(m, name) {
+		if zone == "" || (chainEndsBefore(m, zone) && len(seen) > 1 && !hasAnswerFor(m, name)) {
 			return nil
 		}
 		next, err := v.validateLink(m, zone, name, typ)
@@ -147,7 +147,7 @@ func (v validator) validateNegative(m *dns.Msg, p proofs, name string, typ uint1
 	types, exists := p.types(name)
 	encloser, enclosed := p.encloser(name)
 	if m.Rcode == dns.RcodeNameError {
-		if slices.Contains(types, dns.TypeNXNAME) && m.IsEdns0().Co() || enclosed && p.absent("*."+encloser) {
+		if (slices.Contains(types, dns.TypeNXNAME) && m.IsEdns0().Co()) || (enclosed && p.absent("*."+encloser)) {
 			return nil
 		}
 		return errors.New("NXDOMAIN is not proven")
@@ -157,7 +157,7 @@ func (v validator) validateNegative(m *dns.Msg, p proofs, name string, typ uint1
 			return nil
 		}
 	}
-	if !exists || slices.Contains(types, typ) || slices.Contains(types, dns.TypeCNAME) || isDelegationBitmap(types) && typ != dns.TypeDS {
+	if !exists || slices.Contains(types, typ) || slices.Contains(types, dns.TypeCNAME) || (isDelegationBitmap(types) && typ != dns.TypeDS) {
 		return errors.New("NODATA is not proven")
 	}
 	return nil
@@ -173,7 +173,7 @@ func (v validator) validateDelegation(m *dns.Msg, p proofs, cut string) error {
 		return err
 	}
 	types, _ := p.types(cut)
-	if _, enclosed := p.encloser(cut); enclosed && p.optOut() || isDelegationBitmap(types) && !slices.Contains(types, dns.TypeDS) {
+	if _, enclosed := p.encloser(cut); (enclosed && p.optOut()) || (isDelegationBitmap(types) && !slices.Contains(types, dns.TypeDS)) {
 		return nil
 	}
 	return errors.New("the delegation is not proven to be insecure")

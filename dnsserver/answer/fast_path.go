@@ -11,12 +11,12 @@ import (
 // false.
 func (r *Responder) tryFastPath(a *BatchQuery) bool {
 	s, q := a.entry, &a.query
-	if s == nil || s.flags&isCut != 0 || q.Type != dnszone.TypeA && q.Type != dnszone.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
+	if s == nil || s.flags&isCut != 0 || (q.Type != dnszone.TypeA && q.Type != dnszone.TypeAAAA) || q.Class != wire.ClassIN || q.Version != 0 {
 		return false
 	}
 	z, done := r.view.names.zones[s.zone], false
 	switch {
-	case !z.usable() || z.security != nil && z.Presigned:
+	case !z.usable() || (z.security != nil && z.Presigned):
 	case r.wantsSignatures(z):
 		done = r.fastPathSigned(a, z)
 	case a.depth == a.name.labels && a.steered == nil:

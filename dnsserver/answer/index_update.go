@@ -69,7 +69,7 @@ func (u *indexUpdate) setOwner(id uint32, z *snapshot.Zone, key string, o *dnszo
 		at, ok = u.lookupID(u.overflow, name, hash)
 	}
 	vacant := !ok || u.entry(at).owner == nil // a cut may have been added above a deleted name
-	if ok && u.entry(at).zone != id || vacant && (o == nil || u.isOccluded(id, &w)) {
+	if (ok && u.entry(at).zone != id) || (vacant && (o == nil || u.isOccluded(id, &w))) {
 		return true // in a child zone, occluded, or already absent
 	}
 	s := nameEntry{owner: o, zone: id, flags: flagsOrZero(z, key, o)}

@@ -33,7 +33,7 @@ func TestErrorsAreSmall(t *testing.T) {
 			r.NSID = []byte("a name of a server")
 			packet := message(0, 1, 0, 0, 1, question(name, typ), opt(0, 0, c.options))
 			m, b := respond(t, r, packet, c.tcp)
-			if m.Rcode != dns.RcodeRefused || r.spoofable() && len(b) > len(packet) || (cookieOf(m) != "") != c.cookie || r.Outcome.Class != limit.Error || r.Outcome.Zone != 0 {
+			if m.Rcode != dns.RcodeRefused || (r.spoofable() && len(b) > len(packet)) || (cookieOf(m) != "") != c.cookie || r.Outcome.Class != limit.Error || r.Outcome.Zone != 0 {
 				t.Errorf("%s, %s: %d bytes for %d\n%v", name, c.what, len(b), len(packet), m)
 			}
 		}

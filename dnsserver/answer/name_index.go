@@ -365,7 +365,7 @@ func appendPrepacked(b, name []byte, o *dnszone.Owner) []byte {
 			}
 			continue
 		}
-		if !wire.CanPrepack(set.Type) || len(set.Data) > 0xff || set.Type == dnszone.TypeA && len(set.Data) == 1 {
+		if !wire.CanPrepack(set.Type) || len(set.Data) > 0xff || (set.Type == dnszone.TypeA && len(set.Data) == 1) {
 			continue
 		}
 		start := len(b)

@@ -30,7 +30,7 @@ func (p *match) compare(walked *match) error {
 	if p.zone == nil {
 		return nil
 	}
-	if p.apexLabels != walked.apexLabels || p.depth != walked.depth || p.kind != nameMissing && p.owner != walked.owner {
+	if p.apexLabels != walked.apexLabels || p.depth != walked.depth || (p.kind != nameMissing && p.owner != walked.owner) {
 		return fmt.Errorf("it is at %d of %d, %+v, not at %d of %d, %+v", p.depth, p.apexLabels, p.owner, walked.depth, walked.apexLabels, walked.owner)
 	}
 	if p.entry == nil {

@@ -23,7 +23,7 @@ func (z *zone) inNSECChain(o *dnszone.Owner) bool {
 func (z *zone) nsecPredecessor(last string) (key string, owner *dnszone.Owner) {
 	z.Owners.Descend(last, func(k string, o *dnszone.Owner) bool {
 		key, owner = k, o
-		return len(o.RRsets) == 0 && o.Service == 0 || isNSEC3Only(o)
+		return (len(o.RRsets) == 0 && o.Service == 0) || isNSEC3Only(o)
 	})
 	if above, by := occludedBy(z.Zone, z.keyLen, key); by != nil {
 		key, owner = above, by
@@ -58,7 +58,7 @@ func (r *Responder) nsecSuccessor(z *zone, name []byte, o *dnszone.Owner) []byte
 // nsecAt returns the NSEC record of a name, if it has one.
 func (r *Responder) nsecAt(from *signingContext) (set dnszone.RRset, ok bool) {
 	z := from.zone
-	if z.security.nsec3 != nil || z.security.denial != zonesign.DenialCompact && !z.inNSECChain(from.owner) {
+	if z.security.nsec3 != nil || (z.security.denial != zonesign.DenialCompact && !z.inNSECChain(from.owner)) {
 		return set, false
 	}
 	return r.buildNSEC(&proof{zone: z, owner: from.owner}, from.name), true
@@ -74,7 +74,7 @@ func (r *Responder) buildNSEC(link *proof, name []byte) dnszone.RRset {
 		return *link.owner.Find(dnszone.TypeNSEC)
 	case compact && link.owner != nil && isDelegation(z.Zone, link.owner): // RFC 9824 section 3.4
 		next = sign.AppendSibling(r.next.buf[:0], name, z.Name)
-	case compact || link.tailored && !link.covers:
+	case compact || (link.tailored && !link.covers):
 		next = sign.AppendSuccessor(r.next.buf[:0], name, z.Name)
 	default:
 		next = r.nsecSuccessor(z, name, link.owner)

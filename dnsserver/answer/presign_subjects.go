@@ -39,7 +39,7 @@ func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 		}
 		switch {
 		case service == earlier && !all:
-		case inUse(service) || earlier != nil && inUse(earlier):
+		case inUse(service) || (earlier != nil && inUse(earlier)):
 			hot = append(hot, i)
 		default:
 			cold = append(cold, i)

@@ -113,7 +113,7 @@ func TestMalformed(t *testing.T) {
 			case c.want >= headerOnly && (len(b) != 12 || !bytes.Equal(b[4:], make([]byte, 8))):
 				t.Errorf("%s: answered %x, want a header only", c.what, b)
 			}
-			if rcode := int(b[3] & 0xf); rcode != c.want%headerOnly || b[2]&0x06 != 0 && c.want >= headerOnly || b[3]&0xf0 != 0 {
+			if rcode := int(b[3] & 0xf); rcode != c.want%headerOnly || (b[2]&0x06 != 0 && c.want >= headerOnly) || b[3]&0xf0 != 0 {
 				t.Errorf("%s: header %x", c.what, b[:12])
 			}
 		}
@@ -254,9 +254,9 @@ func TestExtendedError(t *testing.T) {
 		var got bool
 		for _, o := range m.IsEdns0().Option {
 			e, ok := o.(*dns.EDNS0_EDE)
-			got = got || ok && e.InfoCode == 20
+			got = got || (ok && e.InfoCode == 20)
 		}
-		if got != c.ede || !c.tcp && len(b) > len(packet) {
+		if got != c.ede || (!c.tcp && len(b) > len(packet)) {
 			t.Errorf("options %q, TCP %v: EDE %v, %d bytes for %d", c.options, c.tcp, got, len(b), len(packet))
 		}
 	}
@@ -425,7 +425,7 @@ func FuzzServe(f *testing.F) {
 			if q := len(r.q.Question); len(b) < 12+q || !bytes.Equal(b[12:12+q], packet[12:12+q]) {
 				t.Fatalf("the question is not the query's: %x", b)
 			}
-		} else if n != 0 || len(b) != 12 && len(b) != 12+11+28 {
+		} else if n != 0 || (len(b) != 12 && len(b) != 12+11+28) {
 			t.Fatalf("no question, and yet more than a header and a cookie: %x", b)
 		}
 		if !tcp && !r.Outcome.Verified {

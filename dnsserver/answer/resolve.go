@@ -207,7 +207,7 @@ func (r *Responder) walkZone(k *sortKey) match {
 			return p
 		}
 		next, ok := zone.Owners.Get(k.ancestorString(p.depth + 1))
-		if !ok || zone.Presigned && isNSEC3Only(next) {
+		if !ok || (zone.Presigned && isNSEC3Only(next)) {
 			p.encloser = uint8(p.depth)
 			if p.owner, ok = zone.Owners.Get(k.wildcard(p.depth)); !ok {
 				p.kind = nameMissing
@@ -294,7 +294,7 @@ func (r *Responder) writeCNAME(name wire.Ref, ttl uint32, target []byte) ([]byte
 func (r *Responder) followDNAME(p *match, name wire.Ref) (target []byte, off int) {
 	set := p.owner.Find(dnszone.TypeDNAME)
 	owner := r.ancestorRef(name, p.depth)
-	if !r.seenDNAME(set) && (!r.writeAnswer(owner, set) || r.wantsSignatures(p.zone) && !r.appendSignatures(p, wire.Answer, owner, set)) {
+	if !r.seenDNAME(set) && (!r.writeAnswer(owner, set) || (r.wantsSignatures(p.zone) && !r.appendSignatures(p, wire.Answer, owner, set))) {
 		return nil, 0
 	}
 	prefix, to := name.Name[:len(name.Name)-len(owner.Name)], set.Data[0]

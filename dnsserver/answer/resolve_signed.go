@@ -49,7 +49,7 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 	if r.q.Type == dnszone.TypeDS && p.service > 0 && isDelegation(p.zone.Zone, p.owner) {
 		p.service = 0 // the delegation occludes the service
 	}
-	if r.q.Type == dnszone.TypeRRSIG && r.answerRRSIGQuery(p, name) || r.q.Type == dnszone.TypeNSEC && r.answerNSECQuery(p, name) {
+	if (r.q.Type == dnszone.TypeRRSIG && r.answerRRSIGQuery(p, name)) || (r.q.Type == dnszone.TypeNSEC && r.answerNSECQuery(p, name)) {
 		return nil, 0
 	}
 	set, ttl, scope := r.chooseRRset(p, r.q.Type)
@@ -115,7 +115,7 @@ func (r *Responder) answerRRSIGQuery(p *match, name wire.Ref) (found bool) {
 	slices.Sort(types)
 	for _, typ := range slices.Compact(types) {
 		set, ttl, scope := r.chooseRRset(p, typ)
-		if set.Data == nil || aliased && set.Type == dnszone.TypeCNAME {
+		if set.Data == nil || (aliased && set.Type == dnszone.TypeCNAME) {
 			continue
 		}
 		r.scope, found, aliased = max(r.scope, scope), true, aliased || set.Type == dnszone.TypeCNAME

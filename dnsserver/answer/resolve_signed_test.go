@@ -175,7 +175,7 @@ func TestSignedResponsesAreWholeOrTruncated(t *testing.T) {
 	for _, name := range []string{"far", "x.wild", "no.ns1", "x.cut"} {
 		for l.request.MaxUDP = 60; l.request.MaxUDP < 900; l.request.MaxUDP += 13 {
 			q := dnssecQuery(name+".example.test", dns.TypeAAAA)
-			if m := l.exchange(q); len(l.exchangeRaw(q)) > int(l.request.MaxUDP) || m.Truncated && len(m.Answer)+len(m.Ns) > 0 {
+			if m := l.exchange(q); len(l.exchangeRaw(q)) > int(l.request.MaxUDP) || (m.Truncated && len(m.Answer)+len(m.Ns) > 0) {
 				t.Fatalf("within %d bytes:\n%v", l.request.MaxUDP, m)
 			} else if !m.Truncated {
 				l.exchangeValidated(q)

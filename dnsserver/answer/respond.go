@@ -234,7 +234,7 @@ func (r *Responder) rejectionRcode(verdict wire.ParseResult) uint16 {
 	case q.Type == typeAXFR || q.Type == typeIXFR:
 		r.extra.EDE = wire.Prohibited
 		return wire.Refused
-	case q.Type == typeOPT || q.Type >= firstMeta && q.Type < typeIXFR:
+	case q.Type == typeOPT || (q.Type >= firstMeta && q.Type < typeIXFR):
 		return wire.FormErr
 	case q.Class != wire.ClassIN && r.chaosText() == "":
 		r.extra.EDE = wire.NotSupported

@@ -126,8 +126,8 @@ func (f *fixture) checkRandomQuery(t *rapid.T, fresh *fixture) {
 	if end := lastTarget(data); end != "" && chainEndsBefore(m, f.validator().zoneOf(end, q.Question[0].Qtype)) {
 		plain.Answer, plain.Rcode = plain.Answer[:len(data)], m.Rcode
 	}
-	if !dnszone.IsSignatureOrDenial(q.Question[0].Qtype) && !strings.EqualFold(formatRRs(plain.Answer), formatRRs(data)) ||
-		strings.Contains(formatRRs(plain.Ns)+formatRRs(plain.Extra), "RRSIG") || q.IsEdns0().Co() && plain.Rcode != m.Rcode {
+	if (!dnszone.IsSignatureOrDenial(q.Question[0].Qtype) && !strings.EqualFold(formatRRs(plain.Answer), formatRRs(data))) ||
+		strings.Contains(formatRRs(plain.Ns)+formatRRs(plain.Extra), "RRSIG") || (q.IsEdns0().Co() && plain.Rcode != m.Rcode) {
 		t.Fatalf("without DO the answer is\n%v\nand with it\n%v", plain, m)
 	}
 }

@@ -142,7 +142,7 @@ func TestSteered(t *testing.T) {
 		{"none.example.test", "A", 3, "", soa},
 	} {
 		m := ask(t, v, c.name, dns.StringToType[c.typ])
-		if m.Rcode != c.rcode || formatRRs(m.Answer) != c.answer || c.authority == "" && len(m.Ns) > 0 || !strings.HasPrefix(formatRRs(m.Ns), c.authority) {
+		if m.Rcode != c.rcode || formatRRs(m.Answer) != c.answer || (c.authority == "" && len(m.Ns) > 0) || !strings.HasPrefix(formatRRs(m.Ns), c.authority) {
 			t.Errorf("%s %s: want rcode %d\n  %s\n  %s\ngot %v", c.name, c.typ, c.rcode, c.answer, c.authority, m)
 		}
 		if referral := strings.Contains(c.authority, " NS"); m.Authoritative == referral {
@@ -235,7 +235,7 @@ func TestECSScope(t *testing.T) {
 			t.Errorf("%s for %s/%d: no option", c.name, c.client, c.bits)
 			continue
 		}
-		if int(got.SourceNetmask) != c.bits || c.bits > 0 && !got.Address.Equal(netip.MustParseAddr(c.client).AsSlice()) {
+		if int(got.SourceNetmask) != c.bits || (c.bits > 0 && !got.Address.Equal(netip.MustParseAddr(c.client).AsSlice())) {
 			t.Errorf("%s for %s/%d: echoed %v", c.name, c.client, c.bits, got)
 		}
 		if s := int(got.SourceScope); s < c.lo || s > c.hi {

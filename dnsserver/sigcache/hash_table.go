@@ -103,7 +103,7 @@ func (t *table) find(s *Subject, at int64) *entry {
 	for probe := uint32(0); ; probe++ {
 		slot := slots.at(hash, probe)
 		e := slot.entry.Load()
-		if e == nil || slot.hash == hash && e.validFor(s.keys, at) && bytes.Equal(e.content(), s.content) {
+		if e == nil || (slot.hash == hash && e.validFor(s.keys, at) && bytes.Equal(e.content(), s.content)) {
 			return e
 		}
 	}

@@ -59,7 +59,7 @@ func signatureCost(record []byte) time.Duration {
 // second.
 func (k *Keys) signer(unseal sign.Unseal, now int64) (*sign.Signer, error) {
 	o := k.unsealed.Load()
-	if o == nil || o.err != nil && o.at != now {
+	if o == nil || (o.err != nil && o.at != now) {
 		o = &unsealResult{at: now}
 		o.signer, o.err = sign.Open(k.signing, unseal)
 		k.unsealed.Store(o)

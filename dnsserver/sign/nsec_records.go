@@ -34,7 +34,7 @@ func appendBitmap(b []byte, types []uint16) []byte {
 // cut reports whether the name is a delegation.
 func BitmapTypes(denial zonesign.Denial, types []uint16, cut bool) []uint16 {
 	listed := slices.DeleteFunc(types, func(typ uint16) bool {
-		return dnszone.IsSignatureOrDenial(typ) || cut && typ != dnszone.TypeNS && typ != dnszone.TypeDS
+		return dnszone.IsSignatureOrDenial(typ) || (cut && typ != dnszone.TypeNS && typ != dnszone.TypeDS)
 	})
 	if denial != zonesign.DenialNSEC3 {
 		return append(listed, dnszone.TypeRRSIG, dnszone.TypeNSEC)

@@ -150,7 +150,7 @@ func TestRRsetThatDoesNotFit(t *testing.T) {
 		if err := m.Unpack(msg); err != nil {
 			t.Fatalf("limit %d: %v\n%x", limit, err, msg)
 		}
-		if len(msg) > limit && limit > 50 || (len(m.Ns) == 5) != whole || !whole && len(m.Ns) != 0 || len(m.Extra) != 1+map[bool]int{true: 1}[one] {
+		if (len(msg) > limit && limit > 50) || (len(m.Ns) == 5) != whole || (!whole && len(m.Ns) != 0) || len(m.Extra) != 1+map[bool]int{true: 1}[one] {
 			t.Errorf("limit %d: %d bytes\n%v", limit, len(msg), m)
 		}
 	}
@@ -217,7 +217,7 @@ func TestRoundTrip(t *testing.T) {
 			owner, target := gen.Draw(t, "owner"), gen.Draw(t, "target")
 			typ := rapid.SampledFrom([]uint16{dns.TypeNS, dns.TypeCNAME, dns.TypeDNAME}).Draw(t, "type")
 			off, ok := b.Record(Answer, Ref{Name: packName(owner)}, typ, 9, packName(target))
-			if !ok || typ != dns.TypeDNAME && !b.NameEquals(off, packName(target)) {
+			if !ok || (typ != dns.TypeDNAME && !b.NameEquals(off, packName(target))) {
 				t.Fatalf("record of %s: %d %v", owner, off, ok)
 			}
 			want = append(want, strings.ToLower(fmt.Sprintf("%s\t9\tIN\t%s\t%s", owner, dns.TypeToString[typ], target)))
@@ -256,7 +256,7 @@ func FuzzParse(f *testing.F) {
 		if len(m.Question) != 1 || m.Question[0].Qtype != q.Type || m.Question[0].Qclass != q.Class || !bytes.Equal(packName(m.Question[0].Name), q.Name) {
 			t.Errorf("question is %v, parsed as %+v", m.Question, q)
 		}
-		if o := m.IsEdns0(); (o != nil) != q.EDNS || o != nil && (o.UDPSize() != q.UDPSize || o.Do() != q.DO || o.Version() != q.Version) {
+		if o := m.IsEdns0(); (o != nil) != q.EDNS || (o != nil && (o.UDPSize() != q.UDPSize || o.Do() != q.DO || o.Version() != q.Version)) {
 			t.Errorf("OPT is %v, parsed as %+v", o, q)
 		}
 	})

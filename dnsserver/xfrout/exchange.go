@@ -140,7 +140,7 @@ func roundTrip(conn net.Conn, m *dns.Msg, key *tsig.Key) (*dns.Msg, error) {
 			return nil, err
 		}
 		r := new(dns.Msg)
-		if r.Unpack(buf[:n]) != nil || !r.Response || r.Id != m.Id || len(r.Answer) > 0 && len(r.Question) != 1 {
+		if r.Unpack(buf[:n]) != nil || !r.Response || r.Id != m.Id || (len(r.Answer) > 0 && len(r.Question) != 1) {
 			continue
 		}
 		if r.Rcode != dns.RcodeSuccess && r.IsTsig() == nil {

@@ -109,7 +109,7 @@ func sameSet(a, b dnszone.RRset) bool {
 func changedExcerpts(old, next *zoneContent, limit int) (before, after *dnszone.Zone) {
 	keys, ok := next.ChangedKeys(old.Version)
 	signed := next.signer != nil
-	if !ok || signed && (old.SignedAt != next.SignedAt || !sameChain(old, next)) {
+	if !ok || (signed && (old.SignedAt != next.SignedAt || !sameChain(old, next))) {
 		return old.zone, next.zone
 	}
 	before, after = dnszone.New(next.Zone), dnszone.New(next.Zone)
@@ -119,7 +119,7 @@ func changedExcerpts(old, next *zoneContent, limit int) (before, after *dnszone.
 		if slices.EqualFunc(was, is, sameSet) {
 			continue
 		}
-		if signed && !slices.EqualFunc(was, is, sameType) || after.Owners.Len() > limit {
+		if (signed && !slices.EqualFunc(was, is, sameType)) || after.Owners.Len() > limit {
 			return old.zone, next.zone
 		}
 		// Include the ancestors, because a delegation determines whether the name is signed.

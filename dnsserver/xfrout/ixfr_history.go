@@ -54,8 +54,8 @@ func (h *history) add(s *policy.State) {
 	names := replacedNames(prev, s)
 	h.past[len(h.past)-1].names += names
 	h.names += names
-	for len(h.past) > historyChanges || len(h.past) > 1 && h.names > historyNames ||
-		len(h.past) > 0 && time.Duration(s.Clock-h.past[0].state.Clock) > historyAge {
+	for len(h.past) > historyChanges || (len(h.past) > 1 && h.names > historyNames) ||
+		(len(h.past) > 0 && time.Duration(s.Clock-h.past[0].state.Clock) > historyAge) {
 		h.names -= h.past[0].names
 		h.past[0], h.past = pastState{}, h.past[1:]
 	}

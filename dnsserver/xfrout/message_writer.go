@@ -58,7 +58,7 @@ func (w *messageWriter) add(owner dnszone.Name, set dnszone.RRset) bool {
 	for _, data := range set.Data {
 		// Clients tell AXFR from IXFR by the second record, and take a first message with one record for "up to date".
 		size := len(owner) + recordFixed + len(data) + len(w.opt)
-		if end := len(w.msg) + size; end > targetMessageSize && w.total > 1 || end > w.maxSize {
+		if end := len(w.msg) + size; (end > targetMessageSize && w.total > 1) || end > w.maxSize {
 			w.err = w.flush()
 		}
 		if w.err == nil && w.head+size > w.maxSize {

@@ -275,7 +275,7 @@ func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
 	if err == nil {
 		seen.Serial = &serial
 	}
-	if advanced || err == nil && serial == w.wantSerial {
+	if advanced || (err == nil && serial == w.wantSerial) {
 		w.refusal = ""
 	}
 	if problem := cmp.Or(err, notifyErr); problem != nil {

@@ -176,13 +176,13 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 		}
 	}()
 	// Without a leader, only the view knows of the expiry.
-	if expired(state, r.Name) || r.View != nil && expired(r.View.Snapshot().State, r.Name) {
+	if expired(state, r.Name) || (r.View != nil && expired(r.View.Snapshot().State, r.Name)) {
 		return errors.New("the zone has expired, because its primaries are unreachable")
 	}
 	s.cfg.AwaitZone(ctx, state, r.Name)
 	version, _ := edition.VersionOf(state, r.Name)
 	serial, incremental := clientSerial(r)
-	if !r.TCP || incremental && (serial == version.Serial || dnszone.SerialAfter(serial, version.Serial)) {
+	if !r.TCP || (incremental && (serial == version.Serial || dnszone.SerialAfter(serial, version.Serial))) {
 		w.add(r.Name, version.SOA()) // the client is current, or retries over TCP (RFC 1995 section 2)
 		return w.flush()
 	}

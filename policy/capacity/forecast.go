@@ -74,7 +74,7 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 		}
 	}
 	for i := range m.sites {
-		if s := &m.sites[i]; !loads[i].known && !loads[i].idle && (needed[i] || s.flow > 0 && changes[i].stays < 1-negligible) {
+		if s := &m.sites[i]; !loads[i].known && !loads[i].idle && (needed[i] || (s.flow > 0 && changes[i].stays < 1-negligible)) {
 			f.Unreported = append(f.Unreported, s.reporter())
 		}
 	}
@@ -90,9 +90,9 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 		if t.Limit > 0 && (t.Predicted != nil || t.Result == Overloaded) {
 			headroom = min(headroom, 1-t.AtLeast/t.Limit)
 		}
-		unknown = unknown || t.Affected && t.Result == Unknown
+		unknown = unknown || (t.Affected && t.Result == Unknown)
 	}
-	if headroom < 0 || !unknown && headroom <= 1 {
+	if headroom < 0 || (!unknown && headroom <= 1) {
 		f.Headroom = new(round(headroom))
 	}
 	slices.SortFunc(f.Targets, func(a, b TargetLoad) int { return cmp.Or(b.rank()-a.rank(), strings.Compare(a.Target, b.Target)) })
@@ -129,7 +129,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 			t.Affected = t.Affected || gains
 		} else if l.region || s.region == "" {
 			// Without any capacity for the site, its region or else its pool stands for it.
-			t.Affected, unlimited = t.Affected || gains && !s.bounded, unlimited || l.region && !s.bounded
+			t.Affected, unlimited = t.Affected || (gains && !s.bounded), unlimited || (l.region && !s.bounded)
 		}
 		if c.gained > negligible {
 			t.pools = append(t.pools, s.pool)
@@ -142,7 +142,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	if was := l.former; l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit*margin {
 		t.Affected = true
 	}
-	if m.volume == 0 || !survives || !t.Affected && !unlimited && !(l.region && l.capacity != nil) && (l.capacity == nil || now+then == 0) {
+	if m.volume == 0 || !survives || (!t.Affected && !unlimited && !(l.region && l.capacity != nil) && (l.capacity == nil || now+then == 0)) {
 		return t, false
 	}
 	if t.AtLeast, t.Gain = round(then), round(t.Gain); knownNow {

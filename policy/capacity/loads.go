@@ -55,9 +55,9 @@ func (s *site) endpointLoad(loads Loads) (l siteLoad) {
 	missing := false
 	for i, id := range s.endpoints {
 		v, ok := loads[id]
-		l.own, l.known, missing = l.own+v, l.known || ok, missing || !ok && s.serving[i]
+		l.own, l.known, missing = l.own+v, l.known || ok, missing || (!ok && s.serving[i])
 	}
-	l.known = l.known && !missing || len(s.endpoints) == 0 // a site that the change creates starts empty
+	l.known = (l.known && !missing) || len(s.endpoints) == 0 // a site that the change creates starts empty
 	return l
 }
 
@@ -95,7 +95,7 @@ func (m *Model) divideRegionLoad(sites []int, load float64, list siteLoads) {
 		for _, i := range sites {
 			list[i].extra = rest * list[i].own / reported
 		}
-	case unreportedFlow > 0 || len(unreported) > 0 && flow == 0:
+	case unreportedFlow > 0 || (len(unreported) > 0 && flow == 0):
 		m.divide(unreported, rest, func(i int, part float64) { list[i].own += part })
 	default:
 		m.divide(sites, rest, func(i int, part float64) { list[i].extra = part })
@@ -246,7 +246,7 @@ func ReportedLoad(s *policy.State, target string, loads Loads) (load float64, ok
 	counted := map[string]bool{}
 	for pool, e := range s.CoveredEndpoints(t) {
 		id := "pool/" + pool.Name
-		if _, whole := loads[id]; !whole || t.Kind == "region" && pool.Region != t.Name {
+		if _, whole := loads[id]; !whole || (t.Kind == "region" && pool.Region != t.Name) {
 			id = policy.EndpointID(pool.Name, e.Name)
 		}
 		if v, reported := loads[id]; reported && !counted[id] {

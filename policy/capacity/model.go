@@ -304,7 +304,7 @@ func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
 	list := make([]transfer, 0, len(m.units))
 	for _, u := range m.units {
 		tree := m.treeIn(w, u)
-		if tree == nil || tree == u.tree && u.former == nil && !hasEndpoint(tree, lost) {
+		if tree == nil || (tree == u.tree && u.former == nil && !hasEndpoint(tree, lost)) {
 			continue
 		}
 		for class, then := range m.evaluate(u, w, tree, true, lost) {

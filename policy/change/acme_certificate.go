@@ -46,7 +46,7 @@ func (b ClaimCertificate) apply(tx *txn) error {
 		return err
 	}
 	c, _ := tx.Certificates.Get(b.ID)
-	if c.Expires != b.Replaces || c.Holder != b.Holder && tx.Clock < c.Until {
+	if c.Expires != b.Replaces || (c.Holder != b.Holder && tx.Clock < c.Until) {
 		return nil
 	}
 	c.ID, c.Directory, c.Names, c.Account = b.ID, b.Directory, b.Names, b.Account

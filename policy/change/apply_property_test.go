@@ -249,7 +249,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 	}
 	for _, z := range s.Zones.All {
 		for _, o := range z.Owners.All {
-			if o.Service != 0 || len(o.RRsets) == 0 && o.Children == 0 {
+			if o.Service != 0 || (len(o.RRsets) == 0 && o.Children == 0) {
 				t.Fatalf("zone %s has an owner %+v", z.Name, o)
 			}
 		}
@@ -262,7 +262,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 			t.Fatalf("%s has the latency %+v", key, l)
 		}
 		for i, r := range l.Regions {
-			if !s.Regions.Has(r.Region) || i > 0 && r.Region <= l.Regions[i-1].Region {
+			if !s.Regions.Has(r.Region) || (i > 0 && r.Region <= l.Regions[i-1].Region) {
 				t.Fatalf("%s has the round trips %+v", key, l.Regions)
 			}
 		}
@@ -273,7 +273,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 		}
 	}
 	for name, v := range s.Signals.All {
-		if v.Name != name || v.Status == policy.Unknown || v.MaxAge < policy.MinSignalAge || v.Stale && v.StaleAt() > s.Clock || s.Feature < feature.Health {
+		if v.Name != name || v.Status == policy.Unknown || v.MaxAge < policy.MinSignalAge || (v.Stale && v.StaleAt() > s.Clock) || s.Feature < feature.Health {
 			t.Fatalf("the signal %s is %+v at %d", name, v, s.Clock)
 		}
 	}

@@ -45,7 +45,7 @@ func (tx *txn) holdMember(catalog *policy.SecondaryZoneState, m CatalogMember, s
 // refreshAwaitingCatalogs refreshes the catalogs with a member that no longer needs approval, for example after a
 // delegation.
 func (tx *txn) refreshAwaitingCatalogs(before *policy.State) {
-	if tx.Feature < feature.Grants || tx.isTransfer || before.Zones.Sum() == tx.Zones.Sum() && before.SecondaryZones.Sum() == tx.SecondaryZones.Sum() {
+	if tx.Feature < feature.Grants || tx.isTransfer || (before.Zones.Sum() == tx.Zones.Sum() && before.SecondaryZones.Sum() == tx.SecondaryZones.Sum()) {
 		return
 	}
 	steered := tx.steeredNameLookup()

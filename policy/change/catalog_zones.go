@@ -88,7 +88,7 @@ func (tx *txn) addCatalogMember(catalog dnszone.Name, m CatalogMember) bool {
 	key := m.Zone.Key()
 	f, fetched := tx.Fetched.Get(key)
 	former, _ := tx.Released.Get(key)
-	if fetched && f.Catalog != catalog && f.MovesTo != catalog || !fetched && tx.Zones.Has(key) && former != catalog {
+	if (fetched && f.Catalog != catalog && f.MovesTo != catalog) || (!fetched && tx.Zones.Has(key) && former != catalog) {
 		return false
 	}
 	f.Full = f.Full || f.MemberID != m.ID // a new ID resets the zone (section 5.4)

@@ -318,7 +318,7 @@ func (b DeleteControl) apply(tx *txn) error {
 func (tx *txn) liftControl(c policy.Control) error {
 	before := tx.Clone()
 	tx.Controls.Delete(c.ID)
-	if !tx.checkPerControl || c.Action != policy.ForceUp && c.Action != policy.Share {
+	if !tx.checkPerControl || (c.Action != policy.ForceUp && c.Action != policy.Share) {
 		return nil
 	}
 	err := tx.checkControlSafety(before, c, 0)

@@ -126,7 +126,7 @@ func (b SignZone) apply(tx *txn) error {
 	}
 	b.Policy.Owner = tx.SigningPolicies.Ref(b.Policy.Name.String()).Spec.Owner
 	s := tx.SigningOf(key)
-	first := s == nil || b.Imported && rollover.Supersedes(s, b.Keys)
+	first := s == nil || (b.Imported && rollover.Supersedes(s, b.Keys))
 	switch {
 	case first && b.Imported:
 		s, err = rollover.Import(z, tx.Fetched.Has(key), b.Policy, b.importedKeys(tx.Feature), tx.signingNow())

@@ -46,7 +46,7 @@ func (tx *txn) checkDelegations(before *policy.State) error {
 		was, _ := before.Zones.Get(key)
 		if is, ok := tx.Zones.Get(key); ok && was != nil {
 			zones = append(zones, rollover.ChangedChildren(tx.State, was, is, dnszone.TypeNS)...)
-		} else if ok || guards && was != nil {
+		} else if ok || (guards && was != nil) {
 			zones = append(zones, rollover.ZonesUnder(tx.State, dnszone.NameOfKey(key))...)
 		}
 	}

@@ -76,7 +76,7 @@ func TestReplacingAParentKeepsTheDSOfASignedChild(t *testing.T) {
 		}
 		warnings := strings.Join(cl.accept(c.change(before)).Warnings, "\n")
 		mustEqual(t, what+": DS kept", len(rollover.DSIn(zoneNamed(cl.s, "example.com"), name(child)).Data) == 1, c.kept)
-		if !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" {
+		if !strings.Contains(warnings, c.warning) || (c.warning == "" && warnings != "") {
 			t.Errorf("%s: got the warnings %q, want %q", what, warnings, c.warning)
 		}
 	}

@@ -175,7 +175,7 @@ func (b UpdateZone) CheckGrant(s *policy.State) error {
 // grantsIn reports whether any grant of a key covers a name at or below a zone's apex.
 func grantsIn(key *tsigkey.Key, zone dnszone.Name) bool {
 	return slices.ContainsFunc(key.Grants, func(g tsigkey.Grant) bool {
-		return g.Name.Under(zone) || g.Match != tsigkey.GrantName && zone.Under(g.Name)
+		return g.Name.Under(zone) || (g.Match != tsigkey.GrantName && zone.Under(g.Name))
 	})
 }
 
@@ -210,7 +210,7 @@ func (u *zoneUpdater) authorize(key *tsigkey.Key, r UpdateRecord) error {
 		return refused.errorf("key %s has no grant for %s; see meridian tsig list", key.Name, r)
 	case u.managedByDNSSEC(r.Name, r.Type):
 		return refused.errorf("%s is managed by DNSSEC signing and cannot be updated", r)
-	case slices.Contains(steered, r.Type), len(steered) > 0 && (r.Type == dnszone.TypeANY || r.Type == dnszone.TypeCNAME && r.Class == classIN):
+	case slices.Contains(steered, r.Type), len(steered) > 0 && (r.Type == dnszone.TypeANY || (r.Type == dnszone.TypeCNAME && r.Class == classIN)):
 		return refused.errorf("%s is steered; change its service instead", r)
 	case r.Type == dnszone.TypeANY:
 		for _, r.Type = range u.deletableTypes(r.Name) {
@@ -259,7 +259,7 @@ func (u *zoneUpdater) checkExistence(r UpdateRecord) error {
 		exists, missing, present = len(u.owner(r.Name))+len(u.steered[r.Name]) > 0, nxDomain, yxDomain
 	}
 	switch {
-	case len(r.Data) > 0 || r.Class != classAny && r.Class != classNone:
+	case len(r.Data) > 0 || (r.Class != classAny && r.Class != classNone):
 		return formErr.errorf("the prerequisite for %s is malformed", r)
 	case r.Class == classAny && !exists:
 		return missing.errorf("%s does not exist", r)

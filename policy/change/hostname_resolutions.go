@@ -70,7 +70,7 @@ func ExternalHostnames(s *policy.State) []dnszone.Name {
 // whether the change has to wait for that. A rollback or restore does not, since the operator did not just choose its
 // names.
 func Unresolved(s *policy.State, c Change) (names []dnszone.Name, must bool) {
-	if s.Feature < feature.Roles || c.Request != "" && s.Requests.Has(c.Request) {
+	if s.Feature < feature.Roles || (c.Request != "" && s.Requests.Has(c.Request)) {
 		return nil, false
 	}
 	inputs := hostnameInputsOf(s, c.Body)

@@ -86,7 +86,7 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 	var p apierr.Problems
 	for name, primary := range tx.Primaries.All {
 		o, ok := tx.Pools.Get(name)
-		if !ok || primary.Endpoint == "" || o.Spec.OnDrain != policy.DrainRefuse && o.Spec.OnDrain != policy.DrainSwitchover ||
+		if !ok || primary.Endpoint == "" || (o.Spec.OnDrain != policy.DrainRefuse && o.Spec.OnDrain != policy.DrainSwitchover) ||
 			was.DrainedBy(&o.Spec, primary.Endpoint) != "" || now.DrainedBy(&o.Spec, primary.Endpoint) == "" {
 			continue
 		}

@@ -80,17 +80,17 @@ func (tx *txn) replaceableTypes(s *policy.Service, n dnszone.Name, z *dnszone.Zo
 
 // answersKind reports whether any endpoint of s can have an answer of kind k.
 func (tx *txn) answersKind(s *policy.Service, k policy.AnswerKind) bool {
-	return tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() })
+	return tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) })
 }
 
 // answersOutside reports whether outside sources can get an answer from s in place of records of a type.
 func (tx *txn) answersOutside(s *policy.Service, typ uint16) bool {
 	return !s.InsideOnly() && tx.AnyEndpoint(s.OutsideService(), func(e *policy.Endpoint) bool {
-		if typ == dnszone.TypeCNAME || e.Hostname != "" && !e.Flattens() {
+		if typ == dnszone.TypeCNAME || (e.Hostname != "" && !e.Flattens()) {
 			return true
 		}
 		for k := range policy.AnswerKinds {
-			if k.Type() == typ && (e.Has(k) || e.Flattens() && k.IsAddress()) {
+			if k.Type() == typ && (e.Has(k) || (e.Flattens() && k.IsAddress())) {
 				return true
 			}
 		}

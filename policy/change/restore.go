@@ -200,7 +200,7 @@ func (tx *txn) restoreAccess(from *policy.State) error {
 		}
 	}
 	for name, u := range from.Users.All {
-		if old, ok := tx.Users.Get(name); "user/"+name == tx.change.Actor || ok && sameJSON(old, u) {
+		if old, ok := tx.Users.Get(name); "user/"+name == tx.change.Actor || (ok && sameJSON(old, u)) {
 			continue
 		}
 		tx.Users.Set(name, u)

@@ -214,7 +214,7 @@ func TestRestoreControls(t *testing.T) {
 	cl.accept(r)
 	mustList(t, "the controls", describe(cl.s), "drain region/us", "drain region/eu", "force-up pool/ap planned")
 	for _, c := range cl.s.Controls.All {
-		if c.Target == "region/eu" && c.KeptPercent() != 60 || old.Controls.Has(c.ID) {
+		if (c.Target == "region/eu" && c.KeptPercent() != 60) || old.Controls.Has(c.ID) {
 			t.Errorf("%s came back as %s and leaves %d %%", c.Target, c.ID, c.KeptPercent())
 		}
 	}

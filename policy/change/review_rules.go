@@ -43,7 +43,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 	for _, e := range list {
 		kind, name, _ := strings.Cut(e.Object, "/")
 		kinds[kind] = cmp.Or(kinds[kind], e.Object)
-		if kind == "signing-policy" || kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)] {
+		if kind == "signing-policy" || (kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)]) {
 			kinds[policy.KeyRollover] = cmp.Or(kinds[policy.KeyRollover], e.Object)
 		}
 		switch kind {

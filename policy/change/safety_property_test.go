@@ -39,7 +39,7 @@ func addressesInTarget(target string, seen map[netip.Addr]bool) map[netip.Addr]b
 		for j := range 3 {
 			a := worldAddress(i, j)
 			id := fmt.Sprintf("%s/%c", p.name, 'a'+j)
-			if seen[a] && (kind == "region" && rest == p.region || kind == "provider" && rest == p.provider || kind == "pool" && rest == p.name || kind == "endpoint" && rest == id) {
+			if seen[a] && ((kind == "region" && rest == p.region) || (kind == "provider" && rest == p.provider) || (kind == "pool" && rest == p.name) || (kind == "endpoint" && rest == id)) {
 				in[a] = true
 			}
 		}
@@ -219,7 +219,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 	}
 	if r.AtLeast != nil {
 		for _, id := range []string{"all.example.com", "www.example.com"} {
-			if r.Overall && id != "all.example.com" || r.Service != "" && r.Service.String() != id {
+			if (r.Overall && id != "all.example.com") || (r.Service != "" && r.Service.String() != id) {
 				continue
 			}
 			regions, providers := map[string]bool{}, map[string]bool{}
@@ -458,7 +458,7 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 				continue
 			}
 			moved = true
-			if sw, _ := after.Switches.Get("g"); r.Gate != "" && (!sw.On || r.TwoPeople && sw.Actor == v.Actor) {
+			if sw, _ := after.Switches.Get("g"); r.Gate != "" && (!sw.On || (r.TwoPeople && sw.Actor == v.Actor)) {
 				broken("%s began while the switch was %+v", v.Target, sw)
 			}
 			if hour := time.Unix(0, after.Clock).UTC().Hour(); r.Freeze != nil && (hour >= 22 || hour < 6) {
@@ -470,12 +470,12 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 			if !touches(v) {
 				continue
 			}
-			if v.Source == policy.ByDrill || v.ExpiresAt != 0 && v.ExpiresAt <= after.Clock { // an expiry or the end of a drill waits for no rule
+			if v.Source == policy.ByDrill || (v.ExpiresAt != 0 && v.ExpiresAt <= after.Clock) { // an expiry or the end of a drill waits for no rule
 				over++
 				continue
 			}
 			moved = true
-			if sw, _ := after.Switches.Get("g"); r.Gate != "" && (!sw.On || r.TwoPeople && sw.Actor == c.Actor) {
+			if sw, _ := after.Switches.Get("g"); r.Gate != "" && (!sw.On || (r.TwoPeople && sw.Actor == c.Actor)) {
 				broken("%s was lifted while the switch was %+v", v.Target, sw)
 			}
 		}

@@ -257,5 +257,5 @@ func (t transferredZones) covers(s *policy.State, edit auditlog.Edit) bool {
 		return false
 	}
 	name, err := dnszone.ParseName(zone)
-	return t[zone] || err == nil && s.Fetched.Has(name.Key())
+	return t[zone] || (err == nil && s.Fetched.Has(name.Key()))
 }

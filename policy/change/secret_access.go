@@ -115,7 +115,7 @@ func (tx *txn) mayMisuseSecrets(before *policy.State) bool {
 		return false
 	case !configured && before.Zones.Sum() == tx.Zones.Sum() && before.Fetched.Len() == tx.Fetched.Len():
 		return false
-	case len(tx.change.Scopes) > 0 || oidc != "" && configured:
+	case len(tx.change.Scopes) > 0 || (oidc != "" && configured):
 		return true
 	}
 	for _, secret := range tx.Secrets.Refs {

@@ -214,7 +214,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 		case 'E':
 			closeZone()
 			var hash uint64
-			if err := json.Unmarshal(value, &hash); err != nil || verify && hash != s.Hash() {
+			if err := json.Unmarshal(value, &hash); err != nil || (verify && hash != s.Hash()) {
 				return nil, fmt.Errorf("the state is damaged: its hash is %x, not %x", s.Hash(), hash)
 			}
 			if verify && !summed && s.Feature >= feature.Codes {

@@ -107,7 +107,7 @@ func (b DeleteToken) apply(tx *txn) error {
 	}
 	left := false
 	for id, t := range tx.Tokens.All {
-		left = left || id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0
+		left = left || (id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0)
 	}
 	if !left {
 		return apierr.Errorf(apierr.Unsafe, "this is the last admin token that never expires; create another one first")

@@ -191,7 +191,7 @@ func configParts(s, target *policy.State, force bool) []Part {
 				continue
 			}
 			count, rev = count+1, at
-			exact = exact || exists && len(kind.OwnersIn(now)) > 0
+			exact = exact || (exists && len(kind.OwnersIn(now)) > 0)
 		}
 	}
 	switch configRev := s.ConfigRevision; {

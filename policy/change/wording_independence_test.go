@@ -23,7 +23,7 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 			}
 		case map[string]any:
 			for key, item := range v {
-				if text, ok := item.(string); ok && (key == "message" || v["why"] != nil && (key == "problem" || key == "text")) {
+				if text, ok := item.(string); ok && (key == "message" || (v["why"] != nil && (key == "problem" || key == "text"))) {
 					v[key] = "in other words (" + strings.ToUpper(text[:min(len(text), 20)]) + ")"
 					n++
 				}

@@ -85,7 +85,7 @@ func (tx *txn) findServiceConflict(z *dnszone.Zone, only map[dnszone.Name]int) (
 	}
 	for _, o := range services {
 		for _, n := range o.Spec.Owners() {
-			if _, ok := only[n]; only != nil && !ok || !n.Under(z.Name) || tx.enclosingZone(n, z) != z {
+			if _, ok := only[n]; (only != nil && !ok) || !n.Under(z.Name) || tx.enclosingZone(n, z) != z {
 				continue
 			}
 			if err := tx.checkRecordConflict(&o.Spec, n, z); err != nil {

@@ -27,7 +27,7 @@ func Lookup(owners *cowtree.Tree[*Owner], apex, n Name) (o *Owner, at Name, hidd
 			return o, at, false
 		}
 		o = next
-		if at != apex && o.Find(TypeNS) != nil || at != n && o.Find(TypeDNAME) != nil {
+		if (at != apex && o.Find(TypeNS) != nil) || (at != n && o.Find(TypeDNAME) != nil) {
 			return o, at, true
 		}
 	}

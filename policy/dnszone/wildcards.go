@@ -54,7 +54,7 @@ func onlyAttributeLeaves(owners *cowtree.Tree[*Owner], name Name) (only bool) {
 		if !ok {
 			return false
 		}
-		only = len(o.RRsets) == 0 && o.Service == 0 || strings.HasPrefix(below, "_") || strings.Contains(below, "\x00_")
+		only = (len(o.RRsets) == 0 && o.Service == 0) || strings.HasPrefix(below, "_") || strings.Contains(below, "\x00_")
 		return only
 	})
 	return only

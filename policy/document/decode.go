@@ -197,7 +197,7 @@ func (d *decoder) decodeNull(n, key *yaml.Node, at string, v reflect.Value, isTe
 	switch {
 	case key == nil:
 		d.addProblem(n, at, "this element has no value")
-	case isText || v.Kind() != reflect.Slice && v.Kind() != reflect.Map:
+	case isText || (v.Kind() != reflect.Slice && v.Kind() != reflect.Map):
 		d.addProblem(key, at, "%q has no value; give it one or remove the key", key.Value)
 	}
 }

@@ -84,7 +84,7 @@ func fieldNames(fields []field) string {
 func suggestKey(key string, fields []field) string {
 	best, least := "", 1+len(key)/4
 	for _, f := range fields {
-		if d := editDistance(foldKey(key), foldKey(f.name)); d < least || d == least && best == "" {
+		if d := editDistance(foldKey(key), foldKey(f.name)); d < least || (d == least && best == "") {
 			best, least = f.name, d
 		}
 	}

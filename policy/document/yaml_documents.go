@@ -32,7 +32,7 @@ func joinDocuments(docs []*yaml.Node) (*yaml.Node, *apierr.Problem) {
 			if strings.HasPrefix(key.Value, extensionPrefix) {
 				continue
 			}
-			if isNull(value) || value.Kind == yaml.SequenceNode && value.Style&yaml.TaggedStyle == 0 {
+			if isNull(value) || (value.Kind == yaml.SequenceNode && value.Style&yaml.TaggedStyle == 0) {
 				if earlier, ok := lists[key.Value]; ok && earlier.doc != d {
 					appendList(root.Content[earlier.at], value)
 					lists[key.Value] = origin{d, earlier.at}

@@ -37,7 +37,7 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 		return new(time.Duration(max(0, to-from)))
 	}
 	published := min(at.Published, end)
-	o.Total, o.AtLeast = between(cmp.Or(at.First, at.Decided), end), at.First == 0 || len(v.Missing) > 0 && !o.Recovered
+	o.Total, o.AtLeast = between(cmp.Or(at.First, at.Decided), end), at.First == 0 || (len(v.Missing) > 0 && !o.Recovered)
 	o.Detection, o.Publication, o.Caches = between(at.First, at.Decided), between(at.Decided, published), between(published, end)
 	return o
 }

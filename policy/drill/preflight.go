@@ -268,7 +268,7 @@ func BusyText(s *policy.State, id string) message.Text {
 		if r.ID == id || r.Ended() || r.Practice || r.StartedAt == 0 {
 			continue
 		}
-		if !known || r.Acted() || r.StartedAt < me.StartedAt || r.StartedAt == me.StartedAt && r.ID < id {
+		if !known || r.Acted() || r.StartedAt < me.StartedAt || (r.StartedAt == me.StartedAt && r.ID < id) {
 			return message.Coded(CodeBusy, "drill %s (%s) is running, and only one can run at a time", r.ID, r.Plan.Name)
 		}
 	}

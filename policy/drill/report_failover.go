@@ -171,7 +171,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		v.Checks = []policy.DrillCheck{{Name: CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
 	}
 	switch {
-	case now < v.At.Closed || one.elected != 0 && now < one.elected+confirmationWait:
+	case now < v.At.Closed || (one.elected != 0 && now < one.elected+confirmationWait):
 		return v, false
 	case up:
 		v.At.Restored, v.At.Ended = back, max(back, v.At.Closed, one.elected)

@@ -230,7 +230,7 @@ func (rn *runner) restore(by *policy.DrillStepRun) {
 	r := &rn.Run
 	for i := range r.Steps {
 		st := &r.Steps[i]
-		if by.Restore != policy.RestoreAll && st.Name != by.Restore || st.State == "" {
+		if (by.Restore != policy.RestoreAll && st.Name != by.Restore) || st.State == "" {
 			continue
 		}
 		r.Vantages = without(r.Vantages, st.IgnoreVantage)

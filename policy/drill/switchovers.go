@@ -49,7 +49,7 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
 			st := s.ReplicationStatusOf(pool, e)
-			readers = readers || !out(e) && e.Name != to && st != nil && st.Role == monitor.RoleReplica
+			readers = readers || (!out(e) && e.Name != to && st != nil && st.Role == monitor.RoleReplica)
 		}
 		switch {
 		case primary.Lost != 0:
@@ -111,7 +111,7 @@ const resultPromoted = "promoted"
 func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
 	by := map[string][]policy.Departure{}
 	for _, dep := range d.Items {
-		if dep.Cause == policy.DeparturePromotion || dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep) {
+		if dep.Cause == policy.DeparturePromotion || (dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep)) {
 			id := fmt.Sprintf("p%d", dep.Index)
 			by[id] = append(by[id], dep)
 		}

@@ -30,7 +30,7 @@ func (sel selection) each(s *policy.State, visit func(*policy.Service)) {
 		return
 	}
 	for id, o := range s.Services.Refs {
-		if _, listed := slices.BinarySearch(sel.services, id); sel.all || !listed && sel.matches(s, &o.Spec) {
+		if _, listed := slices.BinarySearch(sel.services, id); sel.all || (!listed && sel.matches(s, &o.Spec)) {
 			visit(&o.Spec)
 		}
 	}

@@ -194,7 +194,7 @@ func (u *updater) withNextSerial(key string, e policy.ZoneVersion) policy.ZoneVe
 	case (!existed || before.Serial() != z.Serial()) && dnszone.SerialAfter(z.Serial(), e.Serial):
 		e.Serial = z.Serial()
 	case !existed && !managed:
-	case !existed || u.changed[key] || rekeyed || managed && old.SignedAt != e.SignedAt || !sameRecords(before, z):
+	case !existed || u.changed[key] || rekeyed || (managed && old.SignedAt != e.SignedAt) || !sameRecords(before, z):
 		e.Serial = AddSerial(e.Serial, 1)
 	}
 	return e

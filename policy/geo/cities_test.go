@@ -20,7 +20,7 @@ func TestFindCity(t *testing.T) {
 		"Frankfurt": "DE/Frankfurt am Main", "New York": "US-NY/New York City", "us-ma/springfield": "US-MA/Springfield",
 		"": "", "DE/": "", "Berl": "", "FR/Berlin": "",
 	} {
-		if c, ok := FindCity(query); ok != (want != "") || ok && c.ID() != want {
+		if c, ok := FindCity(query); ok != (want != "") || (ok && c.ID() != want) {
 			t.Errorf("%q: got %q, want %q", query, c.ID(), want)
 		}
 	}

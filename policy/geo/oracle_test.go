@@ -130,7 +130,7 @@ func (o oracle) edges(a netip.Addr) []netip.Addr {
 		}
 	}
 	return slices.DeleteFunc(edges, func(a netip.Addr) bool {
-		return !a.IsValid() || !is4 && toUint128(a).hi == 0 && toUint128(a).lo>>32 == 0
+		return !a.IsValid() || (!is4 && toUint128(a).hi == 0 && toUint128(a).lo>>32 == 0)
 	})
 }
 

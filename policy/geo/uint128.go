@@ -11,9 +11,9 @@ type uint128 struct{ hi, lo uint64 }
 
 var maxUint128 = uint128{^uint64(0), ^uint64(0)}
 
-func (w uint128) less(x uint128) bool { return w.hi < x.hi || w.hi == x.hi && w.lo < x.lo }
+func (w uint128) less(x uint128) bool { return w.hi < x.hi || (w.hi == x.hi && w.lo < x.lo) }
 
-func (w uint128) lessOrEqual(x uint128) bool { return w.hi < x.hi || w.hi == x.hi && w.lo <= x.lo }
+func (w uint128) lessOrEqual(x uint128) bool { return w.hi < x.hi || (w.hi == x.hi && w.lo <= x.lo) }
 
 func (w uint128) compare(x uint128) int {
 	return cmp.Or(cmp.Compare(w.hi, x.hi), cmp.Compare(w.lo, x.lo))

@@ -75,7 +75,7 @@ func (c *Confirmation) Finish(started int64, s *policy.Sample) bool {
 
 // StartedFailing reports whether after is the first failure of a check that was up in before.
 func StartedFailing(before, after *policy.Opinion) bool {
-	return before.Status == policy.Up && before.Against == 0 && (after.Status == policy.Down || after.Status == policy.Up && after.Against > 0)
+	return before.Status == policy.Up && before.Against == 0 && (after.Status == policy.Down || (after.Status == policy.Up && after.Against > 0))
 }
 
 // Suspicions returns the keys of the checks that started to fail between two reports of one vantage.

@@ -32,7 +32,7 @@ func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []
 		agreed = mergeRoleBallots(monitor.RoleReplica, ballots)
 	case 2*routers > voted:
 		agreed.Router = true
-	case prev != nil && (prev.Router || prev.Role == monitor.RoleReplica && status != policy.Down):
+	case prev != nil && (prev.Router || (prev.Role == monitor.RoleReplica && status != policy.Down)):
 		return prev
 	}
 	if prev != nil && *prev == agreed {
@@ -70,7 +70,7 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 
 // legacyRole returns s as it is stored below feature.Failover, where a router counts as a primary.
 func legacyRole(s *policy.ReplicationStatus) *policy.ReplicationStatus {
-	if s == nil || !s.Hidden && !s.Router {
+	if s == nil || (!s.Hidden && !s.Router) {
 		return s
 	}
 	old := *s
@@ -83,5 +83,5 @@ func legacyRole(s *policy.ReplicationStatus) *policy.ReplicationStatus {
 
 // sameRole reports whether two replication statuses are equal. Either may be nil.
 func sameRole(a, b *policy.ReplicationStatus) bool {
-	return a == b || a != nil && b != nil && *a == *b
+	return a == b || (a != nil && b != nil && *a == *b)
 }

@@ -14,7 +14,7 @@ const signalGracePeriod = 30 * time.Second
 func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule Rule, now int64) (v policy.Verdict, differs bool) {
 	r := s.ReadSignal(&check.Monitor, now)
 	status := r.Says
-	if r.Keep || r.Given && !r.Fresh && r.Signal.At < rule.Began && now < rule.Began+int64(signalGracePeriod) {
+	if r.Keep || (r.Given && !r.Fresh && r.Signal.At < rule.Began && now < rule.Began+int64(signalGracePeriod)) {
 		status = prev.Status
 	}
 	v = advanceVerdict(prev, check.Monitor, status, now)

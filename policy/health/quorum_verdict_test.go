@@ -260,7 +260,7 @@ func TestJudgeProperties(t *testing.T) {
 				t.Fatalf("a ramp of %d", v.Ramp)
 			}
 			if v.Status == prev.Status {
-				if v.Since != prev.Since || v.Status == policy.Up && v.Ramp < prev.Ramp {
+				if v.Since != prev.Since || (v.Status == policy.Up && v.Ramp < prev.Ramp) {
 					t.Fatalf("no change of status, but %+v became %+v", prev, v)
 				}
 				if agrees[policy.Down] && v.Status != policy.Down {

@@ -125,7 +125,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 		switch e := now.electorate(i); {
 		case nodesLeft == 0:
 			loss.Outcome = NoNodes
-		case now.canDecide(*e, m.Quorum) || leaderless && slices.ContainsFunc(e.voters, isNode): // an island trusts its own probes
+		case now.canDecide(*e, m.Quorum) || (leaderless && slices.ContainsFunc(e.voters, isNode)): // an island trusts its own probes
 			loss.Within = m.DetectionTime(1)
 			if len(e.standIns) > 0 {
 				loss.Within += StandInAfter

@@ -24,7 +24,7 @@ func FailureTolerance(checks []policy.Check, reports []VantageReport, rule Rule)
 	var last []int32
 	for i := range checks {
 		e := box.electorate(i)
-		if checks[i].Monitor.Signal != nil || probed && slices.Equal(e.voters, last) {
+		if checks[i].Monitor.Signal != nil || (probed && slices.Equal(e.voters, last)) {
 			continue
 		}
 		least, probed, last = min(least, max(margin(e.voters), margin(box.withNodes(*e).voters))), true, e.voters

@@ -52,7 +52,7 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 
 // Held reports whether the monitor's holdDown or manual resume keeps a verdict down, regardless of probe results.
 func Held(v policy.Verdict, m monitor.Monitor, now int64) bool {
-	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || m.Resume == monitor.ResumeManual && !v.Resumed)
+	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || (m.Resume == monitor.ResumeManual && !v.Resumed))
 }
 
 // flapPenalty returns the penalty for an endpoint that goes from up to down now. The first failure of a stable endpoint

@@ -167,7 +167,7 @@ func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
 		}
 	}
 	for k, i := range e.voters {
-		if (lead > 0 || lead == 0 && pending) && ballots[k].Status == policy.Down && slices.Contains(e.standIns, i) {
+		if (lead > 0 || (lead == 0 && pending)) && ballots[k].Status == policy.Down && slices.Contains(e.standIns, i) {
 			ballots[k].Status, ballots[k].Absent = policy.Unknown, Pending
 		}
 	}

@@ -82,7 +82,7 @@ func canUpdate(s *policy.State, key *tsigkey.Key, host string) bool {
 		return key.Allows(n, dnszone.TypeA) || key.Allows(n, dnszone.TypeAAAA) || key.Allows(n, dnszone.TypeCNAME)
 	}
 	for n := name; n != z.Name; n = n.Parent() {
-		if key.Allows(n, dnszone.TypeNS) || key.Allows(n.Parent(), dnszone.TypeDNAME) || z.Owner(n) == nil && answers("\x01*"+n.Parent()) {
+		if key.Allows(n, dnszone.TypeNS) || key.Allows(n.Parent(), dnszone.TypeDNAME) || (z.Owner(n) == nil && answers("\x01*"+n.Parent())) {
 			return true
 		}
 	}

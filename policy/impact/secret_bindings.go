@@ -32,7 +32,7 @@ func CheckBinding(b *secrets.Binding) error {
 		p.Add("/destinations", "%d destinations exceed the limit of %d; use networks or wildcards", n, MaxDestinations)
 	}
 	for i, text := range b.Destinations {
-		if pattern, ok := parsePattern(text); !ok || pattern.url != "" && notification.CheckReceiverURL(text) != nil {
+		if pattern, ok := parsePattern(text); !ok || (pattern.url != "" && notification.CheckReceiverURL(text) != nil) {
 			p.AddSyntax(fmt.Sprintf("/destinations/%d", i), "%q is not a destination; write 10.0.0.0/24, 10.0.0.5:5432, db.example.com, *.example.com or https://example.com/hook", text)
 		}
 	}
@@ -46,7 +46,7 @@ func Allows(b *secrets.Binding, u Use) bool {
 		return true
 	case len(b.Uses) > 0 && !slices.Contains(b.Uses, u.Purpose):
 		return false
-	case len(b.Destinations) == 0 || u.Host == "" && u.URL == "":
+	case len(b.Destinations) == 0 || (u.Host == "" && u.URL == ""):
 		return true
 	}
 	return slices.ContainsFunc(b.Destinations, func(text string) bool {

@@ -86,7 +86,7 @@ func OutOfUse(privateText []byte, now time.Time) bool {
 	f := readFields(privateText)
 	publish, _ := time.Parse(timeFormat, f["Publish"]) // zero if there is none
 	remove, err := time.Parse(timeFormat, f["Delete"])
-	return now.Before(publish) || err == nil && now.After(remove)
+	return now.Before(publish) || (err == nil && now.After(remove))
 }
 
 // readRecord reads the DNSKEY record of a .key file.

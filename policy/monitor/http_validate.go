@@ -147,7 +147,7 @@ func (c *HTTPCheck) validateRequest(at string, p *apierr.Problems) {
 		}
 		seen[lower] = name
 		for _, h := range forbiddenHeaders {
-			if lower == h.name || strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name) {
+			if lower == h.name || (strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name)) {
 				p.Add(at, "%s cannot be set: %s", name, message.Constant(h.why))
 				break
 			}

@@ -124,7 +124,7 @@ func TestMonitorKinds(t *testing.T) {
 			}
 			continue
 		}
-		if want == "" && len(p) > 0 || want != "" && !slices.ContainsFunc(p, func(p apierr.Problem) bool { return p.Pointer == want }) {
+		if (want == "" && len(p) > 0) || (want != "" && !slices.ContainsFunc(p, func(p apierr.Problem) bool { return p.Pointer == want })) {
 			t.Errorf("%s: %v, want a mistake at %q", text, p, want)
 		}
 	}

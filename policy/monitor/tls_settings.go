@@ -89,7 +89,7 @@ func (m *Monitor) Pin() *secrets.Ref {
 
 // tlsFeature returns the feature level that legacyTLS, pin and a gRPC host need.
 func (m *Monitor) tlsFeature() int {
-	if m.LegacyTLS() || m.Pin() != nil || m.GRPC != nil && m.GRPC.Host != "" {
+	if m.LegacyTLS() || m.Pin() != nil || (m.GRPC != nil && m.GRPC.Host != "") {
 		return feature.Failover
 	}
 	return 1
@@ -97,10 +97,10 @@ func (m *Monitor) tlsFeature() int {
 
 // cleartext reports whether a monitor of a kind that has TLS settings does not use TLS.
 func (m *Monitor) cleartext() bool {
-	return m.HTTP != nil || m.GRPC != nil && !m.GRPC.TLS ||
-		m.Postgres != nil && m.Postgres.TLS == TLSDisable || m.MySQL != nil && m.MySQL.TLS == TLSDisable ||
-		m.Redis != nil && m.Redis.TLS == TLSDisable || m.Cassandra != nil && m.Cassandra.TLS == TLSDisable ||
-		m.MongoDB != nil && m.MongoDB.TLS == TLSDisable
+	return m.HTTP != nil || (m.GRPC != nil && !m.GRPC.TLS) ||
+		(m.Postgres != nil && m.Postgres.TLS == TLSDisable) || (m.MySQL != nil && m.MySQL.TLS == TLSDisable) ||
+		(m.Redis != nil && m.Redis.TLS == TLSDisable) || (m.Cassandra != nil && m.Cassandra.TLS == TLSDisable) ||
+		(m.MongoDB != nil && m.MongoDB.TLS == TLSDisable)
 }
 
 // validateTLS checks legacyTLS, pin and a gRPC host. at is the monitor's JSON pointer.

@@ -101,9 +101,9 @@ func (r *Receiver) Wants(n *Notice) bool {
 // Secrets iterates over the secrets that the receiver refers to, each with its JSON pointer.
 func (r *Receiver) Secrets() iter.Seq2[string, *secrets.Ref] {
 	return func(yield func(string, *secrets.Ref) bool) {
-		if r.Webhook != nil && r.Webhook.Secret != nil && !yield("/webhook/secret/secret", r.Webhook.Secret) ||
-			r.Slack != nil && !yield("/slack/url/secret", &r.Slack.URL) ||
-			r.PagerDuty != nil && !yield("/pagerduty/routingKey/secret", &r.PagerDuty.RoutingKey) {
+		if (r.Webhook != nil && r.Webhook.Secret != nil && !yield("/webhook/secret/secret", r.Webhook.Secret)) ||
+			(r.Slack != nil && !yield("/slack/url/secret", &r.Slack.URL)) ||
+			(r.PagerDuty != nil && !yield("/pagerduty/routingKey/secret", &r.PagerDuty.RoutingKey)) {
 			return
 		}
 		if r.Alertmanager != nil && r.Alertmanager.Authorization != nil {

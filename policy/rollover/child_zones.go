@@ -147,12 +147,12 @@ func CheckDS(s *zonesign.Signing, set [][]byte) error {
 	}
 	unmatched := func(ds []byte) bool { // strict validators need a key for every algorithm (RFC 4035 section 2.2)
 		return len(ds) < headerSize || !has(func(k zonesign.Key) bool {
-			ready := k.Published && k.SignsKeys && (k.Offered || k.Retiring || s.Imported && Step(s) == stepSign)
+			ready := k.Published && k.SignsKeys && (k.Offered || k.Retiring || (s.Imported && Step(s) == stepSign))
 			return ready && k.DNSKEY[keyAlgorithmAt] == ds[dsAlgorithmAt]
 		})
 	}
 	oldKeyCached := len(s.Steps) > 0 && s.Steps[0] == stepReplaceKSK
-	if slices.ContainsFunc(usableDS(set), unmatched) || oldKeyCached && !has(isRetiring) {
+	if slices.ContainsFunc(usableDS(set), unmatched) || (oldKeyCached && !has(isRetiring)) {
 		return apierr.Errorf(apierr.Unsafe, "these DS records would break signed zone %[1]s, because they do not match the keys that resolvers can use now; see meridian zone ds %[1]s", s.Zone)
 	}
 	return nil

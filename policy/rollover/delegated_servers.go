@@ -53,7 +53,7 @@ func mergeDelegation(s *zonesign.Signing, fresh zonesign.DelegationView, largest
 // server outside the zone do not, because some providers rotate them.
 func readdressed(s *zonesign.Signing, was, is zonesign.ServerCheck) bool {
 	name, err := dnszone.ParseName(was.Server)
-	matters := was.Fault != "" || was.Error != "" || err == nil && name.Under(s.Zone)
+	matters := was.Fault != "" || was.Error != "" || (err == nil && name.Under(s.Zone))
 	return matters && slices.ContainsFunc(was.Addresses, func(addr string) bool { return !slices.Contains(is.Addresses, addr) })
 }
 
@@ -67,7 +67,7 @@ func delegationExpiry(view zonesign.DelegationView, clock int64) int64 {
 func blockingServers(s *zonesign.Signing) []zonesign.ServerCheck {
 	return slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d zonesign.ServerCheck) bool {
 		covers := func(o zonesign.ServerCheck) bool { return o.Server == d.Server && (o.Fault != "" || d.Fault == "") }
-		return d.Fault == "" && d.Error == "" || slices.ContainsFunc(s.Delegation.Overridden, covers)
+		return (d.Fault == "" && d.Error == "") || slices.ContainsFunc(s.Delegation.Overridden, covers)
 	})
 }
 
@@ -97,7 +97,7 @@ func stepHeld(s *zonesign.Signing) bool {
 // not stop them, because it was checked before.
 func reviseWithheld(s *zonesign.Signing, now LogPosition) {
 	dropsSigner := anyDS(s, matchesForeign(s, isRemoved))
-	pending := dropsSigner || Step(s) == "" && !anyParentHas(s, isAnchor) || Step(s) == stepSwitchDS && !dsSwitched(s)
+	pending := dropsSigner || (Step(s) == "" && !anyParentHas(s, isAnchor)) || (Step(s) == stepSwitchDS && !dsSwitched(s))
 	cached := s.Delegation.Settles != 0 && (dropsSigner || s.Delegation.Withheld)
 	if withheld := pending && s.Leaving == "" && (cached || slices.ContainsFunc(blockingServers(s), isFaulty)); withheld != s.Delegation.Withheld {
 		s.Delegation.Withheld = withheld
@@ -107,7 +107,7 @@ func reviseWithheld(s *zonesign.Signing, now LogPosition) {
 
 // waitsForDelegation reports whether the delegated servers hold up a step or the DS records.
 func waitsForDelegation(s *zonesign.Signing) bool {
-	return stepHeld(s) || s.Delegation.Withheld && s.Leaving == ""
+	return stepHeld(s) || (s.Delegation.Withheld && s.Leaving == "")
 }
 
 // delegationWait returns Status.Waiting and Status.Until for a zone that waits for its delegation.

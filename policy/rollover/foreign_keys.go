@@ -98,7 +98,7 @@ func checkRecords(records []zonesign.ForeignRecord) error {
 			if digest := digests[r.Data[dsDigestTypeAt]]; digest == nil || digest().Size() != size {
 				return apierr.Errorf(apierr.Invalid, "the CDS record for key %d has no valid SHA-256, SHA-384 or SHA-1 digest", tag)
 			}
-		} else if want, fixed := keySizes[algorithm]; fixed && want != size || r.Data[0]&1 == 0 || r.Data[2] != 3 {
+		} else if want, fixed := keySizes[algorithm]; (fixed && want != size) || r.Data[0]&1 == 0 || r.Data[2] != 3 {
 			return apierr.Errorf(apierr.Invalid, "key %d is not a valid zone key; check its flags and protocol, and that it was copied whole", tag)
 		}
 	}
@@ -229,7 +229,7 @@ func hasKey(records []zonesign.ForeignRecord, key []byte) bool {
 // KeysToShare returns the keys that other signers must publish before the current step can end.
 func KeysToShare(s *zonesign.Signing) (keys [][]byte) {
 	replacesZSK := Step(s) == stepPublish && slices.Contains(s.Steps, stepSwitchSignatures)
-	if !(s.Standby && s.Leaving == "" || replacesZSK && isMultiSigner(s)) {
+	if !((s.Standby && s.Leaving == "") || (replacesZSK && isMultiSigner(s))) {
 		return nil
 	}
 	for _, k := range s.Keys {

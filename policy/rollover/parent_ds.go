@@ -133,7 +133,7 @@ func dsGone(s *zonesign.Signing) bool { return parentKnown(s) && !hasDS(s) }
 
 // dsAdded reports whether the parent is known to have the DS record of a current key, or the zone needs none.
 func dsAdded(s *zonesign.Signing) bool {
-	return parentKnown(s) && (allParentsHave(s, isCurrentAnchor) || parentless(s) || s.Standby && !hasDS(s))
+	return parentKnown(s) && (allParentsHave(s, isCurrentAnchor) || parentless(s) || (s.Standby && !hasDS(s)))
 }
 
 // dsSwitched reports whether the parent has the new DS record and no old one. It also waits for unknown DS records of a
@@ -158,7 +158,7 @@ func wantedDS(s *zonesign.Signing) (ds, keys [][]byte) {
 			keys = append(keys, k.DNSKEY)
 		}
 	}
-	if len(keys) == 0 || s.Leaving != "" || s.Delegation.Withheld || Step(s) == stepSign && !anyParentHas(s, isAnchor) {
+	if len(keys) == 0 || s.Leaving != "" || s.Delegation.Withheld || (Step(s) == stepSign && !anyParentHas(s, isAnchor)) {
 		return nil, nil
 	}
 	for _, r := range s.Foreign {

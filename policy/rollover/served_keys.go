@@ -34,7 +34,7 @@ func KnownKeys(s *zonesign.Signing) (keys [][]byte) {
 // "". The text follows the server's name. Meridian's own servers pass once they answer with the current step.
 func Faults(s *zonesign.Signing, servers []ServedKeys) []string {
 	faults := make([]string, len(servers))
-	if s.Leaving != "" || Step(s) != "" && !stepNeedsDelegation(s) {
+	if s.Leaving != "" || (Step(s) != "" && !stepNeedsDelegation(s)) {
 		return faults
 	}
 	next := afterStep(s)

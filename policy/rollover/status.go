@@ -85,7 +85,7 @@ func isBogus(s *zonesign.Signing) bool {
 	if s.Leaving == stepHandOver || foreignDSUnknown(s) {
 		return false
 	}
-	ours := matchesKeys(s, func(k zonesign.Key) bool { return k.Published && k.SignsKeys || s.Standby && s.Imported })
+	ours := matchesKeys(s, func(k zonesign.Key) bool { return (k.Published && k.SignsKeys) || (s.Standby && s.Imported) })
 	return slices.ContainsFunc(s.Parent.Servers, func(a zonesign.ParentAnswer) bool {
 		return len(a.DS) > 0 && !slices.ContainsFunc(a.DS, ours) && !slices.ContainsFunc(a.DS, matchesForeign(s, isKept))
 	})
@@ -94,11 +94,11 @@ func isBogus(s *zonesign.Signing) bool {
 // waitingFor returns Status.Waiting and Status.Until.
 func waitingFor(s *zonesign.Signing) (what string, until int64) {
 	step := steps[Step(s)]
-	needsParent := step.parentReady != nil && !step.parentReady(s) || Step(s) == "" && !allParentsHave(s, isCurrentAnchor) && !parentless(s)
+	needsParent := (step.parentReady != nil && !step.parentReady(s)) || (Step(s) == "" && !allParentsHave(s, isCurrentAnchor) && !parentless(s))
 	switch {
 	case len(s.Wait.Behind) > 0:
 		return strings.Join(s.Wait.Behind, ", ") + " to answer with " + step.description, 0
-	case waitsForDelegation(s) && (s.Delegation.Withheld || len(blockingServers(s)) > 0 || !needsParent && !Propagating(s)):
+	case waitsForDelegation(s) && (s.Delegation.Withheld || len(blockingServers(s)) > 0 || (!needsParent && !Propagating(s))):
 		return delegationWait(s)
 	case needsParent && !parentKnown(s):
 		return "an answer from every server of the parent", 0
@@ -143,7 +143,7 @@ func operatorAction(s *zonesign.Signing, status Status) string {
 		return ""
 	case status.KeyWithoutDS && (step == stepAddDS || isMultiSigner(s)):
 		text = "add the new DS record at the parent, and keep the existing ones: meridian zone ds %s"
-	case step == stepSwitchDS && hasDS(s) && (parentKnown(s) && !dsSwitched(s) || anyParentHas(s, isRetiring)):
+	case step == stepSwitchDS && hasDS(s) && ((parentKnown(s) && !dsSwitched(s)) || anyParentHas(s, isRetiring)):
 		text = "replace the old DS record at the parent with the new one: meridian zone ds %s"
 	case status.KeyWithoutDS && !hasDS(s) && s.Delegation.TTL > 0: // the leader cannot see a delegation that ended before signing began
 		text = fmt.Sprintf("publish the DS record at the parent, but no sooner than %v (the NS TTL) after the last change of nameservers: meridian zone ds %%s",

@@ -149,7 +149,7 @@ func stepFinished(s *zonesign.Signing, asked bool, clock int64) bool {
 	switch name := Step(s); {
 	case name == stepHandOver: // it ends when the zone is deleted
 		return false
-	case name == stepRemoveDS && (s.Standby && !anyParentHas(s, isAnchor) || !mayHaveDS(s)):
+	case name == stepRemoveDS && ((s.Standby && !anyParentHas(s, isAnchor)) || !mayHaveDS(s)):
 		return asked
 	case name == stepSign && s.Imported && allParentsHave(s, isCurrentAnchor): // it was secure all along
 		return !Propagating(s)

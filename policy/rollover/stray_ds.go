@@ -40,6 +40,6 @@ func StrayDS(s *zonesign.Signing) (list []string) {
 func knownDS(s *zonesign.Signing, ds []byte) bool {
 	return matchesForeign(s, func(zonesign.ForeignRecord) bool { return true })(ds) || slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool {
 		alike := dnskey.Tag(k.DNSKEY) == binary.BigEndian.Uint16(ds) && k.DNSKEY[keyAlgorithmAt] == ds[dsAlgorithmAt]
-		return refersTo(s.Zone, ds, k.DNSKEY) || alike && digests[ds[dsDigestTypeAt]] == nil
+		return refersTo(s.Zone, ds, k.DNSKEY) || (alike && digests[ds[dsDigestTypeAt]] == nil)
 	})
 }

@@ -138,7 +138,7 @@ func (finder *outageFinder) leaf(t *policy.Steering) availability {
 	}
 	all := finder.pool(&o.Spec)
 	p, known := finder.state.Primaries.Get(t.Pool)
-	if !known || t.Role != monitor.RolePrimary && !finder.wantsPrimary(&o.Spec) {
+	if !known || (t.Role != monitor.RolePrimary && !finder.wantsPrimary(&o.Spec)) {
 		return all
 	}
 	writers := availability{has: all.has, addressed: all.addressed, undrained: all.has, pinned: t.Role == monitor.RolePrimary && p.Endpoint != ""}

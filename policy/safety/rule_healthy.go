@@ -48,7 +48,7 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 		r := steer.CoverageOf(s.State, pools, func(pool *policy.Pool, e *policy.Endpoint) bool {
 			f, h := forces.EffectOn(pool, e), view.endpointHealth(pool, e)
 			pending := s.needsVerdict && h.Status == policy.Unknown && len(h.Checks) > 0
-			return f.Drained == "" && f.Down == "" && (f.Up != "" || h.Status != policy.Down && !pending)
+			return f.Drained == "" && f.Down == "" && (f.Up != "" || (h.Status != policy.Down && !pending))
 		})
 		var texts []string // in the order of atLeastMeasures
 		if n := rule.AtLeast.Regions; n > 0 {

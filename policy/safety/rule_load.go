@@ -31,7 +31,7 @@ func (ck checker) loadBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	}
 	for i := range f.Targets {
 		t := &f.Targets[i]
-		if !t.Affected || svc != nil && !t.ReceivesIn(slices.Collect(ck.after.PoolsOf(svc))) || len(texts) == maxListed {
+		if !t.Affected || (svc != nil && !t.ReceivesIn(slices.Collect(ck.after.PoolsOf(svc)))) || len(texts) == maxListed {
 			continue
 		}
 		switch {

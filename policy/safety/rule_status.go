@@ -37,7 +37,7 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 		rule := &o.Spec
 		v := RuleStatus{Rule: name, State: Satisfied, Wants: rule.Requirements(), Says: []string{}}
 		report := func(state, format string, args ...any) {
-			if v.State == Satisfied || v.State == AtLimit && state != AtLimit || state == Broken || state == Acting && v.State != Broken {
+			if v.State == Satisfied || (v.State == AtLimit && state != AtLimit) || state == Broken || (state == Acting && v.State != Broken) {
 				v.State = state
 			}
 			v.Says = append(v.Says, fmt.Sprintf(format, args...))

@@ -90,7 +90,7 @@ func actorKind(c policy.Control) string {
 // liftIsExempt reports whether lifting a control is exempt from gates and pacing, because it has expired or is not an
 // operator's.
 func liftIsExempt(c policy.Control, now int64) bool {
-	return c.ExpiresAt != 0 && c.ExpiresAt <= now || c.Source != policy.ByOperator
+	return (c.ExpiresAt != 0 && c.ExpiresAt <= now) || c.Source != policy.ByOperator
 }
 
 // timingBreaches describes the gate, minBetween and freeze clauses that forbid the change's controls at this time.
@@ -158,7 +158,7 @@ func targetOverlaps(s *policy.State, target string, svc *policy.Service, others 
 	}
 	if t.Kind == "service" { // covers no other service's endpoints
 		o, ok := s.Services.Get(t.Name)
-		if !ok || svc != nil && svc.ID() != t.Name {
+		if !ok || (svc != nil && svc.ID() != t.Name) {
 			return false
 		}
 		svc = &o.Spec

@@ -187,13 +187,13 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 			for _, k := range sh.sites {
 				count(siteOut[k.site], k.kinds)
 			}
-			return out&^left != 0 || out != 0 && sh.fences
+			return out&^left != 0 || (out != 0 && sh.fences)
 		}
 		svc := &x.services.Ref(id).Spec
 		for pool, e := range endpointsOf(s, svc) {
 			count(isOut(pool, e), kindsOf(s, e))
 		}
-		return out&^left != 0 || out != 0 && (svc.Inside != nil || s.HasFence(&svc.Steer))
+		return out&^left != 0 || (out != 0 && (svc.Inside != nil || s.HasFence(&svc.Steer)))
 	})
 }
 

@@ -46,7 +46,7 @@ func (w Window) Contains(at time.Time) bool {
 	if from < to {
 		return day(0) && from <= now && now < to
 	}
-	return day(0) && now >= from || day(1) && now < to
+	return (day(0) && now >= from) || (day(1) && now < to)
 }
 
 // String formats the window on one line.

@@ -170,7 +170,7 @@ func (c *controller) step(src *source) policy.Shedding {
 	}
 	next.Share = min(next.Share, accepted) // any more would move all at once when room appears
 	least := demand * (1 - min(possible, policy.MaxShedShare))
-	next.Overloaded = src.known && (least > src.high || last.Overloaded && least > src.at(shedAbove))
+	next.Overloaded = src.known && (least > src.high || (last.Overloaded && least > src.at(shedAbove)))
 	return next
 }
 

@@ -226,7 +226,7 @@ func (s *Snapshot) demand(service string) steer.Demand {
 // sameDemand reports whether a service of prev still has the same share of its pools' load, and they shed the same.
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
 	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) && prev.State.Feature == s.State.Feature && prev.State.Sheds.Sum() == s.State.Sheds.Sum() &&
-		(s.State.Sheds.Len() == 0 || prev.State.Pools.Sum() == s.State.Pools.Sum() && prev.State.Regions.Sum() == s.State.Regions.Sum()) &&
+		(s.State.Sheds.Len() == 0 || (prev.State.Pools.Sum() == s.State.Pools.Sum() && prev.State.Regions.Sum() == s.State.Regions.Sum())) &&
 		!slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) })
 }
 

@@ -133,7 +133,7 @@ func TestEffective(t *testing.T) {
 		s.Index++
 		snap := compile(t, nil, s, local)
 		status, got, ok := snap.Effective("p", endpoint)
-		if !ok || status != want || !strings.Contains(got, why) || why == "" && got != "" {
+		if !ok || status != want || !strings.Contains(got, why) || (why == "" && got != "") {
 			t.Errorf("%s is %s, %q, %v; want %s, %q", endpoint, status, got, ok, want, why)
 		}
 	}
@@ -213,7 +213,7 @@ func TestCredentialWarnings(t *testing.T) {
 		s := tierState()
 		m.Name = "m"
 		s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 9, Spec: m})
-		if w := strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; "); !strings.Contains(w, want) || want == "" && strings.Contains(w, "would expose") {
+		if w := strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; "); !strings.Contains(w, want) || (want == "" && strings.Contains(w, "would expose")) {
 			t.Errorf("%q, want %q", w, want)
 		}
 	}

@@ -25,7 +25,7 @@ func (svc *Service) For(source netip.Addr) *Service {
 // EitherKind is like [Service.Kind], but also considers the inside. Decide returns no data if the side that it uses
 // lacks the kind.
 func (svc *Service) EitherKind(typ uint16) (k policy.AnswerKind, ok bool) {
-	if k, ok = svc.Kind(typ); svc.inside == nil || ok && k.Type() == typ {
+	if k, ok = svc.Kind(typ); svc.inside == nil || (ok && k.Type() == typ) {
 		return k, ok
 	}
 	if other, found := svc.inside.Kind(typ); found && (!ok || other.Type() == typ) {
@@ -51,7 +51,7 @@ func (svc *Service) sides(yield func(*Service) bool) {
 
 // hasCapacity reports whether a pool of either side has a capacity.
 func (svc *Service) hasCapacity() bool {
-	return svc.tree.HasCapacity() || svc.inside != nil && svc.inside.tree.HasCapacity()
+	return svc.tree.HasCapacity() || (svc.inside != nil && svc.inside.tree.HasCapacity())
 }
 
 // compileInside adds the inside to a service that has just been compiled.
@@ -119,7 +119,7 @@ func (s *Snapshot) sharedPoolWarnings(name string) []string {
 			outside = svc.ID
 		}
 		if inside == "" && svc.inside != nil {
-			if n := slices.IndexFunc(svc.inside.tree.Pools, isPool); n == 0 || n > 0 && hasAddress(s.pool(name), netip.Addr.IsPrivate) {
+			if n := slices.IndexFunc(svc.inside.tree.Pools, isPool); n == 0 || (n > 0 && hasAddress(s.pool(name), netip.Addr.IsPrivate)) {
 				inside = svc.ID
 			}
 		}
@@ -164,7 +164,7 @@ func (svc *Service) splitHorizonWarnings(tree *steer.Tree) []string {
 
 // leadsToPrivateAddress reports whether a pool at or below n has a private address.
 func leadsToPrivateAddress(n *steer.Node) bool {
-	return n.Pool != nil && hasAddress(n.Pool, netip.Addr.IsPrivate) || slices.ContainsFunc(n.Children, leadsToPrivateAddress)
+	return (n.Pool != nil && hasAddress(n.Pool, netip.Addr.IsPrivate)) || slices.ContainsFunc(n.Children, leadsToPrivateAddress)
 }
 
 // hasAddress reports whether any address of the pool's endpoints matches.

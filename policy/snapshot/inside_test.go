@@ -115,7 +115,7 @@ func TestSplitHorizonWarnings(t *testing.T) {
 		putService(s, svc)
 		snap := compile(t, nil, s, snapshot.Local{})
 		for _, list := range [][]string{snap.Warnings(), snap.ServiceWarnings("www.example.com"), snap.PoolWarnings("q")} {
-			if c.want == "" && len(list) > 0 || c.want != "" && (len(list) != 1 || !strings.Contains(list[0], c.want)) {
+			if (c.want == "" && len(list) > 0) || (c.want != "" && (len(list) != 1 || !strings.Contains(list[0], c.want))) {
 				t.Errorf("%s: got %q, want %q", name, list, c.want)
 			}
 		}

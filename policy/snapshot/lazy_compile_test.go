@@ -53,7 +53,7 @@ func TestLazyMatchesFullCompile(t *testing.T) {
 				for _, client := range []string{"8.8.8.8", "91.0.0.1", "116.14.0.1"} {
 					q := Query{Service: int32(i), Client: netip.MustParseAddr(client), Bits: 32, Rand: r.Uint64()}
 					a, b := s.Decide(q), whole.Decide(q)
-					if a.TTL != b.TTL || a.Scope != b.Scope || (a.Set < 0) != (b.Set < 0) || a.Set >= 0 && fmt.Sprint(later.Sets[a.Set]) != fmt.Sprint(svc.Sets[b.Set]) {
+					if a.TTL != b.TTL || a.Scope != b.Scope || (a.Set < 0) != (b.Set < 0) || (a.Set >= 0 && fmt.Sprint(later.Sets[a.Set]) != fmt.Sprint(svc.Sets[b.Set])) {
 						t.Fatalf("seed %d, step %d: %s answers %s %+v %+v, and is to answer %+v %+v, after %s", seed, step, svc.ID, client, a, later.Sets, b, svc.Sets, history)
 					}
 				}

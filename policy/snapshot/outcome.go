@@ -97,7 +97,7 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	if len(o.sets) == 1 && !r.Split {
 		o.only, o.onlyTTL = o.sets[0]+1, min(ttl, b.svc.Sets[o.sets[0]].TTL)
 	}
-	if b.svc.sticky != nil && len(picks) > 1 || r.Split {
+	if (b.svc.sticky != nil && len(picks) > 1) || r.Split {
 		o.choices, o.topLevel = b.choices(r.Shares, k), len(r.Shares)
 	}
 	return o

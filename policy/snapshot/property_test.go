@@ -184,7 +184,7 @@ func TestDecideMatchesExplain(t *testing.T) {
 					// Explain reports the lowest TTL of all answers, and a flattened hostname may have a lower one than
 					// the rest.
 					flattened := slices.ContainsFunc(svc.Sets, func(a snapshot.AnswerSet) bool { return a.TTL < svc.TTL })
-					if d.TTL > x.TTL && !flattened || d.TTL > svc.TTL || d.Set >= 0 && d.TTL > svc.Sets[d.Set].TTL || d.Scope != x.Scope {
+					if (d.TTL > x.TTL && !flattened) || d.TTL > svc.TTL || (d.Set >= 0 && d.TTL > svc.Sets[d.Set].TTL) || d.Scope != x.Scope {
 						t.Fatalf("%s: TTL %d, scope %d\n%s", svc.ID, d.TTL, d.Scope, x.Text())
 					}
 					if d.Set >= 0 {

@@ -186,7 +186,7 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 
 // alwaysAnswers reports whether a service answers every client, because it has no fence and no nodata last resort.
 func alwaysAnswers(s *policy.State, svc *policy.Service) bool {
-	if r := svc.LastResort; r != nil && (r.Mode == policy.ResortNoData || r.Mode == "" && !unfenced(s, &r.Steering)) {
+	if r := svc.LastResort; r != nil && (r.Mode == policy.ResortNoData || (r.Mode == "" && !unfenced(s, &r.Steering))) {
 		return false
 	}
 	return unfenced(s, &svc.Steer)
@@ -194,7 +194,7 @@ func alwaysAnswers(s *policy.State, svc *policy.Service) bool {
 
 // unfenced reports whether a branch and its children have no fence and no nodata last resort.
 func unfenced(s *policy.State, b *policy.Steering) bool {
-	if b.Template != "" && !unfenced(s, s.Template(b.Template)) || b.Fence {
+	if (b.Template != "" && !unfenced(s, s.Template(b.Template))) || b.Fence {
 		return false
 	}
 	if r := b.LastResort; r != nil && r.Mode == policy.ResortNoData {

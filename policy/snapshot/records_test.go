@@ -263,7 +263,7 @@ func TestNeverEmpty(t *testing.T) {
 			t.Fatal(err)
 		}
 		for k := range policy.AnswerKinds {
-			if kind, ok := s.Services.At(0).Kind(k.Type()); ok != some[k] || ok && kind != k {
+			if kind, ok := s.Services.At(0).Kind(k.Type()); ok != some[k] || (ok && kind != k) {
 				t.Fatalf("%s: the service has it: %v", k, ok)
 			}
 			for _, r := range []uint64{0, math.MaxUint64 / 2, math.MaxUint64} {

@@ -24,7 +24,7 @@ type division struct {
 
 // sameDivision reports whether a and b assign networks to the same outcomes. Either may be nil.
 func sameDivision(a, b *division) bool {
-	return a == b || a != nil && b != nil && slices.Equal(a.choices, b.choices) && slices.EqualFunc(a.outcomes, b.outcomes, sameOutcome)
+	return a == b || (a != nil && b != nil && slices.Equal(a.choices, b.choices) && slices.EqualFunc(a.outcomes, b.outcomes, sameOutcome))
 }
 
 // divisionChoices returns the choices between staying and each of the overflows.
@@ -153,7 +153,7 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 			return spill.Served && !slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return !found[p.Name] && !slices.Contains(pools, p.Name) })
 		}
 		key := serviceKeyOf(svc.Spec())
-		if done() || seen[key] && !s.hasOwnControls[svc.ID] {
+		if done() || (seen[key] && !s.hasOwnControls[svc.ID]) {
 			continue
 		}
 		seen[key] = seen[key] || !s.hasOwnControls[svc.ID]

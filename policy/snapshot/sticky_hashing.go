@@ -30,7 +30,7 @@ func rendezvous(level []choice, client uint64) *choice {
 		c := &level[i]
 		u := unitHash(client, c.seed)
 		// The smallest -ln(u)/weight wins. Most comparisons need no logarithm.
-		if u > most && c.weight >= best.weight || (u > most || c.weight > best.weight) && math.Log(u)*best.weight > math.Log(most)*c.weight {
+		if (u > most && c.weight >= best.weight) || ((u > most || c.weight > best.weight) && math.Log(u)*best.weight > math.Log(most)*c.weight) {
 			best, most = c, u
 		}
 	}

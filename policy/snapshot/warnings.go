@@ -327,7 +327,7 @@ const (
 
 // ttlWarnings warns of a health-checked service with an unusually short or long TTL.
 func (s *Snapshot) ttlWarnings(svc *Service) []string {
-	if svc.isInside || svc.TTL >= shortTTL && svc.TTL <= longTTL { // both sides have the same TTL
+	if svc.isInside || (svc.TTL >= shortTTL && svc.TTL <= longTTL) { // both sides have the same TTL
 		return nil
 	}
 	checked := slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool {

@@ -40,7 +40,7 @@ func TestUnmonitoredFailoverWarnings(t *testing.T) {
 		snap := compile(t, nil, s, snapshot.Local{})
 		for _, list := range [][]string{snap.Warnings(), snap.ServiceWarnings("www.example.com"), snap.PoolWarnings("p")} {
 			list = slices.DeleteFunc(list, func(w string) bool { return !strings.Contains(w, "has no monitor") })
-			if c.want == "" && len(list) > 0 || c.want != "" && (len(list) != 1 || !strings.Contains(list[0], c.want+" is the first choice")) {
+			if (c.want == "" && len(list) > 0) || (c.want != "" && (len(list) != 1 || !strings.Contains(list[0], c.want+" is the first choice"))) {
 				t.Errorf("%s: got %q, want %q", name, list, c.want)
 			}
 		}

@@ -88,7 +88,7 @@ func (t *Tree) mustUseAliases(class Class) bool {
 		return r.Tier != Nothing && !r.works()
 	}
 	unknown := slices.ContainsFunc(aliases.Picks, func(p Pick) bool { return p.Pool.Members[p.Member].Status == policy.Unknown })
-	return failed(policy.IPv4) || aliases.Tier < LastResort && !unknown && failed(policy.IPv6)
+	return failed(policy.IPv4) || (aliases.Tier < LastResort && !unknown && failed(policy.IPv6))
 }
 
 // works reports whether the result has endpoints, none of which is drained or failing and served only for lack of
@@ -98,7 +98,7 @@ func (r *Result) works() bool {
 		m := &p.Pool.Members[p.Member]
 		return m.Status == policy.Down && m.Fallback == NoFallback
 	}
-	return r.Tier < LastResort || r.Tier == LastResort && !slices.ContainsFunc(r.Picks, failing)
+	return r.Tier < LastResort || (r.Tier == LastResort && !slices.ContainsFunc(r.Picks, failing))
 }
 
 // filterShares returns the shares of the members that keep accepts, scaled to sum to 1, and the part of the whole that
@@ -153,7 +153,7 @@ func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 			group = 0
 		}
 		seen := groups[group]
-		divides = divides || seen[0] && address || seen[1] && alias
+		divides = divides || (seen[0] && address) || (seen[1] && alias)
 		groups[group] = [2]bool{seen[0] || alias, seen[1] || address}
 	}
 	if divides && *path == "" {

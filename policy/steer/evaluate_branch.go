@@ -76,7 +76,7 @@ func (e *evaluation) evalChild(n *Node, k policy.AnswerKind, children []childRes
 
 // sooner returns the smaller of two durations, where 0 means never.
 func sooner(a, b units.Duration) units.Duration {
-	if a == 0 || b != 0 && b < a {
+	if a == 0 || (b != 0 && b < a) {
 		return b
 	}
 	return a
@@ -138,7 +138,7 @@ func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 	shed, whole := 0.0, 0.0
 	last := 0
 	for _, i := range among {
-		if len(children[i].shares) == 0 || total > 0 && n.Children[i].Weight == 0 {
+		if len(children[i].shares) == 0 || (total > 0 && n.Children[i].Weight == 0) {
 			continue
 		}
 		part := 1 / float64(reserves)

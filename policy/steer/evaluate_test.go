@@ -214,7 +214,7 @@ func TestRecords(t *testing.T) {
 			tree := c.w.tree(t, c.steer)
 			for k, want := range c.want {
 				r := tree.Evaluate(k, Class{Orders: [][]uint8{{0, 1, 2}}}, c.together, nil)
-				if got := shares(r); !approxEqual(got, parseShares(t, want)) || k == policy.MX && r.Tier != c.tier {
+				if got := shares(r); !approxEqual(got, parseShares(t, want)) || (k == policy.MX && r.Tier != c.tier) {
 					t.Errorf("%s: tier %d: %s, want %s", k, r.Tier, formatShares(got), want)
 				}
 			}

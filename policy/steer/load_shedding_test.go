@@ -89,7 +89,7 @@ func TestShedAmongSiblings(t *testing.T) {
 		tree := w.tree(t, weighted(pool("us"), pool("ap")))
 		crowds := []WeightedClass{{Weight: 1}}
 		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
-		if got := crowds[0].Shed["us"]; want == 0 && got > 0 || want > 0 && math.Abs(got-0.5) > 1e-6 { // ap has room for half of 160
+		if got := crowds[0].Shed["us"]; (want == 0 && got > 0) || (want > 0 && math.Abs(got-0.5) > 1e-6) { // ap has room for half of 160
 			t.Errorf("with %v at ap, us sheds %v", apLoad, got)
 		}
 	}

@@ -148,7 +148,7 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 		case c.Action == policy.Drain && !up, c.Action == policy.Share && !settled:
 			keeps = min(keeps, keptPercent(c))
 		}
-		settled = settled || c.Action == policy.Share && !isRamping(c) && (keptPercent(c) > 0 || !up)
+		settled = settled || (c.Action == policy.Share && !isRamping(c) && (keptPercent(c) > 0 || !up))
 	}
 	return float64(keeps) / 100
 }
@@ -415,8 +415,8 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 			}
 			equals := func(j int) bool {
 				a, b := &children[i], &children[j]
-				return j == i || !seen[j] && (kind == "nearest" && o.samePlace(a, b) || kind == "latency" && a.Bias == b.Bias && o.place(a) == o.place(b) &&
-					o.regionsOf(a) == o.regionsOf(b) && (o.place(a) != "" || o.regionsOf(a) != "[]"))
+				return j == i || (!seen[j] && ((kind == "nearest" && o.samePlace(a, b)) || (kind == "latency" && a.Bias == b.Bias && o.place(a) == o.place(b) &&
+					o.regionsOf(a) == o.regionsOf(b) && (o.place(a) != "" || o.regionsOf(a) != "[]"))))
 			}
 			group := map[int]bool{}
 			for j := range children {
@@ -429,7 +429,7 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 				}
 			}
 			for j := range children {
-				seen[j] = seen[j] || group[j] && (weighed == 0 || weightOf(children[j].Weight) > 0)
+				seen[j] = seen[j] || (group[j] && (weighed == 0 || weightOf(children[j].Weight) > 0))
 			}
 			d = overflowTo(d, o.share(children, dist, func(j int) bool { return group[j] }))
 		}
@@ -795,7 +795,7 @@ func drawOrders(t *rapid.T, s *policy.State, svc *policy.Service) (orders [][]ui
 // alwaysAnswers reports whether every client can reach all of a tree: it has no geo branch and only the default last
 // resort.
 func alwaysAnswers(n *Node) bool {
-	if n.Kind == "geo" || n.Resort != nil && n.Resort.Mode != policy.ResortAll {
+	if n.Kind == "geo" || (n.Resort != nil && n.Resort.Mode != policy.ResortAll) {
 		return false
 	}
 	return !slices.ContainsFunc(n.Children, func(c *Node) bool { return !alwaysAnswers(c) })
@@ -832,7 +832,7 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 	for _, p := range tree.Pools {
 		for i := range p.Members {
 			exists = exists || p.Members[i].Has[f]
-			undrained = undrained || p.Members[i].Has[f] && p.Members[i].Drained == ""
+			undrained = undrained || (p.Members[i].Has[f] && p.Members[i].Drained == "")
 		}
 	}
 	always := alwaysAnswers(tree.Root)

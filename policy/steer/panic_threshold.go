@@ -32,7 +32,7 @@ func (p *Pool) UpdatePanic() {
 
 // countsForPanic reports whether the member counts towards the pool's panic threshold.
 func (m *Member) countsForPanic() bool {
-	return m.Weight > 0 && m.Drained == "" && (m.Forced != "" || m.Measured != policy.Unknown && m.Status != policy.Unknown)
+	return m.Weight > 0 && m.Drained == "" && (m.Forced != "" || (m.Measured != policy.Unknown && m.Status != policy.Unknown))
 }
 
 // Panics reports whether the pool is in panic mode for a kind of answer. It never is if all members with that kind are

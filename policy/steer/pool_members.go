@@ -152,7 +152,7 @@ func (a *Answers) Find(k policy.AnswerKind) *dnszone.RRset {
 // kinds returns the kinds of answer that the member has. An alias has both address families.
 func (a *Answers) kinds() (has [policy.AnswerKinds]bool) {
 	for k := range policy.AnswerKinds {
-		has[k] = a.CNAME != "" && k.IsAddress() || a.Find(k) != nil
+		has[k] = (a.CNAME != "" && k.IsAddress()) || a.Find(k) != nil
 	}
 	return has
 }

@@ -32,7 +32,7 @@ func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 	for i := range p.Members {
 		m := &p.Members[i]
 		down := e.down(m) && !(panics && p.panicKeeps(m))
-		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && down || e.tier == Available && m.Pending || m.downBefore(e.lastGoodCutoff) {
+		if !want(m) || e.drained(m) || (!e.tier.asIfHealthy() && down) || (e.tier == Available && m.Pending) || m.downBefore(e.lastGoodCutoff) {
 			continue
 		}
 		up = up || m.Status == policy.Up

@@ -104,7 +104,7 @@ func (t *Tree) summarizeMembers() {
 				t.Serves[k] = t.Serves[k] || has
 			}
 			for k := range t.addresses {
-				t.addresses[k] = t.addresses[k] || m.Has[k] && !m.Alias
+				t.addresses[k] = t.addresses[k] || (m.Has[k] && !m.Alias)
 			}
 			t.aliases, t.fallbacks = t.aliases || m.Alias, t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 		}

@@ -26,7 +26,7 @@ type FencedCounts struct {
 // Drained reports whether a control takes out any endpoint.
 func (l *EndpointCounts) Drained() bool {
 	none := [policy.AnswerKinds]int{}
-	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f FencedCounts) bool { return f.Out != none }) || l.Inside != nil && l.Inside.Drained()
+	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f FencedCounts) bool { return f.Out != none }) || (l.Inside != nil && l.Inside.Drained())
 }
 
 // CountUndrained counts the endpoints of a service that controls take out, and those that remain. It ignores health.

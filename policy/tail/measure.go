@@ -52,7 +52,7 @@ func Measure(q Query, all []Series, now int64) *Curve {
 			s.Expires = min(s.Expires, s.End()+MaxSilence)
 		}
 		switch {
-		case s.End() <= q.Start-baselinePeriod && s.Expires < q.Start || len(s.Samples) == 0: // it had stopped by then
+		case (s.End() <= q.Start-baselinePeriod && s.Expires < q.Start) || len(s.Samples) == 0: // it had stopped by then
 		case s.Load:
 			loads[s.Name] = append(loads[s.Name], &s)
 		default:

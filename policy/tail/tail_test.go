@@ -162,7 +162,7 @@ func TestCompactIsBoundedDespiteGaps(t *testing.T) {
 
 func TestParseShare(t *testing.T) {
 	for text, want := range map[string]float64{"1%": 0.01, "0.5%": 0.005, "1": 0, "0%": 0, "100%": 0, "-1%": 0, "NaN%": 0, "0x1p0%": 0, "%": 0} {
-		if got, ok := ParseShare(text); ok != (want > 0) || ok && got != want {
+		if got, ok := ParseShare(text); ok != (want > 0) || (ok && got != want) {
 			t.Errorf("%q: %v, %v", text, got, ok)
 		}
 	}

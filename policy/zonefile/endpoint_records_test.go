@@ -39,7 +39,7 @@ func TestRecords(t *testing.T) {
 		for _, p := range problems {
 			got = append(got, p.Pointer+": "+p.Message)
 		}
-		if text := strings.Join(got, "|"); !strings.HasPrefix(text, c.want) || len(problems) == 0 && text != c.want {
+		if text := strings.Join(got, "|"); !strings.HasPrefix(text, c.want) || (len(problems) == 0 && text != c.want) {
 			t.Errorf("%s %s:\n got %s\nwant %s", c.typ, c.text, text, c.want)
 		}
 	}

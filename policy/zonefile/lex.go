@@ -21,7 +21,7 @@ func (t token) errorf(format string, args ...any) *diagnostic {
 	f := diagnosticAt(t.line, t.col, format, args...)
 	for _, a := range args {
 		err, ok := a.(error)
-		f.noOrigin = f.noOrigin || ok && errors.Is(err, errNoOrigin)
+		f.noOrigin = f.noOrigin || (ok && errors.Is(err, errNoOrigin))
 	}
 	return f
 }

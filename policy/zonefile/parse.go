@@ -231,7 +231,7 @@ var ageStamp = regexp.MustCompile(`(?i)^\[AGE:[0-9]+\]$`)
 
 // warnUnquotedText warns of unquoted TXT and SPF data that is cut off by a comment or split into several strings.
 func (p *parser) warnUnquotedText(h recordHeader) {
-	if h.typ != dnszone.TypeTXT && h.typ != dns.TypeSPF || len(h.rest) == 0 {
+	if (h.typ != dnszone.TypeTXT && h.typ != dns.TypeSPF) || len(h.rest) == 0 {
 		return
 	}
 	last := h.rest[len(h.rest)-1]

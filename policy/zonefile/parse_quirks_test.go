@@ -50,7 +50,7 @@ func TestMisleadingInput(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 		list := problemStrings(warnings)
-		if len(list) > 1 || len(list) == 0 != (c.warning == "") || len(list) == 1 && !strings.HasPrefix(list[0], c.warning) {
+		if len(list) > 1 || len(list) == 0 != (c.warning == "") || (len(list) == 1 && !strings.HasPrefix(list[0], c.warning)) {
 			t.Errorf("%s: warnings %q, want %s", c.name, list, c.warning)
 		}
 	}

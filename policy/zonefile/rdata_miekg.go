@@ -64,7 +64,7 @@ func oneLine(typ uint16, tokens []token) (string, []int) {
 	starts := make([]int, len(tokens))
 	for i, t := range tokens {
 		// Only SVCB's key="value" is one word; elsewhere a quote starts a field.
-		if !t.glued || typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
+		if !t.glued || (typ != dns.TypeSVCB && typ != dns.TypeHTTPS) {
 			b.WriteByte(' ')
 		}
 		starts[i] = b.Len()

@@ -37,7 +37,7 @@ func ParseType(s string) (uint16, error) {
 // CheckStorable returns an error if a zone cannot hold records of type t.
 func CheckStorable(t uint16) error {
 	// RFC 6895 section 3.1: 128 to 255 are query types and meta-types.
-	if t == 0 || t == dns.TypeOPT || 128 <= t && t <= 255 {
+	if t == 0 || t == dns.TypeOPT || (128 <= t && t <= 255) {
 		return fmt.Errorf("%s is not a type that a zone can hold", TypeString(t))
 	}
 	return nil

@@ -96,7 +96,7 @@ func (p *parser) findApex() bool {
 		return false
 	case len(soa) == 1 && p.rejectRootSOA(soa[0]):
 		return false
-	case p.apex == "" || len(soa) == 1 && soa[0].name != p.apex && !soa[0].name.Under(p.apex):
+	case p.apex == "" || (len(soa) == 1 && soa[0].name != p.apex && !soa[0].name.Under(p.apex)):
 		if p.apex != "" {
 			p.fail(diagnosticAt(int(soa[0].lines[0]), 0, "the file's SOA record is for zone %s, not %s", soa[0].name, p.apex))
 			return false

@@ -173,7 +173,7 @@ func (c *checker) warnf(f finding, format string, args ...any) {
 
 // indexRRset records delegations, DNAMEs and name servers for the later checks.
 func (c *checker) indexRRset(name dnszone.Name, set dnszone.RRset) {
-	if set.Type == dnszone.TypeDNAME || set.Type == dnszone.TypeNS && name != c.z.Name {
+	if set.Type == dnszone.TypeDNAME || (set.Type == dnszone.TypeNS && name != c.z.Name) {
 		c.cuts[name] = set.Type
 	}
 	if set.Type == dnszone.TypeNS {

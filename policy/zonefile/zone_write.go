@@ -33,7 +33,7 @@ func Write(w io.Writer, z *dnszone.Zone) error {
 		}
 	}
 	for ttl, n := range ttls {
-		if best := ttls[x.ttl]; n > best || n == best && ttl < x.ttl {
+		if best := ttls[x.ttl]; n > best || (n == best && ttl < x.ttl) {
 			x.ttl = ttl
 		}
 	}

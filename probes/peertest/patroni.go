@@ -185,7 +185,7 @@ func (p *Patroni) AwaitPrimary(t testing.TB, want *Member) *Member {
 	t.Helper()
 	var got *Member
 	Await(t, "waiting for a primary", func() error {
-		if got = p.Primary(); got == nil || want != nil && got != want {
+		if got = p.Primary(); got == nil || (want != nil && got != want) {
 			return errors.New("there is none")
 		}
 		recovering, err := got.Try(t, "SELECT pg_is_in_recovery()")

@@ -322,7 +322,7 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 	for _, c := range conns {
 		go func() {
 			_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
-			if _, err := c.Read(make([]byte, 1)); errors.Is(err, io.EOF) || err != nil && strings.Contains(err.Error(), "reset") {
+			if _, err := c.Read(make([]byte, 1)); errors.Is(err, io.EOF) || (err != nil && strings.Contains(err.Error(), "reset")) {
 				closed <- struct{}{}
 			}
 		}()

@@ -186,7 +186,7 @@ func memberOf(cert *x509.Certificate, clusterID string) (node string, agent bool
 func validateLabel(what, id string) error {
 	ok := id != "" && len(id) <= 63 && id[0] != '-' && id[len(id)-1] != '-'
 	for _, c := range []byte(id) {
-		ok = ok && (c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-')
+		ok = ok && ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-')
 	}
 	if !ok {
 		return apierr.Errorf(apierr.Invalid, "%s %q is not a DNS label; use 1 to 63 characters from a-z, 0-9 and hyphens, with no hyphen first or last", what, id)

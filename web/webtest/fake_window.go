@@ -102,7 +102,7 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, o := range n.observed {
-		if o.Count > 0 && o.At.After(q.Since) && (slices.Contains(q.Names, o.Endpoint) || o.Endpoint == "" && slices.Contains(q.Services, o.Service)) {
+		if o.Count > 0 && o.At.After(q.Since) && (slices.Contains(q.Names, o.Endpoint) || (o.Endpoint == "" && slices.Contains(q.Services, o.Service))) {
 			out.Items = append(out.Items, policy.ResidualTraffic{
 				Client: policy.ClientPrefix(o.Client), To: o.Endpoint, Source: o.Source, Count: o.Count, First: o.At, Last: o.At, Country: "DE",
 			})

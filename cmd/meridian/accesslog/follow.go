@@ -81,7 +81,7 @@ func (f *Follower) Poll(yield func(line string)) error {
 	}
 	newest := f.files[len(f.files)-1]
 	idlest := slices.MinFunc(f.files, func(a, b *logFile) int { return a.readAt.Compare(b.readAt) })
-	if idlest != newest && (len(f.files) > maxRotated+1 || newest.offset > 0 && time.Since(idlest.readAt) > rotatedIdle) {
+	if idlest != newest && (len(f.files) > maxRotated+1 || (newest.offset > 0 && time.Since(idlest.readAt) > rotatedIdle)) {
 		idlest.Close()
 		f.files = slices.DeleteFunc(f.files, func(file *logFile) bool { return file == idlest })
 	}

@@ -112,7 +112,7 @@ func parseAPIAddresses(text string) (list []*url.URL, _ error) {
 			a = "http://" + a
 		}
 		u, err := url.Parse(a)
-		if err != nil || !(u.Host != "" && (u.Scheme == "http" || u.Scheme == "https") || u.Scheme == "unix" && u.Host == "" && strings.HasPrefix(u.Path, "/")) {
+		if err != nil || !((u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")) || (u.Scheme == "unix" && u.Host == "" && strings.HasPrefix(u.Path, "/"))) {
 			return nil, fmt.Errorf("%q is not a valid API address; set --addr or MERIDIAN_ADDR to a URL such as %s", a, defaultAddr)
 		}
 		if u.Scheme != "unix" { // request paths already start with /api/v1
@@ -155,7 +155,7 @@ func fetchPages[T any](limit int, after string, page func(pageSize int, after st
 			return nil, "", err
 		}
 		all, after = append(all, items...), next
-		if next == "" || limit > 0 && len(all) >= limit {
+		if next == "" || (limit > 0 && len(all) >= limit) {
 			return all, next, nil
 		}
 	}

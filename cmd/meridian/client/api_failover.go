@@ -114,7 +114,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		}
 		res, err := f.clients[at].Do(attempt)
 		isProblem := err == nil && strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
-		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || isProblem && i == len(f.bases)-1) {
+		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || (isProblem && i == len(f.bases)-1)) {
 			f.last.Store(int32(at))
 			return res, nil
 		}

@@ -73,7 +73,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 				printCapacity(cmd.OutOrStdout(), report)
 			}
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
-			if slices.ContainsFunc(report.Losses, troubled) || report.Change != nil && troubled(*report.Change) {
+			if slices.ContainsFunc(report.Losses, troubled) || (report.Change != nil && troubled(*report.Change)) {
 				return errFound
 			}
 			return nil

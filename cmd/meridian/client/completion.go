@@ -205,7 +205,7 @@ func completeGet(g *globalFlags, kinds []string) cobra.CompletionFunc {
 		if args[0] == "records" {
 			from = zoneNames
 		}
-		if k, ok := findKind(args[0]); len(args) > 1 || ok && k.get == nil {
+		if k, ok := findKind(args[0]); len(args) > 1 || (ok && k.get == nil) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp

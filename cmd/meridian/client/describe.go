@@ -230,7 +230,7 @@ func checkedBy(p *policy.Pool, e *policy.Endpoint, monitor string) bool {
 	if e.Monitor != "" || e.Monitors != nil {
 		one, several = e.Monitor, e.Monitors
 	}
-	return one == monitor || several != nil && slices.Contains(slices.Concat(several.All, several.Any, several.Of), monitor)
+	return one == monitor || (several != nil && slices.Contains(slices.Concat(several.All, several.Any, several.Of), monitor))
 }
 
 // setReferences fills in Uses and UsedBy.
@@ -303,7 +303,7 @@ func (d *objectDescription) loadControls(ctx context.Context, c *apiClient, cfg 
 	list, _, err := decode[api.ControlList](readResponse(c.ListControls(ctx)))
 	for _, v := range list.Items {
 		on, e := coverageOf(cfg, v.Target)
-		if v.Target == d.Object || e == nil && slices.ContainsFunc(on.endpoints, covered.covers) {
+		if v.Target == d.Object || (e == nil && slices.ContainsFunc(on.endpoints, covered.covers)) {
 			d.Controls = append(d.Controls, v)
 		}
 	}

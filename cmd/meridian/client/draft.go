@@ -190,7 +190,7 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			rollsBack, undoes := cmd.Flags().Changed("rollback"), cmd.Flags().Changed("undo")
-			if (file != "") == (rollsBack || undoes) || rollsBack && undoes {
+			if (file != "") == (rollsBack || undoes) || (rollsBack && undoes) {
 				return fmt.Errorf("use exactly one of -f FILE, --rollback REVISION and --undo REVISION")
 			}
 			if file == "" && records != (recordFlags{}) {

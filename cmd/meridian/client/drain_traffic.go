@@ -33,7 +33,7 @@ func trafficWaitText(t *api.Tail, live bool) string {
 	switch {
 	case t == nil:
 		return "waiting: " + notMeasuredText + " (see meridian observe and meridian load pull)"
-	case live || t.Problem != "" && t.State == tail.Unknown:
+	case live || (t.Problem != "" && t.State == tail.Unknown):
 		return "waiting: " + t.Text
 	case t.Share == nil:
 		return "waiting: traffic still arrives, and none was measured before the drain"

@@ -46,7 +46,7 @@ func bareSeconds(text string) uint64 {
 func wrapDurationFlags(c *cobra.Command) {
 	for _, name := range durationFlagNames {
 		f := c.Flags().Lookup(name)
-		if f == nil || f.Value.Type() == "bool" || name == "since" && c.Name() != "residual" { // elsewhere, a number may be a year
+		if f == nil || f.Value.Type() == "bool" || (name == "since" && c.Name() != "residual") { // elsewhere, a number may be a year
 			continue
 		}
 		f.Value = &secondsByDefault{flagValue: f.Value}

@@ -16,7 +16,7 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 	eachCommand(rootCommand(), func(c *cobra.Command) {
 		for _, m := range flagLine.FindAllStringSubmatch(c.LocalFlags().FlagUsages(), -1) {
 			name := m[1]
-			if !duration.MatchString(m[2]) || (name == "since" || name == "until") && c.Name() != "residual" { // these refuse a number
+			if !duration.MatchString(m[2]) || ((name == "since" || name == "until") && c.Name() != "residual") { // these refuse a number
 				continue
 			}
 			found++

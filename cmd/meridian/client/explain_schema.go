@@ -92,7 +92,7 @@ var loadSchemas = sync.OnceValues(func() (map[string]*schema, error) {
 // resolve follows $ref and single-element allOf. A description, examples or default next to a reference override those
 // of its target.
 func (s *schema) resolve(all map[string]*schema) *schema {
-	for s.Ref != "" || len(s.AllOf) == 1 && s.Properties == nil {
+	for s.Ref != "" || (len(s.AllOf) == 1 && s.Properties == nil) {
 		beside := s
 		if s.Ref != "" {
 			s = all[strings.TrimPrefix(s.Ref, "#/components/schemas/")]
@@ -183,7 +183,7 @@ func lookupField(path string) (at *schema, isRequired, ok bool, err error) {
 		if k, ok := findObjectKind(part); i == 0 && ok {
 			part = k.Name
 		}
-		n := slices.IndexFunc(children, func(p property) bool { return p.name == part || i == 0 && p.name+"s" == part })
+		n := slices.IndexFunc(children, func(p property) bool { return p.name == part || (i == 0 && p.name+"s" == part) })
 		if n < 0 {
 			return nil, false, false, nil
 		}

@@ -49,7 +49,7 @@ func truncateLine(line string) string {
 // ShellQuote quotes a word for a shell, if it needs quoting.
 func ShellQuote(word string) string {
 	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.:/@%+,=", r))
+		return !((r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("-_.:/@%+,=", r))
 	}) {
 		return word
 	}

@@ -79,7 +79,7 @@ goes down, it reports that once and tries the next address or waits.`,
   meridian get records example.com mail.example.com --type MX`,
 		ValidArgsFunction: completeGet(g, names),
 		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) < 1 || len(args) > 2 && (len(args) > 3 || args[0] != "records") {
+			if len(args) < 1 || (len(args) > 2 && (len(args) > 3 || args[0] != "records")) {
 				return fmt.Errorf("get takes a kind and an optional name; the kinds are %s", strings.Join(names, ", "))
 			}
 			return nil

@@ -81,7 +81,7 @@ func (p *loadPull) validate() error {
 	if p.server == "" || p.query == "" || p.target == "" {
 		return errors.New("--prometheus, --query and --target are required; see meridian load pull --help")
 	}
-	if u, err := url.Parse(p.server); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if u, err := url.Parse(p.server); err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return errors.New("--prometheus must be a URL, such as http://prometheus:9090")
 	}
 	if p.every < time.Second || p.every > time.Hour {

@@ -45,7 +45,7 @@ appears. For standard input, give -. Meridian's own probes are left out.`,
 		Example: `  meridian observe /var/log/nginx/access.log --endpoint endpoint/web-us-east/a
   journalctl -fn0 -u haproxy | meridian observe - --endpoint 192.0.2.10 --ignore-path /ping`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 || len(args) > 1 && slices.Contains(args, "-") {
+			if len(args) == 0 || (len(args) > 1 && slices.Contains(args, "-")) {
 				return fmt.Errorf("%s takes log files, or only - for standard input; see %s --help", cmd.CommandPath(), cmd.CommandPath())
 			}
 			return nil
@@ -177,7 +177,7 @@ func (o *observer) count(line string) {
 	r, err := accesslog.Parse(line)
 	// Without a User-Agent in the log, a probe is a member's request for a monitor's path. Others can share a member's
 	// address, so the root never counts as one.
-	probe := r.Probe || r.Path != "/" && slices.Contains(o.probePaths, r.Path) && slices.Contains(o.probers, r.Client)
+	probe := r.Probe || (r.Path != "/" && slices.Contains(o.probePaths, r.Path) && slices.Contains(o.probers, r.Client))
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
@@ -197,7 +197,7 @@ func (o *observer) count(line string) {
 func (o *observer) closePeriod(from, to time.Time, unread error) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if unread != nil || o.unreadable != nil && o.files > 1 {
+	if unread != nil || (o.unreadable != nil && o.files > 1) {
 		clear(o.counts)
 	}
 	var period []api.Observation

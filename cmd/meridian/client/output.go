@@ -49,7 +49,7 @@ func printTableWithin(w io.Writer, columns int, heading []string, rows [][]strin
 			}
 		}
 		switch {
-		case total <= columns || widest < 0 && !uncut:
+		case total <= columns || (widest < 0 && !uncut):
 		case widest < 0:
 			uncut = false
 			continue
@@ -162,7 +162,7 @@ func printWriteStatus(w io.Writer, nodes []api.Publication, unpublished, warning
 // matched by text.
 func warningsWithCode(code string, r api.ConfigResult) (list []string) {
 	for _, w := range r.Warnings {
-		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) || r.WarningCodes == nil && message.LegacyCode(w) == code {
+		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) || (r.WarningCodes == nil && message.LegacyCode(w) == code) {
 			list = append(list, w)
 		}
 	}

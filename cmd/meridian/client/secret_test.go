@@ -23,7 +23,7 @@ func TestReadSecretValue(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := readSecretValue(new(cobra.Command), file)
-		if got != c.want || (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
+		if got != c.want || (err == nil) != (c.fails == "") || (err != nil && !strings.Contains(err.Error(), c.fails)) {
 			t.Errorf("%q: %q %v", c.text, got, err)
 		}
 	}

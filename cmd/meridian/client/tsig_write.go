@@ -234,7 +234,7 @@ func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 		}
 	}
 	found = slices.DeleteFunc(found[1:], func(k api.TSIGKeyWrite) bool {
-		return k.Secret == "" || k.Name == "" || key.Name != "" && !strings.EqualFold(k.Name, strings.TrimSuffix(key.Name, "."))
+		return k.Secret == "" || k.Name == "" || (key.Name != "" && !strings.EqualFold(k.Name, strings.TrimSuffix(key.Name, ".")))
 	})
 	switch {
 	case len(found) > 1:

@@ -42,14 +42,14 @@ type mirroredZone struct {
 func (m *mirror) refresh(ctx context.Context) error {
 	var list api.ZoneList
 	revision, err := m.cluster.Get(ctx, "/zones", &list)
-	if err != nil || m.zones != nil && revision == m.revision {
+	if err != nil || (m.zones != nil && revision == m.revision) {
 		return err
 	}
 	changed, known := m.changedSince(ctx, revision)
 	zones := make(map[string]*mirroredZone, len(list.Items))
 	for _, item := range list.Items {
 		name := normalizeName(item.Name)
-		if zones[name] = nil; item.Secondary || len(m.zoneFilter) > 0 && !slices.Contains(m.zoneFilter, name) {
+		if zones[name] = nil; item.Secondary || (len(m.zoneFilter) > 0 && !slices.Contains(m.zoneFilter, name)) {
 			continue
 		}
 		z := m.zones[name]
@@ -132,7 +132,7 @@ func (m *mirror) loadRRsets(ctx context.Context, z *mirroredZone, filter url.Val
 // refreshConfig reads the pools and services if the configuration has a new revision.
 func (m *mirror) refreshConfig(ctx context.Context) error {
 	revision, err := m.cluster.Get(ctx, "/providers", nil) // a short list that carries the revision
-	if err != nil || m.pools != nil && revision == m.configRevision {
+	if err != nil || (m.pools != nil && revision == m.configRevision) {
 		return err
 	}
 	var config policy.Config

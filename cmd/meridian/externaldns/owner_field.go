@@ -53,7 +53,7 @@ func ImpliedOwners(c *policy.Config) map[string]string {
 			}
 		}
 		// Whoever writes a pool also writes its unmarked endpoints, so one of those is enough.
-		if pool.Owner == nil && (unmarked || claimed > 0 && claimed == len(pool.Endpoints)) {
+		if pool.Owner == nil && (unmarked || (claimed > 0 && claimed == len(pool.Endpoints))) {
 			owners["pool/"+pool.Name] = ownerName
 		}
 	}

@@ -46,7 +46,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		}
 		pool.Endpoints = append(pool.Endpoints, e)
 	}
-	if len(pool.Endpoints) == 0 || monitored && len(pool.Endpoints) < p.MinimumOrigins {
+	if len(pool.Endpoints) == 0 || (monitored && len(pool.Endpoints) < p.MinimumOrigins) {
 		c.note(p.at, "pool %s has too few usable origins to get traffic, and was left out", p.Name)
 		return tree, false
 	}
@@ -107,7 +107,7 @@ func (c *cloudflareImporter) translateOrigin(p *cfPool, o cfOrigin) (e policy.En
 		c.note(p.at, "pool %s: origin %s has weight 0 and was left out, because Meridian would treat weight 0 as a standby that gets traffic when the other endpoints are down", p.Name, name)
 	case err != nil:
 		c.noteSkipped(p.at, "pool %s: origin %s: %v", p.Name, name, err)
-	case o.VirtualNetworkID != "" || e.Hostname != "" && e.Hostname.Under(dnszone.MustName("cfargotunnel.com")):
+	case o.VirtualNetworkID != "" || (e.Hostname != "" && e.Hostname.Under(dnszone.MustName("cfargotunnel.com"))):
 		c.noteSkipped(p.at, "pool %s: origin %s is behind a Cloudflare tunnel, which clients cannot reach directly", p.Name, name)
 	default:
 		ok = true

@@ -76,7 +76,7 @@ geoip = { maps = < m = { datacenters = [ a, b ], auto_dc_coords = { a = [ 1, 2 ]
 			}
 			reported := false
 			for _, n := range r.Notes {
-				reported = reported || n.Left && strings.Contains(n.Message, "surprise")
+				reported = reported || (n.Left && strings.Contains(n.Message, "surprise"))
 			}
 			if !reported {
 				t.Errorf("%s: the field is not reported in\n%s\n%s", format, text, notesText(r))

@@ -72,7 +72,7 @@ func (b *builder) cnameConflict(n dnszone.Name) string {
 func (b *builder) noteStaticRecords(s pendingService, pools []policy.Pool) {
 	types := []uint16{dnszone.TypeCNAME}
 	for k := range policy.AnswerKinds {
-		answers := func(e policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.IsAddress() }
+		answers := func(e policy.Endpoint) bool { return e.Has(k) || (e.Flattens() && k.IsAddress()) }
 		if slices.ContainsFunc(pools, func(p policy.Pool) bool { return slices.ContainsFunc(p.Endpoints, answers) }) {
 			types = append(types, k.Type())
 		}

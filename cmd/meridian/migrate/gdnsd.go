@@ -54,7 +54,7 @@ func Gdnsd(path string) (*Result, error) {
 	}
 	zones = slices.DeleteFunc(zones, func(z string) bool { // gdnsd skips these too
 		info, err := os.Stat(z)
-		return strings.HasPrefix(filepath.Base(z), ".") || err == nil && info.IsDir()
+		return strings.HasPrefix(filepath.Base(z), ".") || (err == nil && info.IsDir())
 	})
 	if len(zones) == 0 {
 		g.noteSkipped(position{file: filepath.Join(g.dir, "zones")}, "no zone files found, so there are no DYNA or DYNC records to turn into services")
@@ -132,7 +132,7 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 // notes the reason and returns false.
 func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResource, bool) {
 	plugin, name, ok := strings.Cut(strings.TrimPrefix(ref, "%"), "!")
-	if !ok && plugin != "reflect" && plugin != "null" || plugin == "" {
+	if (!ok && plugin != "reflect" && plugin != "null") || plugin == "" {
 		g.noteSkipped(at, "%q is not in the form plugin!resource, such as multifo!www", ref)
 		return gdnsdResource{}, false
 	}

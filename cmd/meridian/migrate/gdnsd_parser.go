@@ -275,7 +275,7 @@ func (r *vscfParser) parseString() (string, error) {
 		case quoted && c == '"':
 			r.pos++
 			return string(b), nil
-		case !quoted && (strings.IndexByte(" \t\r\n][}{;#,\"=", c) >= 0 || c == '$' && r.pos == start):
+		case !quoted && (strings.IndexByte(" \t\r\n][}{;#,\"=", c) >= 0 || (c == '$' && r.pos == start)):
 			if r.pos == start {
 				return "", r.errorf("expected a key or a value, found %q", c)
 			}

@@ -120,7 +120,7 @@ func FuzzVSCF(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, config, zone string) {
-		if strings.Contains(config, "include") || strings.Contains(config, "nets") && strings.Contains(config, "/dev") {
+		if strings.Contains(config, "include") || (strings.Contains(config, "nets") && strings.Contains(config, "/dev")) {
 			return // never read files outside the test's directory
 		}
 		for file, text := range map[string]string{"config": config, "zones/example.com": apexRecords + zone} {

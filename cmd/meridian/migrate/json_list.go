@@ -96,7 +96,7 @@ func decodeElements[T any, P element[T]](values []jsonValue) ([]T, error) {
 // jsonObjects returns the objects of a file, which are at the top level or in top-level arrays. It returns no objects
 // if the file holds anything else.
 func jsonObjects(text []byte, file string) (list []jsonValue, err error) {
-	if start := bytes.TrimSpace(textfile.Normalize(text)); len(start) == 0 || start[0] != '{' && start[0] != '[' {
+	if start := bytes.TrimSpace(textfile.Normalize(text)); len(start) == 0 || (start[0] != '{' && start[0] != '[') {
 		return nil, nil
 	}
 	values, err := jsonValues(text, file)

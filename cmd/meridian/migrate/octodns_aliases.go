@@ -60,7 +60,7 @@ func (o *octodnsImporter) addAliases(list []octoAlias, steered map[dnszone.Name]
 		switch first, known := targets[r.owner]; {
 		case a.typ != "" && a.typ != "A" && a.typ != "AAAA":
 			o.copyTarget(a)
-		case steered[r.owner] != nil || known && first != a.target:
+		case steered[r.owner] != nil || (known && first != a.target):
 			o.noteSkipped(r.at, "%s: this name already has a dynamic record or an alias to another target, so the alias to %s is skipped", r.what(), a.target)
 		case !known:
 			targets[r.owner] = a.target

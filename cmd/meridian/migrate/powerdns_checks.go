@@ -33,7 +33,7 @@ func (p *pdnsImporter) monitorTimings(options *luaExpr) monitor.Monitor {
 // urlMonitor returns the HTTP or HTTPS monitor for an ifurlup call.
 func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m monitor.Monitor, err error) {
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return m, fmt.Errorf("ifurlup: %q is not an http or https URL", text)
 	}
 	m = p.monitorTimings(options)
@@ -110,7 +110,7 @@ func (p *pdnsImporter) monitoredTree(m monitor.Monitor, addrs, options *luaExpr,
 // noteUnusedOptions reports the options of ifportup or ifurlup that are not translated.
 func (p *pdnsImporter) noteUnusedOptions(options *luaExpr) {
 	at, owner := p.record.at, p.record.owner
-	if options.kind != 0 && options.kind != '{' || len(options.items) > 0 {
+	if (options.kind != 0 && options.kind != '{') || len(options.items) > 0 {
 		p.noteSkipped(at, "%s: the options must be a table of names and values, such as {timeout=2}", owner)
 	}
 	for _, k := range slices.Sorted(maps.Keys(options.keys)) {

@@ -89,9 +89,9 @@ func tokenizeLua(text string) (list []luaToken, err error) {
 			}
 			list = append(list, luaToken{'s', rest[1 : n+1]})
 			i += n + 2
-		case isLuaLetter(c) || c >= '0' && c <= '9':
+		case isLuaLetter(c) || (c >= '0' && c <= '9'):
 			n := 1
-			for n < len(rest) && (isLuaLetter(rest[n]) || rest[n] >= '0' && rest[n] <= '9' || rest[n] == '.' && c <= '9') {
+			for n < len(rest) && (isLuaLetter(rest[n]) || (rest[n] >= '0' && rest[n] <= '9') || (rest[n] == '.' && c <= '9')) {
 				n++
 			}
 			kind := byte('a')
@@ -110,7 +110,7 @@ func tokenizeLua(text string) (list []luaToken, err error) {
 	return list, nil
 }
 
-func isLuaLetter(c byte) bool { return c == '_' || c|0x20 >= 'a' && c|0x20 <= 'z' }
+func isLuaLetter(c byte) bool { return c == '_' || (c|0x20 >= 'a' && c|0x20 <= 'z') }
 
 // accept consumes the next token if it is the given keyword or punctuation, and reports whether it did.
 func (r *luaParser) accept(text string) bool {

@@ -269,8 +269,8 @@ func (b *builder) noteSharedVerdicts(s pendingService) {
 func (b *builder) addressFamilies(s *policy.Service) (v4, v6 bool) {
 	for pool := range poolsOf(s) {
 		for _, e := range b.findPool(pool).Endpoints {
-			v4 = v4 || !e.IsCNAME() && e.Has(policy.IPv4)
-			v6 = v6 || !e.IsCNAME() && e.Has(policy.IPv6)
+			v4 = v4 || (!e.IsCNAME() && e.Has(policy.IPv4))
+			v6 = v6 || (!e.IsCNAME() && e.Has(policy.IPv6))
 		}
 	}
 	return v4, v6

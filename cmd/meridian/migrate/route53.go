@@ -56,7 +56,7 @@ func (r *recordSet) routingPolicies() [6]bool {
 // needsService reports whether the set becomes part of a service instead of the zone: it has a routing policy or is an
 // alias.
 func (r *recordSet) needsService() bool {
-	return r.hasRoutingPolicy() || r.AliasTarget != nil && !r.copied
+	return r.hasRoutingPolicy() || (r.AliasTarget != nil && !r.copied)
 }
 
 // setKey identifies the records of one name and type.

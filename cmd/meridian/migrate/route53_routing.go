@@ -89,7 +89,7 @@ func (r *route53Importer) multivalueTree(n dnszone.Name, branches []policy.Branc
 	pool := policy.Pool{Name: n.String()}
 	for i, b := range branches {
 		p := r.findPool(b.Pool)
-		if b.Pool == "" || i > 0 && p.Monitor != pool.Monitor || len(pool.Endpoints) == policy.MaxEndpoints {
+		if b.Pool == "" || (i > 0 && p.Monitor != pool.Monitor) || len(pool.Endpoints) == policy.MaxEndpoints {
 			return policy.Steering{Weighted: branches}
 		}
 		pool.Monitor = p.Monitor

@@ -89,7 +89,7 @@ func TestSampleResultsAreValid(t *testing.T) {
 		t.Run(format, func(t *testing.T) {
 			r := importSample(t, format)
 			checkResult(t, r)
-			if len(r.Config.Services) < 2 || len(r.Zones) != 1 && format != "cloudflare" {
+			if len(r.Config.Services) < 2 || (len(r.Zones) != 1 && format != "cloudflare") {
 				t.Errorf("%d services and %d zones", len(r.Config.Services), len(r.Zones))
 			}
 		})

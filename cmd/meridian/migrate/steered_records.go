@@ -201,7 +201,7 @@ var stringByte = regexp.MustCompile(`(?s)\\[0-9]{3}|\\.|.`)
 
 // splitLongString splits a character string into strings of at most 255 bytes, as gdnsd and PowerDNS do.
 func splitLongString(w zoneToken) []byte {
-	if len(w.raw) <= 255 || w.quoted && !bytes.HasSuffix(w.raw, []byte(`"`)) {
+	if len(w.raw) <= 255 || (w.quoted && !bytes.HasSuffix(w.raw, []byte(`"`))) {
 		return w.raw
 	}
 	text := w.raw

@@ -44,7 +44,7 @@ func TestMisconfiguredStarts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := c.cfg()
 			err := runUntilError(t, cfg, c.token)
-			if !strings.Contains(err.Error(), c.want) || c.kind != "" && apierr.KindOf(err) != c.kind {
+			if !strings.Contains(err.Error(), c.want) || (c.kind != "" && apierr.KindOf(err) != c.kind) {
 				t.Errorf("%v (%v), want %q", err, apierr.KindOf(err), c.want)
 			}
 			if c.token != "" && strings.Contains(err.Error(), c.token) {
@@ -123,7 +123,7 @@ func TestStartingNodeServesNoStaleState(t *testing.T) {
 		nodetest.Must(t, err)
 		// On a slow machine, a returning node rightly stops waiting and serves its stored state. TestCatchUp covers that.
 		gaveUp := how == "away" && began.Sub(started) >= time.Second
-		if current, err := n2.publisher.Wait(t.Context(), was); err != nil || !current.Equal(began) && !gaveUp {
+		if current, err := n2.publisher.Wait(t.Context(), was); err != nil || (!current.Equal(began) && !gaveUp) {
 			t.Errorf("%s: its first publication lacks change %d, which was there when it started (%v)", how, was, err)
 		}
 		if _, err := n2.journal.Wait(t.Context(), was); err != nil {

@@ -88,7 +88,7 @@ func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bo
 	f := s.ActiveControls("").EffectOn(pool, spec)
 	return f.Drained == "" && f.Down == "" && !j.downWhen[e.region] && !slices.ContainsFunc(e.pool.monitors, func(m *simMonitor) bool {
 		v, _ := s.Verdicts.Get(policy.CheckID(pool, spec, m.name))
-		return m.manual && (v.Status == policy.Down || !holdDownOver) || m.holdDown > 0 && !(holdDownOver && j.stableFor(m.holdDown+j.ttl))
+		return (m.manual && (v.Status == policy.Down || !holdDownOver)) || (m.holdDown > 0 && !(holdDownOver && j.stableFor(m.holdDown+j.ttl)))
 	})
 }
 
@@ -172,13 +172,13 @@ func (j *simJudge) aliasServes(svc *simService, alias *simEndpoint, family int) 
 	var has [2]bool
 	for _, p := range svc.all {
 		for _, e := range p.endpoints {
-			has[0], has[1] = has[0] || e.has[0] && !e.alias, has[1] || e.has[1] && !e.alias
+			has[0], has[1] = has[0] || (e.has[0] && !e.alias), has[1] || (e.has[1] && !e.alias)
 		}
 	}
 	if has == [2]bool{true, true} && svc.fenced != nil {
 		return false // the fenced branch may have only one family
 	}
-	return !has[1-family] || has[family] && (family == 0 || len(alias.pool.monitors) > 0 && alias.pool != svc.resort)
+	return !has[1-family] || (has[family] && (family == 0 || (len(alias.pool.monitors) > 0 && alias.pool != svc.resort)))
 }
 
 // checkReply checks what one client gets.

@@ -62,7 +62,7 @@ func (t *simTruth) isolated(region, n int) bool {
 // onlyLoss returns the one region that is lost, if all others are connected.
 func (t *simTruth) onlyLoss(n int) (region int, ok bool) {
 	for region = range n {
-		ok = t.vanished[region] || t.isolated(region, n) && n > 2
+		ok = t.vanished[region] || (t.isolated(region, n) && n > 2)
 		for from := range n {
 			for to := range n {
 				ok = ok && (from == region || to == region || t.connects(from, to))

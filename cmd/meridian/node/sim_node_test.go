@@ -245,7 +245,7 @@ func (n *simNode) answer() {
 	defer n.mu.Unlock()
 	s := n.state()
 	last := len(n.answers) - 1
-	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || last >= 0 && n.answers[last].at == s.Position() {
+	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || (last >= 0 && n.answers[last].at == s.Position()) {
 		return
 	}
 	if last < 0 && n.journal.Initial == nil && s.Index < n.least {
@@ -322,7 +322,7 @@ func (n *simNode) runCatchUp() {
 				n.begin()
 			}
 		},
-		Finished: func() bool { store := n.store.Load(); return n.removed.Load() || store != nil && !store.Held() },
+		Finished: func() bool { store := n.store.Load(); return n.removed.Load() || (store != nil && !store.Held()) },
 	}
 	a.Run(n.ctx)
 	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, membership.CutOffPoll) {

@@ -187,7 +187,7 @@ func (w *simWorld) repair() error {
 				continue
 			}
 			store := n.store.Load()
-			if store == nil || store.Status().Leader != "" && !n.removed.Load() {
+			if store == nil || (store.Status().Leader != "" && !n.removed.Load()) {
 				delete(since, m)
 				continue
 			}

@@ -181,11 +181,11 @@ func (c *Comparison) compareName(ctx context.Context, name dnszone.Name, types [
 		switch {
 		case typ == Dynamic, typ == dns.TypeNS && name == c.Zone.Name, typ == dns.TypeDS && name != cut:
 		case cut != "":
-			if name == cut && (typ == dns.TypeNS || typ == dns.TypeDS) || address && c.isNameserver(name, cut) {
+			if (name == cut && (typ == dns.TypeNS || typ == dns.TypeDS)) || (address && c.isNameserver(name, cut)) {
 				err = c.compareStatic(ctx, name, typ, f)
 			}
 		case slices.ContainsFunc(f.differences, Difference.hasCNAME): // every type would show it again
-		case (steered || dynamic) && address || slices.Contains(service.Types, typ):
+		case ((steered || dynamic) && address) || slices.Contains(service.Types, typ):
 			err = c.compareSteered(ctx, name, typ, service.Clients, f)
 		default:
 			err = c.compareStatic(ctx, name, typ, f)
@@ -264,7 +264,7 @@ func newDifference(name dnszone.Name, typ uint16, old, own reply) Difference {
 // staticAnswer returns Meridian's answer from the zone if the name is there and not steered, or else from Explain.
 func (c *Comparison) staticAnswer(ctx context.Context, name dnszone.Name, typ uint16) (possible, error) {
 	o := c.Zone.Owner(name)
-	if o == nil && c.delegation(name) == "" || c.isSteered(name) {
+	if (o == nil && c.delegation(name) == "") || c.isSteered(name) {
 		return c.possibleAnswers(ctx, name, typ, netip.Prefix{})
 	}
 	own := possible{reply: reply{status: "NODATA"}}

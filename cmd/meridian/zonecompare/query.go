@@ -81,7 +81,7 @@ func (c *Comparison) ask(ctx context.Context, name dnszone.Name, typ uint16, cli
 	}
 	for _, rr := range records {
 		h := rr.Header()
-		if owner, _ := dnszone.ParseName(h.Name); owner != name || h.Rrtype != typ && h.Rrtype != dns.TypeCNAME {
+		if owner, _ := dnszone.ParseName(h.Name); owner != name || (h.Rrtype != typ && h.Rrtype != dns.TypeCNAME) {
 			continue
 		}
 		wire := make([]byte, dns.Len(rr)+1)

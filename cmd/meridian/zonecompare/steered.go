@@ -130,7 +130,7 @@ func (c *Comparison) sampleOld(ctx context.Context, name dnszone.Name, typ uint1
 		undecided := func(record string) bool {
 			return !own.sticky && !slices.Contains(old.records, record) && float64(old.count) < min(samplesNeeded(own.chance[record]), maxSamples)
 		}
-		if old.failed || len(old.records)+len(own.records) == 0 || (asked >= minSamples || old.count >= 4*minSamples) && !slices.ContainsFunc(own.records, undecided) {
+		if old.failed || len(old.records)+len(own.records) == 0 || ((asked >= minSamples || old.count >= 4*minSamples) && !slices.ContainsFunc(own.records, undecided)) {
 			return old, nil
 		}
 	}

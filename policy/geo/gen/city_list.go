@@ -25,7 +25,7 @@ func writeCityList(file string, cities []city) error {
 			c.admin = ""
 		}
 		id := c.name + "\t" + c.country + "\t" + c.admin
-		if listed[id] || c.population < minPopulation && perCountry[c.country] >= minPerCountry {
+		if listed[id] || (c.population < minPopulation && perCountry[c.country] >= minPerCountry) {
 			continue
 		}
 		listed[id] = true

@@ -23,7 +23,7 @@ type Client struct {
 func (c Client) Exchange(ctx context.Context, query *dns.Msg, server string) (*dns.Msg, time.Duration, error) {
 	if !c.TCPOnly {
 		response, rtt, err := c.exchange(ctx, "udp", query, server)
-		if err == nil && !response.Truncated || err != nil && !c.RetryLost {
+		if (err == nil && !response.Truncated) || (err != nil && !c.RetryLost) {
 			return response, rtt, err
 		}
 	}

@@ -113,7 +113,7 @@ func (m *Manager) LoadCertificate(s *policy.State) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	stored, _ := s.Certificates.Get(m.want.ID)
-	if len(stored.Chain) == 0 || m.leaf != nil && bytes.Equal(m.leaf.Raw, stored.Chain[0]) {
+	if len(stored.Chain) == 0 || (m.leaf != nil && bytes.Equal(m.leaf.Raw, stored.Chain[0])) {
 		return nil
 	}
 	key, err := m.openKey(stored.Sealed)
@@ -155,7 +155,7 @@ func (m *Manager) Run(ctx context.Context) {
 // renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
 // start.
 func (m *Manager) renewalDue(stored acmecert.Certificate, now int64) bool {
-	if now < stored.Until && stored.Holder != m.node.Label || time.Unix(0, now).Before(m.notBefore) {
+	if (now < stored.Until && stored.Holder != m.node.Label) || time.Unix(0, now).Before(m.notBefore) {
 		return false
 	}
 	m.mu.Lock()

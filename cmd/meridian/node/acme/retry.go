@@ -24,7 +24,7 @@ func retryBackoff(attempt int, _ *http.Request, res *http.Response) time.Duratio
 	if res != nil {
 		asked = parseRetryAfter(res.Header, time.Now())
 	}
-	if attempt > maxRetries || asked > maxRequestWait || res != nil && res.StatusCode == http.StatusTooManyRequests {
+	if attempt > maxRetries || asked > maxRequestWait || (res != nil && res.StatusCode == http.StatusTooManyRequests) {
 		return 0
 	}
 	return max(asked, 50*time.Millisecond<<attempt)

@@ -116,7 +116,7 @@ func (p *page) readNames() error {
 		}
 		size := binary.LittleEndian.Uint32(buf[16:])
 		seq := binary.LittleEndian.Uint64(buf[8:])
-		if string(buf[:8]) != magic || size > headerSize-headerPrefixSize || found && seq < p.seq {
+		if string(buf[:8]) != magic || size > headerSize-headerPrefixSize || (found && seq < p.seq) {
 			continue
 		}
 		body := buf[headerPrefixSize : headerPrefixSize+size]

@@ -49,7 +49,7 @@ func (j *Journal) read() (*policy.State, error) {
 		j.highestIndex = max(j.highestIndex, s.Index)
 		if s.Index == newest {
 			info, err := os.Stat(j.path("log", newest))
-			j.logLost = errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0
+			j.logLost = errors.Is(err, os.ErrNotExist) || (err == nil && info.Size() == 0)
 		}
 		return s, nil
 	}

@@ -113,7 +113,7 @@ func (j *Journal) path(kind string, index uint64) string {
 // Append queues a committed change, given with the state after it. It does not wait for the disk.
 func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
 	j.mu.Lock()
-	if j.state == nil || j.state.Epoch < s.Epoch || j.state.Epoch == s.Epoch && j.state.Index < index {
+	if j.state == nil || j.state.Epoch < s.Epoch || (j.state.Epoch == s.Epoch && j.state.Index < index) {
 		j.state = s
 		j.queue = append(j.queue, entry{index, data})
 		if j.queued += len(data); j.queued > maxQueueBytes {
@@ -178,7 +178,7 @@ func (j *Journal) flush() error {
 	j.mu.Lock()
 	queue, state, rebase, forget := j.queue, j.state, j.rebase, j.discard
 	j.queue, j.queued, j.discard = nil, 0, false
-	if !forget && (state == nil || !rebase && len(queue) == 0) {
+	if !forget && (state == nil || (!rebase && len(queue) == 0)) {
 		j.mu.Unlock()
 		return nil
 	}

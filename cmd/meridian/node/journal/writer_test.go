@@ -246,7 +246,7 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 		if err := os.WriteFile(log, harmed, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if j, s := mustOpen(t, dir); s == nil || j.HighestIndex() <= s.Index || at < len(whole)/2 && j.HighestIndex() != states[5].Index { // the second half includes the last entry
+		if j, s := mustOpen(t, dir); s == nil || j.HighestIndex() <= s.Index || (at < len(whole)/2 && j.HighestIndex() != states[5].Index) { // the second half includes the last entry
 			t.Fatalf("with byte %d damaged it reached %d, and gives %+v", at, j.HighestIndex(), s)
 		}
 	}

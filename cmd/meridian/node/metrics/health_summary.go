@@ -128,7 +128,7 @@ func (s *summary) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows 
 func impairedEndpoints(s *policy.State) map[string]bool {
 	found := map[string]bool{}
 	for check, v := range s.Verdicts.Refs {
-		if v.Status == policy.Down || v.Status == policy.Up && v.Ramp < 100 {
+		if v.Status == policy.Down || (v.Status == policy.Up && v.Ramp < 100) {
 			endpoint, _, _ := strings.Cut(check, "@")
 			found["endpoint/"+endpoint] = true
 		}

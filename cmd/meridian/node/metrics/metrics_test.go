@@ -90,7 +90,7 @@ func (f *fixture) expect(lines ...string) {
 	}
 	for _, line := range lines {
 		unwanted, negated := strings.CutPrefix(line, "!")
-		if negated && strings.Contains(text, unwanted) || !negated && !strings.Contains(text, "\nmeridian_"+line+"\n") {
+		if (negated && strings.Contains(text, unwanted)) || (!negated && !strings.Contains(text, "\nmeridian_"+line+"\n")) {
 			f.Fatalf("want %s in\n%s", line, text)
 		}
 	}

@@ -51,7 +51,7 @@ func (c *Collector) ObserveProbe(check string, s policy.Sample, now time.Time) {
 	}
 	verdict := v.served.Ref(check)
 	switch {
-	case s.Refused || s.Blind && !s.OK, verdict == nil, verdict.Status == policy.Unknown, verdict.Status == found:
+	case s.Refused || (s.Blind && !s.OK), verdict == nil, verdict.Status == policy.Unknown, verdict.Status == found:
 		delete(v.streaks, check)
 	case v.streaks[check].status != found:
 		v.streaks[check] = streak{found, now.Add(-time.Duration(s.Took))}

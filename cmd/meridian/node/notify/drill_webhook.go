@@ -21,7 +21,7 @@ func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (cod
 	for {
 		var after time.Duration
 		code, after, err = n.send(ctx, r, m)
-		if err == nil || code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout {
+		if err == nil || (code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout) {
 			return code, err
 		}
 		if !sleep(ctx, max(after, wait)) {

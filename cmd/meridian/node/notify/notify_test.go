@@ -118,7 +118,7 @@ func (w *testCluster) apply(b change.Body) {
 	w.mu.Lock()
 	old := w.state
 	next, out, err := change.Apply(old, old.Index+1, change.Change{Actor: "t", Reason: "why", Clock: int64(old.Index+1) * int64(time.Second), Body: b})
-	if err != nil || out.Refused != nil && out.Refused.Kind != apierr.Unsafe {
+	if err != nil || (out.Refused != nil && out.Refused.Kind != apierr.Unsafe) {
 		w.mu.Unlock()
 		w.t.Fatal(err, out.Refused)
 	}

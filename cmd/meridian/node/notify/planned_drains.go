@@ -20,7 +20,7 @@ func (c *condition) markPlanned() {
 func inSwitchover(s *policy.State, pool string) bool {
 	h, drained := s.Handovers.Get(pool)
 	primary, _ := s.Primaries.Get(pool)
-	return drained && (h.Phase == policy.HandoverSwitching || h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-primary.Lost < int64(safety.PrimaryGrace))
+	return drained && (h.Phase == policy.HandoverSwitching || (h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-primary.Lost < int64(safety.PrimaryGrace)))
 }
 
 // isHealthyStandby reports whether an endpoint is a working replica, and down only because its monitors want the

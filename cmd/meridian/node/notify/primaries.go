@@ -25,7 +25,7 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 		if h.Problem != "" {
 			problem = h.Problem
 		}
-		add("handover", drained && (h.Told || h.Phase == policy.HandoverWaiting && h.Problem != ""), h.At, notification.Warning,
+		add("handover", drained && (h.Told || (h.Phase == policy.HandoverWaiting && h.Problem != "")), h.At, notification.Warning,
 			fmt.Sprintf("pool %s: its primary %s is drained but still receives writes: %s", name, h.From, problem), now)
 	}
 }

@@ -99,7 +99,7 @@ func (r *fixture) applyAndAwait(b change.Body, problem string) policy.SecondaryZ
 		r.t.Fatal(err)
 	}
 	f := r.await("the refresh ends", func(f policy.SecondaryZoneState) bool { return !f.Pending })
-	if !strings.Contains(f.Problem, problem) || problem == "" && f.Problem != "" {
+	if !strings.Contains(f.Problem, problem) || (problem == "" && f.Problem != "") {
 		r.t.Fatalf("the problem is %q, want %q", f.Problem, problem)
 	}
 	return f

@@ -104,7 +104,7 @@ func TestSlowTransferYieldsToWaitingOnes(t *testing.T) {
 				go pool.Lease().Wait(ctx)
 			}
 			slow := transfer{conn: &conn{stream: dns.Conn{Conn: client}, now: time.Now}, zone: zoneName, limit: 100, lease: lease}
-			if _, err := slow.run(nil); waiting != (err != nil) || waiting && !strings.Contains(err.Error(), "were waiting") {
+			if _, err := slow.run(nil); waiting != (err != nil) || (waiting && !strings.Contains(err.Error(), "were waiting")) {
 				t.Errorf("others wait: %v; error: %v", waiting, err)
 			}
 		})

@@ -90,7 +90,7 @@ func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.
 // normalizeNetError drops the local port from a network error, so that a repeated failure has the same text and is
 // stored once.
 func normalizeNetError(err error) error {
-	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() || errors.Is(err, net.ErrClosed) {
+	if e, ok := errors.AsType[net.Error](err); (ok && e.Timeout()) || errors.Is(err, net.ErrClosed) {
 		return errTimeout
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

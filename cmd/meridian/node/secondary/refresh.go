@@ -110,7 +110,7 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 // connect dials a primary and queries its serial. During a TSIG key rollover, it tries each secret until one is
 // accepted.
 func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn, serial uint32, err error) {
-	urgent := primary.Addr() == r.notifier || r.Pending && r.Catalog == ""
+	urgent := primary.Addr() == r.notifier || (r.Pending && r.Catalog == "")
 	if at, ok := r.timedOut.Load(primary); ok && !urgent && time.Since(at.(time.Time)) < skipAfterTimeout {
 		return nil, 0, errTimeout
 	}
@@ -140,7 +140,7 @@ func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn,
 
 // needsFullTransfer reports whether the zone must be transferred by AXFR, whatever the primary's serial.
 func (r *refresh) needsFullTransfer() bool {
-	return r.Last == nil || r.Full || r.Expired || !r.catalog && (r.have == nil || r.have.Serial() != r.Last.Serial)
+	return r.Last == nil || r.Full || r.Expired || (!r.catalog && (r.have == nil || r.have.Serial() != r.Last.Serial))
 }
 
 // wantsSerial reports whether a version should be transferred. An older one is an error.
@@ -165,7 +165,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *dnszone.Zone)
 	}
 	z, err := t.run(since)
 	if !errors.Is(err, budget.ErrBusy) {
-		r.Count(t.incremental || err != nil && since != nil, err)
+		r.Count(t.incremental || (err != nil && since != nil), err)
 	}
 	if err != nil {
 		return nil, err

@@ -108,7 +108,7 @@ func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 		if from, ok := notified[z.Zone]; ok {
 			plan.notifier = from
 		}
-		if plan.notifier.IsValid() || plan.asked != z.Asked || settingsChanged && z.Problem != "" {
+		if plan.notifier.IsValid() || plan.asked != z.Asked || (settingsChanged && z.Problem != "") {
 			plan.due = 0
 		}
 		if plan.due > now {
@@ -197,7 +197,7 @@ func (r *refresh) worthRecording(last change.Fetch) bool {
 	if r.Pending || last.Version != nil || last.Problem != r.Problem || r.State().Arrivals.Has(r.Zone.Key()) {
 		return true
 	}
-	alive := last.Problem == "" || last.Blocked && r.Last != nil
+	alive := last.Problem == "" || (last.Blocked && r.Last != nil)
 	return alive && r.Clock()-r.Refreshed >= int64(seconds(r.Last.Refresh)/2)
 }
 

@@ -65,7 +65,7 @@ func FuzzUpdate(f *testing.F) {
 			m.Compress = true
 			section(m, []dns.RR{rr})
 			packet, err := m.Pack()
-			if err != nil || i+j == 0 && update(f, packet).Records != zone.Records+1 {
+			if err != nil || (i+j == 0 && update(f, packet).Records != zone.Records+1) {
 				f.Fatalf("%s is not added: %v", record, err)
 			}
 			f.Add(packet)

@@ -35,7 +35,7 @@ func readRecord(packet []byte, off int) (r change.UpdateRecord, end int, err err
 	}
 	h := rr.Header()
 	r = change.UpdateRecord{Class: h.Class, Type: h.Rrtype, TTL: h.Ttl, Data: packet[end-int(h.Rdlength) : end]}
-	if r.Name, err = dnszone.ParseName(h.Name); err != nil || len(r.Data) == 0 && r.Class != dns.ClassINET {
+	if r.Name, err = dnszone.ParseName(h.Name); err != nil || (len(r.Data) == 0 && r.Class != dns.ClassINET) {
 		return r, end, err
 	}
 	sent := r.Data

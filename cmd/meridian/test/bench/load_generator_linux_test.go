@@ -221,7 +221,7 @@ func (q *benchQuery) check(answer []byte) error {
 	}
 	records := int(be.BigEndian.Uint16(answer[6:]))
 	if q.address == nil {
-		if records != 0 || q.signed && be.BigEndian.Uint16(answer[8:]) < 4 {
+		if records != 0 || (q.signed && be.BigEndian.Uint16(answer[8:]) < 4) {
 			return wrong()
 		}
 		return nil
@@ -255,7 +255,7 @@ func (q *benchQuery) check(answer []byte) error {
 			data, alias = answer[at-n:at], typ == 5
 		}
 	}
-	if signed != q.signed || !bytes.Equal(data, q.address) && (q.other == nil || !bytes.Equal(data, q.other)) && !(alias && q.alias) {
+	if signed != q.signed || (!bytes.Equal(data, q.address) && (q.other == nil || !bytes.Equal(data, q.other)) && !(alias && q.alias)) {
 		return wrong()
 	}
 	return nil

@@ -140,7 +140,7 @@ func (d *differential) crossesZones(m *dns.Msg) bool {
 	return m != nil && slices.ContainsFunc(m.Answer, func(rr dns.RR) bool {
 		c, ok := rr.(*dns.CNAME)
 		apex := func(name string) bool { return d.zoneOf(name) == strings.ToLower(name) }
-		return ok && (d.zoneOf(c.Hdr.Name) != d.zoneOf(c.Target) || m.Question[0].Qtype == dns.TypeDS && (apex(c.Hdr.Name) || apex(c.Target)))
+		return ok && (d.zoneOf(c.Hdr.Name) != d.zoneOf(c.Target) || (m.Question[0].Qtype == dns.TypeDS && (apex(c.Hdr.Name) || apex(c.Target))))
 	})
 }
 
@@ -153,7 +153,7 @@ func ignoreSizeDifferences(own responseSummary, parts *[4]*string) {
 	}
 	header, cut := strings.CutSuffix(*parts[0], "tc=true")
 	referral := *parts[0] == "NOERROR aa=false tc=false" && own.header == "NOERROR aa=false tc=true"
-	if cut && own.header == header+"tc=false" || referral {
+	if (cut && own.header == header+"tc=false") || referral {
 		*parts = [4]*string{}
 	}
 }

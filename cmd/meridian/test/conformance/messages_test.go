@@ -182,10 +182,10 @@ func TestMessages(t *testing.T) {
 				}
 			}
 			agree := count[got[0]] >= 2
-			return agree && m.own == "" || !agree && got[0] == m.own
+			return (agree && m.own == "") || (!agree && got[0] == m.own)
 		}
 		// On a busy machine a late response looks like none, so a missing one gets a longer wait.
-		if conforms(400*time.Millisecond) || slices.Contains(got, describeResponse(nil)) && conforms(5*time.Second) {
+		if conforms(400*time.Millisecond) || (slices.Contains(got, describeResponse(nil)) && conforms(5*time.Second)) {
 			continue
 		}
 		t.Errorf("%s (expected of Meridian alone: %q %s)\n  meridian %s\n  named    %s\n  nsd      %s\n  knotd    %s", m.id, m.own, m.why, got[0], got[1], got[2], got[3])

@@ -134,7 +134,7 @@ func TestDNSViz(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		// grok prints the findings at the given level and above.
-		if text := strings.TrimSpace(string(out)); level == "info" && !strings.Contains(text, "x.old."+checkedZone.Name) || level == "warning" && text != "" {
+		if text := strings.TrimSpace(string(out)); (level == "info" && !strings.Contains(text, "x.old."+checkedZone.Name)) || (level == "warning" && text != "") {
 			t.Errorf("at level %s:\n%s", level, text)
 		}
 	}

@@ -88,8 +88,8 @@ func (g *zoneGenerator) add(owner, typ, data string) {
 	}
 	// Skip combinations that no server loads.
 	alone := typ == "CNAME"
-	if (alone && len(types) > 0) || types["CNAME"] || typ == "DNAME" && (types["DNAME"] || types["NS"] && owner != g.apex) ||
-		typ == "NS" && (types["DNAME"] && owner != g.apex || strings.HasPrefix(owner, "*.")) {
+	if (alone && len(types) > 0) || types["CNAME"] || (typ == "DNAME" && (types["DNAME"] || (types["NS"] && owner != g.apex))) ||
+		(typ == "NS" && ((types["DNAME"] && owner != g.apex) || strings.HasPrefix(owner, "*."))) {
 		return
 	}
 	types[typ] = true

@@ -182,7 +182,7 @@ func (l *lab) checkWithDelv(zone string) {
 			want = "unsigned answer"
 		}
 		out := l.sh("delv -4 -a root.conf @%s -q %s -t %s", labResolver, q.nameIn(zone), dns.Type(q.typ))
-		if !strings.Contains(out, want) || strings.Contains(out, "failed") && !strings.Contains(out, "failed: ncache") {
+		if !strings.Contains(out, want) || (strings.Contains(out, "failed") && !strings.Contains(out, "failed: ncache")) {
 			l.T.Errorf("delv, %v in %s:\n%s", q, zone, out)
 		}
 	}
@@ -213,7 +213,7 @@ func (l *lab) checkWithZonemaster(zone string) {
 	sawDenial := false
 	for _, r := range report {
 		sawDenial = sawDenial || strings.Contains(r.Tag, "HAS_NSEC")
-		if r.Level == "ERROR" || r.Level == "CRITICAL" || r.Level == "WARNING" && r.Module == "DNSSEC" {
+		if r.Level == "ERROR" || r.Level == "CRITICAL" || (r.Level == "WARNING" && r.Module == "DNSSEC") {
 			l.T.Errorf("zonemaster, %s: %+v", zone, r)
 		}
 	}

@@ -61,7 +61,7 @@ func TestDrillsFromCI(t *testing.T) {
 	} {
 		id := regexp.MustCompile(`Started drill (d\d+)`).FindStringSubmatch(run("sh drill.sh "+want.plan, want.code, want.script))[1]
 		junit := run("cat drill.xml", 0, `<testcase name="recovery target"`)
-		if want.junitFailure == "" && strings.Contains(junit, "<failure") || want.junitFailure != "" && !strings.Contains(junit, `<failure message="`+want.junitFailure) {
+		if (want.junitFailure == "" && strings.Contains(junit, "<failure")) || (want.junitFailure != "" && !strings.Contains(junit, `<failure message="`+want.junitFailure)) {
 			t.Errorf("%s: want the failure %q in\n%s", want.plan, want.junitFailure, junit)
 		}
 		run("meridian drill report "+id+" --as junit | cmp - drill.xml", 0, "")

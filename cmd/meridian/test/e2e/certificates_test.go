@@ -170,7 +170,7 @@ func awaitIssued(t *testing.T, listeners []string, after time.Time) (shared *x50
 			if err != nil {
 				return err
 			}
-			if !strings.Contains(cert.Issuer.CommonName, "Pebble") || !cert.NotAfter.After(after) || i > 0 && !cert.Equal(shared) {
+			if !strings.Contains(cert.Issuer.CommonName, "Pebble") || !cert.NotAfter.After(after) || (i > 0 && !cert.Equal(shared)) {
 				return fmt.Errorf("%s has one from %s until %v", addr, cert.Issuer, cert.NotAfter)
 			}
 			shared = cert

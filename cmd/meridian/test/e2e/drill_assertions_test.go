@@ -211,7 +211,7 @@ func (d *drillRun) assertReport(report *api.Report) {
 	}
 	seen := map[string]bool{}
 	for i, n := range report.Timeline {
-		if seen[n.Phase+n.Text] || i > 0 && n.At.Before(report.Timeline[i-1].At) {
+		if seen[n.Phase+n.Text] || (i > 0 && n.At.Before(report.Timeline[i-1].At)) {
 			t.Errorf("the timeline has %q twice, or out of order: %+v", n.Text, report.Timeline)
 		}
 		seen[n.Phase+n.Text] = true
@@ -235,13 +235,13 @@ func (d *drillRun) assertReport(report *api.Report) {
 			}
 		}
 		switch a := report.At; {
-		case len(report.Nodes) != 3 || len(unknown) > 1 || len(unknown) == 1 && unknown[0] != d.c.Nodes[d.dead].Name:
+		case len(report.Nodes) != 3 || len(unknown) > 1 || (len(unknown) == 1 && unknown[0] != d.c.Nodes[d.dead].Name):
 			t.Errorf("only the killed node may lack a time of publication: %+v", report.Nodes)
 		case len(unknown) == 1: // it died before it saved that time
 			if a.Decided.IsZero() || !a.Published.IsZero() || !a.Closed.IsZero() || report.Achieved != "" {
 				t.Errorf("without a record from %s, the report's times are %+v, achieved %q", unknown[0], a, report.Achieved)
 			}
-		case a.Decided.IsZero() || a.Published.IsZero() || a.Closed.IsZero() || a.Restored.Before(a.Closed) && want == "done" || report.Achieved == "":
+		case a.Decided.IsZero() || a.Published.IsZero() || a.Closed.IsZero() || (a.Restored.Before(a.Closed) && want == "done") || report.Achieved == "":
 			t.Errorf("the report's times are %+v, achieved %q", a, report.Achieved)
 		}
 	}
@@ -338,7 +338,7 @@ func (h *drillHook) assertRetriedWithSameKey(t *testing.T, id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for key, n := range h.keys {
-		if run, step, _ := strings.Cut(key, "/"); run == id && step != "call" || !strings.HasPrefix(run, "d") || n < 2 {
+		if run, step, _ := strings.Cut(key, "/"); (run == id && step != "call") || !strings.HasPrefix(run, "d") || n < 2 {
 			t.Errorf("%d calls with the key %q", n, key)
 		}
 	}

@@ -140,7 +140,7 @@ func awaitSameState(c *harness.Cluster) (index uint64) {
 			}
 			first := st.Members[0]
 			for _, m := range st.Members {
-				if m.Hash == "" || m.Hash != first.Hash || m.Applied != first.Applied || i > 0 && m.Applied != index {
+				if m.Hash == "" || m.Hash != first.Hash || m.Applied != first.Applied || (i > 0 && m.Applied != index) {
 					return fmt.Errorf("node %d: %+v", i, st)
 				}
 			}

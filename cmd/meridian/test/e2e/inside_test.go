@@ -51,7 +51,7 @@ func TestInsideAddressesStayInside(t *testing.T) {
 	c := harness.StartSingleNode(t)
 	cli := func(want string, args ...string) {
 		t.Helper()
-		if out, err := c.RunCLI(0, args...); !strings.Contains(out, want) || want == "" && err != nil {
+		if out, err := c.RunCLI(0, args...); !strings.Contains(out, want) || (want == "" && err != nil) {
 			t.Fatalf("meridian %v: %v, and want %q in:\n%s", args, err, want, out)
 		}
 	}

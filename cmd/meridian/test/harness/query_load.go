@@ -123,7 +123,7 @@ func (l *QueryLoad) receive(conn net.Conn) {
 		n, err := conn.Read(buf)
 		if err != nil {
 			var timeout net.Error
-			if errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, net.ErrClosed) {
+			if (errors.As(err, &timeout) && timeout.Timeout()) || errors.Is(err, net.ErrClosed) {
 				return
 			}
 			l.recordError(err)

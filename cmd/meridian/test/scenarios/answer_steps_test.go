@@ -166,7 +166,7 @@ func (s *scenario) expect(text string) {
 	for a, p := range e.answers {
 		same = same && math.Abs(got[a]-p) < 1e-6
 	}
-	if !same || e.ttl >= 0 && x.Result != "nodata" && int(x.TTL) != e.ttl || e.scope >= 0 && s.last.ecs && s.last.client.Bits() > 0 && int(x.Scope) != e.scope {
+	if !same || (e.ttl >= 0 && x.Result != "nodata" && int(x.TTL) != e.ttl) || (e.scope >= 0 && s.last.ecs && s.last.client.Bits() > 0 && int(x.Scope) != e.scope) {
 		s.Errorf("%s %v, want %+v\n%s\n%s", x.Result, got, e, x.Text(), strings.Join(x.Reasons, "\n"))
 	}
 	s.expectDecide(e)
@@ -195,7 +195,7 @@ func (s *scenario) expectDecide(e expectation) {
 	}
 	for a, p := range counts {
 		switch {
-		case svc.Spec().Sticky != nil && (e.answers[a] == 0 || p < 1 || e.own != "" && a != e.own):
+		case svc.Spec().Sticky != nil && (e.answers[a] == 0 || p < 1 || (e.own != "" && a != e.own)):
 			s.Errorf("Decide gives %s to %v of a sticky client, want %s of %v", a, p, e.own, e.answers)
 		case svc.Spec().Sticky == nil && math.Abs(p-e.answers[a]) > 2./n:
 			s.Errorf("Decide gives %s with %v, want %v", a, p, e.answers[a])
@@ -276,8 +276,8 @@ func (s *scenario) expectUDP(e expectation) {
 	seen := map[string]bool{}
 	for range n {
 		m, records, scope := s.exchange(s.last.client)
-		negative := len(m.Answer) == 0 && (e.result != "nodata" || len(m.Ns) == 1 && m.Ns[0].Header().Rrtype == dns.TypeSOA)
-		if e.answers[records] == 0 && (len(e.answers) > 0 || !negative) || m.Rcode != rcode || e.own != "" && records != e.own {
+		negative := len(m.Answer) == 0 && (e.result != "nodata" || (len(m.Ns) == 1 && m.Ns[0].Header().Rrtype == dns.TypeSOA))
+		if (e.answers[records] == 0 && (len(e.answers) > 0 || !negative)) || m.Rcode != rcode || (e.own != "" && records != e.own) {
 			s.Fatalf("want %+v:\n%v", e, m)
 		}
 		for _, rr := range append(m.Answer, m.Ns...) {

@@ -160,7 +160,7 @@ func (s *scenario) edgesStep(args []string) {
 	}
 	for _, c := range s.checksOf(args[0]) {
 		got := s.edges[c.ID]
-		if ok := got == want || args[1] == "<=" && got < want; !ok {
+		if ok := got == want || (args[1] == "<=" && got < want); !ok {
 			s.Errorf("%s changed %d times, want %s %d", c.ID, got, args[1], want)
 		}
 		delete(s.edges, c.ID)

@@ -425,7 +425,7 @@ func (s *scenario) reports(names []string) (list []health.VantageReport, rule he
 	rule.Reachable = true
 	for _, v := range names {
 		rule.Assigned = append(rule.Assigned, health.Vantage{ID: v, Label: v})
-		if s.nonVoting[v] == health.Silent || s.reported != nil && !s.reported[v] {
+		if s.nonVoting[v] == health.Silent || (s.reported != nil && !s.reported[v]) {
 			continue
 		}
 		h := health.VantageReport{Vantage: v, Node: v, Abstaining: s.nonVoting[v] == health.Abstains}

@@ -81,7 +81,7 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 		return
 	}
 	a.lastContact = time.Now()
-	if next.Same || old != nil && next.At.Before(old.At) {
+	if next.Same || (old != nil && next.At.Before(old.At)) {
 		return
 	}
 	if old == nil || old.Digest != next.Digest {

@@ -53,7 +53,7 @@ func (s *BackupScheduler) Run(ctx context.Context) error {
 // writeIfDue writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
 func (s *BackupScheduler) writeIfDue(now time.Time) {
 	state := s.State()
-	if state.Index == 0 || s.LastError() != nil && now.Sub(s.lastAttempt) < backupRetry {
+	if state.Index == 0 || (s.LastError() != nil && now.Sub(s.lastAttempt) < backupRetry) {
 		return
 	}
 	err := os.MkdirAll(s.Config.Dir, 0o700)

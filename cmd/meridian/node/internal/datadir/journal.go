@@ -30,7 +30,7 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 		return j, nil
 	}
 	reached := j.HighestIndex()
-	if reached == 0 || j.Initial != nil && j.Initial.Index >= reached {
+	if reached == 0 || (j.Initial != nil && j.Initial.Index >= reached) {
 		return j, nil
 	}
 	s, err := raftstore.ReplayLog(dir.Path(RaftDir), j.Initial, reached, log)

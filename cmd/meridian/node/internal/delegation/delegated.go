@@ -39,7 +39,7 @@ func checkDelegatedToCluster(out *dnszone.Delegation, nodes []netip.Addr) {
 		names = append(names, s.Name)
 		for _, text := range s.Addresses {
 			a, err := netip.ParseAddr(text)
-			if err == nil && (slices.Contains(nodes, a.Unmap()) || !public && !isInternal(a)) {
+			if err == nil && (slices.Contains(nodes, a.Unmap()) || (!public && !isInternal(a))) {
 				return
 			}
 			seen = seen || err == nil

@@ -99,7 +99,7 @@ func TestCheckServers(t *testing.T) {
 		s := &zonesign.Signing{Zone: dnszone.MustName(zone), Keys: []zonesign.Key{key}}
 		r := referral{glue: map[string][]string{"gone.example": nil, "ns.example": {"127.0.0.1"}}}
 		servers := loopbackClient(zone, ns.Addr).checkServers(t.Context(), r, s, now).Servers
-		if got := servers[1].Fault + servers[1].Error; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := servers[1].Fault + servers[1].Error; !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", zone, got, want)
 		}
 		if servers[0].Error != "cannot resolve its name" {

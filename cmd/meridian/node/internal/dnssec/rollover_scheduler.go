@@ -135,7 +135,7 @@ func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 			rs.schedule(key, rollover.NextCheck(signing, insp.began))
 		}
 		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
-		if signing == nil || proposed && signing == s.SigningOf(key) {
+		if signing == nil || (proposed && signing == s.SigningOf(key)) {
 			rs.schedule(key, rs.Clock()+int64(signingRetry))
 		}
 	}

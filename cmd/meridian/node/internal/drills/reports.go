@@ -40,7 +40,7 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 func (d *Runner) ReportFailovers(ctx context.Context) {
 	newest := d.env.LastFailover()
 	s := d.State() // read second, so that it includes the decision behind newest
-	if s.Feature < feature.Drill || d.idle && !newest.After(d.reportedUpTo) {
+	if s.Feature < feature.Drill || (d.idle && !newest.After(d.reportedUpTo)) {
 		return
 	}
 	all := d.env.Departures(ctx)
@@ -50,7 +50,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 	for i := range promoted {
 		d.noted.AddFirstFailure(&promoted[i])
 	}
-	due, pending = append(due, promoted...), pending || open || len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait
+	due, pending = append(due, promoted...), pending || open || (len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait)
 	for _, v := range due {
 		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
 			continue
@@ -94,7 +94,7 @@ func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departur
 
 // addResidualTraffic adds to a report the clients that still came after its TTL window had closed.
 func (d *Runner) addResidualTraffic(ctx context.Context, v policy.EvacuationReport, endpoints []string) policy.EvacuationReport {
-	if v.At.Closed == 0 || v.At.Restored != 0 && v.At.Restored <= v.At.Closed {
+	if v.At.Closed == 0 || (v.At.Restored != 0 && v.At.Restored <= v.At.Closed) {
 		return v
 	}
 	found := d.env.residual(ctx, endpoints, v.At.Closed, v.At.Restored)

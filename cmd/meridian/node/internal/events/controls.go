@@ -16,7 +16,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 		was, ok := old.Controls.Get(id)
 		text := ""
 		switch {
-		case !ok || was.Phase != c.Phase && c.Ramp == nil || c.Ramp != nil && (was.Phase == policy.Planned || was.Phase == policy.Imminent):
+		case !ok || (was.Phase != c.Phase && c.Ramp == nil) || (c.Ramp != nil && (was.Phase == policy.Planned || was.Phase == policy.Imminent)):
 			text = controlText(next, c)
 		case was.Phase != c.Phase || was.KeptPercent() != c.KeptPercent():
 			text = stepText(next, c, was)

@@ -25,7 +25,7 @@ func TestEventsAreBoundedAndInOrder(t *testing.T) {
 		}
 	}
 	for after, want := range map[uint64]int{list[0].Seq: maxEvents - 1, list[maxEvents-3].Seq: 2, list[maxEvents-1].Seq: 0, 1 << 63: 0} {
-		if rest, _ := e.Since(after); len(rest) != want || want > 0 && rest[0].Seq != after+1 {
+		if rest, _ := e.Since(after); len(rest) != want || (want > 0 && rest[0].Seq != after+1) {
 			t.Errorf("after %d there are %d, want %d", after, len(rest), want)
 		}
 	}

@@ -32,7 +32,7 @@ func Vantages(s *policy.State) []policy.Member {
 func Member(s *policy.State, label, own string) (policy.Member, error) {
 	var labels []string
 	for id, m := range s.Members.All {
-		if label == "" && id == own || label != "" && m.Node == label {
+		if (label == "" && id == own) || (label != "" && m.Node == label) {
 			return m, nil
 		}
 		labels = append(labels, m.Node)

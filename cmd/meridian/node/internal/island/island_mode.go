@@ -133,7 +133,7 @@ func (i *island) rankFallback(c *policy.Check, v policy.Verdict, own, others pol
 	case own == policy.Unknown && others == policy.Unknown:
 	case fenced || health.Held(v, c.Monitor, clock):
 		i.fallbacks[c.ID] = steer.NoFallback
-	case own == policy.Up || own == policy.Unknown && others == policy.Up:
+	case own == policy.Up || (own == policy.Unknown && others == policy.Up):
 		i.fallbacks[c.ID] = steer.Passing
 	case others == policy.Up:
 		i.fallbacks[c.ID] = steer.PassingElsewhere

@@ -107,7 +107,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	agreed := primaryClaim{known.Endpoint, policy.ReplicationStatus{Term: known.Term, Cluster: known.Cluster}}
 	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
 	isolated := !now.After(g.until) // it has no leader, or may not have caught up with one yet
-	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || !isolated && !newer(f) {
+	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || (!isolated && !newer(f)) {
 		p.followed = primaryClaim{}
 	}
 	seen := g.observe(p, opinions)
@@ -157,9 +157,9 @@ func (g *writerGuard) observe(p *rolePool, opinions []health.VantageReport) pool
 			o := &v.Opinions[at]
 			name := strings.TrimPrefix(g.list.Checks[at].Endpoint, "endpoint/"+p.name+"/")
 			seen.add(name, o)
-			waiting = waiting || o.Status == policy.Unknown && o.Cause == monitor.CauseNone && g.assigned(at)
+			waiting = waiting || (o.Status == policy.Unknown && o.Cause == monitor.CauseNone && g.assigned(at))
 		}
-		seen.probed = seen.probed || v.Vantage == g.self && !waiting
+		seen.probed = seen.probed || (v.Vantage == g.self && !waiting)
 	}
 	return seen
 }

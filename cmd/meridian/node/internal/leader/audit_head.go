@@ -9,7 +9,7 @@ const auditHeadInterval = int64(time.Hour)
 // truncating the audit log cannot go unnoticed (S-20).
 func (d *Duties) logAuditHead() {
 	h, now := d.State().AuditHead, d.Clock()
-	if h == nil || h.Hash == d.auditHead || d.auditHeadAt != 0 && now-d.auditHeadAt < auditHeadInterval {
+	if h == nil || h.Hash == d.auditHead || (d.auditHeadAt != 0 && now-d.auditHeadAt < auditHeadInterval) {
 		return
 	}
 	d.auditHead, d.auditHeadAt = h.Hash, now

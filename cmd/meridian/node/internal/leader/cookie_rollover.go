@@ -38,7 +38,7 @@ type CookieRoller struct {
 func (r *CookieRoller) Roll(ctx context.Context) {
 	s := r.State()
 	c, now := s.Cluster.Cookies, r.Clock()
-	if s.Cluster.ID == "" || s.Feature < feature.Cookies || c != nil && now < c.Due {
+	if s.Cluster.ID == "" || s.Feature < feature.Cookies || (c != nil && now < c.Due) {
 		return
 	}
 	b := change.RollCookies{Step: c.Next()}

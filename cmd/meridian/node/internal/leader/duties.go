@@ -99,7 +99,7 @@ func (d *Duties) ExpireControls(ctx context.Context) {
 	if insp {
 		d.lastRampCheck = now
 	}
-	if change.ControlsDue(s, now) || insp && change.RampStepsDue(s, now) {
+	if change.ControlsDue(s, now) || (insp && change.RampStepsDue(s, now)) {
 		d.TryCommit(ctx, change.ExpireControls{})
 	}
 }

@@ -251,7 +251,7 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 		s.Members.Set("m2", policy.Member{ID: "m2", Node: "ns2", Feature: c.member})
 		l := newTestLeader(t, s)
 		l.raiseFeatureLevel(t.Context())
-		if len(l.Proposals()) != c.want || c.want == 1 && l.Latest().Feature != feature.Latest {
+		if len(l.Proposals()) != c.want || (c.want == 1 && l.Latest().Feature != feature.Latest) {
 			t.Errorf("%s: proposed %s", name, l.Summary())
 		}
 	}
@@ -277,7 +277,7 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 			t.Helper()
 			time.Sleep(now)
 			l.raiseFeatureLevel(t.Context())
-			if got := l.Upgrade.RaisedIn(l.Latest(), time.Now()); l.Latest().Feature != level || (got == nil) != (in == nil) || got != nil && *got != *in {
+			if got := l.Upgrade.RaisedIn(l.Latest(), time.Now()); l.Latest().Feature != level || (got == nil) != (in == nil) || (got != nil && *got != *in) {
 				t.Errorf("%s: feature level %d, raised in %v", what, l.Latest().Feature, got)
 			}
 		}

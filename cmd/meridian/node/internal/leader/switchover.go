@@ -93,7 +93,7 @@ func (sw *Switcher) Switchover(ctx context.Context, s *policy.State, pool *polic
 // preference, and the reasons against the others. out excludes endpoints, and may be nil.
 func successors(s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (names, why []string) {
 	for {
-		name, others := s.Successor(pool, func(e *policy.Endpoint) bool { return slices.Contains(names, e.Name) || out != nil && out(e) })
+		name, others := s.Successor(pool, func(e *policy.Endpoint) bool { return slices.Contains(names, e.Name) || (out != nil && out(e)) })
 		if name == "" {
 			return names, slices.DeleteFunc(others, func(text string) bool {
 				return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(text, name+" ") })

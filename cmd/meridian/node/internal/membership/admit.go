@@ -64,7 +64,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
 	}
 	for id, member := range s.Members.All {
-		if id == r.NodeID || id == from || member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID {
+		if id == r.NodeID || id == from || (member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID) {
 			continue
 		}
 		if member.Agent != r.Agent {

@@ -185,7 +185,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 		},
 		Finished: func() bool {
 			store := m.store.Load()
-			return m.IsRemoved() || store != nil && !store.Held()
+			return m.IsRemoved() || (store != nil && !store.Held())
 		},
 	}
 	began := time.Now()

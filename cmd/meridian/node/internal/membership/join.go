@@ -159,5 +159,5 @@ func (m *Manager) ShouldStopJoining(err error, began time.Time) bool {
 // JoinFailedPermanently reports whether a join error is permanent, given when the attempts began.
 func JoinFailedPermanently(err error, began time.Time) bool {
 	kind := apierr.KindOf(err)
-	return kind == apierr.Invalid || kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout
+	return kind == apierr.Invalid || (kind == apierr.Conflict && time.Since(began) > LabelConflictTimeout)
 }

@@ -77,7 +77,7 @@ func (d *peerDiscovery) forgetRecorded(s *policy.State, servers []raftstore.Serv
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.moved, func(id string, m move) bool {
 		record, ok := s.Members.Get(id)
-		return !ok || (record.Cluster != m.from || m.from == m.to) && slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.ID == id && recordedAddress(s, id, r.Addr) == record.Cluster })
+		return !ok || ((record.Cluster != m.from || m.from == m.to) && slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.ID == id && recordedAddress(s, id, r.Addr) == record.Cluster }))
 	})
 }
 

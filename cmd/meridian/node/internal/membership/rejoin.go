@@ -96,7 +96,7 @@ func (m *Manager) removeReplacedMembers(ctx context.Context) error {
 	s := m.store.Load().State()
 	for _, member := range s.Members.All {
 		next, left := strings.CutPrefix(member.Node, replacedLabelPrefix)
-		if !left || !m.ReportedRecently(next) && !s.Removed.Has(next) {
+		if !left || (!m.ReportedRecently(next) && !s.Removed.Has(next)) {
 			continue
 		}
 		if _, err := m.ForceRemove(ctx, member, change.Change{Actor: "node/" + m.Config.Node}); err != nil {

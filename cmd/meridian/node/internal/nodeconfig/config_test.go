@@ -228,7 +228,7 @@ func TestTelemetryConfig(t *testing.T) {
 		"role: agent\ndnstap: {address: \"unix:/s\"}":               `remove the "dnstap" section`,
 	} {
 		_, err := Parse([]byte("node: ns1\ndataDir: /d\n"+section+"\n"), "node.yaml")
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if (want == "" && err != nil) || (want != "" && (err == nil || !strings.Contains(err.Error(), want))) {
 			t.Errorf("%s: got %v, want %q", section, err, want)
 		}
 	}

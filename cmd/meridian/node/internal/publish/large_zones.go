@@ -74,7 +74,7 @@ func largeTransfers(was, is *policy.State) []string {
 	}
 	return slices.DeleteFunc(is.Zones.Touched(was.Zones), func(key string) (atOnce bool) {
 		z, ok := is.Zones.Get(key)
-		if !ok || z.Records < LargeZone || !is.Fetched.Has(key) || was.Signings.Has(key) && !is.Signings.Has(key) {
+		if !ok || z.Records < LargeZone || !is.Fetched.Has(key) || (was.Signings.Has(key) && !is.Signings.Has(key)) {
 			return true
 		}
 		if old, ok := was.Zones.Get(key); ok {

@@ -90,7 +90,7 @@ func TestPublisherOnlyGoesForward(t *testing.T) {
 			if err != nil || got != c.want {
 				t.Fatalf("step %d: at %v, %v; want %v", n, got, err, c.want)
 			}
-			if v := p.server.View(); v != nil && v.Position() != c.want || v == nil && n > 0 {
+			if v := p.server.View(); (v != nil && v.Position() != c.want) || (v == nil && n > 0) {
 				t.Fatalf("step %d: the server is not at what the publisher says", n)
 			}
 		}

@@ -27,7 +27,7 @@ func repeat[K comparable](ctx context.Context, state func() *policy.State, keyOf
 	done := false
 	_ = timing.Every(ctx, time.Second/2, func() {
 		s := state()
-		if since := time.Since(at); since < rest || done && keyOf(s) == last && since < refreshInterval {
+		if since := time.Since(at); since < rest || (done && keyOf(s) == last && since < refreshInterval) {
 			return
 		}
 		start := time.Now()

@@ -168,7 +168,7 @@ func (s *topSketch) add(key string) {
 		if len(s.counters) >= sketchSlots {
 			least := (*querystats.Tally)(nil)
 			for _, x := range s.counters {
-				if least == nil || x.Count < least.Count || x.Count == least.Count && x.Key < least.Key {
+				if least == nil || x.Count < least.Count || (x.Count == least.Count && x.Key < least.Key) {
 					least = x
 				}
 			}

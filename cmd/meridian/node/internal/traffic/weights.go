@@ -37,7 +37,7 @@ func (svc *Demand) commitWeights(ctx context.Context) {
 			wanted = snap.Compare(snap, svc.Merged(ctx, false)).CoarseWeights()
 		}
 		b, complete := weightsChange(s, wanted)
-		return len(b.Put)+len(b.Delete) == 0 || svc.Commit(ctx, b) == nil && complete
+		return len(b.Put)+len(b.Delete) == 0 || (svc.Commit(ctx, b) == nil && complete)
 	})
 }
 

@@ -127,7 +127,7 @@ func (c *CheckCache) Get(s *policy.State) *CheckList {
 	sums := [4]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum()}
 	if c.list == nil || c.sums != sums || slices.ContainsFunc(s.Pools.Touched(c.pools), func(name string) bool {
 		was, is := c.pools.Ref(name), s.Pools.Ref(name)
-		return was != nil && was.Spec.Monitored() || is != nil && is.Spec.Monitored()
+		return (was != nil && was.Spec.Monitored()) || (is != nil && is.Spec.Monitored())
 	}) || slices.ContainsFunc(s.Services.Touched(c.services), func(id string) bool {
 		return !maps.Equal(monitoredPools(s, c.services.Ref(id)), monitoredPools(s, s.Services.Ref(id)))
 	}) {
@@ -161,5 +161,5 @@ func (l *CheckList) AssignedTo(check int, id string) bool {
 // FollowsRedirects reports whether a check follows HTTP redirects.
 func FollowsRedirects(c policy.Check) bool {
 	m := c.Monitor
-	return m.HTTP != nil && m.HTTP.FollowRedirects > 0 || m.HTTPS != nil && m.HTTPS.FollowRedirects > 0
+	return (m.HTTP != nil && m.HTTP.FollowRedirects > 0) || (m.HTTPS != nil && m.HTTPS.FollowRedirects > 0)
 }

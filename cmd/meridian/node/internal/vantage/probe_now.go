@@ -51,7 +51,7 @@ func selectCheck(list *CheckList, endpoint, monitor string) (*policy.Check, erro
 	var names []string
 	for _, at := range list.ByEndpoint[endpoint] {
 		c := &list.Checks[at]
-		if c.Monitor.Name == monitor || monitor == "" && len(list.ByEndpoint[endpoint]) == 1 {
+		if c.Monitor.Name == monitor || (monitor == "" && len(list.ByEndpoint[endpoint]) == 1) {
 			return c, nil
 		}
 		names = append(names, c.Monitor.Name)

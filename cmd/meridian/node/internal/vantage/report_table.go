@@ -164,7 +164,7 @@ func FreshVantages(list []health.Vantage, opinions []health.VantageReport) []boo
 	fresh := make([]bool, len(list))
 	for i, a := range list {
 		for _, v := range opinions {
-			fresh[i] = fresh[i] || v.Vantage == a.ID && v.Age <= health.DefaultFreshFor
+			fresh[i] = fresh[i] || (v.Vantage == a.ID && v.Age <= health.DefaultFreshFor)
 		}
 	}
 	return fresh

@@ -254,7 +254,7 @@ func dnsAddress(m policy.Member) string {
 		if err != nil {
 			continue
 		}
-		if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
+		if ip, err := netip.ParseAddr(host); host == "" || (err == nil && ip.IsUnspecified()) {
 			if host, _, err = net.SplitHostPort(m.Cluster); err != nil {
 				continue
 			}

@@ -30,7 +30,7 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 			continue
 		}
 		t, err := policy.ParseTarget(c.Target)
-		if err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || t.Kind == "service" && t.Name == service) {
+		if err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service)) {
 			newest = c
 		}
 	}
@@ -42,7 +42,7 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	// A node in island mode may have kept it as a last resort until the verdict arrived, or until its island verdicts on
 	// the other endpoints ended.
 	overdue := (old.DownInIslandMode(pool, name) || !old.SameIsland(next)) && is.Health(&o.Spec, e, nil).Status == policy.Down
-	if now != before && now != policy.Up || overdue {
+	if (now != before && now != policy.Up) || overdue {
 		if next.DownInIslandMode(pool, name) && !old.DownInIslandMode(pool, name) {
 			return policy.DepartureIsland, "", 0
 		}

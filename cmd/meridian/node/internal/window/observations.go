@@ -188,7 +188,7 @@ func (o *observationStore) sources(q policy.ResidualQuery) logSources {
 	defer o.mu.Unlock()
 	for e := o.order.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*observationCell)
-		if named[c.key.to] || c.key.to == "" && used[c.key.service] {
+		if named[c.key.to] || (c.key.to == "" && used[c.key.service]) {
 			found.Naming[c.key.source] = true
 		}
 		if found.Current[c.key.source] {

@@ -111,7 +111,7 @@ func (r *rateStore) find(q seriesQuery) (found []tail.Series) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for k, s := range r.series {
-		if k.load && !q.Loads[k.name] || !k.load && !q.Logs[k.name] {
+		if (k.load && !q.Loads[k.name]) || (!k.load && !q.Logs[k.name]) {
 			continue
 		}
 		if first := slices.IndexFunc(s.Samples, func(one tail.Sample) bool { return one.To > q.Since }); first >= 0 {

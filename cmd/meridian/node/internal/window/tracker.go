@@ -176,7 +176,7 @@ func (t *tracker) add(e Departure, before map[[2]string]int) {
 
 // prune drops expired entries that are not among the latest, and enforces the size limit.
 func (t *tracker) prune(now time.Time) {
-	if len(t.list) <= keepDepartures || len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneInterval {
+	if len(t.list) <= keepDepartures || (len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneInterval) {
 		return
 	}
 	t.pruned = now

@@ -127,7 +127,7 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 	began, open := time.Now(), false
 	for {
 		v := w.query(ctx, g.query)
-		if ctx.Err() != nil || len(v.StillServed) > 0 && !onlySecondariesServe(v) {
+		if ctx.Err() != nil || (len(v.StillServed) > 0 && !onlySecondariesServe(v)) {
 			return
 		}
 		pause := watchPoll
