@@ -52,6 +52,7 @@ func (c *CensusSampler) sample(w *worker) {
 	if w.random.Uint64()&mask != 0 || binary.BigEndian.Uint16(w.request.Packet[2:])&wire.FlagAA != 0 {
 		return
 	}
+
 	_, asked := w.responder.SteeringInput()
 	for _, p := range w.responder.Picks() {
 		if p.Service.For(asked.Resolver) != p.Service { // forecasts cover only the outside tree
@@ -70,6 +71,7 @@ func (c *CensusSampler) Drain(take func(CensusSample)) {
 	next := c.next.Load()
 	offered := uint64(next - c.seen)
 	c.seen = next
+
 	scale := max(1, (offered+censusSlots/2)/censusSlots) // the kept samples also stand for the dropped ones
 	for i := range c.slots {
 		if slot := &c.slots[i]; slot.state.Load() == slotFull {
@@ -79,6 +81,7 @@ func (c *CensusSampler) Drain(take func(CensusSample)) {
 			take(v)
 		}
 	}
+
 	queries, every := offered*(c.mask.Load()+1), uint64(1)
 	for queries/every > censusBatch {
 		every *= 2

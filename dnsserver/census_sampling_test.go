@@ -16,12 +16,14 @@ func TestCensusEstimatesQueriesWithoutAllocating(t *testing.T) {
 		if n := testing.AllocsPerRun(queries-1, func() { ask() }); n != 0 {
 			t.Errorf("%v allocations a query", n)
 		}
+
 		samples, total := 0, 0.0
 		census.Drain(func(s CensusSample) {
 			if samples, total = samples+1, total+float64(s.Count); s.Service == "" || !s.Client.IsValid() {
 				t.Fatalf("sampled %+v", s)
 			}
 		})
+
 		if samples > 2*want || math.Abs(total/queries-1) > 0.5 { // eight standard deviations
 			t.Errorf("round %d: %d samples stand for %v of %d queries", round, samples, total, queries)
 		}
@@ -36,6 +38,7 @@ func BenchmarkCensus(b *testing.B) {
 		if name == "on" {
 			census = w.server.StartCensus()
 		}
+
 		b.Run(name, func(b *testing.B) {
 			ask := queryFunc(b, w, view, meteredService, dns.TypeA)
 			for i := 1; b.Loop(); i++ {

@@ -87,6 +87,7 @@ func (c Config) WithDefaults() Config {
 	if len(c.Listen) == 0 {
 		c.Listen = []string{":53"}
 	}
+
 	setDefault(&c.UDPSize, 1232)
 	setDefault(&c.ReadBuffer, 4<<20)
 	setDefault(&c.TCP.IdleTimeout, units.Duration(10*time.Second))
@@ -98,6 +99,7 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.RateLimit.Amplification, new(4))
 	setDefault(&c.RateLimit.SignedBytesPerSecond, new(250_000))
 	c.Signing.setDefaults()
+
 	if c.RateLimit.Exempt == nil {
 		c.RateLimit.Exempt = []netip.Prefix{netip.PrefixFrom(netip.AddrFrom4([4]byte{127}), 8), netip.PrefixFrom(netip.IPv6Loopback(), 128)}
 	}
@@ -124,9 +126,11 @@ func (c Config) Validate() error {
 	validateRange(&problems, "/dns/tcp/writeTimeout", c.TCP.WriteTimeout, units.Duration(100*time.Millisecond), units.Duration(time.Minute))
 	validateRange(&problems, "/dns/tcp/maxConns", c.TCP.MaxConns, 1, 1_000_000)
 	validateRange(&problems, "/dns/tcp/maxConnsPerClient", c.TCP.MaxConnsPerClient, 1, 1_000_000)
+
 	if c.TCP.MaxConnsPerClient > c.TCP.MaxConns {
 		problems.Add("/dns/tcp/maxConnsPerClient", "the per-client limit of %d connections exceeds maxConns (%d), the limit for all clients together; lower the first or raise the second", c.TCP.MaxConnsPerClient, c.TCP.MaxConns)
 	}
+
 	validateTextLength(&problems, "/dns/nsid", c.NSID)
 	c.RateLimit.validate(&problems)
 	c.Signing.validate(&problems)
@@ -170,9 +174,11 @@ func (r RateLimit) validate(problems *apierr.Problems) {
 			validateRange(problems, field.at, field.v, field.least, field.most)
 		}
 	}
+
 	if len(r.Exempt) > maxExemptNetworks {
 		problems.Add("/dns/rateLimit/exempt", "the list of networks exempt from rate limiting has %d networks; the limit is %d", len(r.Exempt), maxExemptNetworks)
 	}
+
 	for i, p := range r.Exempt {
 		switch {
 		case !p.IsValid():
@@ -204,12 +210,14 @@ func parseListen(text string) ([]netip.AddrPort, error) {
 	if !ok || err != nil {
 		return nil, fmt.Errorf("%q is not an address to listen on; write ADDRESS:PORT, [IPV6]:PORT or :PORT", text)
 	}
+
 	if host == "" {
 		return []netip.AddrPort{
 			netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(number)),
 			netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(number)),
 		}, nil
 	}
+
 	addr, err := netip.ParseAddrPort(text)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not an address to listen on (a DNS server cannot look up host names); write ADDRESS:PORT, [IPV6]:PORT or :PORT", text)

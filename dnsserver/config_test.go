@@ -19,6 +19,7 @@ func TestConfigDefaults(t *testing.T) {
 	if err := (Config{}).Validate(); err != nil {
 		t.Errorf("the zero Config: %v", err)
 	}
+
 	c := Config{}.WithDefaults()
 	if c.UDPSize != 1232 || c.TCP.IdleTimeout != units.Duration(10*time.Second) || c.TCP.MaxConns != 5000 || c.TCP.MaxConnsPerClient != 100 || c.Listen[0] != ":53" {
 		t.Errorf("defaults are %+v", c)
@@ -26,6 +27,7 @@ func TestConfigDefaults(t *testing.T) {
 	if r := c.RateLimit; *r.ResponsesPerSecond != 500 || *r.Slip != 2 || *r.Amplification != 4 || len(r.Exempt) != 2 {
 		t.Errorf("defaults are %+v", r)
 	}
+
 	// Explicit zeros and an empty exemption list are not replaced by defaults.
 	c.RateLimit = RateLimit{ResponsesPerSecond: new(0), Slip: new(0), Amplification: new(0), Exempt: []netip.Prefix{}}
 	if r := c.WithDefaults().RateLimit; *r.ResponsesPerSecond != 0 || *r.Slip != 0 || *r.Amplification != 0 || len(r.Exempt) != 0 || c.Validate() != nil {
@@ -40,14 +42,17 @@ func TestConfigValidation(t *testing.T) {
 		RateLimit: RateLimit{ResponsesPerSecond: new(-1), Slip: new(11), Amplification: new(2), Exempt: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("10.0.0.1/8"), {}}},
 		Chaos:     ChaosConfig{Version: strings.Repeat("x", 65), ID: strings.Repeat("x", 64)},
 	}
+
 	var e *apierr.Error
 	if !errors.As(c.Validate(), &e) || e.Kind != apierr.Invalid {
 		t.Fatalf("%v", c.Validate())
 	}
+
 	var at []string
 	for _, p := range e.Problems {
 		at = append(at, p.Pointer)
 	}
+
 	want := "/dns/listen/1 /dns/listen/2 /dns/listen/3 /dns/listen/4 /dns/udpSize /dns/readBuffer /dns/tcp/idleTimeout /dns/tcp/writeTimeout /dns/tcp/maxConnsPerClient /dns/nsid " +
 		"/dns/rateLimit/responsesPerSecond /dns/rateLimit/slip /dns/rateLimit/amplification /dns/rateLimit/exempt/1 /dns/rateLimit/exempt/2 /dns/chaos/version"
 	if got := strings.Join(at, " "); got != want {
@@ -76,10 +81,12 @@ func TestQueriesWaitForFirstView(t *testing.T) {
 		m, _, _ := c.Exchange(query("www.example.test", dns.TypeA), s.Addrs()[0].String())
 		answers <- m
 	}()
+
 	s.Publish(viewAt(t, exampleZone, 1))
 	if m := <-answers; m == nil || len(m.Answer) != 1 {
 		t.Errorf("a query that came before the first view is answered %v", m)
 	}
+
 	idle := startServer(t, Config{Listen: []string{"127.0.0.1:0"}})
 	if idle.View() != nil {
 		t.Error("there is a view from nowhere")
@@ -91,10 +98,12 @@ func TestRunWithCanceledContext(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, err := New(Config{}, sockets, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.Run(ctx); err != nil {
@@ -108,10 +117,12 @@ func TestMetricNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	problems, err := promlint.NewWithMetricFamilies(families).Lint()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, p := range problems {
 		t.Errorf("%s: %s", p.Metric, p.Text)
 	}

@@ -63,9 +63,11 @@ func (w *worker) observe(v *View, response []byte) {
 			w.meter.count(p, w.stripe)
 		}
 	}
+
 	if w.census != nil && len(w.responder.Picks()) > 0 && !w.responder.Outcome.Truncated {
 		w.census.sample(w)
 	}
+
 	// Request.Rand chose the endpoint, so sampling by it would favor some.
 	if w.tap != nil && len(response) > 0 && w.random.Uint64() <= w.tap.threshold {
 		w.tap.put(w, v, response)
@@ -79,10 +81,12 @@ func (t *Tap) put(w *worker, v *View, response []byte) {
 		t.dropped.Add(1)
 		return
 	}
+
 	r := &w.request
 	slot.At, slot.Client, slot.TCP, slot.TLS = time.Now(), r.Client, r.TCP, r.Encrypted
 	slot.Query, slot.QuerySize = slot.query[:copy(slot.query[:], r.Packet)], len(r.Packet)
 	slot.Response, slot.ResponseSize = slot.response[:copy(slot.response[:], response)], len(response)
+
 	if picks := w.responder.Picks(); len(picks) > 0 {
 		slot.Snapshot, slot.Pick = v.Snapshot(), picks[len(picks)-1]
 		slot.Type, slot.Asked = w.responder.SteeringInput()

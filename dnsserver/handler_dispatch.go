@@ -108,11 +108,13 @@ func (c *tcpConn) handOff(w *tcpWorker) bool {
 	if !c.flush(w) {
 		return false
 	}
+
 	c.server.views.leave(c.slot)
 	r := &Request{Packet: slices.Clone(w.request.Packet), Client: c.from, TCP: true, transport: c.transport, write: c.writeMessage}
 	if tlsConn, ok := c.Conn.(*tls.Conn); ok {
 		r.TLS = new(tlsConn.ConnectionState())
 	}
+
 	c.server.dispatch(r)
 	w.refresh()
 	return r.answered && !r.aborted
@@ -140,11 +142,13 @@ func (s *Server) dispatch(r *Request) {
 		}
 		h.counters[r.transport].drain(&r.tally)
 	}()
+
 	r.View, r.udpSize = s.View(), uint16(s.config.UDPSize)
 	if rcode := h.parseRequest(r); rcode != dns.RcodeSuccess {
 		_ = r.Reply(rcode) // a failure is counted
 		return
 	}
+
 	handler := s.handleTSIGQuery
 	switch typ := r.Msg.Question[0].Qtype; {
 	case r.Msg.Opcode == dns.OpcodeUpdate:
@@ -154,6 +158,7 @@ func (s *Server) dispatch(r *Request) {
 	case typ == dns.TypeAXFR || typ == dns.TypeIXFR:
 		handler = h.Transfer
 	}
+
 	if handler == nil {
 		_ = r.Reply(dns.RcodeRefused)
 		return
@@ -170,12 +175,14 @@ func (h *handoff) parseRequest(r *Request) (rcode int) {
 		r.Msg = &dns.Msg{MsgHdr: dns.MsgHdr{Id: binary.BigEndian.Uint16(r.Packet), Opcode: int(r.Packet[2] >> 3 & 0xf)}}
 		return dns.RcodeFormatError
 	}
+
 	if err != nil {
 		if h.Rejected != nil {
 			h.Rejected(r.Client, err)
 		}
 		return dns.RcodeNotAuth
 	}
+
 	if session != nil {
 		r.Key, r.MAC, r.Expires = session.Request()
 	}
@@ -192,6 +199,7 @@ func (h *handoff) parseRequest(r *Request) (rcode int) {
 func (s *Server) handleTSIGQuery(_ context.Context, r *Request) {
 	w := s.getTCPWorker(tcp)
 	defer s.tcp.workers.Put(w)
+
 	w.setTransport(r.transport)
 	w.refresh()
 	var out []byte
@@ -203,6 +211,7 @@ func (s *Server) handleTSIGQuery(_ context.Context, r *Request) {
 		again = w.mustWait && w.awaitRetry()
 		w.mustWait = false
 	}
+
 	r.tally.panics, w.tally = w.tally.panics, tally{} // the Request counts everything else
 	if len(out) > 0 {
 		_ = r.SendPacked(out)

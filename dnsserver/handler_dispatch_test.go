@@ -23,6 +23,7 @@ func startWithHandlers(t *testing.T, listen string, h Handlers) *testServer {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := newTestServer(t, config, sockets)
 	h.Keys = func(dnszone.Name) *tsig.Key { return handOffKey }
 	s.Handle(h)
@@ -49,6 +50,7 @@ func TestHandOffSignsQueries(t *testing.T) {
 		}
 		return m
 	}
+
 	for _, network := range []string{"udp", "tcp"} {
 		if m := ask(network, "example.test.", dns.TypeSOA); len(m.Answer) != 1 || m.IsTsig() == nil {
 			t.Errorf("%s: %v", network, m)
@@ -60,6 +62,7 @@ func TestHandOffSignsQueries(t *testing.T) {
 			t.Errorf("%s without a handler: %v", network, m)
 		}
 	}
+
 	s.SetHandOff(false)
 	if m := ask("udp", "example.test.", dns.TypeSOA); len(m.Answer) != 1 || m.IsTsig() != nil {
 		t.Errorf("with the hand-off turned off: %v", m)
@@ -68,28 +71,36 @@ func TestHandOffSignsQueries(t *testing.T) {
 
 func TestHandOffBlocksNothing(t *testing.T) {
 	s := startWithHandlers(t, "127.0.0.1:0", Handlers{
-		Update:   func(ctx context.Context, _ *Request) { <-ctx.Done() },
-		Transfer: func(ctx context.Context, r *Request) { r.Reply(dns.RcodeSuccess); <-ctx.Done() },
+		Update: func(ctx context.Context, _ *Request) { <-ctx.Done() },
+		Transfer: func(ctx context.Context, r *Request) {
+			r.Reply(dns.RcodeSuccess)
+			<-ctx.Done()
+		},
 	})
+
 	exchange(t, "tcp", s.addr("tcp"), query("example.test.", dns.TypeAXFR))
 	conn, err := dns.Dial("udp", s.addr("udp"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	eventually(t, "updates are dropped", func() bool {
 		for range 50 {
 			conn.WriteMsg(new(dns.Msg).SetUpdate("example.test."))
 		}
 		return s.metric(t, "meridian_dns_dropped_total", "limit") > 0
 	})
+
 	if n := s.handoff.udpInFlight.Load(); n != maxUDPHandoffs {
 		t.Errorf("%d updates are being handled, want %d", n, maxUDPHandoffs)
 	}
+
 	eventually(t, "queries are answered", func() bool {
 		m, err := dns.Exchange(query("www.example.test.", dns.TypeA), s.addr("udp"))
 		return err == nil && len(m.Answer) == 1
 	})
+
 	left, _ := s.Publish(viewAt(t, exampleZone, 2))
 	select {
 	case <-left:

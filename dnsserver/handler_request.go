@@ -97,6 +97,7 @@ func (r *Request) SendPacked(msg []byte) (err error) {
 			r.Abort()
 			return fmt.Errorf("a DNS message of %d bytes is too large to send", len(msg))
 		}
+
 		short := r.Response(int(msg[3] & 0xf))
 		short.Truncated = true
 		if msg, err = short.Pack(); err != nil {
@@ -104,6 +105,7 @@ func (r *Request) SendPacked(msg []byte) (err error) {
 		}
 		r.tally.truncated++
 	}
+
 	if !r.answered {
 		r.answered = true
 		r.tally.responses[msg[3]&0xf]++

@@ -28,6 +28,7 @@ func viewAt(t testing.TB, zone string, index uint64) *View {
 	state.Index = index
 	z := parseZone(t, zone)
 	state.Zones.Set(z.Name.Key(), z)
+
 	s, err := snapshot.Compile(nil, state, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
@@ -115,10 +116,12 @@ func (s *testServer) metric(t testing.TB, name, label string) (sum float64) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, f := range families {
 		if f.GetName() != name {
 			continue
 		}
+
 		for _, m := range f.GetMetric() {
 			has := label == ""
 			for _, l := range m.GetLabel() {
@@ -129,6 +132,7 @@ func (s *testServer) metric(t testing.TB, name, label string) (sum float64) {
 			}
 		}
 	}
+
 	return sum
 }
 
@@ -145,6 +149,7 @@ func eventually(t testing.TB, what string, f func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
+
 	late := time.After(testTimeout)
 	for !f() {
 		select {

@@ -17,6 +17,7 @@ func (s *Sockets) Files() (list []*os.File, err error) {
 	for _, l := range slices.Concat(s.TCP, s.TLS) {
 		all = append(all, func() (*os.File, error) { return socketFile(l) })
 	}
+
 	for _, file := range all {
 		f, err := file()
 		if err != nil {
@@ -27,6 +28,7 @@ func (s *Sockets) Files() (list []*os.File, err error) {
 		}
 		list = append(list, f)
 	}
+
 	return list, nil
 }
 
@@ -52,6 +54,7 @@ func inheritSockets(files []*os.File) *Sockets {
 		}
 		f.Close()
 	}
+
 	return s
 }
 

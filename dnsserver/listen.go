@@ -31,9 +31,11 @@ type Sockets struct {
 func Listen(config Config, files ...*os.File) (*Sockets, error) {
 	inherited := inheritSockets(files)
 	defer inherited.Close()
+
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
+
 	config = config.WithDefaults()
 	s := &Sockets{inherited: len(files) > 0}
 	for _, text := range config.Listen {
@@ -42,6 +44,7 @@ func Listen(config Config, files ...*os.File) (*Sockets, error) {
 			return nil, fmt.Errorf("cannot listen for DNS on %s: %w", text, err)
 		}
 	}
+
 	for _, text := range config.TLS.Listen {
 		if err := openListenAddrs(text, func(a netip.AddrPort) error { return s.openTLS(a, inherited) }); err != nil {
 			s.Close()
@@ -93,6 +96,7 @@ func openListenAddrs(text string, openAddr func(netip.AddrPort) error) error {
 	if err != nil {
 		return err
 	}
+
 	var missing error
 	opened := 0
 	for _, a := range addrs {
@@ -105,6 +109,7 @@ func openListenAddrs(text string, openAddr func(netip.AddrPort) error) error {
 			return err
 		}
 	}
+
 	if opened == 0 {
 		return missing
 	}
@@ -166,6 +171,7 @@ func openUDPAndTCP(addr netip.AddrPort, buffer int, inherited *Sockets) (*Socket
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Sockets{TCP: []*net.TCPListener{l}}
 	addr = netip.AddrPortFrom(addr.Addr(), l.Addr().(*net.TCPAddr).AddrPort().Port())
 	for c, ok := takeSocket(&inherited.UDP, (*UDPSocket).LocalAddr, addr); ok; c, ok = takeSocket(&inherited.UDP, (*UDPSocket).LocalAddr, addr) {
@@ -175,6 +181,7 @@ func openUDPAndTCP(addr netip.AddrPort, buffer int, inherited *Sockets) (*Socket
 			return nil, err
 		}
 	}
+
 	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error { return setUDPOptions(c, addr.Addr(), buffer) }}
 	taken := len(s.UDP)
 	for len(s.UDP) < udpSocketsPerAddr() {
@@ -182,6 +189,7 @@ func openUDPAndTCP(addr netip.AddrPort, buffer int, inherited *Sockets) (*Socket
 		if taken > 0 && errors.Is(err, syscall.EADDRINUSE) { // another user, such as systemd, opened the inherited ones
 			c, err = duplicateUDP(s.UDP[len(s.UDP)%taken])
 		}
+
 		var own *UDPSocket
 		if err == nil {
 			own, err = detachUDP(c.(*net.UDPConn))
@@ -192,6 +200,7 @@ func openUDPAndTCP(addr netip.AddrPort, buffer int, inherited *Sockets) (*Socket
 		}
 		s.UDP = append(s.UDP, own)
 	}
+
 	return s, nil
 }
 

@@ -22,10 +22,12 @@ func setUDPOptions(raw interface{ Control(func(fd uintptr)) error }, addr netip.
 				failed = fmt.Errorf("cannot set the socket option %s: %w", what, err)
 			}
 		}
+
 		set("SO_REUSEPORT", unix.SOL_SOCKET, unix.SO_REUSEPORT, 1)
 		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, buffer) != nil { // needs CAP_NET_ADMIN
 			set("SO_RCVBUF", unix.SOL_SOCKET, unix.SO_RCVBUF, buffer)
 		}
+
 		if addr.Is4() {
 			// Disable path MTU discovery, and ignore path MTUs, which can be spoofed (RFC 9715).
 			set("IP_MTU_DISCOVER", unix.IPPROTO_IP, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_OMIT)
@@ -34,6 +36,7 @@ func setUDPOptions(raw interface{ Control(func(fd uintptr)) error }, addr netip.
 			}
 			return
 		}
+
 		set("IPV6_MTU_DISCOVER", unix.IPPROTO_IPV6, unix.IPV6_MTU_DISCOVER, unix.IPV6_PMTUDISC_OMIT)
 		set("IPV6_DONTFRAG", unix.IPPROTO_IPV6, unix.IPV6_DONTFRAG, 1)
 		if addr.IsUnspecified() {
@@ -43,6 +46,7 @@ func setUDPOptions(raw interface{ Control(func(fd uintptr)) error }, addr netip.
 	if err != nil {
 		return err
 	}
+
 	return failed
 }
 
@@ -53,6 +57,7 @@ func dupSocket(c syscall.Conn) (fd int, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var failed error
 	if err := raw.Control(func(own uintptr) { fd, failed = unix.FcntlInt(own, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
 		return 0, err

@@ -71,6 +71,7 @@ func (c *counters) drain(t *tally) {
 			to.Add(n)
 		}
 	}
+
 	add(&c.queries, t.queries)
 	add(&c.truncated, t.truncated)
 	add(&c.unanswerable, t.unanswerable)
@@ -80,6 +81,7 @@ func (c *counters) drain(t *tally) {
 	add(&c.slipped, t.slipped)
 	add(&c.verified, t.verified)
 	add(&c.stale, t.stale)
+
 	for i, n := range t.responses {
 		add(&c.responses[i], n)
 	}
@@ -170,17 +172,21 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		counter(descDropped, sum.unsent, name, "send")
 		counter(descDropped, sum.panics, name, "panic")
 		counter(descVerified, sum.verified, name)
+
 		if transport(t) == udp { // only UDP is rate-limited
 			counter(descDropped, sum.limited, name, "limit")
 			counter(descDropped, sum.stale, name, "stale")
 			counter(descSlipped, sum.slipped)
 		}
+
 		for code, text := range rcodeNames {
 			counter(descResponses, sum.responses[code], name, text)
 		}
+
 		if transport(t) == udp {
 			continue
 		}
+
 		conns := &m.conns[t]
 		gauge(descConns, float64(conns.open.Load()), name)
 		counter(descAccepted, conns.accepted.Load(), name)
@@ -188,15 +194,18 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		counter(descConnsClosedEarly, conns.evicted.Load(), name, "idle")
 		counter(descConnsClosedEarly, conns.oversize.Load(), name, "buffer")
 	}
+
 	counter(descPanics, panics)
 	counter(descHandshakes, m.handshakesFull.Load(), "full")
 	counter(descHandshakes, m.handshakesResumed.Load(), "resumed")
 	for i, reason := range handshakeFailureNames {
 		counter(descHandshakeFailures, m.handshakesFailed[i].Load(), reason)
 	}
+
 	if m.server.View() == nil {
 		return
 	}
+
 	p := m.server.position()
 	gauge(descIndex, float64(p.Index))
 	gauge(descEpoch, float64(p.Epoch))
@@ -212,6 +221,7 @@ func (m *metrics) sum(t transport) (sum tally) {
 		all = slices.Clone(m.udp)
 		m.mu.Unlock()
 	}
+
 	for _, c := range all {
 		sum.queries += c.queries.Load()
 		sum.truncated += c.truncated.Load()
@@ -222,9 +232,11 @@ func (m *metrics) sum(t transport) (sum tally) {
 		sum.slipped += c.slipped.Load()
 		sum.verified += c.verified.Load()
 		sum.stale += c.stale.Load()
+
 		for i := range c.responses {
 			sum.responses[i] += c.responses[i].Load()
 		}
 	}
+
 	return sum
 }

@@ -31,6 +31,7 @@ func (s *Server) runPresigner(ctx context.Context) {
 	p := presigner{server: s, budget: limit.NewBudget(presignPercent)}
 	tick := time.NewTicker(presignInterval)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -48,6 +49,7 @@ func (p *presigner) runOnce(ctx context.Context) {
 	if view == nil {
 		return
 	}
+
 	period, signs := sweepPeriod(view)
 	soon := now + 2*period
 	if now < p.lastSweep || now >= p.lastSweep+period {
@@ -61,6 +63,7 @@ func (p *presigner) runOnce(ctx context.Context) {
 	if view == p.lastView {
 		return
 	}
+
 	for subject := range view.PresignSubjects(p.lastView) {
 		if ctx.Err() != nil || !cache.HasSpareCapacity() {
 			break
@@ -88,6 +91,7 @@ func (p *presigner) sign(ctx context.Context, s *sigcache.Subject, times ...int6
 	if ctx.Err() != nil {
 		return
 	}
+
 	cache, cost := p.server.signing.cache, lookupCost
 	for _, at := range times {
 		if !cache.Has(s, at) {
@@ -95,6 +99,7 @@ func (p *presigner) sign(ctx context.Context, s *sigcache.Subject, times ...int6
 			cost += s.Cost()
 		}
 	}
+
 	if debt := p.budget.Spend(cost, p.server.now()); debt > presignMaxDebt {
 		time.Sleep(debt)
 	}

@@ -77,10 +77,12 @@ func (m *serviceMeter) count(p answer.Pick, stripe uint32) {
 	if int(p.At) >= len(m.byIndex) {
 		return
 	}
+
 	b := m.byIndex[p.At].Load()
 	if b == nil {
 		return
 	}
+
 	if b.service != p.Service { // first query since the service changed; it already paid for packing
 		counts := m.byID[p.Service.ID]
 		if counts == nil {
@@ -89,6 +91,7 @@ func (m *serviceMeter) count(p answer.Pick, stripe uint32) {
 		b = counts.bind(p.Service)
 		m.byIndex[p.At].Store(b)
 	}
+
 	cells := b.counters[p.Set+1]
 	cells[int(stripe)&(len(cells)-1)].Add(1)
 }
@@ -100,6 +103,7 @@ func (s *Server) CountServices(snap *snapshot.Snapshot, services []int32) {
 		s.meter.Store(nil)
 		return
 	}
+
 	old := s.meter.Load()
 	m := &serviceMeter{make(map[string]*serviceCounts, len(services)), make([]atomic.Pointer[counterBinding], slices.Max(services)+1)}
 	for _, at := range services {
@@ -129,6 +133,7 @@ func (s *Server) ServiceCounts(id string) (queries uint64, answers map[string]ui
 	if counts == nil {
 		return 0, nil
 	}
+
 	answers = map[string]uint64{}
 	for _, value := range counts.byRegions.Range {
 		count, sum := value.(regionCount), uint64(0)
@@ -140,5 +145,6 @@ func (s *Server) ServiceCounts(id string) (queries uint64, answers map[string]ui
 			answers[region] += sum
 		}
 	}
+
 	return queries, answers
 }

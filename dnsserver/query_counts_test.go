@@ -29,6 +29,7 @@ func meteredView(t testing.TB, answers int) *View {
 	state.Services.Set(meteredService, policy.Object[policy.Service]{Spec: policy.Service{
 		Name: dnszone.MustName(meteredService), Answers: answers, Steer: policy.Steering{Pool: "web"},
 	}})
+
 	snap, err := snapshot.Compile(nil, state, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
@@ -65,12 +66,14 @@ func TestServiceCountsMatchTheAnswers(t *testing.T) {
 					}
 				}
 			}
+
 			queryFunc(t, w, view, meteredService, dns.TypeAAAA)()
 			queryFunc(t, w, view, "www.example.test", dns.TypeA)()
 			w = w.server.newWorker(udp)
 		}
 		w.server.CountServices(view.Snapshot(), []int32{0})
 	}
+
 	if queries, answers := w.server.ServiceCounts(meteredService); queries != 180 || !maps.Equal(answers, want) {
 		t.Errorf("got %d queries and %v, want 180 and %v", queries, answers, want)
 	}
@@ -83,10 +86,12 @@ func TestSignedAnswersAreCounted(t *testing.T) {
 		s := serveSignedZone(t, config, zonesign.DenialCompact)
 		state := meteredView(t, 1).Snapshot().State
 		state.Index, state.Signings = 1, s.View().Snapshot().State.Signings
+
 		snap, err := snapshot.Compile(nil, state, snapshot.Local{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		s.Publish(NewView(nil, snap))
 		s.CountServices(snap, []int32{0})
 		client := dns.Client{Net: "tcp", Timeout: time.Minute}
@@ -106,6 +111,7 @@ func TestTapSamplesEndpointsEvenly(t *testing.T) {
 	for range 10_000 {
 		ask()
 	}
+
 	var sets [2]int
 	tap.Drain(func(s *TapSample) { sets[s.Pick.Set]++ })
 	if min(sets[0], sets[1]) < 340 || max(sets[0], sets[1]) > 660 { // seven standard deviations
@@ -117,12 +123,14 @@ func TestMeterAndTapNeitherAllocateNorBlock(t *testing.T) {
 	w, view := newTestWorker(t, RateLimit{}), meteredView(t, 1)
 	w.server.CountServices(view.Snapshot(), []int32{0})
 	tap := w.server.StartTap(1)
+
 	ask := queryFunc(t, w, view, meteredService, dns.TypeA)
 	for range 2 { // with free slots, then without; AllocsPerRun adds a run of its own
 		if n := testing.AllocsPerRun(tapSlots-1, func() { ask() }); n != 0 {
 			t.Errorf("%v allocations a query", n)
 		}
 	}
+
 	if tap.Dropped() != tapSlots {
 		t.Errorf("dropped %d samples, want %d", tap.Dropped(), tapSlots)
 	}
@@ -136,6 +144,7 @@ func BenchmarkObserve(b *testing.B) {
 			ask()
 		}
 	}
+
 	b.Run("off", run)
 	w.server.CountServices(view.Snapshot(), []int32{0})
 	b.Run("counted", run)

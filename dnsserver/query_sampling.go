@@ -59,11 +59,13 @@ func (w *worker) sample(packet, response []byte, client netip.Addr) {
 	if w.sampleCounter++; w.sampleCounter%buf.every != 0 {
 		return
 	}
+
 	slot := &buf.slots[buf.next.Add(1)%sampleSlots]
 	if !slot.state.CompareAndSwap(slotEmpty, slotWriting) {
 		buf.dropped.Add(1)
 		return
 	}
+
 	slot.at, slot.client = w.now, client
 	slot.queryLen, slot.responseLen = copy(slot.queryData[:], packet), copy(slot.responseData[:], response)
 	slot.state.Store(slotFull)
@@ -76,6 +78,7 @@ func (s *Server) DrainSamples(yield func(Sample)) (dropped uint64) {
 	if t == nil {
 		return 0
 	}
+
 	for i := range t.slots {
 		slot := &t.slots[i]
 		if slot.state.Load() == slotFull {

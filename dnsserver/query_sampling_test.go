@@ -16,8 +16,13 @@ func TestSampling(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	buf, client := make([]byte, 0, 4096), netip.MustParseAddr("192.0.2.77")
-	ask := func() { w.refresh(); w.respond(view, buf, packet, client) }
+	ask := func() {
+		w.refresh()
+		w.respond(view, buf, packet, client)
+	}
+
 	taken := func() (n int, dropped uint64) {
 		dropped = w.server.DrainSamples(func(s Sample) {
 			n++
@@ -28,27 +33,33 @@ func TestSampling(t *testing.T) {
 		})
 		return n, dropped
 	}
+
 	for _, every := range []int{0, 1, 3} {
 		w.server.SetSampling(every)
 		if n := testing.AllocsPerRun(100, ask); n != 0 {
 			t.Errorf("every %d: %v allocations a query", every, n)
 		}
 	}
+
 	w.server.SetSampling(3)
 	w.sampleCounter = 0
 	for range 30 {
 		ask()
 	}
+
 	if n, dropped := taken(); n != 10 || dropped != 0 {
 		t.Errorf("of 30 queries %d were taken, and %d dropped", n, dropped)
 	}
+
 	w.server.SetSampling(1)
 	for range sampleSlots + 7 {
 		ask()
 	}
+
 	if n, dropped := taken(); n != sampleSlots || dropped != 7 {
 		t.Errorf("%d were taken, and %d dropped", n, dropped)
 	}
+
 	w.server.SetSampling(0)
 	ask()
 	if n, _ := taken(); n != 0 {
@@ -62,6 +73,7 @@ func BenchmarkSampling(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	buf, client := make([]byte, 0, 4096), netip.MustParseAddr("192.0.2.77")
 	for name, every := range map[string]int{"off": 0, "every100th": 100, "every": 1} {
 		b.Run(name, func(b *testing.B) {

@@ -18,6 +18,7 @@ func (s *Server) Totals() (t Totals) {
 		sum := s.metrics.sum(transport)
 		*queries = sum.queries
 		t.Dropped += sum.unanswerable + sum.unsent + sum.panics + sum.limited + sum.stale
+
 		for code, n := range sum.responses {
 			switch uint16(code) {
 			case wire.NoError:
@@ -33,5 +34,6 @@ func (s *Server) Totals() (t Totals) {
 			}
 		}
 	}
+
 	return t
 }

@@ -46,6 +46,7 @@ func (s *Server) newWorker(transport transport) *worker {
 	if w.request.Budget = s.signing.tcpBudget; transport == udp {
 		w.request.Budget = limit.NewBudget(s.config.Signing.CPUPercent)
 	}
+
 	w.responder.Options = s.responderOptions()
 	w.stripe = s.workerCount.Add(1)
 	w.setTransport(transport)
@@ -80,13 +81,16 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 			w.server.logPanic(cause)
 		}
 	}()
+
 	w.tally.queries++
 	if w.silent {
 		return dst
 	}
+
 	w.request.Packet, w.request.Client, w.request.Rand = packet, client, w.random.Uint64()
 	w.request.Trusted, w.request.Waited, w.waited = w.server.isExempt(client), w.waited, false
 	out = w.responder.Respond(v, dst, &w.request)
+
 	if w.handoff.enabled && w.responder.NeedsHandOff() {
 		w.markForHandOff()
 		return dst
@@ -100,6 +104,7 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 	if w.responder.Outcome.Amplified {
 		out = w.limitSignedBytes(dst, out)
 	}
+
 	w.tally.count(&w.responder)
 	w.observe(v, out[len(dst):])
 	if w.samples != nil {
@@ -139,10 +144,12 @@ func (w *worker) slipOrDrop(dst, out []byte) []byte {
 		w.tally.limited++
 		return dst
 	}
+
 	w.tally.slipped++
 	if w.responder.Outcome.Class != limit.Error || w.responder.Outcome.Amplified {
 		out = w.responder.Slip(dst)
 	}
+
 	w.tally.count(&w.responder)
 	return out
 }

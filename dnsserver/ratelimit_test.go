@@ -31,6 +31,7 @@ func (s *testServer) queryFrom(t testing.TB, network, from string, q *dns.Msg) *
 	if network == "tcp" {
 		c.Dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
+
 	m, _, err := c.Exchange(q, s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)
@@ -61,6 +62,7 @@ func TestSharedCookies(t *testing.T) {
 			}
 		}
 	}
+
 	own := a.fetchCookie(t, "127.0.0.1")
 	accepts(a, own, dns.RcodeSuccess)
 	accepts(b, own, dns.RcodeBadCookie)
@@ -85,6 +87,7 @@ func (s *testServer) flood(t testing.TB, from string, packets [][]byte) (in, out
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	asked := s.metric(t, "meridian_dns_queries_total", "udp")
 	for i, p := range packets {
 		if _, err := conn.Write(p); err != nil {
@@ -95,6 +98,7 @@ func (s *testServer) flood(t testing.TB, from string, packets [][]byte) (in, out
 			eventually(t, "the queries are taken in", func() bool { return s.metric(t, "meridian_dns_queries_total", "udp") >= asked+float64(i+1) })
 		}
 	}
+
 	for b := make([]byte, 4096); ; responses++ {
 		conn.SetReadDeadline(time.Now().Add(100 * time.Millisecond)) // all responses have arrived: the server counts after sending
 		n, err := conn.Read(b)
@@ -135,8 +139,16 @@ func TestSpoofedFloodIsRateLimited(t *testing.T) {
 		{"answers", func(int) *dns.Msg { return query("www.example.test", dns.TypeA) }},
 		{"other names, no data", func(i int) *dns.Msg { return query([]string{"ns1", "ns2", "www"}[i%3]+".example.test", dns.TypeMX) }},
 		{"random names", func(i int) *dns.Msg { return query(fmt.Sprintf("r%d.example.test", i), dns.TypeA) }},
-		{"big sets", func(int) *dns.Msg { q := query("huge.example.test", dns.TypeTXT); q.SetEdns0(1232, true); return q }},
-		{"ANY", func(int) *dns.Msg { q := query("big.example.test", dns.TypeANY); q.SetEdns0(1232, true); return q }},
+		{"big sets", func(int) *dns.Msg {
+			q := query("huge.example.test", dns.TypeTXT)
+			q.SetEdns0(1232, true)
+			return q
+		}},
+		{"ANY", func(int) *dns.Msg {
+			q := query("big.example.test", dns.TypeANY)
+			q.SetEdns0(1232, true)
+			return q
+		}},
 		{"client's cookies", func(int) *dns.Msg { return cookieQuery("www.example.test", "0102030405060708") }},
 		{"bad cookies", func(int) *dns.Msg {
 			return cookieQuery("www.example.test", "0102030405060708010000006b0710ee208c04221a932fd2")
@@ -151,6 +163,7 @@ func TestSpoofedFloodIsRateLimited(t *testing.T) {
 			if ratio := float64(out) / float64(in); ratio >= 1.2 || responses < n/2-10 || responses > n*3/4 {
 				t.Errorf("%d responses to %d queries; %d bytes for %d: %.2f", responses, n, out, in, float64(out)/float64(in))
 			}
+
 			dropped, slipped := s.metric(t, "meridian_dns_dropped_total", "limit"), s.metric(t, "meridian_dns_slipped_total", "")
 			if int(dropped) != n-responses || slipped < dropped-2 || slipped > dropped+2 {
 				t.Errorf("%v dropped and %v slipped are counted", dropped, slipped)
@@ -161,6 +174,7 @@ func TestSpoofedFloodIsRateLimited(t *testing.T) {
 			if m := s.queryFrom(t, "udp", "127.1.3.3", query("ns1.example.test", dns.TypeA)); len(m.Answer) != 1 || m.Truncated {
 				t.Errorf("to another network:\n%v", m)
 			}
+
 			cookie := s.fetchCookie(t, "127.1.2.3")
 			for range 50 {
 				if m := s.queryFrom(t, "udp", "127.1.2.3", cookieQuery("www.example.test", cookie)); len(m.Answer) != 1 || m.Truncated {
@@ -201,10 +215,12 @@ func newTestWorker(t testing.TB, r RateLimit) *worker {
 		t.Fatal(err)
 	}
 	t.Cleanup(sockets.Close)
+
 	s, err := New(Config{RateLimit: r}, sockets, slog.New(slog.NewTextHandler(io.Discard, nil)), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := s.newWorker(udp)
 	w.refresh()
 	return w
@@ -218,10 +234,12 @@ func TestRandomNamesDoNotGrowHeap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wild, err := query("r00000000.wild.example.test", dns.TypeA).Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	heap := func() uint64 {
 		var m runtime.MemStats
 		runtime.GC()
@@ -229,6 +247,7 @@ func TestRandomNamesDoNotGrowHeap(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return m.HeapAlloc
 	}
+
 	answered := 0
 	flood := func(from, n int) {
 		for i := from; i < from+n; i++ {
@@ -242,6 +261,7 @@ func TestRandomNamesDoNotGrowHeap(t *testing.T) {
 			}
 		}
 	}
+
 	flood(0, 1000)
 	before := heap()
 	const names = 500_000
@@ -267,10 +287,15 @@ func TestWorkerNoAllocation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		client := netip.MustParseAddr("2001:db8::1")
-		if n := testing.AllocsPerRun(100, func() { w.refresh(); w.respond(view, buf, packet, client) }); n != 0 {
+		if n := testing.AllocsPerRun(100, func() {
+			w.refresh()
+			w.respond(view, buf, packet, client)
+		}); n != 0 {
 			t.Errorf("%s: %v allocations a query", what, n)
 		}
+
 		if w.tally.limited == 0 || w.tally.slipped == 0 {
 			t.Errorf("%s: nothing was limited: %+v", what, w.tally)
 		}

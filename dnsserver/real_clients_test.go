@@ -47,6 +47,7 @@ func runProgram(t *testing.T, input, name string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
@@ -68,16 +69,19 @@ func TestKdig(t *testing.T) {
 		case "tcp-tls": // strict: verifies the certificate's name (RFC 8310 section 8.1)
 			args = append(args, "+tls", "+tls-ca="+writeCAFile(t), "+tls-hostname=ns1.example.test", "+padding", "+keepopen")
 		}
+
 		out := runProgram(t, "", kdig, append(args, "www.example.test", "A", "huge.example.test", "TXT")...)
 		want := []string{"192.0.2.80", `"record" "number" "200"`}
 		if at.network == "tcp-tls" {
 			want = append(want, "TLS1.3", "PADDING: ", "Received 468 B")
 		}
+
 		for _, text := range want {
 			if !strings.Contains(out, text) {
 				t.Errorf("%v: without %q kdig says\n%.2000s", at, text, out)
 			}
 		}
+
 		if strings.Contains(out, ";; ERROR") || (at.network != "udp" && strings.Contains(out, ";; WARNING")) {
 			t.Errorf("%v: kdig says\n%.2000s", at, out)
 		}
@@ -89,12 +93,14 @@ func TestDig(t *testing.T) {
 	if !strings.Contains(runProgram(t, "", dig, "-h"), "+[no]tls ") {
 		t.Skip("this dig is too old for DNS over TLS")
 	}
+
 	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}}))
 	host, port, _ := net.SplitHostPort(s.addr("tcp-tls"))
 	args := []string{"@" + host, "-p", port, "www.example.test", "A", "+tls-ca=" + writeCAFile(t), "+tls-hostname=ns1.example.test"}
 	if out := runProgram(t, "", dig, args...); !strings.Contains(out, "192.0.2.80") || !strings.Contains(out, "(TLS)") || strings.Contains(out, ";; Warning") {
 		t.Errorf("dig says\n%s", out)
 	}
+
 	// The same port does not answer without TLS.
 	if out := runProgram(t, "", dig, "@"+host, "-p", port, "+tcp", "+tries=1", "+timeout=2", "www.example.test", "A"); strings.Contains(out, "192.0.2.80") {
 		t.Errorf("without TLS dig says\n%s", out)
@@ -117,6 +123,7 @@ func TestOpenSSL(t *testing.T) {
 			t.Errorf("%s: not resumed: openssl says\n%s", version, out)
 		}
 	}
+
 	if out := runProgram(t, "", openssl, append(args[:len(args):len(args)], "-tls1_2")...); !strings.Contains(out, "ALPN protocol: dot") || !strings.Contains(out, "Secure Renegotiation IS supported") {
 		t.Errorf("openssl says\n%s", out)
 	}
@@ -137,10 +144,12 @@ func TestUnboundOverTLS(t *testing.T) {
 			at = addr
 		}
 	}
+
 	host, port, _ := net.SplitHostPort(at)
 	serverHost, serverPort, _ := net.SplitHostPort(s.addr("tcp-tls"))
 	dir := t.TempDir()
 	file := filepath.Join(dir, "unbound.conf")
+
 	text := fmt.Sprintf(`server:
   interface: %s
   port: %s
@@ -165,6 +174,7 @@ forward-zone:
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	var log bytes.Buffer
 	cmd := exec.Command(unbound, "-d", "-c", file)
 	cmd.Stderr = &log
@@ -178,6 +188,7 @@ forward-zone:
 			t.Logf("log of unbound:\n%s", log.String())
 		}
 	}()
+
 	ask := func(name string, typ uint16) *dns.Msg {
 		for _, network := range []string{"udp", "tcp"} {
 			m, _, err := (&dns.Client{Net: network, Timeout: testTimeout}).Exchange(query(name, typ), at)
@@ -190,6 +201,7 @@ forward-zone:
 		}
 		return new(dns.Msg)
 	}
+
 	eventually(t, "unbound has the answer", func() bool { return len(ask("www.example.test", dns.TypeA).Answer) == 1 })
 	if m := ask("huge.example.test", dns.TypeTXT); len(m.Answer) != 200 {
 		t.Errorf("unbound answers\n%v", m)

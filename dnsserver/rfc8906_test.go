@@ -17,12 +17,14 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 		change(q)
 		return q
 	}
+
 	edns := func(change func(o *dns.OPT)) *dns.Msg {
 		return plain(func(q *dns.Msg) {
 			q.SetEdns0(1232, false)
 			change(q.IsEdns0())
 		})
 	}
+
 	unknown := &dns.EDNS0_LOCAL{Code: 100}
 	typed := func(typ uint16) *dns.Msg { return plain(func(q *dns.Msg) { q.Question[0].Qtype = typ }) }
 	for _, c := range []struct {
@@ -43,11 +45,23 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 		{"D-10", edns(func(o *dns.OPT) { o.SetVersion(1) }), dns.RcodeBadVers, false, true},
 		{"D-11", edns(func(o *dns.OPT) { o.Option = append(o.Option, unknown) }), 0, true, true},
 		{"D-12", edns(func(o *dns.OPT) { o.SetZ(0x40) }), 0, true, true},
-		{"D-13", edns(func(o *dns.OPT) { o.SetVersion(1); o.SetZ(0x40) }), dns.RcodeBadVers, false, true},
-		{"D-14", edns(func(o *dns.OPT) { o.SetVersion(1); o.Option = append(o.Option, unknown) }), dns.RcodeBadVers, false, true},
-		{"D-15", plain(func(q *dns.Msg) { q.Question[0].Qtype = dns.TypeDNSKEY; q.SetEdns0(512, true) }), 0, false, true},
+		{"D-13", edns(func(o *dns.OPT) {
+			o.SetVersion(1)
+			o.SetZ(0x40)
+		}), dns.RcodeBadVers, false, true},
+		{"D-14", edns(func(o *dns.OPT) {
+			o.SetVersion(1)
+			o.Option = append(o.Option, unknown)
+		}), dns.RcodeBadVers, false, true},
+		{"D-15", plain(func(q *dns.Msg) {
+			q.Question[0].Qtype = dns.TypeDNSKEY
+			q.SetEdns0(512, true)
+		}), 0, false, true},
 		{"D-16", edns(func(o *dns.OPT) { o.SetDo() }), 0, true, true},
-		{"D-17", edns(func(o *dns.OPT) { o.SetVersion(1); o.SetDo() }), dns.RcodeBadVers, false, true},
+		{"D-17", edns(func(o *dns.OPT) {
+			o.SetVersion(1)
+			o.SetDo()
+		}), dns.RcodeBadVers, false, true},
 		{"D-18", edns(func(o *dns.OPT) {
 			o.Option = append(o.Option, &dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: "0102030405060708"}, &dns.EDNS0_NSID{Code: dns.EDNS0NSID},
 				&dns.EDNS0_EXPIRE{Code: dns.EDNS0EXPIRE, Empty: true}, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, Address: net.IPv4zero})
@@ -70,15 +84,18 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 						t.Errorf("%s, %v: %v", c.what, at, err)
 						return
 					}
+
 					if m.Rcode != c.rcode || (len(m.Answer) == 1) != c.soa || (m.IsEdns0() != nil) != c.opt || m.Opcode != c.q.Opcode ||
 						m.RecursionAvailable || m.AuthenticatedData || m.CheckingDisabled || m.Zero || m.Truncated ||
 						m.RecursionDesired != c.q.RecursionDesired || m.Authoritative != (c.rcode == 0 && len(c.q.Question) > 0) {
 						t.Errorf("%s, %v: answered\n%v", c.what, at, m)
 					}
+
 					o := m.IsEdns0()
 					if o == nil {
 						return
 					}
+
 					for _, option := range o.Option { // only requested and supported options
 						cookie, isCookie := option.(*dns.EDNS0_COOKIE)
 						switch whole := isCookie && len(cookie.Cookie) == 48; {
@@ -87,6 +104,7 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 							t.Errorf("%s, %v: OPT is %v", c.what, at, o)
 						}
 					}
+
 					if o.Version() != 0 || o.Z() != 0 || o.Do() != c.q.IsEdns0().Do() {
 						t.Errorf("%s, %v: OPT is %v", c.what, at, o)
 					}

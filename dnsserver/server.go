@@ -70,14 +70,17 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
+
 	s := &Server{config: config.WithDefaults(), sockets: sockets, log: log, epoch: time.Now()}
 	if n := *s.config.RateLimit.ResponsesPerSecond; n > 0 {
 		s.limiter = limit.New(n)
 	}
+
 	for firstByte := range s.exemptFirstByte {
 		all := netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(firstByte)}), 8)
 		s.exemptFirstByte[firstByte] = slices.ContainsFunc(s.config.RateLimit.Exempt, all.Overlaps)
 	}
+
 	s.SetCookieKeys(cookie.NewKeys(randomCookieKey()))
 	s.panicLogged.Store(-int64(time.Hour))
 	s.signing.init(s.config)
@@ -89,6 +92,7 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 			return nil, err
 		}
 	}
+
 	return s, nil
 }
 
@@ -141,14 +145,17 @@ func (s *Server) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	stop := context.AfterFunc(ctx, s.beginShutdown)
 	defer stop()
+
 	select {
 	case <-s.views.ready:
 	case <-ctx.Done():
 	}
+
 	stallCounters := s.metrics.newUDPCounters()
 	if s.sockets.inherited { // the queued packets are recent
 		s.lastHeartbeat.Store(s.now())
 	}
+
 	s.heartbeat(stallCounters)
 	s.startHandOff(ctx)
 	wg.Go(func() { s.watchStalls(ctx, stallCounters) })
@@ -156,13 +163,16 @@ func (s *Server) Run(ctx context.Context) error {
 	for _, conn := range s.sockets.UDP {
 		wg.Go(func() { s.serveUDP(conn) })
 	}
+
 	for _, l := range s.sockets.TCP {
 		wg.Go(func() { s.acceptTCP(l, nil, &wg) })
 	}
+
 	tlsConfig := s.config.TLS.tlsConfig()
 	for _, l := range s.sockets.TLS {
 		wg.Go(func() { s.acceptTCP(l, tlsConfig, &wg) })
 	}
+
 	wg.Wait()
 	s.handoff.running.Wait()
 	s.sockets.Close()
@@ -192,6 +202,7 @@ func (s *Server) responderOptions() answer.Options {
 		Amplification: *s.config.RateLimit.Amplification,
 		Signatures:    s.signing.cache,
 	}
+
 	if s.config.NSID != "" {
 		o.NSID = []byte(s.config.NSID)
 	}

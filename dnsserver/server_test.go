@@ -29,6 +29,7 @@ func TestEveryTransport(t *testing.T) {
 	if len(s.Addrs()) != len(listen) || len(s.TLSAddrs()) != len(listen) {
 		t.Fatalf("listening on %v, with TLS on %v", s.Addrs(), s.TLSAddrs())
 	}
+
 	asked := 0
 	for _, at := range s.listenAddrs() {
 		for range 20 {
@@ -39,11 +40,13 @@ func TestEveryTransport(t *testing.T) {
 			}
 		}
 	}
+
 	eventually(t, "every query is counted", func() bool {
 		return s.metric(t, "meridian_dns_queries_total", "") == float64(asked) &&
 			s.metric(t, "meridian_dns_responses_total", "NOERROR") == float64(asked) &&
 			s.metric(t, "meridian_dns_queries_total", "dot") == float64(asked/3) && s.metric(t, "meridian_dns_tcp_accepted_total", "dot") == float64(asked/3)
 	})
+
 	if v := s.metric(t, "meridian_dns_view_index", ""); v != 1 {
 		t.Errorf("meridian_dns_view_index is %v", v)
 	}
@@ -58,6 +61,7 @@ func TestWildcardListenerRepliesFromQueriedAddress(t *testing.T) {
 		if addr.(*net.TCPAddr).IP.To4() == nil {
 			hosts = []string{"::1"}
 		}
+
 		for _, host := range hosts {
 			to := netip.AddrPortFrom(netip.MustParseAddr(host), port)
 			conn, err := net.ListenUDP("udp", nil) // unconnected, to accept packets from any address
@@ -65,10 +69,12 @@ func TestWildcardListenerRepliesFromQueriedAddress(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer conn.Close()
+
 			packet, _ := query("www.example.test", dns.TypeA).Pack()
 			if _, err := conn.WriteToUDPAddrPort(packet, to); err != nil {
 				t.Fatal(err)
 			}
+
 			conn.SetReadDeadline(time.Now().Add(testTimeout))
 			_, from, err := conn.ReadFromUDPAddrPort(make([]byte, 1500))
 			if err != nil {
@@ -104,6 +110,7 @@ func TestTruncationThenTCP(t *testing.T) {
 		if c.size > 0 {
 			q.SetEdns0(c.size, false)
 		}
+
 		m := exchange(t, "udp", addr, q)
 		m.Compress = true // for Len
 		if m.Truncated == c.whole || (len(m.Answer) > 0) != c.whole || m.Len() > c.limit {
@@ -112,6 +119,7 @@ func TestTruncationThenTCP(t *testing.T) {
 		if (m.IsEdns0() != nil) != (c.size > 0) {
 			t.Errorf("%s with %d: OPT is %v", c.name, c.size, m.IsEdns0())
 		}
+
 		whole := exchange(t, "tcp", addr, q)
 		if want := map[string]int{"big": 40, "huge": 200}[strings.SplitN(c.name, ".", 2)[0]]; whole.Truncated || len(whole.Answer) != want {
 			t.Errorf("%s over TCP: TC=%v, %d answers, want %d", c.name, whole.Truncated, len(whole.Answer), want)
@@ -127,6 +135,7 @@ func TestBurstOfUDPQueries(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	const n = 100
 	for i := range n {
 		q := query("www.example.test", dns.TypeA)
@@ -136,6 +145,7 @@ func TestBurstOfUDPQueries(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	conn.SetReadDeadline(time.Now().Add(testTimeout))
 	seen := map[uint16]bool{}
 	buf := make([]byte, 1500)
@@ -161,6 +171,7 @@ func TestNonQueriesAreDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	response, _ := query("www.example.test", dns.TypeA).Pack()
 	response[2] |= 0x80
 	for _, packet := range [][]byte{{}, {1}, make([]byte, 11), response} {
@@ -168,16 +179,19 @@ func TestNonQueriesAreDropped(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	question, _ := query("www.example.test", dns.TypeA).Pack()
 	if _, err := conn.Write(append(question[:12:12], 0xc0, 12, 0, 1, 0, 1)); err != nil { // a name that points at itself
 		t.Fatal(err)
 	}
+
 	conn.SetReadDeadline(time.Now().Add(testTimeout))
 	buf := make([]byte, 1500)
 	n, err := conn.Read(buf)
 	if err != nil || n != 12 || buf[3]&0xf != dns.RcodeFormatError {
 		t.Errorf("the first response is %x (%v), want FORMERR with a header only", buf[:n], err)
 	}
+
 	exchange(t, "udp", addr, query("www.example.test", dns.TypeA))
 	eventually(t, "four packets are counted as unanswerable", func() bool {
 		return s.metric(t, "meridian_dns_dropped_total", "unanswerable") == 4

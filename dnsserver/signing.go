@@ -53,6 +53,7 @@ func (s *signingState) init(c Config) {
 			return nil, errors.New("this server has no cluster key, which it needs to decrypt the DNSSEC signing keys")
 		}
 	}
+
 	s.cache = sigcache.New(unseal, int64(c.Signing.CacheMiB)<<20)
 	s.tcpBudget = limit.NewBudget(c.Signing.CPUPercent * max(1, runtime.GOMAXPROCS(0)/2))
 	if n := *c.RateLimit.SignedBytesPerSecond; n > 0 {
@@ -87,6 +88,7 @@ func (s *Server) CheckSigning() (problem error) {
 	if view == nil {
 		return nil
 	}
+
 	var first dnszone.Name // report the first zone, so that the message is stable
 	for zone, keys := range view.Signings {
 		if err := s.signing.cache.CheckKeys(keys, now); err != nil && (problem == nil || zone.Zone < first) {
@@ -141,11 +143,13 @@ func (w *worker) awaitRetry() bool {
 		}
 		wait = w.request.Budget.Spend(outcome.Cost, w.server.now())
 	}
+
 	for ; wait > 0; wait -= signingPollInterval {
 		if time.Sleep(min(wait, signingPollInterval)); w.server.closing.Load() {
 			return false
 		}
 	}
+
 	w.refresh()
 	w.waited = outcome.Obstacle == answer.OverBudget
 	return true

@@ -47,10 +47,12 @@ func (m signingMetrics) Collect(ch chan<- prometheus.Metric) {
 	counter(descSigningFailures, s.obstacles[answer.NoKey].Load(), "key")
 	counter(descDeferred, s.obstacles[answer.OverBudget].Load(), "budget")
 	counter(descDeferred, s.obstacles[answer.Hashing].Load(), "hashing")
+
 	view := m.server.View()
 	if view == nil {
 		return
 	}
+
 	for zone, keys := range view.Signings {
 		expiry := now
 		if s.cache.CheckKeys(keys, now.Unix()) == nil {

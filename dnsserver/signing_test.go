@@ -23,20 +23,24 @@ func serveSignedZone(t *testing.T, config Config, denial zonesign.Denial) *testS
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	state, z := policy.NewState(), parseZone(t, exampleZone)
 	state.Zones.Set(z.Name.Key(), z)
 	state.Signings.Set(z.Name.Key(), zonesign.Signing{
 		Zone: z.Name, Denial: denial, Validity: units.Duration(14 * 24 * time.Hour),
 		Keys: []zonesign.Key{{DNSKEY: record, Sealed: private, Published: true, SignsKeys: true, SignsZone: true}},
 	})
+
 	compiled, err := snapshot.Compile(nil, state, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	config.Listen, config.RateLimit.Exempt = []string{"127.0.0.1:0"}, []netip.Prefix{}
 	if config.Signing.Unseal == nil {
 		config.Signing.Unseal = func(_ string, key []byte) ([]byte, error) { return key, nil }
 	}
+
 	s := startServer(t, config)
 	s.SetSigningTime(time.Unix(1_800_000_000, 0)) // so that no renewal falls into a test
 	s.Publish(NewView(nil, compiled))
@@ -54,10 +58,12 @@ func TestSignedResponsesAreLimitedByBytes(t *testing.T) {
 	if m := s.querySigned(t, "udp", "nx"); len(m.Ns) != 6 {
 		t.Fatalf("a signed NXDOMAIN does not go by UDP:\n%v", m)
 	}
+
 	eventually(t, "large responses are truncated", func() bool { return s.querySigned(t, "udp", "big").Truncated })
 	if s.querySigned(t, "udp", "www").Truncated || s.querySigned(t, "tcp", "big").Truncated {
 		t.Error("a small response, or one over TCP, is limited")
 	}
+
 	q := query("big.example.test", dns.TypeA).SetEdns0(1232, true)
 	if s.queryFrom(t, "udp", "127.0.1.1", q).Truncated {
 		t.Error("another network is limited")
@@ -85,18 +91,22 @@ func TestSigningWaitDoesNotBlockPublish(t *testing.T) {
 	s := serveSignedZone(t, Config{TCP: TCPConfig{IdleTimeout: units.Duration(time.Hour)}}, zonesign.DenialCompact)
 	s.querySigned(t, "tcp", "www")
 	s.signing.tcpBudget.Spend(10*time.Minute, s.now())
+
 	conn, err := dns.Dial("tcp", s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	if err := conn.WriteMsg(query("nx.example.test", dns.TypeA).SetEdns0(1232, true)); err != nil {
 		t.Fatal(err)
 	}
+
 	eventually(t, "the query waits", func() bool { return s.metric(t, "meridian_dnssec_signing_deferred_total", "budget") == 1 })
 	if m := s.querySigned(t, "tcp", "www"); len(m.Answer) != 2 {
 		t.Errorf("a name that is signed already:\n%v", m)
 	}
+
 	left, _ := s.Publish(viewAt(t, exampleZone, 2))
 	select {
 	case <-left:
@@ -113,11 +123,13 @@ func TestServerThatCannotSign(t *testing.T) {
 		}
 		return key, nil
 	}}}, zonesign.DenialNSEC)
+
 	for network, label := range map[string]string{"udp": "www", "tcp": "nx"} {
 		if m := s.querySigned(t, network, label); m.Rcode != dns.RcodeServerFailure || m.Truncated || len(m.Answer)+len(m.Ns) > 0 {
 			t.Errorf("want SERVFAIL:\n%v", m)
 		}
 	}
+
 	if m := s.queryFrom(t, "udp", "127.0.0.1", query("www.example.test", dns.TypeA)); len(m.Answer) != 1 {
 		t.Errorf("without DO:\n%v", m)
 	}
@@ -127,6 +139,7 @@ func TestServerThatCannotSign(t *testing.T) {
 	if n := s.metric(t, "meridian_dnssec_signing_failures_total", "key"); n != 2 {
 		t.Errorf("%v failures are counted", n)
 	}
+
 	repaired.Store(true)
 	eventually(t, "it signs", func() bool { return s.CheckSigning() == nil && len(s.querySigned(t, "udp", "www").Answer) == 2 })
 }

@@ -37,6 +37,7 @@ func TestSlowClients(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur < 2*slow {
 		t.Skipf("needs %d open files, may have %d (%v)", 2*slow, limit.Cur, err)
 	}
+
 	s := serveExampleZone(t, withTLS(Config{Listen: []string{"127.0.0.1:0"}, TCP: TCPConfig{MaxConns: all, MaxConnsPerClient: each, IdleTimeout: units.Duration(time.Hour)}}))
 	files, goroutines := countOpenFiles(t), runtime.NumGoroutine()
 	conns := make(chan net.Conn, slow)
@@ -60,6 +61,7 @@ func TestSlowClients(t *testing.T) {
 			}
 		})
 	}
+
 	wg.Wait()
 	close(conns)
 	stop := make(chan struct{})
@@ -68,9 +70,11 @@ func TestSlowClients(t *testing.T) {
 		for conn := range conns {
 			open = append(open, conn)
 		}
+
 		record := []byte{0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3} // the start of a ClientHello
 		tick := time.NewTicker(100 * time.Millisecond)
 		defer tick.Stop()
+
 		for n := 0; ; n++ {
 			for i, conn := range open {
 				oneByte := []byte{0} // part of a long message
@@ -79,6 +83,7 @@ func TestSlowClients(t *testing.T) {
 				}
 				conn.Write(oneByte) // fails on evicted connections
 			}
+
 			select {
 			case <-stop:
 				return
@@ -88,6 +93,7 @@ func TestSlowClients(t *testing.T) {
 	})
 	defer wg.Wait()
 	defer close(stop)
+
 	eventually(t, "the server is full", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "") == all })
 	for range 20 {
 		q := query("www.example.test", dns.TypeA)
@@ -95,9 +101,11 @@ func TestSlowClients(t *testing.T) {
 		exchange(t, "tcp", s.addr("tcp"), q)
 		exchange(t, "tcp-tls", s.addr("tcp-tls"), q)
 	}
+
 	if n := s.metric(t, "meridian_dns_tcp_connections", ""); n > all {
 		t.Errorf("%v connections are open, more than %d", n, all)
 	}
+
 	// This process also holds the clients' descriptors, which have no goroutines.
 	if n := countOpenFiles(t) - files; n > slow+all+50 {
 		t.Errorf("%d files were opened, more than %d of clients and %d", n, slow, all)
@@ -121,6 +129,7 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 		conn.Write(part) // fails if the server closed the connection
 		conns = append(conns, conn)
 	}
+
 	eventually(t, "the budget is used up", func() bool { return s.metric(t, "meridian_dns_tcp_closed_early_total", "buffer") > 0 })
 	if n := s.tcp.totalGrowth.Load(); n > maxTotalGrowth {
 		t.Errorf("%d bytes are held", n)
@@ -128,15 +137,18 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 	if !isAnswered(t, dial(t, s.Addrs()[0], "127.0.0.2"), "www.example.test") {
 		t.Error("a query of usual size is not answered")
 	}
+
 	for _, conn := range conns {
 		conn.Close()
 	}
+
 	eventually(t, "all of it is given back", func() bool { return s.tcp.totalGrowth.Load() == 0 })
 	large := query("www.example.test", dns.TypeA)
 	large.SetEdns0(1232, false)
 	large.IsEdns0().Option = append(large.IsEdns0().Option, &dns.EDNS0_LOCAL{Code: 65001, Data: make([]byte, 60000)})
 	conn := dial(t, s.Addrs()[0], "")
 	conn.Write(frame(large))
+
 	if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
 		t.Fatalf("%v\n%v", err, m)
 	}
@@ -154,14 +166,17 @@ func TestHalfClosedAndReset(t *testing.T) {
 		if err := conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 			t.Fatal(err)
 		}
+
 		for range 2 {
 			if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
 				t.Fatalf("%v\n%v", err, m)
 			}
 		}
+
 		if n, err := conn.Read(make([]byte, 1)); err != io.EOF {
 			t.Errorf("the end is %d, %v", n, err)
 		}
+
 		for range 10 {
 			conn := dial("")
 			if !isAnswered(t, conn, "www.example.test") {
@@ -188,25 +203,30 @@ func TestSlowReaderAndNewView(t *testing.T) {
 	for range n {
 		all = append(all, frame(query("huge.example.test", dns.TypeTXT))...)
 	}
+
 	if _, err := conn.Write(all); err != nil {
 		t.Fatal(err)
 	}
+
 	var busy *tcpConn
 	eventually(t, "the server is stuck writing", func() bool {
 		s.tcp.each(func(c *tcpConn) { busy = c })
 		return busy != nil && isBlockedInView(s, busy)
 	})
 	const smaller = 100
+
 	left, ok := s.Publish(viewAt(t, strings.Replace(exampleZone, "1-200", "1-100", 1), 2))
 	if !ok || isClosed(left) {
 		t.Fatalf("published %v, left %v", ok, isClosed(left))
 	}
+
 	old := 0
 	for range 1 + n {
 		m, err := receive(conn)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if len(m.Answer) == 200 {
 			old++
 		} else if len(m.Answer) == smaller {
@@ -216,6 +236,7 @@ func TestSlowReaderAndNewView(t *testing.T) {
 			break
 		}
 	}
+
 	if old == n {
 		t.Error("every answer is of the old view")
 	}

@@ -16,6 +16,7 @@ const (
 func (s *Server) watchStalls(ctx context.Context, c *counters) {
 	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():

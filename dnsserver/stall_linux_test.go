@@ -16,6 +16,7 @@ func sendQueries(t *testing.T, client *net.UDPConn, n int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for range n {
 		if _, err := client.Write(packet); err != nil {
 			t.Fatal(err)
@@ -48,6 +49,7 @@ func TestStaleQueries(t *testing.T) {
 			s.heartbeat(pauses)
 			sendQueries(t, client, queued)
 			s.simulateStall(c.stood)
+
 			switch c.first {
 			case "beat":
 				s.heartbeat(pauses)
@@ -61,6 +63,7 @@ func TestStaleQueries(t *testing.T) {
 					w.serveBatch()
 				}
 			}
+
 			if n := w.counters.stale.Load() + pauses.stale.Load(); n != c.dropped {
 				t.Errorf("%d queries are counted as stale, want %d", n, c.dropped)
 			}
@@ -70,6 +73,7 @@ func TestStaleQueries(t *testing.T) {
 			if n := w.counters.queries.Load() + pauses.queries.Load(); n != queued {
 				t.Errorf("%d queries are counted, want %d", n, queued)
 			}
+
 			sendQueries(t, client, 1)
 			if !w.serveBatch() || w.queued != 1 || w.counters.limited.Load()+w.counters.slipped.Load() > 0 {
 				t.Errorf("%d answers to a query that is not stale, %d limited", w.queued, w.counters.limited.Load())
@@ -91,11 +95,13 @@ func TestStaleQueriesAtStartup(t *testing.T) {
 			if taken {
 				sockets.inherited = true
 			}
+
 			client, err := net.DialUDP("udp", nil, sockets.UDP[0].LocalAddr().(*net.UDPAddr))
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer client.Close()
+
 			sendQueries(t, client, 10)
 			s := newTestServer(t, config, sockets)
 			s.simulateStall(2 * staleAfter)

@@ -79,10 +79,12 @@ func (s *Server) acceptTCP(l *net.TCPListener, tlsConfig *tls.Config, wg *sync.W
 			time.Sleep(acceptBackoff)
 			continue
 		}
+
 		c := &tcpConn{Conn: conn, socket: conn, transport: tcp, server: s}
 		if tlsConfig != nil {
 			c.Conn, c.transport = tls.Server(conn, tlsConfig), dot
 		}
+
 		s.metrics.conns[c.transport].accepted.Add(1)
 		if s.admit(c) {
 			wg.Go(c.serve)
@@ -107,18 +109,22 @@ func (s *Server) admit(c *tcpConn) bool {
 	c.client = clientPrefix(c.from)
 	c.lastActive.Store(s.now())
 	t := &s.tcp
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.clients[c.client] >= s.config.TCP.MaxConnsPerClient {
 		s.metrics.conns[c.transport].refused.Add(1)
 		c.socket.Close()
 		return false
 	}
+
 	if len(t.open) >= s.config.TCP.MaxConns {
 		victim := t.evictionCandidate()
 		s.metrics.conns[victim.transport].evicted.Add(1)
 		t.remove(victim)
 	}
+
 	c.slot = s.views.register()
 	t.open[c] = struct{}{}
 	t.clients[c.client]++
@@ -161,9 +167,11 @@ func (t *tcpConns) remove(c *tcpConn) {
 // serve answers a connection's queries until it ends.
 func (c *tcpConn) serve() {
 	defer c.shutdown()
+
 	if !c.resetIdleTimeout() || !c.handshake() {
 		return
 	}
+
 	c.in = make([]byte, 0, initialReadBuffer)
 	for {
 		for !c.hasCompleteMessage() {
@@ -187,7 +195,9 @@ func (c *tcpConn) shutdown() {
 		c.Close()
 		giveUp.Stop()
 	}
+
 	s.tcp.totalGrowth.Add(-c.bufferGrowth())
+
 	s.tcp.mu.Lock()
 	s.tcp.remove(c)
 	s.tcp.mu.Unlock()
@@ -254,10 +264,12 @@ func (c *tcpConn) bufferGrowth() int64 { return int64(max(0, cap(c.in)-initialRe
 func (c *tcpConn) answerBuffered() bool {
 	w := c.server.getTCPWorker(c.transport)
 	defer c.server.putTCPWorker(w, c.transport)
+
 	w.refresh()
 	views := &c.server.views
 	view := views.enter(c.slot)
 	defer views.leave(c.slot)
+
 	rest := c.in
 	answered := false
 	for len(rest) >= 2 {
@@ -265,6 +277,7 @@ func (c *tcpConn) answerBuffered() bool {
 		if len(rest) < 2+n {
 			break
 		}
+
 		at := len(w.out)
 		out := w.respond(view, append(w.out, 0, 0), rest[2:2+n], c.from)
 		if w.mustWait {
@@ -274,6 +287,7 @@ func (c *tcpConn) answerBuffered() bool {
 			view = views.enter(c.slot)
 			continue
 		}
+
 		rest = rest[2+n:]
 		if w.handoff.pending {
 			if !c.handOff(w) {
@@ -281,9 +295,11 @@ func (c *tcpConn) answerBuffered() bool {
 			}
 			view, answered = views.enter(c.slot), true
 		}
+
 		if len(out) == at+2 {
 			continue // no response
 		}
+
 		binary.BigEndian.PutUint16(out[at:], uint16(len(out)-at-2))
 		w.out, answered = out, true
 		if len(w.out) < flushThreshold {
@@ -292,18 +308,22 @@ func (c *tcpConn) answerBuffered() bool {
 		if !c.flush(w) {
 			return false
 		}
+
 		// Re-enter, so that a slow reader holds a view for at most one write.
 		views.leave(c.slot)
 		view = views.enter(c.slot)
 	}
+
 	if cap(c.in) > initialReadBuffer && len(rest) <= initialReadBuffer {
 		c.server.tcp.totalGrowth.Add(-c.bufferGrowth())
 		c.in = make([]byte, 0, initialReadBuffer)
 	}
+
 	c.in = append(c.in[:0], rest...)
 	if !answered {
 		return false
 	}
+
 	c.queried.Store(true)
 	c.lastActive.Store(c.server.now())
 	return c.flush(w)
@@ -315,9 +335,11 @@ func (c *tcpConn) flush(w *tcpWorker) bool {
 	if len(w.out) == 0 {
 		return true
 	}
+
 	c.SetWriteDeadline(time.Now().Add(time.Duration(c.server.config.TCP.WriteTimeout)))
 	_, err := c.Write(w.out)
 	w.out = w.out[:0]
+
 	if err != nil {
 		w.tally.unsent++
 		c.socket.Close() // so that shutdown does not wait to send close_notify

@@ -23,11 +23,13 @@ func dial(t testing.TB, to net.Addr, from string) *net.TCPConn {
 	if from != "" {
 		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
+
 	conn, err := d.Dial("tcp", to.String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
+
 	conn.SetDeadline(time.Now().Add(testTimeout))
 	return conn.(*net.TCPConn)
 }
@@ -55,10 +57,12 @@ func receive(conn net.Conn) (*dns.Msg, error) {
 	if _, err := io.ReadFull(conn, length[:]); err != nil {
 		return nil, err
 	}
+
 	b := make([]byte, binary.BigEndian.Uint16(length[:]))
 	if _, err := io.ReadFull(conn, b); err != nil {
 		return nil, err
 	}
+
 	m := new(dns.Msg)
 	return m, m.Unpack(b)
 }
@@ -91,6 +95,7 @@ func TestTCPPipelining(t *testing.T) {
 			q.Id = uint16(i)
 			all = append(all, frame(q)...)
 		}
+
 		go conn.Write(all)
 		seen := map[uint16]bool{}
 		for range n {
@@ -115,6 +120,7 @@ func TestTCPQuerySplitAcrossWrites(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
 			t.Errorf("%v\n%v", err, m)
 		}
@@ -147,6 +153,7 @@ func TestTCPKeepalive(t *testing.T) {
 	q := query("www.example.test", dns.TypeA)
 	q.SetEdns0(1232, false)
 	q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_TCP_KEEPALIVE{Code: dns.EDNS0TCPKEEPALIVE})
+
 	for _, network := range []string{"tcp", "tcp-tls"} {
 		m := exchange(t, network, s.addr(network), q)
 		if o := m.IsEdns0().Option; len(o) != 1 || o[0].(*dns.EDNS0_TCP_KEEPALIVE).Timeout != 70 {
@@ -156,6 +163,7 @@ func TestTCPKeepalive(t *testing.T) {
 			t.Errorf("%s: OPT for a query without", network)
 		}
 	}
+
 	if m := exchange(t, "udp", s.Addrs()[0].String(), q); len(m.IsEdns0().Option) != 0 {
 		t.Errorf("over UDP options are %v (RFC 7828 section 3.2.2)", m.IsEdns0().Option)
 	}
@@ -167,9 +175,11 @@ func TestTCPIdleTimeout(t *testing.T) {
 		silent, dripping := dial(""), dial("")
 		stop := make(chan struct{})
 		defer close(stop)
+
 		go func() {
 			tick := time.NewTicker(20 * time.Millisecond)
 			defer tick.Stop()
+
 			for {
 				select {
 				case <-stop:
@@ -179,6 +189,7 @@ func TestTCPIdleTimeout(t *testing.T) {
 				}
 			}
 		}()
+
 		expectClosed(t, silent)
 		expectClosed(t, dripping)
 		eventually(t, "no connection is open", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "") == 0 })
@@ -209,6 +220,7 @@ func TestTCPPerClientLimit(t *testing.T) {
 			}
 			conns = append(conns, conn)
 		}
+
 		expectClosed(t, dial("127.0.0.2"))
 		if !isAnswered(t, dial("127.0.0.3"), "www.example.test") {
 			t.Error("another client is not served")
@@ -216,12 +228,14 @@ func TestTCPPerClientLimit(t *testing.T) {
 		if !isAnswered(t, conns[0], "www.example.test") {
 			t.Error("a connection that was there before is not served any more")
 		}
+
 		conns[1].Close()
 		eventually(t, "a closed connection makes room", func() bool {
 			conn := dial("127.0.0.2")
 			defer conn.Close()
 			return isAnswered(t, conn, "www.example.test")
 		})
+
 		if n := s.metric(t, "meridian_dns_tcp_closed_early_total", "client"); n < 1 {
 			t.Errorf("%v refused connections are counted", n)
 		}
@@ -236,6 +250,7 @@ func TestTCPSlowloris(t *testing.T) {
 			conn := dial(netip.AddrFrom4([4]byte{127, 2, 0, byte(1 + i/10)}).String())
 			conn.Write([]byte{0})
 		}
+
 		eventually(t, "the server is full", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "") == all })
 		for i := range 20 {
 			if !isAnswered(t, dial("127.3.0.1"), "www.example.test") {
@@ -245,6 +260,7 @@ func TestTCPSlowloris(t *testing.T) {
 				break // the per-client limit
 			}
 		}
+
 		exchange(t, "udp", s.Addrs()[0].String(), query("www.example.test", dns.TypeA))
 		if n := s.metric(t, "meridian_dns_tcp_connections", ""); n > all {
 			t.Errorf("%v connections are open, more than %d", n, all)

@@ -62,6 +62,7 @@ func raisePriority() *threadPriority {
 	if err != nil || current.Policy != unix.SCHED_NORMAL {
 		return p
 	}
+
 	current.Runtime = uint64(workerSlice)
 	p.normal, p.raised = *current, *current
 	p.raised.Nice = max(-20, current.Nice-niceSteps)
@@ -79,11 +80,13 @@ func (p *threadPriority) adjust(backlogged bool, now int64) {
 	} else {
 		p.backlogTime = max(p.backlogTime-passed/recoveryFactor, 0)
 	}
+
 	p.backlogged, p.last = backlogged, now
 	flooded := p.backlogTime == int64(floodAfter) || (p.flooded && p.backlogTime > 0)
 	if flooded == p.flooded || !p.allowed {
 		return
 	}
+
 	next := &p.raised
 	if p.flooded = flooded; flooded {
 		next = &p.normal

@@ -17,6 +17,7 @@ func TestAWorkerHasPriorityExceptInAFlood(t *testing.T) {
 		}
 		return a.Nice
 	}
+
 	usual := nice()
 	raised := max(-20, usual-niceSteps)
 	if unix.Setpriority(unix.PRIO_PROCESS, 0, int(raised)) != nil {
@@ -24,6 +25,7 @@ func TestAWorkerHasPriorityExceptInAFlood(t *testing.T) {
 	} else if err := unix.Setpriority(unix.PRIO_PROCESS, 0, int(usual)); err != nil {
 		t.Fatal(err)
 	}
+
 	p, now := raisePriority(), int64(0)
 	for i, step := range []struct {
 		after  time.Duration

@@ -41,6 +41,7 @@ func (c Config) validateTLS(problems *apierr.Problems) {
 			problems.Add(fmt.Sprintf("/dns/tls/listen/%d", i), "%s is in dns.listen too, and one address cannot serve DNS with and without TLS", text)
 		}
 	}
+
 	switch files := c.TLS.Cert != "" || c.TLS.Key != ""; {
 	case files && len(c.TLS.Listen) == 0:
 		problems.Add("/dns/tls", "there is a certificate, but no address to serve DNS over TLS on; add listen: [\":853\"]")
@@ -68,11 +69,13 @@ func (c *tcpConn) handshake() bool {
 	if !ok {
 		return true
 	}
+
 	m := c.server.metrics
 	if err := tlsConn.Handshake(); err != nil {
 		m.handshakesFailed[classifyHandshakeError(err)].Add(1)
 		return false
 	}
+
 	if tlsConn.ConnectionState().DidResume {
 		m.handshakesResumed.Add(1)
 	} else {

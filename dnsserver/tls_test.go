@@ -31,16 +31,19 @@ func newCertificate(t testing.TB, serial int64) *tls.Certificate {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "ns1.example.test"}, DNSNames: []string{"ns1.example.test"},
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
 		t.Fatal(err)
@@ -91,10 +94,12 @@ func TestTLSConfigValidation(t *testing.T) {
 	if !errors.As(c.Validate(), &e) || e.Kind != apierr.Invalid {
 		t.Fatalf("%v", c.Validate())
 	}
+
 	var at []string
 	for _, p := range e.Problems {
 		at = append(at, p.Pointer)
 	}
+
 	want := "/dns/listen/1 /dns/tls/listen/0 /dns/tls/listen/1 /dns/tls/listen/4 /dns/tls/listen/2 /dns/tls"
 	if got := strings.Join(at, " "); got != want {
 		t.Errorf("mistakes at\n%s, want\n%s", got, want)
@@ -126,6 +131,7 @@ func TestTLSVersionsAndProtocols(t *testing.T) {
 			t.Errorf("%s: the protocol is %q", c.what, state.NegotiatedProtocol)
 		}
 	}
+
 	eventually(t, "handshakes are counted by how they ended", func() bool {
 		return s.metric(t, "meridian_dns_tls_handshakes_total", "full") == 3 &&
 			s.metric(t, "meridian_dns_tls_handshake_failures_total", "protocol") == 2
@@ -139,10 +145,12 @@ func TestTLSRefusesCleartext(t *testing.T) {
 	if _, err := conn.Write(frame(query("www.example.test", dns.TypeA))); err != nil {
 		t.Fatal(err)
 	}
+
 	got, _ := io.ReadAll(conn) // an alert, or nothing
 	if len(got) > 7 || bytes.Contains(got, []byte{192, 0, 2, 80}) {
 		t.Errorf("answered %x", got)
 	}
+
 	eventually(t, "it is counted", func() bool {
 		return s.metric(t, "meridian_dns_tls_handshake_failures_total", "cleartext") == 1 && s.metric(t, "meridian_dns_queries_total", "") == 0
 	})
@@ -156,11 +164,13 @@ func TestTLSResumption(t *testing.T) {
 	certificate.Store(first)
 	config := withTLS(Config{Listen: []string{"127.0.0.1:0"}})
 	config.TLS.Certificate = certificate.Load
+
 	s := serveExampleZone(t, config)
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		certificate.Store(first)
 		client := clientTLSConfig(first)
 		client.MaxVersion, client.ClientSessionCache = version, tls.NewLRUClientSessionCache(1)
+
 		for i := range 3 {
 			conn := tls.Client(dial(t, s.TLSAddrs()[0], ""), client)
 			if !isAnswered(t, conn, "www.example.test") || conn.ConnectionState().DidResume != (i > 0) {
@@ -169,6 +179,7 @@ func TestTLSResumption(t *testing.T) {
 			conn.Close()
 			certificate.Store(second)
 		}
+
 		if !isAnswered(t, tls.Client(dial(t, s.TLSAddrs()[0], ""), clientTLSConfig(second)), "www.example.test") {
 			t.Error("a new client does not see the new certificate")
 		}
@@ -187,15 +198,18 @@ func TestTLSStalledHandshake(t *testing.T) {
 		}
 		stalled = append(stalled, conn)
 	}
+
 	eventually(t, "all are open", func() bool { return s.metric(t, "meridian_dns_tcp_connections", "dot") == 3 })
 	expectClosed(t, dial(t, s.TLSAddrs()[0], "127.0.0.2")) // they count towards the limit for TLS
 	expectClosed(t, dial(t, s.Addrs()[0], "127.0.0.2"))    // and for plain TCP
 	if !isAnswered(t, tls.Client(dial(t, s.TLSAddrs()[0], "127.0.0.3"), clientTLSConfig(testCertificate())), "www.example.test") {
 		t.Error("another client is not served")
 	}
+
 	for _, conn := range stalled {
 		expectClosed(t, conn)
 	}
+
 	eventually(t, "they are counted", func() bool {
 		return s.metric(t, "meridian_dns_tls_handshake_failures_total", "timeout") == 3 && s.metric(t, "meridian_dns_tcp_connections", "") == 0
 	})
@@ -222,6 +236,7 @@ func TestTLSSendsCloseNotify(t *testing.T) {
 	if !isAnswered(t, conn, "www.example.test") {
 		t.Fatal("not served")
 	}
+
 	before := below.n
 	if n, err := conn.Read(make([]byte, 1)); err != io.EOF || below.n == before {
 		t.Errorf("the end is %d, %v after %d bytes", n, err, below.n-before)
@@ -240,11 +255,13 @@ func TestTLSPadding(t *testing.T) {
 		if c.asks {
 			q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_PADDING{Padding: make([]byte, 40)})
 		}
+
 		padded := false
 		for _, o := range exchange(t, c.network, s.addr(c.network), q).IsEdns0().Option {
 			p, ok := o.(*dns.EDNS0_PADDING)
 			padded = padded || (ok && len(p.Padding) > 300)
 		}
+
 		if padded != (c.asks && c.network == "tcp-tls") {
 			t.Errorf("%s, asked %v: padded %v", c.network, c.asks, padded)
 		}

@@ -18,6 +18,7 @@ func BenchmarkUDP(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
+
 			var busy time.Duration
 			b.ReportAllocs()
 			for b.Loop() {
@@ -26,6 +27,7 @@ func BenchmarkUDP(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
+
 				began := time.Now()
 				if !w.serveBatch() || w.queued != batchSize {
 					b.Fatalf("%d answers to %d queries", w.queued, batchSize)
@@ -46,28 +48,34 @@ func newManualUDPWorker(t testing.TB, config Config) (*udpWorker, *net.UDPConn) 
 		t.Fatal(err)
 	}
 	t.Cleanup(sockets.Close)
+
 	s, err := New(config, sockets, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.Publish(viewAt(t, exampleZone, 1))
 	for _, extra := range sockets.UDP[1:] {
 		extra.Close()
 	}
+
 	w, err := s.newUDPWorker(sockets.UDP[0])
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.views.unregister(w.slot) })
+
 	to := sockets.UDP[0].LocalAddr().(*net.UDPAddr)
 	if to.IP.IsUnspecified() {
 		to = &net.UDPAddr{IP: net.IPv4(127, 0, 0, 5), Port: to.Port}
 	}
+
 	client, err := net.DialUDP("udp", nil, to)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { client.Close() })
+
 	client.SetDeadline(time.Now().Add(time.Hour))
 	return w, client
 }

@@ -14,6 +14,7 @@ func (w *udpWorker) replyFunc(i int) func(msg []byte) error {
 	fd, to, toLen := w.socket.fd, w.buffers.from[i], in.Namelen
 	control := bytes.Clone(w.buffers.control[i][:in.Controllen])
 	setReplySource(control)
+
 	return func(msg []byte) error {
 		data := unix.Iovec{Base: &msg[0]}
 		data.SetLen(len(msg))
@@ -25,6 +26,7 @@ func (w *udpWorker) replyFunc(i int) func(msg []byte) error {
 		if _, _, errno := unix.Syscall6(unix.SYS_SENDMMSG, uintptr(fd), uintptr(unsafe.Pointer(&out)), 1, unix.MSG_DONTWAIT, 0, 0); errno != 0 {
 			return errno
 		}
+
 		return nil
 	}
 }

@@ -31,10 +31,12 @@ const rawReceiveTimeout = time.Millisecond
 // detachUDP moves a socket out of Go's network poller. It always closes c.
 func detachUDP(c *net.UDPConn) (*UDPSocket, error) {
 	defer c.Close()
+
 	fd, err := dupSocket(c)
 	if err != nil {
 		return nil, err
 	}
+
 	// Blocking mode is safe for other processes that share the socket, including earlier versions: they pass
 	// MSG_DONTWAIT in each call.
 	limit := unix.NsecToTimeval(int64(rawReceiveTimeout))
@@ -43,6 +45,7 @@ func detachUDP(c *net.UDPConn) (*UDPSocket, error) {
 		unix.Close(fd)
 		return nil, fmt.Errorf("cannot set the receive timeout of a UDP socket (socket option SO_RCVTIMEO): %w", err)
 	}
+
 	wakeFD, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
 		unix.Close(fd)
@@ -55,7 +58,10 @@ func detachUDP(c *net.UDPConn) (*UDPSocket, error) {
 func (s *UDPSocket) LocalAddr() net.Addr { return s.local }
 
 // Control calls f with the socket's descriptor.
-func (s *UDPSocket) Control(f func(fd uintptr)) error { f(uintptr(s.fd)); return nil }
+func (s *UDPSocket) Control(f func(fd uintptr)) error {
+	f(uintptr(s.fd))
+	return nil
+}
 
 // file returns a duplicate of the socket as a file.
 func (s *UDPSocket) file() (*os.File, error) {

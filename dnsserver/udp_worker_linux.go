@@ -70,11 +70,13 @@ func (s *Server) serveUDP(socket *UDPSocket) {
 		return // already closed
 	}
 	defer s.views.unregister(w.slot)
+
 	runtime.LockOSThread() // never unlocked: the thread ends with the worker
 	priority := raisePriority()
 	if !priority.allowed && !s.priorityLogged.Swap(true) {
 		s.log.Info("DNS threads run at normal priority; for steadier latency, raise the nice limit (LimitNICE=-10) and restart")
 	}
+
 	for w.serveBatch() {
 		priority.adjust(w.received == batchSize, w.now)
 	}
@@ -84,23 +86,28 @@ func (s *Server) newUDPWorker(socket *UDPSocket) (*udpWorker, error) {
 	if socket.closed.Load() {
 		return nil, net.ErrClosed
 	}
+
 	b := new(udpBatch)
 	w := &udpWorker{worker: *s.newWorker(udp), poller: poller{socket: socket}, slot: s.views.register(), counters: s.metrics.newUDPCounters(), buffers: b}
 	if socket.LocalAddr().(*net.UDPAddr).IP.IsUnspecified() {
 		w.controlLen = maxControl
 	}
+
 	for i := range batchSize {
 		b.inVec[i].Base = &b.query[i][0]
 		b.inVec[i].SetLen(maxQuery)
 		b.in[i].header.Iov = &b.inVec[i]
 		b.in[i].header.SetIovlen(1)
 		b.in[i].header.Name = (*byte)(unsafe.Pointer(&b.from[i]))
+
 		if w.controlLen > 0 {
 			b.in[i].header.Control = &b.control[i][0]
 		}
+
 		b.out[i].header.Iov = &b.outVec[i]
 		b.out[i].header.SetIovlen(1)
 	}
+
 	w.resetHeaders(batchSize)
 	return w, nil
 }
@@ -121,20 +128,24 @@ func (w *udpWorker) serveBatch() bool {
 	if !w.receive() {
 		return false
 	}
+
 	w.refresh()
 	if w.dropIfStale() {
 		return true
 	}
+
 	w.view = w.server.views.enter(w.slot)
 	w.queued, w.sent = 0, 0
 	w.parsed = 0
 	w.lookUpBatch()
+
 	for i := range w.received {
 		if i+prefetchDistance < w.parsed {
 			w.batch.PrefetchSignatures(i+prefetchDistance, w.responder.Signatures)
 		}
 		w.queueResponse(i, 0)
 	}
+
 	w.send()
 	w.batch.Release(w.received)
 	w.server.views.leave(w.slot)
@@ -150,9 +161,11 @@ func (w *udpWorker) lookUpBatch() {
 			w.server.logPanic(cause)
 		}
 	}()
+
 	for ; w.parsed < w.received; w.parsed++ {
 		w.batch.Add(w.view, w.parsed, w.buffers.query[w.parsed][:w.buffers.in[w.parsed].length])
 	}
+
 	w.batch.Lookup(w.view, w.received, w.responder.Signatures, func(i int) (netip.Addr, uint64) {
 		return sourceAddr(&w.buffers.from[i]), w.random.Uint64()
 	})
@@ -168,6 +181,7 @@ func (w *udpWorker) dropIfStale() bool {
 	if w.received < batchSize {
 		w.drainedStall = beat
 	}
+
 	w.tally.queries += uint64(w.received)
 	w.tally.stale += uint64(w.received)
 	w.counters.drain(&w.tally)
@@ -183,6 +197,7 @@ func (w *udpWorker) queueResponse(i int, maxUDP uint16) {
 	if i < w.parsed {
 		w.request.Asked = &w.batch.Asked[i]
 	}
+
 	out := w.respond(w.view, b.response[j][:0], b.query[i][:in.length], from)
 	if len(out) == 0 {
 		if w.handoff.pending {
@@ -190,6 +205,7 @@ func (w *udpWorker) queueResponse(i int, maxUDP uint16) {
 		}
 		return
 	}
+
 	b.queryIndex[j], b.truncated[j] = i, false
 	b.outVec[j].Base = &out[0]
 	b.outVec[j].SetLen(len(out))
@@ -197,6 +213,7 @@ func (w *udpWorker) queueResponse(i int, maxUDP uint16) {
 	h.Name, h.Namelen = in.header.Name, in.header.Namelen
 	h.Control = nil
 	h.SetControllen(0)
+
 	if n := int(in.header.Controllen); w.controlLen > 0 && n > 0 {
 		setReplySource(b.control[i][:n])
 		h.Control = &b.control[i][0]
@@ -220,6 +237,7 @@ func setReplySource(control []byte) {
 	if len(control) < unix.SizeofCmsghdr {
 		return
 	}
+
 	h := (*unix.Cmsghdr)(unsafe.Pointer(&control[0]))
 	switch data := control[unix.CmsgLen(0):]; {
 	case h.Level == unix.IPPROTO_IP && h.Type == unix.IP_PKTINFO && len(data) >= unix.SizeofInet4Pktinfo:
@@ -256,6 +274,7 @@ func (w *udpWorker) receive() bool {
 			time.Sleep(receiveBackoff)
 		}
 	}
+
 	return false
 }
 
@@ -287,6 +306,7 @@ func (w *udpWorker) retryTruncated() {
 		w.sent++
 		return
 	}
+
 	counted := w.tally // the query is already counted
 	w.queued = j
 	w.queueResponse(w.buffers.queryIndex[j], wire.MinUDP)

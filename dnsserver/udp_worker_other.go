@@ -85,6 +85,7 @@ func newPacketConn(conn *net.UDPConn) packetConn {
 		}
 		return c
 	}
+
 	c := conn6{ipv6.NewPacketConn(conn)}
 	if local.IsUnspecified() {
 		c.SetControlMessage(ipv6.FlagDst, true)
@@ -105,6 +106,7 @@ func (s *Server) serveUDP(socket *UDPSocket) {
 func (s *Server) serveUDPWorker(conn packetConn) {
 	w, slot, counters := s.newWorker(udp), s.views.register(), s.metrics.newUDPCounters()
 	defer s.views.unregister(slot)
+
 	query, buffer := make([]byte, maxQuery), make([]byte, 0, wire.Slack+1536)
 	for {
 		n, local, from, err := conn.read(query)
@@ -115,6 +117,7 @@ func (s *Server) serveUDPWorker(conn packetConn) {
 			time.Sleep(receiveBackoff)
 			continue
 		}
+
 		client, _ := netip.AddrFromSlice(from.IP)
 		w.refresh()
 		view := s.views.enter(slot)
@@ -123,9 +126,11 @@ func (s *Server) serveUDPWorker(conn packetConn) {
 				w.tally.unsent++
 			}
 		}
+
 		if w.handoff.pending {
 			w.handOffUDP(func(msg []byte) error { return conn.write(msg, local, from) })
 		}
+
 		s.views.leave(slot)
 		counters.drain(&w.tally)
 	}

@@ -52,15 +52,18 @@ func (vs *viewTracker) init() {
 func (vs *viewTracker) publish(v *View) (<-chan struct{}, bool) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
+
 	old := vs.current.Load()
 	if old != nil && !old.Position().Before(v.Position()) {
 		return nil, false
 	}
+
 	vs.current.Store(v)
 	vs.published.Store(int64(time.Since(vs.epoch)))
 	if old == nil {
 		close(vs.ready)
 	}
+
 	d := drainWaiter{before: v.Position(), left: make(chan struct{})}
 	if vs.waiters = append(vs.waiters, d); len(vs.waiters) == 1 {
 		vs.draining.Store(true) // set before reading the slots; workers clear their slot before reading this
@@ -92,6 +95,7 @@ func (vs *viewTracker) releaseWaiters() bool {
 			oldest = v
 		}
 	}
+
 	vs.waiters = slices.DeleteFunc(vs.waiters, func(d drainWaiter) bool {
 		over := oldest == nil || !oldest.Position().Before(d.before)
 		if over {
@@ -102,6 +106,7 @@ func (vs *viewTracker) releaseWaiters() bool {
 	if len(vs.waiters) > 0 {
 		return false
 	}
+
 	vs.draining.Store(false)
 	return true
 }

@@ -65,14 +65,17 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 	if !isClosed(left1) {
 		t.Error("nobody used a view, yet somebody is waited for")
 	}
+
 	a, b := vs.register(), vs.register()
 	vs.enter(a)
 	left2, _ := vs.publish(emptyView(policy.Position{Index: 2}))
 	vs.enter(b) // enters the second view
+
 	left3, _ := vs.publish(emptyView(policy.Position{Index: 3}))
 	if isClosed(left2) || isClosed(left3) {
 		t.Fatal("a worker is in the first view, and both publications are reported complete")
 	}
+
 	vs.leave(a)
 	<-left2
 	if isClosed(left3) {
@@ -81,11 +84,14 @@ func TestPublishWaitsForWorkers(t *testing.T) {
 	if v := vs.enter(a); v.Position().Index != 3 {
 		t.Errorf("entered %v", v.Position())
 	}
+
 	vs.unregister(b) // unregistering also leaves the view
 	<-left3
 	vs.leave(a)
+
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
+
 	if vs.draining.Load() || len(vs.waiters) > 0 {
 		t.Error("workers are still asked to ring")
 	}
@@ -113,6 +119,7 @@ func TestPublishUnderLoad(t *testing.T) {
 			}
 		})
 	}
+
 	for i := uint64(2); i <= last; i++ {
 		left, ok := vs.publish(emptyView(policy.Position{Index: i}))
 		if !ok {
@@ -121,11 +128,13 @@ func TestPublishUnderLoad(t *testing.T) {
 		if i%3 == 0 {
 			continue // let several publications wait at once
 		}
+
 		<-left
 		if n := users[i-1].Load() + users[i-2].Load(); n != 0 {
 			t.Fatalf("%d workers are in a view before %d, which is reported unused", n, i)
 		}
 	}
+
 	close(stop)
 	wg.Wait()
 }
@@ -138,6 +147,7 @@ func TestPublishWaitsForQueuedTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	packet, _ := query("huge.example.test", dns.TypeTXT).Pack()
 	message := append([]byte{byte(len(packet) >> 8), byte(len(packet))}, packet...)
 	go func() {
@@ -147,15 +157,18 @@ func TestPublishWaitsForQueuedTCP(t *testing.T) {
 			}
 		}
 	}()
+
 	var busy *tcpConn
 	eventually(t, "the server is stuck writing", func() bool {
 		s.tcp.each(func(c *tcpConn) { busy = c })
 		return busy != nil && isBlockedInView(s, busy)
 	})
+
 	left, ok := s.Publish(viewAt(t, exampleZone, 2))
 	if !ok || isClosed(left) {
 		t.Fatalf("published: %v, and reported unused with answers of the old view queued", ok)
 	}
+
 	go io.Copy(io.Discard, conn)
 	select {
 	case <-left:

@@ -107,6 +107,7 @@ func (s *State) CheckSession(x Session) error {
 	default:
 		return apierr.Errorf(apierr.Invalid, "the login session is not valid, because it names no user, token or OIDC identity; log in again")
 	}
+
 	return nil
 }
 

@@ -61,6 +61,7 @@ func (o *OIDC) CheckAt(level int) error {
 			p.AddSyntax(at, "%q must use https; plain http is allowed only on loopback", text)
 		}
 	}
+
 	address("/issuer", o.Issuer)
 	address("/redirectURL", o.RedirectURL)
 	if !strings.HasSuffix(o.RedirectURL, "/auth/oidc/callback") {
@@ -72,16 +73,19 @@ func (o *OIDC) CheckAt(level int) error {
 	if len(o.Roles) == 0 || len(o.Roles) > 100 {
 		p.Add("/roles", "found %d role mappings; between 1 and 100 are required, because nobody can log in without one", len(o.Roles))
 	}
+
 	for i, r := range o.Roles {
 		at := fmt.Sprintf("/roles/%d", i)
 		if (r.Group == "") == (r.Email == "") {
 			p.Add(at, `a role mapping must set exactly one of "group" or "email"`)
 		}
+
 		if err := CheckRole(r.Role); err != nil || r.Role == RoleNode {
 			p.Add(at+"/role", "%q is not a user role; use viewer, operator, editor or admin", r.Role)
 		} else if err := CheckScopesAt(level, r.Role, r.Limits); err != nil {
 			p.Add(at+"/limits", "%v", err)
 		}
+
 		if r.Limits != nil && len(r.Limits) == 0 {
 			p.Add(at+"/limits", `the list of limits is empty; list the objects that users with this role may change, or omit the "limits" field to allow all`)
 		}
@@ -89,6 +93,7 @@ func (o *OIDC) CheckAt(level int) error {
 			p.Add(at+"/email", "%q is not an email address", r.Email)
 		}
 	}
+
 	for i, d := range o.Domains {
 		if d == "" || strings.ContainsAny(d, "@ /") {
 			p.Add(fmt.Sprintf("/domains/%d", i), "%q is not a domain; write example.com", d)

@@ -70,6 +70,7 @@ func (s *State) hasRole(actor, role string) bool {
 		u, ok := s.Users.Get(name)
 		return ok && !u.Disabled && RolePermits(u.Role, role)
 	}
+
 	if strings.HasPrefix(actor, "oidc/") {
 		for _, x := range s.Sessions.All {
 			if x.Actor() == actor && s.CheckSession(x) == nil && x.ExpiresAt(0) > s.Clock && RolePermits(x.Role, role) {
@@ -78,6 +79,7 @@ func (s *State) hasRole(actor, role string) bool {
 		}
 		return false
 	}
+
 	t, ok := s.Tokens.Get(actor)
 	return ok && !t.Expired(s.Clock) && RolePermits(t.Role, role)
 }
@@ -90,6 +92,7 @@ func (s *State) Editors() (n int, known bool) {
 			n++
 		}
 	}
+
 	for id := range s.Tokens.All {
 		if s.MayEdit(id) {
 			n++

@@ -38,6 +38,7 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 			counted++
 		}
 	}
+
 	switch {
 	case len(scopes) == 0:
 		return nil
@@ -46,6 +47,7 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 	case counted > MaxScopes:
 		return apierr.Errorf(apierr.Invalid, "there are %d scopes; the limit is %d", counted, MaxScopes)
 	}
+
 	for _, s := range scopes {
 		if _, err := parseScope(level, s); err != nil {
 			p.Add("/scopes", "%v", err)
@@ -71,6 +73,7 @@ func parseScope(level int, text string) (s scope, err error) {
 	if pattern == "*" {
 		s.matchAll = true
 	}
+
 	switch {
 	case kind == "zone" || kind == "service":
 		if s.matchAll {
@@ -94,6 +97,7 @@ func parseScope(level int, text string) (s scope, err error) {
 	default:
 		return s, apierr.Errorf(apierr.Invalid, "%q is not a valid scope; use zone/NAME, service/NAME, region/NAME or pool/NAME", text)
 	}
+
 	return s, nil
 }
 
@@ -109,6 +113,7 @@ func (s scope) matches(kind, object string) bool {
 	case s.label != "":
 		return object == s.label
 	}
+
 	n, err := dnszone.ParseName(object)
 	if err != nil {
 		return false
@@ -125,6 +130,7 @@ func (l Scopes) Allow(s *State, object string) bool {
 	if len(l) == 0 {
 		return true
 	}
+
 	kind, name, _ := strings.Cut(object, "/")
 	switch kind {
 	case "az":
@@ -135,6 +141,7 @@ func (l Scopes) Allow(s *State, object string) bool {
 		if l.matches("pool", pool) {
 			return true
 		}
+
 		o, ok := s.Pools.Get(pool)
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; ok && e.Name == endpoint {
@@ -143,6 +150,7 @@ func (l Scopes) Allow(s *State, object string) bool {
 		}
 		return false
 	}
+
 	return l.matches(kind, name)
 }
 

@@ -46,6 +46,7 @@ func TestScopes(t *testing.T) {
 			t.Errorf("%s allows %s: %v", c.scope, c.object, got)
 		}
 	}
+
 	if !Scopes(nil).Allow(s, "provider/aws") {
 		t.Error("without scopes something is limited")
 	}
@@ -57,11 +58,13 @@ func TestCheckScopes(t *testing.T) {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
+
 	for _, good := range []string{"zone/example.com", "zone/*", "service/*.example.com", "region/us-*", "pool/web"} {
 		if err := CheckScopes(RoleOperator, Scopes{good}); err != nil {
 			t.Errorf("%q: %v", good, err)
 		}
 	}
+
 	for _, role := range []string{RoleAdmin, RoleViewer, RoleNode} {
 		if CheckScopes(role, Scopes{"zone/*"}) == nil || CheckScopes(role, nil) != nil {
 			t.Errorf("scopes of the role %s", role)

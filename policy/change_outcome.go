@@ -56,14 +56,17 @@ func (o Outcome) Stored(level int) Outcome {
 		o.Unhashed = true
 		return o
 	}
+
 	legacy := map[string]string{}
 	for _, t := range formatted {
 		legacy[t.String()] = t.Legacy()
 	}
+
 	o.Codes, o.Warnings = nil, slices.Clone(o.Warnings)
 	for i, w := range o.Warnings {
 		o.Warnings[i] = cmp.Or(legacy[w], w)
 	}
+
 	if o.Refused != nil {
 		o.Refused = o.Refused.WithLegacyText()
 	}

@@ -80,6 +80,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 	for i := range c.Regions {
 		c.Regions[i].validate(fmt.Sprintf("/regions/%d", i), p)
 	}
+
 	validate.UniqueNames(p, "/providers", c.Providers, func(o Provider) string { return o.Name }, apierr.CheckLabel)
 	for i := range c.Providers {
 		c.Providers[i].validate(fmt.Sprintf("/providers/%d", i), c.Regions, p)
@@ -87,9 +88,11 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 	for i := range c.Monitors {
 		c.Monitors[i].Validate(fmt.Sprintf("/monitors/%d", i), p)
 	}
+
 	for i := range c.Pools {
 		c.Pools[i].validate(fmt.Sprintf("/pools/%d", i), regions, monitors, c.Regions, c.Monitors, p)
 	}
+
 	c.validateProbeRates(monitors, p)
 	owners := map[dnszone.Name]string{}
 	trees := newTreeValidator(c, pools, monitors, p)
@@ -98,6 +101,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 		s := &c.Services[i]
 		trees.validateService(at, s)
 		trees.validateCNAMEs(at, s)
+
 		for _, n := range s.Owners() {
 			if other, ok := owners[n]; ok {
 				p.Add(at, "%s is steered twice: by %s and by service %s; a DNS name can belong to only one service", n, other, s.ID())
@@ -105,16 +109,20 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 			owners[n] = "service " + s.ID()
 		}
 	}
+
 	if n := len(c.SafetyRules); n > MaxSafetyRules {
 		p.Add("/safetyRules", "there are %d safety rules; the limit is %d", n, MaxSafetyRules)
 	}
+
 	for i := range c.SafetyRules {
 		c.SafetyRules[i].validate(fmt.Sprintf("/safetyRules/%d", i), c, owners, p)
 	}
+
 	validate.UniqueNames(p, "/places", c.Places, func(o location.Override) string { return o.ID() }, func(string) error { return nil })
 	for i := range c.Places {
 		c.Places[i].Validate(fmt.Sprintf("/places/%d", i), p)
 	}
+
 	c.validateTransfers(p)
 	c.validateSecondaryZones(p)
 	c.validateSigning(p)
@@ -122,16 +130,20 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 	if n := len(c.Notifications); n > notification.MaxReceivers {
 		p.Add("/notifications", `there are %d receivers under "notifications"; the limit is %d`, n, notification.MaxReceivers)
 	}
+
 	validate.UniqueNames(p, "/reviewRules", c.ReviewRules, func(r ReviewRule) string { return r.Name }, apierr.CheckLabel)
 	if n := len(c.ReviewRules); n > MaxReviewRules {
 		p.Add("/reviewRules", "there are %d review rules; the limit is %d", n, MaxReviewRules)
 	}
+
 	for i := range c.ReviewRules {
 		c.ReviewRules[i].validate(level, p, fmt.Sprintf("/reviewRules/%d", i))
 	}
+
 	for i := range c.Notifications {
 		c.Notifications[i].Validate(fmt.Sprintf("/notifications/%d", i), regions, owners, p)
 	}
+
 	c.validateDrills(p)
 	c.validateOwners(p)
 }
@@ -145,9 +157,11 @@ func (c *Config) ValidSyntax() bool {
 	for i := range c.Notifications {
 		parts = append(parts, Config{Notifications: c.Notifications[i : i+1]})
 	}
+
 	for i := range c.DrillPlans {
 		parts = append(parts, Config{DrillPlans: c.DrillPlans[i : i+1]})
 	}
+
 	for i := range c.Pools {
 		if w := c.Pools[i].Switchover; w != nil && w.Webhook != nil && notification.CheckReceiverURL(w.Webhook.URL) != nil {
 			return false

@@ -93,10 +93,12 @@ func (p *DrillPlan) Targets() (list []string) {
 			}
 		}
 	}
+
 	add(p.Evacuate)
 	if p.Simulate != nil {
 		add(p.Simulate.Down)
 	}
+
 	for i := range p.Steps {
 		for _, st := range p.Steps[i].flatten() {
 			add(st.Drain)
@@ -132,10 +134,12 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 		}
 		group++
 	}
+
 	one := func(st DrillStep, phase string) { add(DrillStepRun{DrillStep: st, Phase: phase}) }
 	if p.Approvals > 0 {
 		one(DrillStep{Name: "approval", ApprovalsNeeded: p.Approvals, Timeout: MaxDrillDuration}, DrillApproval)
 	}
+
 	one(DrillStep{Name: "preflight", preflight: true}, "")
 	if len(p.Steps) > 0 {
 		for i := range p.Steps {
@@ -148,6 +152,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 		one(DrillStep{Name: "restore-all", Restore: RestoreAll}, "") // in case the plan leaves something unrestored
 		return list
 	}
+
 	if len(p.Evacuate) > 0 {
 		if p.LowerTTL == nil || *p.LowerTTL {
 			one(DrillStep{Name: "lower-ttl", LowerTTL: p.Evacuate}, "")
@@ -163,14 +168,17 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 			one(DrillStep{Name: "silence-node", SilenceNode: m.Nameserver}, "")
 		}
 	}
+
 	answers := p.Simulate == nil || len(p.Simulate.Down) > 0 // whether the drill changes answers
 	if answers {
 		one(DrillStep{Name: "window", Window: true}, "")
 	}
+
 	hold := p.Hold
 	if hold == 0 {
 		hold = DefaultDrillHold
 	}
+
 	one(DrillStep{Name: "hold", Wait: hold}, DrillHolding)
 	one(DrillStep{Name: "restore", Restore: RestoreAll, Over: p.BackOver}, "")
 	if answers {
@@ -243,6 +251,7 @@ func (st *DrillStep) kind() (kind string) {
 			kind = k
 		}
 	}
+
 	return kind
 }
 

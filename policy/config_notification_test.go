@@ -36,6 +36,7 @@ func TestReceiversAreValidated(t *testing.T) {
 			}
 			continue
 		}
+
 		if e, ok := err.(*apierr.Error); !ok || len(e.Problems) != 1 || e.Problems[0].Pointer != pointer {
 			t.Errorf("want one mistake at %s: %v", pointer, err)
 		}
@@ -76,6 +77,7 @@ func TestReceiverWarnings(t *testing.T) {
 			t.Errorf("%s: %q", url, list)
 		}
 	}
+
 	if list := (&notification.Receiver{Slack: &notification.SlackReceiver{URL: secrets.Ref{Secret: "s"}}}).Warnings(); len(list) > 0 {
 		t.Error(list)
 	}

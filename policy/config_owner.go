@@ -55,6 +55,7 @@ func (o typedOps[T]) Inherit(s *State, name string, object any) any {
 	if pool, ok := object.(*Pool); ok {
 		return pool.inheritEndpoints(any(stored).(*Pool))
 	}
+
 	return object
 }
 
@@ -63,6 +64,7 @@ func (k ObjectKind) OwnersIn(object any) (owners []string) {
 	if owner := OwnerName(k.OwnerOf(object)); owner != "" {
 		owners = append(owners, owner)
 	}
+
 	if pool, ok := object.(*Pool); ok {
 		for i := range pool.Endpoints {
 			if owner := OwnerName(pool.Endpoints[i].Owner); owner != "" {
@@ -70,6 +72,7 @@ func (k ObjectKind) OwnersIn(object any) (owners []string) {
 			}
 		}
 	}
+
 	slices.Sort(owners)
 	return slices.Compact(owners)
 }
@@ -117,6 +120,7 @@ func (o *Pool) inheritEndpoints(stored *Pool) *Pool {
 	if !o.namesOwners() && !stored.namesOwners() {
 		return o
 	}
+
 	next := *o
 	next.Endpoints = append([]Endpoint{}, o.Endpoints...)
 	for i := range next.Endpoints {
@@ -127,6 +131,7 @@ func (o *Pool) inheritEndpoints(stored *Pool) *Pool {
 		}
 		e.Owner = inheritOwner(e.Owner, had)
 	}
+
 	var kept, others []Endpoint
 	for _, e := range stored.Endpoints {
 		if o.IsForeign(&e) && o.EndpointIndex(e.Name) < 0 {
@@ -135,6 +140,7 @@ func (o *Pool) inheritEndpoints(stored *Pool) *Pool {
 			others = append(others, e)
 		}
 	}
+
 	if len(kept) > 0 && sameEndpoints(others, next.Endpoints) { // a write that changes none must not reorder them
 		next.Endpoints = stored.Endpoints
 	} else {
@@ -160,6 +166,7 @@ func (s *State) WithOwned(doc *Config) *Config {
 			listed[name] = true
 			k.Add(whole, k.Inherit(s, name, object))
 		}
+
 		for name := range k.Keys(s) {
 			if listed[name] {
 				continue
@@ -169,6 +176,7 @@ func (s *State) WithOwned(doc *Config) *Config {
 			}
 		}
 	}
+
 	return whole
 }
 
@@ -203,6 +211,7 @@ func (c *Config) validateOwners(p *apierr.Problems) {
 			}
 		}
 	}
+
 	for i := range c.Pools {
 		for j := range c.Pools[i].Endpoints {
 			if err := CheckOwner(OwnerName(c.Pools[i].Endpoints[j].Owner)); err != nil {

@@ -110,6 +110,7 @@ func (e *Endpoint) Has(k AnswerKind) bool {
 	if e.IsCNAME() {
 		return true
 	}
+
 	for _, a := range e.Addrs() {
 		if a.Is4() == (k == IPv4) {
 			return true
@@ -143,6 +144,7 @@ func (o *Pool) MonitorsOf(e *Endpoint) *monitor.Set {
 			return &monitor.Set{All: []string{own.one}}
 		}
 	}
+
 	return nil
 }
 
@@ -222,9 +224,11 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 			p.AddMissing("monitor/"+o.Monitor, at+"/monitor", "there is no monitor %q", o.Monitor)
 		}
 	}
+
 	if o.Monitor != "" && o.Monitors != nil {
 		p.Add(at+"/monitors", `pool %q has both monitor (%s) and monitors as keys; use only one: "monitor" for a single monitor, or "monitors" for several`, o.Name, o.Monitor)
 	}
+
 	o.Monitors.Validate(at+"/monitors", monitors, p)
 	for i := range o.Endpoints {
 		e, at := &o.Endpoints[i], fmt.Sprintf("%s/endpoints/%d", at, i)
@@ -236,11 +240,13 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		}
 		e.Monitors.Validate(at+"/monitors", monitors, p)
 	}
+
 	if o.Region != "" {
 		if _, ok := regions[o.Region]; !ok {
 			p.AddMissing("region/"+o.Region, at+"/region", "there is no region %q", o.Region)
 		}
 	}
+
 	shared := OwnerName(o.Owner) != "" // others add and remove its endpoints, in any order
 	if len(o.Endpoints) == 0 && !shared {
 		p.Add(at+"/endpoints", "pool %q needs at least one endpoint", o.Name)
@@ -251,12 +257,14 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if n := o.MinAvailable.Count; !shared || n <= len(o.Endpoints) || n > MaxEndpoints {
 		o.MinAvailable.Validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
 	}
+
 	if o.PanicThreshold != 0 {
 		o.PanicThreshold.Validate(at+"/panicThreshold", "panicThreshold", p)
 		if !o.Monitored() && (!shared || len(o.Endpoints) > 0) {
 			p.Add(at+"/panicThreshold", "panicThreshold has no effect because pool %q has no monitor; add a monitor, or remove panicThreshold", o.Name)
 		}
 	}
+
 	o.Capacity.validate(at+"/capacity", p)
 	o.validateOnDrain(at, monitors, all, p)
 	if o.Unconfirmed != "" {
@@ -265,6 +273,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 			p.Add(at+"/unconfirmed", `the setting "unconfirmed" is only for database pools, but not every endpoint of pool %q has a monitor that tells primary from replica; remove the setting, or add "role: observe" to the monitor ("roles" for http or https)`, o.Name)
 		}
 	}
+
 	names := map[string]bool{}
 	addrs := map[netip.Addr]string{}
 	for i := range o.Endpoints {
@@ -274,6 +283,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		} else if names[e.Name] {
 			p.Add(at+"/name", "pool %q already has an endpoint named %q", o.Name, e.Name)
 		}
+
 		names[e.Name] = true
 		e.validate(at, o, regions, list, p)
 		for _, a := range e.Addrs() {
@@ -295,12 +305,14 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	case e.Hostname == "" && len(addrs) == 0 && pool.MonitorsOf(e) != nil && (e.Probe == nil || !e.Probe.Address.IsValid()):
 		p.Add(at, "endpoint %q has only records, so there is no address to probe; tell its monitor where to connect with probe: {address: ...}, or move the endpoint to a pool without a monitor", e.Name)
 	}
+
 	switch {
 	case e.Resolve != "" && e.Resolve != "flatten":
 		p.Add(at+"/resolve", `unknown resolve value %q; use flatten, or omit it to return the hostname as a CNAME ("flatten" returns the hostname's addresses instead)`, e.Resolve)
 	case e.Resolve != "" && e.Hostname == "":
 		p.Add(at+"/resolve", "the key \"resolve\" applies only to a hostname, and endpoint %q has none; remove the key", e.Name)
 	}
+
 	e.validateRecords(at+"/records", p)
 	for _, a := range addrs {
 		switch {
@@ -312,9 +324,11 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 			p.Add(at, "%s is not a host address: an endpoint cannot have an unspecified (all-zero) or multicast address", a)
 		}
 	}
+
 	if w := e.WeightOr1(); w < 0 || w > MaxWeight {
 		p.Add(at+"/weight", "weight must be between 0 and %d, not %d", MaxWeight, w)
 	}
+
 	name := e.RegionOr(pool)
 	i, ok := regions[name]
 	if e.Region != "" && !ok {
@@ -337,6 +351,7 @@ func (e *Endpoint) validateRecords(at string, p *apierr.Problems) {
 	if e.IsCNAME() && len(e.Records) > 0 {
 		p.Add(at, "the hostname of endpoint %q is returned as a CNAME, which cannot coexist with other records (RFC 2181 section 10.1); set resolve: flatten, or remove the records", e.Name)
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(e.Records)) {
 		_, known := recordKind(key)
 		n := len(e.Records[key])

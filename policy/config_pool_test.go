@@ -21,6 +21,7 @@ func TestEndpointAddressFamilies(t *testing.T) {
 			t.Errorf("%+v", c.e)
 		}
 	}
+
 	both := Endpoint{Address: v4, Addresses: []netip.Addr{v6}}
 	if !slices.Equal(both.Addrs(), []netip.Addr{v4, v6}) || len(both.Addresses) != 1 {
 		t.Error("Addrs")

@@ -29,14 +29,17 @@ func (r *Region) validate(at string, p *apierr.Problems) {
 	r.Place.Validate(at+"/place", p)
 	r.Capacity.validate(at+"/capacity", p)
 	r.DownWhen.validate(at+"/downWhen", p)
+
 	if r.Provider != "" {
 		if err := apierr.CheckLabel(r.Provider); err != nil {
 			p.Add(at+"/provider", "%v", err)
 		}
 	}
+
 	if r.Continent != "" && !slices.Contains(location.Continents, r.Continent) {
 		p.Add(at+"/continent", "%q is not a continent; use one of %s", r.Continent, strings.Join(location.Continents, ", "))
 	}
+
 	for i, az := range r.AZs {
 		if err := apierr.CheckLabel(az); err != nil {
 			p.Add(fmt.Sprintf("%s/azs/%d", at, i), "%v", err)
@@ -67,10 +70,12 @@ func (s *State) Domains(pool *Pool, e *Endpoint) []string {
 	if r == nil {
 		return nil
 	}
+
 	var list []string
 	if e.AZ != "" {
 		list = append(list, "az/"+r.Name+"/"+e.AZ)
 	}
+
 	list = append(list, "region/"+r.Name)
 	if r.Provider != "" {
 		list = append(list, "provider/"+r.Provider)
@@ -85,6 +90,7 @@ func (d *DownWhen) validate(at string, p *apierr.Problems) {
 	case *d == DownWhen{}:
 		p.Add(at, "downWhen is empty; set a percentage of endpoints that must be down for a whole availability zone or region to count as down, such as {az: 50%%, region: 60%%}, or remove downWhen")
 	}
+
 	if d.AZ != 0 {
 		d.AZ.Validate(at+"/az", "downWhen", p)
 	}
@@ -98,9 +104,11 @@ func (o *Provider) validate(at string, regions []Region, p *apierr.Problems) {
 	for i := range regions {
 		used = used || regions[i].Provider == o.Name
 	}
+
 	if o.Name != "" && !used {
 		p.Add(at+"/name", `no region uses provider %q; name it in a region's "provider" key, or remove it from the list of providers`, o.Name)
 	}
+
 	if o.DownWhen == 0 {
 		p.Add(at+"/downWhen", "provider %q has no settings; set the percentage of its endpoints that must be down for the whole provider to count as down, such as downWhen: 70%%", o.Name)
 	} else {

@@ -106,14 +106,17 @@ func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 	at = at.UTC()
 	from, daily := parseFreezeTime(f.From)
 	to, _ := parseFreezeTime(f.To)
+
 	if !daily {
 		begin, err := time.Parse(time.RFC3339, f.From)
 		end, err2 := time.Parse(time.RFC3339, f.To)
 		return end.UTC(), err == nil && err2 == nil && !at.Before(begin) && at.Before(end)
 	}
+
 	if to <= from {
 		to += 24 * time.Hour
 	}
+
 	today := at.Truncate(24 * time.Hour) // a UTC day always has 24 hours
 	for _, day := range []time.Time{today, today.Add(-24 * time.Hour)} {
 		if len(f.Days) > 0 && !slices.Contains(f.Days, freezeDays[day.Weekday()]) {
@@ -167,10 +170,12 @@ func (r *SafetyRule) Requirements() []string {
 				add("at least %s", c.text)
 			}
 		}
+
 		if a.Healthy {
 			add("only healthy endpoints count towards this rule's minimum")
 		}
 	}
+
 	if a := r.AtMost; a != nil {
 		add("at most %s drained", plural(a.Drained, a.OfOrRegion()))
 	}
@@ -180,14 +185,17 @@ func (r *SafetyRule) Requirements() []string {
 	if len(r.NeverTogether) > 0 {
 		add("never %s drained together", strings.Join(r.NeverTogether, " and "))
 	}
+
 	if r.Gate != "" && r.TwoPeople {
 		add("the switch %s turned on by someone else", r.Gate)
 	} else if r.Gate != "" {
 		add("the switch %s on", r.Gate)
 	}
+
 	if r.MinBetween > 0 {
 		add("%v between changes", r.MinBetween)
 	}
+
 	for _, f := range r.Freeze {
 		add("a freeze from %v", f)
 	}
@@ -234,10 +242,12 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 && r.MaxLoad == 0 {
 		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, maxLoad, neverTogether, gate, minBetween or freeze")
 	}
+
 	r.validateAtLeast(at, p)
 	if r.MaxLoad != 0 {
 		r.MaxLoad.Validate(at+"/maxLoad", "maxLoad", p)
 	}
+
 	if a := r.AtMost; a != nil {
 		if a.Drained < 1 {
 			p.Add(at+"/atMost/drained", `the number drained at once must be at least 1, not %d; to block all drains, use a gate instead: name a switch in the rule's "gate" key and leave that switch off`, a.Drained)
@@ -246,14 +256,17 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 			validate.OneOf(p, at+"/atMost/of", "of", a.Of, "region", "provider", "az", "pool")
 		}
 	}
+
 	if n := len(r.NeverTogether); n == 1 {
 		p.Add(at+"/neverTogether", "neverTogether needs at least two targets, because it lists targets that must not be drained at the same time")
 	}
+
 	c.validateTargets(at+"/neverTogether", r.NeverTogether, p)
 	c.validateTargets(at+"/targets", r.Targets, p)
 	if len(r.Targets) > 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
 		p.Add(at+"/targets", "the key \"targets\" applies only to gate, minBetween and freeze, and this rule has none of them; add one of those settings, or remove \"targets\"")
 	}
+
 	if r.Gate != "" {
 		if err := apierr.CheckLabel(r.Gate); err != nil {
 			p.Add(at+"/gate", "%v", err)
@@ -261,9 +274,11 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	} else if r.TwoPeople {
 		p.Add(at+"/twoPeople", `twoPeople requires a gate, but this safety rule has none; add "gate" with the name of a switch, which one person must turn on before another can drain, or remove "twoPeople"`)
 	}
+
 	if r.MinBetween != 0 {
 		validate.Between(p, at+"/minBetween", "a time between changes", r.MinBetween, units.Duration(time.Second), MaxMinBetween)
 	}
+
 	for i := range r.Freeze {
 		r.Freeze[i].validate(fmt.Sprintf("%s/freeze/%d", at, i), p)
 	}
@@ -334,9 +349,11 @@ func (f Freeze) validate(at string, p *apierr.Problems) {
 	case !daily && !end.After(begin):
 		p.Add(at+"/to", "the freeze period must end after it starts, but %s is not after %s", f.To, f.From)
 	}
+
 	if !daily && len(f.Days) > 0 {
 		p.Add(at+"/days", `the key "days" applies only to a freeze between two times of day, but %s is a timestamp; remove "days", or use times such as 22:00`, f.From)
 	}
+
 	for i, d := range f.Days {
 		if !slices.Contains(freezeDays, d) {
 			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is not a day; use mon, tue, wed, thu, fri, sat or sun", d)
@@ -370,6 +387,7 @@ func (c *Config) coversEndpoint(t Target) bool {
 	for i := range c.Regions {
 		regions[c.Regions[i].Name] = &c.Regions[i]
 	}
+
 	for i := range c.Pools {
 		pool := &c.Pools[i]
 		for j := range pool.Endpoints {

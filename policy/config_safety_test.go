@@ -19,6 +19,7 @@ func TestSafetyRulesAreChecked(t *testing.T) {
 			SafetyRules: []SafetyRule{r},
 		}
 	}
+
 	two := &AtLeast{Regions: 2}
 	for _, c := range []struct {
 		rule    SafetyRule
@@ -89,6 +90,7 @@ func TestFreezeUntil(t *testing.T) {
 			t.Errorf("%v at %s: %v %v, want %q", c.f, c.at, end, in, c.ends)
 		}
 	}
+
 	if !slices.Contains(freezeDays, "sun") || freezeDays[time.Sunday] != "sun" || freezeDays[time.Saturday] != "sat" {
 		t.Error("the days are not those of time.Weekday")
 	}

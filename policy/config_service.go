@@ -115,12 +115,14 @@ func (s *Steering) walkPools(template func(string) *Steering, depth int, yield f
 		t := template(s.Template)
 		return t == nil || t.ExpandedAt(s).walkPools(template, depth+1, yield)
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		if !children[i].walkPools(template, depth+1, yield) {
 			return false
 		}
 	}
+
 	if s.LastResort != nil && s.LastResort.Mode == "" {
 		return s.LastResort.Steering.walkPools(template, depth+1, yield)
 	}
@@ -139,6 +141,7 @@ func (s *Steering) hasFence(template func(string) *Steering, depth int) bool {
 		t := template(s.Template)
 		return t != nil && t.hasFence(template, depth+1)
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		if children[i].hasFence(template, depth+1) {
@@ -283,6 +286,7 @@ func (s *State) SteeredNames() *SteeredNames {
 			}
 		}
 	}
+
 	return x
 }
 
@@ -298,6 +302,7 @@ func (p *Pool) hosts() []string {
 			hosts = append(hosts, a.String())
 		}
 	}
+
 	return hosts
 }
 
@@ -307,11 +312,13 @@ func (x *SteeredNames) Lookup(host string, check *Check) (steered, serves bool) 
 	if x == nil || err != nil {
 		return false, false
 	}
+
 	pools, steered := x.Pools[name.String()]
 	for !steered && name.Labels() > 1 {
 		name = name.Parent()
 		pools, steered = x.Pools["*."+name.String()]
 	}
+
 	own, _, _ := strings.Cut(check.ID, "/")
 	if t := check.Monitor.Target; t != nil && t.Address.IsValid() {
 		own = "" // the check probes another server than its endpoint

@@ -105,6 +105,7 @@ func (s *Steering) Kind() (kind string, children []Branch) {
 		}
 		return "geo", children
 	}
+
 	return "", nil
 }
 
@@ -144,6 +145,7 @@ func (s *Service) SteeringID() SteeringID {
 	id := SteeringID{pool: t.Pool, role: t.Role, template: t.Template, fallback: t.Default, fence: t.Fence, minAvailable: t.MinAvailable, lastResorts: [2]lastResortID{t.LastResort.id(), s.LastResort.id()}}
 	id.kind, _ = t.Kind()
 	id.inside = s.Inside
+
 	for _, list := range t.childLists() {
 		if len(*list) > 0 {
 			id.first, id.children = &(*list)[0], len(*list)
@@ -183,6 +185,7 @@ func (s *Service) internBranches() {
 		if len(*list) < 2 {
 			continue
 		}
+
 		var h maphash.Hash
 		h.SetSeed(branchCacheSeed)
 		for i := range *list {
@@ -191,11 +194,13 @@ func (s *Service) internBranches() {
 			h.WriteString(b.Template)
 			h.WriteByte(0)
 		}
+
 		at := &branchCache[h.Sum64()%uint64(len(branchCache))]
 		if same := at.Load(); same != nil && equalBranches(*same, *list) {
 			*list = *same
 			continue
 		}
+
 		own := slices.Clone(*list) // the caller may still modify its slice
 		*list = own
 		at.Store(&own)
@@ -207,6 +212,7 @@ func equalBranches(x, y []Branch) bool {
 	if len(x) != len(y) {
 		return false
 	}
+
 	for i := range x {
 		a, b := &x[i], &y[i]
 		if a.Pool != b.Pool || a.Template != b.Template || (!(isSimpleBranch(a) && isSimpleBranch(b)) && !reflect.DeepEqual(a, b)) {

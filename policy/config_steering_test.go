@@ -24,10 +24,12 @@ func TestServicesShareTheirBranches(t *testing.T) {
 		}
 		return o.Spec.SteeringID()
 	}
+
 	first := put(dnszone.MustName("a.example.com"), list())
 	if put(dnszone.MustName("b.example.com"), list()) != first {
 		t.Error("the same branches are there twice")
 	}
+
 	var try func(v reflect.Value, path string, whole func() []Branch)
 	fields := 0
 	try = func(v reflect.Value, path string, whole func() []Branch) {
@@ -38,6 +40,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 				try(f, name+".", whole)
 				continue
 			}
+
 			fields++
 			old := reflect.ValueOf(f.Interface())
 			mutateField(t, f)
@@ -47,6 +50,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 			f.Set(old)
 		}
 	}
+
 	other := list()
 	try(reflect.ValueOf(&other[1]).Elem(), "", func() []Branch { return append([]Branch(nil), other...) })
 	whole := Steering{Nearest: list()}
@@ -62,6 +66,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 			f.Set(old)
 		}
 	}
+
 	try(reflect.ValueOf(&whole).Elem(), "", nil)
 	if fields < 16 {
 		t.Errorf("only %d fields were tried", fields)
@@ -92,6 +97,7 @@ func TestSharedBranchesAreHashedAsStored(t *testing.T) {
 		if k.Name != "service" {
 			continue
 		}
+
 		for how, put := range map[string]func(*State, string, any, uint64){
 			"Set":    k.Set,
 			"Create": func(s *State, name string, v any, rev uint64) { k.Create(s, name, v, rev) },

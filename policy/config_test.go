@@ -56,6 +56,7 @@ func TestValidate(t *testing.T) {
 	if err := new(Config).Validate(); err != nil {
 		t.Fatalf("an empty configuration is refused: %v", err)
 	}
+
 	addr := netip.MustParseAddr
 	endpoints := func(n int) []Endpoint {
 		var list []Endpoint
@@ -64,6 +65,7 @@ func TestValidate(t *testing.T) {
 		}
 		return list
 	}
+
 	deep := func(n int) Steering {
 		s := Steering{Pool: "us"}
 		for range n - 1 {
@@ -71,6 +73,7 @@ func TestValidate(t *testing.T) {
 		}
 		return s
 	}
+
 	const svc, mon, reg, pool, ep, rule = "/services/0", "/monitors/0", "/regions/0", "/pools/0", "/pools/0/endpoints/0", "/safetyRules/0"
 	records := func(c *Config, key string, data ...string) {
 		c.Pools[0].Endpoints[0].Records = map[string][]string{key: data}
@@ -151,7 +154,10 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Pools[0].Endpoints[1].Addresses[0] = addr("192.0.2.1") }, "/pools/0/endpoints/1", `address 192.0.2.1 is already used by endpoint "a"`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Hostname = dnszone.MustName("x.y") }, ep, `has both a hostname (x.y) and an address (192.0.2.1)`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = netip.Addr{} }, ep, `endpoint "a" needs an address, a hostname or records`},
-		{func(c *Config) { records(c, "MX", "1 x."); c.Pools[0].Endpoints[0].Address = netip.Addr{} }, ep, `endpoint "a" has only records, so there is no address to probe`},
+		{func(c *Config) {
+			records(c, "MX", "1 x.")
+			c.Pools[0].Endpoints[0].Address = netip.Addr{}
+		}, ep, `endpoint "a" has only records, so there is no address to probe`},
 		{func(c *Config) { records(c, "A", "192.0.2.1") }, ep + "/records/A", "use address"},
 		{func(c *Config) { records(c, "CNAME", "x.") }, ep + "/records/CNAME", "use hostname for an endpoint's CNAME"},
 		{func(c *Config) { records(c, "mx", "1 x.") }, ep + "/records/mx", `"mx" records cannot be steered; use MX, TXT, SRV, SVCB or HTTPS`},
@@ -216,6 +222,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("want %s %q, got %v", c.pointer, c.message, err)
 			continue
 		}
+
 		problems := err.(*apierr.Error).Problems
 		if !slices.ContainsFunc(problems, func(p apierr.Problem) bool {
 			return p.Pointer == c.pointer && strings.Contains(p.Message, c.message)
@@ -223,12 +230,14 @@ func TestValidate(t *testing.T) {
 			t.Errorf("want %s %q, got %v", c.pointer, c.message, problems)
 		}
 	}
+
 	limits := goodConfig() // values exactly at the limits
 	limits.Pools[1].Endpoints = endpoints(256)
 	limits.Services[0].Steer = deep(16)
 	limits.Services[0].TTL = &TTL{Min: 86400, Max: 86400}
 	limits.Monitors[0].Interval, limits.Monitors[0].Timeout = units.Duration(200*time.Millisecond), units.Duration(200*time.Millisecond)
 	limits.Regions = append(limits.Regions, Region{Name: strings.Repeat("x", 63)})
+
 	if err := limits.Validate(); err != nil {
 		t.Errorf("what is within the bounds is refused: %v", err)
 	}
@@ -240,10 +249,12 @@ func TestValidateAllAtOnce(t *testing.T) {
 	c.Regions[0].Provider = "a b"
 	c.Pools[0].Monitor = "no"
 	c.Services[0].Families = "apart"
+
 	err := c.Validate()
 	if e, ok := err.(*apierr.Error); !ok || len(e.Problems) != 3 {
 		t.Fatalf("want 3 problems, got %v", err)
 	}
+
 	for _, want := range []string{"the configuration is not valid\n", "/regions/0/provider: ", "\n/pools/0/monitor: ", "\n/services/0/families: "} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in %q", want, err)

@@ -133,6 +133,7 @@ func (c Control) NextPhase(now int64, ahead units.Duration) (next Phase, over bo
 	case c.StartsAt-int64(ahead) <= now:
 		return Imminent, false
 	}
+
 	return c.Phase, false
 }
 
@@ -175,6 +176,7 @@ func ParseTarget(id string) (Target, error) {
 	default:
 		return t, apierr.Errorf(apierr.Invalid, "%q is not a target; write %s", id, TargetForms)
 	}
+
 	if !whole {
 		return t, apierr.Errorf(apierr.Invalid, "target %q is incomplete; use %s", id, TargetForms)
 	}
@@ -210,6 +212,7 @@ func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 		v, ok := e.Labels[t.Name]
 		return ok && v == t.Sub
 	}
+
 	return false
 }
 
@@ -223,15 +226,18 @@ func (s *State) CoveredEndpoints(t Target) iter.Seq2[*Pool, *Endpoint] {
 			}
 			return
 		}
+
 		used := map[string]bool{}
 		if t.Kind == "service" {
 			o, ok := s.Services.Get(t.Name)
 			if !ok {
 				return
 			}
+
 			for name := range s.PoolsOf(&o.Spec) {
 				used[name] = true
 			}
+
 			for _, name := range slices.Sorted(maps.Keys(used)) {
 				o, ok := s.Pools.Get(name)
 				for i := range o.Spec.Endpoints {
@@ -242,10 +248,12 @@ func (s *State) CoveredEndpoints(t Target) iter.Seq2[*Pool, *Endpoint] {
 			}
 			return
 		}
+
 		regions := make(map[string]*Region, s.Regions.Len())
 		for name, o := range s.Regions.All {
 			regions[name] = &o.Spec
 		}
+
 		for _, o := range s.Pools.Refs {
 			if !s.yieldCovered(t, &o.Spec, regions, yield) {
 				return
@@ -267,6 +275,7 @@ func (s *State) yieldCovered(t Target, pool *Pool, regions map[string]*Region, y
 			return false
 		}
 	}
+
 	return true
 }
 

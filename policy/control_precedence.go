@@ -44,6 +44,7 @@ func (s *State) ActiveControls(service string) ActiveControls {
 	if s.Controls.Len() == 0 {
 		return f
 	}
+
 	for _, c := range s.Controls.Refs {
 		if !c.Active() && c.Phase != Imminent {
 			continue
@@ -52,6 +53,7 @@ func (s *State) ActiveControls(service string) ActiveControls {
 			f.list = append(f.list, targetedControl{c, t})
 		}
 	}
+
 	slices.SortFunc(f.list, func(a, b targetedControl) int { return b.ComparePrecedence(a.Control) })
 	return f
 }
@@ -96,6 +98,7 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Contro
 	if len(f.list) == 0 {
 		return r
 	}
+
 	region := f.s.Region(e.RegionOr(pool))
 	forceUp, share := "", "" // IDs of the first force-up, and of the first share that has finished ramping
 	for i := range f.list {
@@ -107,6 +110,7 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Contro
 			r.Near = r.Near || forceUp == ""
 			continue
 		}
+
 		by := ""
 		switch kept := c.KeptPercent(); {
 		case c.Action == ForceUp && forceUp != "": // redundant
@@ -137,11 +141,13 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Contro
 				share = c.ID
 			}
 		}
+
 		r.Near = r.Near || (by == "" && c.HasStepsLeft())
 		if reported != nil {
 			reported(c, by)
 		}
 	}
+
 	if r.Drained != "" {
 		r.Share, r.Shared = 100, ""
 	}
@@ -180,12 +186,14 @@ func (s *State) ControlOverlaps() map[string]ControlOverlap {
 		if t.Kind == "service" {
 			own[t.Name] = true
 		}
+
 		if !c.Active() {
 			for pool, e := range s.CoveredEndpoints(t) {
 				found[id].addEndpoint(s, pool, e, "")
 			}
 		}
 	}
+
 	s.collectOverlaps(found, "", nil)
 	for id, o := range s.Services.Refs {
 		if own[id] {
@@ -196,6 +204,7 @@ func (s *State) ControlOverlaps() map[string]ControlOverlap {
 			s.collectOverlaps(found, id, used)
 		}
 	}
+
 	list := make(map[string]ControlOverlap, len(found))
 	for id, r := range found {
 		slices.Sort(r.Overrides)
@@ -214,6 +223,7 @@ func (s *State) collectOverlaps(found map[string]*ControlOverlap, service string
 		if used != nil && !used[name] {
 			continue
 		}
+
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
 			f.combine(&o.Spec, e, func(c *Control, by string) {

@@ -86,6 +86,7 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 			}
 			was = step
 		}
+
 		if was != kept {
 			return nil, apierr.Errorf(apierr.Invalid, "the traffic-shift steps %v end at %d; add the final value, %d, which is the percentage of traffic that the target is to keep", p.Steps, was, kept)
 		}
@@ -93,9 +94,11 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 			return nil, apierr.Errorf(apierr.Invalid, "the time between steps (\"every\") must be between %v and %v, not %v", MinRampEvery, MaxRampEvery, r.Every)
 		}
 	}
+
 	if len(p.PauseWhen) > MaxConditions || len(p.BackWhen) > MaxConditions {
 		return nil, apierr.Errorf(apierr.Invalid, `a ramp (gradual traffic shift) can have at most %d conditions in each of "pauseWhen" and "backWhen"`, MaxConditions)
 	}
+
 	r.PauseWhen, r.BackWhen = p.PauseWhen, p.BackWhen
 	return &r, nil
 }
@@ -106,6 +109,7 @@ func (s *State) StepRamp(c Control, now int64) (next Control, gone bool) {
 	if !c.HasStepsLeft() {
 		return c, false
 	}
+
 	r := *c.Ramp
 	next = c
 	next.Ramp = &r
@@ -117,6 +121,7 @@ func (s *State) StepRamp(c Control, now int64) (next Control, gone bool) {
 		r.Done, r.At = r.Done-1, now
 		return next, r.Done <= 0
 	}
+
 	back, problem := s.evalConditions(r.BackWhen, "backWhen", now)
 	held, why := s.evalConditions(r.PauseWhen, "pauseWhen", now)
 	switch {
@@ -143,6 +148,7 @@ func (s *State) StepRamp(c Control, now int64) (next Control, gone bool) {
 	case !due:
 		return c, false
 	}
+
 	r.Done, r.At, r.Unsafe = r.Done+1, now, false
 	next.Phase, next.Problem, next.Why = Ramping, "", nil
 	if r.Done >= len(r.Steps) {
@@ -172,10 +178,12 @@ func (s *State) evalConditions(list []string, name string, now int64) (worst con
 		case !problem.Empty():
 			is = conditionHolds
 		}
+
 		if is > worst {
 			worst, text = is, message.Coded("ramp-condition", "%s (%s %s)", problem, name, condition)
 		}
 	}
+
 	return worst, text
 }
 
@@ -216,6 +224,7 @@ func (s *State) ConditionText(text string, now int64) (problem message.Text, err
 		}
 		return s.latencyCondition(text, subject, bound)
 	}
+
 	return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition; use %s", text, conditionForms)
 }
 
@@ -255,6 +264,7 @@ func (s *State) downCondition(id string) (problem message.Text, err error) {
 	if err != nil {
 		return problem, err
 	}
+
 	all, down := 0, 0
 	for pool, e := range s.CoveredEndpoints(t) {
 		all++
@@ -266,6 +276,7 @@ func (s *State) downCondition(id string) (problem message.Text, err error) {
 			down++
 		}
 	}
+
 	switch {
 	case all == 0:
 		return problem, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s", id)
@@ -281,6 +292,7 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	if err != nil || !(most > 0 && most <= 1000) {
 		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a percentage above 0 and at most 1000, as in load:pool/NAME>90", text, bound)
 	}
+
 	var capacity *Capacity
 	var load float64
 	var known, exists bool
@@ -300,6 +312,7 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	default:
 		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: only pools and regions have a capacity; use load:pool/NAME>90 or load:region/NAME>90", text)
 	}
+
 	switch {
 	case !exists:
 		return problem, apierr.Errorf(apierr.NotFound, "there is no %s", id)
@@ -308,6 +321,7 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	case !known:
 		return problem, apierr.Errorf(apierr.NotFound, "the load of %s is unknown: there is no recent report", id)
 	}
+
 	if part := 100 * load / capacity.Limit; part > most {
 		return message.Coded("load-high", "the load of %s is %.0f %% of its capacity", id, part), nil
 	}
@@ -320,6 +334,7 @@ func (s *State) latencyCondition(text, id, bound string) (problem message.Text, 
 	if err != nil || most <= 0 || most > feed.MaxRTTMillis*time.Millisecond {
 		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, feed.MaxRTTMillis*time.Millisecond)
 	}
+
 	t, _ := ParseTarget(id)
 	switch {
 	case t.Kind != "region":
@@ -327,6 +342,7 @@ func (s *State) latencyCondition(text, id, bound string) (problem message.Text, 
 	case s.Region(t.Name) == nil:
 		return problem, apierr.Errorf(apierr.NotFound, "there is no %s", id)
 	}
+
 	ms, known := s.MedianRTT(t.Name)
 	if !known {
 		return problem, apierr.Errorf(apierr.NotFound, "the latency to %s is unknown: there is no recent measurement", id)

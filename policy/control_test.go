@@ -23,6 +23,7 @@ func TestTargetParsingAndCoverage(t *testing.T) {
 			t.Errorf("%s covers an endpoint without a region", id)
 		}
 	}
+
 	for _, id := range []string{"", "region", "region/", "region/a/b", "pool/", "az/us-east", "az/us-east/", "az//b", "endpoint/web", "endpoint/web/a/b", "service/", "label/x", "label/=x", "zone/x", "*", "all"} {
 		if target, err := ParseTarget(id); apierr.KindOf(err) != apierr.Invalid {
 			t.Errorf("%q is read as %+v, %v", id, target, err)
@@ -37,6 +38,7 @@ func TestControlEffectAndHealth(t *testing.T) {
 	s.Controls.Set("c1", Control{ID: "c1", Target: "az/us-east/a", Action: Drain})
 	s.Controls.Set("c2", Control{ID: "c2", Target: "region/us-east", Action: ForceUp, Phase: Planned})
 	s.Controls.Set("c3", Control{ID: "c3", Target: "nonsense", Action: Drain})
+
 	if f := s.ActiveControls("").EffectOn(&pool.Spec, a); f.Drained != "c1" || f.Up != "" {
 		t.Errorf("of a controls make %+v", f)
 	}
@@ -46,10 +48,12 @@ func TestControlEffectAndHealth(t *testing.T) {
 	if h := s.Health(&pool.Spec, a, nil); len(h.Checks) != 1 || h.Checks[0] != "us/a@web" || h.Status != Unknown || h.Ramp != 100 {
 		t.Errorf("the health before the first verdict is %+v", h)
 	}
+
 	s.Verdicts.Set("us/a@web", Verdict{Check: "us/a@web", Status: Down, Ramp: 30})
 	if h := s.Health(&pool.Spec, a, nil); h.Status != Down || len(h.Down) != 1 {
 		t.Errorf("the health is %+v", h)
 	}
+
 	pool.Spec.Monitor = ""
 	if h := s.Health(&pool.Spec, a, nil); len(h.Checks) != 0 || h.Status != Unknown || h.Ramp != 100 {
 		t.Errorf("the health without a monitor is %+v", h)

@@ -74,17 +74,21 @@ func ChoosePrimary(claims []ReplicationStatus, holder int) (chosen int, by strin
 			left = append(left, i)
 		}
 	}
+
 	if len(left) == 1 {
 		return left[0], ByManager
 	}
+
 	if len(left) == 0 {
 		for i := range claims {
 			left = append(left, i)
 		}
 	}
+
 	if len(left) == 1 {
 		return 0, ByClaim
 	}
+
 	chosen, tied := -1, false
 	for _, i := range left {
 		c := &claims[i]
@@ -92,6 +96,7 @@ func ChoosePrimary(claims []ReplicationStatus, holder int) (chosen int, by strin
 			tied = true // terms of different clusters are not comparable
 			break
 		}
+
 		switch {
 		case chosen < 0 || c.Term > claims[chosen].Term:
 			chosen, tied = i, false
@@ -99,9 +104,11 @@ func ChoosePrimary(claims []ReplicationStatus, holder int) (chosen int, by strin
 			tied = true
 		}
 	}
+
 	if chosen >= 0 && !tied {
 		return chosen, ByTerm
 	}
+
 	for _, i := range left {
 		if i == holder {
 			return i, ByIncumbency
@@ -187,7 +194,10 @@ func (s *State) ObservesRoles(pool *Pool) bool {
 // observesRoleOf reports whether a monitor observes the role of the endpoint.
 func (s *State) observesRoleOf(pool *Pool, e *Endpoint) bool {
 	names, _ := pool.MonitorsOf(e).Names()
-	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.ObservesRoles() })
+	return slices.ContainsFunc(names, func(name string) bool {
+		o, ok := s.Monitors.Get(name)
+		return ok && o.Spec.ObservesRoles()
+	})
 }
 
 // claimant is an endpoint that claims to be the primary.
@@ -216,16 +226,19 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 			follows = st != nil && st.Role == monitor.RoleReplica
 			gone = follows || s.Health(pool, e, nil).Status == Down
 		}
+
 		if seen = seen || st != nil; st != nil && st.Role == monitor.RolePrimary {
 			claims = append(claims, claimant{e.Name, *st})
 		}
 	}
+
 	if !seen && !known {
 		return next, false
 	}
 	if !exists && was.Endpoint != "" { // it was removed from the pool
 		next = Primary{Before: was.Endpoint, Lost: now}
 	}
+
 	at := next.choose(claims, gone, follows)
 	switch {
 	case at < 0 && next.Lost == 0:
@@ -240,18 +253,21 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 		}
 		next.Lost, next.Decided, next.Term, next.Cluster = 0, c.Decided, c.Term, c.Cluster
 	}
+
 	next.Rivals, next.Settled = nil, ""
 	for i, c := range claims {
 		if i != at {
 			next.Rivals = append(next.Rivals, c.name)
 		}
 	}
+
 	slices.Sort(next.Rivals)
 	if len(next.Rivals) == 0 {
 		next.Contested, next.Alarmed = 0, false
 	} else if next.Settled = decidedBy(claims, at); next.Contested == 0 {
 		next.Contested = now
 	}
+
 	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
 	return next, !known || !next.equal(was)
 }
@@ -270,6 +286,7 @@ func (p *Primary) choose(claims []claimant, gone, follows bool) int {
 		}
 		eligible, statuses = append(eligible, i), append(statuses, c.ReplicationStatus)
 	}
+
 	at, _ := ChoosePrimary(statuses, holder)
 	if at < 0 {
 		return -1
@@ -283,6 +300,7 @@ func decidedBy(claims []claimant, at int) string {
 	if at < 0 {
 		return ""
 	}
+
 	p, by := &claims[at], ByManager
 	for i := range claims {
 		switch c := &claims[i]; {
@@ -293,6 +311,7 @@ func decidedBy(claims []claimant, at int) string {
 			return ByIncumbency
 		}
 	}
+
 	return by
 }
 

@@ -41,6 +41,7 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 	if p, ok := s.UpdatedPrimary(&pool, 1); ok {
 		t.Fatalf("nobody has seen a role yet: %+v", p)
 	}
+
 	now := int64(0)
 	for _, story := range [][]string{
 		// A promotion with a gap. The old primary comes back with its old term, then leaves.
@@ -70,11 +71,13 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 						v.Standing = &ReplicationStatus{Role: monitor.RolePrimary, Term: n, Cluster: 7, Decided: name != e.Name}
 					}
 				}
+
 				if old, _ := s.Primaries.Get("db"); old.Endpoint == e.Name && !strings.Contains(claims, "r"+e.Name) && v.Standing.Role == monitor.RoleReplica { // its role is briefly unknown
 					v.Standing = &ReplicationStatus{}
 				}
 				s.Verdicts.Set(CheckID(&pool, &e, "m"), v)
 			}
+
 			now++
 			p, _ := s.UpdatedPrimary(&pool, now)
 			s.Primaries.Set("db", p)
@@ -93,6 +96,7 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 			}
 		}
 	}
+
 	pool.Endpoints = pool.Endpoints[2:]
 	s.Primaries.Set("db", Primary{Endpoint: "a", Since: 1, Term: 9})
 	if p, _ := s.UpdatedPrimary(&pool, now); p.Endpoint != "" || p.Before != "a" || p.Lost != now {

@@ -74,9 +74,11 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []monito
 		p.Add(at+"/onDrain", "unknown onDrain value %q; use %s, %s or %s to say what happens when the pool's database primary is drained", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
 		return
 	}
+
 	if o.OnDrain != "" && !o.allMonitoredBy(monitors, list, (*monitor.Monitor).ObservesRoles) {
 		p.Add(at+"/onDrain", `the "onDrain" setting applies to a database's primary, but no monitor of pool %q detects roles; on its monitor, set "role: observe" (postgres, mysql, redis) or "roles" (http, https)`, o.Name)
 	}
+
 	w := o.Switchover
 	if w == nil {
 		if o.OnDrain == DrainSwitchover {
@@ -84,6 +86,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []monito
 		}
 		return
 	}
+
 	at += "/switchover"
 	switch {
 	case o.OnDrain != DrainSwitchover:
@@ -97,6 +100,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []monito
 	case w.Patroni.Port != 0:
 		validate.Port(p, at+"/patroni/port", w.Patroni.Port)
 	}
+
 	if w.Timeout != 0 && (w.Timeout < minSwitchover || w.Timeout > maxSwitchover) {
 		p.Add(at+"/timeout", "timeout must be between %v and %v, not %v", minSwitchover, maxSwitchover, w.Timeout)
 	}
@@ -112,10 +116,12 @@ func (o *Pool) allMonitoredBy(monitors map[string]int, list []monitor.Monitor, m
 				has = has || match(&list[at])
 			}
 		}
+
 		if !has {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -171,6 +177,7 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 		if e.Name == primary.Endpoint {
 			continue
 		}
+
 		st, h, force := s.ReplicationStatusOf(pool, e), s.Health(pool, e, nil), f.EffectOn(pool, e)
 		problem := ""
 		switch {
@@ -191,6 +198,7 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 		}
 		why = append(why, e.Name+" "+problem)
 	}
+
 	return "", why
 }
 
@@ -198,7 +206,10 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 // well.
 func (s *State) requiresPrimary(pool *Pool, e *Endpoint) bool {
 	names, _ := pool.MonitorsOf(e).Names()
-	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.RequiresPrimary() })
+	return slices.ContainsFunc(names, func(name string) bool {
+		o, ok := s.Monitors.Get(name)
+		return ok && o.Spec.RequiresPrimary()
+	})
 }
 
 // longestTTLs returns, for each pool, the largest TTL of the services that use it and have a TTL range.
@@ -234,6 +245,7 @@ func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seco
 	if control == "" {
 		return nil, exists
 	}
+
 	h := was
 	if !exists || was.From != primary.Endpoint || (was.Phase != HandoverWaiting && pool.OnDrain != DrainSwitchover) { // the pool was edited meanwhile
 		h = Handover{From: primary.Endpoint, Control: control, At: now, Phase: HandoverWaiting}
@@ -248,6 +260,7 @@ func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seco
 			}
 		}
 	}
+
 	h.Control = control
 	if h.Phase == HandoverLowering && now >= h.Until && call != "" {
 		to, why := s.Successor(pool, nil)
@@ -258,12 +271,14 @@ func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seco
 			h.Phase, h.To, h.Call, h.Until = HandoverSwitching, to, call, now+int64(pool.Switchover.TimeoutOrDefault())
 		}
 	}
+
 	if h.Phase == HandoverSwitching && now >= h.Until {
 		h.Phase, h.At, h.Until, h.Call = HandoverWaiting, now, 0, ""
 		if h.Problem == "" {
 			h.Problem, h.Why = s.Explain(message.Coded("switchover-timeout", "no new primary appeared within %s of the switchover", pool.Switchover.TimeoutOrDefault()))
 		}
 	}
+
 	if h.Phase == HandoverWaiting && now-h.At >= int64(handoverAlarmDelay) {
 		h.Told = true
 	}
@@ -285,6 +300,7 @@ func (s *State) WriterWarnings(control string) (list []string) {
 		}
 		list = append(list, fmt.Sprintf("writes to pool %s keep going to its primary %s until %s", name, primary.Endpoint, until))
 	}
+
 	return list
 }
 
@@ -300,5 +316,6 @@ func (s *State) PoolsDueForUpdate(now int64) (pools []string) {
 			pools = append(pools, name)
 		}
 	}
+
 	return pools
 }

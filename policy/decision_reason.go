@@ -75,9 +75,11 @@ func (r Drill) Decision() Drill {
 	for i, st := range r.Steps {
 		r.Steps[i].Problem = hashedText(st.Problem, st.Why)
 	}
+
 	for i, c := range r.Checks {
 		r.Checks[i].Text = hashedText(c.Text, c.Why)
 	}
+
 	for i, n := range r.Timeline {
 		r.Timeline[i].Text = hashedText(n.Text, n.Why)
 	}

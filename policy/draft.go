@@ -142,11 +142,13 @@ func (r ReviewRule) validate(level int, p *apierr.Problems, at string) {
 	if len(r.Kinds) == 0 {
 		p.Add(at+"/kinds", `a review rule needs at least one object kind in "kinds", to say which changes must be reviewed; choose from %s`, strings.Join(kinds, ", "))
 	}
+
 	for i, k := range r.Kinds {
 		if !slices.Contains(kinds, k) {
 			p.Add(fmt.Sprintf("%s/kinds/%d", at, i), "%q is not an object kind; use one of %s", k, strings.Join(kinds, ", "))
 		}
 	}
+
 	if r.Approvals < 0 || r.Approvals > MaxApprovals {
 		p.Add(at+"/approvals", "the number of approvals must be between 1 and %d, not %d", MaxApprovals, r.Approvals)
 	}

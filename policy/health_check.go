@@ -71,6 +71,7 @@ func (s *State) Checks() []Check {
 			pools, service[name] = append(pools, &o.Spec), ""
 		}
 	}
+
 	unused := len(pools)
 	for id, o := range s.Services.Refs {
 		if unused == 0 {
@@ -83,6 +84,7 @@ func (s *State) Checks() []Check {
 			}
 		}
 	}
+
 	var list []Check
 	for _, pool := range pools {
 		for i := range pool.Endpoints {
@@ -95,6 +97,7 @@ func (s *State) Checks() []Check {
 			}
 		}
 	}
+
 	slices.SortFunc(list, func(a, b Check) int { return strings.Compare(a.ID, b.ID) })
 	return list
 }
@@ -109,6 +112,7 @@ func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check 
 	if a := e.Addrs(); len(a) > 0 {
 		c.Host = a[0].String()
 	}
+
 	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
 		if t == nil {
 			continue
@@ -120,6 +124,7 @@ func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check 
 			c.Port = t.Port
 		}
 	}
+
 	c.Revision = c.revision()
 	c.Key = CheckKey(c.ID, c.Revision)
 	return c
@@ -155,6 +160,7 @@ func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe
 			}
 		}
 	}
+
 	return list
 }
 
@@ -166,11 +172,13 @@ func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 			addrs[a] = true
 		}
 	}
+
 	all := false // a monitor itself names one of the hosts
 	for _, m := range s.Monitors.Refs {
 		check := newCheck(new(Pool), new(Endpoint), m.Spec.WithDefaults(), "")
 		all = all || slices.ContainsFunc(check.publicHosts(), func(host string) bool { return hosts[host] })
 	}
+
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
@@ -181,6 +189,7 @@ func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 			}
 		}
 	}
+
 	return pools
 }
 
@@ -198,12 +207,14 @@ func (c *Config) validateProbeRates(monitors map[string]int, p *apierr.Problems)
 				if !ok {
 					continue
 				}
+
 				m := c.Monitors[at].WithDefaults()
 				check := newCheck(pool, e, m, "")
 				key := probeKey{check.Revision, m.Sharing()}
 				if m.Signal != nil || m.Exec != nil || m.Interval <= 0 || seen[key] {
 					continue
 				}
+
 				seen[key] = true
 				for _, host := range check.publicHosts() {
 					rates[host] += 1 / time.Duration(m.Interval).Seconds()

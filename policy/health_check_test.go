@@ -21,6 +21,7 @@ func TestChecksAndTheirRevisions(t *testing.T) {
 	for _, c := range got {
 		ids = append(ids, fmt.Sprintf("%s %s %s:%d %s", c.ID, c.Endpoint, c.Host, c.Port, c.Service))
 	}
+
 	want := []string{
 		"eu/a@api endpoint/eu/a x.example.net:0 www.example.com",
 		"us/a@web endpoint/us/a 192.0.2.1:0 www.example.com",
@@ -29,6 +30,7 @@ func TestChecksAndTheirRevisions(t *testing.T) {
 	if !slices.Equal(ids, want) {
 		t.Fatalf("checks are %q, want %q", ids, want)
 	}
+
 	// The revision changes with the probe's target and settings, and with nothing else.
 	revision := func(change func(*Config)) uint64 {
 		c := goodConfig()
@@ -40,6 +42,7 @@ func TestChecksAndTheirRevisions(t *testing.T) {
 		}
 		return 0
 	}
+
 	base := revision(func(*Config) {})
 	for what, change := range map[string]func(*Config){
 		"interval": func(c *Config) { c.Monitors[0].Interval *= 2 }, "fall": func(c *Config) { c.Monitors[0].Fall = 9 },
@@ -51,6 +54,7 @@ func TestChecksAndTheirRevisions(t *testing.T) {
 			t.Errorf("the check has another revision though only %s changed", what)
 		}
 	}
+
 	for what, change := range map[string]func(*Config){
 		"address": func(c *Config) { c.Pools[0].Endpoints[0].Address = netip.MustParseAddr("192.0.2.77") },
 		"port":    func(c *Config) { c.Monitors[0].HTTP.Port = 81 }, "path": func(c *Config) { c.Monitors[0].HTTP.Path = "/x" },
@@ -75,6 +79,7 @@ func TestProbeRateLimit(t *testing.T) {
 		}
 		return list
 	}
+
 	for name, c := range map[string]struct {
 		addr     string
 		monitors []monitor.Monitor // each checks one endpoint at the address

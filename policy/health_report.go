@@ -85,14 +85,17 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	if len(r.Opinions) > MaxOpinions {
 		return nil, apierr.Errorf(apierr.Invalid, "a health report has results for %d checks, but one report can hold at most %d; monitor fewer endpoints", len(r.Opinions), MaxOpinions)
 	}
+
 	flags := byte(0)
 	if r.Abstaining {
 		flags |= flagAbstains
 	}
+
 	version := byte(reportVersion)
 	if r.Roles {
 		version = reportRoles
 	}
+
 	b = append(b, version, flags, byte(len(r.Vantage)))
 	b = append(b, r.Vantage...)
 	order := binary.LittleEndian
@@ -106,9 +109,11 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 		b = order.AppendUint16(b, o.Detail)
 		b = order.AppendUint32(b, o.Latency)
 	}
+
 	if !r.Roles {
 		return b, nil
 	}
+
 	reported := 0
 	for i := range r.Opinions {
 		if o := &r.Opinions[i]; o.Roles && reported < MaxReplicationStatuses {
@@ -134,10 +139,12 @@ func appendReplication(b []byte, o *Opinion) []byte {
 	if o.Standing.Router {
 		flags |= flagRouter
 	}
+
 	lag := uint32(math.MaxUint32)
 	if o.Lag >= 0 {
 		lag = uint32(min(o.Lag/1e6, math.MaxUint32-1))
 	}
+
 	b = append(b, byte(max(0, slices.Index(roleNumbers, o.Standing.Role))), flags)
 	b = binary.LittleEndian.AppendUint32(b, lag)
 	b = binary.LittleEndian.AppendUint64(b, o.Standing.Term)
@@ -150,11 +157,13 @@ func readReplication(b []byte, o *Opinion) error {
 	if int(b[0]) >= len(roleNumbers) {
 		return apierr.Errorf(apierr.Invalid, "a health report is malformed: it gives a database the unknown role %d, which is not the code for primary or replica; check that all nodes and agents run the same release", b[0])
 	}
+
 	o.Roles, o.Lag = true, LagUnknown
 	o.Standing = ReplicationStatus{
 		Role: roleNumbers[b[0]], Decided: b[1]&flagDecided != 0, Lagging: b[1]&flagLagging != 0, Term: order.Uint64(b[6:]), Cluster: order.Uint64(b[14:]),
 		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0,
 	}
+
 	if lag := order.Uint32(b[2:]); lag != math.MaxUint32 {
 		o.Lag = units.Duration(lag) * 1e6
 	}
@@ -185,6 +194,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	if b[1]&^flagAbstains != 0 {
 		return apierr.Errorf(apierr.Invalid, "a health report has unknown flags %#x; check that all nodes and agents run the same release", b[1])
 	}
+
 	whole, order := len(b), binary.LittleEndian
 	body := b[3+int(b[2]):]
 	got := Report{Vantage: string(b[3 : whole-len(body)]), Abstaining: b[1]&flagAbstains != 0, Roles: b[0] == reportRoles}
@@ -192,13 +202,16 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	got.Boot, got.Seq = order.Uint64(b), order.Uint64(b[8:])
 	n := int(order.Uint32(b[16:]))
 	b = b[20:]
+
 	if n > MaxOpinions {
 		return apierr.Errorf(apierr.Invalid, "a received health report has results for %d checks, but one report can hold at most %d; check that all nodes and agents run the same release", n, MaxOpinions)
 	}
+
 	roles := len(b) - n*opinionSize
 	if roles < 0 || (!got.Roles && roles != 0) || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
 		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes does not hold the %d probe results that it announces; check that all nodes and agents run the same release", whole, n)
 	}
+
 	got.Opinions = make([]Opinion, n)
 	for i := range got.Opinions {
 		o := &got.Opinions[i]
@@ -209,6 +222,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		}
 		b = b[opinionSize:]
 	}
+
 	for ; len(b) > 0; b = b[replicationSize:] {
 		i := int(order.Uint32(b))
 		if i >= n {
@@ -218,6 +232,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 			return err
 		}
 	}
+
 	*r = got
 	return nil
 }

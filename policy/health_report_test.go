@@ -32,6 +32,7 @@ func TestReportEncoding(t *testing.T) {
 		if n := 23 + len(want.Vantage) + 17*len(want.Opinions); len(b) != n || cap(b) != n {
 			t.Errorf("%d bytes (capacity %d), want %d", len(b), cap(b), n)
 		}
+
 		var got Report
 		if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, want.Opinions) {
 			t.Fatalf("%+v, %v", got, err)
@@ -40,6 +41,7 @@ func TestReportEncoding(t *testing.T) {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 	}
+
 	if _, err := (&Report{Vantage: strings.Repeat("v", 256)}).MarshalBinary(); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("too long a vantage: %v", err)
 	}
@@ -54,11 +56,13 @@ func TestMalformedReportIsRejected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	with := func(at int, data ...byte) []byte {
 		b := bytes.Clone(good)
 		copy(b[at:], data)
 		return b
 	}
+
 	for name, c := range map[string]struct {
 		encoded []byte
 		says    string
@@ -99,9 +103,11 @@ func FuzzReport(f *testing.F) {
 		f.Add(b)
 		f.Add(b[:len(b)-1])
 	}
+
 	f.Add([]byte{})
 	f.Add([]byte{2, 0, 0})
 	f.Add([]byte{1, 0, 255, 'm'})
+
 	f.Fuzz(func(t *testing.T, in []byte) {
 		var r Report
 		if err := r.UnmarshalBinary(in); err != nil {
@@ -110,6 +116,7 @@ func FuzzReport(f *testing.F) {
 			}
 			return
 		}
+
 		if out, err := r.MarshalBinary(); err != nil || !bytes.Equal(in, out) {
 			t.Errorf("%x became %x, %v", in, out, err)
 		}
@@ -125,6 +132,7 @@ func TestMicros(t *testing.T) {
 			t.Errorf("%v is %d µs, want %d", d, got, want)
 		}
 	}
+
 	if o := (Opinion{Latency: math.MaxUint32}); o.Took() != units.Duration(math.MaxUint32*time.Microsecond) {
 		t.Errorf("the longest latency: %v", o.Took())
 	}
@@ -135,10 +143,12 @@ func TestReportWithRoles(t *testing.T) {
 	r.Roles = true
 	r.Opinions[0].Roles, r.Opinions[0].Standing, r.Opinions[0].Lag = true, ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1 << 40, Cluster: 1 << 63}, units.Duration(1500*time.Millisecond)
 	r.Opinions[2].Roles, r.Opinions[2].Standing, r.Opinions[2].Lag = true, ReplicationStatus{Role: monitor.RolePrimary, Decided: true}, LagUnknown
+
 	b, err := r.MarshalBinary()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got Report
 	if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, r.Opinions) {
 		t.Fatalf("%v: %+v", err, got)
@@ -146,11 +156,13 @@ func TestReportWithRoles(t *testing.T) {
 	if err := got.UnmarshalBinary(b[:len(b)-1]); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("cut short: %v", err)
 	}
+
 	bad := slices.Clone(b)
 	bad[len(b)-replicationSize] = 9 // there are three opinions
 	if err := got.UnmarshalBinary(bad); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("the role of no opinion: %v", err)
 	}
+
 	r.Roles = false // the format for older nodes
 	if b, _ = r.MarshalBinary(); got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
 		t.Error("roles are sent to nodes that cannot read them")

@@ -80,6 +80,7 @@ func (s *State) ReadSignal(m *monitor.Monitor, now int64) SignalReading {
 	if r.Told = r.Signal.Status; r.Given && m.Invert {
 		r.Told = Up + Down - r.Told
 	}
+
 	switch {
 	case r.Fresh:
 		r.Says = r.Told
@@ -90,6 +91,7 @@ func (s *State) ReadSignal(m *monitor.Monitor, now int64) SignalReading {
 	case m.Signal.WhenStale != monitor.StaleUnknown:
 		r.Keep = true
 	}
+
 	return r
 }
 
@@ -119,6 +121,7 @@ func (r *SignalReading) Text() string {
 	case r.Signal.Reason == "":
 		return fmt.Sprintf("%s was given", r.Signal.Status)
 	}
+
 	return r.Signal.Reason
 }
 

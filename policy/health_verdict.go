@@ -141,6 +141,7 @@ func (s *State) DecisiveVerdict(pool *Pool, e *Endpoint, down map[string]bool) (
 	if len(h.Checks) == 0 {
 		return v, false
 	}
+
 	id := h.Checks[0]
 	if len(h.Down) > 0 && h.Status == Down {
 		id = h.Down[0]
@@ -159,6 +160,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 	if len(names) == 0 {
 		return h
 	}
+
 	var ramps []int
 	var up, unknown, measured int
 	for _, m := range names {
@@ -168,10 +170,12 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		if !ok {
 			v = Verdict{Ramp: 100}
 		}
+
 		h.Since = max(h.Since, v.Since)
 		if v.Status == Up {
 			measured++
 		}
+
 		switch {
 		case v.Status == Down || down[id]:
 			h.Down = append(h.Down, id)
@@ -182,6 +186,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 			unknown++
 		}
 	}
+
 	switch {
 	case up >= need:
 		h.Status = Up
@@ -193,5 +198,6 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		h.Status = Down
 		h.Own = measured+unknown >= need
 	}
+
 	return h
 }

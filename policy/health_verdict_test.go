@@ -47,11 +47,13 @@ func TestHealthCombinesMonitors(t *testing.T) {
 			}
 			s.Verdicts.Set(id, Verdict{Check: id, Status: status, Ramp: []int{50, 20, 80}[i]})
 		}
+
 		h := s.Health(pool, &pool.Endpoints[0], down)
 		if h.Status != c.want || (h.Status == Up && h.Ramp != c.ramp) || h.Own != c.own {
 			t.Errorf("%s of %+v (%s): %+v", c.votes, c.set, c.reason, h)
 		}
 	}
+
 	pool := &Pool{Name: "p", Monitor: "a", Endpoints: []Endpoint{{Name: "e", Monitors: some}, {Name: "f", Monitor: "b"}, {Name: "g"}}}
 	for i, want := range []int{3, 1, 1} {
 		if names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names(); len(names) != want {
@@ -68,6 +70,7 @@ func TestStatusText(t *testing.T) {
 			t.Errorf("%v is written %q: %v", s, b, err)
 		}
 	}
+
 	var s Status
 	if s.UnmarshalText([]byte("UP")) == nil || Status(9).String() != "status(9)" {
 		t.Error("a status that is none")

@@ -32,6 +32,7 @@ func (s *State) followCNAMEs(n dnszone.Name) (cnameChain, error) {
 		if z == nil {
 			return cnameChain{name: n, ttl: ttl, external: message.Errorf("%s is not in any hosted zone", n)}, nil
 		}
+
 		failed.fetched = failed.fetched || s.Fetched.Has(z.Name.Key())
 		o, at, hidden := dnszone.Lookup(z.Owners, z.Name, n)
 		switch {
@@ -42,6 +43,7 @@ func (s *State) followCNAMEs(n dnszone.Name) (cnameChain, error) {
 		case o == nil:
 			return failed, fmt.Errorf("the zone %s has no %s", z.Name, n)
 		}
+
 		alias := o.Find(dnszone.TypeCNAME)
 		if alias == nil {
 			if o.Find(dnszone.TypeA) == nil && o.Find(dnszone.TypeAAAA) == nil {
@@ -49,9 +51,11 @@ func (s *State) followCNAMEs(n dnszone.Name) (cnameChain, error) {
 			}
 			return cnameChain{name: n, ttl: ttl, owner: o}, nil
 		}
+
 		ttl = min(ttl, alias.TTL)
 		n = dnszone.NameFromRData(alias.Data[0])
 	}
+
 	return failed, message.Errorf("the hostname's CNAME chain has more than %d links", maxAliases)
 }
 
@@ -70,6 +74,7 @@ func (s *State) Flatten(n dnszone.Name) (sets [2]dnszone.RRset, err error) {
 	if err != nil {
 		return sets, err
 	}
+
 	if t.external == nil {
 		for k := IPv4; k <= IPv6; k++ {
 			if set := t.owner.Find(k.Type()); set != nil {
@@ -79,6 +84,7 @@ func (s *State) Flatten(n dnszone.Name) (sets [2]dnszone.RRset, err error) {
 		}
 		return sets, nil
 	}
+
 	r, ok := s.Resolutions.Get(t.name.Key())
 	switch {
 	case s.Feature < feature.Roles:
@@ -184,6 +190,7 @@ func (s *State) ExternalNames() []dnszone.Name {
 	if s.Feature < feature.Roles {
 		return nil
 	}
+
 	for _, o := range s.FlatteningPools {
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; e.Flattens() {
@@ -193,6 +200,7 @@ func (s *State) ExternalNames() []dnszone.Name {
 			}
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -203,10 +211,12 @@ func (s *State) ResolutionOf(e *Endpoint) (Resolution, bool) {
 	if !e.Flattens() || s.Feature < feature.Roles {
 		return Resolution{}, false
 	}
+
 	n := s.ExternalName(e.Hostname)
 	if n == "" {
 		return Resolution{}, false
 	}
+
 	r, ok := s.Resolutions.Get(n.Key())
 	if !ok {
 		r.Name = n

@@ -25,6 +25,7 @@ func zoneOf(t *testing.T, apex string, records ...string) *dnszone.Zone {
 		}
 		return dnszone.MustName(n + "." + apex)
 	}
+
 	for _, r := range records {
 		f := strings.Fields(r)
 		set := dnszone.RRset{TTL: uint32(len(f[1])) * 100} // "x" is 100, "xx" 200
@@ -39,10 +40,12 @@ func zoneOf(t *testing.T, apex string, records ...string) *dnszone.Zone {
 			set.Type = map[string]uint16{"NS": dnszone.TypeNS, "CNAME": dnszone.TypeCNAME, "DNAME": dnszone.TypeDNAME}[f[2]]
 			set.Data = [][]byte{[]byte(strings.ToUpper(string(at(f[3]))))}
 		}
+
 		if err := z.Set(at(f[0]), set); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return z
 }
 
@@ -71,6 +74,7 @@ func TestLookup(t *testing.T) {
 				got += " hidden"
 			}
 		}
+
 		if got != want {
 			t.Errorf("%s: %s, want %s", n, got, want)
 		}
@@ -86,6 +90,7 @@ func TestFlatten(t *testing.T) {
 	} {
 		s.Zones.Set(z.Name.Key(), z)
 	}
+
 	for n, want := range map[string]string{
 		"four.example.com":  "A 200",
 		"both.example.com":  "A 300, AAAA 100",
@@ -107,6 +112,7 @@ func TestFlatten(t *testing.T) {
 				got = append(got, []string{"A ", "AAAA "}[k]+jsonform.String(set.TTL))
 			}
 		}
+
 		if err != nil {
 			got = append(got, err.Error())
 		}
@@ -114,6 +120,7 @@ func TestFlatten(t *testing.T) {
 			t.Errorf("%s: %s, want %s", n, text, want)
 		}
 	}
+
 	e := Endpoint{Hostname: dnszone.MustName("four.example.com"), Resolve: "flatten", Records: map[string][]string{"TXT": {"x"}}}
 	var has []AnswerKind
 	for k := range AnswerKinds {
@@ -121,6 +128,7 @@ func TestFlatten(t *testing.T) {
 			has = append(has, k)
 		}
 	}
+
 	if !slices.Equal(has, []AnswerKind{IPv4, TXT}) {
 		t.Errorf("it has %v", has)
 	}
@@ -131,6 +139,7 @@ func TestFlattenExternalNames(t *testing.T) {
 	s := NewState()
 	z := zoneOf(t, "example.com", "@ x NS ns", "out xx CNAME db.example.net.", "cut x NS ns", "none x TXT -")
 	s.Zones.Set(z.Name.Key(), z)
+
 	record := func(n string, addresses ...string) {
 		r := Resolution{Name: dnszone.MustName(n), TTL: 250}
 		for _, a := range addresses {
@@ -141,9 +150,11 @@ func TestFlattenExternalNames(t *testing.T) {
 		}
 		s.Resolutions.Set(r.Name.Key(), r)
 	}
+
 	record("db.example.net", "192.0.2.1", "192.0.2.2", "2001:db8::1")
 	record("a.cut.example.com", "192.0.2.3")
 	record("gone.example.net")
+
 	for _, c := range []struct {
 		level            int
 		host, want, wait string // wait is the name that the vantages must resolve
@@ -164,6 +175,7 @@ func TestFlattenExternalNames(t *testing.T) {
 				got = append(got, []string{"A ", "AAAA "}[k]+jsonform.String(set.TTL)+" "+jsonform.String(len(set.Data)))
 			}
 		}
+
 		if err != nil {
 			got = append(got, err.Error())
 		}

@@ -41,6 +41,7 @@ func ServiceNameMistake(n dnszone.Name) string {
 	if isHostName(rest) {
 		return ""
 	}
+
 	text := unescaped(n)
 	switch {
 	case looksLikeAddress(text):
@@ -68,6 +69,7 @@ func (e *Endpoint) hostnameMistake() string {
 	if e.Hostname == "" || (isHostName(e.Hostname) && (e.Hostname.Labels() > 1 || e.Flattens())) {
 		return ""
 	}
+
 	text := unescaped(e.Hostname)
 	switch items := splitList(text); {
 	case looksLikeAddress(text):
@@ -79,6 +81,7 @@ func (e *Endpoint) hostnameMistake() string {
 	case isHostName(e.Hostname):
 		return fmt.Sprintf("hostname %q has no domain, and clients add none to a CNAME's target; write the full name", text)
 	}
+
 	return notAHostName(text, "hostname")
 }
 
@@ -105,6 +108,7 @@ func isHostName(n dnszone.Name) bool {
 			}
 		}
 	}
+
 	return !numeric
 }
 
@@ -129,6 +133,7 @@ func bareHost(text string) string {
 	if _, rest, ok := strings.Cut(text, "://"); ok {
 		text = rest
 	}
+
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "/")
 	text = text[strings.LastIndexByte(text, '@')+1:]
 	if inner, ok := strings.CutPrefix(text, "["); ok {
@@ -158,5 +163,6 @@ func AddressMistake(text string, ofEndpoint bool) string {
 	case ofEndpoint && err == nil && isHostName(name):
 		return fmt.Sprintf("%q is not an IP address; for a name, write hostname: %s", text, host)
 	}
+
 	return fmt.Sprintf("%q is not an IP address, such as 192.0.2.1 or 2001:db8::1", text)
 }

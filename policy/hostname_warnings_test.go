@@ -14,6 +14,7 @@ func TestNameWarnings(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", text, all, want)
 		}
 	}
+
 	for text, want := range map[string]string{
 		"www.example.com": "", "*.app.example.com": "", "_sip._tcp.example.com": "", "münchen.example.com": "", "1.example.com": "",
 		"a.example.com, b.example.com": "names: [a.example.com, b.example.com]",
@@ -27,6 +28,7 @@ func TestNameWarnings(t *testing.T) {
 		s := Service{Names: []dnszone.Name{dnszone.MustName("ok.example.com"), dnszone.MustName(text)}}
 		check(text, s.Warnings(), want)
 	}
+
 	for text, want := range map[string]string{
 		"lb.example.net": "", "7.lb.example.net.": "",
 		"192.0.2.7":                   "write address: 192.0.2.7",
@@ -43,6 +45,7 @@ func TestNameWarnings(t *testing.T) {
 		p := Pool{Name: "p", Endpoints: []Endpoint{{Name: "a", Hostname: dnszone.MustName(text)}}}
 		check(text, p.Warnings(), want)
 	}
+
 	for text, want := range map[string]string{
 		"lb.example.net":      "hostname: lb.example.net",
 		"192.0.2.7:80":        "write only 192.0.2.7",

@@ -31,6 +31,7 @@ func (c *Config) Feature() int {
 			break
 		}
 	}
+
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.usesDrillLevel() }) {
 		level = max(level, feature.Drill)
 	}
@@ -40,9 +41,11 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.MaxLoad != 0 }) {
 		level = max(level, feature.Forecasts)
 	}
+
 	for i := range c.Monitors {
 		level = max(level, c.Monitors[i].Feature())
 	}
+
 	if slices.ContainsFunc(c.Notifications, notification.Receiver.RoutesDNSSEC) {
 		level = max(level, feature.Zones)
 	}
@@ -67,6 +70,7 @@ func (c *Config) Feature() int {
 	if level < feature.Steering && c.usesSteeringLevel() {
 		level = feature.Steering
 	}
+
 	return level
 }
 
@@ -77,9 +81,11 @@ func (c *Config) usesHealthLevel() bool {
 			return true
 		}
 	}
+
 	if slices.ContainsFunc(c.Regions, func(r Region) bool { return r.Continent != "" }) {
 		return true
 	}
+
 	for i := range c.Pools {
 		o := &c.Pools[i]
 		if o.Monitors != nil || o.MinAvailable.Share != 0 || o.PanicThreshold != 0 ||
@@ -97,11 +103,13 @@ func (c *Config) usesSteeringLevel() bool {
 			return true
 		}
 	}
+
 	for i := range c.Pools {
 		if c.Pools[i].Capacity != nil {
 			return true
 		}
 	}
+
 	for i := range c.Services {
 		s := &c.Services[i]
 		if !s.TTLRange().Fixed() || s.Sticky != nil || s.Answers != 0 || s.LastResort.usesSteeringLevel() || s.Steer.usesSteeringLevel() {
@@ -120,6 +128,7 @@ func (s *Steering) usesSteeringLevel() bool {
 	if s.Template != "" || s.Latency != nil || s.Geo != nil || s.LastResort != nil {
 		return true
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		if children[i].usesSteeringLevel() {
@@ -145,6 +154,7 @@ func (s *Steering) usesRolesLevel() bool {
 	if s.Role != "" || (s.LastResort != nil && s.LastResort.usesRolesLevel()) {
 		return true
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		if children[i].usesRolesLevel() {

@@ -28,16 +28,19 @@ func TestMonitorFeatureAndRevision(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
+
 		c := Config{Monitors: []monitor.Monitor{m}}
 		if old := len(seen) < 3; old == (c.Feature() == feature.Health) {
 			t.Errorf("%s needs level %d", text, c.Feature())
 		}
+
 		r := Check{Host: "192.0.2.1", Monitor: m.WithDefaults()}.revision()
 		if other, ok := seen[r]; ok {
 			t.Errorf("%s and %s have the same revision", text, other)
 		}
 		seen[r] = text
 	}
+
 	// Checks with the same revision share their probes, but a program gets the endpoint as input.
 	m := monitor.Monitor{Exec: &monitor.ExecCheck{Command: []string{"a"}}}
 	if (Check{Endpoint: "endpoint/p/a", Monitor: m}).revision() == (Check{Endpoint: "endpoint/p/b", Monitor: m}).revision() {
@@ -106,6 +109,7 @@ func TestTLSSettings(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
+
 		var p apierr.Problems
 		m.Validate("", &p)
 		if (problem == "" && len(p) != 0) || (problem != "" && (len(p) != 1 || p[0].Pointer != problem)) {

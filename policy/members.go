@@ -42,16 +42,19 @@ func (m Member) Check() error {
 	if err := apierr.CheckLabel(m.Node); err != nil {
 		return apierr.Errorf(apierr.Invalid, "the member's label: %v", err)
 	}
+
 	if m.Region != "" {
 		if err := apierr.CheckLabel(m.Region); err != nil {
 			return apierr.Errorf(apierr.Invalid, "the member's region: %v", err)
 		}
 	}
+
 	for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
 		if len(addr) > 300 || strings.ContainsFunc(addr, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return apierr.Errorf(apierr.Invalid, "the member's address %.40q is not valid", addr)
 		}
 	}
+
 	if m.Agent && !strings.Contains(m.Cluster, ":") {
 		return apierr.Errorf(apierr.Invalid, "the agent's cluster port %q is not a valid address and port", m.Cluster)
 	}
@@ -110,6 +113,7 @@ func (c *Cookies) Step(key CookieKey, due int64) *Cookies {
 	if c != nil {
 		next.Keys, next.Signing = slices.Clone(c.Keys), c.Signing
 	}
+
 	switch c.Next() {
 	case CookieLearn:
 		next.Keys = append(next.Keys, key)

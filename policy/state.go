@@ -148,9 +148,11 @@ func NewState() *State {
 		Requests: newDecisionTree[Outcome](), Updates: newDecisionTree[UpdateAnswer](), Controls: newDecisionTree[Control](), Drafts: newDecisionTree[Draft](),
 		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[SecondaryZoneState](),
 	}
+
 	for _, t := range Tables {
 		t.initTree(s)
 	}
+
 	s.Services.InternWith(func(o *Object[Service]) { o.Spec.internBranches() })
 	s.Services.MarkWith(func(o *Object[Service]) bool { return len(o.Spec.Owners()) > 1 })
 	s.Pools.MarkWith(func(o *Object[Pool]) bool {
@@ -212,6 +214,7 @@ func (s *State) SteeredBy(names ...dnszone.Name) map[dnszone.Name]string {
 			by[n] = id
 		}
 	}
+
 	for id, o := range s.Services.MarkedRefs { // only services with several names are marked
 		for _, n := range o.Spec.Names {
 			if wanted[n] {

@@ -49,6 +49,7 @@ func (e *Shedding) Text() string {
 	if e.Stale {
 		return fmt.Sprintf("%s has no current load report, so the %.0f%% of its clients that it sheds return gradually", e.Target, e.Share*100)
 	}
+
 	why := fmt.Sprintf("its load without shedding is about %s, and its watermarks are %s and %s", loadText(e.Demand), loadText(e.Low), loadText(e.High))
 	switch {
 	case e.Share == 0:
@@ -79,6 +80,7 @@ func (s *State) CapacityTargets(pool string) (targets []string) {
 	if r := s.Region(o.Spec.Region); r != nil && r.Capacity != nil {
 		targets = append(targets, "region/"+r.Name)
 	}
+
 	return targets
 }
 
@@ -100,6 +102,7 @@ func (s *State) RegionLoad(region string) (load float64, known bool) {
 	if l, ok := s.Loads.Get("region/" + region); ok {
 		return l.Value, true
 	}
+
 	for _, o := range s.Pools.All {
 		if o.Spec.Region == region {
 			if l, ok := s.PoolLoad(&o.Spec); ok {
@@ -118,9 +121,11 @@ func (s *State) MedianRTT(region string) (ms float64, known bool) {
 			list = append(list, r.Ms)
 		}
 	}
+
 	if len(list) == 0 {
 		return 0, false
 	}
+
 	slices.Sort(list)
 	n := len(list)
 	return (list[(n-1)/2] + list[n/2]) / 2, true

@@ -33,6 +33,7 @@ var Tables = func() (list []Table) {
 	for _, k := range ObjectKinds {
 		list = append(list, k.table())
 	}
+
 	return append(list,
 		table[uint32]{'i', 1, func(s *State) **cowtree.Tree[uint32] { return &s.IDs }},
 		table[Control]{'c', 8, func(s *State) **cowtree.Tree[Control] { return &s.Controls }},

@@ -32,9 +32,11 @@ func stateOf(config *Config) *State {
 	for _, r := range config.Regions {
 		s.Regions.Set(r.Name, Object[Region]{1, r})
 	}
+
 	for _, p := range config.Pools {
 		s.Pools.Set(p.Name, Object[Pool]{1, p})
 	}
+
 	for _, v := range config.Services {
 		s.Services.Set(v.ID(), Object[Service]{1, v})
 	}
@@ -46,6 +48,7 @@ func TestZoneFor(t *testing.T) {
 	for _, n := range []string{"example.com", "sub.example.com", "example.org"} {
 		s.Zones.Set(dnszone.MustName(n).Key(), dnszone.New(dnszone.MustName(n)))
 	}
+
 	for name, want := range map[string]string{
 		"example.com": "example.com", "a.b.example.com": "example.com", "sub.example.com": "sub.example.com", "x.sub.example.com": "sub.example.com",
 		"xsub.example.com": "example.com", "com": "", ".": "", "example.net": "",
@@ -91,9 +94,11 @@ func TestStateHash(t *testing.T) {
 		}
 		seen[c.Hash()] = what
 	}
+
 	if base.Hash() != sum {
 		t.Error("changes to clones reached the original")
 	}
+
 	staged := StagedWrite{ID: "s"}.Append([]byte("a"), 1).Append([]byte("b"), 1)
 	if staged.Sum == (StagedWrite{ID: "s"}.Append([]byte("b"), 1).Append([]byte("a"), 1)).Sum {
 		t.Error("the order of chunks does not count")
@@ -113,6 +118,7 @@ func TestConfigIsSorted(t *testing.T) {
 	c := goodConfig()
 	slices.Reverse(c.Regions)
 	slices.Reverse(c.Pools)
+
 	got := stateOf(c).Config()
 	if got.Regions[0].Name != "eu" || got.Pools[0].Name != "eu" || len(got.Monitors) != 3 || got.SafetyRules != nil {
 		t.Errorf("%+v", got)
@@ -144,10 +150,12 @@ func TestTreeKeepsPointers(t *testing.T) {
 		all = append(all, z)
 		zones.Set(z.Name.Key(), z)
 	}
+
 	next := zones.Copy()
 	changed := all[250].Copy()
 	next.Set(changed.Name.Key(), changed)
 	next.Delete(all[400].Name.Key())
+
 	for i, z := range all {
 		got, ok := next.Get(z.Name.Key())
 		switch {
@@ -164,6 +172,7 @@ func TestMeasurementsInStateHash(t *testing.T) {
 	if empty.Hash() != 0x75b39463bdb76e0f { // as it was at feature level 2
 		t.Errorf("the hash of the empty state is %#x", empty.Hash())
 	}
+
 	seen := map[uint64]string{empty.Hash(): "nothing"}
 	add := func(what string, change func(s *State)) {
 		s := empty.Clone()
@@ -173,6 +182,7 @@ func TestMeasurementsInStateHash(t *testing.T) {
 		}
 		seen[s.Hash()] = what
 	}
+
 	add("a latency", func(s *State) { s.Latencies.Set("asn/1", feed.Latency{Subject: "asn/1"}) })
 	for what, r := range map[string]feed.RTT{"region": {Region: "a"}, "ms": {Ms: 1}, "at": {At: 1}, "samples": {Samples: 1}, "age": {MaxAge: 1}} {
 		add(what, func(s *State) { s.Latencies.Set("asn/1", feed.Latency{Subject: "asn/1", Regions: []feed.RTT{r}}) })
@@ -180,9 +190,11 @@ func TestMeasurementsInStateHash(t *testing.T) {
 	for what, l := range map[string]feed.Load{"a load": {}, "value": {Value: 1}, "load at": {At: 1}, "load age": {MaxAge: 1}} {
 		add(what, func(s *State) { s.Loads.Set("asn/1", l) })
 	}
+
 	for what, v := range map[string]Signal{"a signal": {}, "status": {Status: Up}, "reason": {Reason: "x"}, "actor": {Actor: "x"}, "signal at": {At: 1}, "signal age": {MaxAge: 1}, "stale": {Stale: true}} {
 		add(what, func(s *State) { s.Signals.Set("asn/1", v) })
 	}
+
 	if empty.Latencies.Len()+empty.Loads.Len()+empty.Signals.Len() != 0 {
 		t.Error("a clone shares its tables")
 	}

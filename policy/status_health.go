@@ -82,6 +82,7 @@ func (s *State) HealthOf(c *Check, now int64) CheckHealth {
 	if !ok {
 		v = Verdict{Check: c.ID, Ramp: 100}
 	}
+
 	h := CheckHealth{Check: c.ID, Monitor: c.Monitor.Name, Verdict: VerdictView{v, exactNumbersOf(v)}, Circuit: v.Circuit(), Reports: []VantageOpinion{}}
 	if c.Monitor.Signal != nil {
 		r := s.ReadSignal(&c.Monitor, now)

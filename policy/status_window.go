@@ -72,6 +72,7 @@ func MergeNodeWindows(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 		if q.CommittedAt.IsZero() && !n.AppliedAt.IsZero() && (w.CommittedAt.IsZero() || n.AppliedAt.Before(w.CommittedAt)) {
 			w.CommittedAt = n.AppliedAt
 		}
+
 		w.StillServed = append(w.StillServed, n.StillServed...)
 		switch {
 		case n.Pending:
@@ -89,6 +90,7 @@ func MergeNodeWindows(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 			lost = true
 		}
 	}
+
 	slices.Sort(w.StillServed)
 	w.StillServed = slices.Compact(w.StillServed)
 	switch {
@@ -99,11 +101,13 @@ func MergeNodeWindows(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 		w.State = WindowIncomplete
 		return w
 	}
+
 	w.PublishedAt = published
 	if len(w.StillServed) > 0 {
 		w.State = WindowDraining
 		return w
 	}
+
 	w.ClosesAt = closes
 	if now.Before(closes) {
 		w.State = WindowDraining
@@ -134,10 +138,12 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	if err != nil || !c.Removes() {
 		return q
 	}
+
 	q.Index, q.By = max(index, c.Moved), []string{"control/" + c.ID}
 	if t.Kind == "service" {
 		q.Services = []string{t.Name}
 	}
+
 	q.Endpoints = append(q.Endpoints, s.EndpointsOf(t)...)
 	return q
 }
@@ -206,6 +212,7 @@ func (d *Departures) Unconfirmed(gone *Departure) []string {
 	if gone.By == "" || gone.DecidedAt.IsZero() { // each node decided on its own
 		return nil
 	}
+
 	for _, node := range d.Asked {
 		same := func(n NodeDeparture) bool { return n.Node == node }
 		if !slices.ContainsFunc(gone.Nodes, same) && !slices.ContainsFunc(d.Items, func(other Departure) bool {
@@ -214,6 +221,7 @@ func (d *Departures) Unconfirmed(gone *Departure) []string {
 			nodes = append(nodes, node)
 		}
 	}
+
 	slices.Sort(nodes)
 	return nodes
 }
@@ -279,6 +287,7 @@ func ClientPrefix(p netip.Prefix) netip.Prefix {
 	if a.Is4In6() && bits >= 96 {
 		a, bits = a.Unmap(), bits-96
 	}
+
 	if a.Is4() {
 		bits = min(bits, 24)
 	} else {
@@ -325,12 +334,15 @@ func (s *State) ObservableNames(id string) (names []string) {
 		if e.Name != name {
 			continue
 		}
+
 		for _, a := range e.Addrs() {
 			names = append(names, a.String())
 		}
+
 		if e.Hostname != "" {
 			names = append(names, e.Hostname.String())
 		}
 	}
+
 	return names
 }

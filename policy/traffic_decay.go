@@ -18,6 +18,7 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 	for _, id := range endpoints {
 		out[id] = true
 	}
+
 	q := tail.Query{Start: start / int64(time.Second), End: end / int64(time.Second)}
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -30,6 +31,7 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 			}
 		}
 	}
+
 	for i := range q.Endpoints {
 		q.Endpoints[i].Loads = slices.DeleteFunc(q.Endpoints[i].Loads, func(target string) bool { return partial[target] })
 	}
@@ -65,6 +67,7 @@ func (s *State) EndpointsNamed(name string) iter.Seq2[*Pool, *Endpoint] {
 	if t, err := ParseTarget(name); err == nil && t.Kind == "endpoint" {
 		return s.CoveredEndpoints(t)
 	}
+
 	addr, _ := netip.ParseAddr(name)
 	return func(yield func(*Pool, *Endpoint) bool) {
 		for _, o := range s.Pools.Refs {
@@ -99,10 +102,12 @@ func (v *planValidator) validateUntilBelow(at string, st *DrillStep) {
 	if len(st.Drain)+len(st.ForceDown) > 0 {
 		v.out = append(v.out, st.Name)
 	}
+
 	v.out = slices.DeleteFunc(v.out, func(name string) bool { return st.Restore == name || st.Restore == RestoreAll })
 	if st.UntilBelow == "" {
 		return
 	}
+
 	if _, ok := tail.ParseShare(st.UntilBelow); !ok {
 		v.p.Add(at, "%q is not a percentage above 0 and below 100, such as 1%%", st.UntilBelow)
 	} else if len(v.out) == 0 {

@@ -23,13 +23,16 @@ func (s *State) ValidSince(before *State) (part *Config, ok bool) {
 			k.copyToConfig(s, c)
 		}
 	}
+
 	t := &treeValidator{c: c, p: new(apierr.Problems), pools: map[string]int{}, sizes: map[string]treeSize{}, onPath: map[string]int{}, validLists: map[branchListKey]bool{}}
 	t.monitors = validate.UniqueNames(t.p, "", c.Monitors, func(m monitor.Monitor) string { return m.Name }, apierr.CheckLabel)
 	t.templates = validate.UniqueNames(t.p, "", c.Templates, func(o Template) string { return o.Name }, apierr.CheckLabel)
+
 	part = new(Config)
 	if part.Pools, ok = t.validateChangedPools(before, s); ok {
 		part.Services, ok = t.validateChangedServices(before, s)
 	}
+
 	part.validateOwners(t.p)
 	return part, ok && len(*t.p) == 0
 }
@@ -46,6 +49,7 @@ func (v *treeValidator) validateChangedPools(before, s *State) (pools []Pool, ok
 		if is == nil || apierr.CheckLabel(name) != nil {
 			return nil, false
 		}
+
 		is.Spec.validate("", regions, v.monitors, v.c.Regions, v.c.Monitors, v.p)
 		var had []hostProbe
 		if was := before.Pools.Ref(name); was != nil {
@@ -54,6 +58,7 @@ func (v *treeValidator) validateChangedPools(before, s *State) (pools []Pool, ok
 			}
 			had = v.c.probesOf(&was.Spec, v.monitors)
 		}
+
 		if has := v.c.probesOf(&is.Spec, v.monitors); !slices.Equal(had, has) {
 			for _, p := range slices.Concat(had, has) {
 				hosts[p.host] = true
@@ -61,6 +66,7 @@ func (v *treeValidator) validateChangedPools(before, s *State) (pools []Pool, ok
 		}
 		pools = append(pools, is.Spec)
 	}
+
 	if len(hosts) > 0 {
 		probing := Config{Monitors: v.c.Monitors, Pools: s.poolsProbing(hosts)}
 		probing.validateProbeRates(v.monitors, v.p)
@@ -77,12 +83,14 @@ func (v *treeValidator) poolTraits(pool *Pool) (bits uint64) {
 		for k := range AnswerKinds {
 			has = append(has, e.Has(k))
 		}
+
 		for bit, set := range has {
 			if set {
 				bits |= 1 << bit
 			}
 		}
 	}
+
 	return bits
 }
 
@@ -126,14 +134,17 @@ func (v *treeValidator) validateChangedServices(before, s *State) (services []Se
 		case was == nil:
 			added = append(added, is.Spec.Owners()...)
 		}
+
 		if steering := is.Spec.SteeringID(); steering != last {
 			last = steering
 			v.loadPoolsOf(s, &is.Spec)
 		}
+
 		v.validateService("", &is.Spec)
 		v.validateCNAMEs("", &is.Spec)
 		services = append(services, is.Spec)
 	}
+
 	slices.Sort(added)
 	return services, len(added) == 0 || (len(before.SteeredBy(added...)) == 0 && len(slices.Compact(added)) == len(added))
 }
@@ -161,6 +172,7 @@ func (s *State) refersToService(name dnszone.Name) bool {
 			return true
 		}
 	}
+
 	for _, o := range s.Receivers.Refs {
 		if o.Spec.Route != nil && slices.Contains(o.Spec.Route.Services, name) {
 			return true

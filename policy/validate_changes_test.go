@@ -15,10 +15,12 @@ func TestValidSinceFollowsTemplates(t *testing.T) {
 		}
 		k.Set(s, name, v, 1)
 	}
+
 	before, after := NewState(), NewState()
 	for _, s := range []*State{before, after} {
 		set(s, "pool", "web", `{"name": "web", "endpoints": [{"name": "a", "address": "192.0.2.1"}]}`)
 	}
+
 	set(before, "template", "shared", `{"name": "shared", "steer": {"pool": "web"}}`)
 	after.Templates = before.Templates
 	set(after, "service", "www.example.com", `{"name": "www.example.com", "steer": {"template": "shared"}}`)

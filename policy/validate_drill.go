@@ -42,9 +42,11 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 			n++
 		}
 	}
+
 	if n != 1 {
 		p.Add(at, "a drill plan needs exactly one of evacuate, simulate or steps; found %d of these keys, which say what the drill does", n)
 	}
+
 	v.validateTargets(at+"/evacuate", d.Evacuate)
 	if m := d.Simulate; m != nil {
 		v.validateSimulation(at+"/simulate", m)
@@ -55,11 +57,13 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	if (d.Ramp != nil || d.BackOver != 0) && len(d.Evacuate) == 0 {
 		p.Add(at, `the keys "ramp" and "returnOver" apply only to evacuate plans, and this drill plan has no "evacuate"; remove them; if the plan has "steps", set "ramp" on its drain step and "over" on its restore step instead`)
 	}
+
 	v.validateRamp(at+"/ramp", d.Ramp)
 	v.validateReturnTime(at+"/returnOver", d.BackOver)
 	if len(d.Steps) > 0 && d.Hold != 0 {
 		p.Add(at+"/hold", "the key \"hold\" applies only to plans with \"evacuate\" or \"simulate\"; in a plan with \"steps\", remove it and add a wait step")
 	}
+
 	validateOptionalDuration(p, at+"/hold", "hold", d.Hold, 0, MaxDrillDuration)
 	validateOptionalDuration(p, at+"/expires", "expires", d.Expires, units.Duration(time.Minute), MaxDrillDuration)
 	validateOptionalDuration(p, at+"/rto", "rto", d.RTO, units.Duration(time.Second), MaxDrillDuration)
@@ -69,14 +73,17 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 	if len(d.AbortWhen) > MaxAbortWhen {
 		p.Add(at+"/abortWhen", `there are %d conditions in "abortWhen"; the limit is %d`, len(d.AbortWhen), MaxAbortWhen)
 	}
+
 	for i, text := range d.AbortWhen {
 		if err := CheckCondition(text); err != nil {
 			p.Add(fmt.Sprintf("%s/abortWhen/%d", at, i), "%v", err)
 		}
 	}
+
 	if d.Approvals < 0 || d.Approvals > MaxApprovals {
 		p.Add(at+"/approvals", "the number of approvals must be between 0 and %d, not %d", MaxApprovals, d.Approvals)
 	}
+
 	schedule.ValidateWindows(p, at+"/allowed", d.Allowed)
 	schedule.ValidateWindows(p, at+"/blocked", d.Blocked)
 	if s := d.Schedule; s != nil {
@@ -87,6 +94,7 @@ func (v *planValidator) validatePlan(d *DrillPlan) {
 			p.AddSyntax(at+"/schedule/cron", "schedule %q never matches a date", s.Cron)
 		}
 	}
+
 	v.validateSteps(d)
 	if n == 1 && len(*p) == 0 {
 		if need := minPlanDuration(d); d.Expires > 0 && need >= d.Expires {
@@ -105,11 +113,13 @@ func (v *planValidator) validateRamp(at string, r *RampPlan) {
 	if _, err := r.Ramp(0); err != nil {
 		v.p.Add(at, "%v", err)
 	}
+
 	for i, text := range r.PauseWhen {
 		if err := CheckCondition(text); err != nil {
 			v.p.Add(fmt.Sprintf("%s/pauseWhen/%d", at, i), "%v", err)
 		}
 	}
+
 	if len(r.BackWhen) > 0 {
 		v.p.Add(at+"/backWhen", `"backWhen" is not allowed in a drill, because a drill rolls back as a whole, not one step at a time; move this to the plan's abortWhen, the conditions that stop the drill`)
 	}
@@ -148,9 +158,11 @@ func (v *planValidator) validateSimulation(at string, m *DrillSimulation) {
 			n++
 		}
 	}
+
 	if n != 1 {
 		v.p.Add(at, `the key "simulate" needs exactly one of down, vantage or nameserver, but has %d; use "down" to treat targets as down, "vantage" to ignore one node's probe results, or "nameserver" to stop one node answering DNS`, n)
 	}
+
 	v.validateTargets(at+"/down", m.Down)
 	v.validateNodeLabel(at+"/vantage", m.Vantage)
 	v.validateNodeLabel(at+"/nameserver", m.Nameserver)
@@ -170,6 +182,7 @@ func (v *planValidator) validateTargets(at string, list []string) {
 	if len(list) > MaxDrillTargets {
 		v.p.Add(at, "there are %d targets; the limit is %d", len(list), MaxDrillTargets)
 	}
+
 	seen := map[string]bool{}
 	for i, id := range list {
 		where := fmt.Sprintf("%s/%d", at, i)
@@ -194,6 +207,7 @@ func (c *Config) hasEndpointIn(t Target) bool {
 	for i := range c.Regions {
 		regions[c.Regions[i].Name] = &c.Regions[i]
 	}
+
 	for i := range c.Pools {
 		for j := range c.Pools[i].Endpoints {
 			e := &c.Pools[i].Endpoints[j]
@@ -216,9 +230,11 @@ func (v *planValidator) validateSteps(d *DrillPlan) {
 			v.validateStep(at, st)
 			continue
 		}
+
 		if st.kind() != "" || st.Timeout != 0 || st.OnFailure != "" {
 			v.p.Add(at, "a parallel step cannot have other settings; set timeout and onFailure on the steps inside it")
 		}
+
 		for j := range st.Parallel {
 			n++
 			in := fmt.Sprintf("%s/parallel/%d", at, j)
@@ -229,6 +245,7 @@ func (v *planValidator) validateSteps(d *DrillPlan) {
 			v.validateStep(in, &st.Parallel[j])
 		}
 	}
+
 	if n > MaxDrillSteps {
 		v.p.Add(v.at+"/steps", "there are %d steps; the limit is %d", n, MaxDrillSteps)
 	}
@@ -241,9 +258,11 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	} else if v.names[st.Name] {
 		p.Add(at+"/name", "the step name %q is already used or reserved", st.Name)
 	}
+
 	if st.kind() == "" {
 		p.Add(at, "a step needs exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, untilBelow, restore, webhook, approvals, waitFor, wait or parallel")
 	}
+
 	v.validateTargets(at+"/lowerTTL", st.LowerTTL)
 	v.validateTargets(at+"/drain", st.Drain)
 	v.validateTargets(at+"/forceDown", st.ForceDown)
@@ -253,6 +272,7 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	if st.Over != 0 && st.Restore == "" {
 		p.Add(at+"/over", "the key \"over\" applies only to restore steps; to drain gradually, set ramp on the drain step")
 	}
+
 	v.validateRamp(at+"/ramp", st.Ramp)
 	v.validateReturnTime(at+"/over", st.Over)
 	v.validateNodeLabel(at+"/ignoreVantage", st.IgnoreVantage)
@@ -260,16 +280,19 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	if st.Restore != "" && !v.names[st.Restore] {
 		p.Add(at+"/restore", `no earlier step is named %q; set "restore" to the name of the earlier step that it should undo, or to "all"`, st.Restore)
 	}
+
 	v.names[st.Name] = true
 	if st.ApprovalsNeeded < 0 || st.ApprovalsNeeded > MaxApprovals {
 		p.Add(at+"/approvals", "the number of approvals must be between 1 and %d, not %d", MaxApprovals, st.ApprovalsNeeded)
 	}
+
 	v.validateUntilBelow(at+"/untilBelow", st)
 	if st.WaitFor != "" {
 		if err := CheckWaitFor(st.WaitFor); err != nil {
 			p.Add(at+"/waitFor", "%v", err)
 		}
 	}
+
 	validateOptionalDuration(p, at+"/wait", "wait", st.Wait, units.Duration(time.Second), MaxDrillDuration)
 	validateOptionalDuration(p, at+"/timeout", "timeout", st.Timeout, units.Duration(time.Second), MaxDrillDuration)
 	validate.OneOf(p, at+"/onFailure", "onFailure", st.OnFailure, "", "abort", "continue")
@@ -282,11 +305,13 @@ func (w *DrillWebhook) validate(at string, p *apierr.Problems) {
 	if err := notification.CheckReceiverURL(w.URL); err != nil {
 		p.AddSyntax(at+"/url", "%v", err)
 	}
+
 	if w.Secret != nil {
 		if err := apierr.CheckLabel(w.Secret.Secret); err != nil {
 			p.Add(at+"/secret/secret", "%v", err)
 		}
 	}
+
 	if len(w.Body) > MaxDrillWebhook || (w.Body != "" && !json.Valid([]byte(w.Body))) {
 		p.Add(at+"/body", "the webhook's body must be valid JSON of at most %d bytes", MaxDrillWebhook)
 	}

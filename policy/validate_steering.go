@@ -64,15 +64,18 @@ func (v *treeValidator) measureTemplate(at, name string) treeSize {
 	if e, ok := v.sizes[name]; ok {
 		return e
 	}
+
 	if i, ok := v.onPath[name]; ok {
 		v.p.Add(at, "templates form a cycle: %s", strings.Join(append(v.path[i:len(v.path):len(v.path)], name), " -> "))
 		v.sizes[name] = treeSize{1, 1}
 		return treeSize{1, 1}
 	}
+
 	i, ok := v.templates[name]
 	if !ok {
 		return treeSize{1, 1} // reported at the branch that refers to it
 	}
+
 	v.onPath[name] = len(v.path)
 	v.path = append(v.path, name)
 	e := v.measure(at, &v.c.Templates[i].Steer)
@@ -87,16 +90,19 @@ func (v *treeValidator) measure(at string, s *Steering) treeSize {
 	if s.Template != "" {
 		return v.measureTemplate(at, s.Template)
 	}
+
 	e := treeSize{1, 1}
 	add := func(s *Steering) {
 		in := v.measure(at, s)
 		e.depth = max(e.depth, in.depth+1)
 		e.branches = min(e.branches+in.branches, 2*MaxBranches)
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		add(&children[i].Steering)
 	}
+
 	if s.LastResort != nil && s.LastResort.Mode == "" {
 		add(&s.LastResort.Steering)
 	}
@@ -109,6 +115,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	if len(s.Owners()) == 0 {
 		p.Add(at, "a service needs a name to answer for; set the key \"name\" or \"names\"")
 	}
+
 	seen := map[dnszone.Name]bool{}
 	for _, n := range s.Owners() {
 		if seen[n] {
@@ -116,6 +123,7 @@ func (v *treeValidator) validateService(at string, s *Service) {
 		}
 		seen[n] = true
 	}
+
 	switch ttl := s.TTLRange(); {
 	case ttl.Max > 86400:
 		p.Add(at+"/ttl", "a TTL of %d s would keep clients on a failed region for over a day; the limit is 86400", ttl.Max)
@@ -124,9 +132,11 @@ func (v *treeValidator) validateService(at string, s *Service) {
 	case ttl.Min > ttl.Max:
 		p.Add(at+"/ttl", "the minimum TTL (%d s) is above the maximum (%d s)", ttl.Min, ttl.Max)
 	}
+
 	if s.Families != "" && s.Families != "together" && s.Families != "independent" {
 		p.Add(at+"/families", "unknown families value %q; use together or independent, to say whether a client's A and AAAA queries go to the same region or are steered separately", s.Families)
 	}
+
 	if k := s.Sticky; k != nil {
 		if d := k.WithDefaults(); d.IPv4 < 1 || d.IPv4 > 32 || d.IPv6 < 1 || d.IPv6 > 128 {
 			p.Add(at+"/sticky", `the prefix lengths in the "sticky" setting must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /%d and /%d`, d.IPv4, d.IPv6)
@@ -135,14 +145,17 @@ func (v *treeValidator) validateService(at string, s *Service) {
 			p.Add(at, "\"sticky\" keeps a client on one endpoint, but \"answers: %d\" returns several; remove one of the two settings", s.Answers)
 		}
 	}
+
 	if s.Answers < 0 || s.Answers > MaxAnswers {
 		p.Add(at+"/answers", `the "answers" setting (endpoints per DNS answer) must be between 1 and %d, not %d`, MaxAnswers, s.Answers)
 	}
+
 	if !s.InsideOnly() {
 		v.validateTree(at, &s.Steer, s.LastResort)
 	} else if s.LastResort != nil {
 		p.Add(at+"/lastResort", `the service has no "steer" section, so it answers only internal clients, and its top-level "lastResort" is never used; to set their answer for when everything is down, move "lastResort" into the "inside" section`)
 	}
+
 	if s.Inside != nil {
 		v.validateInside(at+"/inside", s.Inside)
 	}
@@ -156,6 +169,7 @@ func (v *treeValidator) validateTree(at string, tree *Steering, resort *LastReso
 	if resort != nil && tree.LastResort != nil {
 		p.Add(at+"/lastResort", `lastResort is set on both the service and its top branch (the one directly under "steer"); remove one of the two`)
 	}
+
 	e := v.measure(at+"/steer", tree)
 	if e.depth > MaxDepth {
 		p.Add(at+"/steer", "the steering tree is more than %d branches deep", MaxDepth)
@@ -179,24 +193,29 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		p.Add(at, "the steering tree is more than %d branches deep", MaxDepth)
 		return
 	}
+
 	set := 0
 	for _, k := range s.kinds() {
 		if k.set {
 			set++
 		}
 	}
+
 	if set != 1 {
 		p.Add(at, "a branch needs exactly one of %s as a key, to say how it steers; found %d", branchKindNames(), set)
 		return
 	}
+
 	kind, children := s.Kind()
 	if kind != "geo" && (s.Default != nil || s.Fence) {
 		p.Add(at, `the keys "default" and "fence" apply only to geo branches, not to %s branches; remove them from this branch`, kind)
 	}
+
 	v.validateLastResort(at+"/lastResort", s.LastResort, depth)
 	if kind != "pool" && s.Role != "" {
 		p.Add(at+"/role", "the key \"role\" applies only to a pool branch, not to %s; move it to a branch that names a pool", kind)
 	}
+
 	switch kind {
 	case "pool":
 		if i, ok := v.pools[s.Pool]; !ok {
@@ -217,12 +236,14 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		}
 		return
 	}
+
 	if len(children) == 0 || len(children) > MaxChildren {
 		p.Add(at+"/"+kind, "%s has %d branches; the allowed range is 1 to %d branches in one steering list", kind, len(children), MaxChildren)
 	}
 	if s.MinAvailable < 0 || s.MinAvailable > len(children) {
 		p.Add(at+"/minAvailable", "minAvailable must be between 0 and the number of branches (%d), not %d", len(children), s.MinAvailable)
 	}
+
 	if len(children) >= minCachedList && s.Default == nil {
 		list, found := branchListKey{&children[0], len(children), depth, kind}, len(*p)
 		if v.validLists[list] {
@@ -230,6 +251,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		}
 		defer func() { v.validLists[list] = len(*p) == found }()
 	}
+
 	taken := map[string]string{}
 	for i := range children {
 		c, at := &children[i], fmt.Sprintf("%s/%s/%d", at, kind, i)
@@ -238,6 +260,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 		} else if kind == "geo" {
 			c.Match.validate(at+"/match", taken, p)
 		}
+
 		v.validateOptions(at, kind, c)
 		if c.To != nil {
 			p.Add(at+"/to", `the key "to" is allowed only in documents for meridian apply, not in this request; remove "to" and move its contents up one level, into the steering branch itself`)
@@ -253,6 +276,7 @@ func (v *treeValidator) validateRole(at, role string, pool *Pool) {
 		v.p.Add(at, "unknown role %q; use %s (for writes) or %s (for reads)", role, monitor.RolePrimary, monitor.RoleReplica)
 		return
 	}
+
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; !v.detectsRole(role, pool, e) {
 			v.p.Add(at, `this branch selects database servers with the role %s, but endpoint %q of pool %q has no monitor that detects roles; add "role: observe" to its postgres, mysql or redis monitor, or "roles" to its http or https monitor`, role, e.Name, pool.Name)
@@ -297,12 +321,14 @@ func (v *treeValidator) validateCNAMEs(at string, s *Service) {
 	if !v.aliases {
 		return
 	}
+
 	alias, records := "", ""
 	for name := range poolsOf(s, v.findTemplate) {
 		i, ok := v.pools[name]
 		if !ok {
 			continue
 		}
+
 		for j := range v.c.Pools[i].Endpoints {
 			switch e := &v.c.Pools[i].Endpoints[j]; {
 			case e.IsCNAME() && alias == "":
@@ -312,6 +338,7 @@ func (v *treeValidator) validateCNAMEs(at string, s *Service) {
 			}
 		}
 	}
+
 	if alias != "" && records != "" {
 		v.p.Add(at, "service %s mixes %s (a hostname, returned as a CNAME) with %s (which has records); a CNAME cannot coexist with other records (RFC 2181 section 10.1): set resolve: flatten on the hostname, or remove the records", s.ID(), alias, records)
 	}
@@ -335,10 +362,12 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 		p.Add(at, `a geo branch needs a match, such as match: {countries: [DE]}, to select its clients; to steer all other clients, add the key "default" next to "geo"`)
 		return
 	}
+
 	n := len(m.CIDRs) + len(m.ASNs) + len(m.Subdivisions) + len(m.Countries) + len(m.Continents)
 	if n == 0 || n > MaxMatches {
 		p.Add(at, "the match has %d entries (the countries, networks and so on that select this geo branch's clients); the allowed range is 1 to %d", n, MaxMatches)
 	}
+
 	take := func(at, what string) {
 		if other, ok := taken[what]; ok {
 			p.Add(at, `%s is already matched at %s; it can appear only once in a "geo" list, so remove one of the two`, what, other)
@@ -346,12 +375,14 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 		}
 		taken[what] = at
 	}
+
 	for i, c := range m.CIDRs {
 		at := fmt.Sprintf("%s/cidrs/%d", at, i)
 		if location.CheckCIDR(at, c, p) {
 			take(at, c.String())
 		}
 	}
+
 	for i, asn := range m.ASNs {
 		at := fmt.Sprintf("%s/asns/%d", at, i)
 		if asn == 0 {
@@ -359,6 +390,7 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 		}
 		take(at, fmt.Sprintf("AS%d", asn))
 	}
+
 	for i, s := range m.Subdivisions {
 		at := fmt.Sprintf("%s/subdivisions/%d", at, i)
 		if country, rest, ok := strings.Cut(s, "-"); !ok || !location.IsISOCode(country, 2, 2) || !location.IsISOCode(rest, 1, 3) {
@@ -366,6 +398,7 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 		}
 		take(at, s)
 	}
+
 	for i, c := range m.Countries {
 		at := fmt.Sprintf("%s/countries/%d", at, i)
 		if !location.IsISOCode(c, 2, 2) {
@@ -373,6 +406,7 @@ func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems)
 		}
 		take(at, "country "+c)
 	}
+
 	for i, c := range m.Continents {
 		at := fmt.Sprintf("%s/continents/%d", at, i)
 		if !slices.Contains(location.Continents, c) {

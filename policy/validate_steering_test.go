@@ -36,11 +36,13 @@ func TestInvalidSteeringTrees(t *testing.T) {
 		},
 		Places: []location.Override{{CIDR: cidr("192.0.2.0/24"), Country: "DE"}, {CIDR: cidr("192.0.2.0/24"), Country: "FR"}, {}},
 	}
+
 	err := c.Validate()
 	e, ok := err.(*apierr.Error)
 	if !ok {
 		t.Fatal(err)
 	}
+
 	for _, want := range []string{
 		"/regions/0/capacity: capacity must be above 0 and at most 1e15, not -5",
 		"/pools/0/capacity: the capacity settings low (0.9) and high (0.5)",
@@ -72,6 +74,7 @@ func TestInvalidSteeringTrees(t *testing.T) {
 			t.Errorf("nothing says %q", want)
 		}
 	}
+
 	if t.Failed() {
 		for _, p := range e.Problems {
 			t.Log(p.String())
@@ -91,6 +94,7 @@ func TestSteeringTreeSizeIsLimited(t *testing.T) {
 		c.Templates = append(c.Templates, Template{Name: name, Steer: Steering{Weighted: list}})
 		before = Steering{Template: name}
 	}
+
 	c.Services = []Service{{Name: dnszone.MustName("a.example.com"), Steer: before}}
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "more than 4096 branches") {
 		t.Errorf("%v", err)

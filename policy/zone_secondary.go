@@ -56,6 +56,7 @@ func (z *SecondaryZone) Addresses() []netip.AddrPort {
 	if z.TLS != nil {
 		port = 853
 	}
+
 	list := make([]netip.AddrPort, len(z.Primaries))
 	for i, text := range z.Primaries {
 		to, err := netip.ParseAddrPort(text)
@@ -105,6 +106,7 @@ func (z *SecondaryZone) validate(at string, p *apierr.Problems) {
 		p.Add(at+"/primaries", "a secondary zone needs 1 to %d primaries, but has %d", MaxZonePrimaries, n)
 		return
 	}
+
 	addresses := z.Addresses()
 	for i, a := range addresses {
 		at := fmt.Sprintf("%s/primaries/%d", at, i)
@@ -114,6 +116,7 @@ func (z *SecondaryZone) validate(at string, p *apierr.Problems) {
 			p.Add(at, "primary %s is listed twice", a)
 		}
 	}
+
 	if z.MaxRecords < 0 || z.MaxRecords > MaxSecondaryRecords {
 		p.Add(at+"/maxRecords", "maxRecords must be from 1 to %d, not %d", MaxSecondaryRecords, z.MaxRecords)
 	}
@@ -205,6 +208,7 @@ func (s *State) WithExpired(keys []string) *State {
 	if len(keys) == 0 {
 		return s
 	}
+
 	c := *s
 	c.Fetched = s.Fetched.Copy()
 	for _, key := range keys {
@@ -263,6 +267,7 @@ func (s *State) VisibleRRsets(svc *Service, z *dnszone.Zone, name dnszone.Name, 
 	if len(sets) == 0 || !s.Fetched.Has(z.Name.Key()) || (below && (&dnszone.Owner{RRsets: sets}).Find(dnszone.TypeNS) != nil) {
 		return sets
 	}
+
 	return slices.DeleteFunc(slices.Clone(sets), func(set dnszone.RRset) bool {
 		kind, steerable := AnswerKindOf(set.Type)
 		return set.Type == dnszone.TypeCNAME || s.AnyEndpoint(svc, func(e *Endpoint) bool {
@@ -303,6 +308,7 @@ func (s *State) HiddenBy(svc *Service) (list []HiddenSet) {
 		if z == nil || z.Owner(name) == nil {
 			continue
 		}
+
 		sets := z.Owner(name).RRsets
 		visible := dnszone.Owner{RRsets: s.VisibleRRsets(svc, z, name, sets)}
 		for _, set := range sets {
@@ -311,6 +317,7 @@ func (s *State) HiddenBy(svc *Service) (list []HiddenSet) {
 			}
 		}
 	}
+
 	return list
 }
 

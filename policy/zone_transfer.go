@@ -110,12 +110,14 @@ func (t *ZoneTransfer) validate(at string, p *apierr.Problems) {
 	if n := len(t.Allow); n > MaxTransferNetworks {
 		p.Add(at+"/allow", "%d networks exceed the limit of %d", n, MaxTransferNetworks)
 	}
+
 	for i, text := range t.Secondaries {
 		to := secondaryAddress(text)
 		if a := to.Addr(); to.Port() == 0 || a.IsUnspecified() || a.IsMulticast() || a.Zone() != "" {
 			p.Add(fmt.Sprintf("%s/secondaries/%d", at, i), "%q is not a server's IP address, such as 192.0.2.53 or [2001:db8::53]:5353", text)
 		}
 	}
+
 	for i, text := range t.Allow {
 		switch network := allowedNetwork(text); {
 		case !network.IsValid() || network.Addr().Is4In6():
@@ -124,6 +126,7 @@ func (t *ZoneTransfer) validate(at string, p *apierr.Problems) {
 			p.Add(fmt.Sprintf("%s/allow/%d", at, i), "%q has host bits set; write %s or %s", text, network.Masked(), network.Addr())
 		}
 	}
+
 	if c := t.Catalog; c != "" && (c.Wildcard() || c.Labels() == 0 || len(c) > maxCatalogName) {
 		p.Add(at+"/catalog", "a catalog zone needs a plain name (not a wildcard or the root) of at most %d octets, such as catalog.invalid", maxCatalogName)
 	}
@@ -207,6 +210,7 @@ func (s *State) ServedApex(z *dnszone.Zone) []dnszone.RRset {
 	if apex == nil {
 		return nil
 	}
+
 	key := z.Name.Key()
 	served := dnszone.Owner{RRsets: slices.Clone(apex.RRsets)}
 	if e, soa := s.Editions.Ref(key), served.Find(dnszone.TypeSOA); e != nil && soa != nil {
@@ -214,10 +218,12 @@ func (s *State) ServedApex(z *dnszone.Zone) []dnszone.RRset {
 			soa.Data = [][]byte{data}
 		}
 	}
+
 	signing := s.Signings.Ref(key)
 	if signing == nil {
 		return served.RRsets
 	}
+
 	sets := slices.DeleteFunc(served.RRsets, func(set dnszone.RRset) bool {
 		return slices.Contains([]uint16{dnszone.TypeDNSKEY, dnszone.TypeCDS, dnszone.TypeCDNSKEY, dnszone.TypeNSEC3PARAM, dnszone.TypeNSEC, dnszone.TypeRRSIG}, set.Type)
 	})
@@ -226,6 +232,7 @@ func (s *State) ServedApex(z *dnszone.Zone) []dnszone.RRset {
 			sets = append(sets, set)
 		}
 	}
+
 	slices.SortFunc(sets, func(a, b dnszone.RRset) int { return int(a.Type) - int(b.Type) })
 	return sets
 }

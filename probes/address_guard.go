@@ -75,6 +75,7 @@ func (g Guard) Check(to netip.AddrPort) error {
 			return notSent("refused: %s is one of this node's own listeners, and a node does not probe itself", to)
 		}
 	}
+
 	for _, a := range candidates {
 		purpose := specialPurpose(a)
 		if purpose != "" && !g.isAllowed(a) && !g.isAllowed(addr) {
@@ -126,6 +127,7 @@ func embeddedIPv4(a netip.Addr) []netip.Addr {
 	if !a.Is6() || a.Is4In6() {
 		return nil
 	}
+
 	b := a.As16()
 	at := func(i int) netip.Addr { return netip.AddrFrom4([4]byte(b[i : i+4])) }
 	switch {
@@ -146,5 +148,6 @@ func embeddedIPv4(a netip.Addr) []netip.Addr {
 	case binary.BigEndian.Uint32(b[8:])&^0x02000000 == 0x00005efe: // ISATAP, RFC 5214
 		return []netip.Addr{at(12)}
 	}
+
 	return nil
 }

@@ -124,12 +124,22 @@ func TestGuardChecksEmbeddedIPv4(t *testing.T) {
 		for i := range four {
 			four[i] = rapid.Byte().Draw(t, "octet")
 		}
+
 		v4 := netip.AddrFrom4(four)
 		plain := Guard{}.Check(netip.AddrPortFrom(v4, 80)) != nil
 		forms := map[string]func(b *[16]byte){
-			"mapped": func(b *[16]byte) { b[10], b[11] = 0xff, 0xff; copy(b[12:], four[:]) },
-			"NAT64":  func(b *[16]byte) { copy(b[:], []byte{0, 0x64, 0xff, 0x9b}); copy(b[12:], four[:]) },
-			"6to4":   func(b *[16]byte) { b[0], b[1] = 0x20, 0x02; copy(b[2:], four[:]) },
+			"mapped": func(b *[16]byte) {
+				b[10], b[11] = 0xff, 0xff
+				copy(b[12:], four[:])
+			},
+			"NAT64": func(b *[16]byte) {
+				copy(b[:], []byte{0, 0x64, 0xff, 0x9b})
+				copy(b[12:], four[:])
+			},
+			"6to4": func(b *[16]byte) {
+				b[0], b[1] = 0x20, 0x02
+				copy(b[2:], four[:])
+			},
 			"Teredo": func(b *[16]byte) {
 				copy(b[:], []byte{0x20, 0x01, 0, 0, 192, 0, 2, 1})
 				for i, o := range four {
@@ -137,6 +147,7 @@ func TestGuardChecksEmbeddedIPv4(t *testing.T) {
 				}
 			},
 		}
+
 		for name, form := range forms {
 			var b [16]byte
 			form(&b)

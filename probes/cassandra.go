@@ -37,17 +37,20 @@ func probeCassandra(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+
 	conn, err := t.dial(ctx, c.Port)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	if c.TLS != monitor.TLSDisable {
 		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == monitor.TLSVerify); err != nil {
 			return err
 		}
 	}
+
 	hello := appendCQLString(appendCQLString([]byte{0, 1}, "CQL_VERSION"), "3.0.0")
 	opcode, _, err := cqlCall(conn, cqlStartup, hello)
 	if err == nil && opcode == cqlAuthenticate {
@@ -59,17 +62,20 @@ func probeCassandra(ctx context.Context, t *Target) error {
 			opcode = cqlReady
 		}
 	}
+
 	if err != nil {
 		return err
 	}
 	if opcode != cqlReady {
 		return errNotCassandra
 	}
+
 	sent := time.Now()
 	query := binary.BigEndian.AppendUint16(appendCQLBytes(nil, c.Query), monitor.CassandraConsistencies[c.Consistency])
 	query = append(query, cqlPageSize, 0, 0, 0, 1) // one row is enough
 	opcode, _, err = cqlCall(conn, cqlQuery, query)
 	t.Trace.FirstByte = time.Since(sent)
+
 	if err == nil && opcode != cqlResult {
 		return errNotCassandra
 	}
@@ -104,14 +110,17 @@ func cqlCall(conn net.Conn, opcode byte, body []byte) (replyOpcode byte, reply [
 	if _, err := conn.Write(append(frame, body...)); err != nil {
 		return 0, nil, err
 	}
+
 	head := make([]byte, 9)
 	if _, err := io.ReadFull(conn, head); err != nil {
 		return 0, nil, sanitizeError(err, monitor.CauseProtocol, notCassandraText)
 	}
+
 	size := binary.BigEndian.Uint32(head[5:])
 	if head[0]&0x80 == 0 || size > maxSessionBytes {
 		return 0, nil, errNotCassandra
 	}
+
 	reply = make([]byte, size)
 	if _, err := io.ReadFull(conn, reply); err != nil {
 		return 0, nil, sanitizeError(err, monitor.CauseProtocol, notCassandraText)
@@ -122,6 +131,7 @@ func cqlCall(conn net.Conn, opcode byte, body []byte) (replyOpcode byte, reply [
 	if replyOpcode = head[4]; replyOpcode == cqlError {
 		return replyOpcode, nil, cassandraError(reply)
 	}
+
 	return replyOpcode, reply, nil
 }
 
@@ -130,6 +140,7 @@ func skipCQLWarnings(b []byte) []byte {
 	if len(b) < 2 {
 		return nil
 	}
+
 	n := binary.BigEndian.Uint16(b)
 	for b = b[2:]; n > 0; n-- {
 		if len(b) < 2 || len(b) < 2+int(binary.BigEndian.Uint16(b)) {
@@ -145,6 +156,7 @@ func cassandraError(body []byte) error {
 	if len(body) < 4 {
 		return errNotCassandra
 	}
+
 	code := binary.BigEndian.Uint32(body)
 	text, ok := map[uint32]string{
 		0x000a: "the server does not speak version 4 of the protocol",
@@ -161,5 +173,6 @@ func cassandraError(body []byte) error {
 	if !ok {
 		return fail(monitor.CauseContent, 0, "the server returned error 0x%04x", code)
 	}
+
 	return fail(monitor.CauseContent, 0, "%s", text)
 }

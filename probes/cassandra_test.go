@@ -17,12 +17,14 @@ import (
 func cassandraMock(password string, code uint32, queries chan<- string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
+
 		loggedIn := password == ""
 		for {
 			head := make([]byte, 9)
 			if _, err := io.ReadFull(c, head); err != nil {
 				return
 			}
+
 			body := make([]byte, binary.BigEndian.Uint32(head[5:]))
 			_, _ = io.ReadFull(c, body)
 			answer := func(opcode byte, parts ...[]byte) {
@@ -75,17 +77,23 @@ func TestCassandraMock(t *testing.T) {
 		c.check.TLS = monitor.TLSDisable
 		to := newTarget(t, serveTCP(t, cassandraMock(c.password, c.code, asked)), monitor.Monitor{Cassandra: &c.check})
 		to.Secret = func(string) (string, error) { return peertest.Password, nil }
+
 		if s := probeOnce(t, to); c.want != "" {
 			wantError(t, s, c.want)
 			continue
 		} else if wantOK(t, s); !s.OK {
 			continue
 		}
+
 		if got := <-asked; got != c.asked {
 			t.Errorf("it was asked %q, want %q", got, c.asked)
 		}
 	}
-	stranger := newTarget(t, serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }),
+
+	stranger := newTarget(t, serveTCP(t, func(c net.Conn) {
+		_, _ = io.WriteString(c, "SSH-2.0-hunter2\r\n")
+		waitClosed(c)
+	}),
 		monitor.Monitor{Cassandra: &monitor.CassandraCheck{TLS: monitor.TLSDisable}})
 	wantError(t, probeOnce(t, stranger), notCassandraText)
 }

@@ -70,8 +70,10 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 	if len(keys) == 0 {
 		return
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	regions := map[string]bool{}
 	for _, key := range keys {
 		if t := p.confirms.byKey[key]; t != nil {
@@ -80,6 +82,7 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 			regions[t.check.Region] = true
 		}
 	}
+
 	for region := range regions {
 		p.suspectRegion(region, now)
 	}
@@ -115,6 +118,7 @@ func (p *Prober) dueExtras(list []dueProbe, now time.Time) (_ []dueProbe, wait t
 		if at := max(x.queue[0].at, x.refilledAt+cost-time.Second); at > clock {
 			return list, at - clock
 		}
+
 		j := heap.Pop(&x.queue).(extraProbe).job
 		j.confirm.queued = false
 		if at, ok := j.nextExtra(); ok && at <= clock {
@@ -125,6 +129,7 @@ func (p *Prober) dueExtras(list []dueProbe, now time.Time) (_ []dueProbe, wait t
 		}
 		p.enqueueExtra(j, now)
 	}
+
 	return list, time.Hour
 }
 

@@ -62,6 +62,7 @@ func newSimulation(t *testing.T, regions, perRegion int, confirm time.Duration) 
 		c.Region = fmt.Sprint("r", i/perRegion)
 		c.Monitor.Interval, c.Monitor.Timeout, c.Monitor.Confirm = units.Duration(10*time.Second), units.Duration(time.Second), units.Duration(confirm)
 	}
+
 	s.rule = health.Rule{Assigned: []health.Vantage{{ID: "0"}, {ID: "1"}, {ID: "2"}}, Of: make([][]int32, len(s.checks)), Reachable: true}
 	for i, v := range s.rule.Assigned {
 		p, err := New(Config{Vantage: v.ID, Boot: uint64(i + 1), Rand: rand.New(rand.NewPCG(1, uint64(i))).Float64})
@@ -71,10 +72,12 @@ func newSimulation(t *testing.T, regions, perRegion int, confirm time.Duration) 
 		p.SetChecks(health.Workload(s.checks, s.rule, v.ID, nil))
 		s.probers = append(s.probers, p)
 	}
+
 	s.run(20 * time.Second)
 	if up := s.count(policy.Up); up != len(s.checks) {
 		t.Fatalf("%d of %d endpoints are up at the start", up, len(s.checks))
 	}
+
 	s.probes = 0
 	return s
 }
@@ -104,6 +107,7 @@ func (s *simulation) run(d time.Duration) {
 			s.events = s.events[:n-1]
 			e.do()
 		}
+
 		wait := end.Sub(s.now)
 		for v, p := range s.probers {
 			due, next := p.takeDue(s.now)
@@ -112,6 +116,7 @@ func (s *simulation) run(d time.Duration) {
 			}
 			wait = min(wait, next)
 		}
+
 		if n := len(s.events); n > 0 {
 			wait = min(wait, s.events[n-1].at.Sub(s.now))
 		}
@@ -125,10 +130,12 @@ func (s *simulation) probe(v int, d dueProbe) {
 	if s.sent != nil {
 		s.sent(v, &d.check)
 	}
+
 	f, took := s.outcome(v, &d.check), simRoundTrip
 	if f == simHang {
 		took = time.Duration(d.check.Monitor.Timeout)
 	}
+
 	s.after(took, func() {
 		p := s.probers[v]
 		p.applySample(d, policy.Sample{OK: f == simPass}, s.now)
@@ -153,9 +160,11 @@ func (s *simulation) report(v int) {
 		}
 		reports = append(reports, health.VantageReport{Vantage: p.cfg.Vantage, Opinions: s.reports[other].Opinions})
 	}
+
 	if !changed {
 		return
 	}
+
 	for _, e := range health.Step(s.state, s.checks, reports, s.rule, s.now.UnixNano()) {
 		s.state.Verdicts.Set(e.Check, e.Verdict)
 		if e.Status == policy.Down {
@@ -197,9 +206,11 @@ func TestConfirmFindsFailuresQuickly(t *testing.T) {
 					}
 					return simPass
 				}
+
 				if took := s.runUntil(t, c.servers, policy.Down); took > c.within {
 					t.Errorf("%s at %v: down after %v, want at most %v", c.name, offset, took, c.within)
 				}
+
 				s.run(3 * time.Second)
 				s.outcome = func(int, *policy.Check) simOutcome { return simPass }
 				if took := s.runUntil(t, 20, policy.Up); took < 10*time.Second {
@@ -249,6 +260,7 @@ func TestConfirmIgnoresOneBadVantage(t *testing.T) {
 			}
 			return simPass
 		}
+
 		if s.run(5 * time.Minute); s.downs > 0 {
 			t.Errorf("%d false failovers", s.downs)
 		}
@@ -265,6 +277,7 @@ func TestConfirmToleratesShortRestart(t *testing.T) {
 			s.outcome = func(int, *policy.Check) simOutcome { return simPass }
 			s.run(20130 * time.Millisecond)
 		}
+
 		if s.downs > 0 {
 			t.Errorf("%d failovers", s.downs)
 		}
@@ -277,6 +290,7 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 	if os.Getenv("MERIDIAN_SIM") != "" {
 		length = 24 * time.Hour
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		s, random := newSimulation(t, 4, 25, 250*time.Millisecond), rand.New(rand.NewPCG(2, 100))
 		s.outcome = func(int, *policy.Check) simOutcome {
@@ -285,6 +299,7 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 			}
 			return simPass
 		}
+
 		s.run(length)
 		t.Logf("%d probes in %v, %.2f times as many as at rest", s.probes, length, float64(s.probes)/(30*length.Seconds()))
 		if s.downs > 0 {
@@ -305,10 +320,12 @@ func TestConfirmBoundsProbesPerEndpoint(t *testing.T) {
 			}
 			return simPass
 		}
+
 		s.after(0, func() { keepSuspecting(s) })
 		sent := map[uint64]int{}
 		s.sent = func(_ int, c *policy.Check) { sent[c.Key]++ }
 		s.run(100 * time.Second)
+
 		const turns = 3 * 11
 		if sent[1] > turns*(1+2*3) || sent[1] < turns*3 {
 			t.Errorf("the flapping server got %d probes in %d turns", sent[1], turns)

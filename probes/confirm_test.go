@@ -30,13 +30,16 @@ func TestConfirmDoesNotWaitForTimeouts(t *testing.T) {
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(2 * time.Second)
+
 		w.mu.Lock()
 		w.slow[c[0].ID] = time.Hour
 		w.mu.Unlock()
+
 		time.Sleep(11300 * time.Millisecond)
 		if got := statuses(w.Report()); got != "d" {
 			t.Errorf("status %s after three timeouts", got)
 		}
+
 		time.Sleep(10 * time.Second)
 		stop()
 		if want := []time.Duration{1000 * time.Millisecond, 11000 * time.Millisecond, 12000 * time.Millisecond, 12250 * time.Millisecond, 21000 * time.Millisecond}; !slices.Equal(w.starts[c[0].ID], want) {
@@ -54,6 +57,7 @@ func TestConfirmStopsAtASuccess(t *testing.T) {
 			defer w.mu.Unlock()
 			w.slow[c[0].ID] = d
 		}
+
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(2 * time.Second)
@@ -63,6 +67,7 @@ func TestConfirmStopsAtASuccess(t *testing.T) {
 		slow(0)
 		time.Sleep(5 * time.Second)
 		stop()
+
 		if want := []time.Duration{1000 * time.Millisecond, 2000 * time.Millisecond, 2250 * time.Millisecond}; !slices.Equal(w.starts[c[0].ID], want) {
 			t.Errorf("probes at %v, want %v", w.starts[c[0].ID], want)
 		}
@@ -83,6 +88,7 @@ func TestScheduleFollowsANewPhase(t *testing.T) {
 		w.SetChecks(c)
 		time.Sleep(25 * time.Second)
 		stop()
+
 		if want := []time.Duration{2000 * time.Millisecond, 12000 * time.Millisecond, 17000 * time.Millisecond, 27000 * time.Millisecond}; !slices.Equal(w.starts[c[0].ID], want) {
 			t.Errorf("probes at %v, want %v", w.starts[c[0].ID], want)
 		}
@@ -146,6 +152,7 @@ func TestSingleNodeFailsOver(t *testing.T) {
 					return c.standby
 				},
 			})
+
 			p, _ = New(Config{Rand: fixedRand(0.1), Abstaining: r.Abstaining, Unanswered: r.TryStandbys, Kinds: map[string]Kind{
 				"tcp": func(context.Context, Target) policy.Sample {
 					if failing.Load() {
@@ -154,6 +161,7 @@ func TestSingleNodeFailsOver(t *testing.T) {
 					return policy.Sample{OK: true}
 				},
 			}})
+
 			p.SetChecks(confirmingChecks())
 			go func() { _ = p.Run(t.Context()) }()
 			withRunning(t, r, func() {
@@ -165,6 +173,7 @@ func TestSingleNodeFailsOver(t *testing.T) {
 						t.Fatalf("%s: it voted down", c.name)
 					}
 				}
+
 				if got := p.Report(); statuses(got) != c.want || got.Abstaining != (c.want == "?") {
 					t.Errorf("%s: status %s, abstaining %v", c.name, statuses(got), got.Abstaining)
 				}
@@ -185,6 +194,7 @@ func TestAnyRepliesOverTCP(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		host, text, _ := net.SplitHostPort(c.address)
 		port, _ := strconv.Atoi(text)
 		standby := policy.Check{Host: host, Monitor: monitor.Monitor{HTTPS: &monitor.HTTPCheck{Port: port}}}

@@ -54,6 +54,7 @@ func (l *recordingServer) mysql(c net.Conn) {
 	send := func(c net.Conn, number byte, body []byte) {
 		_, _ = c.Write(append([]byte{byte(len(body)), byte(len(body) >> 8), 0, number}, body...))
 	}
+
 	read := func(c net.Conn) (number byte, body []byte) {
 		head := make([]byte, 4)
 		if _, err := io.ReadFull(c, head); err != nil {
@@ -63,6 +64,7 @@ func (l *recordingServer) mysql(c net.Conn) {
 		_, _ = io.ReadFull(c, body)
 		return head[3], body
 	}
+
 	const capabilities = 0x1 | 0x8 | 0x200 | 0x800 | 0x8000 | 0x80000
 	hello := append([]byte("\x0a8.0.36\x00\x01\x00\x00\x00abcdefgh\x00"), 0, 0, 45, 2, 0, 0, 0, 21)
 	binary.LittleEndian.PutUint16(hello[21:], capabilities&0xffff)
@@ -70,17 +72,20 @@ func (l *recordingServer) mysql(c net.Conn) {
 	hello = append(hello, make([]byte, 10)...)
 	send(c, 0, append(hello, "ijklmnopqrst\x00caching_sha2_password\x00"...))
 	c = recordingConn{c, l}
+
 	number, body := read(c)
 	if len(body) == 32 { // a TLS request
 		c = l.startTLS(c.(recordingConn).Conn)
 		number, _ = read(c)
 	}
+
 	send(c, number+1, []byte{1, 4})
 	number, body = read(c)
 	if len(body) == 1 && body[0] == 2 {
 		send(c, number+1, []byte("\x01-----BEGIN PUBLIC KEY-----\n"))
 		number, body = read(c)
 	}
+
 	if string(body) == peertest.Password+"\x00" {
 		send(c, number+1, []byte{0, 0, 0, 2, 0, 0, 0})
 		for {
@@ -147,6 +152,7 @@ func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 			if !c.sent {
 				return
 			}
+
 			to.Roots = roots
 			if s := probeOnce(t, to); s.Refused {
 				t.Errorf("the certificate is valid: %+v", s)

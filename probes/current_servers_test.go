@@ -38,6 +38,7 @@ func startMySQL(t *testing.T, id int, more ...string) *realMySQL {
 	if os.Getuid() == 0 {
 		args = append(args, "--user=root")
 	}
+
 	peertest.Run(t, peertest.Command(t, "", m.dir, program, append(args, "--initialize-insecure")...))
 	args = append(args, "--bind-address=127.0.0.1,"+peertest.Host, "--port="+strconv.Itoa(m.port), "--socket="+m.dir+"/s", "--server-id="+strconv.Itoa(id), "--report-host="+peertest.Host,
 		"--mysqlx-bind-address="+peertest.Host, "--mysqlx-port="+strconv.Itoa(m.xPort), "--mysqlx-socket="+m.dir+"/x", "--gtid-mode=ON", "--enforce-gtid-consistency")
@@ -74,6 +75,7 @@ func TestCurrentMySQLLogin(t *testing.T) {
 		}
 		return string(text)
 	}
+
 	other := rsaIdentity(t)
 	for _, user := range []string{"probe", "old"} {
 		for _, c := range []struct{ tls, pin, fails string }{
@@ -93,6 +95,7 @@ func TestCurrentMySQLLogin(t *testing.T) {
 			if mon.MySQL.User, mon.MySQL.TLS = user, c.tls; c.pin != "" {
 				mon.MySQL.Pin = &secrets.Ref{Secret: "pin"}
 			}
+
 			to := peerTarget(t, m.port, mon)
 			to.Secret = func(name string) (string, error) {
 				return map[string]string{"pin": c.pin, "pw": peertest.Password}[name], nil
@@ -130,6 +133,7 @@ func TestCurrentGroupReplication(t *testing.T) {
 		group = append(group, m)
 		m.sql(t, fmt.Sprintf("SET sql_log_bin = 0; GRANT GROUP_REPLICATION_STREAM, CONNECTION_ADMIN, REPLICATION SLAVE ON *.* TO app; "+
 			"SET GLOBAL group_replication_local_address = '%[1]s:%[2]d', GLOBAL group_replication_group_seeds = '%[1]s:%[3]d'", "127.0.0.1", m.port, group[0].port))
+
 		members = append(members, m.member(t))
 		if err := members[i].write(); err != nil { // the group's own logins need the cached password
 			t.Fatal(err)
@@ -194,11 +198,13 @@ func mongoCommand(port int, db string, command ...bson.E) error {
 		return err
 	}
 	defer conn.Close()
+
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
 	document, err := bson.Marshal(append(bson.D(command), bson.E{Key: "$db", Value: db}))
 	if err != nil {
 		return err
 	}
+
 	head := make([]byte, 21)
 	if _, err := io.WriteString(conn, mongoMessage(document)); err != nil {
 		return err
@@ -206,6 +212,7 @@ func mongoCommand(port int, db string, command ...bson.E) error {
 	if _, err := io.ReadFull(conn, head); err != nil {
 		return err
 	}
+
 	reply := make(bson.Raw, binary.LittleEndian.Uint32(head)-21)
 	if _, err := io.ReadFull(conn, reply); err != nil {
 		return err
@@ -264,14 +271,17 @@ func TestCurrentObjectStore(t *testing.T) {
 		ports[part] = peertest.Port(t)
 		args = append(args, fmt.Sprintf("-%s.port=%d", part, ports[part]), fmt.Sprintf("-%s.port.grpc=%d", part, peertest.Port(t)))
 	}
+
 	kill := peertest.Start(t, peertest.Command(t, "", dir, program, args...), syscall.SIGKILL)
 	defer http.DefaultClient.CloseIdleConnections()
+
 	for _, bucket := range []string{"public", "private"} {
 		peertest.Await(t, "storing an object", func() error {
 			req, err := http.NewRequest(http.MethodPut, fmt.Sprintf("http://%s:%d/buckets/%s/alive", peertest.Host, ports["filer"], bucket), strings.NewReader("yes"))
 			if err != nil {
 				return err
 			}
+
 			resp, err := http.DefaultClient.Do(req)
 			if err != nil {
 				return err
@@ -282,6 +292,7 @@ func TestCurrentObjectStore(t *testing.T) {
 			return nil
 		})
 	}
+
 	peertest.AwaitPort(t, ports["s3"])
 	probe := func(c monitor.HTTPCheck) policy.Sample { return probePeer(t, ports["s3"], monitor.Monitor{HTTP: &c}) }
 	public := monitor.HTTPCheck{Host: "{service}", Path: "/public/alive", Body: &monitor.BodyCheck{Contains: "yes"}}

@@ -36,12 +36,14 @@ func newDBPool(t *testing.T, m monitor.Monitor, members ...dbMember) *dbPool {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	pool := &dbPool{prober: p, members: members}
 	for i, member := range members {
 		c := newTarget(t, net.JoinHostPort(member.host, strconv.Itoa(member.port)), m).Check
 		c.ID, c.Revision = fmt.Sprintf("db/%d@m", i), uint64(i)
 		pool.checks = append(pool.checks, c)
 	}
+
 	p.SetChecks(pool.checks)
 	return pool
 }
@@ -63,6 +65,7 @@ func (p *dbPool) await(t *testing.T, want ...string) {
 			}
 			got, errs = append(got, role), append(errs, s.Error)
 		}
+
 		if rounds++; !slices.Equal(got, want) {
 			rounds = 0
 		}
@@ -71,6 +74,7 @@ func (p *dbPool) await(t *testing.T, want ...string) {
 		}
 		return nil
 	})
+
 	for i, role := range want {
 		if role != monitor.RolePrimary {
 			continue
@@ -85,12 +89,14 @@ func TestPostgresPrimaryAcceptsWrites(t *testing.T) {
 	a := peertest.Postgres(t)
 	b := a.Replica(t)
 	t.Log("PostgreSQL", a.Query(t, "SHOW server_version"))
+
 	member := func(pg *peertest.PG) dbMember {
 		return dbMember{pg.Host, pg.Port, func() error {
 			_, err := pg.Try(t, "CREATE TABLE IF NOT EXISTS w (); INSERT INTO w DEFAULT VALUES")
 			return err
 		}}
 	}
+
 	pool := newDBPool(t, pgMonitor(monitor.RoleObserve, 0), member(a), member(b))
 	pool.await(t, "primary", "replica")
 	a.Query(t, "ALTER SYSTEM SET default_transaction_read_only = on")
@@ -145,8 +151,10 @@ func mysqlExec(t *testing.T, host string, port int, user, statement string) erro
 	if err != nil {
 		return err
 	}
+
 	db := sql.OpenDB(connector)
 	defer db.Close()
+
 	_, err = db.ExecContext(t.Context(), statement)
 	return err
 }

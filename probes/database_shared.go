@@ -36,6 +36,7 @@ func (t *Target) checkRole(s replicationState, role string, maxLag units.Duratio
 		t.Trace.Lag, t.Trace.Standing.Lagging = lag, !s.lagKnown || (maxLag != 0 && lag > maxLag)
 		t.Trace.Status += ", " + policy.LagText(lag)
 	}
+
 	if s.Role != "" && s.reason != "" {
 		t.Trace.Status += ": " + s.reason
 	}
@@ -60,6 +61,7 @@ func (s replicationState) check(role string, maxLag units.Duration) error {
 	case s.lag > time.Duration(maxLag):
 		return fail(monitor.CauseLag, 0, "the replica is too far behind: lag %v, limit %v", s.lag.Round(100*time.Millisecond), maxLag)
 	}
+
 	return nil
 }
 

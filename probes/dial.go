@@ -39,20 +39,24 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 			return nil
 		},
 	}
+
 	start, resolveTime := time.Now(), atomic.Int64{}
 	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		DNSDone: func(httptrace.DNSDoneInfo) { resolveTime.CompareAndSwap(0, int64(time.Since(start))) },
 	})
+
 	attempt := func(ctx context.Context) (net.Conn, error) {
 		if t.connect != nil {
 			return t.connect(port), nil
 		}
 		return d.DialContext(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
 	}
+
 	conn, err := dialHedged(traced, attempt)
 	resolved := time.Duration(resolveTime.Load())
 	t.Trace.DNS += resolved
 	t.Trace.connected = time.Now()
+
 	if err != nil {
 		var r *notSentError
 		if errors.As(err, &r) && attempted.Load() {
@@ -60,16 +64,19 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		}
 		return nil, err
 	}
+
 	t.Trace.Connect += t.Trace.connected.Sub(start) - resolved
 	if to, err := netip.ParseAddrPort(conn.RemoteAddr().String()); err == nil {
 		t.Trace.Address = to
 	}
+
 	if deadline, ok := ctx.Deadline(); ok {
 		if err := conn.SetDeadline(deadline); err != nil {
 			conn.Close()
 			return nil, err
 		}
 	}
+
 	if network == "tcp" {
 		conn = &limitedConn{Conn: conn}
 	}
@@ -84,32 +91,41 @@ func dialHedged(ctx context.Context, dial func(context.Context) (net.Conn, error
 	if !ok {
 		return dial(ctx)
 	}
+
 	first, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	var mu sync.Mutex
 	var done bool // the first attempt has returned
 	var second net.Conn
 	var secondErr error // of the second attempt
 	retry := time.AfterFunc(time.Until(deadline)/3, func() {
 		conn, err := dial(first)
+
 		mu.Lock()
 		defer mu.Unlock()
+
 		if done {
 			if err == nil {
 				conn.Close()
 			}
 			return
 		}
+
 		if err != nil && !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, syscall.ECONNRESET) {
 			return // not a reply from the target; the first attempt may still get one
 		}
+
 		second, secondErr = conn, err
 		cancel()
 	})
+
 	conn, err := dial(first)
 	retry.Stop()
+
 	mu.Lock()
 	defer mu.Unlock()
+
 	done = true
 	switch {
 	case err == nil && second != nil:

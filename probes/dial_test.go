@@ -20,6 +20,7 @@ func TestDialHedged(t *testing.T) {
 		after time.Duration // 0: never
 		err   error
 	}
+
 	for name, c := range map[string]struct {
 		answers []answer // of each attempt
 		took    time.Duration
@@ -39,11 +40,13 @@ func TestDialHedged(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 600*time.Millisecond)
 				defer cancel()
+
 				var made, open atomic.Int32
 				var conns [2]net.Conn
 				for i := range conns {
 					conns[i] = &countedConn{open: &open}
 				}
+
 				began := time.Now()
 				conn, err := dialHedged(ctx, func(ctx context.Context) (net.Conn, error) {
 					i := int(made.Add(1)) - 1
@@ -52,14 +55,17 @@ func TestDialHedged(t *testing.T) {
 					if a.after > 0 {
 						wait = time.After(a.after)
 					}
+
 					select {
 					case <-ctx.Done():
 						return nil, ctx.Err()
 					case <-wait:
 					}
+
 					if a.err != nil {
 						return nil, a.err
 					}
+
 					open.Add(1)
 					return conns[i], nil
 				})
@@ -69,6 +75,7 @@ func TestDialHedged(t *testing.T) {
 				if conn != nil {
 					conn.Close()
 				}
+
 				cancel()
 				synctest.Wait()
 				if int(made.Load()) != c.made || open.Load() != 0 {
@@ -85,4 +92,7 @@ type countedConn struct {
 	open *atomic.Int32
 }
 
-func (c *countedConn) Close() error { c.open.Add(-1); return nil }
+func (c *countedConn) Close() error {
+	c.open.Add(-1)
+	return nil
+}

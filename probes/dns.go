@@ -23,16 +23,19 @@ func probeDNS(ctx context.Context, t *Target) error {
 	if c.Protocol == "udp" {
 		q.SetEdns0(1232, false)
 	}
+
 	want, err := parseExpectedAnswers(q.Question[0], c.Answers)
 	if err != nil {
 		return err
 	}
+
 	conn, err := t.dialTo(ctx, c.Protocol, t.Check.Host, t.port(c.Port))
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	resp, err := t.exchangeDNS(conn, q)
 	if err != nil {
 		return err
@@ -46,6 +49,7 @@ func (t *Target) exchangeDNS(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 	if err := d.WriteMsg(q); err != nil {
 		return nil, sanitizeError(err, monitor.CauseProtocol, "the query cannot be encoded")
 	}
+
 	sent := time.Now()
 	_, isUDP := conn.(*net.UDPConn)
 	for strays := 0; ; strays++ {
@@ -61,6 +65,7 @@ func (t *Target) exchangeDNS(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 			t.Trace.Status = dns.RcodeToString[resp.Rcode]
 			return resp, nil
 		}
+
 		mismatch := err == nil || sanitizeError(err, monitor.CauseProtocol, notDNSText).Error() == notDNSText
 		switch {
 		case mismatch && isUDP && strays < maxStrayDatagrams:
@@ -83,15 +88,18 @@ func unpackResponse(raw []byte, qtype uint16) (*dns.Msg, error) {
 	if off > len(raw) || count(0) != 1 {
 		return nil, dns.ErrBuf
 	}
+
 	m := new(dns.Msg)
 	if err := m.Unpack(append(append(raw[:6:6], make([]byte, 6)...), raw[12:off]...)); err != nil {
 		return nil, err
 	}
+
 	for i := 0; i < count(1)+count(2)+count(3) && off < len(raw); i++ {
 		fixed := skipName(raw, off) // type, class, TTL and length
 		if fixed+10 > len(raw) {
 			return nil, dns.ErrBuf
 		}
+
 		switch rrtype := binary.BigEndian.Uint16(raw[fixed:]); {
 		case rrtype == dns.TypeOPT:
 			m.Rcode |= int(raw[fixed+4]) << 4
@@ -102,10 +110,12 @@ func unpackResponse(raw []byte, qtype uint16) (*dns.Msg, error) {
 			}
 			m.Answer = append(m.Answer, rr)
 		}
+
 		if off = fixed + 10 + int(binary.BigEndian.Uint16(raw[fixed+8:])); off > len(raw) {
 			return nil, dns.ErrBuf
 		}
 	}
+
 	return m, nil
 }
 
@@ -151,11 +161,13 @@ func checkDNSResponse(resp *dns.Msg, c *monitor.DNSCheck, want []dns.RR) error {
 	if len(want) == 0 {
 		return nil
 	}
+
 	count := 0
 	for _, rr := range resp.Answer {
 		if rr.Header().Rrtype != dns.StringToType[c.Type] {
 			continue // such as a CNAME record
 		}
+
 		count++
 		for _, w := range want {
 			*w.Header() = *rr.Header() // compare only the record data
@@ -164,6 +176,7 @@ func checkDNSResponse(resp *dns.Msg, c *monitor.DNSCheck, want []dns.RR) error {
 			}
 		}
 	}
+
 	if resp.Truncated {
 		return fail(monitor.CauseContent, 0, "the response is truncated; use protocol: tcp in the monitor")
 	}

@@ -31,15 +31,18 @@ func TestDNS(t *testing.T) {
 		}
 		_ = w.WriteMsg(m)
 	})
+
 	var at [2]string
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at[0], at[1] = pc.LocalAddr().String(), l.Addr().String()
 	for _, s := range []*dns.Server{{PacketConn: pc, Handler: handler}, {Listener: l, Handler: handler}} {
 		started := make(chan struct{})
@@ -48,6 +51,7 @@ func TestDNS(t *testing.T) {
 		<-started
 		t.Cleanup(func() { s.Shutdown() })
 	}
+
 	for _, c := range []struct {
 		check monitor.DNSCheck
 		want  string
@@ -72,6 +76,7 @@ func TestDNS(t *testing.T) {
 			}
 		}
 	}
+
 	cut := monitor.DNSCheck{Name: "{service}", Recursion: true, Answers: []string{"192.0.2.1"}}
 	wantError(t, probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp in the monitor")
 	bad := monitor.DNSCheck{Name: "{service}", Answers: []string{"not an address"}}

@@ -15,6 +15,7 @@ func TestMonitorExamplesInDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	shown := map[string]bool{}
 	for _, m := range regexp.MustCompile("(?ms)^```yaml\n(monitors:.*?)^```").FindAllStringSubmatchIndex(string(page), -1) {
 		text := page[m[2]:m[3]]
@@ -26,10 +27,12 @@ func TestMonitorExamplesInDocs(t *testing.T) {
 			t.Errorf("docs/monitors.md, line %d: %v", 1+strings.Count(string(page[:m[2]]), "\n"), err)
 			continue
 		}
+
 		for _, m := range c.Monitors {
 			shown[m.Kind()] = true
 		}
 	}
+
 	for kind := range Kinds() {
 		if !shown[kind] {
 			t.Errorf("docs/monitors.md has no example of %s", kind)

@@ -50,6 +50,7 @@ func classifyError(err error, t *Target) failure {
 		}
 		return f
 	}
+
 	text := err.Error()                   // safe to show: library errors pass through sanitizeError first
 	if strings.HasPrefix(text, "tls: ") { // crypto/tls has no types for handshake errors
 		return failure{cause: monitor.CauseTLS, text: text}
@@ -93,6 +94,7 @@ func recognizeError(err error, t *Target) (failure, bool) {
 		record    tls.RecordHeaderError
 		op        *net.OpError
 	)
+
 	result := func(cause monitor.Cause, text string) (failure, bool) { return failure{cause: cause, text: text}, true }
 	switch {
 	case errors.As(err, &refused):
@@ -129,6 +131,7 @@ func recognizeError(err error, t *Target) (failure, bool) {
 		}
 		return result(monitor.CauseOther, op.Err.Error())
 	}
+
 	return failure{}, false
 }
 
@@ -148,5 +151,6 @@ func errnoFailure(e syscall.Errno) failure {
 	case syscall.EADDRNOTAVAIL:
 		return failure{cause: monitor.CauseOther, text: "this node has no free port or no source address for the target"}
 	}
+
 	return failure{cause: monitor.CauseOther, text: e.Error()}
 }

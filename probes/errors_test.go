@@ -56,6 +56,7 @@ func TestExplainError(t *testing.T) {
 			t.Errorf("%v: %v %d %q, want %v %d %q", c.err, got.cause, got.detail, got.text, c.cause, c.detail, c.text)
 		}
 	}
+
 	if got := explainError(errors.New(strings.Repeat("x", 500)), to); len(got.text) != health.MaxError {
 		t.Errorf("a text of %d bytes", len(got.text))
 	}

@@ -23,10 +23,12 @@ func probeExec(ctx context.Context, t *Target) error {
 	if !ok {
 		return notSent("not probed: this node does not allow the command %q; add it to probing.exec in the node's configuration", c.Command[0])
 	}
+
 	addr, err := t.resolveAllowed(ctx, t.Check.Port)
 	if err != nil {
 		return err
 	}
+
 	stderr := &firstLineWriter{}
 	cmd := exec.CommandContext(ctx, path, c.Command[1:]...)
 	cmd.Env = []string{
@@ -36,9 +38,11 @@ func probeExec(ctx context.Context, t *Target) error {
 	if t.Check.Port != 0 {
 		cmd.Env[len(cmd.Env)-1] += strconv.Itoa(t.Check.Port)
 	}
+
 	cmd.Dir, cmd.Stderr = "/", stderr
 	cmd.WaitDelay = 100 * time.Millisecond // in case a process left the group and holds stderr open
 	setProcessGroup(cmd)
+
 	if err := cmd.Start(); err != nil {
 		var errno syscall.Errno
 		if errors.As(err, &errno) {
@@ -46,6 +50,7 @@ func probeExec(ctx context.Context, t *Target) error {
 		}
 		return notSent("not probed: %s cannot be run", path)
 	}
+
 	killGroupAfterExit(cmd)
 	err = cmd.Wait()
 	var exit *exec.ExitError
@@ -57,6 +62,7 @@ func probeExec(ctx context.Context, t *Target) error {
 	case !errors.As(err, &exit):
 		return err
 	}
+
 	message := stderr.String()
 	t.Trace.Status = strconv.Itoa(exit.ExitCode())
 	if exit.ExitCode() < 0 {

@@ -27,12 +27,14 @@ esac
 	if err := os.WriteFile(script, []byte(text), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	probe := func(allow bool, words ...string) policy.Sample {
 		t.Helper()
 		m := monitor.Monitor{Exec: &monitor.ExecCheck{Command: append([]string{"check"}, words...)}}
 		if words[0] == "hang" {
 			m.Interval, m.Timeout = units.Duration(2*time.Second), units.Duration(time.Second)
 		}
+
 		to := newTarget(t, "127.0.0.1:7", m)
 		to.Check.Endpoint = "endpoint/web/a"
 		if allow {
@@ -40,12 +42,14 @@ esac
 		}
 		return probeOnce(t, to)
 	}
+
 	t.Setenv("HOME", "/nowhere")
 	wantOK(t, probe(true, "good"))
 	wantError(t, probe(true, "bad"), "check exited with status 3: sad news")
 	if s := probe(false, "good"); !s.Refused || !strings.Contains(s.Error, "probing.exec") {
 		t.Errorf("%+v", s)
 	}
+
 	wantError(t, probe(true, "hang", mark), "timeout after 1s")
 	awaitProcessExit(t, mark)
 	wantOK(t, probe(true, "leave", mark))
@@ -59,6 +63,7 @@ func awaitProcessExit(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	peertest.Await(t, "the child has ended", func() error {
 		stat, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/stat")
 		if err != nil || strings.Contains(string(stat), ") Z ") {

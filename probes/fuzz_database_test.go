@@ -34,7 +34,10 @@ func databaseCheck(secure bool) *monitor.DatabaseCheck {
 }
 
 // serveTLS sends the script after a TLS handshake.
-func serveTLS(c *replayConn, _ int, script []byte) { c.startTLS(); c.send(script) }
+func serveTLS(c *replayConn, _ int, script []byte) {
+	c.startTLS()
+	c.send(script)
+}
 
 // mysqlPackets encodes bodies as packets, numbered from seq.
 func mysqlPackets(seq byte, bodies ...string) string {
@@ -61,10 +64,12 @@ func mysqlTable(rows ...[]string) string {
 		}
 		return s
 	}
+
 	bodies := []string{string([]byte{byte(len(rows[0]))})}
 	for _, name := range rows[0] {
 		bodies = append(bodies, texts("def", "", "", "", name, "")+"\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00")
 	}
+
 	bodies = append(bodies, eof)
 	for _, row := range rows[1:] {
 		bodies = append(bodies, texts(row...))
@@ -274,6 +279,7 @@ func FuzzMongoDB(f *testing.F) {
 		}
 		return mongoMessage(b)
 	}
+
 	now := time.Unix(1e9, 0)
 	secondary := message("ok", 1.0, "secondary", true, "setName", "s", "localTime", now, "hosts", bson.A{"a", "b"}, "key", bson.Binary{Data: []byte("k")},
 		"lastWrite", bson.D{{Key: "lastWriteDate", Value: now}, {Key: "opTime", Value: bson.D{{Key: "t", Value: int64(2)}}}})

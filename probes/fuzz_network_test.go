@@ -69,11 +69,13 @@ func http2Response(headers []string, body string, trailers ...string) string {
 		_ = frames.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: block.Bytes()[:1], EndStream: end})
 		_ = frames.WriteContinuation(1, true, block.Bytes()[1:])
 	}
+
 	_ = frames.WriteSettings(http2.Setting{ID: http2.SettingMaxFrameSize, Val: 1 << 14}, http2.Setting{ID: http2.SettingHeaderTableSize, Val: 4096})
 	_ = frames.WritePing(false, [8]byte{})
 	_ = frames.WriteWindowUpdate(0, 1)
 	write(headers, false)
 	_ = frames.WriteData(1, trailers == nil, []byte(body))
+
 	if trailers != nil {
 		write(trailers, true)
 	}
@@ -92,6 +94,7 @@ func serveHTTP2(c *replayConn, _ int, script []byte) {
 			break
 		}
 	}
+
 	go waitClosed(c) // acknowledgements must not fill the socket
 	c.send(script)
 }
@@ -176,10 +179,12 @@ func FuzzTLS(f *testing.F) {
 			done <- tls.Client(client, &tls.Config{InsecureSkipVerify: true, MinVersion: version}).Handshake()
 		}()
 		r := &writeRecorder{Conn: server}
+
 		err := tls.Server(r, &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: version, MaxVersion: version, ClientAuth: tls.RequestClientCert}).Handshake()
 		if server.Close(); <-done != nil || err != nil {
 			f.Fatalf("recording a handshake: %v", err)
 		}
+
 		client.Close()
 		seeds = append(seeds, replaySeed{0, string(r.written), false})
 	}
@@ -206,6 +211,7 @@ func FuzzDNS(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
+
 		m := new(dns.Msg).SetQuestion(replayName+".", dns.StringToType[rrtype]).SetEdns0(1232, false)
 		m.Id, m.Response, m.Compress, m.Answer, m.Ns = 0, true, true, []dns.RR{rr}, []dns.RR{rr}
 		raw, err := m.Pack()

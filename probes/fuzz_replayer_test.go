@@ -65,6 +65,7 @@ func socketPair() (a, b *net.UnixConn) {
 	if err != nil {
 		panic(err)
 	}
+
 	conn := func(fd int) *net.UnixConn {
 		f := os.NewFile(uintptr(fd), "")
 		defer f.Close()
@@ -95,25 +96,30 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 	connections := uint64(0)
 	to := newTarget(t, "127.0.0.1:1", r.monitor)
 	to.Check.Port, to.Check.Monitor.Timeout = 0, units.Duration(time.Minute)
+
 	to.Secret = func(name string) (string, error) {
 		if name == "ca" {
 			return id.pem, nil
 		}
 		return "password", nil
 	}
+
 	to.connect = func(port int) net.Conn {
 		mu.Lock()
 		connections++
 		mu.Unlock()
+
 		client, server := socketPair()
 		servers.Go(func() {
 			defer server.Close()
+
 			c := &replayConn{server, id.cert}
 			if r.serve != nil {
 				r.serve(c, port, script)
 			} else {
 				c.send(script)
 			}
+
 			_ = server.CloseWrite()
 			_ = server.SetDeadline(time.Now().Add(time.Minute))
 			if _, err := io.Copy(io.Discard, server); os.IsTimeout(err) {
@@ -122,17 +128,24 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 		})
 		return client
 	}
+
 	kind := Kinds()[kindOf(to.Check.Monitor)]
 	if r.attempt != nil {
 		kind = newKind(r.attempt)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	var s policy.Sample
-	used := bytesAllocated(func() { s = kind(ctx, to); servers.Wait() })
+	used := bytesAllocated(func() {
+		s = kind(ctx, to)
+		servers.Wait()
+	})
 	if used > max(1, connections)*maxAllocation*allocationSlack {
 		t.Errorf("allocated %d MiB for %d connections", used>>20, connections)
 	}
+
 	checkFailure(t, s)
 	return s
 }
@@ -172,11 +185,13 @@ func fuzzReplayers(f *testing.F, replayers []replayer, seeds ...replaySeed) {
 	old := log.Writer() // net/http logs some violations of HTTP/2
 	log.SetOutput(io.Discard)
 	f.Cleanup(func() { log.SetOutput(old) })
+
 	known := map[replaySeed]bool{}
 	for _, s := range seeds {
 		f.Add(s.replayer, []byte(s.script))
 		known[s] = true
 	}
+
 	f.Fuzz(func(t *testing.T, which uint8, script []byte) {
 		s := replayers[int(which)%len(replayers)].run(t, script)
 		if known[replaySeed{which, string(script), !s.OK}] {

@@ -30,12 +30,14 @@ func probeGRPC(ctx context.Context, t *Target) error {
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	u := &url.URL{Scheme: "http", Host: net.JoinHostPort(t.Check.Host, strconv.Itoa(t.port(c.Port))), Path: grpcHealthPath}
 	if authority := t.expandService(cmp.Or(c.Host, c.SNI)); authority != "" { // an ingress routes by it
 		if u.Host = authority; net.ParseIP(authority) != nil && strings.Contains(authority, ":") {
 			u.Host = "[" + authority + "]"
 		}
 	}
+
 	if c.TLS {
 		name := t.serverName(c.SNI, c.Host)
 		if conn, err = t.handshake(ctx, conn, name, !c.Insecure, "h2"); err != nil {
@@ -43,11 +45,13 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		}
 		u.Scheme = "https"
 	}
+
 	message := grpcFrame(protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), c.Service))
 	req := &http.Request{
 		Method: http.MethodPost, URL: u, Host: u.Host, ContentLength: int64(len(message)), Body: io.NopCloser(bytes.NewReader(message)),
 		Header: http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}, "User-Agent": {userAgent}},
 	}
+
 	resp, err := t.exchangeHTTP2(ctx, conn, req)
 	if err != nil {
 		return err
@@ -55,10 +59,12 @@ func probeGRPC(ctx context.Context, t *Target) error {
 	if resp.StatusCode != http.StatusOK {
 		return fail(monitor.CauseProtocol, 0, "HTTP status %d, expected 200: either this is not a gRPC server, or a proxy in front of it has no backend for this host", resp.StatusCode)
 	}
+
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBodyBytes))
 	if err != nil {
 		return sanitizeError(err, monitor.CauseProtocol, notHTTP2Text)
 	}
+
 	// A response without a message has its status in the header.
 	if err := grpcStatusError(cmp.Or(resp.Trailer.Get("Grpc-Status"), resp.Header.Get("Grpc-Status")), c.Service); err != nil {
 		return err
@@ -77,6 +83,7 @@ func grpcStatusError(status, service string) error {
 	if err != nil {
 		return fail(monitor.CauseProtocol, 0, "the server's reply is not a gRPC response: it has no valid grpc-status")
 	}
+
 	switch code {
 	case 0:
 		return nil
@@ -89,6 +96,7 @@ func grpcStatusError(status, service string) error {
 	case 14:
 		return fail(monitor.CauseContent, 0, "the server returned UNAVAILABLE")
 	}
+
 	return fail(monitor.CauseContent, 0, "gRPC status %d", code)
 }
 
@@ -101,12 +109,14 @@ func (t *Target) checkGRPCServing(body []byte) error {
 	if len(body) < 5 || body[0] != 0 || int64(binary.BigEndian.Uint32(body[1:])) != int64(len(body)-5) {
 		return malformed
 	}
+
 	status := uint64(0) // protobuf omits zero values
 	for m := body[5:]; len(m) > 0; {
 		field, typ, n := protowire.ConsumeTag(m)
 		if n < 0 {
 			return malformed
 		}
+
 		m = m[n:]
 		if field == 1 && typ == protowire.VarintType {
 			status, _ = protowire.ConsumeVarint(m)
@@ -116,9 +126,11 @@ func (t *Target) checkGRPCServing(body []byte) error {
 		}
 		m = m[n:]
 	}
+
 	if status >= uint64(len(grpcServingStatuses)) {
 		return malformed
 	}
+
 	t.Trace.Status = grpcServingStatuses[status]
 	if t.Trace.Status != "SERVING" {
 		return fail(monitor.CauseContent, 0, "the service is %s", t.Trace.Status)

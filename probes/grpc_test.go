@@ -19,19 +19,23 @@ func TestGRPC(t *testing.T) {
 	cert, roots := newCertificate(t, time.Hour)
 	h := health.NewServer()
 	h.SetServingStatus("down", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
+
 	start := func(with *health.Server, o ...grpc.ServerOption) string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		s := grpc.NewServer(o...)
 		if with != nil {
 			grpc_health_v1.RegisterHealthServer(s, with)
 		}
+
 		go s.Serve(l)
 		t.Cleanup(s.Stop)
 		return l.Addr().String()
 	}
+
 	plain, none := start(h), start(nil)
 	secure := start(h, grpc.Creds(credentials.NewServerTLSFromCert(&cert)))
 	for _, c := range []struct {
@@ -46,7 +50,10 @@ func TestGRPC(t *testing.T) {
 		{secure, monitor.GRPCCheck{TLS: true, SNI: "{service}"}, ""},
 		{secure, monitor.GRPCCheck{TLS: true, SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
 		{closedAddr(t), monitor.GRPCCheck{}, "connection refused"},
-		{serveTCP(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0-hunter2\r\n")); waitClosed(c) }), monitor.GRPCCheck{}, notHTTP2Text},
+		{serveTCP(t, func(c net.Conn) {
+			_, _ = c.Write([]byte("SSH-2.0-hunter2\r\n"))
+			waitClosed(c)
+		}), monitor.GRPCCheck{}, notHTTP2Text},
 	} {
 		to := newTarget(t, c.at, monitor.Monitor{GRPC: &c.check})
 		to.Roots = roots
@@ -65,6 +72,7 @@ func TestGRPCBehindIngress(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		server, checks := grpc.NewServer(), health.NewServer()
 		checks.SetServingStatus("", status)
 		grpc_health_v1.RegisterHealthServer(server, checks)
@@ -72,12 +80,14 @@ func TestGRPCBehindIngress(t *testing.T) {
 		t.Cleanup(server.Stop)
 		return l.Addr()
 	}
+
 	up, down := backend(grpc_health_v1.HealthCheckResponse_SERVING), backend(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 	_, pem := newIdentity(t)
 	s := newWebSite(t, pem)
 	listen := eachAddress("listen %v http2;", s.plain) + eachAddress("listen %v ssl http2;", s.secure)
 	s.nginxWith(t, fmt.Sprintf("server { %[1]s location / { grpc_pass %[2]v; } } server { %[1]s server_name www.example.com; location / { grpc_pass %[3]v; } }"+
 		"server { %[1]s server_name api.example.com; location / { grpc_pass %[2]v; } }", listen, up, down))
+
 	for i := range s.plain {
 		for _, c := range []struct {
 			check monitor.GRPCCheck
@@ -93,6 +103,7 @@ func TestGRPCBehindIngress(t *testing.T) {
 			if c.check.TLS {
 				at, c.check.CA = s.secure[i], &secrets.Ref{Secret: "ca"}
 			}
+
 			to := newTarget(t, at.String(), monitor.Monitor{GRPC: &c.check})
 			to.Secret = func(string) (string, error) { return pem, nil }
 			if c.up {

@@ -29,12 +29,15 @@ func TestHostileResponses(t *testing.T) {
 	cert, _ := newIdentity(t)
 	key := cert.PrivateKey.(crypto.Signer)
 	crowded := &x509.Certificate{SerialNumber: big.NewInt(1), URIs: slices.Repeat([]*url.URL{{}}, 130_000)}
+
 	crowdedDER, err := x509.CreateCertificate(rand.Reader, crowded, crowded, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var logged strings.Builder
 	defer log.SetOutput(log.Writer())
+
 	log.SetOutput(&logged)
 	for name, c := range map[string]struct {
 		with         replayer
@@ -75,6 +78,7 @@ func TestHostileResponses(t *testing.T) {
 			}
 		})
 	}
+
 	if logged.Len() > 0 {
 		t.Errorf("the responses caused %d bytes of logs", logged.Len())
 	}
@@ -105,14 +109,20 @@ func TestPanicFailsOneProbeAndIsCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := p.sample(t.Context(), newTarget(t, "127.0.0.1:1", monitor.Monitor{TCP: &monitor.TCPCheck{}}).Check, nil)
 	if s.Cause != monitor.CauseProtocol || !strings.HasPrefix(s.Error, parserPanicPrefix+"probes.TestPanic") || strings.Contains(s.Error, "hunter2") {
 		t.Errorf("%+v", s)
 	}
-	stranger := serveTCP(t, func(c net.Conn) { _, _ = c.Write([]byte("SSH-2.0\r\n")); waitClosed(c) })
+
+	stranger := serveTCP(t, func(c net.Conn) {
+		_, _ = c.Write([]byte("SSH-2.0\r\n"))
+		waitClosed(c)
+	})
 	if err := p.Switchover(t.Context(), newTarget(t, stranger, defaultHTTPMonitor).Check, "a", "b"); err == nil {
 		t.Error("an SSH server switched over")
 	}
+
 	for _, kind := range []string{"tcp", "patroni"} {
 		if n := testutil.ToFloat64(p.metrics.invalid.WithLabelValues(kind)); n != 1 {
 			t.Errorf("%v invalid responses of kind %s, want 1", n, kind)

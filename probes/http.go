@@ -44,6 +44,7 @@ func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *monitor.HTT
 	if took := time.Since(start) - t.Trace.excluded; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
 		return fail(monitor.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
 	}
+
 	return nil
 }
 
@@ -53,10 +54,12 @@ func (t *Target) followRedirects(ctx context.Context, scheme string, c *monitor.
 	if err != nil {
 		return err
 	}
+
 	redirectedTo := "" // a steered name for which the probe has left its endpoint
 	if c.FollowRedirects > 0 {
 		defer func() { t.prober.noteRedirect(t.Check.ID, redirectedTo) }()
 	}
+
 	for n := 0; ; n++ {
 		var next *hop
 		err := t.roundTrip(ctx, h, c, func(resp *http.Response) (err error) {
@@ -69,6 +72,7 @@ func (t *Target) followRedirects(ctx context.Context, scheme string, c *monitor.
 		if err != nil || next == nil {
 			return err
 		}
+
 		if h = *next; h.host != t.Check.Host {
 			switch name, serves := t.findSteeredName(ctx, h.host); {
 			case serves:
@@ -89,14 +93,17 @@ func (t *Target) roundTrip(ctx context.Context, h hop, c *monitor.HTTPCheck, rea
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	req, err := t.newRequest(h, c)
 	if err != nil {
 		return err
 	}
+
 	exchange := t.exchangeHTTP1
 	if c.Version == "2" {
 		exchange = t.exchangeHTTP2
 	}
+
 	if h.url.Scheme == "https" {
 		var alpn []string
 		if c.Version == "2" {
@@ -105,20 +112,24 @@ func (t *Target) roundTrip(ctx context.Context, h hop, c *monitor.HTTPCheck, rea
 		if conn, err = t.handshake(ctx, conn, h.serverName, !c.Insecure, alpn...); err != nil {
 			return err
 		}
+
 		if req.Header.Get("Authorization") != "" {
 			if err := t.requireVerifiedServer("authorization", "install a valid certificate, or remove authorization"); err != nil {
 				return err
 			}
 		}
 	}
+
 	resp, err := exchange(ctx, conn, req)
 	if err != nil {
 		return err
 	}
+
 	t.Trace.Status = strconv.Itoa(resp.StatusCode)
 	if err := read(resp); err != nil {
 		return err
 	}
+
 	t.drainBody(ctx, conn, resp.Body)
 	return nil
 }
@@ -142,23 +153,27 @@ func (t *Target) exchangeHTTP1(_ context.Context, conn net.Conn, req *http.Reque
 	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET) { // it may have responded without reading
 		return nil, err
 	}
+
 	sent := time.Now()
 	limit := &io.LimitedReader{R: conn, N: maxHeaderBytes}
 	r := bufio.NewReader(limit)
 	if _, err := r.Peek(1); err != nil {
 		return nil, sanitizeHTTPError(err)
 	}
+
 	t.Trace.FirstByte += time.Since(sent)
 	resp, err := http.ReadResponse(r, req)
 	for hints := 0; err == nil && resp.StatusCode < 200 && hints < 5; hints++ { // 100, 103
 		resp, err = http.ReadResponse(r, req)
 	}
+
 	if err != nil {
 		if limit.N <= 0 {
 			return nil, fail(monitor.CauseProtocol, 0, "response header over %d KiB", maxHeaderBytes>>10)
 		}
 		return nil, sanitizeError(err, monitor.CauseProtocol, "not an HTTP response")
 	}
+
 	// Closing the body would read it to its end, so the caller closes only the connection.
 	limit.N = math.MaxInt64
 	return resp, nil
@@ -174,13 +189,16 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 	if !h.origin {
 		return req, nil
 	}
+
 	for name, value := range c.RequestHeaders {
 		req.Header.Set(name, value)
 	}
+
 	if h.method == http.MethodPost {
 		req.ContentLength = int64(len(c.RequestBody))
 		req.Body = io.NopCloser(strings.NewReader(c.RequestBody))
 	}
+
 	value, err := t.openSecret(c.Authorization)
 	if err != nil {
 		return nil, err
@@ -204,6 +222,7 @@ func checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
 	if err := checkHeaders(resp.Header, c.Headers); err != nil {
 		return err
 	}
+
 	if c.Body == nil {
 		if c.MaxLatency > 0 { // latency includes the body, even a broken one
 			if _, err := io.CopyN(io.Discard, resp.Body, maxBodyBytes); os.IsTimeout(err) {
@@ -212,6 +231,7 @@ func checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
 		}
 		return nil
 	}
+
 	text, err := readBody(resp)
 	if err != nil {
 		return err

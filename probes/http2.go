@@ -19,12 +19,14 @@ func (t *Target) exchangeHTTP2(ctx context.Context, conn net.Conn, req *http.Req
 	if err != nil {
 		return nil, err
 	}
+
 	req.Close = false // only for HTTP/1.1
 	sent := time.Now()
 	resp, err := cc.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		return nil, sanitizeError(err, monitor.CauseProtocol, notHTTP2Text)
 	}
+
 	t.Trace.FirstByte += time.Since(sent)
 	return resp, nil
 }
@@ -39,6 +41,7 @@ func newHTTP2Conn(ctx context.Context, conn net.Conn, address string) (*http.Cli
 	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol != "h2" {
 		return nil, fail(monitor.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")
 	}
+
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true) // any TLS is below the filter
 	conn = &frameFilter{Conn: conn}
@@ -48,6 +51,7 @@ func newHTTP2Conn(ctx context.Context, conn net.Conn, address string) (*http.Cli
 		DisableCompression: true, MaxResponseHeaderBytes: maxHeaderBytes,
 		HTTP2: &http.HTTP2Config{MaxReadFrameSize: maxHTTP2FrameBytes, MaxReceiveBufferPerStream: 2 * maxBodyBytes},
 	}
+
 	cc, err := tr.NewClientConn(ctx, "http", address)
 	if err != nil {
 		return nil, sanitizeError(err, monitor.CauseProtocol, notHTTP2Text)
@@ -71,6 +75,7 @@ func (c *frameFilter) Read(b []byte) (int, error) {
 		if _, err := io.ReadFull(c.Conn, c.header[:]); err != nil {
 			return 0, err
 		}
+
 		size := int(c.header[0])<<16 | int(c.header[1])<<8 | int(c.header[2])
 		switch {
 		case size > maxHTTP2FrameBytes:
@@ -83,11 +88,13 @@ func (c *frameFilter) Read(b []byte) (int, error) {
 			}
 		}
 	}
+
 	if len(c.unread) > 0 {
 		n := copy(b, c.unread)
 		c.unread = c.unread[n:]
 		return n, nil
 	}
+
 	n, err := c.Conn.Read(b[:min(len(b), c.left)])
 	c.left -= n
 	return n, err

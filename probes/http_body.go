@@ -30,6 +30,7 @@ func checkHeaders(got http.Header, want map[string]string) error {
 		if err != nil {
 			return notSent("not probed: the monitor's regular expression for response header %s is not valid", name)
 		}
+
 		values := got.Values(name)
 		if len(values) == 0 {
 			return fail(monitor.CauseContent, 0, "header %s is missing", name)
@@ -38,6 +39,7 @@ func checkHeaders(got http.Header, want map[string]string) error {
 			return fail(monitor.CauseContent, 0, "header %s does not match the monitor's regular expression", name)
 		}
 	}
+
 	return nil
 }
 
@@ -46,6 +48,7 @@ func checkBody(text []byte, c *monitor.BodyCheck) error {
 	if !bytes.Contains(text, []byte(c.Contains)) {
 		return fail(monitor.CauseContent, 0, "the body does not contain the expected text")
 	}
+
 	if c.Matches != "" {
 		re, err := regexp.Compile(c.Matches)
 		if err != nil {
@@ -55,6 +58,7 @@ func checkBody(text []byte, c *monitor.BodyCheck) error {
 			return fail(monitor.CauseContent, 0, "the body does not match the monitor's regular expression")
 		}
 	}
+
 	if c.JSON != nil {
 		return checkJSON(text, c.JSON)
 	}
@@ -67,12 +71,14 @@ func checkJSON(text []byte, c *monitor.JSONCheck) error {
 	if err != nil {
 		return notSent("not probed: the JSON path is not valid")
 	}
+
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
 		return fail(monitor.CauseContent, 0, "the body is not JSON, or is larger than the %d KiB that a probe reads", maxBodyBytes>>10)
 	}
+
 	for _, s := range steps {
 		ok := false
 		switch in := v.(type) {
@@ -85,10 +91,12 @@ func checkJSON(text []byte, c *monitor.JSONCheck) error {
 				v = in[s.Index]
 			}
 		}
+
 		if !ok {
 			return fail(monitor.CauseContent, 0, "the body has no %s, the JSON path that the monitor checks", c.Path)
 		}
 	}
+
 	if got, ok := scalarText(v); !ok || got != c.Equals {
 		return fail(monitor.CauseContent, 0, "%s in the body is not %q", c.Path, c.Equals)
 	}
@@ -107,6 +115,7 @@ func scalarText(v any) (text string, ok bool) {
 	case string:
 		return v, true
 	}
+
 	return "", false
 }
 
@@ -117,6 +126,7 @@ func readBody(resp *http.Response) ([]byte, error) {
 	if resp.ProtoMajor == 1 && resp.ContentLength < 0 && resp.TransferEncoding == nil {
 		body = closeDelimitedBody{body}
 	}
+
 	encoding := strings.ToLower(strings.Join(resp.Header.Values("Content-Encoding"), ","))
 	body, err := decompress(body, encoding)
 	var text []byte
@@ -139,6 +149,7 @@ func decompress(body io.Reader, encoding string) (io.Reader, error) {
 	case err != nil:
 		return nil, err
 	}
+
 	switch encoding {
 	case "gzip", "x-gzip":
 		z, err := gzip.NewReader(r)
@@ -153,6 +164,7 @@ func decompress(body io.Reader, encoding string) (io.Reader, error) {
 		}
 		return flate.NewReader(r), nil // some servers leave out the zlib header
 	}
+
 	if strings.Contains(encoding, ",") || encoding == "br" || encoding == "zstd" || encoding == "compress" {
 		return nil, fail(monitor.CauseContent, 0, "the body's Content-Encoding is not gzip or deflate; ask for one of those in Accept-Encoding")
 	}

@@ -19,6 +19,7 @@ func TestResetAfterResponse(t *testing.T) {
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\nPrimary\r\n")
 		_ = c.(*net.TCPConn).SetLinger(0)
 	})
+
 	for _, c := range []monitor.HTTPCheck{
 		{}, {MaxLatency: units.Duration(time.Minute)}, {Body: &monitor.BodyCheck{Contains: "Primary"}}, {Roles: &monitor.HTTPRoles{Primary: "/", Replica: "/"}},
 	} {
@@ -28,7 +29,10 @@ func TestResetAfterResponse(t *testing.T) {
 
 func TestBodyEncodings(t *testing.T) {
 	zipped := compressed(gzip.NewWriter, healthyJSON)
-	raw := compressed(func(w io.Writer) *flate.Writer { z, _ := flate.NewWriter(w, 1); return z }, healthyJSON)
+	raw := compressed(func(w io.Writer) *flate.Writer {
+		z, _ := flate.NewWriter(w, 1)
+		return z
+	}, healthyJSON)
 	for _, c := range []struct{ encoding, body, fails string }{
 		{"X-GZIP", zipped + "\r\n", ""}, {"deflate", raw, ""}, {"UTF-8", "\ufeff" + healthyJSON, ""},
 		{"gzip", healthyJSON, "does not match its Content-Encoding"}, {"gzip", zipped[:len(zipped)-9], "closed before the end"}, {"zstd", "x", "not gzip or deflate"},

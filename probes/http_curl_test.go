@@ -51,6 +51,7 @@ func (c webCase) curl(t *testing.T, s webSite) (ok bool, output string) {
 			args = append(args, more...)
 		}
 	}
+
 	add(c.SNI != "", "-H", "Host: "+cmp.Or(c.Host, c.at.String()))
 	add(c.Version == "1.1", "--http1.1")
 	add(c.Version == "2" && c.secure, "--http2")
@@ -64,6 +65,7 @@ func (c webCase) curl(t *testing.T, s webSite) (ok bool, output string) {
 	if c.secure {
 		scheme = "https://"
 	}
+
 	args = append(args, scheme+net.JoinHostPort(strings.Trim(name, "[]"), strconv.Itoa(int(c.at.Port())))+c.Path)
 	out, err := exec.Command(peertest.Program(t, "curl"), args...).CombinedOutput()
 	text := string(out)
@@ -96,6 +98,7 @@ func webCases(s webSite, full bool) (cases []webCase) {
 	for _, encoding := range []string{"gzip", "deflate", "br, zstd"} {
 		requests = append(requests, monitor.HTTPCheck{Path: "/ok", Body: body, RequestHeaders: map[string]string{"Accept-Encoding": encoding}})
 	}
+
 	const www = "www.example.com"
 	for _, r := range requests {
 		for _, r.Version = range []string{"1.1", "2"} {
@@ -106,6 +109,7 @@ func webCases(s webSite, full bool) (cases []webCase) {
 						if c.Host, c.SNI, c.Insecure = names[0], names[1], mode == "insecure"; c.secure {
 							c.at = s.secure[i]
 						}
+
 						// A redirect to another name would leave loopback, or the host that curl was given.
 						leaves := r.FollowRedirects > 0 && c.Host != www
 						usual := c.Host == www && !c.Insecure && (i == 0 || (i == 1 && r.FollowRedirects > 0))
@@ -117,6 +121,7 @@ func webCases(s webSite, full bool) (cases []webCase) {
 			}
 		}
 	}
+
 	return cases
 }
 
@@ -140,12 +145,14 @@ func TestAgreesWithCurl(t *testing.T) {
 						continue next
 					}
 				}
+
 				if got.OK != want {
 					t.Errorf("%v: the probe says %t %q, curl %q", c, got.OK, got.Error, output)
 				} else if want {
 					up[c.Path]++
 				}
 			}
+
 			for _, path := range []string{"/named", "/ok", "/bom", "/relative", "/absolute", "/insecure"} {
 				if up[path] == 0 {
 					t.Errorf("no request for %s succeeded, so the server is set up wrongly", path)

@@ -111,6 +111,7 @@ http {
 			if c.scheme == "https" {
 				m = monitor.Monitor{HTTPS: &c.check}
 			}
+
 			to := newTarget(t, net.JoinHostPort(peertest.Host, strconv.Itoa(c.port)), m)
 			to.Roots = roots
 			s := probeOnce(t, to)

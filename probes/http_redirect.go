@@ -35,6 +35,7 @@ func (t *Target) firstHop(scheme string, c *monitor.HTTPCheck, path string) (hop
 	if err != nil {
 		return hop{}, notSent("not probed: the monitor's path is not valid")
 	}
+
 	port := t.port(c.Port)
 	u.Scheme, u.Host = scheme, t.expandService(c.Host)
 	if u.Host == "" {
@@ -45,6 +46,7 @@ func (t *Target) firstHop(scheme string, c *monitor.HTTPCheck, path string) (hop
 			u.Host = "[" + t.Check.Host + "]"
 		}
 	}
+
 	return hop{method: cmp.Or(c.Method, http.MethodGet), url: u, host: t.Check.Host, port: port, serverName: t.serverName(c.SNI, c.Host), origin: true}, nil
 }
 
@@ -68,16 +70,19 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	if h.url.Scheme == "https" && to.Scheme == "http" {
 		return nil, fail(monitor.CauseContent, 0, "redirected from https to http, which is not followed")
 	}
+
 	first := &h
 	if h.first != nil {
 		first = h.first
 	}
+
 	n := hop{method: h.method, url: to, serverName: to.Hostname(), first: first}
 	if status == http.StatusSeeOther || (h.method == http.MethodPost && status < 303) {
 		if n.method != http.MethodHead {
 			n.method = http.MethodGet
 		}
 	}
+
 	to.Fragment, to.User = "", nil
 	switch {
 	// A server may add the port that the monitor connects to, though the Host header has none.
@@ -93,6 +98,7 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 			n.host = t.Check.Host
 		}
 	}
+
 	if !n.origin && n.method == http.MethodPost {
 		return nil, fail(monitor.CauseContent, 0, "the probe did not follow a redirect, because that would send the request body to another host, port or scheme")
 	}
@@ -131,6 +137,7 @@ func (t *Target) findSteeredName(ctx context.Context, host string) (name string,
 	if names == nil || net.ParseIP(host) != nil {
 		return "", false
 	}
+
 	for range 1 + maxAliases {
 		if steered, serves := names.Lookup(host, &t.Check); steered {
 			parsed, _ := dnszone.ParseName(host) // Lookup has parsed it
@@ -142,5 +149,6 @@ func (t *Target) findSteeredName(ctx context.Context, host string) (name string,
 		}
 		host = target
 	}
+
 	return "", false
 }

@@ -24,6 +24,7 @@ func aliasResolver(t *testing.T) *net.Resolver {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	started := make(chan struct{})
 	server := &dns.Server{PacketConn: conn, NotifyStartedFunc: func() { close(started) }, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
 		m, name := new(dns.Msg).SetReply(q), q.Question[0].Name
@@ -36,9 +37,11 @@ func aliasResolver(t *testing.T) *net.Resolver {
 		}
 		_ = w.WriteMsg(m)
 	})}
+
 	go func() { _ = server.ActivateAndServe() }()
 	<-started
 	t.Cleanup(func() { _ = server.Shutdown() })
+
 	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return net.Dial("udp", conn.LocalAddr().String())
 	}}
@@ -56,6 +59,7 @@ func TestRedirectToSteeredName(t *testing.T) {
 		s.Start()
 		t.Cleanup(s.Close)
 	}
+
 	listen("127.0.0.1", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 	listen(peertest.Host, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" {
@@ -64,10 +68,12 @@ func TestRedirectToSteeredName(t *testing.T) {
 			t.Error("authorization went to another name")
 		}
 	})
+
 	s := policy.NewState()
 	for name, address := range map[string]string{"web": peertest.Host, "twin": peertest.Host, "other": "127.0.0.1"} {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr(address)}}}})
 	}
+
 	for names, pool := range map[string]string{"example.com www.example.com *.app.example.com": "web", "login.example.com": "twin", "x.app.example.com": "other"} {
 		service := policy.Service{Steer: policy.Steering{Pool: pool}}
 		for name := range strings.FieldsSeq(names) {
@@ -75,10 +81,12 @@ func TestRedirectToSteeredName(t *testing.T) {
 		}
 		s.Services.Set(service.ID(), policy.Object[policy.Service]{Spec: service})
 	}
+
 	p, err := New(Config{Guard: loopbackGuard, Resolver: aliasResolver(t), Steered: s.SteeredNames, Secret: func(string) (string, error) { return "x", nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		to          string
 		stays, warn bool

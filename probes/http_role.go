@@ -18,6 +18,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 	if err != nil {
 		return err
 	}
+
 	agent, ok := parsePatroniStatus(body)
 	switch {
 	case ok && agent.State != "running":
@@ -29,6 +30,7 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 	case !ok && accepted:
 		return t.checkRole(replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RolePrimary}}, monitor.RoleObserve, 0)
 	}
+
 	accepted, second, _, err := t.getRolePath(ctx, scheme, c, c.Roles.Replica)
 	if err != nil {
 		return err
@@ -36,14 +38,17 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 	if !ok && !accepted {
 		return fail(monitor.CauseStatus, uint16(second), "got HTTP status %d from %s and %d from %s, so the server is neither primary nor replica", first, c.Roles.Primary, second, c.Roles.Replica)
 	}
+
 	s := replicationState{ReplicationStatus: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	if ok {
 		s = agent.replication()
 	}
+
 	s.Hidden = ok && !accepted && truthy(agent.Tags.NoLoadBalance)
 	if s.Hidden {
 		s.reason = "it has the tag noloadbalance"
 	}
+
 	err = t.checkRole(s, monitor.RoleObserve, 0)
 	t.Trace.Standing.Lagging = !accepted // the replica path applies its own lag limit
 	return err
@@ -56,6 +61,7 @@ func (t *Target) getRolePath(ctx context.Context, scheme string, c *monitor.HTTP
 	if err != nil {
 		return false, 0, nil, err
 	}
+
 	err = t.roundTrip(ctx, h, c, func(resp *http.Response) (err error) {
 		accepted, status = hasExpectedStatus(resp, c), resp.StatusCode
 		if body, err = readBody(resp); !bytes.HasPrefix(body, []byte("{")) && len(body) > 0 {

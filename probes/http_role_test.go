@@ -47,6 +47,7 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 				}
 				_, _ = io.WriteString(w, c.body)
 			})
+
 			s := probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}))
 			if c.fails != "" {
 				wantError(t, s, c.fails)

@@ -59,6 +59,7 @@ func TestHTTPRequest(t *testing.T) {
 		wantOK(t, probeOnce(t, to))
 		return <-got
 	}
+
 	r := probe(monitor.HTTPCheck{Path: "/healthz?deep=1"}, "www.example.com.")
 	if r.Method != "GET" || r.RequestURI != "/healthz?deep=1" || r.Host != at || r.UserAgent() != "meridian-probe/1 (+health check)" || !r.Close {
 		t.Errorf("the request: %+v", r)
@@ -82,7 +83,10 @@ func TestHTTPRequest(t *testing.T) {
 
 func TestErrorsDoNotRevealSecrets(t *testing.T) {
 	hits := new(atomic.Int32)
-	at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { hits.Add(1); w.WriteHeader(http.StatusUnauthorized) })
+	at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) {
+		hits.Add(1)
+		w.WriteHeader(http.StatusUnauthorized)
+	})
 	m := monitor.Monitor{HTTP: &monitor.HTTPCheck{Authorization: &secrets.Ref{Secret: "probe"}}}
 	to := newTarget(t, at, m)
 	to.Secret = func(string) (string, error) { return "s3cr3t\r\nX-Injected: 1", nil }
@@ -110,12 +114,15 @@ func TestEachProbeOpensNewConnection(t *testing.T) {
 			fresh.Add(1)
 		}
 	}
+
 	s.Start()
 	defer s.Close()
+
 	t.Setenv("HTTP_PROXY", "http://"+closedAddr(t)) // must be ignored
 	for range 3 {
 		wantOK(t, probeOnce(t, newTarget(t, s.Listener.Addr().String(), defaultHTTPMonitor)))
 	}
+
 	if fresh.Load() != 3 {
 		t.Errorf("%d connections for 3 probes", fresh.Load())
 	}
@@ -129,6 +136,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	})
 	wantError(t, probeOnce(t, newTarget(t, at, defaultHTTPMonitor)), "status 302, expected 200")
 	wantOK(t, probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Status: monitor.HTTPStatuses(302)}})))
+
 	if hits.Load() != 0 {
 		t.Errorf("%d requests reached the place a redirect points to", hits.Load())
 	}
@@ -143,6 +151,7 @@ func TestHTTPUnusualResponses(t *testing.T) {
 			}
 		}
 	}
+
 	for _, c := range []struct {
 		what    string
 		timeout units.Duration
@@ -150,7 +159,11 @@ func TestHTTPUnusualResponses(t *testing.T) {
 		err     string
 	}{
 		{"never answers", soon, waitClosed, "timeout after 100ms"},
-		{"stops in the header", soon, func(c net.Conn) { skipRequest(c); io.WriteString(c, "HTTP/1.1 200 OK\r\nX-A: "); waitClosed(c) }, "timeout after 100ms"},
+		{"stops in the header", soon, func(c net.Conn) {
+			skipRequest(c)
+			io.WriteString(c, "HTTP/1.1 200 OK\r\nX-A: ")
+			waitClosed(c)
+		}, "timeout after 100ms"},
 		{"stops in the body", 0, func(c net.Conn) {
 			skipRequest(c)
 			io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")
@@ -171,7 +184,10 @@ func TestHTTPUnusualResponses(t *testing.T) {
 			io.WriteString(c, "HTTP/1.1 200 OK\r\n")
 			endless(c, "X-Filler: "+strings.Repeat("x", 1000)+"\r\n")
 		}, "response header over 64 KiB"},
-		{"a header of one endless line", 0, func(c net.Conn) { skipRequest(c); endless(c, "HTTP/1.1 200 OK") }, "response header over 64 KiB"},
+		{"a header of one endless line", 0, func(c net.Conn) {
+			skipRequest(c)
+			endless(c, "HTTP/1.1 200 OK")
+		}, "response header over 64 KiB"},
 		{"closes at once", 0, func(c net.Conn) { skipRequest(c) }, "connection closed before the end of the response"},
 		{"closes in the body", 0, func(c net.Conn) {
 			skipRequest(c)
@@ -189,7 +205,10 @@ func TestHTTPUnusualResponses(t *testing.T) {
 			skipRequest(c)
 			io.WriteString(c, "HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 		}, ""},
-		{"nothing but hints", 0, func(c net.Conn) { skipRequest(c); endless(c, "HTTP/1.1 103 Early Hints\r\n\r\n") }, "status 103, expected 200"},
+		{"nothing but hints", 0, func(c net.Conn) {
+			skipRequest(c)
+			endless(c, "HTTP/1.1 103 Early Hints\r\n\r\n")
+		}, "status 103, expected 200"},
 		{"chunks", 0, func(c net.Conn) {
 			skipRequest(c)
 			io.WriteString(c, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n")
@@ -209,9 +228,18 @@ func TestHTTPUnusualResponses(t *testing.T) {
 
 func TestCancelEndsProbe(t *testing.T) {
 	reached := make(chan struct{})
-	at := serveTCP(t, func(c net.Conn) { skipRequest(c); close(reached); waitClosed(c) })
+	at := serveTCP(t, func(c net.Conn) {
+		skipRequest(c)
+		close(reached)
+		waitClosed(c)
+	})
+
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { <-reached; cancel() }()
+	go func() {
+		<-reached
+		cancel()
+	}()
+
 	if s := Kinds()["http"](ctx, newTarget(t, at, defaultHTTPMonitor)); s.OK {
 		t.Errorf("%+v", s)
 	}
@@ -253,16 +281,19 @@ func TestHTTPS(t *testing.T) {
 func BenchmarkHTTPProbe(b *testing.B) {
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer s.Close()
+
 	host, _, err := net.SplitHostPort(s.Listener.Addr().String())
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	to := Target{Guard: loopbackGuard, Check: policy.Check{
 		Host: host, Port: s.Listener.Addr().(*net.TCPAddr).Port,
 		Monitor: monitor.Monitor{HTTP: &monitor.HTTPCheck{}, Interval: units.Duration(20 * time.Second)}.WithDefaults(),
 	}}
 	probe := Kinds()["http"]
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if s := probe(b.Context(), to); !s.OK {
 			b.Fatal(s.Error)

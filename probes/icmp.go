@@ -23,17 +23,20 @@ func probeICMP(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+
 	conn, raw, err := listenICMP(addr)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	if deadline, ok := ctx.Deadline(); ok {
 		if err := conn.SetDeadline(deadline); err != nil {
 			return err
 		}
 	}
+
 	token := make([]byte, 24)
 	_, _ = rand.Read(token) // crashes rather than fail
 	id := int(token[0])<<8 | int(token[1])
@@ -41,18 +44,22 @@ func probeICMP(ctx context.Context, t *Target) error {
 	if addr.Is6() {
 		m.Type = ipv6.ICMPTypeEchoRequest
 	}
+
 	packet, err := m.Marshal(nil)
 	if err != nil {
 		return err
 	}
+
 	var to net.Addr = net.UDPAddrFromAddrPort(netip.AddrPortFrom(addr, 0))
 	if raw {
 		to = &net.IPAddr{IP: addr.AsSlice(), Zone: addr.Zone()}
 	}
+
 	sent := time.Now()
 	if _, err := conn.WriteTo(packet, to); err != nil {
 		return err
 	}
+
 	buf := make([]byte, 1500)
 	for {
 		n, _, err := conn.ReadFrom(buf)
@@ -92,5 +99,6 @@ func listenICMP(to netip.Addr) (conn *icmp.PacketConn, raw bool, err error) {
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EPROTONOSUPPORT) {
 		return nil, false, notSent("not probed: this node may not send ICMP; put its group into net.ipv4.ping_group_range, or give it CAP_NET_RAW")
 	}
+
 	return nil, false, err
 }

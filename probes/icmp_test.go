@@ -20,6 +20,7 @@ func TestICMP(t *testing.T) {
 		}
 		wantOK(t, s)
 	}
+
 	to := newTarget(t, "127.0.0.1:0", m)
 	to.Guard = Guard{}
 	if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "probing.allow") {

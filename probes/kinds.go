@@ -44,11 +44,13 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 		if t.Trace == nil {
 			t.Trace = new(Trace)
 		}
+
 		start := time.Now()
 		err := t.loadTrust(t.Check.Monitor.Trust())
 		if err == nil {
 			err = catchPanic(func() error { return probe(ctx, &t) })
 		}
+
 		s := policy.Sample{OK: err == nil, Took: units.Duration(time.Since(start) - t.Trace.excluded)}
 		t.Trace.copyTo(&s)
 		if err != nil {
@@ -59,6 +61,7 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 			f := t.explainAndCount(kindOf(t.Check.Monitor), err)
 			s.Cause, s.Detail, s.Error = f.cause, f.detail, f.text
 		}
+
 		return s
 	}
 }

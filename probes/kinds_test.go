@@ -29,6 +29,7 @@ func newTarget(t *testing.T, address string, m monitor.Monitor) Target {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n, err := strconv.Atoi(port)
 	if err != nil {
 		t.Fatal(err)
@@ -36,6 +37,7 @@ func newTarget(t *testing.T, address string, m monitor.Monitor) Target {
 	if m.Timeout == 0 {
 		m.Interval, m.Timeout = units.Duration(time.Minute), units.Duration(20*time.Second)
 	}
+
 	return Target{
 		Guard: loopbackGuard,
 		Check: policy.Check{ID: "web/a@m", Host: host, Port: n, Service: "www.example.com.", Monitor: m.WithDefaults()},
@@ -79,6 +81,7 @@ func serveTCP(t *testing.T, handle func(net.Conn)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -91,7 +94,10 @@ func serveTCP(t *testing.T, handle func(net.Conn)) string {
 			c.Close()
 		}
 	}()
-	t.Cleanup(func() { l.Close(); <-done })
+	t.Cleanup(func() {
+		l.Close()
+		<-done
+	})
 	return l.Addr().String()
 }
 

@@ -60,6 +60,7 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		}),
 		opinions: opinionCollector{p, prometheus.NewDesc("meridian_probe_opinions", "Checks by this vantage's opinion of them.", []string{"status"}, nil)},
 	}
+
 	for kind := range kinds {
 		for _, result := range []string{"ok", "failed", "refused"} {
 			m.samples.WithLabelValues(kind, result) // export the series at zero from the start
@@ -88,6 +89,7 @@ func (m *metrics) observe(kind string, s policy.Sample) {
 	case s.Refused:
 		result = "refused"
 	}
+
 	m.samples.WithLabelValues(kind, result).Inc()
 	if !s.Refused {
 		m.duration.WithLabelValues(kind).Observe(time.Duration(s.Took).Seconds())

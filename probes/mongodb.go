@@ -45,11 +45,13 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	if c.TLS != monitor.TLSDisable {
 		if conn, err = t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == monitor.TLSVerify); err != nil {
 			return err
 		}
 	}
+
 	var h mongoHello
 	sent := time.Now()
 	for _, command := range []string{"hello", "isMaster"} { // servers before 4.4.2 support only isMaster
@@ -60,10 +62,12 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 			break
 		}
 	}
+
 	t.Trace.FirstByte = time.Since(sent)
 	if h.OK != 1 {
 		return fail(monitor.CauseContent, 0, "the server refused to report its role (primary or replica): it rejected the MongoDB commands hello and isMaster")
 	}
+
 	if h.Message == "isdbgrid" {
 		t.Trace.Standing, t.Trace.Status = policy.ReplicationStatus{Router: true}, "router"
 		if c.Role == monitor.RoleReplica {
@@ -71,6 +75,7 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 		}
 		return nil
 	}
+
 	s := h.replication()
 	if s.Role == "" {
 		return fail(monitor.CauseRole, 0, "%s", s.reason)
@@ -83,6 +88,7 @@ func (h *mongoHello) replication() (s replicationState) {
 	if h.Set != "" {
 		s.Cluster = clusterID("mongodb " + h.Set)
 	}
+
 	switch {
 	case h.Writable || h.Master:
 		s.Role = monitor.RolePrimary
@@ -107,6 +113,7 @@ func (h *mongoHello) replication() (s replicationState) {
 	default:
 		s.reason = "is neither primary nor secondary: it is starting or recovering, or has no replica set yet"
 	}
+
 	return s
 }
 
@@ -116,10 +123,12 @@ func sendMongoHello(conn net.Conn, command string) (h mongoHello, err error) {
 		opMsg = 2013
 		head  = 16 + 4 + 1 // header (length, request ID, response ID, opcode), flags, section kind
 	)
+
 	document, err := bson.Marshal(bson.D{{Key: command, Value: 1}, {Key: "$db", Value: "admin"}})
 	if err != nil {
 		return h, err
 	}
+
 	order := binary.LittleEndian
 	message := order.AppendUint32(nil, uint32(head+len(document)))
 	message = order.AppendUint32(order.AppendUint32(message, 1), 0)
@@ -127,14 +136,17 @@ func sendMongoHello(conn net.Conn, command string) (h mongoHello, err error) {
 	if _, err := conn.Write(append(message, document...)); err != nil {
 		return h, err
 	}
+
 	header := make([]byte, head)
 	if _, err := io.ReadFull(conn, header); err != nil {
 		return h, sanitizeError(err, monitor.CauseProtocol, notMongoDBText)
 	}
+
 	size := order.Uint32(header)
 	if size < head || size > maxSessionBytes || order.Uint32(header[12:]) != opMsg || header[head-1] != 0 {
 		return h, errNotMongoDB
 	}
+
 	document = make([]byte, size-head)
 	if _, err := io.ReadFull(conn, document); err != nil {
 		return h, sanitizeError(err, monitor.CauseProtocol, notMongoDBText)
@@ -145,5 +157,6 @@ func sendMongoHello(conn net.Conn, command string) (h mongoHello, err error) {
 	if err := bson.Unmarshal(document[:order.Uint32(document)], &h); err != nil {
 		return h, errNotMongoDB
 	}
+
 	return h, nil
 }

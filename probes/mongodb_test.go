@@ -18,11 +18,13 @@ import (
 func mongoMock(command string, document bson.D) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
+
 		for {
 			head := make([]byte, 21)
 			if _, err := io.ReadFull(c, head); err != nil {
 				return
 			}
+
 			body := make([]byte, binary.LittleEndian.Uint32(head)-21)
 			_, _ = io.ReadFull(c, body)
 			var asked bson.D
@@ -30,6 +32,7 @@ func mongoMock(command string, document bson.D) func(net.Conn) {
 			if err := bson.Unmarshal(body, &asked); err == nil && len(asked) == 2 && asked[0].Key == command && asked[1].Value == "admin" {
 				answer = append(document, bson.E{Key: "ok", Value: 1.0})
 			}
+
 			b, _ := bson.Marshal(answer)
 			binary.LittleEndian.PutUint32(head, uint32(21+len(b)))
 			copy(head[8:12], head[4:8]) // the ID of the request
@@ -86,7 +89,11 @@ func TestMongoDBMock(t *testing.T) {
 			}
 		})
 	}
-	stranger := newTarget(t, serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, "SSH-2.0-hunter2, and more\r\n"); waitClosed(c) }),
+
+	stranger := newTarget(t, serveTCP(t, func(c net.Conn) {
+		_, _ = io.WriteString(c, "SSH-2.0-hunter2, and more\r\n")
+		waitClosed(c)
+	}),
 		monitor.Monitor{MongoDB: &monitor.MongoDBCheck{TLS: monitor.TLSDisable}})
 	wantError(t, probeOnce(t, stranger), notMongoDBText)
 }

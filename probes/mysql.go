@@ -23,6 +23,7 @@ func probeMySQL(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+
 	s := &dbSession{t: t, port: c.Port}
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = c.User, password, c.Database
@@ -32,32 +33,38 @@ func probeMySQL(ctx context.Context, t *Target) error {
 			return t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == monitor.TLSVerify)
 		}
 	}
+
 	cfg.Net, cfg.Addr = "tcp", "probe"
 	cfg.DialFunc = func(ctx context.Context, network, addr string) (_ net.Conn, err error) {
 		filter.Conn, err = s.dial(ctx, network, addr)
 		return filter, err
 	}
 	cfg.Logger = &mysql.NopLogger{} // the driver would log the server's data
+
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return notSent("not probed: the driver rejects the monitor's connection settings")
 	}
 	defer s.close()
+
 	conn, err := connector.Connect(ctx)
 	if err != nil {
 		return mysqlError(cmp.Or(filter.err, err))
 	}
 	defer conn.Close()
+
 	sent := time.Now()
 	if c.Role == "" {
 		_, err := mysqlRows(ctx, conn, "SELECT 1")
 		t.Trace.FirstByte = time.Since(sent)
 		return cmp.Or(filter.err, err)
 	}
+
 	st, err := t.mysqlReplication(ctx, conn, c.Role)
 	if err != nil {
 		return cmp.Or(filter.err, err)
 	}
+
 	t.Trace.FirstByte = time.Since(sent)
 	return t.checkRole(st, c.Role, c.MaxLag)
 }
@@ -72,11 +79,13 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 		return nil, mysqlError(err)
 	}
 	defer rows.Close()
+
 	var list []map[string]string
 	var names []string
 	for _, name := range rows.Columns() {
 		names = append(names, strings.ToLower(name))
 	}
+
 	values := make([]driver.Value, len(names))
 	for {
 		if err := rows.Next(values); errors.Is(err, io.EOF) {
@@ -84,9 +93,11 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 		} else if err != nil {
 			return nil, mysqlError(err)
 		}
+
 		if len(list) == maxMySQLRows {
 			return nil, errNotMySQL
 		}
+
 		row := map[string]string{}
 		for i, name := range names {
 			switch v := values[i].(type) {
@@ -133,6 +144,7 @@ func mysqlError(err error) error {
 	default:
 		return sanitizeError(err, monitor.CauseProtocol, notMySQLText)
 	}
+
 	text := fmt.Sprintf("the server returned error %d", e.Number)
 	switch e.Number {
 	case 1040, 1203:
@@ -152,5 +164,6 @@ func mysqlError(err error) error {
 	case 1227:
 		text = "the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)"
 	}
+
 	return &mysqlServerError{fail(monitor.CauseContent, 0, "%s", text), e.Number}
 }

@@ -81,6 +81,7 @@ func (c *mysqlFilter) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	n := copy(b, c.unread)
 	c.unread = c.unread[n:]
 	return n, nil
@@ -92,10 +93,12 @@ func (c *mysqlFilter) readPacket() error {
 	if _, err := io.ReadFull(c.Conn, head[:]); err != nil {
 		return err
 	}
+
 	size, seq := int(head[0])|int(head[1])<<8|int(head[2])<<16, head[3]
 	if size == 0 || size > maxSessionBytes || (c.phase <= mysqlLogin && size > maxMySQLLoginBytes) {
 		return errNotMySQL
 	}
+
 	body := make([]byte, size)
 	_, err := io.ReadFull(c.Conn, body)
 	switch {
@@ -119,6 +122,7 @@ func (c *mysqlFilter) readPacket() error {
 	default:
 		c.phase = mysqlResult
 	}
+
 	if err == nil && body != nil {
 		c.unread = mysqlPacket(seq-c.seqOffset, body)
 	}
@@ -144,6 +148,7 @@ func (c *mysqlFilter) filterGreeting(body []byte) ([]byte, error) {
 	if bytes.HasPrefix(rest[plugin:], []byte("sha256_password")) { // force an auth switch, which filterLogin handles
 		return append(body[:len(body)-len(rest)+plugin], "mysql_native_password\x00"...), nil
 	}
+
 	return body, nil
 }
 
@@ -162,6 +167,7 @@ func (c *mysqlFilter) filterLogin(body []byte, seq byte) ([]byte, error) {
 				return nil, errUnverifiedPasswordRequest
 			}
 		}
+
 		return body, nil
 	case body[0] != mysqlMoreData:
 		return nil, errNotMySQL
@@ -176,6 +182,7 @@ func (c *mysqlFilter) filterLogin(body []byte, seq byte) ([]byte, error) {
 	case len(body) == 2 && body[1] == mysqlFullAuth: // the driver asks for the key
 		return body, nil
 	}
+
 	if block, _ := pem.Decode(body[1:]); block != nil {
 		key, _ := x509.ParsePKIXPublicKey(block.Bytes)
 		if _, ok := key.(*rsa.PublicKey); ok && c.t.isPinned(key) {
@@ -190,6 +197,7 @@ func (c *mysqlFilter) Write(b []byte) (int, error) {
 	if len(b) < 4 {
 		return c.Conn.Write(b)
 	}
+
 	seq, body := b[3], bytes.Clone(b[4:])
 	switch {
 	case seq == 0: // a command
@@ -199,16 +207,19 @@ func (c *mysqlFilter) Write(b []byte) (int, error) {
 		if _, err := c.Conn.Write(mysqlPacket(seq, body[:32])); err != nil {
 			return 0, err
 		}
+
 		conn, err := c.startTLS(c.Conn)
 		if err != nil {
 			c.err = err
 			return 0, err
 		}
+
 		c.Conn, c.startTLS, c.seqOffset = conn, nil, 1
 		c.encrypted, c.verified = true, c.t.verifyPeer() == nil
 	case c.substitutePassword:
 		c.substitutePassword, body = false, []byte(c.password+"\x00")
 	}
+
 	if _, err := c.Conn.Write(mysqlPacket(seq+c.seqOffset, body)); err != nil {
 		return 0, err
 	}

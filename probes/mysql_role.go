@@ -24,6 +24,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 	if vars["version"] == "" {
 		return s, errNotMySQL
 	}
+
 	if vars["wsrep_on"] == "ON" { // an out-of-sync Galera member accepts logins but refuses to read tables
 		status, err := mysqlShow(ctx, conn, "SHOW GLOBAL STATUS LIKE 'wsrep_ready'")
 		if err != nil {
@@ -33,6 +34,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 			return s, fail(monitor.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
 		}
 	}
+
 	writable := !mysqlOn(vars["read_only"]) && !mysqlOn(vars["innodb_read_only"]) // super_read_only sets the first; Aurora's readers set only the second
 	sources, err := mysqlSources(ctx, conn, strings.Contains(vars["version"], "MariaDB"))
 	denied, rds := hasMySQLErrorNumber(err, mysqlAccessDenied), strings.HasPrefix(vars["datadir"], "/rdsdbdata/")
@@ -44,6 +46,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 	case err != nil:
 		return s, err
 	}
+
 	if vars["group_replication_group_name"] != "" {
 		member, err := isMySQLGroupMember(ctx, conn, writable || len(sources) > 0)
 		if err != nil {
@@ -53,6 +56,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 			return mysqlSecondaryState(ctx, conn)
 		}
 	}
+
 	links := mysqlLinks{id: parseMySQLServerID(vars["server_id"]), readOnly: !writable}
 	var active []uint32
 	for _, r := range sources {
@@ -65,9 +69,11 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 			links.running = append(links.running, id)
 		}
 	}
+
 	if t.prober.isActiveOfPair(t.Check.ID, links, active) {
 		s = replicationState{}
 	}
+
 	switch {
 	case s.Role == monitor.RoleReplica:
 	case writable:
@@ -117,6 +123,7 @@ func (s *replicationState) addMySQLSource(source map[string]string, writable boo
 	if writable && io == "No" && sql == "No" && !failed {
 		return false, false // promoted: stopped and made writable, though the source is still configured
 	}
+
 	s.Role = monitor.RoleReplica
 	seconds, err := strconv.Atoi(source["seconds_behind_source"] + source["seconds_behind_master"])
 	switch {
@@ -129,6 +136,7 @@ func (s *replicationState) addMySQLSource(source map[string]string, writable boo
 	default:
 		s.lag = max(s.lag, time.Duration(seconds)*time.Second)
 	}
+
 	s.lagKnown = s.reason == ""
 	return true, io == "Yes" && sql == "Yes"
 }
@@ -140,11 +148,13 @@ func mysqlSources(ctx context.Context, conn driver.Conn, maria bool) (rows []map
 	if maria {
 		statements = []string{"SHOW ALL REPLICAS STATUS", "SHOW ALL SLAVES STATUS"} // MariaDB from 10.5, and before
 	}
+
 	for _, statement := range statements {
 		if rows, err = mysqlRows(ctx, conn, statement); !hasMySQLErrorNumber(err, mysqlSyntaxError) {
 			break
 		}
 	}
+
 	list := rows[:0]
 	for _, r := range rows {
 		if !strings.HasPrefix(r["channel_name"], "group_replication_") { // Group Replication's own channels, such as for recovery
@@ -178,6 +188,7 @@ func isMySQLGroupMember(ctx context.Context, conn driver.Conn, standalone bool) 
 	if !hasMySQLErrorNumber(err, mysqlFunctionRefused) {
 		return err == nil, unlessServerError(err) // MySQL before 8.0.16 cannot tell
 	}
+
 	if standalone { // it may never have joined
 		rows, err := mysqlRows(ctx, conn, mysqlGroupStateQuery)
 		if (err == nil && (len(rows) == 0 || rows[0]["state"] == "OFFLINE")) || unlessServerError(err) != nil {

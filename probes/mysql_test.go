@@ -35,7 +35,10 @@ func startMariaDB(t *testing.T, id int, more ...string) (port int, stop func(), 
 		return peertest.Command(t, "mysql", dir, client, "--no-defaults", "-S", socket, "-uroot", "-NBe", sql)
 	}
 	peertest.Await(t, "waiting for MariaDB", func() error { return run("SELECT 1").Run() })
-	return port, stop, func(sql string) string { t.Helper(); return peertest.Run(t, run(sql)) }
+	return port, stop, func(sql string) string {
+		t.Helper()
+		return peertest.Run(t, run(sql))
+	}
 }
 
 // TestMariaDBWithTLS logs in despite an untrusted certificate, because the challenge response does not reveal the
@@ -46,20 +49,24 @@ func TestMariaDBWithTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	file := filepath.Join(peertest.Dir(t, "mysql"), "pem")
 	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	port, _, sql := startMariaDB(t, 1, "--ssl-cert="+file, "--ssl-key="+file, "--ssl-ca="+file)
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE SSL")
 	m := mysqlMonitor("primary", 0)
 	m.MySQL.TLS = monitor.TLSRequire
 	wantOK(t, probePeer(t, port, m))
 	m.MySQL.TLS = monitor.TLSVerify
+
 	if s := probePeer(t, port, m); s.OK {
 		t.Errorf("%+v", s)
 	}
+
 	// With the server's CA and a client certificate, both modes succeed.
 	m.MySQL.SNI, m.MySQL.CA, m.MySQL.ClientCertificate = "www.example.com", &secrets.Ref{Secret: "pem"}, &secrets.Ref{Secret: "pem"}
 	sql("ALTER USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE X509")
@@ -75,6 +82,7 @@ func TestMariaDBWithTLS(t *testing.T) {
 		}
 		wantOK(t, probeOnce(t, to))
 	}
+
 	m.MySQL.ClientCertificate = nil
 	if s := probePeer(t, port, m); s.OK {
 		t.Errorf("without a certificate: %+v", s)

@@ -28,16 +28,20 @@ func (p *Prober) isActiveOfPair(check string, own mysqlLinks, sources []uint32) 
 	if p == nil {
 		return false
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	t := p.findTask(check)
 	if t == nil {
 		return false
 	}
+
 	t.job.notes.mysql = own
 	if own.readOnly || own.id == 0 || len(sources) == 0 {
 		return false
 	}
+
 	passive := map[uint32]bool{}
 	for _, shared := range t.job.tasks {
 		pool, _, _ := strings.Cut(shared.check.ID, "/")
@@ -72,13 +76,16 @@ func (p *Prober) noteRedirect(check, name string) {
 	if p == nil {
 		return
 	}
+
 	first := false
+
 	p.mu.Lock()
 	if t := p.findTask(check); t != nil {
 		first = name != "" && t.job.notes.redirectedTo == ""
 		t.job.notes.redirectedTo = name
 	}
 	p.mu.Unlock()
+
 	if first {
 		p.cfg.Log.Warn("a probe is redirected to a steered name that its endpoint does not serve, so it checks another server", "check", check, "name", name)
 	}

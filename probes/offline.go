@@ -72,10 +72,12 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	if cfg.Rand == nil {
 		cfg.Rand = mathrand.Float64
 	}
+
 	r := &References{cfg: cfg, dial: (&net.Dialer{KeepAlive: -1}).DialContext, trying: make(chan struct{}, 1)}
 	if cfg.Dial != nil {
 		r.dial = cfg.Dial
 	}
+
 	var problems apierr.Problems
 	for _, t := range cfg.Targets {
 		address, ok := strings.CutPrefix(t, "tcp://")
@@ -85,6 +87,7 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 		}
 		r.targets = append(r.targets, &reference{address: address})
 	}
+
 	if err := problems.Err("probing.reference"); err != nil {
 		return nil, err
 	}
@@ -97,8 +100,10 @@ func (r *References) SetTargets(addresses []string) {
 	if len(r.cfg.Targets) > 0 {
 		return
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	old := r.targets
 	r.targets = nil
 	for _, a := range addresses {
@@ -137,19 +142,23 @@ func (r *References) TryStandbys(ctx context.Context) {
 	if !r.hasStandbys() {
 		return
 	}
+
 	select {
 	case r.trying <- struct{}{}:
 		defer func() { <-r.trying }()
 	case <-ctx.Done():
 		return
 	}
+
 	r.mu.Lock()
 	due := r.allFailed() && time.Since(r.standbys.tried) >= ReferenceInterval
 	r.mu.Unlock()
 	if !due {
 		return
 	}
+
 	ok := r.cfg.Standbys(ctx)
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.standbys.tried, r.standbys.failed = time.Now(), !ok
@@ -164,6 +173,7 @@ func (r *References) allFailed() bool {
 		}
 		failed++
 	}
+
 	if len(r.cfg.Targets) == 0 && r.cfg.Answers != nil {
 		sampled, ok := r.cfg.Answers()
 		if ok > 0 {
@@ -179,13 +189,16 @@ func (r *References) allFailed() bool {
 func (r *References) Run(ctx context.Context) error {
 	phase := time.NewTimer(time.Duration(r.cfg.Rand() * float64(ReferenceInterval)))
 	defer phase.Stop()
+
 	select {
 	case <-ctx.Done():
 		return nil
 	case <-phase.C:
 	}
+
 	ticker := time.NewTicker(ReferenceInterval)
 	defer ticker.Stop()
+
 	for {
 		r.tryAll(ctx)
 		select {
@@ -200,9 +213,11 @@ func (r *References) Run(ctx context.Context) error {
 func (r *References) tryAll(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, ReferenceInterval)
 	defer cancel()
+
 	r.mu.Lock()
 	targets := slices.Clone(r.targets)
 	r.mu.Unlock()
+
 	var attempts sync.WaitGroup
 	for _, t := range targets {
 		attempts.Go(func() {
@@ -217,6 +232,7 @@ func (r *References) tryAll(ctx context.Context) {
 			}
 		})
 	}
+
 	attempts.Wait()
 	r.TryStandbys(ctx)
 	r.logTransition()
@@ -226,10 +242,12 @@ func (r *References) tryAll(ctx context.Context) {
 func (r *References) logTransition() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	now := r.shouldAbstain()
 	if now == r.abstaining {
 		return
 	}
+
 	r.abstaining = now
 	if now {
 		r.cfg.Log.Warn("no reference target responds, so this vantage abstains; check this node's network and probing.reference", "targets", len(r.targets))
@@ -260,14 +278,17 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 	if p.cfg.Paused() != nil {
 		return false
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	var found atomic.Bool
 	var attempts sync.WaitGroup
 	for _, c := range checks {
 		if !isConnectionless(&c.Monitor) {
 			c.Monitor = monitor.Monitor{TCP: &monitor.TCPCheck{Port: monitorTCPPort(&c.Monitor)}}
 		}
+
 		c.Monitor.Timeout = units.Duration(ReferenceInterval)
 		attempts.Go(func() {
 			if s := p.rawSample(ctx, c, nil); gotReply(&s, &c.Monitor) {
@@ -276,6 +297,7 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 			}
 		})
 	}
+
 	attempts.Wait()
 	return found.Load()
 }
@@ -306,5 +328,6 @@ func monitorTCPPort(m *monitor.Monitor) int {
 	case m.MongoDB != nil:
 		return m.MongoDB.Port
 	}
+
 	return 443 // exec has no port, and a refusal is as good as a connection
 }

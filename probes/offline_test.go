@@ -25,6 +25,7 @@ func (n *fakeNetwork) dial(ctx context.Context, _, address string) (net.Conn, er
 	up, known := n.up[address]
 	n.tries[address]++
 	n.mu.Unlock()
+
 	switch {
 	case !known:
 		<-ctx.Done()
@@ -32,6 +33,7 @@ func (n *fakeNetwork) dial(ctx context.Context, _, address string) (net.Conn, er
 	case !up:
 		return nil, errors.New("made up")
 	}
+
 	ours, theirs := net.Pipe()
 	ours.Close()
 	return theirs, nil
@@ -84,6 +86,7 @@ func TestAbstainsWhenNothingAnswers(t *testing.T) {
 		r := newReferences(t, n, ReferencesConfig{Answers: func() (int, int) { return sampled, ok }})
 		r.SetTargets([]string{"b:7300", "tcp://c:7300"})
 		wantAbstaining(t, r, false, "before the first attempt")
+
 		withRunning(t, r, func() {
 			time.Sleep(2 * time.Second)
 			wantAbstaining(t, r, false, "the members answer, no endpoint does")
@@ -105,6 +108,7 @@ func TestAbstainsWhenNothingAnswers(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			wantAbstaining(t, r, false, "the new member answers")
 		})
+
 		if got := n.tries["b:7300"]; got < 11 || got > 13 {
 			t.Errorf("%d attempts in 12 s", got)
 		}
@@ -116,6 +120,7 @@ func TestConfiguredReferencesReplaceDefaults(t *testing.T) {
 		n := &fakeNetwork{up: map[string]bool{"192.0.2.7:443": false, "b:7300": true}, tries: map[string]int{}}
 		r := newReferences(t, n, ReferencesConfig{Targets: []string{"tcp://192.0.2.7:443"}, Answers: func() (int, int) { return 5, 5 }})
 		r.SetTargets([]string{"b:7300"})
+
 		withRunning(t, r, func() {
 			time.Sleep(2 * time.Second)
 			wantAbstaining(t, r, true, "the configured target fails, whatever else answers")
@@ -123,6 +128,7 @@ func TestConfiguredReferencesReplaceDefaults(t *testing.T) {
 			time.Sleep(time.Second)
 			wantAbstaining(t, r, false, "it answers")
 		})
+
 		if n.tries["b:7300"] != 0 {
 			t.Error("a member was tried although targets are configured")
 		}
@@ -156,10 +162,12 @@ func TestReferenceOverTCP(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r.tryAll(t.Context())
 	if r.Abstaining() {
 		t.Error("a listening target did not answer")
 	}
+
 	r.targets[0].address = closedAddr(t)
 	r.tryAll(t.Context())
 	if !r.Abstaining() {

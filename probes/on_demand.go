@@ -26,11 +26,13 @@ type onDemandLimiter struct {
 func (l *onDemandLimiter) acquire(endpoint string, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for id, at := range l.last {
 		if now.Sub(at) >= onDemandInterval {
 			delete(l.last, id)
 		}
 	}
+
 	if _, soon := l.last[endpoint]; soon {
 		return apierr.Errorf(apierr.TooMany, "%s was probed on demand less than %v ago; try again", endpoint, onDemandInterval)
 	}
@@ -40,6 +42,7 @@ func (l *onDemandLimiter) acquire(endpoint string, now time.Time) error {
 	if l.last == nil {
 		l.last = map[string]time.Time{}
 	}
+
 	l.last[endpoint] = now
 	l.running++
 	return nil
@@ -62,12 +65,14 @@ func (p *Prober) ProbeNow(ctx context.Context, check policy.Check) (policy.Probe
 		return policy.ProbeResult{}, err
 	}
 	defer p.onDemand.release()
+
 	var trace Trace
 	at := time.Now()
 	s := p.sample(ctx, check, &trace)
 	if ctx.Err() != nil {
 		return policy.ProbeResult{}, apierr.Errorf(apierr.Unavailable, "the probe was cancelled")
 	}
+
 	r := policy.ProbeResult{
 		Endpoint: check.Endpoint, Check: check.ID, Monitor: check.Monitor.Name, Kind: kindOf(check.Monitor), Evidence: s.View(at),
 	}

@@ -16,6 +16,7 @@ func TestOnDemandProbe(t *testing.T) {
 		for i := range c {
 			c[i].Endpoint, c[i].Monitor.Name = "endpoint/"+c[i].ID, "m"
 		}
+
 		w.SetChecks(c)
 		w.set(w.down, true, c[0].ID)
 		r, err := w.ProbeNow(t.Context(), c[0])
@@ -31,14 +32,17 @@ func TestOnDemandProbe(t *testing.T) {
 		if _, err := w.ProbeNow(t.Context(), c[1]); err != nil {
 			t.Errorf("another endpoint: %v", err)
 		}
+
 		time.Sleep(onDemandInterval)
 		if _, err := w.ProbeNow(t.Context(), c[0]); err != nil {
 			t.Errorf("a second later: %v", err)
 		}
+
 		time.Sleep(onDemandInterval)
 		for i := range maxOnDemand { // fill the map before any probe reads it
 			w.slow[c[i].ID] = 100 * time.Millisecond
 		}
+
 		for i := range maxOnDemand {
 			go func() {
 				if _, err := w.ProbeNow(t.Context(), c[i]); err != nil {
@@ -46,10 +50,12 @@ func TestOnDemandProbe(t *testing.T) {
 				}
 			}()
 		}
+
 		synctest.Wait()
 		if _, err := w.ProbeNow(t.Context(), c[11]); apierr.KindOf(err) != apierr.TooMany {
 			t.Errorf("the eleventh at once: %v", err)
 		}
+
 		time.Sleep(time.Second)
 		if _, err := w.ProbeNow(t.Context(), c[11]); err != nil {
 			t.Errorf("when they are done: %v", err)

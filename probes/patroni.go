@@ -50,6 +50,7 @@ func (m *PatroniMember) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &raw); err != nil {
 		return err
 	}
+
 	m.priority = 1
 	switch v := raw.Tags.Priority.(type) {
 	case float64:
@@ -59,6 +60,7 @@ func (m *PatroniMember) UnmarshalJSON(b []byte) error {
 			m.priority = float64(n)
 		}
 	}
+
 	m.Tags.NoFailover = truthy(raw.Tags.NoFailover) || (raw.Tags.NoFailover == nil && m.priority <= 0)
 	return nil
 }
@@ -83,17 +85,20 @@ func (c *PatroniCluster) Successor(candidates []string) (name string, why []stri
 	timeline := uint64(0)
 	var unknown []string
 	var best *PatroniMember
+
 	for _, m := range c.Members {
 		if m.Role == "leader" {
 			timeline = m.Timeline
 		}
 	}
+
 	for _, name := range candidates {
 		i := slices.IndexFunc(c.Members, func(m PatroniMember) bool { return m.Name == name })
 		if i < 0 {
 			unknown = append(unknown, name)
 			continue
 		}
+
 		switch m := c.Members[i]; {
 		case m.Role != "replica" && !m.synchronous():
 			why = append(why, name+" is not a replica")
@@ -109,6 +114,7 @@ func (c *PatroniCluster) Successor(candidates []string) (name string, why []stri
 			best = &m
 		}
 	}
+
 	if best != nil {
 		return best.Name, nil
 	}
@@ -147,6 +153,7 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 	if err != nil {
 		return err
 	}
+
 	status := 0
 	err = p.patroniTarget(check).callPatroni(ctx, http.MethodPost, "/switchover", string(body), func(resp *http.Response) error {
 		status = resp.StatusCode
@@ -160,6 +167,7 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 	case status < 200 || status > 299:
 		return fmt.Errorf("switchover from %s to %s refused by Patroni (status %d); its log says why", from, to, status)
 	}
+
 	return nil
 }
 
@@ -170,6 +178,7 @@ func (t *Target) callPatroni(ctx context.Context, method, path, body string, rea
 	if from == nil {
 		scheme, from = "http", check.Monitor.HTTP
 	}
+
 	c := *from
 	c.Method, c.RequestBody, c.Roles, c.Body, c.Headers = method, body, nil, nil, nil
 	var h hop
@@ -182,5 +191,6 @@ func (t *Target) callPatroni(ctx context.Context, method, path, body string, rea
 	if err != nil {
 		return fmt.Errorf("asking Patroni at %s: %s", net.JoinHostPort(check.Host, strconv.Itoa(h.port)), strings.TrimPrefix(t.explainAndCount("patroni", err).text, "not probed: "))
 	}
+
 	return nil
 }

@@ -36,16 +36,20 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 			asked = r.Method + " " + r.URL.Path + " " + string(body)
 		}
 	}))
+
 	api.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, ClientCAs: roots, ClientAuth: tls.VerifyClientCertIfGiven}
 	api.StartTLS()
 	defer api.Close()
+
 	p, err := New(Config{Guard: loopbackGuard, Secret: func(string) (string, error) { return text, nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ref := &secrets.Ref{Secret: "pem"}
 	c := &monitor.HTTPCheck{SNI: "www.example.com", TLSTrust: monitor.TLSTrust{CA: ref}}
 	check := newTarget(t, api.Listener.Addr().String(), monitor.Monitor{HTTPS: c}).Check
+
 	cluster, err := p.PatroniCluster(t.Context(), check)
 	if name, why := cluster.Successor([]string{"b"}); err != nil || name != "b" {
 		t.Errorf("%+v %v %v", cluster, why, err)
@@ -56,6 +60,7 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 	if err := p.Switchover(t.Context(), check, "a", "b"); err == nil {
 		t.Error("Patroni took a switchover from somebody without a certificate")
 	}
+
 	check.Monitor.HTTPS.ClientCertificate = ref
 	if err := p.Switchover(t.Context(), check, "a", "b"); err != nil || asked != `POST /switchover {"candidate":"b","leader":"a"}` {
 		t.Errorf("%q %v", asked, err)
@@ -67,6 +72,7 @@ func TestPatroniAgrees(t *testing.T) {
 	if os.Getenv(peertest.CurrentEnv) == "" {
 		t.Skipf("slow; set %s", peertest.CurrentEnv)
 	}
+
 	version := peertest.Run(t, exec.Command(peertest.Program(t, "patroni"), "--version"))
 	t.Log(version)
 	p := peertest.StartPatroni(t, false)
@@ -77,6 +83,7 @@ func TestPatroniAgrees(t *testing.T) {
 			return err
 		}})
 	}
+
 	pool := newDBPool(t, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica?lag=16MB"}}}, members...)
 	pool.await(t, "primary", "replica", "replica")
 	four := !strings.HasPrefix(version, "patroni 3.")
@@ -86,6 +93,7 @@ func TestPatroniAgrees(t *testing.T) {
 	} else {
 		p.Members[1].Tag(t, "{nofailover: true, noloadbalance: true}")
 	}
+
 	peertest.Await(t, "waiting for pg3 to be the successor", func() error {
 		c, err := pool.prober.PatroniCluster(t.Context(), pool.checks[0])
 		if name, why := c.Successor([]string{"pg2", "pg3"}); name != "pg3" || c.Synchronous() != four {
@@ -93,11 +101,13 @@ func TestPatroniAgrees(t *testing.T) {
 		}
 		return nil
 	})
+
 	for i, c := range pool.checks {
 		if s := pool.prober.sample(t.Context(), c, nil); s.Standing.Hidden != (i == 1) {
 			t.Errorf("member %d: %+v", i, s)
 		}
 	}
+
 	if err := pool.prober.Switchover(t.Context(), pool.checks[0], "pg1", "pg3"); err != nil {
 		t.Fatal(err)
 	}

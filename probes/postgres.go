@@ -28,12 +28,14 @@ func probePostgres(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+
 	s := &dbSession{t: t, port: c.Port}
 	cfg, err := s.postgresConfig(c, password)
 	if err != nil {
 		return err
 	}
 	defer s.close() // also stops the driver's background work
+
 	conn, err := pgconn.ConnectConfig(ctx, cfg)
 	if err != nil {
 		return postgresError(err)
@@ -43,16 +45,19 @@ func probePostgres(ctx context.Context, t *Target) error {
 		s.close()
 		<-conn.CleanupDone()
 	}()
+
 	sent := time.Now()
 	query := "SELECT 1"
 	if c.Role != "" {
 		query = postgresRoleQuery + ";" + postgresLagQuery + ";" + postgresTimelineQuery
 	}
+
 	results, err := conn.Exec(ctx, query).ReadAll()
 	var refused *pgconn.PgError // only a later query failed, and the connection is still usable
 	if err != nil && (c.Role == "" || len(results) == 0 || results[0].Err != nil || !errors.As(err, &refused) || conn.IsClosed()) {
 		return postgresError(err)
 	}
+
 	t.Trace.FirstByte = time.Since(sent)
 	if len(results) == 0 || len(results[0].Rows) != 1 {
 		return errNotPostgres
@@ -60,12 +65,14 @@ func probePostgres(ctx context.Context, t *Target) error {
 	if c.Role == "" {
 		return nil
 	}
+
 	rows := make([][][]byte, 3)
 	for i, r := range results[:min(len(results), len(rows))] {
 		if len(r.Rows) == 1 && r.Err == nil {
 			rows[i] = r.Rows[0]
 		}
 	}
+
 	st, err := parsePostgresReplication(rows[0], rows[1], rows[2], err)
 	if err != nil {
 		return err
@@ -83,12 +90,15 @@ func (t *Target) recheckPostgresLag(ctx context.Context, conn *pgconn.PgConn, la
 	if end, ok := ctx.Deadline(); ok && time.Until(end) < 4*moment {
 		return lag
 	}
+
 	began := time.Now()
 	defer func() { t.Trace.excluded += time.Since(began) }()
+
 	results, err := conn.Exec(ctx, fmt.Sprintf("SELECT pg_sleep(%g);%s", moment.Seconds(), postgresLagQuery)).ReadAll()
 	if err != nil || len(results) != 2 || len(results[1].Rows) != 1 || len(results[1].Rows[0]) == 0 {
 		return lag
 	}
+
 	seconds, err := strconv.ParseFloat(string(results[1].Rows[0][0]), 64)
 	if err != nil {
 		return lag
@@ -125,12 +135,14 @@ func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replica
 		s.Term, _ = strconv.ParseUint(string(term[0]), 10, 32)
 		s.Cluster = clusterID(string(term[1]))
 	}
+
 	if string(role[0]) != "t" {
 		if s.Role = monitor.RolePrimary; string(role[1]) != "off" {
 			s.Role, s.reason = "", "is read-only (default_transaction_read_only)"
 		}
 		return s, nil
 	}
+
 	s.Role = monitor.RoleReplica
 	if lag == nil {
 		s.reason = "the server does not report it"
@@ -139,6 +151,7 @@ func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replica
 		}
 		return s, nil
 	}
+
 	seconds, err := strconv.ParseFloat(string(lag[0]), 64)
 	switch {
 	case string(lag[1]) == "0":
@@ -152,6 +165,7 @@ func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replica
 	default:
 		s.lagKnown, s.lag = true, max(0, time.Duration(seconds*float64(time.Second)))
 	}
+
 	return s, nil
 }
 
@@ -167,6 +181,7 @@ func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*
 	if err != nil {
 		return nil, notSent("not probed: a PostgreSQL environment variable (PG*) on this node has an unusable value; unset the PG variables")
 	}
+
 	cfg := blank.Copy()
 	cfg.Host, cfg.Port = s.t.Check.Host, uint16(s.t.port(c.Port))
 	cfg.User, cfg.Password, cfg.Database = c.User, password, c.Database
@@ -183,6 +198,7 @@ func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*
 	if c.TLS != monitor.TLSVerify { // or a man in the middle could ask for the password
 		cfg.RequireAuth = "!password"
 	}
+
 	return cfg, nil
 }
 
@@ -205,6 +221,7 @@ func postgresError(err error) error {
 		}
 		return sanitizeError(err, monitor.CauseProtocol, notPostgresText)
 	}
+
 	switch e.Code {
 	case "28P01":
 		return fail(monitor.CauseContent, 0, "login failed: wrong user or password")
@@ -223,6 +240,7 @@ func postgresError(err error) error {
 	case "42501":
 		return fail(monitor.CauseContent, 0, "permission denied; grant the user pg_monitor, PostgreSQL's monitoring role")
 	}
+
 	if sqlStatePattern.MatchString(e.Code) {
 		return fail(monitor.CauseContent, 0, "the server returned error %s", e.Code)
 	}
@@ -266,15 +284,18 @@ func (f *postgresFilter) readMessage() ([]byte, error) {
 	if _, err := io.ReadFull(f.r, message); err != nil {
 		return nil, err
 	}
+
 	size := binary.BigEndian.Uint32(message[1:]) - 4
 	if f.messages++; size > maxPostgresMessage || f.messages > maxPostgresMessages {
 		return nil, errNotPostgres
 	}
+
 	message = append(message, make([]byte, size)...)
 	body := message[5:]
 	if _, err := io.ReadFull(f.r, body); err != nil {
 		return nil, err
 	}
+
 	if message[0] == 'R' && bytes.HasPrefix(body, []byte{0, 0, 0, 11}) { // AuthenticationSASLContinue
 		_, count, _ := bytes.Cut(body, []byte(",i="))
 		n, err := strconv.Atoi(string(count))
@@ -285,5 +306,6 @@ func (f *postgresFilter) readMessage() ([]byte, error) {
 			return nil, fail(monitor.CauseProtocol, 0, "the server asks for over %d SCRAM iterations; lower scram_iterations and set the password again", maxSCRAMIterations)
 		}
 	}
+
 	return message, nil
 }

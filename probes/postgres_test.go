@@ -76,11 +76,13 @@ func TestPostgresRoles(t *testing.T) {
 			}
 			return nil
 		})
+
 		m.Postgres.Role = "observe"
 		wantReplication(t, probePeer(t, primary.Port, m), policy.ReplicationStatus{Role: monitor.RolePrimary, Term: 1, Cluster: system})
 		wantReplication(t, probePeer(t, replica.Port, m), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		m.Postgres.Role = "replica"
 		primary.Query(t, "GRANT pg_monitor TO reader")
+
 		peertest.Await(t, "the grant has come over", func() error {
 			if s := probePeer(t, replica.Port, m); !s.OK {
 				return fmt.Errorf("%+v", s)
@@ -115,18 +117,21 @@ func TestPostgresRoles(t *testing.T) {
 		wantOK(t, probePeer(t, replica.Port, short))
 		replica.Query(t, "SELECT pg_wal_replay_pause()")
 		primary.Query(t, "CREATE TABLE t AS SELECT generate_series(1, 1000)")
+
 		peertest.Await(t, "there is lag", func() error {
 			if s := probePeer(t, replica.Port, short); !strings.HasPrefix(s.Error, "the replica is too far behind: lag ") || !strings.HasSuffix(s.Error, ", limit 100ms") {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
 		})
+
 		wantOK(t, probePeer(t, replica.Port, pgMonitor("replica", 0)))
 		behind := probePeer(t, replica.Port, pgMonitor("observe", 100*time.Millisecond))
 		wantReplication(t, behind, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		if behind.Lag <= units.Duration(100*time.Millisecond) {
 			t.Errorf("lag %v", behind.Lag)
 		}
+
 		replica.Query(t, "SELECT pg_wal_replay_resume()")
 		peertest.Await(t, "the lag is over", func() error {
 			if s := probePeer(t, replica.Port, short); !s.OK {
@@ -144,6 +149,7 @@ func TestPostgresRoles(t *testing.T) {
 			}
 			return nil
 		})
+
 		wantReplication(t, probePeer(t, replica.Port, observe), policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1, Cluster: system})
 		replica.Promote(t)
 		wantOK(t, probePeer(t, replica.Port, wantPrimary))
@@ -151,6 +157,7 @@ func TestPostgresRoles(t *testing.T) {
 		wantError(t, probePeer(t, replica.Port, wantReplica), "the server is a primary, expected a replica")
 		replica.Query(t, "ALTER SYSTEM SET default_transaction_read_only = on")
 		replica.Query(t, "SELECT pg_reload_conf()")
+
 		peertest.Await(t, "read only", func() error {
 			if s := probePeer(t, replica.Port, wantPrimary); s.Error != "the server is read-only (default_transaction_read_only), expected the primary" {
 				return fmt.Errorf("%+v", s)
@@ -173,6 +180,7 @@ func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 			t.Fatal(err)
 		}
 	}
+
 	peertest.Start(t, peertest.Command(t, "postgres", dir, program, filepath.Join(dir, "ini")), syscall.SIGINT)
 	peertest.AwaitPort(t, port)
 	m := pgMonitor("primary", 0)
@@ -182,6 +190,7 @@ func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	m.Postgres.Role, m.Postgres.MaxLag = "replica", units.Duration(5*time.Second)
 	wantOK(t, probePeer(t, port, m))
 	m.Postgres.Role = "observe"
+
 	if s := probePeer(t, port, m); !s.OK || s.Standing.Role != monitor.RoleReplica || s.Standing.Lagging || s.Standing.Term != 1 {
 		t.Errorf("%+v", s)
 	}
@@ -194,8 +203,12 @@ func TestPostgresSilentOrForeignServer(t *testing.T) {
 	to := newTarget(t, serveTCP(t, waitClosed), m)
 	to.Secret = func(string) (string, error) { return "x", nil }
 	wantError(t, probeOnce(t, to), "timeout after 100ms")
-	to = newTarget(t, serveTCP(t, func(c net.Conn) { fmt.Fprint(c, "SSH-2.0-hunter2\r\n"); waitClosed(c) }), pgMonitor("", 0))
+	to = newTarget(t, serveTCP(t, func(c net.Conn) {
+		fmt.Fprint(c, "SSH-2.0-hunter2\r\n")
+		waitClosed(c)
+	}), pgMonitor("", 0))
 	to.Secret = func(string) (string, error) { return "x", nil }
+
 	if s := probeOnce(t, to); s.OK || strings.Contains(s.Error, "hunter2") {
 		t.Errorf("%+v", s)
 	}

@@ -166,11 +166,13 @@ func New(cfg Config) (*Prober, error) {
 	if cfg.Rand == nil {
 		cfg.Rand = mathrand.Float64
 	}
+
 	if cfg.Boot == 0 {
 		var b [8]byte
 		_, _ = rand.Read(b[:]) // crashes rather than fail
 		cfg.Boot = binary.BigEndian.Uint64(b[:]) | 1
 	}
+
 	p := &Prober{
 		cfg: cfg, base: time.Now(), slots: make(chan struct{}, cfg.Concurrency),
 		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1), jobs: map[jobKey]*job{},
@@ -181,6 +183,7 @@ func New(cfg Config) (*Prober, error) {
 			return nil, errors.New("probes: metrics: " + err.Error())
 		}
 	}
+
 	return p, nil
 }
 
@@ -236,17 +239,20 @@ func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	if ctx.Err() != nil {
 		return // the node is stopping, so the sample is meaningless
 	}
+
 	s.Blind = blind // the network may have returned since, too late for this probe
 	s.Started = int64(began.Sub(p.base))
 	reply := gotReply(&s, &d.check.Monitor)
 	s = applyInvert(s, &d.check.Monitor)
 	p.metrics.observe(kindOf(d.check.Monitor), s)
 	p.recordEvidence(d, s, reply)
+
 	// Call these two after the reply counts include the sample, which may decide the outcome, and without the lock, because
 	// References reads the reply counts.
 	if !reply && p.cfg.Unanswered != nil {
 		p.cfg.Unanswered(ctx)
 	}
+
 	s.Blind = s.Blind || p.cfg.Abstaining()
 	p.applySample(d, s, time.Now())
 }
@@ -288,10 +294,12 @@ type opinionUpdate struct {
 func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	j := d.job
 	if len(j.tasks) == 0 || (j.confirm != nil && j.confirm.Stale(d.at)) {
 		return
 	}
+
 	p.replies.add(j, -1)
 	j.recent, j.replied = j.recent.add(s), replied
 	p.replies.add(j, 1)
@@ -302,11 +310,14 @@ func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
 // finished.
 func (p *Prober) applySample(d dueProbe, s policy.Sample, now time.Time) {
 	j := d.job
+
 	j.onSampleMu.Lock()
 	defer j.onSampleMu.Unlock()
+
 	for _, n := range p.updateTracks(d, s, now) {
 		p.cfg.OnSample(n.check, s, n.before, n.after)
 	}
+
 	if !d.extra {
 		p.mu.Lock()
 		j.running = false
@@ -319,16 +330,19 @@ func (p *Prober) applySample(d dueProbe, s policy.Sample, now time.Time) {
 func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updates []opinionUpdate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	j := d.job
 	if j.confirm != nil && !j.confirm.Finish(d.at, &s) {
 		return nil
 	}
+
 	var suspected []string // regions
 	for _, t := range j.tasks {
 		before := t.track.Opinion(t.check)
 		if d.extra && before.Status == policy.Down {
 			continue // recovery keeps its normal pace
 		}
+
 		t.track = t.track.Next(s, t.check.Monitor)
 		after := t.track.Opinion(t.check)
 		suspects := j.confirm != nil && health.StartedFailing(&before, &after)
@@ -342,9 +356,11 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 			updates = append(updates, opinionUpdate{t.check.ID, before, after})
 		}
 	}
+
 	if j.confirm != nil {
 		p.enqueueExtra(j, now)
 	}
+
 	for _, region := range suspected {
 		p.suspectRegion(region, now)
 	}
@@ -360,6 +376,7 @@ func (p *Prober) logMassFailure() {
 	if most == p.massFailure {
 		return
 	}
+
 	p.massFailure = most
 	if most {
 		p.cfg.Log.Warn("most targets fail from here; if other nodes see them up, check this node's network", "failing", failing, "probed", p.replies.sampled)

@@ -48,6 +48,7 @@ func newTestProber(t *testing.T, cfg Config) *testProber {
 	}
 	cfg.Kinds = map[string]Kind{"tcp": w.probe}
 	cfg.Vantage, cfg.Boot = "v1", 42
+
 	cfg.OnSample = func(check string, s policy.Sample, before, after policy.Opinion) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -55,6 +56,7 @@ func newTestProber(t *testing.T, cfg Config) *testProber {
 			w.samples = append(w.samples, fmt.Sprintf("%v %s %v>%v", time.Duration(s.Started), check, before.Status, after.Status))
 		}
 	}
+
 	var err error
 	if w.Prober, err = New(cfg); err != nil {
 		t.Fatal(err)
@@ -66,13 +68,19 @@ func newTestProber(t *testing.T, cfg Config) *testProber {
 func (w *testProber) probe(ctx context.Context, to Target) policy.Sample {
 	id := to.Check.ID
 	start := time.Now()
+
 	w.mu.Lock()
 	w.starts[id] = append(w.starts[id], start.Sub(w.startedAt))
 	w.inFlight++
 	w.maxInFlight = max(w.maxInFlight, w.inFlight)
 	down, refused, slow := w.down[id], w.refused[id], w.slow[id]
 	w.mu.Unlock()
-	defer func() { w.mu.Lock(); w.inFlight--; w.mu.Unlock() }()
+	defer func() {
+		w.mu.Lock()
+		w.inFlight--
+		w.mu.Unlock()
+	}()
+
 	if slow > 0 {
 		select {
 		case <-time.After(slow):
@@ -80,6 +88,7 @@ func (w *testProber) probe(ctx context.Context, to Target) policy.Sample {
 			down = true
 		}
 	}
+
 	s := policy.Sample{OK: !down && !refused, Refused: refused, Took: units.Duration(time.Since(start))}
 	if !s.OK {
 		s.Error = w.errorText
@@ -110,6 +119,7 @@ func (w *testProber) start() (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	done := make(chan error, 1)
 	go func() { done <- w.Run(ctx) }()
+
 	return func() {
 		synctest.Wait()
 		cancel()
@@ -149,10 +159,12 @@ func TestProbesKeepTheirInterval(t *testing.T) {
 		w.slow[c[0].ID] = 300 * time.Millisecond // how long a probe takes does not move the next one
 		w.SetChecks(c)
 		w.run(4 * time.Second)
+
 		const ms = time.Millisecond
 		if want := []time.Duration{250 * ms, 1250 * ms, 2250 * ms, 3250 * ms}; !slices.Equal(w.starts[c[0].ID], want) {
 			t.Errorf("probes at %v, want %v", w.starts[c[0].ID], want)
 		}
+
 		seen := w.Evidence(c[0].ID)
 		if len(seen) != 4 || !seen[0].At.Equal(w.startedAt.Add(3250*ms)) || seen[0].Took != units.Duration(300*ms) {
 			t.Errorf("the samples: %+v", seen)
@@ -170,12 +182,15 @@ func TestFallAndRise(t *testing.T) {
 		w.set(w.down, true, a)
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
+
 		if got := statuses(w.Report()); got != "du" {
 			t.Errorf("after three failures: %s", got)
 		}
+
 		w.set(w.down, false, a)
 		time.Sleep(3 * time.Second)
 		stop()
+
 		want := []string{
 			"250ms web/00000@m unknown>up", "750ms web/00001@m unknown>up",
 			"4.25s web/00000@m up>down", "6.25s web/00000@m down>up",
@@ -193,6 +208,7 @@ func TestTimeoutEndsProbe(t *testing.T) {
 		w.slow[c[0].ID] = time.Hour
 		w.SetChecks(c)
 		w.run(2900 * time.Millisecond)
+
 		if got := statuses(w.Report()); got != "d" {
 			t.Errorf("after three timeouts: %s", got)
 		}
@@ -210,6 +226,7 @@ func TestRefusedIsUnknown(t *testing.T) {
 		w.set(w.refused, true, c[0].ID)
 		w.SetChecks(c)
 		w.run(10 * time.Second)
+
 		r := w.Report()
 		if statuses(r) != "?u" || r.Opinions[0].Cause != monitor.CauseNotSent {
 			t.Errorf("%+v", r.Opinions)
@@ -229,6 +246,7 @@ func TestTenThousandChecksSpread(t *testing.T) {
 		for i := range c {
 			c[i].Monitor.Interval = units.Duration(10 * time.Second)
 		}
+
 		w.SetChecks(c)
 		w.run(30*time.Second - 1)
 		bucket := make([]int, 300) // of 100 ms
@@ -240,6 +258,7 @@ func TestTenThousandChecksSpread(t *testing.T) {
 				bucket[s/(100*time.Millisecond)]++
 			}
 		}
+
 		if len(w.starts) != len(c) {
 			t.Errorf("%d of %d checks were probed", len(w.starts), len(c))
 		}
@@ -258,6 +277,7 @@ func TestLongIntervalsSpread(t *testing.T) {
 		for i := range c {
 			c[i].Monitor.Interval = units.Duration(10 * time.Minute)
 		}
+
 		w.SetChecks(c)
 		w.run(41 * time.Minute)
 		minutes := make([]int, 41)
@@ -269,6 +289,7 @@ func TestLongIntervalsSpread(t *testing.T) {
 				minutes[s/time.Minute]++
 			}
 		}
+
 		if peak := slices.Max(minutes[12:]); peak > 66 { // steady is 60
 			t.Errorf("%d probes in a minute: %v", peak, minutes)
 		}
@@ -302,6 +323,7 @@ func TestSharedTargets(t *testing.T) {
 		stop := w.start()
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
+
 		if len(w.jobs) != 2 || len(w.starts[c[0].ID]) != 3 || len(w.starts[c[1].ID]) != 0 || len(w.starts[c[2].ID]) != 2 {
 			t.Errorf("%d targets, probes: %v", len(w.jobs), w.starts)
 		}
@@ -311,15 +333,18 @@ func TestSharedTargets(t *testing.T) {
 		if a, b := w.Evidence(c[0].ID), w.Evidence(c[1].ID); len(a) != 3 || len(b) != 3 || a[0] != b[0] {
 			t.Errorf("%v and %v", a, b)
 		}
+
 		// The job's first check is removed and another joins; the job continues.
 		w.mu.Lock()
 		clear(w.starts)
 		w.mu.Unlock()
+
 		c[3].Revision = c[0].Revision
 		w.SetChecks([]policy.Check{c[1], c[3]})
 		if got := statuses(w.Report()); got != "d?" {
 			t.Errorf("right after: %s", got)
 		}
+
 		time.Sleep(2 * time.Second)
 		stop()
 		if got := statuses(w.Report()); got != "uu" || len(w.jobs) != 1 || len(w.starts[c[1].ID]) != 2 {
@@ -333,6 +358,7 @@ func TestRecentSamplesAreBounded(t *testing.T) {
 	for i := range 25 {
 		r = r.add(policy.Sample{Started: int64(i), Error: strings.Repeat("x", 3)})
 	}
+
 	if len(r) != MaxRecentSamples || cap(r) != MaxRecentSamples || r[0].Started != 15 || r[9].Started != 24 {
 		t.Errorf("%d samples (room for %d), from %d to %d", len(r), cap(r), r[0].Started, r[9].Started)
 	}
@@ -361,16 +387,19 @@ func TestConcurrencyIsBounded(t *testing.T) {
 		for _, c := range c {
 			w.slow[c.ID] = 200 * time.Millisecond
 		}
+
 		w.SetChecks(c)
 		w.run(10 * time.Second) // twice the capacity of three concurrent probes
 		if w.maxInFlight != 3 {
 			t.Errorf("%d probes at once", w.maxInFlight)
 		}
+
 		total, fewest := 0, 1000
 		for _, c := range c {
 			total += len(w.starts[c.ID])
 			fewest = min(fewest, len(w.starts[c.ID]))
 		}
+
 		if total < 140 || total > 153 {
 			t.Errorf("%d probes in 10 s; three at once of 200 ms make 150", total)
 		}
@@ -388,14 +417,17 @@ func TestSetChecks(t *testing.T) {
 		stop := w.start()
 		time.Sleep(time.Second)
 		synctest.Wait()
+
 		if got := statuses(w.Report()); got != "uuu" {
 			t.Fatalf("before: %s", got)
 		}
+
 		// 0 stays with new rules, 1 is edited, 2 goes, 3 is new.
 		c[0].Monitor.Fall = 1
 		c[1].Revision, c[1].Key = 99, 99
 		w.set(w.down, true, c[0].ID)
 		w.SetChecks([]policy.Check{c[0], c[1], c[3]})
+
 		r := w.Report()
 		if got := statuses(r); got != "u??" || r.Opinions[1].Key != c[1].Key || r.Opinions[2].Key != c[3].Key {
 			t.Errorf("right after: %s, %+v", got, r.Opinions)
@@ -403,6 +435,7 @@ func TestSetChecks(t *testing.T) {
 		if sampled, ok := w.ReplyCounts(); sampled != 1 || ok != 1 {
 			t.Errorf("%d sampled, %d ok", sampled, ok)
 		}
+
 		time.Sleep(time.Second)
 		stop()
 		if got := statuses(w.Report()); got != "duu" {
@@ -429,6 +462,7 @@ func TestChangeDuringAProbe(t *testing.T) {
 		w.SetChecks(edited)
 		time.Sleep(600 * time.Millisecond)
 		stop()
+
 		if got := w.Report().Opinions[0]; got.Status != policy.Unknown || got.Key != 99 {
 			t.Errorf("the old probe's result went to the new check: %+v", got)
 		}
@@ -449,9 +483,11 @@ func TestIntervalChangeKeepsTheTrack(t *testing.T) {
 		synctest.Wait()
 		c[0].Monitor.Interval = units.Duration(200 * time.Millisecond)
 		w.SetChecks(c)
+
 		if statuses(w.Report()) != "u" {
 			t.Error("the track was lost with the interval")
 		}
+
 		time.Sleep(time.Second)
 		stop()
 		if n := len(w.starts[c[0].ID]); n != 6 {
@@ -467,10 +503,12 @@ func TestRunStartsWithoutABurst(t *testing.T) {
 		w := newTestProber(t, Config{Rand: r.Float64})
 		w.SetChecks(makeChecks(1000))
 		time.Sleep(time.Minute)
+
 		for range 2 {
 			clear(w.starts)
 			w.startedAt = time.Now()
 			w.run(time.Second)
+
 			early := 0
 			for id, starts := range w.starts {
 				if len(starts) != 1 {
@@ -480,6 +518,7 @@ func TestRunStartsWithoutABurst(t *testing.T) {
 					early++
 				}
 			}
+
 			if len(w.starts) != 1000 || early > 200 {
 				t.Errorf("%d of 1000 probed, %d of them in the first tenth", len(w.starts), early)
 			}
@@ -497,6 +536,7 @@ func TestLateProbesAreSkipped(t *testing.T) {
 		if len(due) != 1 {
 			t.Fatalf("%d probes at once for one check", len(due))
 		}
+
 		due[0].job.running = false
 		due, wait := w.takeDue(w.startedAt.Add(7 * time.Second))
 		if len(due) != 0 || wait != 250*time.Millisecond {
@@ -521,21 +561,26 @@ func TestChangedCoalesces(t *testing.T) {
 		if fired() {
 			t.Error("before anything happened")
 		}
+
 		stop := w.start()
 		defer stop()
+
 		time.Sleep(time.Second)
 		if !fired() || fired() {
 			t.Error("twenty opinions changed: it should fire, once")
 		}
+
 		time.Sleep(5 * time.Second)
 		if fired() {
 			t.Error("nothing changed and it fired")
 		}
+
 		w.set(w.down, true, "web/00003@m")
 		time.Sleep(2 * time.Second)
 		if fired() {
 			t.Error("two failures are no change")
 		}
+
 		time.Sleep(time.Second)
 		if !fired() {
 			t.Error("the third failure did not fire")
@@ -551,6 +596,7 @@ func TestReport(t *testing.T) {
 		a := w.Report()
 		w.run(time.Second)
 		abstaining = true
+
 		b := w.Report()
 		if a.Vantage != "v1" || a.Boot != 42 || a.Seq+1 != b.Seq || a.Abstaining || !b.Abstaining {
 			t.Errorf("%+v then %+v", a, b)
@@ -572,13 +618,16 @@ func TestMassFailureIsLoggedOnce(t *testing.T) {
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(3 * time.Second)
+
 		for _, c := range c[:6] {
 			w.set(w.down, true, c.ID)
 		}
+
 		time.Sleep(5 * time.Second)
 		for _, c := range c[:6] {
 			w.set(w.down, false, c.ID)
 		}
+
 		time.Sleep(5 * time.Second)
 		stop()
 		if strings.Count(out.String(), "most targets fail from here") != 1 || strings.Count(out.String(), "answer again") != 1 {
@@ -597,10 +646,12 @@ func TestMetrics(t *testing.T) {
 		w.SetChecks(c)
 		w.run(4 * time.Second)
 		got := map[string]float64{}
+
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, f := range families {
 			for _, m := range f.Metric {
 				name := f.GetName()
@@ -610,6 +661,7 @@ func TestMetrics(t *testing.T) {
 				got[name] = m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount())
 			}
 		}
+
 		for name, want := range map[string]float64{
 			"meridian_probe_samples_total tcp ok": 4, "meridian_probe_samples_total tcp failed": 4, "meridian_probe_samples_total tcp refused": 4,
 			"meridian_probe_duration_seconds tcp": 8, "meridian_probe_opinions up": 1, "meridian_probe_opinions down": 1, "meridian_probe_opinions unknown": 1,
@@ -619,6 +671,7 @@ func TestMetrics(t *testing.T) {
 				t.Errorf("%s is %v, want %v", name, v, want)
 			}
 		}
+
 		if _, err := New(Config{Registry: registry}); err == nil {
 			t.Error("two probers in one registry")
 		}
@@ -630,9 +683,11 @@ func BenchmarkSchedule(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	p.SetChecks(makeChecks(10_000))
 	now := time.Now()
 	b.ReportAllocs()
+
 	for b.Loop() { // a second of ten thousand checks, in ticks of 10 ms
 		for range 100 {
 			now = now.Add(10 * time.Millisecond)
@@ -665,6 +720,7 @@ func TestReportSizeIsConstant(t *testing.T) {
 		w.errorText = strings.Repeat("a long story ", 50)
 		c := makeChecks(100)
 		w.SetChecks(c)
+
 		size := func() int {
 			r := w.Report()
 			b, err := r.MarshalBinary()
@@ -673,9 +729,11 @@ func TestReportSizeIsConstant(t *testing.T) {
 			}
 			return len(b)
 		}
+
 		fresh := size()
 		stop := w.start()
 		defer stop()
+
 		check := func(what, want string) {
 			time.Sleep(5 * time.Second)
 			synctest.Wait()
@@ -686,14 +744,17 @@ func TestReportSizeIsConstant(t *testing.T) {
 				t.Errorf("%s: %d bytes, and %d before anything was known", what, n, fresh)
 			}
 		}
+
 		check("all up", "0")
 		for i := range 50 {
 			w.set(w.down, true, c[i].ID)
 		}
+
 		check("half down", "50")
 		for i := range c {
 			w.set(w.down, true, c[i].ID)
 		}
+
 		check("all down", "100")
 		abstaining.Store(true)
 		check("abstaining", "0") // all opinions are unknown
@@ -709,7 +770,10 @@ func TestReportSizeIsConstant(t *testing.T) {
 func TestCutOffVantageDiscardsOpinions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p *Prober
-		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: func() bool { n, ok := p.ReplyCounts(); return n > 0 && ok == 0 }})
+		w := newTestProber(t, Config{Rand: fixedRand(0.5), Abstaining: func() bool {
+			n, ok := p.ReplyCounts()
+			return n > 0 && ok == 0
+		}})
 		p = w.Prober
 		c := makeChecks(4)
 		c[0].Monitor.Interval /= 10 // it goes down before the others reveal the network outage
@@ -717,6 +781,7 @@ func TestCutOffVantageDiscardsOpinions(t *testing.T) {
 		interval := time.Duration(c[last].Monitor.Interval)
 		w.SetChecks(c)
 		defer w.start()()
+
 		watch := func(during time.Duration, want string) {
 			t.Helper()
 			for range during / (interval / 20) {
@@ -726,10 +791,12 @@ func TestCutOffVantageDiscardsOpinions(t *testing.T) {
 					t.Fatalf("a vote of %s", statuses(r))
 				}
 			}
+
 			if got := statuses(w.Report()); got != want {
 				t.Fatalf("after %v: %s, want %s", during, got, want)
 			}
 		}
+
 		watch(2*interval, "uuuu")
 		w.set(w.down, true, c[1].ID)
 		time.Sleep(4 * interval)
@@ -737,20 +804,24 @@ func TestCutOffVantageDiscardsOpinions(t *testing.T) {
 		if got := statuses(w.Report()); got != "uduu" {
 			t.Fatalf("one is down: %s", got)
 		}
+
 		w.set(w.down, false, c[1].ID)
 		time.Sleep(3 * interval)
 		for i := range c {
 			w.set(w.down, true, c[i].ID)
 		}
+
 		time.Sleep(2 * interval) // the fast check goes down before the outage is recognized
 		synctest.Wait()
 		watch(8*interval, "????")
 		if !w.Report().Abstaining {
 			t.Fatal("it does not abstain")
 		}
+
 		for i := range c[:last] {
 			w.set(w.down, false, c[i].ID)
 		}
+
 		watch(interval, "uuu?")
 		time.Sleep(2 * interval) // the last check has failed three more times
 		synctest.Wait()
@@ -768,6 +839,7 @@ func TestReplyCountsOfInvertedMonitors(t *testing.T) {
 		c[0].Monitor.Invert = true
 		w.SetChecks(c)
 		defer w.start()()
+
 		for _, step := range []struct{ down, sampled, ok int }{{0, 2, 2}, {1, 1, 1}, {2, 1, 0}, {0, 2, 2}} {
 			for i := range c {
 				w.set(w.down, i < step.down, c[i].ID)

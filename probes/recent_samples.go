@@ -24,6 +24,7 @@ func (r recentSamples) add(s policy.Sample) recentSamples {
 				s.FailingSince = s.Started
 			}
 		}
+
 		if before := r[n-1]; before.Error == s.Error {
 			s.Error = before.Error
 		}
@@ -31,12 +32,14 @@ func (r recentSamples) add(s policy.Sample) recentSamples {
 			s.Address = before.Address
 		}
 	}
+
 	if len(r) < MaxRecentSamples {
 		if r == nil {
 			r = make(recentSamples, 0, MaxRecentSamples)
 		}
 		return append(r, s)
 	}
+
 	copy(r, r[1:])
 	r[len(r)-1] = s
 	return r
@@ -69,6 +72,7 @@ func (t *Trace) copyTo(s *policy.Sample) {
 func (p *Prober) Certificates() []policy.SeenCertificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	var list []policy.SeenCertificate
 	for _, t := range p.tasks {
 		for _, s := range slices.Backward(t.job.recent) {
@@ -80,6 +84,7 @@ func (p *Prober) Certificates() []policy.SeenCertificate {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -92,6 +97,7 @@ func (p *Prober) Evidence(check string) []policy.SampleView {
 		kept = append(kept, t.job.recent...)
 	}
 	p.mu.Unlock()
+
 	list := make([]policy.SampleView, len(kept))
 	for i, s := range kept {
 		list[len(kept)-1-i] = s.View(p.base.Add(time.Duration(s.Started)))

@@ -17,6 +17,7 @@ func TestCertificates(t *testing.T) {
 		for i := range c {
 			c[i].Endpoint, c[i].Monitor.Name = "endpoint/"+c[i].ID, "m"
 		}
+
 		end := w.startedAt.Add(720 * time.Hour).Truncate(time.Second).UTC()
 		w.expiry = map[string]time.Time{c[0].ID: end, c[2].ID: end.Add(time.Hour)}
 		w.SetChecks(c)
@@ -31,12 +32,14 @@ func TestCertificates(t *testing.T) {
 		if !slices.Equal(seen, want) {
 			t.Errorf("%+v, want %+v", seen, want)
 		}
+
 		w.set(w.down, true, c[0].ID)
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		if seen = w.Certificates(); len(seen) != 2 || seen[0].Seen != want[0].Seen {
 			t.Errorf("while it is down: %+v", seen)
 		}
+
 		time.Sleep(MaxRecentSamples * time.Second)
 		synctest.Wait()
 		if seen = w.Certificates(); len(seen) != 1 || seen[0].Check != c[2].ID {

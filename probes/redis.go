@@ -23,27 +23,33 @@ func probeRedis(ctx context.Context, t *Target) error {
 		sentinels = t.pollSentinels(ctx, c.Sentinels)
 		defer sentinels.stop()
 	}
+
 	r, err := t.dialRedis(ctx, c.Port, c.User, c.Password, c.TLS, c.SNI)
 	if err != nil {
 		return err
 	}
 	defer r.close()
+
 	sent := time.Now()
 	if _, err := r.call("PING"); err != nil {
 		return err
 	}
+
 	t.Trace.FirstByte = time.Since(sent)
 	if c.Role == "" {
 		return nil
 	}
+
 	info, err := r.call("INFO", "replication")
 	if err != nil {
 		return err
 	}
+
 	s, err := redisReplication(parseRedisInfo(info))
 	if err != nil {
 		return err
 	}
+
 	if sentinels != nil {
 		s.Cluster = clusterID("sentinel " + c.Sentinels.Master)
 		if s.Role == monitor.RolePrimary {
@@ -54,6 +60,7 @@ func probeRedis(ctx context.Context, t *Target) error {
 			s.Decided, s.Term, s.reason = sentinels.confirmPrimary(t, parseRedisInfo(server)["run_id"])
 		}
 	}
+
 	return t.checkRole(s, c.Role, c.MaxLag)
 }
 
@@ -63,10 +70,12 @@ func (t *Target) dialRedis(ctx context.Context, port int, user string, secret *s
 	if err != nil {
 		return nil, err
 	}
+
 	conn, err := t.dial(ctx, port)
 	if err != nil {
 		return nil, err
 	}
+
 	r := &redisConn{conn: conn, stop: closeOnDone(ctx, conn)}
 	if err := t.redisLogin(ctx, r, user, password, mode, sni); err != nil {
 		r.close()
@@ -82,6 +91,7 @@ func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, m
 		if err != nil {
 			return err
 		}
+
 		r.conn = secure
 		if password != "" {
 			if err := t.requireVerifiedServer("the password", "set tls: verify, or tls: disable on a trusted network"); err != nil {
@@ -89,14 +99,17 @@ func (t *Target) redisLogin(ctx context.Context, r *redisConn, user, password, m
 			}
 		}
 	}
+
 	r.r = bufio.NewReader(io.LimitReader(r.conn, maxSessionBytes))
 	if password == "" {
 		return nil
 	}
+
 	words := []string{"AUTH", password}
 	if user != "" {
 		words = []string{"AUTH", user, password}
 	}
+
 	_, err := r.call(words...)
 	return err
 }
@@ -124,6 +137,7 @@ func redisReplication(fields map[string]string) (replicationState, error) {
 	default:
 		return s, errNotRedis
 	}
+
 	seconds, err := strconv.Atoi(fields["master_last_io_seconds_ago"])
 	switch {
 	case fields["master_link_status"] != "up":
@@ -134,6 +148,7 @@ func redisReplication(fields map[string]string) (replicationState, error) {
 		s.lagKnown, s.lag = true, time.Duration(seconds)*time.Second
 		return s, nil
 	}
+
 	s.stopped = fail(monitor.CauseLag, 0, "%s", s.reason)
 	return s, nil
 }
@@ -171,6 +186,7 @@ func (c *redisConn) callMap(words ...string) (map[string]string, error) {
 	if err := c.send(words...); err != nil {
 		return nil, err
 	}
+
 	kind, rest, err := c.readLine()
 	if err != nil {
 		return nil, err
@@ -178,10 +194,12 @@ func (c *redisConn) callMap(words ...string) (map[string]string, error) {
 	if kind == '-' {
 		return nil, redisError(rest)
 	}
+
 	n, err := strconv.Atoi(rest)
 	if kind != '*' || err != nil || n < 0 || n > 1000 || n%2 != 0 {
 		return nil, errNotRedis
 	}
+
 	fields := make(map[string]string, n/2)
 	var key string
 	for i := range n {
@@ -189,16 +207,19 @@ func (c *redisConn) callMap(words ...string) (map[string]string, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		text, err := c.readString(kind, rest)
 		if err != nil {
 			return nil, err
 		}
+
 		if i%2 == 0 {
 			key = text
 		} else {
 			fields[key] = text
 		}
 	}
+
 	return fields, nil
 }
 
@@ -244,6 +265,7 @@ func (c *redisConn) readString(kind byte, rest string) (string, error) {
 		}
 		return string(buf[:n]), nil
 	}
+
 	return "", errNotRedis
 }
 
@@ -271,5 +293,6 @@ func redisError(text string) error {
 	case "ERR":
 		return errRedisRejected
 	}
+
 	return fail(monitor.CauseContent, 0, "the server returned an error")
 }

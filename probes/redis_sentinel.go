@@ -36,6 +36,7 @@ func (t *Target) pollSentinels(ctx context.Context, c *monitor.Sentinels) *senti
 	if deadline, ok := ctx.Deadline(); ok { // leave time for the server's own replies
 		end = time.Now().Add(time.Until(deadline) * 3 / 4)
 	}
+
 	ctx, s.cancel = context.WithDeadline(ctx, end)
 	for host, port := range c.HostPorts() {
 		one := *t
@@ -56,6 +57,7 @@ func (t *Target) pollSentinels(ctx context.Context, c *monitor.Sentinels) *senti
 			s.votes <- vote
 		})
 	}
+
 	return s
 }
 
@@ -64,11 +66,13 @@ func (t *Target) querySentinel(ctx context.Context, port int, c *monitor.Sentine
 	if err := t.loadTrust(c.TLSTrust); err != nil {
 		return vote, err
 	}
+
 	r, err := t.dialRedis(ctx, port, c.User, c.Password, c.TLS, "")
 	if err != nil {
 		return vote, err
 	}
 	defer r.close()
+
 	master, err := r.callMap("SENTINEL", "MASTER", c.Master)
 	if errors.Is(err, errRedisNoPermission) {
 		return vote, fail(monitor.CauseContent, 0, "permission denied; allow +sentinel|master in the Sentinel's ACL for the monitor's user (NOPERM)")
@@ -79,10 +83,12 @@ func (t *Target) querySentinel(ctx context.Context, port int, c *monitor.Sentine
 	if err != nil {
 		return vote, err
 	}
+
 	vote.epoch, err = strconv.ParseUint(master["config-epoch"], 10, 64)
 	if err != nil {
 		return vote, errNotRedis
 	}
+
 	vote.runID, vote.address = master["runid"], net.JoinHostPort(master["ip"], master["port"])
 	return vote, nil
 }
@@ -93,6 +99,7 @@ func (t *Target) querySentinel(ctx context.Context, port int, c *monitor.Sentine
 func (s *sentinelPoll) confirmPrimary(t *Target, runID string) (confirmed bool, epoch uint64, why string) {
 	began := time.Now()
 	defer func() { t.Trace.excluded += time.Since(began) }()
+
 	yes, no := 0, 0
 	var failed error
 	for 2*yes <= s.n && 2*no < s.n {
@@ -106,9 +113,11 @@ func (s *sentinelPoll) confirmPrimary(t *Target, runID string) (confirmed bool, 
 		}
 		no++
 	}
+
 	if 2*yes > s.n {
 		return true, epoch, ""
 	}
+
 	why = "not confirmed by a majority of its Sentinels"
 	if failed != nil {
 		why += fmt.Sprintf("; one of them: %v", failed)

@@ -27,10 +27,12 @@ func startSentinels(t *testing.T, n, primary int) (addresses []string, stop []fu
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		stop = append(stop, peertest.Start(t, peertest.Command(t, "", dir, peertest.Program(t, "redis-server"), file, "--sentinel"), syscall.SIGTERM))
 		peertest.AwaitPort(t, port)
 		addresses = append(addresses, peertest.Host+":"+strconv.Itoa(port))
 	}
+
 	return addresses, stop
 }
 
@@ -64,16 +66,19 @@ func TestRedisSentinels(t *testing.T) {
 			_, port, _ := strings.Cut(a, ":")
 			n, _ := strconv.Atoi(port)
 			to.Check.Host, to.Check.Port = peertest.Host, 0
+
 			r, err := to.dialRedis(t.Context(), n, "", nil, monitor.TLSDisable, "")
 			if err != nil {
 				return err
 			}
+
 			master, err := r.callMap("SENTINEL", "MASTER", "cache")
 			r.close()
 			if err != nil || master["num-slaves"] != "1" || master["num-other-sentinels"] != "2" {
 				return fmt.Errorf("Sentinel %d: %v %v", i, master, err)
 			}
 		}
+
 		return nil
 	})
 	kill()
@@ -103,6 +108,7 @@ func TestSentinelsUnderTheGuard(t *testing.T) {
 	primary, _ := startRedis(t)
 	m := redisMonitor("observe", 0)
 	m.Interval, m.Timeout = units.Duration(2*time.Second), units.Duration(time.Second)
+
 	for address, want := range map[string]string{
 		"192.168.7.7":           "refused: 192.168.7.7 is private; add it to probing.allow in the node's configuration",
 		serveTCP(t, waitClosed): "one of them: no answer in time",

@@ -42,6 +42,7 @@ func TestRedis(t *testing.T) {
 		}
 		return nil
 	})
+
 	wantOK(t, probePeer(t, primary, redisMonitor("", 0)))
 	wantOK(t, probePeer(t, primary, redisMonitor("primary", 0)))
 	wantError(t, probePeer(t, replica, redisMonitor("primary", 0)), "the server is a replica, expected the primary")
@@ -55,6 +56,7 @@ func TestRedis(t *testing.T) {
 	m.Redis.Password = nil
 	wantError(t, probePeer(t, primary, m), "the server requires a password (NOAUTH)")
 	stop()
+
 	for _, lag := range []time.Duration{0, time.Minute} {
 		peertest.Await(t, "the link is down", func() error {
 			if s := probePeer(t, replica, redisMonitor("replica", lag)); !strings.HasSuffix(s.Error, "it has no link to its primary") {

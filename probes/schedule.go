@@ -34,10 +34,12 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 		for len(old) > 0 && old[0].check.ID < c.ID {
 			old = old[1:]
 		}
+
 		t := &task{}
 		if len(old) > 0 && old[0].check.ID == c.ID && old[0].check.Revision == c.Revision {
 			t = old[0]
 		}
+
 		t.check = c
 		p.tasks[i] = t
 		key := jobKeyOf(&c)
@@ -55,6 +57,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			p.addJob(j)
 			fresh = append(fresh, j)
 		}
+
 		if t.job == nil && !j.next.IsZero() { // a new check waits no longer than it would in a new job
 			j.next = time.Time{}
 			fresh = append(fresh, j)
@@ -82,11 +85,13 @@ func (p *Prober) spread(list []*job, now time.Time) {
 	slices.SortFunc(list, func(a, b *job) int {
 		return cmp.Or(cmp.Compare(a.key.Interval, b.key.Interval), cmp.Compare(order(a), order(b)), cmp.Compare(a.key.Timeout, b.key.Timeout))
 	})
+
 	for len(list) > 0 {
 		n := 1
 		for n < len(list) && list[n].key.Interval == list[0].key.Interval {
 			n++
 		}
+
 		interval := time.Duration(list[0].key.Interval)
 		for i, j := range list[:n] {
 			share := (float64(i) + p.cfg.Rand()) / float64(n)
@@ -138,9 +143,11 @@ func mixBits(x uint64) uint64 {
 func (p *Prober) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+
 	p.resetSchedule()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	for {
 		due, wait := p.takeDue(time.Now())
 		for _, d := range due {
@@ -154,9 +161,11 @@ func (p *Prober) Run(ctx context.Context) error {
 				p.runProbe(ctx, d)
 			})
 		}
+
 		if len(due) > 0 {
 			continue // time has passed, perhaps a lot of it while waiting for slots
 		}
+
 		timer.Reset(wait)
 		select {
 		case <-ctx.Done():
@@ -171,8 +180,10 @@ func (p *Prober) Run(ctx context.Context) error {
 // once.
 func (p *Prober) resetSchedule() {
 	now := time.Now()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	var overdue []*job
 	p.confirms.queue = nil
 	for _, j := range p.schedule {
@@ -184,6 +195,7 @@ func (p *Prober) resetSchedule() {
 			overdue = append(overdue, j)
 		}
 	}
+
 	p.spread(overdue, now)
 	heap.Init(&p.schedule)
 }
@@ -203,6 +215,7 @@ type dueProbe struct {
 func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	at := int64(now.Sub(p.base))
 	for len(p.schedule) > 0 && !p.schedule[0].next.After(now) {
 		j := p.schedule[0]
@@ -214,6 +227,7 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 		if j.running {
 			continue
 		}
+
 		check := &j.tasks[0].check
 		if j.confirm == nil || j.confirm.Scheduled(at, &check.Monitor, j.failuresNeeded()) {
 			j.running = true
@@ -223,6 +237,7 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 			p.enqueueExtra(j, now) // its allowance of extra probes is renewed
 		}
 	}
+
 	list, wait = p.dueExtras(list, now)
 	if len(p.schedule) > 0 {
 		wait = min(wait, p.schedule[0].next.Sub(now))
@@ -241,8 +256,10 @@ func (j *job) advance(now time.Time) (missed bool) {
 			return false
 		}
 	}
+
 	left := now.Sub(j.next) / interval
 	j.next = j.next.Add((left + 1) * interval)
+
 	// If the phase or the wall clock has moved, catch up with it, but never by stretching a gap.
 	if wait, ok := j.untilPhase(now); ok {
 		if off := (j.next.Sub(now) - wait).Abs() % interval; min(off, interval-off) > interval/100 && wait > 0 {

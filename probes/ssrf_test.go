@@ -42,20 +42,24 @@ func (n *fakeResolver) answer(c net.Conn) error {
 	if _, err := io.ReadFull(c, size[:]); err != nil {
 		return err
 	}
+
 	query := make([]byte, binary.BigEndian.Uint16(size[:]))
 	if _, err := io.ReadFull(c, query); err != nil {
 		return err
 	}
+
 	var m dnsmessage.Message
 	if err := m.Unpack(query); err != nil {
 		return err
 	}
+
 	m.Response, m.RecursionAvailable, m.Additionals = true, true, nil
 	q := m.Questions[0]
 	lists, ok := n.table[q.Name.String()]
 	if !ok {
 		m.RCode = dnsmessage.RCodeNameError
 	}
+
 	n.mu.Lock()
 	turn := min(n.lookups[q.Name.String()], len(lists)-1)
 	if ok && q.Type == dnsmessage.TypeA {
@@ -67,10 +71,12 @@ func (n *fakeResolver) answer(c net.Conn) error {
 		}
 	}
 	n.mu.Unlock()
+
 	reply, err := m.AppendPack(make([]byte, 2, 512))
 	if err != nil {
 		return err
 	}
+
 	binary.BigEndian.PutUint16(reply, uint16(len(reply)-2))
 	_, err = c.Write(reply)
 	return err
@@ -112,6 +118,7 @@ func TestNoProbeReachesLoopback(t *testing.T) {
 			}
 		}
 	}
+
 	if hits.Load() != 0 {
 		t.Errorf("%d requests got through", hits.Load())
 	}
@@ -134,15 +141,18 @@ func TestRebinding(t *testing.T) {
 	to := newTarget(t, at, defaultHTTPMonitor)
 	to.Guard = Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}} // where nothing listens
 	to.Check.Host, to.Resolver = "rebind.test", n.resolver()
+
 	if s := probeOnce(t, to); s.OK || s.Refused {
 		t.Errorf("while the address was allowed: %+v", s)
 	}
+
 	n.mu.Lock()
 	first := n.lookups["rebind.test."]
 	n.mu.Unlock()
 	if first != 1 {
 		t.Errorf("%d look-ups in one probe", first)
 	}
+
 	to.Check.Monitor.Timeout = units.Duration(20 * time.Second)
 	if s := probeOnce(t, to); !s.Refused {
 		t.Errorf("after it turned to a forbidden one: %+v", s)

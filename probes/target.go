@@ -84,6 +84,7 @@ func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, erro
 	if err != nil {
 		return netip.Addr{}, err
 	}
+
 	t.Trace.DNS = time.Since(start)
 	var refused error
 	for _, a := range list {
@@ -95,6 +96,7 @@ func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, erro
 			refused = err
 		}
 	}
+
 	return netip.Addr{}, refused
 }
 
@@ -107,6 +109,7 @@ func (t *Target) openSecret(ref *secrets.Ref) (string, error) {
 	if t.Secret == nil {
 		return "", notSent("not probed: this node cannot decrypt secrets")
 	}
+
 	value, err := t.Secret(ref.Secret)
 	if err != nil {
 		return "", notSent("not probed: secret %q is missing or cannot be decrypted; set it again with meridian secret set", ref.Secret)

@@ -17,21 +17,25 @@ func probeUDP(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+
 	conn, err := t.dialTo(ctx, "udp", t.Check.Host, t.port(c.Port))
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer closeOnDone(ctx, conn)()
+
 	if _, err := conn.Write(send); err != nil {
 		return err
 	}
+
 	sent := time.Now()
 	buf := make([]byte, 64<<10)
 	n, err := conn.Read(buf)
 	if err != nil {
 		return err
 	}
+
 	t.Trace.FirstByte = time.Since(sent)
 	if !accept(buf[:n]) {
 		return fail(monitor.CauseContent, 0, "the response does not match what the monitor expects")
@@ -54,6 +58,7 @@ func parseUDPCheck(c *monitor.UDPCheck) (send []byte, accept func([]byte) bool, 
 	if c.Matches == "" {
 		return send, func(b []byte) bool { return bytes.Contains(b, expect) }, nil
 	}
+
 	re, err := regexp.Compile(c.Matches)
 	if err != nil {
 		return nil, nil, notSent("not probed: the monitor's regular expression is not valid")

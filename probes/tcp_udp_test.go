@@ -27,9 +27,11 @@ func TestUDP(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+
 		buf := make([]byte, 2048)
 		for {
 			n, from, err := l.ReadFrom(buf)
@@ -41,7 +43,11 @@ func TestUDP(t *testing.T) {
 			}
 		}
 	}()
-	t.Cleanup(func() { l.Close(); <-done })
+	t.Cleanup(func() {
+		l.Close()
+		<-done
+	})
+
 	for _, c := range []struct {
 		at    string
 		check monitor.UDPCheck
@@ -61,6 +67,7 @@ func TestUDP(t *testing.T) {
 		if c.at == "" {
 			c.at = l.LocalAddr().String()
 		}
+
 		if s := probeOnce(t, newTarget(t, c.at, m)); c.want == "" {
 			wantOK(t, s)
 		} else {
@@ -75,6 +82,7 @@ func BenchmarkTCPProbe(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer l.Close()
+
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -84,12 +92,14 @@ func BenchmarkTCPProbe(b *testing.B) {
 			c.Close()
 		}
 	}()
+
 	to := Target{Guard: loopbackGuard, Check: policy.Check{
 		Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port,
 		Monitor: monitor.Monitor{TCP: &monitor.TCPCheck{}, Interval: units.Duration(20 * time.Second)}.WithDefaults(),
 	}}
 	probe := Kinds()["tcp"]
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if s := probe(b.Context(), to); !s.OK {
 			b.Fatal(s.Error)

@@ -22,6 +22,7 @@ func probeTLS(ctx context.Context, t *Target) error {
 		return err
 	}
 	defer conn.Close()
+
 	secure, err := t.handshake(ctx, conn, t.serverName(c.SNI, ""), !c.Insecure, c.ALPN...)
 	if err != nil {
 		return err
@@ -32,6 +33,7 @@ func probeTLS(ctx context.Context, t *Target) error {
 	if left := time.Until(t.Trace.TLSExpiry); c.MinDaysLeft > 0 && left < time.Duration(c.MinDaysLeft)*24*time.Hour {
 		return fail(monitor.CauseCertificate, 0, "certificate expires in %.1f days, expected %d or more", left.Hours()/24, c.MinDaysLeft)
 	}
+
 	return nil
 }
 
@@ -42,6 +44,7 @@ func (t *Target) handshake(ctx context.Context, conn net.Conn, name string, veri
 	if slices.Contains(alpn, "h2") {
 		cfg.Renegotiation = tls.RenegotiateNever // RFC 9113 section 9.2.1
 	}
+
 	secure := tls.Client(conn, cfg)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, handshakeError(err)
@@ -61,6 +64,7 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 			if len(s.PeerCertificates) == 0 {
 				return fail(monitor.CauseTLS, 0, "the server has no certificate")
 			}
+
 			t.Trace.TLSExpiry, t.stage = s.PeerCertificates[0].NotAfter, max(t.stage, certificateSeen)
 			t.verifyPeer = sync.OnceValue(func() error { return t.verifyChain(s.PeerCertificates, name) })
 			if !verify {
@@ -69,14 +73,17 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 			return t.verifyPeer()
 		},
 	}
+
 	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		t.stage = certificateRequested
 		// Send it whichever CAs the server lists, because a rejection then gives a clearer error.
 		return cmp.Or(t.clientCert, new(tls.Certificate)), nil
 	}
+
 	if t.Check.Monitor.LegacyTLS() {
 		t.allowLegacy(cfg)
 	}
+
 	t.stage = helloSent
 	return cfg
 }

@@ -24,12 +24,14 @@ func rsaIdentity(t *testing.T, alternativeNames ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "www.example.com"}, DNSNames: alternativeNames,
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})) +
 		string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
 }
@@ -43,16 +45,19 @@ func TestOldTLSServers(t *testing.T) {
 	s := newWebSite(t, named)
 	s.write(t, "unnamed.pem", unnamed)
 	s.plain, s.secure = s.plain[:1], nil
+
 	servers := []struct{ config, cause string }{
 		{"ssl_protocols TLSv1.2; ssl_ciphers AES256-GCM-SHA384;", "RSA key exchange"},
 		{"ssl_protocols TLSv1; ssl_ciphers DEFAULT:@SECLEVEL=0;", "neither TLS 1.2 nor 1.3"},
 		{"ssl_certificate DIR/unnamed.pem; ssl_certificate_key DIR/unnamed.pem;", "only a common name"},
 	}
+
 	config := eachAddress("server { listen %v; }", s.plain)
 	for i, server := range servers {
 		s.secure = append(s.secure, peerAddress(t))
 		config += fmt.Sprintf("server { listen %v ssl; %s return 200; }", s.secure[i], server.config)
 	}
+
 	s.nginxWith(t, config)
 	for i, server := range servers {
 		c := webCase{monitor.HTTPCheck{Host: "www.example.com"}, true, s.secure[i]}
@@ -78,6 +83,7 @@ func TestRenegotiation(t *testing.T) {
 			if protocol == "TLSv1.2" {
 				wantErrorContaining(t, c.probe(t, pem), "renegotiation", "legacyTLS: true")
 			}
+
 			c.LegacyTLS = true
 			wantOK(t, c.probe(t, pem))
 			if c.ClientCertificate = nil; protocol == "TLSv1.2" {

@@ -25,6 +25,7 @@ func (t *Target) loadTrust(m monitor.TLSTrust) error {
 		}
 		t.Roots, t.caSecret = parsed.roots, m.CA.Secret
 	}
+
 	if pin := t.Check.Monitor.Pin(); pin != nil {
 		text, err := t.openSecret(pin)
 		if err != nil {
@@ -34,6 +35,7 @@ func (t *Target) loadTrust(m monitor.TLSTrust) error {
 			return notSent("not probed: secret %q contains no certificate or public key; store the servers' certificates in it as PEM", pin.Secret)
 		}
 	}
+
 	t.clientCert = nil
 	if m.ClientCertificate != nil {
 		text, err := t.openSecret(m.ClientCertificate)
@@ -46,6 +48,7 @@ func (t *Target) loadTrust(m monitor.TLSTrust) error {
 		}
 		t.clientCert = parsed.identity
 	}
+
 	return nil
 }
 
@@ -74,19 +77,25 @@ func (p *PEMCache) parse(text string) parsedPEM {
 	if p == nil {
 		return parsePEM(text)
 	}
+
 	key := sha256.Sum256([]byte(text))
+
 	p.mu.Lock()
 	found, ok := p.parsed[key]
 	p.mu.Unlock()
 	if ok {
 		return found
 	}
+
 	found = parsePEM(text)
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.parsed == nil || len(p.parsed) >= maxCachedPEMs {
 		p.parsed = map[[sha256.Size]byte]parsedPEM{}
 	}
+
 	p.parsed[key] = found
 	return found
 }
@@ -97,12 +106,14 @@ func parsePEM(secret string) (found parsedPEM) {
 	for line := range strings.Lines(secret) { // pasted or concatenated files may have indentation and byte-order marks
 		text = append(append(text, strings.Trim(line, "\ufeff \t\r\n")...), '\n')
 	}
+
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM(text) {
 		found.roots = roots
 	}
 	if identity, err := tls.X509KeyPair(text, text); err == nil {
 		found.identity = &identity
 	}
+
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		var key any
 		switch block.Type {
@@ -113,9 +124,11 @@ func parsePEM(secret string) (found parsedPEM) {
 		case "PUBLIC KEY":
 			key, _ = x509.ParsePKIXPublicKey(block.Bytes)
 		}
+
 		if key, ok := key.(publicKey); ok {
 			found.keys = append(found.keys, key)
 		}
 	}
+
 	return found
 }

@@ -123,6 +123,7 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 	_, text := newIdentity(t)
 	ref := &secrets.Ref{Secret: "pem"}
 	own := monitor.TLSTrust{CA: ref, ClientCertificate: ref}
+
 	probe := func(port int, m monitor.Monitor) policy.Sample {
 		t.Helper()
 		to := peerTarget(t, port, m)
@@ -131,6 +132,7 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 		}
 		return probeOnce(t, to)
 	}
+
 	t.Run("postgres", func(t *testing.T) {
 		server := peertest.Postgres(t)
 		file := filepath.Join(peertest.Dir(t, "postgres"), "pem")
@@ -138,28 +140,33 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 		for _, key := range []string{"ssl_cert_file", "ssl_key_file", "ssl_ca_file"} {
 			server.Query(t, "ALTER SYSTEM SET "+key+" = '"+file+"'")
 		}
+
 		server.Query(t, "ALTER SYSTEM SET ssl = on")
 		server.Write(t, server.Query(t, "SHOW hba_file"), "hostssl all all all scram-sha-256 clientcert=verify-ca\n")
 		server.Query(t, "SELECT pg_reload_conf()")
 		m := pgMonitor("primary", 0)
 		m.Postgres.TLS, m.Postgres.SNI, m.Postgres.TLSTrust = monitor.TLSVerify, "www.example.com", own
+
 		peertest.Await(t, "TLS is on", func() error {
 			if s := probe(server.Port, m); !s.OK {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
 		})
+
 		m.Postgres.ClientCertificate = nil
 		if s := probe(server.Port, m); s.OK || s.Refused {
 			t.Errorf("without a certificate: %+v", s)
 		}
 	})
+
 	t.Run("redis", func(t *testing.T) {
 		dir := peertest.Dir(t, "")
 		file := filepath.Join(dir, "pem")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		port := peertest.Port(t)
 		peertest.Start(t, peertest.Command(t, "", dir, peertest.Program(t, "redis-server"), "--bind", peertest.Host, "--save", "", "--requirepass", peertest.Password,
 			"--port", "0", "--tls-port", strconv.Itoa(port), "--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file), syscall.SIGTERM)
@@ -168,6 +175,7 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 		m.Redis.TLS, m.Redis.SNI, m.Redis.TLSTrust = monitor.TLSVerify, "www.example.com", own
 		wantOK(t, probe(port, m))
 		m.Redis.ClientCertificate = nil
+
 		if s := probe(port, m); s.OK || s.Refused {
 			t.Errorf("without a certificate: %+v", s)
 		}

@@ -23,14 +23,17 @@ func newCertificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.Ce
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test"}, DNSNames: []string{"www.example.com"}, IsCA: true, BasicConstraintsValid: true,
 		NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: time.Now().Add(left), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	parsed, _ := x509.ParseCertificate(der)
 	roots := x509.NewCertPool()
 	roots.AddCert(parsed)
@@ -54,6 +57,7 @@ func TestTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		what  string
 		cert  tls.Certificate
@@ -79,11 +83,13 @@ func TestTLS(t *testing.T) {
 			} else {
 				wantError(t, s, c.want)
 			}
+
 			if left := time.Until(to.Trace.TLSExpiry); to.Trace.TLSExpiry.IsZero() || left > 241*time.Hour {
 				t.Errorf("the expiry noted is %v, also of a certificate that is not accepted", to.Trace.TLSExpiry)
 			}
 		})
 	}
+
 	to := newTarget(t, serveTLSHandshakes(t, accept), monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
 	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2, which the monitor offers through ALPN")
 }

@@ -20,6 +20,7 @@ func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 		}
 		return fail(monitor.CauseCertificate, 0, "the server's certificate is not pinned; add it to secret %q if the monitor should trust it", t.Check.Monitor.Pin().Secret)
 	}
+
 	if commonNameOnly(leaf) && t.Check.Monitor.LegacyTLS() {
 		named := *leaf
 		if ip := net.ParseIP(leaf.Subject.CommonName); ip != nil {
@@ -29,10 +30,12 @@ func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 		}
 		leaf = &named
 	}
+
 	intermediates := x509.NewCertPool()
 	for _, c := range chain[1:] {
 		intermediates.AddCert(c)
 	}
+
 	_, err := leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: t.Roots, Intermediates: intermediates})
 	return err
 }
@@ -55,6 +58,7 @@ func (t *Target) allowLegacy(cfg *tls.Config) {
 		// authentication, which crypto/tls lacks.
 		cfg.MaxVersion = tls.VersionTLS12
 	}
+
 	for _, s := range append(tls.CipherSuites(), tls.InsecureCipherSuites()...) {
 		if !strings.Contains(s.Name, "RC4") && !strings.Contains(s.Name, "3DES") {
 			cfg.CipherSuites = append(cfg.CipherSuites, s.ID)
@@ -92,6 +96,7 @@ func (t *Target) adviseTLS(text string) string {
 	case t.stage == certificateRequested && t.clientCert == nil && (refused || text == "tls: certificate required" || text == "tls: bad certificate"):
 		return "tls: the server requires a client certificate; set clientCertificate"
 	}
+
 	return text
 }
 

@@ -24,9 +24,11 @@ import (
 func mysqlMock(errorNumber uint16, refusal string, results map[string][][]string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
+
 		packet := func(number byte, body string) {
 			_, _ = io.WriteString(c, string([]byte{byte(len(body)), byte(len(body) >> 8), 0, number})+body)
 		}
+
 		read := func() (number byte, body []byte, err error) {
 			head := make([]byte, 4)
 			if _, err := io.ReadFull(c, head); err != nil {
@@ -36,29 +38,34 @@ func mysqlMock(errorNumber uint16, refusal string, results map[string][][]string
 			_, err = io.ReadFull(c, body)
 			return head[3], body, err
 		}
+
 		const ok, end = "\x00\x00\x00\x02\x00\x00\x00", "\xfe\x00\x00\x02\x00"
 		capabilities := binary.LittleEndian.AppendUint32(nil, 0x1|0x8|0x200|0x8000|0x80000)
 		packet(0, "\x0a8.0.11\x00\x01\x00\x00\x00abcdefgh\x00"+string(capabilities[:2])+"\x21\x02\x00"+string(capabilities[2:])+"\x15"+
 			strings.Repeat("\x00", 10)+"ijklmnopqrst\x00mysql_native_password\x00")
 		number, _, _ := read()
 		packet(number+1, ok)
+
 		text := func(s string) string { return string([]byte{byte(len(s))}) + s }
 		for {
 			_, body, err := read()
 			if err != nil || body[0] != 3 {
 				return
 			}
+
 			rows, known := results[string(body[1:])]
 			if !known {
 				packet(1, "\xff"+string(binary.LittleEndian.AppendUint16(nil, errorNumber))+"#HY000"+refusal)
 				continue
 			}
+
 			packet(1, string([]byte{byte(len(rows[0]))}))
 			at := byte(2)
 			for _, column := range rows[0] {
 				packet(at, text("def")+text("")+text("")+text("")+text(column)+text("")+"\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00")
 				at++
 			}
+
 			packet(at, end)
 			for _, row := range rows[1:] {
 				values := ""
@@ -135,9 +142,11 @@ func TestCockroachDBMock(t *testing.T) {
 			_, _ = io.WriteString(w, `{"error": "node is not ready", "code": 14}`)
 		}
 	}))
+
 	node.TLS = &tls.Config{Certificates: []tls.Certificate{cert}}
 	node.StartTLS()
 	defer node.Close()
+
 	to := newTarget(t, node.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{
 		Path: "/health?ready=1", SNI: "www.example.com", TLSTrust: monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}}})
 	to.Secret = func(string) (string, error) { return text, nil }
@@ -158,9 +167,11 @@ func TestObjectStoreMock(t *testing.T) {
 			w.WriteHeader(http.StatusNotFound)
 		}
 	}))
+
 	store.TLS = &tls.Config{Certificates: []tls.Certificate{cert}}
 	store.StartTLS()
 	defer store.Close()
+
 	for _, c := range []struct {
 		bucket string
 		status int
@@ -184,21 +195,25 @@ func TestObjectStoreMock(t *testing.T) {
 func postgresMock(answer func(query string) [][]string) func(net.Conn) {
 	return func(c net.Conn) {
 		defer waitClosed(c)
+
 		b := pgproto3.NewBackend(c, c)
 		if _, err := b.ReceiveStartupMessage(); err != nil {
 			return
 		}
+
 		b.Send(&pgproto3.AuthenticationOk{})
 		for {
 			b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 			if b.Flush() != nil {
 				return
 			}
+
 			m, err := b.Receive()
 			q, ok := m.(*pgproto3.Query)
 			if err != nil || !ok {
 				return
 			}
+
 			rows := answer(q.String)
 			for _, row := range rows {
 				values := make([][]byte, len(row))
@@ -209,6 +224,7 @@ func postgresMock(answer func(query string) [][]string) func(net.Conn) {
 				b.Send(&pgproto3.DataRow{Values: values})
 				b.Send(&pgproto3.CommandComplete{CommandTag: []byte("SELECT 1")})
 			}
+
 			if len(rows) <= strings.Count(q.String, ";") {
 				b.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: "0A000", Message: "not supported"})
 			}

@@ -45,11 +45,13 @@ func TestFromServerToVerdict(t *testing.T) {
 		case <-ctx.Done():
 			t.Fatal("no opinion changed for a minute")
 		}
+
 		clock++
 		edges := health.Step(s, []policy.Check{c}, []health.VantageReport{{Vantage: "v1", Opinions: p.Report().Opinions}}, rule, clock)
 		if len(edges) != 1 {
 			t.Fatalf("%d edges: %+v", len(edges), edges)
 		}
+
 		s.Verdicts.Set(c.ID, edges[0].Verdict)
 		return edges[0]
 	}

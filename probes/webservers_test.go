@@ -35,9 +35,11 @@ func newWebSite(t *testing.T, pem string) webSite {
 	for name, text := range map[string]string{"cert.pem": pem, "ok": body, "bom": "\ufeff" + body} {
 		s.write(t, name, text)
 	}
+
 	if err := os.Chmod(s.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, host := range []string{peertest.Host, "::1"} {
 		for _, ports := range [][2]int{{peertest.Port(t), peertest.Port(t)}, {80, 443}} {
 			at := func(i int) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr(host), uint16(ports[i])) }
@@ -48,6 +50,7 @@ func newWebSite(t *testing.T, pem string) webSite {
 			s.plain, s.secure = append(s.plain, at(0)), append(s.secure, at(1))
 		}
 	}
+
 	return s
 }
 
@@ -76,6 +79,7 @@ func (s webSite) start(t *testing.T, program string, args ...string) {
 	cmd := peertest.Command(t, "", s.dir, peertest.Program(t, program), args...)
 	cmd.Env = []string{"HOME=" + s.dir}
 	peertest.Start(t, cmd, syscall.SIGTERM)
+
 	for _, at := range append(s.plain[:len(s.plain):len(s.plain)], s.secure...) {
 		peertest.Await(t, "waiting for "+program, func() error {
 			c, err := net.Dial("tcp", at.String())
@@ -155,11 +159,13 @@ func (s webSite) caddy(t *testing.T) {
   }
 }
 `
+
 	for i, at := range append(s.plain[:len(s.plain):len(s.plain)], s.secure...) {
 		scheme, tls := "http", ""
 		if i >= len(s.plain) {
 			scheme, tls = "https", "tls DIR/cert.pem DIR/cert.pem"
 		}
+
 		text += fmt.Sprintf(`%[1]s://:%[2]d {
   bind %[3]s
   %[4]s
@@ -198,9 +204,11 @@ func (s webSite) apacheWith(t *testing.T, line string) {
 	for _, m := range strings.Fields("mpm_event authz_core ssl http2 rewrite filter deflate brotli") {
 		text += fmt.Sprintf("LoadModule %s_module %s/mod_%[1]s.so\n", m, modules)
 	}
+
 	if os.Getuid() == 0 {
 		text += "User #65534\nGroup #65534\n"
 	}
+
 	s.start(t, "apache2", "-DFOREGROUND", "-d", s.dir, "-f", s.config(t, text+eachAddress("Listen %v http\n", s.plain)+eachAddress("Listen %v https\n", s.secure)+`
 ServerName localhost
 PidFile DIR/pid

@@ -15,6 +15,7 @@ func TestPipelineClosesAfterRejection(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		send := func() error {
 			_, err := p.AppendEntries(new(raft.AppendEntriesRequest), new(raft.AppendEntriesResponse))
 			return err
@@ -25,6 +26,7 @@ func TestPipelineClosesAfterRejection(t *testing.T) {
 		if f := <-p.Consumer(); f.Response().Success {
 			t.Error("the refusal is lost")
 		}
+
 		for range 1000 { // more than the buffers hold
 			if send() != nil {
 				return

@@ -17,6 +17,7 @@ func applyEntry(validated *change.ValidationCache, s *policy.State, l *raft.Log)
 			err = fmt.Errorf("applying the Raft log entry panicked, which is a bug: %v", r)
 		}
 	}()
+
 	c, err := change.Decode(l.Data)
 	if err != nil {
 		return nil, o, err

@@ -38,13 +38,16 @@ func validateBoltFile(path string) error {
 		return err
 	}
 	defer func() { _ = f.Close() }()
+
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); err != nil {
 		return nil // bbolt will report it
 	}
+
 	info, err := f.Stat()
 	if err != nil || info.Size() == 0 {
 		return err
 	}
+
 	w := boltWalker{f: f, size: uint64(info.Size())}
 	err = w.readMeta()
 	if err == nil {
@@ -74,10 +77,12 @@ func (w *boltWalker) readMeta() error {
 		if _, err := w.f.ReadAt(b, int64(at)); err != nil {
 			return
 		}
+
 		b = b[boltPageHeader:]
 		le := binary.LittleEndian
 		sum := fnv.New64a()
 		_, _ = sum.Write(b[:56])
+
 		size := uint64(le.Uint32(b[8:]))
 		if le.Uint32(b) != boltMagic || le.Uint32(b[4:]) != boltVersion || le.Uint64(b[56:]) != sum.Sum64() || size < 512 || size > 1<<20 {
 			return
@@ -87,6 +92,7 @@ func (w *boltWalker) readMeta() error {
 			w.pageSize, w.root, w.limit = size, le.Uint64(b[16:]), le.Uint64(b[40:])
 		}
 	}
+
 	try(0)
 	if found {
 		try(w.pageSize)
@@ -95,12 +101,14 @@ func (w *boltWalker) readMeta() error {
 			try(at)
 		}
 	}
+
 	switch {
 	case !found:
 		return errors.New("neither of the database file's two meta pages (headers) is valid")
 	case w.limit > w.size/w.pageSize:
 		return fmt.Errorf("the database file is cut short at %d bytes; it should hold %d pages of %d bytes", w.size, w.limit, w.pageSize)
 	}
+
 	w.seen = map[uint64]bool{}
 	return nil
 }
@@ -113,21 +121,25 @@ func (w *boltWalker) validatePage(id uint64, depth int, in keyRange) error {
 	if id < 2 || id >= w.limit || w.seen[id] || depth > boltMaxDepth {
 		return fmt.Errorf("it has an invalid reference to page %d (the file has %d pages; the reference is at B-tree depth %d)", id, w.limit, depth)
 	}
+
 	w.seen[id] = true
 	head := make([]byte, boltPageHeader)
 	if _, err := w.f.ReadAt(head, int64(id*w.pageSize)); err != nil {
 		return err
 	}
+
 	overflow := uint64(binary.LittleEndian.Uint32(head[12:]))
 	if binary.LittleEndian.Uint64(head) != id || id+overflow >= w.limit {
 		return fmt.Errorf("page %d of the database file has a broken header", id)
 	}
+
 	for i := id + 1; i <= id+overflow; i++ {
 		if w.seen[i] {
 			return fmt.Errorf("page %d is used twice in the database file", i)
 		}
 		w.seen[i] = true
 	}
+
 	b := make([]byte, (1+overflow)*w.pageSize)
 	if _, err := w.f.ReadAt(b, int64(id*w.pageSize)); err != nil {
 		return err
@@ -142,6 +154,7 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 	if (flags != boltBranch && flags != boltLeaf) || boltPageHeader+16*count > uint64(len(b)) || (flags == boltBranch && count == 0) {
 		return fmt.Errorf("page %d of the database file is not a valid B-tree branch or leaf page (flags %#x, %d entries)", id, flags, count)
 	}
+
 	key := func(i uint64) []byte { // nil if the element is out of bounds
 		at := boltPageHeader + 16*i
 		pos, size := uint64(le.Uint32(b[at:])), uint64(le.Uint32(b[at+4:]))
@@ -153,6 +166,7 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 		}
 		return b[at+pos : at+pos+size]
 	}
+
 	for i := range count {
 		at := boltPageHeader + 16*i
 		e := b[at:]
@@ -163,10 +177,12 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 		if at+pos+keySize+valueSize > uint64(len(b)) || pos < 16 {
 			return fmt.Errorf("entry %d of page %d in the database file points outside that page's data", i, id)
 		}
+
 		k := key(i)
 		if (i > 0 && bytes.Compare(k, key(i-1)) <= 0) || bytes.Compare(k, in.from) < 0 || (in.below != nil && bytes.Compare(k, in.below) >= 0) {
 			return fmt.Errorf("the keys of page %d are out of order in the database file", id)
 		}
+
 		var err error
 		if flags == boltBranch {
 			below := in.below
@@ -177,10 +193,12 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 		} else if le.Uint32(e)&boltBucket != 0 {
 			err = w.validateBucket(b[at+pos+keySize:at+pos+keySize+valueSize], depth, id)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -25,6 +25,7 @@ func newBoltFile(t *testing.T) (path string, content []byte) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := d.DeleteRange(1, 100); err != nil {
 		t.Fatal(err)
 	}
@@ -34,6 +35,7 @@ func newBoltFile(t *testing.T) (path string, content []byte) {
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	path = filepath.Join(dir, "raft.db")
 	return path, must(os.ReadFile(path))
 }
@@ -46,6 +48,7 @@ func TestIntactBoltFileIsValid(t *testing.T) {
 	if err := validateBoltFile(path + ".absent"); err != nil {
 		t.Error(err)
 	}
+
 	d := must(openDisk(filepath.Dir(path)))
 	defer func() { _ = d.Close() }()
 	if first, last := must(d.FirstIndex()), must(d.LastIndex()); first != 101 || last != 400 {
@@ -77,9 +80,11 @@ func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
 				b[p] ^= byte(1 << random.Intn(8))
 			}
 		}
+
 		if err := os.WriteFile(path, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := catchPanic(func() error { return exerciseBolt(dir) }); err != nil {
 			refused++
 			if errors.Is(err, errLocked) {
@@ -87,6 +92,7 @@ func TestDamagedBoltDoesNotEndTheProcess(t *testing.T) {
 			}
 		}
 	}
+
 	if refused < 40 {
 		t.Errorf("%d of 120 damaged files were refused; the damage is too mild to test anything", refused)
 	}
@@ -98,6 +104,7 @@ func exerciseBolt(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	g := newDiskGuard(d)
 	done := make(chan error, 1)
 	go func() { // the guard may end this goroutine
@@ -111,6 +118,7 @@ func exerciseBolt(dir string) error {
 		_ = g.StoreLogs([]*raft.Log{{Index: last + 1, Term: 1, Data: make([]byte, 5000)}})
 		err = nil
 	}()
+
 	err = <-done
 	if e := catchPanic(d.Close); e != nil && err == nil {
 		err = e

@@ -24,6 +24,7 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	if !keeper.Report(s.holder.clocks()).InStep {
 		others = s.queryClocks(lt.ctx)
 	}
+
 	lt.revision, lt.readyAt = s.State().Revision, time.Now()
 	lt.baseClock = keeper.StartTerm(s.holder.clocks(), others...)
 	if keeper.DowntimeUncounted() {
@@ -36,17 +37,20 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 func (s *Store) queryClocks(ctx context.Context) []ClockReport {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.ElectionTimeout)
 	defer cancel()
+
 	var others []string
 	for _, server := range s.Status().Servers {
 		if server.ID != s.cfg.ServerID {
 			others = append(others, server.Addr)
 		}
 	}
+
 	reports := make([]ClockReport, len(others))
 	var all sync.WaitGroup
 	for i, addr := range others {
 		all.Go(func() { reports[i] = s.queryClock(ctx, addr) })
 	}
+
 	all.Wait()
 	return reports
 }
@@ -80,10 +84,12 @@ func (s *Store) SyncClock(ctx context.Context) error {
 			keeper.SyncTo(t.Clock, s.holder.clocks())
 		}
 	}
+
 	mark, ok := keeper.Checkpoint(s.holder.clocks())
 	if !ok {
 		return nil
 	}
+
 	path := filepath.Join(s.cfg.Dir, clockFile)
 	if err := os.WriteFile(path+".new", []byte(mark.String()), 0o600); err != nil {
 		return err
@@ -98,6 +104,7 @@ func (s *Store) catchUpClock(lt *leaderTerm) {
 	default:
 		return
 	}
+
 	if late := s.holder.timekeeper.CatchUp(s.holder.clocks(), s.State().Revision != lt.revision); late > 0 {
 		later := *lt
 		later.baseClock += int64(late)
@@ -113,6 +120,7 @@ func (s *Store) resumeClock() {
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}
+
 	mark, damage := ParseClockCheckpoint(string(text))
 	if err = errors.Join(err, damage); err != nil {
 		s.log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", clockFile, "error", err)

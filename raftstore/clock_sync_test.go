@@ -68,6 +68,7 @@ func TestClusterDowntimeIsCounted(t *testing.T) {
 			list, clocks := newFakeClocks(3)
 			cl := newCluster(t, 3, clocks)
 			first, rest := cl.leader(), cl.followers()
+
 			got := first.clockAdvance("night", func() {
 				for _, nd := range append(rest, first) { // the leader stops last, so it has the whole log
 					if err := nd.store.SyncClock(t.Context()); err != nil {
@@ -75,17 +76,20 @@ func TestClusterDowntimeIsCounted(t *testing.T) {
 					}
 					nd.stop()
 				}
+
 				for _, m := range list {
 					m.elapsed.Add(int64(10 * time.Hour))
 					m.boots.Add(1)
 					m.unsynced.Store(true) // matters only for a single node
 				}
+
 				list[slices.Index(cl.nodes, first)].wallError.Store(int64(c.set))
 				first.cfg.ElectionTimeout = testTimeout / 10 // so that it waits for clock reports on a slow machine
 				for _, nd := range rest {                    // the others wait for it to lead
 					nd.cfg.HeartbeatTimeout, nd.cfg.ElectionTimeout = testTimeout, testTimeout
 					nd.start()
 				}
+
 				first.start()
 				if cl.leader() != first {
 					t.Fatal("another one leads")
@@ -109,6 +113,7 @@ func TestRestartedLeaderKeepsClusterClock(t *testing.T) {
 		for _, m := range list {
 			m.elapsed.Add(int64(time.Hour))
 		}
+
 		list[1].boots.Add(1)
 		nd.start()
 		eventually(t, "the restarted node to lead", func() bool {
@@ -128,12 +133,14 @@ func TestFollowersSyncTheirClock(t *testing.T) {
 	if nd.store.holder.timekeeper.Report(nd.store.holder.clocks()).InStep {
 		t.Fatal("it has not asked yet")
 	}
+
 	eventually(t, "the follower is in step", func() bool {
 		if err := nd.store.SyncClock(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		return nd.store.holder.timekeeper.Report(nd.store.holder.clocks()).InStep
 	})
+
 	nd.stop()
 	nd.start()
 	if BootID() == "" {
@@ -166,6 +173,7 @@ func TestSingleNodeDowntime(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			got := nd.clockAdvance("off", func() {
 				keep()
 				nd.stop()
@@ -174,11 +182,13 @@ func TestSingleNodeDowntime(t *testing.T) {
 				if c.boots {
 					m.boots.Add(1)
 				}
+
 				if c.damaged {
 					if err := os.WriteFile(filepath.Join(nd.cfg.Dir, clockFile), []byte("9"), 0o600); err != nil {
 						t.Fatal(err)
 					}
 				}
+
 				nd.start()
 				nd.write("first")
 				if c.changed {
@@ -187,6 +197,7 @@ func TestSingleNodeDowntime(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
+
 				keep()
 				if c.later {
 					m.unsynced.Store(false)

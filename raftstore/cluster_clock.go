@@ -141,6 +141,7 @@ func (k *Timekeeper) reportLocked(now ClockReading) ClockReport {
 func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	own := k.reportLocked(now)
 	clock, known, walls := own.Clock, own.InStep, []int64{own.Wall}
 	for _, o := range others {
@@ -149,11 +150,13 @@ func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
 			walls = append(walls, o.Wall)
 		}
 	}
+
 	k.downtimeUncounted = !known && len(others) == 0 && now.Unsynced && k.clock != 0 // the clock is 0 in a new cluster
 	if !known && !k.downtimeUncounted {
 		slices.Sort(walls)
 		clock = max(clock, min(own.Wall, walls[(len(walls)-1)/2]))
 	}
+
 	k.clock, k.at, k.inSync = clock, now.Mono, true
 	return clock
 }
@@ -172,10 +175,12 @@ func (k *Timekeeper) DowntimeUncounted() bool {
 func (k *Timekeeper) CatchUp(now ClockReading, changed bool) time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.downtimeUncounted = k.downtimeUncounted && !changed
 	if !k.downtimeUncounted || now.Unsynced {
 		return 0
 	}
+
 	k.downtimeUncounted = false
 	late := max(0, now.Wall-k.estimate(now))
 	k.clock += late

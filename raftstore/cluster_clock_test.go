@@ -15,6 +15,7 @@ func TestTimekeeper(t *testing.T) {
 		return ClockReading{Wall: start + mono + set, Mono: time.Duration(mono)}
 	}
 	type seen struct{ clock, mono int64 } // a state's clock relative to start, and when it arrived
+
 	for name, c := range map[string]struct {
 		booted int64 // the wall clock's error when the process started
 		seen   []seen
@@ -75,6 +76,7 @@ func TestClockAfterFullShutdown(t *testing.T) {
 		if got := k.StartTerm(now, c.others...) - start; got != c.want {
 			t.Errorf("%s: begins at %v after the start, want %v", name, time.Duration(got), time.Duration(c.want))
 		}
+
 		now.Wall, now.Mono = now.Wall+h, time.Minute // a step of an hour, which is ignored now that it is in sync
 		if got := k.StartTerm(now) - start; got != c.want+m {
 			t.Errorf("%s: a minute later it begins at %v, want %v", name, time.Duration(got), time.Duration(c.want+m))
@@ -87,6 +89,7 @@ func TestClockCheckpoints(t *testing.T) {
 	if got, err := ParseClockCheckpoint(m.String()); err != nil || got != m {
 		t.Errorf("%q is read as %+v, %v", m, got, err)
 	}
+
 	text := m.String()
 	for i := range text {
 		damaged := []byte(text)
@@ -98,6 +101,7 @@ func TestClockCheckpoints(t *testing.T) {
 			t.Errorf("%q is read as %+v", text[:i], got)
 		}
 	}
+
 	for name, c := range map[string]struct {
 		now  ClockReading
 		want ClockReport
@@ -130,14 +134,17 @@ func TestWallClockStepsDoNotMoveStateClock(t *testing.T) {
 					}
 				})
 				defer stop()
+
 				for stores[0].State().Cluster.ID == "" {
 					time.Sleep(10 * time.Millisecond)
 				}
+
 				for _, s := range stores[1:] {
 					if err := stores[0].AddVoter(t.Context(), s.cfg.ServerID, s.cfg.LocalAddr); err != nil {
 						t.Fatal(err)
 					}
 				}
+
 				write := func(request string) (at *Store, clock int64) {
 					for {
 						for _, s := range stores {
@@ -151,6 +158,7 @@ func TestWallClockStepsDoNotMoveStateClock(t *testing.T) {
 						time.Sleep(10 * time.Millisecond)
 					}
 				}
+
 				old, before := write("before")
 				began := time.Now()
 				time.Sleep(10 * time.Minute) // nothing is written meanwhile
@@ -161,9 +169,11 @@ func TestWallClockStepsDoNotMoveStateClock(t *testing.T) {
 					_ = old.running.Load().raft.LeadershipTransfer().Error()
 					next, after = write(fmt.Sprint("after", tries))
 				}
+
 				if next == old {
 					t.Fatal("there is no new leader")
 				}
+
 				passed := time.Since(began)
 				if went := time.Duration(after - before); went < passed-time.Second || went > passed+time.Second {
 					t.Errorf("the State clock went on by %v in %v", went, passed)

@@ -12,22 +12,27 @@ func TestIdleClusterAppendsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := newMemoryCluster(t, func(cfg *Config) { cfg.WatchInterval = 24 * time.Hour })
 		defer stop()
+
 		leader := stores[0]
 		for leader.State().Cluster.ID == "" {
 			time.Sleep(10 * time.Millisecond)
 		}
+
 		if err := leader.AddVoter(t.Context(), stores[1].cfg.ServerID, stores[1].cfg.LocalAddr); err != nil {
 			t.Fatal(err)
 		}
+
 		o, err := leader.Propose(t.Context(), putMember("", "a"))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(time.Second)
 		settled := leader.Status()
 		if settled.LastLog != o.Index+1 || settled.Commit != settled.LastLog {
 			t.Errorf("after the write at %d the log ends at %d, committed %d; want one Barrier more", o.Index, settled.LastLog, settled.Commit)
 		}
+
 		time.Sleep(time.Hour)
 		if now := leader.Status().LastLog; now != settled.LastLog {
 			t.Errorf("in an hour of rest the log grew from %d to %d", settled.LastLog, now)
@@ -50,6 +55,7 @@ func BenchmarkFollowerLag(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
+
 				started := time.Now()
 				if err := follower.store.Wait(b.Context(), o.Index); err != nil {
 					b.Fatal(err)

@@ -18,6 +18,7 @@ const idleProbeTicks = 10
 func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan<- error) {
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
+
 	misses, last, idleTicks := 0, uint64(0), 0
 	for {
 		select {
@@ -25,9 +26,11 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan
 		case <-ctx.Done():
 			return
 		}
+
 		commit := inst.raft.CommitIndex()
 		moved := commit != last
 		last = commit
+
 		if moved || inst.raft.State() != raft.Leader {
 			misses, idleTicks = 0, 0
 			continue
@@ -35,6 +38,7 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan
 		if idleTicks++; misses == 0 && inst.inFlight.Load() == 0 && idleTicks < idleProbeTicks {
 			continue
 		}
+
 		err := inst.barrier(ctx, s.cfg.WatchInterval)
 		if err == nil || inst.raft.State() != raft.Leader || inst.raft.CommitIndex() != commit {
 			misses, idleTicks, last = 0, 0, inst.raft.CommitIndex()

@@ -119,9 +119,11 @@ func (c Config) withDefaults() Config {
 			*d = v
 		}
 	}
+
 	if c.Multiplier == 0 {
 		c.Multiplier = 1
 	}
+
 	scale := func(d time.Duration) time.Duration { return time.Duration(float64(d) * c.Multiplier) }
 	def(&c.HeartbeatTimeout, 500*time.Millisecond)
 	def(&c.ElectionTimeout, max(500*time.Millisecond, c.HeartbeatTimeout))
@@ -133,6 +135,7 @@ func (c Config) withDefaults() Config {
 	def(&c.SnapshotInterval, 2*time.Minute)
 	def(&c.hooks.backoff, 250*time.Millisecond)
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = scale(c.HeartbeatTimeout), scale(c.ElectionTimeout), scale(c.LeaseTimeout)
+
 	if c.SnapshotThreshold == 0 {
 		c.SnapshotThreshold = 65536
 	}
@@ -153,6 +156,7 @@ func (c Config) validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
+
 	add(c.Dir == "", "Dir is empty")
 	add(c.ServerID == "", "ServerID is empty")
 	add(c.LocalAddr == "", "LocalAddr is empty")
@@ -162,9 +166,11 @@ func (c Config) validate() error {
 	add(c.Multiplier < 1 || c.Multiplier > 20, "Multiplier is %v; it must be between 1 and 20", c.Multiplier)
 	add(c.ElectionTimeout < c.HeartbeatTimeout, "ElectionTimeout %v is below HeartbeatTimeout %v", c.ElectionTimeout, c.HeartbeatTimeout)
 	add(c.LeaseTimeout > c.HeartbeatTimeout, "LeaseTimeout %v is above HeartbeatTimeout %v", c.LeaseTimeout, c.HeartbeatTimeout)
+
 	for name, d := range map[string]time.Duration{"HeartbeatTimeout": c.HeartbeatTimeout, "LeaseTimeout": c.LeaseTimeout} {
 		add(d < 5*time.Millisecond, "%s is %v; the minimum is 5 ms", name, d)
 	}
+
 	if len(errs) == 0 {
 		return nil
 	}

@@ -19,7 +19,10 @@ import (
 func TestDiskFailures(t *testing.T) {
 	for _, op := range []string{"StoreLogs", "Set", "GetLog"} {
 		for _, role := range []string{"leader", "follower"} {
-			t.Run(op+" on the "+role, func(t *testing.T) { t.Parallel(); testDiskFailure(t, op, role) })
+			t.Run(op+" on the "+role, func(t *testing.T) {
+				t.Parallel()
+				testDiskFailure(t, op, role)
+			})
 		}
 	}
 }
@@ -30,15 +33,18 @@ func testDiskFailure(t *testing.T, op, role string) {
 	if role == "follower" {
 		faulty = c.followers()[0]
 	}
+
 	var rest []*testNode
 	for _, nd := range c.nodes {
 		if nd != faulty {
 			rest = append(rest, nd)
 		}
 	}
+
 	rest[0].write("before")
 	c.awaitConvergence()
 	faulty.faults.set(failOps(op))
+
 	if op == "Set" { // Set is called when the term changes, so force an election
 		old := c.leader()
 		old.port.Streams().Cut()
@@ -49,6 +55,7 @@ func testDiskFailure(t *testing.T, op, role string) {
 			defer old.port.Streams().Mend()
 		}
 	}
+
 	n := 0
 	eventually(t, "the disk's failure to be met", func() bool {
 		if op != "Set" {
@@ -57,17 +64,21 @@ func testDiskFailure(t *testing.T, op, role string) {
 		}
 		return strings.Contains(faulty.store.Status().Problem, "input/output error")
 	})
+
 	if !faulty.store.State().Members.Has("before") {
 		t.Error("the state is gone with the disk")
 	}
+
 	for _, nd := range rest {
 		nd.port.Streams().Mend()
 	}
+
 	c.leader(rest...)
 	rest[0].write("meanwhile")
 	if _, err := faulty.store.Propose(t.Context(), putMember("sick", "sick")); err != nil && apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a write at the sick node: %v", err) // it may follow briefly, until it must store something
 	}
+
 	faulty.faults.set(nil)
 	eventually(t, "the node to be well", func() bool { return faulty.store.Status().Problem == "" && faulty.store.Status().Leader != "" })
 	faulty.write("after")
@@ -99,6 +110,7 @@ func TestHangingDiskOfLeader(t *testing.T) {
 	rest[0].write("before")
 	fault, entered, release := hangOp("StoreLogs")
 	defer release()
+
 	faulty.faults.set(fault)
 	result := make(chan error, 1)
 	go func() {
@@ -106,18 +118,22 @@ func TestHangingDiskOfLeader(t *testing.T) {
 		result <- err
 	}()
 	<-entered
+
 	next := c.leader(rest...)
 	if next == faulty {
 		t.Fatal("the leader with a hanging disk still leads")
 	}
+
 	rest[1].write("meanwhile")
 	if err := <-result; apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), `"hung"`) {
 		t.Errorf("the write that hung: %v; want an unknown outcome that names its request", err)
 	}
+
 	eventually(t, "the sick node to say so", func() bool { return strings.Contains(faulty.store.Status().Problem, "hang") })
 	if !faulty.store.State().Members.Has("before") {
 		t.Error("the state is gone with the disk")
 	}
+
 	faulty.faults.set(nil)
 	release()
 	eventually(t, "the node to be well", func() bool { return faulty.store.Status().Problem == "" && faulty.store.Status().Leader != "" })
@@ -134,6 +150,7 @@ func TestStopWithHangingDisk(t *testing.T) {
 	nd := c.nodes[0]
 	fault, entered, release := hangOp("StoreLogs")
 	defer release()
+
 	nd.faults.set(fault)
 	go nd.store.Propose(t.Context(), putMember("r", "x"))
 	<-entered
@@ -141,6 +158,7 @@ func TestStopWithHangingDisk(t *testing.T) {
 	if err := <-nd.done; !errors.Is(err, errDiskHung) {
 		t.Errorf("Run ended with %v", err)
 	}
+
 	release()
 	<-nd.portEnd
 	nd.cancel = nil
@@ -156,12 +174,14 @@ func TestOpenIsRetried(t *testing.T) {
 	nd.cfg.Initial = nd.store.State()
 	nd.start()
 	eventually(t, "the failure to be reported", func() bool { return strings.Contains(nd.store.Status().Problem, "input/output") })
+
 	if _, err := nd.store.Propose(t.Context(), putMember("r", "x")); apierr.KindOf(err) != apierr.Unavailable || !strings.Contains(err.Error(), "input/output") {
 		t.Errorf("a write while Raft is down: %v", err)
 	}
 	if !nd.store.State().Members.Has("a") {
 		t.Error("the state is gone with the disk")
 	}
+
 	nd.faults.set(nil)
 	nd.write("b")
 }
@@ -229,10 +249,12 @@ func TestFailedSnapshotIsTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := newMemoryCluster(t, func(c *Config) { c.SnapshotInterval = 24 * time.Hour })
 		defer stop()
+
 		s := stores[0]
 		for s.State().Cluster.ID == "" {
 			time.Sleep(10 * time.Millisecond)
 		}
+
 		dir := filepath.Join(s.cfg.Dir, "snapshots")
 		if err := errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
 			t.Fatal(err)
@@ -240,10 +262,12 @@ func TestFailedSnapshotIsTriedAgain(t *testing.T) {
 		if err := s.running.Load().raft.Snapshot().Error(); err == nil {
 			t.Fatal("there is a raft snapshot, and nowhere to keep it")
 		}
+
 		time.Sleep(time.Minute)
 		if err := errors.Join(os.Remove(dir), os.Mkdir(dir, 0o700)); err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(2 * snapshotRetry)
 		if list, err := os.ReadDir(dir); err != nil || len(list) != 1 {
 			t.Errorf("%v later there are %d raft snapshots, %v", 2*snapshotRetry, len(list), err)

@@ -77,14 +77,19 @@ func (g *diskGuard) do(name string, benign func(error) bool, fn func() error) er
 	if err := g.poisoned(); err != nil {
 		return exitOrReturn(err)
 	}
+
 	op := &diskOp{name, time.Now()}
+
 	g.mu.Lock()
 	g.pending[op] = struct{}{}
 	g.mu.Unlock()
+
 	err := catchPanic(fn)
+
 	g.mu.Lock()
 	delete(g.pending, op)
 	g.mu.Unlock()
+
 	if err != nil && (benign == nil || !benign(err)) {
 		g.poison(fmt.Errorf("the Raft store failed in %s: %w", name, err))
 	}
@@ -123,12 +128,18 @@ func catchPanic(fn func() error) (err error) {
 
 // FirstIndex and the methods below implement raft.LogStore and raft.StableStore.
 func (g *diskGuard) FirstIndex() (n uint64, err error) {
-	err = g.do("FirstIndex", nil, func() (err error) { n, err = g.disk.FirstIndex(); return })
+	err = g.do("FirstIndex", nil, func() (err error) {
+		n, err = g.disk.FirstIndex()
+		return
+	})
 	return n, err
 }
 
 func (g *diskGuard) LastIndex() (n uint64, err error) {
-	err = g.do("LastIndex", nil, func() (err error) { n, err = g.disk.LastIndex(); return })
+	err = g.do("LastIndex", nil, func() (err error) {
+		n, err = g.disk.LastIndex()
+		return
+	})
 	return n, err
 }
 
@@ -139,11 +150,19 @@ func (g *diskGuard) GetLog(index uint64, log *raft.Log) error {
 		if !errors.Is(err, raft.ErrLogNotFound) {
 			return false
 		}
+
 		var first, last uint64
-		if catchPanic(func() (err error) { first, err = g.disk.FirstIndex(); return }) != nil ||
-			catchPanic(func() (err error) { last, err = g.disk.LastIndex(); return }) != nil {
+		if catchPanic(func() (err error) {
+			first, err = g.disk.FirstIndex()
+			return
+		}) != nil ||
+			catchPanic(func() (err error) {
+				last, err = g.disk.LastIndex()
+				return
+			}) != nil {
 			return false
 		}
+
 		return index < first || index > last
 	}
 	return g.do("GetLog", outside, func() error { return g.disk.GetLog(index, log) })
@@ -171,12 +190,18 @@ func (g *diskGuard) SetUint64(key []byte, value uint64) error {
 func isKeyNotFound(err error) bool { return err.Error() == "not found" }
 
 func (g *diskGuard) Get(key []byte) (value []byte, err error) {
-	err = g.do("Get", isKeyNotFound, func() (err error) { value, err = g.disk.Get(key); return })
+	err = g.do("Get", isKeyNotFound, func() (err error) {
+		value, err = g.disk.Get(key)
+		return
+	})
 	return value, err
 }
 
 func (g *diskGuard) GetUint64(key []byte) (value uint64, err error) {
-	err = g.do("Get", isKeyNotFound, func() (err error) { value, err = g.disk.GetUint64(key); return })
+	err = g.do("Get", isKeyNotFound, func() (err error) {
+		value, err = g.disk.GetUint64(key)
+		return
+	})
 	return value, err
 }
 

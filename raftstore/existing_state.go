@@ -24,10 +24,12 @@ func HasRaftState(dir string) bool {
 	if _, err := os.Stat(filepath.Join(dir, "snapshots")); err != nil { // opening the store would create it
 		return false
 	}
+
 	snaps, err := raft.NewFileSnapshotStore(dir, keepSnapshots, io.Discard)
 	if err != nil {
 		return false
 	}
+
 	list, err := snaps.List()
 	return err == nil && len(list) > 0 && len(list[0].Configuration.Servers) == 1
 }

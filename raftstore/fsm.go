@@ -40,10 +40,12 @@ func (f *fsm) Apply(l *raft.Log) any {
 	if err := f.stopped.Load(); err != nil {
 		return err
 	}
+
 	f.delivered = l.Index
 	if l.Index <= f.state.Index {
 		return policy.Outcome{Index: l.Index} // applied before Raft was opened; no caller waits for it
 	}
+
 	f.appliedBytes.Add(int64(len(l.Data)))
 	next, outcome, err := applyEntry(f.validated, f.state, l)
 	if err != nil {
@@ -51,6 +53,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 		f.stopped.Store(stop)
 		return stop
 	}
+
 	prev := f.state
 	f.state = next
 	f.holder.advance(prev, Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome})
@@ -76,15 +79,18 @@ func (f *fsm) Restore(r io.ReadCloser) (err error) {
 			err = fmt.Errorf("reading the raft snapshot panicked, which is a bug: %v", p)
 		}
 	}()
+
 	in := bufio.NewReaderSize(r, 1<<16)
 	if h, ok := change.PeekHeader(in); ok && f.state.Index > 0 && !f.state.Position().Before(policy.Position{Epoch: h.Epoch, Index: h.Index}) {
 		f.delivered = h.Index
 		return nil
 	}
+
 	s, err := change.ReadState(in)
 	if err != nil {
 		return err
 	}
+
 	f.state, f.delivered = s, s.Index
 	f.stopped.Store(nil) // the state is now past the entry that could not be applied
 	f.holder.restore(s)

@@ -78,10 +78,12 @@ func TestSnapshotIgnoresLaterEntries(t *testing.T) {
 	snap := must(f.Snapshot())
 	want := f.state.Hash()
 	f.Apply(&raft.Log{Index: 2, Data: encoded(putMember("", "b"))})
+
 	var s bufferSink
 	if err := snap.Persist(&s); err != nil {
 		t.Fatal(err)
 	}
+
 	got := must(change.ReadState(&s))
 	if got.Hash() != want || got.Members.Has("b") {
 		t.Error("the raft snapshot holds what came after it")
@@ -101,27 +103,33 @@ func TestSameLogSameState(t *testing.T) {
 		c.Clock = int64(i * 1000)
 		log = append(log, encoded(c))
 	}
+
 	apply := func(f *fsm, from int) {
 		for i := from; i < len(log); i++ {
 			f.Apply(&raft.Log{Index: uint64(i + 1), Data: log[i]})
 		}
 	}
+
 	whole := newFSM(newTestHolder(t))
 	apply(whole, 0)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+
 	for _, at := range []int{1, 57, 160, 200} {
 		first := newFSM(newTestHolder(t))
 		for i := range at {
 			first.Apply(&raft.Log{Index: uint64(i + 1), Data: log[i]})
 		}
+
 		var s bufferSink
 		if err := must(first.Snapshot()).Persist(&s); err != nil {
 			t.Fatal(err)
 		}
+
 		second := newFSM(newTestHolder(t))
 		if err := second.Restore(io.NopCloser(&s)); err != nil {
 			t.Fatal(err)
 		}
+
 		apply(second, at)
 		if second.state.Hash() != whole.state.Hash() {
 			t.Errorf("through a raft snapshot at %d the state is another", at)
@@ -137,7 +145,13 @@ func TestHookPanics(t *testing.T) {
 	if b.state.Load().Index != 1 {
 		t.Error("the state did not move")
 	}
-	b.restore(func() *policy.State { s := policy.NewState(); s.Index = 9; return s }())
+
+	b.restore(func() *policy.State {
+		s := policy.NewState()
+		s.Index = 9
+		return s
+	}())
+
 	if b.state.Load().Index != 9 {
 		t.Error("the restored state is not there")
 	}
@@ -152,6 +166,7 @@ func FuzzApply(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte("\x01\x1c{\"kind\":\"stage.chunk\",\"v\":1}\x00\x01\x95")) // its ID is not UTF-8
 	f.Add(encoded(change.Change{Request: "\x95", Actor: "\x95", Body: &change.PutZone{Zone: zoneOfSize(`\149\000.example.`, 300)}}))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m := newFSM(newTestHolder(t))
 		before := m.state
@@ -160,6 +175,7 @@ func FuzzApply(f *testing.F) {
 			if m.state.Index != 1 {
 				t.Error("applied without an index")
 			}
+
 			var s bufferSink
 			if err := must(m.Snapshot()).Persist(&s); err != nil {
 				t.Fatal(err)
@@ -190,22 +206,27 @@ func TestReplayUpToTheJournal(t *testing.T) {
 			}
 		}
 	}
+
 	var commits []uint64
 	b := newStateHolder(Config{Logger: discardLogger(), Initial: first.state, OnCommit: func(c Commit) { commits = append(commits, c.Index) },
 		OnRestore: func(*policy.State) { t.Error("the state was replaced") }})
 	f := newFSM(b)
 	f.state = first.state
+
 	if err := f.Restore(io.NopCloser(&early)); err != nil {
 		t.Fatal(err)
 	}
+
 	f.Apply(&raft.Log{Index: 3, Data: encoded(putMember("", "damaged"))})
 	if _, err := f.Snapshot(); err == nil {
 		t.Error("there is a raft snapshot of entry 3 that holds entry 4")
 	}
+
 	f.Apply(&raft.Log{Index: 4, Data: encoded(putMember("", "m4"))})
 	if s := must(f.Snapshot()).(fsmSnapshot).state; s != first.state {
 		t.Errorf("the replay has changed the state to %+v", s.Header)
 	}
+
 	f.Apply(&raft.Log{Index: 5, Data: encoded(putMember("", "m5"))})
 	if s := b.state.Load(); !s.Members.Has("m5") || !s.Members.Has("m4") || s.Members.Has("damaged") || len(commits) != 1 {
 		t.Errorf("after the journal came %v, and the state is %+v", commits, s.Header)

@@ -39,12 +39,15 @@ func (r *logThrottle) level(l slog.Level, msg string) slog.Level {
 	if l < slog.LevelWarn {
 		return slog.LevelDebug // routine messages
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	now := time.Now()
 	if last, ok := r.last[msg]; ok && now.Sub(last) < logRepeatInterval {
 		return slog.LevelDebug
 	}
+
 	r.last[msg] = now
 	return l
 }

@@ -18,6 +18,7 @@ func TestRepeatedWarningsAreThrottled(t *testing.T) {
 		log.With("peer", "n2").Named("x").Error("failed to heartbeat to", "error", "refused")
 		log.Info("entering follower state")
 	}
+
 	log.Log(hclog.Warn, "another")
 	if n := strings.Count(out.String(), "failed to heartbeat"); n != 1 || !strings.Contains(out.String(), "peer=n2") || strings.Count(out.String(), "\n") != 2 {
 		t.Errorf("logged:\n%s", out.String())

@@ -39,6 +39,7 @@ func eventually(t testing.TB, what string, ok func() bool) {
 	deadline := time.Now().Add(testTimeout)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
+
 	for !ok() {
 		if time.Now().After(deadline) {
 			t.Fatalf("gave up waiting: %s", what)
@@ -167,17 +168,20 @@ func newCluster(t testing.TB, n int, adjust ...func(i int, c *Config)) *testClus
 	for i := range n {
 		c.nodes = append(c.nodes, newNode(t, c.authority, i, adjust...))
 	}
+
 	first := c.nodes[0]
 	first.cfg.Bootstrap = initChange(first.cfg.ServerID, first.cfg.LocalAddr)
 	for _, nd := range c.nodes {
 		nd.start()
 	}
+
 	eventually(t, "the first change", func() bool { return first.store.State().Cluster.ID == "c1" })
 	for _, nd := range c.nodes[1:] { // as in a real join: a nonvoter until it has caught up
 		eventually(t, "a new node", func() bool { return first.store.AddNonvoter(t.Context(), nd.cfg.ServerID, nd.cfg.LocalAddr) == nil })
 		eventually(t, "the new node to catch up", func() bool { return nd.store.State().Cluster.ID == "c1" })
 		eventually(t, "a new voter", func() bool { return first.store.AddVoter(t.Context(), nd.cfg.ServerID, nd.cfg.LocalAddr) == nil })
 	}
+
 	c.awaitConvergence()
 	return c
 }
@@ -215,6 +219,7 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 		},
 		hooks: testHooks{backoff: 20 * time.Millisecond, disk: func(d disk) disk { return faultyDisk{d, nd.faults} }},
 	}
+
 	nd.cfg.ElectionTimeout, nd.cfg.LeaseTimeout = nd.cfg.HeartbeatTimeout, nd.cfg.HeartbeatTimeout
 	_ = l.Close()
 	for _, f := range adjust {
@@ -233,18 +238,24 @@ func (nd *testNode) start() {
 		l, err = net.Listen("tcp", nd.cfg.LocalAddr)
 		return err == nil
 	})
+
 	nd.port = must(peer.New(peer.Config{Listener: l, Identity: nd.id, Logger: nd.cfg.Logger}))
 	cfg := nd.cfg
 	cfg.Streams, cfg.Calls = nd.port.Streams(), nd.port
 	nd.store = must(Open(cfg))
+
 	nd.mu.Lock()
 	nd.commits = nil
 	nd.mu.Unlock()
+
 	ctx, cancel := context.WithCancel(context.Background())
 	portCtx, portCancel := context.WithCancel(context.Background())
 	done, portEnd := make(chan error, 1), make(chan error, 1)
 	go func() { portEnd <- nd.port.Run(portCtx) }()
-	go func() { done <- nd.store.Run(ctx); portCancel() }()
+	go func() {
+		done <- nd.store.Run(ctx)
+		portCancel()
+	}()
 	nd.cancel, nd.done, nd.portEnd = cancel, done, portEnd
 }
 
@@ -253,6 +264,7 @@ func (nd *testNode) stop() {
 	if nd.cancel == nil {
 		return
 	}
+
 	nd.faults.set(nil)
 	nd.cancel()
 	if err := <-nd.done; err != nil {
@@ -270,6 +282,7 @@ func (c *testCluster) leader(among ...*testNode) *testNode {
 	if among == nil {
 		among = c.nodes
 	}
+
 	var found *testNode
 	eventually(c.t, "a leader", func() bool {
 		found = nil
@@ -278,6 +291,7 @@ func (c *testCluster) leader(among ...*testNode) *testNode {
 				found = nd
 			}
 		}
+
 		for _, nd := range among {
 			if found == nil || nd.store.Status().Leader != found.cfg.ServerID {
 				return false
@@ -307,6 +321,7 @@ func (c *testCluster) awaitConvergence(among ...*testNode) {
 	if among == nil {
 		among = c.nodes
 	}
+
 	eventually(c.t, "the nodes to have the same state", func() bool {
 		want := among[0].store.State()
 		for _, nd := range among {
@@ -318,6 +333,7 @@ func (c *testCluster) awaitConvergence(among ...*testNode) {
 				c.t.Fatalf("at index %d %s and %s have different states", s.Index, among[0].cfg.ServerID, nd.cfg.ServerID)
 			}
 		}
+
 		return true
 	})
 }

@@ -52,7 +52,10 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 	s.changed.fire()
 
 	closed := make(chan struct{})
-	go func() { s.closeInstance(inst); close(closed) }()
+	go func() {
+		s.closeInstance(inst)
+		close(closed)
+	}()
 	inst.group.Wait()
 	return s.waitClosed(ctx, inst, closed, why)
 }
@@ -62,6 +65,7 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 func (s *Store) waitClosed(ctx context.Context, inst *instance, closed chan struct{}, why error) error {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
+
 	stopping := ctx.Done()
 	var last <-chan time.Time
 	for {
@@ -111,6 +115,7 @@ func await[T any](ctx context.Context, i *instance, call func() (T, error)) (T, 
 		v, err := call()
 		done <- result{v, err}
 	}()
+
 	var none T
 	select {
 	case r := <-done:
@@ -149,6 +154,7 @@ func (s *Store) announceCommits(ctx context.Context, inst *instance) {
 		case <-ctx.Done():
 			return
 		}
+
 		alone := len(inst.raft.GetConfiguration().Configuration().Servers) < 2
 		if alone || s.cfg.hooks.noCommitBarrier || inst.inFlight.Load() > 0 { // a proposal in flight carries the index, and signals again
 			continue
@@ -166,6 +172,7 @@ func (s *Store) runSnapshots(ctx context.Context, inst *instance) {
 	tick, retry := time.NewTicker(s.cfg.SnapshotInterval), time.NewTicker(snapshotRetry)
 	defer tick.Stop()
 	defer retry.Stop()
+
 	for {
 		due := false
 		select {
@@ -176,9 +183,11 @@ func (s *Store) runSnapshots(ctx context.Context, inst *instance) {
 		case <-ctx.Done():
 			return
 		}
+
 		if !due {
 			continue
 		}
+
 		s.unsaved.Store(false)
 		err := awaitFuture(ctx, inst, func() raft.Future { return inst.raft.Snapshot() })
 		if err != nil && ctx.Err() == nil {
@@ -197,6 +206,7 @@ func (s *Store) watchLeaderChanges(ctx context.Context, inst *instance) {
 	})
 	inst.raft.RegisterObserver(observer)
 	defer inst.raft.DeregisterObserver(observer)
+
 	for {
 		select {
 		case <-seen:

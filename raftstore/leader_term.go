@@ -38,20 +38,24 @@ func (s *Store) Clock() int64 {
 // only a hint to check the role.
 func (s *Store) watchLeadership(ctx context.Context, inst *instance) {
 	defer s.stepDown()
+
 	s.resumeClock()
 	s.cfg.Calls.Handle(callClock, s.handleClock)
 	defer s.cfg.Calls.Handle(callClock, nil)
+
 	for {
 		select {
 		case <-inst.raft.LeaderCh():
 		case <-ctx.Done():
 			return
 		}
+
 		term := inst.raft.CurrentTerm()
 		leads := inst.raft.State() == raft.Leader
 		if lt := s.leaderTerm.Load(); lt != nil && leads && lt.term == term {
 			continue
 		}
+
 		s.stepDown()
 		if leads {
 			s.becomeLeader(ctx, inst, term)
@@ -89,12 +93,14 @@ func (s *Store) prepareTerm(inst *instance, lt *leaderTerm) {
 		if err == nil {
 			break
 		}
+
 		select {
 		case <-time.After(10 * time.Millisecond):
 		case <-lt.ctx.Done():
 			return
 		}
 	}
+
 	s.holder.release() // a leader must decide on the newest state
 	s.startTermClock(lt)
 	close(lt.ready)
@@ -108,6 +114,7 @@ func (s *Store) commitBootstrap(inst *instance, lt *leaderTerm) {
 	if s.cfg.Bootstrap == nil || s.State().Cluster.ID != "" {
 		return
 	}
+
 	for lt.ctx.Err() == nil {
 		e, err := newEntry(*s.cfg.Bootstrap)
 		if err == nil {
@@ -116,6 +123,7 @@ func (s *Store) commitBootstrap(inst *instance, lt *leaderTerm) {
 		if err == nil {
 			return
 		}
+
 		s.log.Error("the cluster's first change was not accepted", "error", err)
 		select {
 		case <-time.After(time.Second):
@@ -133,11 +141,13 @@ func (s *Store) RunAsLeader(ctx context.Context, duties func(ctx context.Context
 		if lt == nil {
 			return nil
 		}
+
 		work, cancel := context.WithCancel(lt.ctx)
 		stop := context.AfterFunc(ctx, cancel)
 		duties(work, lt.term)
 		stop()
 		cancel()
+
 		select {
 		case <-lt.ctx.Done():
 		case <-ctx.Done():
@@ -158,6 +168,7 @@ func (s *Store) awaitLeaderTerm(ctx context.Context) *leaderTerm {
 			default:
 			}
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():

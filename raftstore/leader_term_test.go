@@ -37,13 +37,16 @@ func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 			}
 		})
 	}
+
 	old := c.leader()
 	if first := <-calls; first.nd != old {
 		t.Errorf("duties run on %s, the leader is %s", first.nd.cfg.ServerID, old.cfg.ServerID)
 	}
+
 	rest := c.followers()
 	o := rest[0].write("a")
 	old.port.Streams().Cut()
+
 	next := <-calls
 	if next.nd == old || !slices.Contains(rest, next.nd) {
 		t.Fatalf("the next duties run on %s", next.nd.cfg.ServerID)
@@ -51,6 +54,7 @@ func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 	if s := next.nd.store.State(); s.Index < o.Index {
 		t.Errorf("duties began at index %d, before the %d of the last term", s.Index, o.Index)
 	}
+
 	old.port.Streams().Mend()
 	cancel()
 	group.Wait()
@@ -63,6 +67,7 @@ func TestStopTransfersLeadership(t *testing.T) {
 	rest := c.followers()
 	term := rest[0].store.Status().Term
 	old.stop()
+
 	next := c.leader(rest...)
 	if got := next.store.Status().Term; got != term+1 {
 		t.Errorf("leadership went from term %d to %d, not to the next", term, got)
@@ -76,15 +81,18 @@ func TestLeadershipFlips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := newMemoryCluster(t)
 		defer stop()
+
 		ctx, cancel := context.WithCancel(context.Background())
 		for stores[0].State().Cluster.ID == "" {
 			time.Sleep(10 * time.Millisecond)
 		}
+
 		for _, s := range stores[1:] {
 			if err := stores[0].AddVoter(ctx, s.cfg.ServerID, s.cfg.LocalAddr); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		var group sync.WaitGroup
 		var written atomic.Int64
 		for _, s := range stores {
@@ -97,16 +105,19 @@ func TestLeadershipFlips(t *testing.T) {
 				})
 			})
 		}
+
 		flips, lastTerm := 0, uint64(0)
 		for deadline := time.Now().Add(20 * time.Minute); flips < 200; {
 			if time.Now().After(deadline) {
 				t.Fatalf("stuck after %d flips", flips)
 			}
+
 			for _, s := range stores {
 				inst, r := s.running.Load(), s.leaderTerm.Load()
 				if inst == nil || r == nil || r.term == lastTerm {
 					continue
 				}
+
 				lastTerm = r.term
 				flips++
 				if flips%3 != 0 { // every third transfer is immediate; the others wait until the term is ready
@@ -119,9 +130,11 @@ func TestLeadershipFlips(t *testing.T) {
 			}
 			time.Sleep(5 * time.Millisecond)
 		}
+
 		if written.Load() < 50 {
 			t.Errorf("%d of %d duties could write", written.Load(), flips)
 		}
+
 		cancel()
 		group.Wait()
 	})

@@ -24,6 +24,7 @@ func (p *plannedStop) isExpected(msg string, args []any) bool {
 	if run := p.run.Load(); run == nil || (*run).Err() == nil {
 		return false
 	}
+
 	switch msg {
 	case "peer has newer term, stopping replication": // the handover worked
 		return true
@@ -35,6 +36,7 @@ func (p *plannedStop) isExpected(msg string, args []any) bool {
 			return ok && isDisconnect(err)
 		})
 	}
+
 	return false
 }
 

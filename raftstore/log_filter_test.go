@@ -28,10 +28,12 @@ func TestStoppingStillLogsFaults(t *testing.T) {
 			log := newRaftLogger(slog.New(slog.NewTextHandler(&out, nil)))
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
+
 			log.stop.run.Store(&ctx)
 			if c.stopping {
 				stop()
 			}
+
 			log.With("peer", "ns2").Error(c.msg, "error", c.err)
 			if got := strings.Contains(out.String(), "level=ERROR"); got != c.logged {
 				t.Errorf("logged as an error: %v, want %v\n%s", got, c.logged, &out)

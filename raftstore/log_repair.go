@@ -23,27 +23,33 @@ func (s *Store) repairLog(d disk, snaps raft.SnapshotStore, trans raft.Transport
 	if err != nil {
 		return err
 	}
+
 	last, err := d.LastIndex()
 	if err != nil {
 		return err
 	}
+
 	scan := logScan{id: s.cfg.ServerID, state: s.State()}
 	if err := scan.loadSnapshot(snaps); err != nil {
 		return err
 	}
+
 	next := max(scan.snapshotIndex, scan.state.Index) + 1
 	if first == 0 {
 		first = next
 	}
+
 	scan.covers = first <= next && (!scan.snapshotUnreadable || last >= scan.covered.Index)
 	if first > scan.covered.Index+1 { // the raft snapshot before the log is missing
 		scan.lastDamaged, scan.votersUnknown = first-1, true
 	}
+
 	for i := first; i <= max(last, scan.state.Index); i++ {
 		if err := scan.scanEntry(d, i); err != nil {
 			return err
 		}
 	}
+
 	if !scan.snapshotUnreadable && scan.lastDamaged <= scan.snapshotIndex { // a snapshot covers all damaged entries
 		return d.DeleteRange(first, scan.lastDamaged)
 	}
@@ -54,6 +60,7 @@ func (s *Store) repairLog(d disk, snaps raft.SnapshotStore, trans raft.Transport
 		scan.covered.Configuration.Servers = []raft.Server{{ID: raft.ServerID(scan.id), Address: raft.ServerAddress(s.cfg.LocalAddr)}}
 		scan.covered.ConfigurationIndex = scan.covered.Index
 	}
+
 	sink, err := snaps.Create(1, scan.covered.Index, scan.covered.Term, scan.covered.Configuration, scan.covered.ConfigurationIndex, trans)
 	if err != nil {
 		return err
@@ -64,6 +71,7 @@ func (s *Store) repairLog(d disk, snaps raft.SnapshotStore, trans raft.Transport
 	if err := sink.Close(); err != nil {
 		return err
 	}
+
 	s.log.Warn("Raft's files were damaged; recovering from the journal", "entry", scan.lastDamaged, "index", scan.state.Index)
 	return d.DeleteRange(first, scan.covered.Index)
 }
@@ -89,6 +97,7 @@ func (scan *logScan) loadSnapshot(snaps raft.SnapshotStore) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
+
 	scan.covered = *list[0]
 	_, r, err := snaps.Open(scan.covered.ID)
 	if err == nil {
@@ -98,6 +107,7 @@ func (scan *logScan) loadSnapshot(snaps raft.SnapshotStore) error {
 		}
 		_ = r.Close()
 	}
+
 	if scan.snapshotUnreadable = err != nil; !scan.snapshotUnreadable {
 		scan.snapshotIndex = scan.covered.Index
 	}
@@ -121,6 +131,7 @@ func (scan *logScan) scanEntry(d disk, index uint64) error {
 	if errors.Is(err, errChecksum) && repairHeader(&l, index, scan.covered.Term) {
 		err = d.StoreLogs([]*raft.Log{&l})
 	}
+
 	intact := err == nil
 	if !intact {
 		if !isRepairable(err) {
@@ -128,12 +139,14 @@ func (scan *logScan) scanEntry(d disk, index uint64) error {
 		}
 		scan.lastDamaged = index
 	}
+
 	if index <= scan.snapshotIndex {
 		return nil
 	}
 	if !intact && (l.Type != raft.LogCommand || !errors.Is(err, errChecksum)) {
 		scan.votersUnknown = true
 	}
+
 	if index > scan.state.Index && (!intact || l.Type == raft.LogCommand) {
 		switch {
 		case !scan.isSingleNode():
@@ -144,9 +157,11 @@ func (scan *logScan) scanEntry(d disk, index uint64) error {
 			}
 		}
 	}
+
 	if !scan.covers {
 		return nil
 	}
+
 	scan.covered.Index, scan.termGuessed = index, !intact
 	if intact {
 		scan.covered.Term = l.Term

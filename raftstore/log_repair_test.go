@@ -25,6 +25,7 @@ func editLogOnDisk(t *testing.T, dir string, edit func(index uint64, value []byt
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	err = db.Update(func(tx *bbolt.Tx) error {
 		logs := tx.Bucket([]byte("logs"))
 		edited := map[string][]byte{}
@@ -34,6 +35,7 @@ func editLogOnDisk(t *testing.T, dir string, edit func(index uint64, value []byt
 			}
 			return nil
 		})
+
 		for key, value := range edited {
 			if err := logs.Put([]byte(key), value); err != nil {
 				return err
@@ -54,12 +56,18 @@ func TestDamageToAnyByteIsDetected(t *testing.T) {
 		{Index: 2, Term: 300, Type: raft.LogCommand, Data: encoded(putMember("r", "x")), AppendedAt: time.Now()},
 		{Index: 3, Term: 301, Type: raft.LogBarrier, AppendedAt: time.Now()},
 	}
+
 	d := must(openDisk(dir))
 	if err := errors.Join(d.StoreLogs(stored), d.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	values := map[uint64][]byte{}
-	editLogOnDisk(t, dir, func(index uint64, value []byte) []byte { values[index] = value; return nil })
+	editLogOnDisk(t, dir, func(index uint64, value []byte) []byte {
+		values[index] = value
+		return nil
+	})
+
 	found := 0
 	for i, want := range stored {
 		for at := range values[want.Index] {
@@ -70,10 +78,12 @@ func TestDamageToAnyByteIsDetected(t *testing.T) {
 				}
 				return value
 			})
+
 			d := logFile{must(raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, "raft.db"), NoSync: true}))}
 			var got raft.Log
 			err := d.GetLog(want.Index, &got)
 			_ = d.Close()
+
 			switch {
 			case errors.As(err, new(*corruptEntryError)):
 				found++
@@ -84,6 +94,7 @@ func TestDamageToAnyByteIsDetected(t *testing.T) {
 			}
 		}
 	}
+
 	if found < len(stored[1].Data) {
 		t.Errorf("%d damaged bytes were found", found)
 	}
@@ -115,15 +126,18 @@ func TestDamagedEntryDoesNotSpread(t *testing.T) {
 	eventually(t, "the node to follow again", func() bool { return faulty.store.Status().Problem == "" && faulty.store.Status().Leader != "" })
 	faulty.write("after")
 	c.awaitConvergence()
+
 	if s := faulty.store.State(); !s.Members.Has("right") || s.Members.Has("wrong") {
 		t.Error("what was damaged came into the state")
 	}
+
 	eventually(t, "the node to lead", func() bool {
 		if l := c.leader(); l != faulty {
 			_ = l.store.running.Load().raft.LeadershipTransferToServer(raft.ServerID(faulty.cfg.ServerID), raft.ServerAddress(faulty.cfg.LocalAddr)).Error()
 		}
 		return faulty.store.Status().Role == "leader"
 	})
+
 	fresh := c.addNonvoter()
 	eventually(t, "a new node to have all", func() bool { return fresh.store.State().Members.Has("after") })
 	if s := fresh.store.State(); !s.Members.Has("right") || s.Members.Has("wrong") {
@@ -142,6 +156,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 		return bytes.ReplaceAll(value, []byte("Extensions"), []byte("Extensionz")) // an unknown field is ignored
 	})
 	nd.write("after")
+
 	if s := nd.store.State(); !s.Members.Has("right") || !s.Members.Has("after") || s.Members.Has("wrong") {
 		t.Error("the log was believed, and not the journal")
 	}
@@ -155,17 +170,21 @@ func TestLostChecksumIsDetected(t *testing.T) {
 	for i := range uint64(6) {
 		stored = append(stored, &raft.Log{Index: i + 1, Term: 1, Data: []byte("right")})
 	}
+
 	if err := errors.Join(d.StoreLogs(stored), d.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	editLogOnDisk(t, dir, func(index uint64, value []byte) []byte {
 		if index == 2 || index == 4 || index == 5 { // an earlier version may have stored a run such as 4 and 5
 			return bytes.ReplaceAll(value, []byte("Extensions"), []byte("Extensionz"))
 		}
 		return nil
 	})
+
 	d = must(openDisk(dir))
 	defer d.Close()
+
 	for _, l := range stored {
 		if err := d.GetLog(l.Index, new(raft.Log)); errors.Is(err, errChecksum) != (l.Index == 2) {
 			t.Errorf("entry %d: %v", l.Index, err)
@@ -187,6 +206,7 @@ func TestDamagedHeaderIsRepaired(t *testing.T) {
 				t.Errorf("%s of a %v: %+v", name, kind, got)
 			}
 		}
+
 		got := l
 		if got.Data = []byte("date"); repairHeader(&got, 7, 3) {
 			t.Errorf("other data is healed: %+v", got)
@@ -210,19 +230,23 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 		editLogOnDisk(t, faulty.cfg.Dir, replaceText("right", "wrong"))
 		faulty.start()
 		eventually(t, "the node to say that its log is lost", func() bool { return strings.Contains(faulty.store.Status().Problem, "may not vote") })
+
 		if s := faulty.store.State(); s.Members.Has("wrong") || !s.Members.Has("early") {
 			t.Error("the journal's state is not kept")
 		}
 	})
+
 	t.Run("alone", func(t *testing.T) {
 		c := newCluster(t, 1)
 		nd := c.nodes[0]
 		early := nd.store.State()
+
 		put := func(name string) { // adding a member would make the cluster multi-node
 			if _, err := nd.store.Propose(t.Context(), change.Change{Request: name, Body: change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}}}); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		put("right")
 		put("later")
 		nd.stop()
@@ -231,6 +255,7 @@ func TestDamageBeyondTheJournal(t *testing.T) {
 		nd.start()
 		eventually(t, "the node to lead again", func() bool { return nd.store.Status().Role == "leader" })
 		put("after")
+
 		if s := nd.store.State(); s.Secrets.Has("wrong") || s.Secrets.Has("right") || !s.Secrets.Has("later") {
 			t.Error("the damaged entry is not the one that is missing")
 		}
@@ -250,9 +275,11 @@ func TestLogOlderThanTheJournal(t *testing.T) {
 	c.awaitConvergence()
 	faulty.stop()
 	faulty.cfg.Initial = faulty.store.State()
+
 	if err := os.WriteFile(filepath.Join(faulty.cfg.Dir, "raft.db"), old, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	faulty.start()
 	eventually(t, "the node to say that its log is lost", func() bool { return strings.Contains(faulty.store.Status().Problem, "may not vote") })
 }

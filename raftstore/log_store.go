@@ -34,6 +34,7 @@ func openDisk(dir string) (disk, error) {
 	if err := validateBoltFile(path); err != nil {
 		return nil, err
 	}
+
 	b, err := raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
@@ -46,6 +47,7 @@ func openDisk(dir string) (disk, error) {
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return nil, errLocked
 	}
+
 	return logFile{b}, err
 }
 

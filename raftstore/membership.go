@@ -48,10 +48,12 @@ func (s *Store) Remove(ctx context.Context, id string) error {
 func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout)
 	defer cancel()
+
 	body, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
+
 	for {
 		changed := s.changed.wait()
 		err := apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
@@ -63,12 +65,14 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 				_, failed = s.cfg.Calls.Call(ctx, string(addr), callMember, body)
 			}
 		}
+
 		switch kind := apierr.KindOf(failed); {
 		case failed == nil:
 			return nil
 		case kind != apierr.NotLeader && kind != apierr.Unavailable && kind != apierr.NotFound:
 			return failed
 		}
+
 		select {
 		case <-changed:
 		case <-time.After(100 * time.Millisecond):
@@ -85,6 +89,7 @@ func (s *Store) proposeMembership(ctx context.Context, m memberChange) error {
 func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberChange) error {
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
+
 	r, id, addr := inst.raft, raft.ServerID(m.ID), raft.ServerAddress(m.Addr)
 	err := awaitFuture(ctx, inst, func() raft.Future {
 		switch m.Op {
@@ -96,6 +101,7 @@ func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberCha
 			return r.RemoveServer(id, 0, membershipTimeout)
 		}
 	})
+
 	switch {
 	case err == nil:
 		s.log.Info("the membership was changed", "op", m.Op, "id", m.ID, "address", m.Addr)
@@ -115,6 +121,7 @@ func (s *Store) handleMembership(ctx context.Context, from string, body []byte) 
 	if !slices.Contains([]string{"nonvoter", "voter", "remove"}, m.Op) || m.ID == "" || (m.Addr == "" && m.Op != "remove") {
 		return nil, apierr.Errorf(apierr.Invalid, "node %s sent a malformed request to change the cluster's membership: %+v", from, m)
 	}
+
 	inst := s.running.Load()
 	if inst == nil {
 		return nil, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
@@ -150,8 +157,10 @@ func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 	if inst == nil || s.leaderTerm.Load() == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+
 	var group sync.WaitGroup
 	var candidates []Server
 	for _, server := range s.Status().Servers {
@@ -159,6 +168,7 @@ func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 			candidates = append(candidates, server)
 		}
 	}
+
 	caughtUp := make([]bool, len(candidates))
 	for i, server := range candidates {
 		group.Go(func() {
@@ -167,6 +177,7 @@ func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 			caughtUp[i] = err == nil && json.Unmarshal(answer, &p) == nil && s.isCaughtUp(p, inst.raft.LastIndex())
 		})
 	}
+
 	group.Wait()
 	return s.promotions.update(candidates, caughtUp, s.cfg.PromoteStable)
 }
@@ -181,21 +192,25 @@ func (s *Store) isCaughtUp(p progress, last uint64) bool {
 func (r *promotionTracker) update(candidates []Server, caughtUp []bool, stable time.Duration) (ready []Server) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	now := time.Now()
 	since := map[string]time.Time{}
 	for i, server := range candidates {
 		if !caughtUp[i] {
 			continue
 		}
+
 		t, ok := r.since[server.ID]
 		if !ok {
 			t = now
 		}
+
 		since[server.ID] = t
 		if now.Sub(t) >= stable {
 			ready = append(ready, server)
 		}
 	}
+
 	r.since = since
 	return ready
 }

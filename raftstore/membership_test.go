@@ -22,15 +22,18 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if ready := first.store.PromotableNonvoters(t.Context()); len(ready) != 0 {
 		t.Fatalf("nodes that are not there may be promoted: %v", ready)
 	}
+
 	late.start()
 	var ready []Server
 	eventually(t, "the late node to be ready", func() bool {
 		ready = first.store.PromotableNonvoters(t.Context())
 		return len(ready) > 0
 	})
+
 	if len(ready) != 1 || ready[0].ID != late.cfg.ServerID || !late.store.State().Members.Has("a") {
 		t.Fatalf("ready are %v, want %s, which has all", ready, late.cfg.ServerID)
 	}
@@ -40,6 +43,7 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 	if err := late.store.AddVoter(t.Context(), ready[0].ID, ready[0].Addr); err != nil { // forwarded
 		t.Fatal(err)
 	}
+
 	eventually(t, "the vote", func() bool {
 		return slices.Contains(late.store.Status().Servers, Server{ID: late.cfg.ServerID, Addr: late.cfg.LocalAddr, Voter: true})
 	})

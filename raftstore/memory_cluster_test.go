@@ -37,7 +37,9 @@ func (m *memoryCalls) Call(ctx context.Context, addr, name string, body []byte) 
 	if !ok {
 		return nil, apierr.Errorf(apierr.Unavailable, "no node at %s", addr)
 	}
+
 	o := other.(*memoryCalls)
+
 	o.mu.Lock()
 	fn := o.fns[name]
 	o.mu.Unlock()
@@ -61,26 +63,34 @@ func newMemoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, s
 		transports = append(transports, trans)
 		calls := &memoryCalls{all: &all, self: addr, fns: map[string]peer.Handler{}}
 		all.Store(addr, calls)
+
 		cfg := Config{
 			Dir: fmt.Sprintf("%s/%d", dir, i), ServerID: fmt.Sprintf("n%d", i), LocalAddr: addr, Logger: discardLogger(), Calls: calls,
 			hooks: testHooks{
 				transport: func() raft.Transport { return trans },
-				disk:      func(d disk) disk { _ = d.Close(); return memoryDisk{raft.NewInmemStore()} },
+				disk: func(d disk) disk {
+					_ = d.Close()
+					return memoryDisk{raft.NewInmemStore()}
+				},
 			},
 		}
+
 		for _, f := range adjust {
 			f(&cfg)
 		}
+
 		if i == 0 {
 			cfg.Bootstrap = initChange(cfg.ServerID, addr)
 		}
 		stores = append(stores, must(Open(cfg)))
 	}
+
 	for _, a := range transports {
 		for _, b := range transports {
 			a.Connect(b.LocalAddr(), b)
 		}
 	}
+
 	for _, s := range stores {
 		group.Go(func() {
 			if err := s.Run(ctx); err != nil {
@@ -88,6 +98,7 @@ func newMemoryCluster(t *testing.T, adjust ...func(*Config)) (stores []*Store, s
 			}
 		})
 	}
+
 	return stores, func() {
 		cancel()
 		group.Wait()

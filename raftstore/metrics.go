@@ -30,18 +30,22 @@ func (s *Store) registerMetrics(reg prometheus.Registerer) error {
 			Name: "meridian_raft_proposal_duration_seconds", Help: "Time from proposing a change at this node to having its outcome.",
 			Buckets: []float64{.001, .002, .005, .01, .02, .05, .1, .2, .5, 1, 2, 5}}),
 	}
+
 	if reg == nil {
 		return nil
 	}
+
 	gauge := func(name, help string, value func(Status) float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "meridian_raft_" + name, Help: help}, func() float64 { return value(s.Status()) })
 	}
+
 	truth := func(b bool) float64 {
 		if b {
 			return 1
 		}
 		return 0
 	}
+
 	for _, c := range []prometheus.Collector{
 		s.metrics.reopens, s.metrics.proposals, s.metrics.duration,
 		gauge("leader", "1 while this node is the leader.", func(st Status) float64 { return truth(st.Role == "leader") }),
@@ -71,6 +75,7 @@ func (s *Store) registerMetrics(reg prometheus.Registerer) error {
 			return fmt.Errorf("registering the replicated store's metrics: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -85,6 +90,7 @@ func (m *metrics) observeProposal(took time.Duration, o policy.Outcome, err erro
 	case o.Refused != nil:
 		result = "refused"
 	}
+
 	m.proposals.WithLabelValues(result).Inc()
 	m.duration.Observe(took.Seconds())
 }

@@ -14,6 +14,7 @@ func TestPinnedVersions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lines := strings.Split(string(mod), "\n")
 	for path, version := range map[string]string{
 		"github.com/hashicorp/raft":           "v1.8.0",

@@ -44,6 +44,7 @@ func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, e
 	if err != nil {
 		return policy.Outcome{}, err
 	}
+
 	began := time.Now()
 	var o policy.Outcome
 	if e.Size() > stageThreshold {
@@ -51,6 +52,7 @@ func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, e
 	} else {
 		o, err = s.proposeEntry(ctx, e, 0)
 	}
+
 	s.metrics.observeProposal(time.Since(began), o, err)
 	if err == nil && o.Refused != nil {
 		err = o.Refused
@@ -72,9 +74,11 @@ func newEntry(c change.Change) (change.Entry, error) {
 func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (policy.Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout+extraTimeout(size))
 	defer cancel()
+
 	var unknown error
 	leaderless := time.NewTimer(s.cfg.LeaderWait)
 	defer leaderless.Stop()
+
 	for {
 		changed := s.changed.wait()
 		o, err := s.tryPropose(ctx, e)
@@ -82,6 +86,7 @@ func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (pol
 			s.awaitLocalApply(ctx, o.Index)
 			return o, nil
 		}
+
 		if errors.As(err, new(*unknownOutcomeError)) {
 			unknown = err
 			if e.Request() == "" {
@@ -91,6 +96,7 @@ func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (pol
 		} else if apierr.KindOf(err) != apierr.NotLeader {
 			return o, err
 		}
+
 		select {
 		case <-changed:
 		case <-time.After(50 * time.Millisecond): // the leader may not be ready, or not know yet that it leads
@@ -127,6 +133,7 @@ func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome,
 	if inst == nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
 	}
+
 	addr, id := inst.raft.LeaderWithID()
 	switch {
 	case id == raft.ServerID(s.cfg.ServerID):
@@ -143,6 +150,7 @@ func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Out
 	if inst == nil || lt == nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this node is not the leader")
 	}
+
 	select {
 	case <-lt.ready:
 		return s.commit(ctx, inst, lt, e)
@@ -158,22 +166,26 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "the leader is not accepting changes: %v", stopped)
 	}
+
 	data := e.Stamped(lt.clock())
 	select {
 	case s.proposalSlots <- struct{}{}:
 	case <-ctx.Done():
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "the leader is too busy to accept this change: %d writes are waiting to be committed", maxInFlight)
 	}
+
 	inst.inFlight.Add(1)
 	o, err := await(ctx, inst, func() (policy.Outcome, error) {
 		defer func() {
 			inst.commitDone()
 			<-s.proposalSlots
 		}()
+
 		future := inst.raft.Apply(data, s.cfg.WriteTimeout)
 		if err := future.Error(); err != nil {
 			return policy.Outcome{}, err
 		}
+
 		switch got := future.Response().(type) {
 		case policy.Outcome:
 			return got, nil
@@ -215,9 +227,11 @@ func classifyRaftError(err error) error {
 func (s *Store) forward(ctx context.Context, inst *instance, addr string, e change.Entry) (policy.Outcome, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	if e.Request() != "" {
 		go s.cancelOnLeaderChange(ctx, inst, addr, cancel)
 	}
+
 	answer, err := s.cfg.Calls.Call(ctx, addr, callPropose, e.Bytes())
 	var o policy.Outcome
 	switch {
@@ -233,6 +247,7 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 	case apierr.KindOf(err) == apierr.NotFound: // the other node's store is not running
 		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
+
 	return o, err
 }
 
@@ -244,6 +259,7 @@ func (s *Store) cancelOnLeaderChange(ctx context.Context, inst *instance, addr s
 			cancel()
 			return
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():

@@ -20,10 +20,12 @@ func TestRetryAtTheNextLeader(t *testing.T) {
 	if err != nil || first.Replayed {
 		t.Fatalf("%+v, %v", first, err)
 	}
+
 	c.awaitConvergence()
 	rest := c.followers()
 	old.port.Streams().Cut()
 	defer old.port.Streams().Mend()
+
 	next := c.leader(rest...)
 	for _, nd := range rest { // one is the leader, and the other forwards
 		again, err := nd.store.Propose(t.Context(), putMember("once", "once"))
@@ -31,6 +33,7 @@ func TestRetryAtTheNextLeader(t *testing.T) {
 			t.Errorf("%s answers the retry with %+v, %v; want that of %+v", nd.cfg.ServerID, again, err, first)
 		}
 	}
+
 	if n := next.store.State().Members.Len(); n != 2 { // the first node, and the one added here
 		t.Errorf("%d members", n)
 	}
@@ -50,14 +53,18 @@ func TestForwardedBodyIsNotEncodedAgain(t *testing.T) {
 			}
 		}
 	})
+
 	data := bytes.Replace(must(change.Encode(putMember("odd", "odd"))), []byte(`"cluster":`), odd, 1)
 	from := c.followers()[0]
 	if _, err := from.port.Call(t.Context(), c.leader().cfg.LocalAddr, callPropose, data); err != nil {
 		t.Fatal(err)
 	}
+
 	c.awaitConvergence()
+
 	mu.Lock()
 	defer mu.Unlock()
+
 	for i := range c.nodes {
 		if got, err := change.Decode(logged[i]); err != nil || got.Request != "odd" || got.Clock == 0 {
 			t.Errorf("node %d has %q in its log (%v)", i, logged[i], err)
@@ -73,6 +80,7 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 	nd.cfg.Bootstrap = initChange(nd.cfg.ServerID, nd.cfg.LocalAddr)
 	nd.start()
 	nd.write("before")
+
 	// Simulate a leader whose wall clock is wrong.
 	r := *nd.store.leaderTerm.Load()
 	r.baseClock, r.readyAt = future, time.Now()
@@ -80,6 +88,7 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 	nd.write("wrong")
 	nd.stop()
 	nd.start()
+
 	last := future
 	for _, id := range []string{"a", "b", "c"} {
 		o := nd.write(id)
@@ -93,6 +102,7 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 		}
 		last = clock
 	}
+
 	if s := nd.store.State(); s.Clock == future {
 		t.Error("the clock stands still")
 	}
@@ -111,12 +121,14 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 			}
 		})
 	}
+
 	stop := make(chan struct{})
 	var flipper sync.WaitGroup
 	changed := make([]<-chan struct{}, len(c.nodes))
 	for i, nd := range c.nodes {
 		changed[i] = nd.store.Watch(t.Context())
 	}
+
 	flipper.Go(func() {
 		for {
 			select {
@@ -124,7 +136,9 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 				return
 			default:
 			}
+
 			leader := c.leader()
+
 			// Let the leader commit some entries, so that there is something to interrupt.
 			for at := leader.store.State().Index; leader.store.State().Index < at+5 && leader.store.Status().Role == "leader"; {
 				select {
@@ -134,6 +148,7 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 				case <-time.After(time.Second):
 				}
 			}
+
 			leader.port.Streams().Cut()
 			var rest []*testNode
 			for _, nd := range c.nodes {
@@ -141,18 +156,22 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 					rest = append(rest, nd)
 				}
 			}
+
 			c.leader(rest...)
 			leader.port.Streams().Mend()
 		}
 	})
+
 	group.Wait()
 	close(stop)
 	flipper.Wait()
 	c.awaitConvergence()
+
 	s := c.nodes[0].store.State()
 	if n := s.Members.Len(); n != 1+writers*each {
 		t.Errorf("%d members, want %d", n, 1+writers*each)
 	}
+
 	seen := map[uint64]string{}
 	for id, o := range s.Requests.All {
 		if other, twice := seen[o.Index]; twice {

@@ -23,6 +23,7 @@ func ReplayLog(dir string, from *policy.State, index uint64, log *slog.Logger) (
 	if _, err := os.Stat(filepath.Join(dir, logFileName)); err != nil { // opening would create it
 		return scan.state, err
 	}
+
 	err := catchPanic(func() error {
 		d, err := openDisk(dir)
 		if err != nil {
@@ -44,6 +45,7 @@ func (scan *logScan) replay(dir string, d disk, index, last uint64, log *slog.Lo
 	if err := scan.loadSnapshot(snaps); err != nil {
 		return err
 	}
+
 	for i := max(scan.snapshotIndex, scan.state.Index) + 1; scan.state.Index < index && i <= last; i++ {
 		var l raft.Log
 		if err := d.GetLog(i, &l); err != nil {
@@ -52,11 +54,13 @@ func (scan *logScan) replay(dir string, d disk, index, last uint64, log *slog.Lo
 		if l.Type != raft.LogCommand {
 			continue
 		}
+
 		next, _, err := applyEntry(&scan.validated, scan.state, &l)
 		if err != nil {
 			return err
 		}
 		scan.state = next
 	}
+
 	return nil
 }

@@ -30,11 +30,13 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*SalvagedLog,
 	if journal == nil {
 		scan.state = policy.NewState()
 	}
+
 	r := new(SalvagedLog)
 	r.Short = catchPanic(func() error {
 		if _, err := os.Stat(filepath.Join(dir, logFileName)); err != nil { // opening would create it
 			return err
 		}
+
 		var err error
 		if r.disk, err = openDisk(dir); err != nil {
 			return err
@@ -51,6 +53,7 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*SalvagedLog,
 	if _, err := os.Stat(dir); err == nil && r.disk == nil { // the raft snapshots may be intact
 		_ = scan.replay(dir, nil, 0, 0, log)
 	}
+
 	r.State, r.Last = scan.state, max(r.Last, scan.state.Index)
 	return r, nil
 }
@@ -68,10 +71,12 @@ func BootstrapFromState(dir, id, addr string, s *policy.State, log *slog.Logger)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+
 	snaps, err := openSnapshots(dir, newRaftLogger(log))
 	if err != nil {
 		return err
 	}
+
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(addr))
 	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(id), Address: raft.ServerAddress(addr)}
 	sink, err := snaps.Create(1, s.Index, 1, raft.Configuration{Servers: []raft.Server{self}}, s.Index, trans)

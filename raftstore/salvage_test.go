@@ -15,34 +15,41 @@ func TestRecover(t *testing.T) {
 	last := c.followers()[0]
 	last.write("a")
 	c.awaitConvergence()
+
 	for _, nd := range c.nodes { // stop the others, so that the next entry is never committed
 		if nd != last {
 			nd.stop()
 		}
 	}
+
 	if _, err := Salvage(last.cfg.Dir, nil, discardLogger()); !errors.Is(err, errLocked) {
 		t.Fatalf("a log that is open is salvaged: %v", err)
 	}
+
 	last.stop()
 	d := must(openDisk(last.cfg.Dir))
 	end := must(d.LastIndex()) + 1
 	if err := errors.Join(d.StoreLog(&raft.Log{Index: end, Term: 99, Type: raft.LogCommand, Data: encoded(putMember("", "tail"))}), d.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	r := must(Salvage(last.cfg.Dir, nil, discardLogger()))
 	defer r.Close()
+
 	if _, err := openDisk(last.cfg.Dir); !errors.Is(err, errLocked) {
 		t.Errorf("the log can be opened while its remains are in use: %v", err)
 	}
 	if r.Short != nil || r.State.Index != end || !r.State.Members.Has("a") || !r.State.Members.Has("tail") {
 		t.Fatalf("salvaged up to %d of %d: %v", r.State.Index, end, r.Short)
 	}
+
 	s := r.State.Clone()
 	s.Epoch, s.Index = s.Epoch+1, 2_000_000
 	last.cfg.Dir, last.cfg.Initial, last.cfg.ServerID = t.TempDir(), s, "n9"
 	if err := BootstrapFromState(last.cfg.Dir, "n9", last.cfg.LocalAddr, s, discardLogger()); err != nil {
 		t.Fatal(err)
 	}
+
 	last.start()
 	last.write("b")
 	if now := last.store.State(); now.Epoch != s.Epoch || now.Index <= s.Index || !now.Members.Has("tail") || !now.Members.Has("b") {
@@ -61,9 +68,11 @@ func TestSalvageOfDamage(t *testing.T) {
 	editLogOnDisk(t, nd.cfg.Dir, replaceText("later", "wrong"))
 	r := must(Salvage(nd.cfg.Dir, journal, discardLogger()))
 	r.Close()
+
 	if r.Short == nil || r.State.Index < journal.Index || r.State.Members.Has("wrong") {
 		t.Errorf("salvaged up to %d: %v", r.State.Index, r.Short)
 	}
+
 	for what, spoil := range map[string]func(string) error{
 		"raft.db is damaged": func(f string) error { return os.WriteFile(f, make([]byte, 1<<16), 0o600) },
 		"raft.db is gone":    os.Remove,

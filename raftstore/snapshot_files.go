@@ -39,6 +39,7 @@ func (f snapshotFiles) List() ([]*raft.SnapshotMeta, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, d := range dirs {
 		kept, err := os.ReadFile(f.copyPath(d.Name()))
 		if err != nil || len(kept) < 4 || binary.BigEndian.Uint32(kept) != crc32.Checksum(kept[4:], castagnoli) {
@@ -47,11 +48,13 @@ func (f snapshotFiles) List() ([]*raft.SnapshotMeta, error) {
 		if meta, err := os.ReadFile(f.metaPath(d.Name())); err == nil && bytes.Equal(meta, kept[4:]) {
 			continue
 		}
+
 		f.log.Warn("a raft snapshot was damaged; repaired it from its copy", "id", d.Name())
 		if err := os.WriteFile(f.metaPath(d.Name()), kept[4:], 0o600); err != nil {
 			return nil, err
 		}
 	}
+
 	return f.FileSnapshotStore.List()
 }
 
@@ -76,6 +79,7 @@ func (s metaCopyingSink) Close() error {
 	if err := s.SnapshotSink.Close(); err != nil {
 		return err
 	}
+
 	meta, err := os.ReadFile(s.files.metaPath(s.ID()))
 	if err == nil {
 		sum := binary.BigEndian.AppendUint32(nil, crc32.Checksum(meta, castagnoli))

@@ -33,18 +33,22 @@ func TestDamagedMeta(t *testing.T) {
 					return err == nil
 				})
 			}
+
 			put("a")
 			if err := faulty.store.running.Load().raft.Snapshot().Error(); err != nil {
 				t.Fatal(err)
 			}
+
 			put("b")
 			cl.awaitConvergence()
 			faulty.stop()
 			faulty.cfg.Initial = faulty.store.State()
+
 			metas := must(filepath.Glob(filepath.Join(faulty.cfg.Dir, "snapshots", "*", "meta.json")))
 			if len(metas) != 1 {
 				t.Fatalf("the raft snapshots are %v", metas)
 			}
+
 			was := must(os.ReadFile(metas[0]))
 			harmed := bytes.Replace(was, []byte(`"Configuration"`), []byte(`"Configuratioo"`), 1)
 			if !c.copied {
@@ -53,14 +57,17 @@ func TestDamagedMeta(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			if err := os.WriteFile(metas[0], harmed, 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			faulty.start()
 			if !c.votes {
 				eventually(t, "it says that it may not vote", func() bool { return strings.Contains(faulty.store.Status().Problem, "may not vote") })
 				return
 			}
+
 			put("c")
 			if st := faulty.store.Status(); len(st.Servers) != c.nodes {
 				t.Errorf("it knows of %v", st.Servers)

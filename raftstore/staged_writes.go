@@ -29,10 +29,12 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 		o.Replayed = true
 		return o, nil
 	}
+
 	size := len(body)
 	if packed, ok := c.Body.(interface{ UncompressedSize() int }); ok {
 		size = max(size, packed.UncompressedSize())
 	}
+
 	sum := sha256.Sum256(body)
 	id := "stage-" + rand.Text()
 	chunks := 0
@@ -41,6 +43,7 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 		if chunks, err = s.stageChunks(ctx, c.Actor, id, body); err == nil {
 			break
 		}
+
 		// A chunk whose outcome was unknown may have been committed, so that resending it conflicts. Start again from
 		// the first chunk.
 		retry := apierr.KindOf(err) == apierr.Conflict || apierr.KindOf(err) == apierr.Unavailable
@@ -51,6 +54,7 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 			return policy.Outcome{}, err
 		}
 	}
+
 	c.Body = &change.CommitStaged{ID: id, SHA256: sum[:], Chunks: chunks}
 	e, err := newEntry(c)
 	if err != nil {
@@ -67,6 +71,7 @@ func (s *Store) stageChunks(ctx context.Context, actor, id string, body []byte) 
 		if err != nil {
 			return 0, err
 		}
+
 		o, err := s.proposeEntry(ctx, e, 0)
 		if err != nil {
 			return 0, err
@@ -74,8 +79,10 @@ func (s *Store) stageChunks(ctx context.Context, actor, id string, body []byte) 
 		if o.Refused != nil {
 			return 0, o.Refused
 		}
+
 		body = body[n:]
 		chunks++
 	}
+
 	return chunks, nil
 }

@@ -16,6 +16,7 @@ func zoneOfSize(name string, size int) *dnszone.Zone {
 	if err := z.Set(z.Name, soa); err != nil {
 		panic(err)
 	}
+
 	for i := 0; size > 0; i++ {
 		data := make([]byte, 201)
 		data[0] = 200
@@ -52,6 +53,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 		big <- proposeWithRetry(t, at.store, put)
 	}()
 	<-began
+
 	between, during := 0, true
 	for i := 0; during; i++ {
 		small := putMember("", fmt.Sprintf("s%d", i))
@@ -59,6 +61,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 		if err := proposeWithRetry(t, c.nodes[i%3].store, small); err != nil {
 			t.Fatalf("a small write beside a big one: %v", err)
 		}
+
 		s := at.store.State()
 		if s.Staged.Len() > 0 {
 			between++
@@ -66,6 +69,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 		if found := s.ZoneFor(z.Name); found != nil && found.Records != z.Records {
 			t.Fatalf("half a zone is there: %d of %d records", found.Records, z.Records)
 		}
+
 		select {
 		case err := <-big:
 			if err != nil {
@@ -75,9 +79,11 @@ func TestBigWriteIsStaged(t *testing.T) {
 		default:
 		}
 	}
+
 	if between == 0 {
 		t.Error("no small write came between the pieces")
 	}
+
 	c.awaitConvergence()
 	for _, nd := range c.nodes {
 		s := nd.store.State()
@@ -85,6 +91,7 @@ func TestBigWriteIsStaged(t *testing.T) {
 			t.Errorf("%s does not have the zone, or still holds its pieces", nd.cfg.ServerID)
 		}
 	}
+
 	again, err := at.store.Propose(t.Context(), put)
 	if err != nil || !again.Replayed {
 		t.Errorf("a retry of the big write gave %+v, %v", again, err)
@@ -103,9 +110,11 @@ func TestBigWriteAcrossLeaders(t *testing.T) {
 	}()
 	eventually(t, "the first pieces", func() bool { return at.store.State().Staged.Len() > 0 })
 	old.port.Streams().Cut()
+
 	if err := <-result; err != nil {
 		t.Fatal(err)
 	}
+
 	old.port.Streams().Mend()
 	c.awaitConvergence()
 	if found := old.store.State().ZoneFor(z.Name); found == nil || found.Owners.Sum() != z.Owners.Sum() {

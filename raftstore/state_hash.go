@@ -34,8 +34,10 @@ type hashRecord struct {
 // add records the hash of s, discarding the oldest records when the history is full.
 func (l *hashHistory) add(s *policy.State) {
 	next := hashRecord{StateHash{s.Position(), s.Hash()}, time.Now()}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if n := len(l.list); n > 0 && l.list[n-1].At == next.At { // the same state again
 		return
 	}
@@ -49,8 +51,10 @@ func (l *hashHistory) add(s *policy.State) {
 // so too long ago.
 func (s *Store) HashAt(at policy.Position) (uint64, bool) {
 	l := &s.holder.hashes
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	i, ok := slices.BinarySearchFunc(l.list, at, func(e hashRecord, at policy.Position) int {
 		switch {
 		case e.At == at:
@@ -63,6 +67,7 @@ func (s *Store) HashAt(at policy.Position) (uint64, bool) {
 	if !ok {
 		return 0, false
 	}
+
 	return l.list[i].Hash, true
 }
 

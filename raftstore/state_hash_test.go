@@ -21,10 +21,12 @@ func TestStateHashesMatchOnAllNodes(t *testing.T) {
 	stays.write("d")
 	c.awaitConvergence()
 	at := c.nodes[0].store.State().Position()
+
 	want, ok := c.nodes[0].store.HashAt(at)
 	if !ok || want != c.nodes[0].store.State().Hash() {
 		t.Fatalf("the sum at %v is %x, %v", at, want, ok)
 	}
+
 	for _, nd := range c.nodes {
 		if got, ok := nd.store.HashAt(at); !ok || got != want {
 			t.Errorf("%s: %x, %v at %v; %x is right", nd.cfg.ServerID, got, ok, at, want)
@@ -38,6 +40,7 @@ func TestHashHistoryIsBounded(t *testing.T) {
 	if _, ok := s.StableHash(); ok {
 		t.Error("there is a sum of nothing")
 	}
+
 	state := policy.NewState()
 	for i := uint64(0); i <= 10*keepHashes; i += 2 { // Raft's own entries leave gaps
 		state = state.Clone()
@@ -45,6 +48,7 @@ func TestHashHistoryIsBounded(t *testing.T) {
 		s.holder.hashes.add(state)
 		s.holder.hashes.add(state)
 	}
+
 	last := state.Index
 	for i := last - 2*(keepHashes-1); i <= last; i += 2 {
 		state.Index = i
@@ -52,11 +56,13 @@ func TestHashHistoryIsBounded(t *testing.T) {
 			t.Fatalf("at %d of %d: %x, %v", i, last, got, ok)
 		}
 	}
+
 	for _, i := range []uint64{0, last - 1, last + 2} {
 		if _, ok := s.HashAt(policy.Position{Index: i}); ok {
 			t.Errorf("there is a sum at %d", i)
 		}
 	}
+
 	if n := len(s.holder.hashes.list); n > 2*keepHashes {
 		t.Errorf("%d are kept", n)
 	}

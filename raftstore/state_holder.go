@@ -37,11 +37,13 @@ func newStateHolder(cfg Config) *stateHolder {
 	if h.clocks == nil {
 		h.clocks = newClockReader()
 	}
+
 	h.timekeeper = NewTimekeeper(h.clocks())
 	s := cfg.Initial
 	if s == nil {
 		s = policy.NewState()
 	}
+
 	h.publish(s)
 	return h
 }
@@ -58,10 +60,12 @@ func (h *stateHolder) publish(s *policy.State) {
 func (h *stateHolder) advance(prev *policy.State, c Commit) {
 	h.publishMu.Lock()
 	defer h.publishMu.Unlock()
+
 	if h.held || h.state.Load() != prev {
 		h.restoreLocked(c.State)
 		return
 	}
+
 	h.publish(c.State)
 	if h.onCommit != nil {
 		h.callHook("OnCommit", func() { h.onCommit(c) })
@@ -123,15 +127,18 @@ func (h *stateHolder) restoreLocked(s *policy.State) {
 			h.log.Error("this node's journal disagrees with the cluster's log; following the log from its next entry", "index", s.Index)
 		}
 	}
+
 	if !at.Before(next) {
 		return // a replay of entries that are already published
 	}
+
 	if h.held {
 		if h.pending == nil || h.pending.Position().Before(next) { // a reopened Raft may replay older states
 			h.pending = s
 		}
 		return
 	}
+
 	h.publish(s)
 	if h.onRestore != nil {
 		h.callHook("OnRestore", func() { h.onRestore(s) })
@@ -190,8 +197,10 @@ func (s *Store) Wait(ctx context.Context, index uint64) error {
 	if s.State().Index >= index {
 		return nil
 	}
+
 	ch, stop := s.holder.watch()
 	defer stop()
+
 	for s.State().Index < index {
 		select {
 		case <-ch:

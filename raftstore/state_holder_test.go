@@ -21,11 +21,13 @@ func TestHold(t *testing.T) {
 	for i := range uint64(3) {
 		entry(first, i+1)
 	}
+
 	b := newStateHolder(Config{
 		Logger: discardLogger(), Initial: first.state, Hold: true,
 		OnCommit:  func(c Commit) { hookCalls = append(hookCalls, fmt.Sprint("commit ", c.Index)) },
 		OnRestore: func(s *policy.State) { hookCalls = append(hookCalls, fmt.Sprint("restore ", s.Index)) },
 	})
+
 	for _, last := range []uint64{7, 5} { // the second Raft instance has not replayed as far
 		f := newFSM(b)
 		for i := range last {
@@ -35,13 +37,16 @@ func TestHold(t *testing.T) {
 			t.Fatalf("held at 3, it shows %d, has reached %d, and has called the hook with %v", b.state.Load().Index, b.newest().Index, hookCalls)
 		}
 	}
+
 	ch, stop := b.watch()
 	defer stop()
+
 	b.release()
 	<-ch
 	f := newFSM(newTestHolder(t))
 	f.holder, f.state = b, b.state.Load()
 	entry(f, 8)
+
 	if b.isHeld() || b.state.Load().Index != 8 || !slices.Equal(hookCalls, []string{"restore 7", "commit 8"}) {
 		t.Errorf("released, it is at %d and has called the hook with %v", b.state.Load().Index, hookCalls)
 	}
@@ -56,6 +61,7 @@ func TestLeaderIsNotHeld(t *testing.T) {
 	nd.cfg.Initial = policy.NewState()
 	nd.start()
 	eventually(t, "its state to be there", func() bool { return nd.store.State().Members.Has("a") })
+
 	if nd.store.Held() {
 		t.Error("it leads, and is held")
 	}
@@ -70,16 +76,19 @@ func TestPositionWithoutJournal(t *testing.T) {
 	if err := faulty.store.running.Load().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
+
 	last := faulty.write("later").Index
 	for _, nd := range c.nodes {
 		nd.stop()
 	}
+
 	faulty.cfg.Hold = true
 	faulty.start()
 	eventually(t, "Raft to have read its snapshot", func() bool { return faulty.store.holder.newest().Index > 0 && faulty.store.running.Load() != nil })
 	if at := faulty.store.ReplicatedPosition(); at.Index != 0 {
 		t.Errorf("alone it is as far as %d, and was at %d", at.Index, last)
 	}
+
 	for _, nd := range c.nodes {
 		if nd != faulty {
 			nd.start()

@@ -42,15 +42,18 @@ func (s *Store) Status() Status {
 	s.mu.Lock()
 	st := Status{Role: "none", Problem: s.problem, Unsaved: s.unsaved.Load(), LastContact: time.Since(s.lastContact)}
 	s.mu.Unlock()
+
 	inst := s.running.Load()
 	if inst == nil {
 		st.Applied = s.State().Index
 		return st
 	}
+
 	r := inst.raft
 	addr, id := r.LeaderWithID()
 	st.Leader, st.LeaderAddr = string(id), string(addr)
 	st.Term, st.LastLog, st.Commit, st.Applied = r.CurrentTerm(), r.LastIndex(), r.CommitIndex(), r.AppliedIndex()
+
 	switch role := r.State(); role {
 	case raft.Leader:
 		st.Role, st.LastContact = "leader", 0
@@ -60,9 +63,11 @@ func (s *Store) Status() Status {
 			st.LastContact = time.Since(contact)
 		}
 	}
+
 	for _, server := range r.GetConfiguration().Configuration().Servers {
 		st.Servers = append(st.Servers, Server{ID: string(server.ID), Addr: string(server.Address), Voter: server.Suffrage == raft.Voter})
 	}
+
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		st.Problem = stopped.Error()
 	} else if h := inst.guard.describeHang(hangThreshold); h != "" && st.Problem == "" {

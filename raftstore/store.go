@@ -48,11 +48,13 @@ func Open(cfg Config) (*Store, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
+
 	s := &Store{
 		cfg: cfg, log: cfg.Logger, raftLogger: newRaftLogger(cfg.Logger), holder: newStateHolder(cfg),
 		proposalSlots: make(chan struct{}, maxInFlight), lastContact: time.Now(), problem: "Raft is starting",
 	}
 	s.promotions.since = map[string]time.Time{}
+
 	if err := s.registerMetrics(cfg.Registry); err != nil {
 		return nil, err
 	}
@@ -72,6 +74,7 @@ func (s *Store) Run(ctx context.Context) error {
 			s.cfg.Calls.Handle(name, nil)
 		}
 	}()
+
 	backoff, repair := s.cfg.hooks.backoff, false
 	for {
 		opened := time.Now()
@@ -79,6 +82,7 @@ func (s *Store) Run(ctx context.Context) error {
 		if err == nil {
 			err = s.runInstance(ctx, inst)
 		}
+
 		if ctx.Err() != nil || errors.Is(err, errLocked) {
 			s.setProblem("this node is stopping")
 			if ctx.Err() != nil && !errors.Is(err, errDiskHung) {
@@ -86,15 +90,18 @@ func (s *Store) Run(ctx context.Context) error {
 			}
 			return err
 		}
+
 		if repair && errors.Is(err, errLogLost) && s.cfg.OnLost != nil {
 			s.cfg.OnLost(err)
 		}
+
 		repair = isRepairable(err)
 		s.setProblem(err.Error())
 		s.metrics.reopens.Inc()
 		if time.Since(opened) > time.Minute {
 			backoff = s.cfg.hooks.backoff
 		}
+
 		s.log.Error("Raft is down; serving the current state while reopening it", "error", err, "in", backoff)
 		select {
 		case <-ctx.Done():
@@ -143,12 +150,14 @@ func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error
 					r.err = fmt.Errorf("opening Raft: %w", err)
 				}
 			}
+
 			if r.err != nil {
 				if inst.guard != nil && inst.guard.poisoned() != nil {
 					r.err = inst.guard.poisoned()
 				}
 				s.closeInstance(inst)
 			}
+
 			select {
 			case opened <- r:
 			case <-abandoned:
@@ -157,19 +166,23 @@ func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error
 				}
 			}
 		}()
+
 		if err := s.initInstance(inst, repair); err != nil {
 			r.err = err
 			return
 		}
 		r = result{inst: inst}
 	}()
+
 	select {
 	case r := <-opened:
 		return r.inst, r.err
 	case <-ctx.Done():
 	}
+
 	late := time.NewTimer(stopTimeout)
 	defer late.Stop()
+
 	select {
 	case r := <-opened:
 		return r.inst, r.err
@@ -184,6 +197,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("making Raft's directory: %w", err)
 	}
+
 	d, err := openDisk(s.cfg.Dir)
 	if err != nil {
 		return fmt.Errorf("opening Raft's log in %s: %w", s.cfg.Dir, err)
@@ -191,11 +205,13 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	if s.cfg.hooks.disk != nil {
 		d = s.cfg.hooks.disk(d)
 	}
+
 	inst.guard = newDiskGuard(d)
 	files, err := openSnapshots(s.cfg.Dir, s.raftLogger)
 	if err != nil {
 		return fmt.Errorf("opening the raft snapshots in %s: %w", s.cfg.Dir, err)
 	}
+
 	snaps := guardedSnapshots{files, inst.guard, &s.unsaved}
 	inst.trans = s.newTransport(inst)
 	if repair {
@@ -203,6 +219,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 			return err
 		}
 	}
+
 	existing, err := raft.HasExistingState(inst.guard, inst.guard, snaps)
 	if err != nil {
 		return err
@@ -210,14 +227,17 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	if !existing && s.State().Index > 0 && !s.cfg.Joined {
 		return errLogLost
 	}
+
 	if existing && !s.cfg.Joined {
 		if err := s.validateLogEnd(inst.guard, snaps); err != nil {
 			return err
 		}
 	}
+
 	if inst.lastIndexAtOpen, err = inst.guard.LastIndex(); err != nil {
 		return err
 	}
+
 	conf := s.cfg.raftConfig(s.raftLogger)
 	if !existing && s.cfg.Bootstrap != nil {
 		self := raft.Server{Suffrage: raft.Voter, ID: conf.LocalID, Address: raft.ServerAddress(s.cfg.LocalAddr)}
@@ -225,6 +245,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 			return fmt.Errorf("bootstrapping the cluster: %w", err)
 		}
 	}
+
 	inst.fsm = newFSM(s.holder)
 	inst.fsm.validated = cmp.Or(s.cfg.Validated, new(change.ValidationCache))
 	if existing && !s.cfg.Joined { // State came from this log, so any difference is damage to the log
@@ -233,6 +254,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	if s.cfg.Streams != nil {
 		s.cfg.Streams.Mend()
 	}
+
 	inst.raft, err = raft.NewRaft(conf, inst.fsm, inst.guard, inst.guard, snaps, inst.trans)
 	if err != nil {
 		return fmt.Errorf("starting Raft in %s: %w", s.cfg.Dir, err)
@@ -246,6 +268,7 @@ func (s *Store) validateLogEnd(log raft.LogStore, snaps raft.SnapshotStore) erro
 	if err != nil {
 		return err
 	}
+
 	list, err := snaps.List()
 	if err != nil {
 		return err
@@ -256,6 +279,7 @@ func (s *Store) validateLogEnd(log raft.LogStore, snaps raft.SnapshotStore) erro
 	if applied := s.State().Index; last < applied {
 		return &corruptEntryError{last + 1, fmt.Errorf("the Raft log is missing its newest entries: it ends before entry %d, which this node has already applied", applied)}
 	}
+
 	return nil
 }
 
@@ -266,6 +290,7 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 	if s.cfg.hooks.transport != nil {
 		return s.cfg.hooks.transport()
 	}
+
 	return &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream:  newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr),
@@ -296,6 +321,7 @@ func (s *Store) closeInstance(inst *instance) {
 	if inst.raft != nil {
 		_ = inst.raft.Shutdown().Error()
 	}
+
 	if inst.guard != nil {
 		inst.guard.poison(errors.New("the Raft store is closed"))
 		if err := catchPanic(inst.guard.disk.Close); err != nil {

@@ -32,10 +32,12 @@ func TestWritesFromEveryNodeAndRestart(t *testing.T) {
 		if !nd.store.State().Members.Has(id) {
 			t.Errorf("%s answered a write that it does not have", nd.cfg.ServerID)
 		}
+
 		again, err := nd.store.Propose(t.Context(), putMember("r"+id, id))
 		if err != nil || !again.Replayed || again.Index != o.Index {
 			t.Errorf("a retry gave %+v, %v; first it was %+v", again, err, o)
 		}
+
 		refused, err := nd.store.Propose(t.Context(), change.Change{Actor: "test", Body: &change.DeleteMember{ID: "nobody"}})
 		if apierr.KindOf(err) != apierr.NotFound || refused.Refused == nil {
 			t.Errorf("a refused change gave %+v, %v", refused, err)
@@ -76,10 +78,12 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 	rest := c.followers()
 	rest[0].write("a")
 	old.port.Streams().Cut()
+
 	next := c.leader(rest...)
 	if next == old {
 		t.Fatal("the node that is cut off leads")
 	}
+
 	rest[0].write("b")
 	rest[1].write("c")
 	old.port.Streams().Mend()
@@ -97,6 +101,7 @@ func TestNoLeaderFailsFast(t *testing.T) {
 	for _, nd := range c.nodes {
 		nd.port.Streams().Cut()
 	}
+
 	nd := c.nodes[1]
 	eventually(t, "the leader to be gone", func() bool { return nd.store.Status().Leader == "" })
 	started := time.Now()
@@ -110,11 +115,13 @@ func TestNoLeaderFailsFast(t *testing.T) {
 	if !nd.store.State().Members.Has("a") {
 		t.Error("the state is gone with the leader")
 	}
+
 	was := nd.store.Status().LastContact
 	eventually(t, "the time without a leader to grow", func() bool { return nd.store.Status().LastContact > was })
 	for _, nd := range c.nodes {
 		nd.port.Streams().Mend()
 	}
+
 	c.leader()
 	if _, err := nd.store.Propose(t.Context(), putMember("r1", "b")); err != nil {
 		t.Errorf("after healing: %v", err)
@@ -140,16 +147,19 @@ func testInstallSnapshot(t *testing.T, when func(*Config)) {
 			cfg.OnRestore = func(s *policy.State) { restored <- s }
 		}
 	})
+
 	late := c.nodes[2]
 	late.stop()
 	for len(restored) > 0 {
 		<-restored
 	}
+
 	at := late.store.State().Index
 	var last policy.Outcome
 	for i := range 60 {
 		last = c.nodes[i%2].write(fmt.Sprintf("m%d", i))
 	}
+
 	eventually(t, "a raft snapshot of the leader", func() bool {
 		for _, nd := range c.nodes[:2] {
 			dirs, _ := filepath.Glob(filepath.Join(nd.cfg.Dir, "snapshots", "*-*-*"))
@@ -159,16 +169,20 @@ func testInstallSnapshot(t *testing.T, when func(*Config)) {
 		}
 		return true
 	})
+
 	late.start()
 	eventually(t, "the late node to have all", func() bool { return late.store.State().Index >= last.Index })
 	c.awaitConvergence()
+
 	var s *policy.State
 	for len(restored) > 0 {
 		s = <-restored
 	}
+
 	if s == nil || s.Index <= at {
 		t.Errorf("OnRestore was not called with a state beyond %d", at)
 	}
+
 	late.write("follows")
 	c.awaitConvergence()
 }
@@ -181,17 +195,22 @@ func TestStateNeverFallsBehindTheJournal(t *testing.T) {
 	for i := range 5 {
 		nd.write(fmt.Sprintf("m%d", i))
 	}
+
 	journal := nd.store.State()
 	nd.stop()
 	nd.cfg.Initial = journal
 	nd.commits = nil
 	nd.start()
+
 	if got := nd.store.State().Index; got != journal.Index {
 		t.Errorf("at the start State is at %d, the journal was at %d", got, journal.Index)
 	}
+
 	o := nd.write("next")
+
 	nd.mu.Lock()
 	defer nd.mu.Unlock()
+
 	if len(nd.commits) != 1 || nd.commits[0] != o.Index || len(restores) != 0 {
 		t.Errorf("after the journal at %d came commits %v and %d restores; want the one entry %d", journal.Index, nd.commits, len(restores), o.Index)
 	}
@@ -204,9 +223,11 @@ func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
 	nd.write("a")
 	nd.cfg.Initial = nd.store.State()
 	nd.stop()
+
 	if err := os.RemoveAll(nd.cfg.Dir); err != nil {
 		t.Fatal(err)
 	}
+
 	nd.start()
 	eventually(t, "the problem to be reported", func() bool { return strings.Contains(nd.store.Status().Problem, "log is lost") })
 	if !nd.store.State().Members.Has("a") || nd.store.Status().Role != "none" {
@@ -225,6 +246,7 @@ func TestSecondProcessFailsFast(t *testing.T) {
 	if err := <-second.done; err == nil || !strings.Contains(err.Error(), "another process") {
 		t.Errorf("a second store on one directory: %v", err)
 	}
+
 	<-second.portEnd
 	second.cancel()
 	second.cancel = nil
@@ -236,9 +258,11 @@ func TestWatchAndWait(t *testing.T) {
 	changed := nd.store.Watch(t.Context())
 	at := nd.store.State().Index
 	go nd.store.Propose(t.Context(), putMember("r", "a"))
+
 	if err := nd.store.Wait(t.Context(), at+1); err != nil {
 		t.Fatal(err)
 	}
+
 	<-changed
 	if !nd.store.State().Members.Has("a") {
 		t.Error("Watch fired before State had it")
@@ -257,6 +281,7 @@ func TestVotesOverDeadConnections(t *testing.T) {
 			l, err = net.Listen("tcp", nd.cfg.LocalAddr)
 			return err == nil
 		})
+
 		port = must(peer.New(peer.Config{Listener: l, Identity: nd.id, Logger: nd.cfg.Logger}))
 		s := &Store{cfg: nd.cfg, raftLogger: newRaftLogger(nd.cfg.Logger)}
 		s.cfg.Streams = port.Streams()
@@ -264,6 +289,7 @@ func TestVotesOverDeadConnections(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		var group sync.WaitGroup
 		group.Go(func() { _ = port.Run(ctx) })
+
 		group.Go(func() {
 			for {
 				select {
@@ -274,11 +300,18 @@ func TestVotesOverDeadConnections(t *testing.T) {
 				}
 			}
 		})
-		return port, trans, func() { cancel(); _ = trans.Close(); group.Wait() }
+
+		return port, trans, func() {
+			cancel()
+			_ = trans.Close()
+			group.Wait()
+		}
 	}
+
 	_, _, stopVoter := portOf(voter)
 	_, trans, stop := portOf(candidate)
 	defer stop()
+
 	ask := func() error {
 		resp := &raft.RequestPreVoteResponse{}
 		err := trans.RequestPreVote("n1", raft.ServerAddress(voter.cfg.LocalAddr), &raft.RequestPreVoteRequest{}, resp)
@@ -287,6 +320,7 @@ func TestVotesOverDeadConnections(t *testing.T) {
 		}
 		return err
 	}
+
 	var group sync.WaitGroup
 	for range poolSize { // fill the pool
 		group.Go(func() {
@@ -295,10 +329,12 @@ func TestVotesOverDeadConnections(t *testing.T) {
 			}
 		})
 	}
+
 	group.Wait()
 	stopVoter()
 	_, _, stopVoter = portOf(voter)
 	defer func() { stopVoter() }()
+
 	if err := ask(); err != nil {
 		t.Errorf("a vote after the voter's restart: %v", err)
 	}

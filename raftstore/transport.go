@@ -37,7 +37,10 @@ func (l *streamLayer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Co
 }
 
 // Close interrupts Accept. The streams belong to the port, and stay available for the next instance.
-func (l *streamLayer) Close() error { l.cancel(); return nil }
+func (l *streamLayer) Close() error {
+	l.cancel()
+	return nil
+}
 
 // Addr returns the address at which other nodes reach this one.
 func (l *streamLayer) Addr() net.Addr { return tcpAddress(l.addr) }
@@ -101,6 +104,7 @@ func (t *transport) awaitHeartbeat(id raft.ServerID) {
 	answered := t.heartbeatSignal(id).wait()
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
+
 	for t.replicatesTo(id) {
 		select {
 		case <-answered:
@@ -157,6 +161,7 @@ func isDeadConn(err error) bool {
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
 		return true
 	}
+
 	// The response decoder keeps only the text of a read error.
 	for _, dead := range []error{io.EOF, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE} {
 		if strings.Contains(err.Error(), dead.Error()) {

@@ -31,7 +31,10 @@ func (w *memoryStreamLayer) Accept() (net.Conn, error) {
 	}
 }
 
-func (w *memoryStreamLayer) Close() error   { close(w.closed); return nil }
+func (w *memoryStreamLayer) Close() error {
+	close(w.closed)
+	return nil
+}
 func (w *memoryStreamLayer) Addr() net.Addr { return tcpAddress("follower") }
 
 func (w *memoryStreamLayer) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
@@ -71,6 +74,7 @@ func newFakeFollower(t *testing.T, accepts bool) (*memoryStreamLayer, *transport
 			}
 		}
 	}()
+
 	leader := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(config(leaderStreamLayer{newMemoryStreamLayer(), w})),
 		ended:            make(chan struct{}), replicatesTo: func(raft.ServerID) bool { return true }, heartbeats: map[raft.ServerID]*signal{},
@@ -92,20 +96,24 @@ func TestEntriesFollowTheFirstHeartbeat(t *testing.T) {
 		w.broken.Store(true)
 		began := time.Now()
 		time.AfterFunc(time.Hour, func() { w.broken.Store(false) })
+
 		go func() {
 			for send(0) != nil {
 				time.Sleep(50 * time.Millisecond)
 			}
 		}()
+
 		if err := send(7); err == nil || time.Since(began) < time.Hour || time.Since(began) > time.Hour+time.Second {
 			t.Errorf("entries come back after %v with %v", time.Since(began), err)
 		}
 		if err := send(7); err != nil {
 			t.Errorf("the next try: %v", err)
 		}
+
 		leader.CloseStreams()
 		w.broken.Store(true)
 		time.AfterFunc(time.Minute, func() { follows.Store(false) })
+
 		began = time.Now()
 		if err := send(7); err == nil || time.Since(began) > time.Minute+time.Second {
 			t.Errorf("a follower that was removed is waited for for %v, %v", time.Since(began), err)

@@ -41,12 +41,14 @@ type answerMapCache struct {
 func (m *answerMapCache) get(snap *snapshot.Snapshot, demand *capacity.Demand, key string, compute func() (*answerMap, error)) (*answerMap, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.snap != snap || m.demand != demand || len(m.entries) >= maxAnswerMaps {
 		m.snap, m.demand, m.entries = snap, demand, map[string]*answerMap{}
 	}
 	if v := m.entries[key]; v != nil {
 		return v, nil
 	}
+
 	v, err := compute()
 	if err == nil {
 		m.entries[key] = v
@@ -64,6 +66,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 			return
 		}
 	}
+
 	service := ""
 	switch {
 	case params.Service != "":
@@ -80,15 +83,18 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		s.writeError(c, apierr.Errorf(badRequest, `the parameters "assume" and "type" need the service parameter, because they apply only to a single service; add service=NAME, or leave both out to get all services`))
 		return
 	}
+
 	if len(params.Assume) > maxAssumed {
 		s.writeError(c, apierr.Errorf(badRequest, `too many assumptions (%d) in the parameter "assume", which lists what-if conditions such as down:region/eu-central; the limit is %d`, len(params.Assume), maxAssumed))
 		return
 	}
+
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	draft, ok := state.Drafts.Get(params.Draft)
 	switch {
@@ -100,20 +106,24 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed))
 		return
 	}
+
 	key := fmt.Sprintf("%q %t %d %q %q %d", service, params.Inside, typ, params.Assume, params.Draft, draft.Version)
 	demand := s.demand(c.Request.Context(), false)
 	resp, err := s.answerMaps.get(snap, demand, key, func() (*answerMap, error) {
 		if params.Draft == "" {
 			return buildAnswerMap(snap, snap, demand, service, typ, params)
 		}
+
 		next, err := s.cfg.Validated.ApplyDraft(state, draft)
 		if next == nil {
 			return nil, err // other errors only mean that the draft cannot be published yet
 		}
+
 		now, err := s.cfg.Node.Draft(state) // not Snapshot: this node may be the draft's canary
 		if err != nil {
 			return nil, err
 		}
+
 		from, err := s.cfg.Node.Draft(next)
 		if err != nil {
 			return nil, err
@@ -124,6 +134,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	c.Header("X-Index", strconv.FormatUint(resp.Index, 10))
 	s.writeJSON(c, http.StatusOK, resp)
 }
@@ -136,14 +147,17 @@ func buildAnswerMap(now, from *snapshot.Snapshot, demand *capacity.Demand, servi
 		resp.Reach = comparison.WorldReach()
 		return resp, nil
 	}
+
 	reachOf := comparison.Reach
 	if params.Inside {
 		reachOf = comparison.InsideReach
 	}
+
 	reach, svc, err := reachOf(service, typ, params.Assume)
 	if err != nil {
 		return nil, err
 	}
+
 	resp.Reach = reach
 	if from != now || len(params.Assume) > 0 {
 		e := comparison.Difference(svc, typ)

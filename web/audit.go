@@ -29,21 +29,25 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 	if !ok {
 		return
 	}
+
 	limit, err := pageLimit(params.Limit, 100)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	wanted := s.auditFilter(params)
 	if media == mediaNDJSON {
 		s.exportAudit(c, state, wanted)
 		return
 	}
+
 	page := api.AuditPage{Items: []api.AuditEntry{}, First: 1}
 	if h := state.AuditHead; h != nil {
 		page.Head, page.First, page.Base = api.AuditHead{Seq: h.Seq, Hash: h.Hash}, h.First, h.Base
 	}
+
 	err = change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		switch {
 		case !wanted(e):
@@ -59,6 +63,7 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, page)
 }
@@ -102,9 +107,11 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(au
 		s.writeError(c, err)
 		return
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	c.Header("Content-Type", mediaNDJSON)
 	c.Status(http.StatusOK)
+
 	enc := newEncoder(c.Writer)
 	for _, l := range slices.Backward(lines) {
 		if enc.Encode(l) != nil {
@@ -123,6 +130,7 @@ func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e audi
 		Code: e.Code, Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
 	}
+
 	for _, edit := range e.Edits {
 		if len(resp.Edits) >= maxAuditEdits {
 			resp.More++
@@ -147,9 +155,11 @@ func renderAuditEdit(edit auditlog.Edit, after json.RawMessage) []api.Edit {
 			return []api.Edit{rrsetEdit("zone/"+edit.Zone, name, old, now)}
 		}
 	}
+
 	if edit.Before != nil && edit.After != "" && after != nil {
 		return renderEdits(document.DiffObject(edit.Object, edit.Before, after))
 	}
+
 	e := api.Edit{Op: document.Change, Object: edit.Object, Old: string(edit.Before), New: string(after)}
 	switch {
 	case edit.Before == nil:

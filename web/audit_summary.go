@@ -22,6 +22,7 @@ func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map
 	if at := strings.LastIndex(e.Reason, " (by "); at >= 0 && e.Kind == "draft.publish" { // publishing appends the author
 		summary.reason = e.Reason[:at] + s.replaceTokenIDs(e.Reason[at:])
 	}
+
 	switch kind, id, _ := strings.Cut(e.Object, "/"); kind {
 	case "token":
 		summary.objectName = s.actorName(id)
@@ -29,17 +30,20 @@ func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map
 		run, _ := state.Drills.Get(id)
 		summary.practice = run.Practice
 	}
+
 	controls := 0
 	for _, edit := range e.Edits {
 		value := edit.Before
 		if value == nil {
 			value = after[edit.ID()]
 		}
+
 		var fields struct {
 			Action, Target string
 			StartsAt       int64
 			Practice       bool
 		}
+
 		switch kind, _, _ := strings.Cut(edit.Object, "/"); {
 		case kind == "control" && json.Unmarshal(value, &fields) == nil:
 			controls++
@@ -49,6 +53,7 @@ func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map
 			summary.practice = fields.Practice
 		}
 	}
+
 	if controls > 1 {
 		summary.action, summary.target, summary.scheduled = "", "", false
 	}

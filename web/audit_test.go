@@ -27,10 +27,12 @@ func TestOIDCAuditShowsTheMapping(t *testing.T) {
 	r.send("PUT", "/access/oidc", oidcSettings("https://id.example.com")).wantStatus(200)
 	r.send("PUT", "/access/oidc", oidcSettings("https://other.example.com")).wantStatus(200)
 	r.send("DELETE", "/access/oidc", "").wantStatus(200)
+
 	entries := decode[api.AuditPage](r.send("GET", "/audit?object=access/oidc", "").wantStatus(200)).Items
 	if len(entries) != 3 {
 		t.Fatalf("got %d entries, want 3", len(entries))
 	}
+
 	deleted, changed, added := entries[0].Edits[0], entries[1].Edits[0], entries[2].Edits[0]
 	if !strings.Contains(deleted.Old, "other.example.com") || !strings.Contains(changed.Old, "id.example.com") || !strings.Contains(added.New, `"role":"admin"`) {
 		t.Errorf("the edits are %+v, %+v and %+v", deleted, changed, added)
@@ -46,6 +48,7 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 		t.Helper()
 		return decode[api.AuditPage](r.call("GET", "/audit?"+query, "").wantStatus(200)).Items
 	}
+
 	e := list("request=k1")
 	if len(e) != 1 || e[0].Kind != "control.put" || e[0].Object != "region/us-east" || e[0].Reason != "maintenance" || e[0].From != "127.0.0.1" || e[0].ActorName != "bootstrap" || e[0].Revision == 0 {
 		t.Errorf("%+v", e)
@@ -53,6 +56,7 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 	if e := list("refused=true"); len(e) != 1 || e[0].Object != "control/c9999" || e[0].Refused == "" || e[0].Revision != 0 {
 		t.Errorf("%+v", e)
 	}
+
 	for query, some := range map[string]bool{
 		"object=control/": true, "object=pool/web-eu": true, "object=pool/none": false, "kind=secret.put": true, "actor=nobody": false, "since=2200-01-01T00:00:00Z": false,
 		"until=2200-01-01T00:00:00Z": true, "before=1": false,
@@ -61,10 +65,12 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 			t.Errorf("%s: some are found: %v", query, got)
 		}
 	}
+
 	all := string(r.call("GET", "/audit", "", "Accept", "application/x-ndjson").wantStatus(200).body)
 	if strings.Contains(all, "CANARY") {
 		t.Error("a secret is in the audit")
 	}
+
 	prev, n := "", 0
 	for text := range strings.Lines(all) {
 		var line struct {
@@ -74,16 +80,19 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &line); err != nil {
 			t.Fatal(err)
 		}
+
 		sum := sha256.Sum256([]byte(prev + "\n" + string(line.Entry)))
 		if n++; line.Prev != prev || line.Hash != hex.EncodeToString(sum[:]) {
 			t.Fatalf("line %d: %s", n, text)
 		}
 		prev = line.Hash
 	}
+
 	page := decode[api.AuditPage](r.call("GET", "/audit?limit=1", "").wantStatus(200))
 	if page.Head.Hash != prev || int(page.Head.Seq) != n || page.Next == 0 {
 		t.Errorf("%d entries with the head %s, and %+v", n, prev, page)
 	}
+
 	r.call("GET", "/audit?"+url.Values{"since": {"yesterday"}}.Encode(), "").wantProblem(400, "bad-request")
 	r.call("GET", "/audit?refused=maybe", "").wantProblem(400, "bad-request")
 }

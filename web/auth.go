@@ -38,6 +38,7 @@ func (s *server) authenticate(c *gin.Context) {
 	if publicPaths[path] || publicRoutes[routeOf(c)] || (path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/")) || (path == "/metrics" && !s.cfg.MetricsNeedToken && isLocalRequest(c.Request)) {
 		return
 	}
+
 	if c.GetHeader("Authorization") == "" {
 		if who, found, refusal := s.callerFromCookie(c); refusal != nil {
 			s.denyAccess(c, refusal)
@@ -47,6 +48,7 @@ func (s *server) authenticate(c *gin.Context) {
 			return
 		}
 	}
+
 	presented, ok := bearerToken(c.Request)
 	if !ok {
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "this request needs a token: %s", tokenHint))
@@ -56,11 +58,13 @@ func (s *server) authenticate(c *gin.Context) {
 		s.authenticateBreakGlass(c)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	if state.Tokens.Len() == 0 {
 		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node cannot check tokens until it has joined its cluster; retry later or use another node"))
 		return
 	}
+
 	token, ok := findToken(state, presented)
 	switch {
 	case !ok:

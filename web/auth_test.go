@@ -33,6 +33,7 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 		_, path, _ := strings.Cut(call, " ")
 		without[call[:len(call)-len(path)]+basePath+path] = true
 	}
+
 	routes := e.Routes()
 	for _, route := range routes {
 		if !publicPaths[route.Path] {
@@ -43,22 +44,27 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 			t.Errorf("%s %s needs a token", route.Method, route.Path)
 		}
 	}
+
 	if len(routes) < 25 {
 		t.Fatalf("the router has only %d routes", len(routes))
 	}
+
 	for _, route := range routes {
 		if without[route.Method+" "+route.Path] {
 			continue
 		}
+
 		for _, header := range []string{"", "Bearer wrong", "Bearer ", "Basic " + webtest.Token, webtest.Token, "Bearer " + webtest.Token + "x"} {
 			r := httptest.NewRequest(route.Method, pathParameter.ReplaceAllString(route.Path, "x"), strings.NewReader("{}"))
 			r.RemoteAddr = "198.51.100.7:1234"
 			if header != "" {
 				r.Header.Set("Authorization", header)
 			}
+
 			w := httptest.NewRecorder()
 			s := newTestServer() // a new server, to avoid the limit on failures
 			s.newRouter().ServeHTTP(w, r)
+
 			switch {
 			case w.Code != http.StatusUnauthorized:
 				t.Errorf("%s %s with Authorization %q: %d, want 401", route.Method, route.Path, header, w.Code)
@@ -75,10 +81,12 @@ func TestRouterMatchesOpenAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	doc, err := openapi3.NewLoader().LoadFromData(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var want, got []string
 	for path, item := range doc.Paths.Map() {
 		for method, op := range item.Operations() {
@@ -90,6 +98,7 @@ func TestRouterMatchesOpenAPI(t *testing.T) {
 					query = append(query, p.Value.Name)
 				}
 			}
+
 			slices.Sort(query)
 			have := slices.Sorted(slices.Values(allowedParameters(route)))
 			if !slices.Equal(query, have) {
@@ -100,11 +109,13 @@ func TestRouterMatchesOpenAPI(t *testing.T) {
 			}
 		}
 	}
+
 	for _, r := range newTestServer().newRouter().Routes() {
 		if p, ok := strings.CutPrefix(r.Path, basePath); ok {
 			got = append(got, r.Method+" "+p)
 		}
 	}
+
 	slices.Sort(want)
 	slices.Sort(got)
 	if !slices.Equal(want, got) {
@@ -139,6 +150,7 @@ func TestMetricsAreOpenToLoopbackOnly(t *testing.T) {
 		if c.header != "" {
 			r.Header.Set(c.header, c.value)
 		}
+
 		w := httptest.NewRecorder()
 		e.ServeHTTP(w, r)
 		if w.Code != c.want {
@@ -155,6 +167,7 @@ func TestTokenGuessingIsLimited(t *testing.T) {
 	s := newTestServer()
 	s.failures = newRateLimiter(failuresPerSecond, failuresBurst, func() time.Time { return now })
 	e := s.newRouter()
+
 	try := func(peer, forwarded, token string) int {
 		r := httptest.NewRequest("GET", basePath+"/cluster", nil)
 		r.RemoteAddr = peer
@@ -164,11 +177,13 @@ func TestTokenGuessingIsLimited(t *testing.T) {
 		e.ServeHTTP(w, r)
 		return w.Code
 	}
+
 	for i := range failuresBurst {
 		if code := try("203.0.113.9:9", "", "wrong"); code != 401 {
 			t.Fatalf("guess %d: %d", i, code)
 		}
 	}
+
 	if code := try("203.0.113.9:10", "192.0.2.77", "wrong"); code != 429 { // another port and X-Forwarded-For do not evade the limit (S-13)
 		t.Errorf("one guess too many: %d", code)
 	}
@@ -178,6 +193,7 @@ func TestTokenGuessingIsLimited(t *testing.T) {
 	if code := try("203.0.113.10:9", "", "wrong"); code != 401 {
 		t.Errorf("another address: %d", code)
 	}
+
 	now = now.Add(time.Second)
 	if code := try("203.0.113.9:9", "", "wrong"); code != 401 {
 		t.Errorf("a second later: %d", code)
@@ -196,6 +212,7 @@ func TestWritesAreLimited(t *testing.T) {
 		e.ServeHTTP(w, r)
 		codes = append(codes, w.Code)
 	}
+
 	if !slices.Equal(codes, []int{404, 404, 429}) {
 		t.Errorf("the writes were answered %v", codes)
 	}
@@ -207,9 +224,11 @@ func TestRateLimiterBoundsItsBuckets(t *testing.T) {
 	if !l.allow("a") || l.allow("a") {
 		t.Error("a bucket of one gave none or two")
 	}
+
 	for i := range maxBuckets * 2 {
 		l.allow(string(rune(0x4e00 + i)))
 	}
+
 	if len(l.buckets) > maxBuckets {
 		t.Errorf("%d buckets", len(l.buckets))
 	}
@@ -219,10 +238,12 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 	var text strings.Builder
 	s := newTestServer()
 	s.refusals = newRefusalLog(slog.New(slog.NewTextHandler(&text, nil)), s.cfg.Now, s.cfg.Local)
+
 	e := s.newRouter()
 	for range 500 {
 		e.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", basePath+"/config", nil))
 	}
+
 	if n := strings.Count(text.String(), "\n"); n == 0 || n > 20 {
 		t.Errorf("500 refused calls made %d lines", n)
 	}

@@ -24,10 +24,12 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 	if err != nil {
 		return err
 	}
+
 	note.Body, note.Override, note.Reason = change.NoteBackup{Node: b.Node}, nil, b.Describe(note.Reason)
 	if _, err := s.propose(c, note, 0); err == nil {
 		return nil
 	}
+
 	act := auditlog.LocalEntry{At: s.cfg.Now().UTC(), Kind: auditlog.LocalBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
 	if err := s.cfg.Local.Note(act); err != nil { // a backup may be all that can be saved from a failing disk
 		s.cfg.Log.Error("a backup is in no audit log", "actor", note.Actor, "peer", act.Peer, "error", err)
@@ -46,19 +48,23 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 		b.Salt = make([]byte, backup.SaltSize)
 		rand.Read(b.Salt) // never fails (crypto/rand, Go 1.24)
 	}
+
 	if err := s.auditBackup(c, b); err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	c.Header("Content-Type", mediaBinary)
 	c.Status(http.StatusOK)
 	w := bufio.NewWriterSize(c.Writer, 64<<10)
+
 	h, err := b.Write(w, state)
 	if err == nil {
 		err = w.Flush()
 	}
+
 	switch {
 	case err != nil && !c.Writer.Written():
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "cannot create the backup: %v", err))

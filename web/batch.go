@@ -77,6 +77,7 @@ func (o *objectPut) Under(key string) any {
 	case "keepRecords":
 		return &o.records.KeepRecords
 	}
+
 	kind, _ := policy.FindObjectKind(key)
 	o.kinds, o.objects = append(o.kinds, kind), append(o.objects, kind.New())
 	return o.objects[len(o.objects)-1]
@@ -109,16 +110,19 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 		batch, p = r.read(in)
 		err = document.Locate(data, "", p.Err("the changes are not valid"))
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
 	}
+
 	for _, item := range in.Changes {
 		if err == nil && item.PutControl != nil {
 			ch.Override = append(ch.Override, item.PutControl.Override...)
 			err = checkOverride(c, ch.Override)
 		}
 	}
+
 	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason), batch
 	return parsedChanges{in, data, batch, r.warnings}, ch, err
 }
@@ -130,12 +134,14 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	before := s.cfg.Node.State()
 	out, err := s.propose(c, ch, len(in.data))
 	if err != nil {
 		s.writeError(c, document.Locate(in.data, "", in.relocateProblems(err, before)))
 		return
 	}
+
 	w := s.awaitPublication(c, out)
 	result := api.ChangesResult{
 		Revision: w.Revision, Index: w.Index, Warnings: append(w.Warnings, in.warnings...), Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
@@ -147,6 +153,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 			result.Warnings = append(result.Warnings, outages...)
 		}
 	}
+
 	for _, part := range in.batch.Parts {
 		switch b := part.Body.(type) {
 		case change.EditZone:
@@ -156,6 +163,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 			result.Warnings = append(result.Warnings, s.nameserverCycleWarnings(b.Zone.Name)...)
 		}
 	}
+
 	if slices.ContainsFunc(in.Changes, changeItem.changesConfig) {
 		result.Warnings = append(result.Warnings, s.snapshotWarnings()...)
 	}
@@ -193,6 +201,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 	if len(in.Reason) > maxReason {
 		p.Add("/reason", "the reason is too long (%d bytes); the limit is %d", len(in.Reason), maxReason)
 	}
+
 	switch n := len(in.Changes); {
 	case n == 0:
 		p.Add("/changes", "there are no changes")
@@ -200,14 +209,17 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		p.Add("/changes", "too many changes (%d); the limit is %d per request", n, change.MaxParts)
 		return b
 	}
+
 	if n := in.configChanges(); n > 1 && n*r.objects > maxValidatedObjects {
 		p.Add("/changes", `the request has too many separate configuration changes (%d) for a configuration of %d objects; send at most %d at a time, or merge them into one change: {"config":{"document":…,"merge":true}}`, n, r.objects, max(1, maxValidatedObjects/r.objects))
 		return b
 	}
+
 	for i, item := range in.Changes {
 		if r.tally.Full() {
 			break // the change that exceeded the limit has been reported
 		}
+
 		r.earlier = in.Changes[:i]
 		at := fmt.Sprintf("/changes/%d", i)
 		keys := item.keys()
@@ -215,6 +227,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 			p.Add(at, "a change needs exactly one of editZone, putZone, deleteZone, config, putObject, deleteObject, putEndpoint, deleteEndpoint, putControl or deleteControl; found %d", len(keys))
 			continue
 		}
+
 		part := change.Part{IfMatch: item.IfMatch}
 		at += "/" + keys[0]
 		switch {
@@ -247,6 +260,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		}
 		b.Parts = append(b.Parts, part)
 	}
+
 	if len(*p) == 0 && len(r.documents) > 0 {
 		if err := checkExpansion(r.state, r.documents...); err != nil {
 			p.Add("/changes", "%v", err)
@@ -289,6 +303,7 @@ func (i changeItem) keys() (list []string) {
 			list = append(list, k.key)
 		}
 	}
+
 	return list
 }
 
@@ -308,6 +323,7 @@ func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 	if e.Zone == "" {
 		return e
 	}
+
 	before := len(*p)
 	for i, q := range in.Prerequisites {
 		at := fmt.Sprintf("%s/prerequisites/%d", at, i)
@@ -315,6 +331,7 @@ func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 		out.Type, out.Data = r.parseRecords(at, q.Type, q.Records)
 		e.Prerequisites = append(e.Prerequisites, out)
 	}
+
 	for i, u := range in.Updates {
 		at := fmt.Sprintf("%s/updates/%d", at, i)
 		out := change.Update{Op: change.Op(u.Op), Name: r.parseOwner(at, e.Zone, u.Name)}
@@ -323,6 +340,7 @@ func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 		if !chargeRecords(at, r.tally, out.Name, out.Data, p) {
 			return e
 		}
+
 		switch wanted := out.Op == change.Add || out.Op == change.Replace; {
 		case u.Ttl != nil:
 			out.TTL = *u.Ttl
@@ -334,6 +352,7 @@ func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 		}
 		e.Updates = append(e.Updates, out)
 	}
+
 	if len(*p) == before {
 		for _, m := range e.Check() {
 			m.Pointer = at + m.Pointer
@@ -361,6 +380,7 @@ func (r *changesReader) parseRecords(at, typ string, texts []string) (uint16, []
 		}
 		return 0, nil
 	}
+
 	t, err := zonefile.ParseType(typ)
 	if err != nil {
 		r.problems.Add(at+"/type", "%v", err)
@@ -379,6 +399,7 @@ func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 	if apex == "" {
 		return change.PutZone{}
 	}
+
 	var z *dnszone.Zone
 	var warnings []apierr.Problem
 	if (in.Text == "") == (len(in.Rrsets) == 0) {
@@ -396,6 +417,7 @@ func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 	} else {
 		z, warnings = buildZone(at, apex, in.Rrsets, r.tally, p)
 	}
+
 	for _, w := range zonePutWarnings(r.state, z, warnings) {
 		r.warnings = append(r.warnings, fmt.Sprintf("%s: %s", apex, w))
 	}
@@ -409,6 +431,7 @@ func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 	if len(in.kinds) != 1 {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
+
 	var refusal *apierr.Error
 	if errors.As(cmp.Or(document.CheckObjects(&c), document.CheckNewRecords(&c, r.state), r.precheckMerge(&c)), &refusal) {
 		for _, m := range refusal.Problems {
@@ -428,6 +451,7 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 	if alone == nil && in.Merge {
 		alone = r.precheckMerge(&in.Document)
 	}
+
 	for _, err := range []error{alone, document.CheckObjects(&in.Document), document.CheckNewRecords(&in.Document, r.state)} {
 		var refusal *apierr.Error
 		if errors.As(err, &refusal) {
@@ -437,6 +461,7 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 			}
 		}
 	}
+
 	records := change.RecordOptions{ReplaceRecords: in.ReplaceRecords, KeepRecords: in.KeepRecords}
 	return change.PutConfig{Config: in.Document, Merge: in.Merge, Force: in.Force, RecordOptions: records}
 }

@@ -12,6 +12,7 @@ func TestBatchIsAtomic(t *testing.T) {
 	r := newLoadedRig(t)
 	before := r.node.State()
 	tag := r.call("GET", "/zones", "").wantStatus(200).header.Get("ETag")
+
 	body := `{"reason":"moving mail","changes":[
  {"putZone":{"zone":"example.net","text":"$TTL 60\n@ SOA a. b. 1 2 3 4 5\n@ NS ns\nns A 192.0.2.1\n"}},
  {"putZone":{"zone":"example.org","rrsets":[{"name":"example.org.","type":"SOA","ttl":60,"records":["a. b. 1 2 3 4 5"]},{"name":"example.org.","type":"NS","ttl":60,"records":["ns.example.net."]}]}},
@@ -19,6 +20,7 @@ func TestBatchIsAtomic(t *testing.T) {
   "updates":[{"op":"replace","name":"mail.example.com","type":"MX","ttl":60,"records":["10 new.example.com."]},{"op":"add","name":"new.example.com","type":"A","ttl":0,"records":["192.0.2.7"]}]}},
  {"config":{"document":{"regions":[{"name":"sa-east"}]},"merge":true}},
  {"putControl":{"target":"region/us-east","action":"drain","expiresIn":"1h"}}]}`
+
 	zone, _ := before.Zones.Get("com\x00example\x00")
 	body = strings.Replace(body, `"ifMatch":2`, fmt.Sprintf(`"ifMatch":%d`, zone.Rev), 1)
 	r.send("POST", "/changes", body, "If-Match", `"1"`).wantProblem(412, "stale")
@@ -76,10 +78,12 @@ func TestChangesAreRefusedWithPointers(t *testing.T) {
 				t.Errorf("%s: no line: %+v", c.changes, m)
 			}
 		}
+
 		if strings.Join(at, " ") != c.want {
 			t.Errorf("%s: %+v, want %s", c.changes, p.Problems, c.want)
 		}
 	}
+
 	if r.node.State().Revision != before {
 		t.Error("a refused call changed something")
 	}

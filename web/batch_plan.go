@@ -14,6 +14,7 @@ func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	state := s.cfg.Node.State()
 	in, ch, err := s.readChanges(c, params.IfMatch, "")
 	if err == nil {
@@ -23,12 +24,14 @@ func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Clock = s.stateClock()
 	next, out, err := s.cfg.Validated.Preview(state, ch)
 	if err != nil {
 		s.writeError(c, document.Locate(in.data, "", in.relocateProblems(err, state)))
 		return
 	}
+
 	out.Warnings = append(out.Warnings, in.warnings...)
 	s.writePlan(c, state, next, out, state.Revision)
 }

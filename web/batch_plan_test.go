@@ -15,6 +15,7 @@ func TestPlanChangesPreviewsUnderAReviewRule(t *testing.T) {
 	index := r.node.State().Index
 	body := `{"changes":[` + zoneChange("example.org", 1, "") + "," + strings.Replace(serviceChange("www", 30), ".com", ".org", 1) + `]}`
 	r.send("POST", "/changes/plan", body).wantStatus(200).mentions("zone/example.org", `"service": "www.example.org"`, "review rule")
+
 	p := r.send("POST", "/changes/plan", strings.Replace(body, "web-eu", "missing", 1)).wantProblem(422, "invalid")
 	if got := p.Problems[0].Pointer; got != "/changes/1/putObject/service/steer/pool" {
 		t.Errorf("pointer %s", got)

@@ -28,16 +28,19 @@ func (s *server) PostBeacon(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	for _, m := range in.Measurements {
 		if !s.requireScope(c, "region/"+m.Region) {
 			return
 		}
 	}
+
 	var p apierr.Problems
 	from := beaconClient(in.Client, c.Request, &p)
 	if n := len(in.Measurements); n < 1 || n > maxBeaconMeasurements {
 		p.Add("/measurements", "found %d measurements of latency in the request; send 1 to %d", n, maxBeaconMeasurements)
 	}
+
 	var rtts []feed.RTT
 	for i, m := range in.Measurements {
 		at := fmt.Sprintf("/measurements/%d", i)
@@ -49,10 +52,12 @@ func (s *server) PostBeacon(c *gin.Context) {
 		}
 		rtts = append(rtts, feed.RTT{Region: m.Region, Ms: m.Ms})
 	}
+
 	if err := p.Err("the beacon is not valid, so none of the client latency measurements in it were recorded"); err != nil {
 		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
+
 	s.cfg.Node.Beacon(from, rtts)
 	s.writeJSON(c, http.StatusAccepted, api.BeaconTaken{Client: from.String(), Measurements: len(rtts)})
 }
@@ -70,6 +75,7 @@ func beaconClient(text string, r *http.Request, p *apierr.Problems) netip.Addr {
 		}
 		text, source = ap.Addr().WithZone("").Unmap().String(), "the request's source address"
 	}
+
 	a, err := netip.ParseAddr(text)
 	switch {
 	case err != nil || a.Zone() != "":

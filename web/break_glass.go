@@ -67,6 +67,7 @@ func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains, with no delay and no gradual steps; use an operator token for anything else"))
 		return
 	}
+
 	s.auditBreakGlass(c, "drain of "+in.Target+": "+in.Reason)
 	made, err := s.cfg.Local.Drain(c.Request.Context(), policy.Control{Target: in.Target, Reason: in.Reason, GiveWay: in.GiveWay, Actor: c.GetString(actorKey)}, in.ExpiresIn)
 	if err != nil {
@@ -74,10 +75,12 @@ func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 		s.writeError(c, err)
 		return
 	}
+
 	v := s.renderControl(made, policy.Window{})
 	state := s.cfg.Node.State()
 	s.addOutages(&v, state)
 	c.Header("Location", basePath+"/controls/"+made.ID)
+
 	s.writeJSON(c, http.StatusCreated, api.ControlCreated{
 		Id: v.Id, Target: v.Target, Action: v.Action, Reason: v.Reason, Actor: v.Actor, CreatedAt: v.CreatedAt, ExpiresAt: v.ExpiresAt, Local: true,
 		Phase: api.ControlCreatedPhase(v.Phase), Window: v.Window, Revision: state.Revision, Index: state.Index,
@@ -104,11 +107,13 @@ func (s *server) liftLocally(c *gin.Context, v policy.Control) {
 			return
 		}
 	}
+
 	s.auditBreakGlass(c, "lift of "+v.ID+", the drain of "+v.Target)
 	if err := s.cfg.Local.Lift(c.Request.Context(), v.ID); err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	s.writeJSON(c, http.StatusOK, api.WriteResult{Revision: state.Revision, Index: state.Index, Warnings: []string{}, Nodes: []api.Publication{}, Unpublished: []string{}})
 }
@@ -120,6 +125,7 @@ func (s *server) ListNodeAudit(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	list := api.NodeAudit{Items: []api.NodeAct{}}
 	for _, a := range acts {
 		list.Items = append(list.Items, api.NodeAct{

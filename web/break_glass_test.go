@@ -31,8 +31,14 @@ func (n *fakeLocal) Drain(_ context.Context, c policy.Control, _ units.Duration)
 	n.controls = append(n.controls, c)
 	return c, nil
 }
-func (n *fakeLocal) Lift(context.Context, string) error   { n.controls = nil; return nil }
-func (n *fakeLocal) Note(a auditlog.LocalEntry) error     { n.acts = append(n.acts, a); return nil }
+func (n *fakeLocal) Lift(context.Context, string) error {
+	n.controls = nil
+	return nil
+}
+func (n *fakeLocal) Note(a auditlog.LocalEntry) error {
+	n.acts = append(n.acts, a)
+	return nil
+}
 func (n *fakeLocal) Acts() ([]auditlog.LocalEntry, error) { return n.acts, nil }
 
 // breakGlassCall sends a request with the break-glass token from the address peer.
@@ -54,12 +60,14 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		if _, ok := requiredRoles[call]; !ok {
 			continue
 		}
+
 		local := &fakeLocal{}
 		s := newTestServer()
 		s.cfg.Registry, s.cfg.Local = nil, local
 		if w := serve(s, httptest.NewRequest("GET", basePath+"/tokens", nil)); w.Code != http.StatusUnauthorized {
 			t.Fatal(w.Code)
 		}
+
 		ctx, cancel := shortContext(t)
 		r := httptest.NewRequest(route.Method, pathParameter.ReplaceAllString(route.Path, "x"), strings.NewReader("{}"))
 		r.RemoteAddr = "127.0.0.1:5"
@@ -67,6 +75,7 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		w := serve(s, r.WithContext(ctx))
 		cancel()
 		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /capacity" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
+
 		allowed := reads || call == "POST /controls"
 		if (w.Code == http.StatusForbidden) == allowed {
 			t.Errorf("%s: %d %s", call, w.Code, w.Body)
@@ -101,24 +110,29 @@ func TestBreakGlassDrains(t *testing.T) {
 	s.cfg.Registry, s.cfg.Local = nil, local
 	s.refusals = newRefusalLog(s.cfg.Log, s.cfg.Now, local)
 	const me = "127.0.0.1:9"
+
 	if w := callAs(s, webtest.Token, "POST", "/tokens", `{"name":"eu","role":"operator","scopes":["region/eu-central"]}`); w.Code != 201 {
 		t.Fatal(w.Body)
 	} else if err := json.Unmarshal(w.Body.Bytes(), &limited); err != nil {
 		t.Fatal(err)
 	}
+
 	s.cfg.Node.(*webtest.Node).FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
 	if w := breakGlassCall(s, me, "POST", "/controls", `{"target":"region/us-east","action":"drain","reason":"cut off","startsIn":"1h"}`); w.Code != 422 {
 		t.Errorf("planned: %d", w.Code)
 	}
+
 	w := breakGlassCall(s, me, "POST", "/controls", `{"target":"region/us-east","action":"drain","reason":"cut off"}`)
 	if w.Code != 201 || !strings.Contains(w.Body.String(), `"local": true`) || !strings.Contains(w.Body.String(), `"actor": "break-glass/ns1"`) {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
+
 	for _, path := range []string{"/controls", "/controls/local-abc"} {
 		if w := callAs(s, webtest.Token, "GET", path, ""); !strings.Contains(w.Body.String(), `"local": true`) {
 			t.Errorf("%s: %s", path, w.Body)
 		}
 	}
+
 	if w := breakGlassCall(s, me, "DELETE", "/controls/c1", ""); w.Code != 403 {
 		t.Errorf("a control of the cluster's: %d", w.Code)
 	}
@@ -128,6 +142,7 @@ func TestBreakGlassDrains(t *testing.T) {
 	if w := callAs(s, webtest.Token, "DELETE", "/controls/local-abc", ""); w.Code != 200 || len(local.controls) != 0 {
 		t.Errorf("an admin lifts it: %d %s", w.Code, w.Body)
 	}
+
 	callAs(s, "nobody's", "GET", "/regions", "")
 	text := callAs(s, webtest.Token, "GET", "/audit/node", "").Body.String()
 	for _, want := range []string{`"kind": "break-glass"`, "drain of region/us-east: cut off", "lift of local-abc", `"actor": "testtoke"`, `"kind": "refused"`, `"text": "unauthenticated"`} {
@@ -135,6 +150,7 @@ func TestBreakGlassDrains(t *testing.T) {
 			t.Errorf("%q is not on record: %s", want, text)
 		}
 	}
+
 	if strings.Contains(text, "nobody's") || strings.Contains(text, `"glass"`) {
 		t.Errorf("a token is on record: %s", text)
 	}
@@ -144,6 +160,7 @@ func TestAskingWhetherOneIsLoggedInIsNotAudited(t *testing.T) {
 	local := &fakeLocal{}
 	s := newTestServer()
 	s.cfg.Registry, s.refusals.local = nil, local
+
 	for _, ended := range []bool{false, true} {
 		r := httptest.NewRequest("GET", basePath+"/session", nil)
 		if name, _ := sessionCookieName(r); ended {
@@ -153,6 +170,7 @@ func TestAskingWhetherOneIsLoggedInIsNotAudited(t *testing.T) {
 			t.Errorf("with an ended session (%v): %d, recorded %+v", ended, w.Code, local.acts)
 		}
 	}
+
 	if w := callAs(s, "wrong", "GET", "/session", ""); w.Code != http.StatusUnauthorized || len(local.acts) != 1 {
 		t.Errorf("with a wrong token: %d, recorded %+v", w.Code, local.acts)
 	}

@@ -48,6 +48,7 @@ func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	state := s.cfg.Node.State()
 	next := state
 	var err error
@@ -60,6 +61,7 @@ func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
 	default:
 		next, err = s.cfg.Validated.ApplyDraft(state, draft)
 	}
+
 	if next == nil { // other errors only mean that the draft cannot be published yet
 		s.writeError(c, err)
 		return
@@ -73,6 +75,7 @@ func (s *server) PlanCapacity(c *gin.Context, params api.PlanCapacityParams) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	state := s.cfg.Node.State()
 	next, err := s.mergeRequestDocument(c)
 	if err != nil {
@@ -87,6 +90,7 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 	q := snapshot.LossQuery{Targets: params.Lose, Assume: params.Assume, Peak: params.At == "peak", Now: s.cfg.Now().UnixNano()}
 	var comparison *snapshot.Comparison
 	var report *capacity.Report
+
 	var err error
 	switch {
 	case params.At != "" && params.At != "now" && !q.Peak:
@@ -96,6 +100,7 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 	default:
 		comparison, err = s.compare(state, next, s.demand(c.Request.Context(), q.Peak))
 	}
+
 	if err == nil {
 		report, err = comparison.Losses(q)
 	}
@@ -103,6 +108,7 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 		s.writeError(c, err)
 		return
 	}
+
 	report.Draft = params.Draft
 	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
 	s.writeJSON(c, http.StatusOK, report)
@@ -116,6 +122,7 @@ func (s *server) controlForecast(next *policy.State, id string, demand *capacity
 	before := *next
 	before.Controls = next.Controls.Copy()
 	before.Controls.Delete(id)
+
 	comparison, err := s.compare(&before, next.WithControls([]policy.Control{control}), demand)
 	if err != nil {
 		return nil

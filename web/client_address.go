@@ -44,6 +44,7 @@ func withTrustedProxies(proxies []netip.Prefix, next http.Handler) http.Handler 
 	if len(proxies) == 0 {
 		return next
 	}
+
 	trusted := func(a netip.Addr) bool {
 		return slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Contains(a.Unmap().WithZone("")) })
 	}
@@ -72,15 +73,18 @@ func isLocalRequest(r *http.Request) bool {
 	if proxied, _ := r.Context().Value(proxiedKey).(bool); proxied {
 		return false
 	}
+
 	for name := range r.Header {
 		if name == "Forwarded" || name == "Via" || name == "X-Real-Ip" || strings.HasPrefix(name, "X-Forwarded-") {
 			return false
 		}
 	}
+
 	to, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	if _, ok := to.(*net.UnixAddr); ok {
 		return true
 	}
+
 	from, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || !from.Addr().Unmap().IsLoopback() {
 		return false
@@ -91,6 +95,7 @@ func isLocalRequest(r *http.Request) bool {
 	if to, ok := to.(*net.TCPAddr); ok && !hostMatchesPort(r, to.Port) {
 		return false
 	}
+
 	account, ok := r.Context().Value(ownerKey).(func() string)
 	return !ok || !slices.Contains(proxyAccounts, account())
 }
@@ -101,6 +106,7 @@ func hostMatchesPort(r *http.Request, port int) bool {
 	if r.Host == "" {
 		return true // HTTP/1.0 needs no Host
 	}
+
 	_, named, err := net.SplitHostPort(r.Host)
 	if err != nil || named == "" {
 		named = "80"
@@ -138,6 +144,7 @@ func rateLimitKey(r *http.Request) string {
 	if err != nil {
 		return ""
 	}
+
 	a := ap.Addr().Unmap().WithZone("")
 	if a.Is6() {
 		if p, err := a.Prefix(64); err == nil {

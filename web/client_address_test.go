@@ -30,6 +30,7 @@ func TestLocalRequestsNeedNoToken(t *testing.T) {
 			t.Errorf("%q: %d", request, code)
 		}
 	}
+
 	for _, request := range []string{"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n", "GET /api/v1/tokens HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer glass\r\n\r\n"} {
 		if code := rawStatus(t, "unix", socket, request); code != 200 {
 			t.Errorf("over the socket, %q: %d", request, code)
@@ -45,11 +46,13 @@ func rawStatus(t *testing.T, network, addr, request string) int {
 		t.Fatal(err)
 	}
 	defer c.Close()
+
 	fmt.Fprint(c, request)
 	res, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	res.Body.Close()
 	return res.StatusCode
 }
@@ -103,20 +106,24 @@ func TestConnOwner(t *testing.T) {
 			t.Skip(err)
 		}
 		defer l.Close()
+
 		to := l.Addr().(*net.TCPAddr)
 		if to.IP.IsUnspecified() {
 			to = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: to.Port}
 		}
+
 		c, err := net.Dial("tcp", to.String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
+
 		s, err := l.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close()
+
 		account := withConnOwner(context.Background(), s).Value(ownerKey).(func() string)()
 		if me, err := user.Current(); runtime.GOOS == "linux" && (err != nil || account != me.Username) {
 			t.Errorf("%s: %q, want %v (%v)", addr, account, me, err)

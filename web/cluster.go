@@ -40,6 +40,7 @@ func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams)
 	} else if err == nil {
 		ch.Body, err = change.Upgrade(*f)
 	}
+
 	if err != nil {
 		s.writeError(c, err)
 		return
@@ -54,6 +55,7 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 		s.writeError(c, err)
 		return
 	}
+
 	out, done := s.cfg.Node.State().Requests.Get(ch.Request)
 	if done && ch.Request != "" { // a retry: the member has already been removed
 		out.Replayed = true
@@ -62,6 +64,7 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 		defer cancel()
 		out, err = s.cfg.Node.Expel(ctx, label, ch)
 	}
+
 	if err == nil && out.Refused != nil {
 		err = out.Refused
 	}

@@ -12,6 +12,7 @@ func TestStats(t *testing.T) {
 	r.node.SetVerdict("web-eu/a@web", policy.Up)
 	r.node.SetVerdict("web-us-east/a@web", policy.Down)
 	r.node.SetUnreachable("ns3", true)
+
 	s := decode[api.Stats](r.call("GET", "/stats", "").wantStatus(200))
 	if len(s.Nodes) != 2 || len(s.Missing) != 1 || s.Missing[0] != "ns3" || s.Queries != 100 || len(s.Nodes[0].History) != 2 {
 		t.Errorf("%+v", s)

@@ -17,6 +17,7 @@ func withCompression(next http.Handler) http.Handler {
 	if err != nil {
 		panic("web: " + err.Error()) // the options are constant, so this is a programming error
 	}
+
 	compressed := wrap(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, basePath+"/") && r.URL.Path != basePath+"/events" {

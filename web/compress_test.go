@@ -19,6 +19,7 @@ func gunzip(t *testing.T, a response) []byte {
 	if err != nil {
 		t.Fatalf("%s: %v", a.request, err)
 	}
+
 	got, err := io.ReadAll(z)
 	if err != nil {
 		t.Fatalf("%s: %v", a.request, err)
@@ -33,6 +34,7 @@ func TestLongResponsesAreCompressed(t *testing.T) {
 	for i := range 200 {
 		regions = append(regions, fmt.Sprintf(`{"name":"region-%d"}`, i))
 	}
+
 	r.call("PUT", "/config?merge=true", `{"regions":[`+strings.Join(regions, ",")+`]}`, "Content-Type", "application/json").wantStatus(200)
 	for _, accept := range []string{"application/json", "application/yaml"} {
 		const path = "/config"
@@ -51,9 +53,11 @@ func TestLongResponsesAreCompressed(t *testing.T) {
 			t.Errorf("%s: packed it is another revision", path)
 		}
 	}
+
 	if a := r.call("GET", "/session", "", "Accept-Encoding", "gzip"); a.header.Get("Content-Encoding") != "" {
 		t.Errorf("an answer of %d bytes is packed", len(a.body))
 	}
+
 	tag := r.call("GET", "/config", "", "Accept-Encoding", "gzip").header.Get("ETag")
 	r.call("PUT", "/regions/new", `{"name":"new"}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").wantStatus(412) // the configuration's ETag does not match one object
 	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").wantStatus(200)
@@ -68,11 +72,13 @@ func TestEventsAreNotCompressed(t *testing.T) {
 	for k, v := range map[string]string{"Authorization": "Bearer " + webtest.Token, "Accept-Encoding": "gzip"} {
 		req.Header.Set(k, v)
 	}
+
 	res, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	first := make([]byte, 7)
 	if _, err := io.ReadFull(res.Body, first); err != nil || string(first) != "retry: " || res.Header.Get("Content-Encoding") != "" {
 		t.Errorf("%q %v %v", first, err, res.Header)

@@ -22,15 +22,18 @@ func (s *server) writeConfig(c *gin.Context, state *policy.State) {
 	if !ok {
 		return
 	}
+
 	format := document.JSON
 	if media == mediaYAML {
 		format = document.YAML
 	}
+
 	text, err := document.Encode(state.Config(), format)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	setVersionHeaders(c, state, state.ConfigRevision)
 	c.Data(http.StatusOK, media, text)
 }
@@ -43,6 +46,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		}
 		defer func() { <-s.planSlots }()
 	}
+
 	doc, data, err := s.readDocument(c)
 	if err == nil {
 		err = document.Locate(data, "", validateDocument(doc, s.cfg.Node.State(), params.Merge))
@@ -53,6 +57,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	if err == nil && params.Merge {
 		err = document.Locate(data, "", precheckMerge(doc, s.cfg.Node.State().Config))
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
@@ -61,20 +66,24 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, RecordOptions: change.RecordOptions{
 		ReplaceRecords: params.ReplaceRecords != nil && *params.ReplaceRecords,
 		KeepRecords:    params.KeepRecords != nil && *params.KeepRecords,
 	}}
+
 	if params.DryRun {
 		s.planConfig(c, ch, doc, params.Merge, data)
 		return
 	}
+
 	before := s.cfg.Node.State()
 	out, err := s.propose(c, ch, len(data))
 	if err != nil {
 		s.writeError(c, locateProblems(err, data, doc, before, params.Merge))
 		return
 	}
+
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
 	s.writeJSON(c, http.StatusOK, r)
@@ -92,6 +101,7 @@ func (s *server) readDocument(c *gin.Context) (doc *policy.Config, data []byte, 
 	if err == nil {
 		err = document.Locate(data, "", document.CheckNewRecords(doc, s.cfg.Node.State()))
 	}
+
 	return doc, data, err
 }
 
@@ -129,6 +139,7 @@ func validateDocument(doc *policy.Config, state *policy.State, merge bool) error
 		}
 		return nil
 	}
+
 	return apierr.Collect(func(p *apierr.Problems) { checkUniqueNames(doc, p) }).Err("the configuration is not valid")
 }
 

@@ -33,6 +33,7 @@ func (r *changesReader) precheckMerge(doc *policy.Config) error {
 		for _, k := range policy.ObjectKinds {
 			objects[k.Name] = maps.Collect(k.In(base))
 		}
+
 		for _, item := range r.earlier {
 			var put policy.Config
 			switch {
@@ -44,6 +45,7 @@ func (r *changesReader) precheckMerge(doc *policy.Config) error {
 				kind, name, _ := strings.Cut(item.DeleteObject.Object, "/")
 				delete(objects[kind], name)
 			}
+
 			for _, k := range policy.ObjectKinds {
 				if item.Config != nil && !item.Config.Merge {
 					clear(objects[k.Name])
@@ -51,6 +53,7 @@ func (r *changesReader) precheckMerge(doc *policy.Config) error {
 				maps.Insert(objects[k.Name], k.In(&put))
 			}
 		}
+
 		base = new(policy.Config)
 		for _, k := range policy.ObjectKinds {
 			for _, object := range objects[k.Name] {

@@ -31,6 +31,7 @@ func (s *server) registerObjectRoutes(e *gin.Engine) {
 		if kind.Name != "notification" { // ListNotifications serves this list, with delivery status
 			e.GET(list, o.list)
 		}
+
 		e.GET(list+"/:name", o.get)
 		e.PUT(list+"/:name", o.put)
 		if deletable(kind) {
@@ -93,6 +94,7 @@ func (o objectRoutes) put(c *gin.Context) {
 		o.s.writeError(c, err)
 		return
 	}
+
 	name, v := o.kind.Plain(c.Param("name")), o.kind.New()
 	data, err := readJSON(c, maxObjectBody, v)
 	var doc policy.Config
@@ -103,6 +105,7 @@ func (o objectRoutes) put(c *gin.Context) {
 		}
 		o.kind.Add(&doc, v)
 	}
+
 	if err == nil {
 		err = o.trimPointers(document.CheckObjects(&doc))
 	}
@@ -115,11 +118,13 @@ func (o objectRoutes) put(c *gin.Context) {
 	if err == nil {
 		err = o.trimPointers(precheckMerge(&doc, o.s.cfg.Node.State().Config))
 	}
+
 	if ifMatch, bad := putCondition(on.ifMatch, on.ifNoneMatch); bad != nil {
 		err = bad
 	} else {
 		on.ifMatch = ifMatch
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = o.s.newChange(c, on.ifMatch, on.key, sha256Sum(data))
@@ -128,16 +133,19 @@ func (o objectRoutes) put(c *gin.Context) {
 		o.s.writeError(c, document.Locate(data, "", err))
 		return
 	}
+
 	status := http.StatusOK
 	if _, _, found := o.kind.Get(o.s.cfg.Node.State(), name); !found {
 		status = http.StatusCreated
 	}
+
 	ch.Body = change.PutObject{Config: doc, Force: on.force, RecordOptions: on.records}
 	out, err := o.s.propose(c, ch, len(data))
 	if err != nil {
 		o.s.writeError(c, document.Locate(data, "", err))
 		return
 	}
+
 	r := o.s.awaitPublication(c, out)
 	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // no other object's warnings can have changed
 		r.Warnings = append(r.Warnings, snap.ServiceWarnings(name)...)
@@ -184,6 +192,7 @@ func (o objectRoutes) delete(c *gin.Context) {
 		o.s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.DeleteObject{Object: o.kind.Name + "/" + o.kind.Plain(c.Param("name")), Force: on.force, RecordOptions: on.records}
 	o.s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
@@ -206,6 +215,7 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 	if on.key, err = singleHeader(c, "Idempotency-Key"); err != nil {
 		return on, err
 	}
+
 	for _, flag := range []struct {
 		name  string
 		value *bool
@@ -216,6 +226,7 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 			}
 		}
 	}
+
 	return on, nil
 }
 

@@ -17,12 +17,14 @@ func TestPutObjectPreconditions(t *testing.T) {
 	if got := r.call("GET", "/regions/ap-southeast", ""); !strings.Contains(string(got.wantStatus(200).body), `"name": "ap-southeast"`) {
 		t.Errorf("the region has no name: %s", got.body)
 	}
+
 	changed := strings.Replace(string(pool.body), `198.51.100.1`, `198.51.100.7`, 1)
 	w := r.send("PUT", "/pools/web-eu", changed, "If-Match", tag).wantStatus(200) // succeeds although the configuration has a later revision
 	r.send("PUT", "/pools/web-eu", string(pool.body), "If-Match", tag).wantProblem(412, "stale")
 	if got := r.call("GET", "/pools/web-eu", "").wantStatus(200); got.header.Get("ETag") != w.header.Get("ETag") || string(got.body) != changed {
 		t.Errorf("what was put is not what is read: %s", got.body)
 	}
+
 	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", "*").wantProblem(412, "stale")
 	r.send("PUT", "/pools/web-eu", changed, "If-Match", "0").wantProblem(412, "stale")
 	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", tag).wantProblem(400, "bad-request")
@@ -73,6 +75,7 @@ func TestInvalidObjectsAreRefused(t *testing.T) {
 			t.Errorf("%s %s: on line %d", c.path, c.body, p.Problems[0].Line)
 		}
 	}
+
 	for path, by := range map[string]string{
 		"/pools/web-eu": "service/www.example.com", "/regions/us-east": "pool/web-us-east", "/monitors/web": "pool/web-eu, pool/web-us-east",
 	} {
@@ -80,6 +83,7 @@ func TestInvalidObjectsAreRefused(t *testing.T) {
 			t.Errorf("%s: %s", path, p.Detail)
 		}
 	}
+
 	if a, b := mustJSON(t, before), mustJSON(t, r.node.State().Config()); a != b {
 		t.Errorf("what was refused has changed the configuration:\n%s\n%s", a, b)
 	}
@@ -101,10 +105,12 @@ func TestObjectsInBatches(t *testing.T) {
 	post(`{"changes":[{"ifMatch":0,"putObject":{"region":{"name":"sa"}}},{"ifMatch":0,"putObject":{"pool":{"name":"sa","region":"sa","endpoints":[{"name":"a","address":"192.0.2.77"}]}}},
 	  {"ifMatch":` + tag + `,"putObject":{"pool":{"name":"web-eu","region":"sa","monitor":"web","endpoints":[{"name":"a","address":"198.51.100.1"}]}}}]}`).wantStatus(200)
 	post(`{"changes":[{"ifMatch":`+tag+`,"deleteObject":{"object":"pool/web-eu"}}]}`).wantProblem(412, "stale")
+
 	p := post(`{"changes":[{"deleteObject":{"object":"pool/sa"}},{"putObject":{"pool":{"name":"web-eu","region":"mars","endpoints":[]}}}]}`).wantProblem(422, "invalid")
 	if len(p.Problems) == 0 || p.Problems[0].Pointer != "/changes/1/putObject/pool/region" || p.Problems[0].Line == 0 {
 		t.Errorf("%+v", p.Problems)
 	}
+
 	for body, pointer := range map[string]string{
 		`{"changes":[{"putObject":{}}]}`: "/changes/0/putObject",
 		`{"changes":[{"putObject":{"region":{"name":"a"},"pool":{"name":"b","endpoints":[]}}}]}`:                                                                    "/changes/0/putObject",
@@ -135,6 +141,7 @@ func TestACredentialInAURLIsNotLogged(t *testing.T) {
 			t.Errorf("%s %s: %+v, want %s", c.method, c.path, p.Problems, c.pointer)
 		}
 	}
+
 	if n := r.node.Applied(); n != before {
 		t.Errorf("%d changes went into the log", n-before)
 	}
@@ -149,17 +156,21 @@ func TestObjectsAreRead(t *testing.T) {
 		}
 		r.call("GET", path+"?limits=1", "").wantProblem(400, "bad-request")
 	}
+
 	if p := decode[api.Pool](r.call("GET", "/pools/web-us-east", "").wantStatus(200)); len(p.Endpoints) != 2 {
 		t.Errorf("the pool is %+v", p)
 	}
+
 	for _, name := range []string{"www.example.com", "WWW.example.com.", "www%2Eexample.com"} {
 		if s := decode[api.Service](r.call("GET", "/services/"+name, "").wantStatus(200)); s.Ttl != 30.0 {
 			t.Errorf("%s is %+v", name, s)
 		}
 	}
+
 	for _, path := range []string{"/regions/x", "/monitors/x", "/pools/x", "/services/x", "/zones/x", "/health/x", "/controls/c0", "/safety-rules/x", "/places/x", "/nothing", "/"} {
 		r.call("GET", path, "").wantProblem(404, "not-found")
 	}
+
 	r.call("POST", "/config", "").wantProblem(405, "method-not-allowed")
 	r.call("GET", "/zones/a..b", "").wantProblem(400, "bad-request")
 	r.call("GET", "/config", "", "Accept", "image/png").wantProblem(406, "not-acceptable")

@@ -27,6 +27,7 @@ func TestConfigDryRun(t *testing.T) {
 	r := newLoadedRig(t)
 	before := r.node.State()
 	next := strings.Replace(webtest.Document, "ttl: 30", "ttl: 20", 1)
+
 	plan := decode[api.ConfigResult](r.call("PUT", "/config?dryRun=true", next, "Content-Type", "application/yaml").wantStatus(200))
 	if !plan.DryRun || plan.Revision != before.ConfigRevision || len(plan.Changes) != 1 {
 		t.Fatalf("the plan is %+v", plan)
@@ -37,9 +38,11 @@ func TestConfigDryRun(t *testing.T) {
 	if r.node.State() != before {
 		t.Error("a dry run changed the state")
 	}
+
 	r.call("PUT", "/config?dryRun=true", next, "Content-Type", "application/yaml", "If-Match", `"1"`).wantProblem(412, "stale")
 	gone := strings.Replace(webtest.Document, "pool: web-eu}", "pool: web-oz}", 1)
 	r.call("PUT", "/config?dryRun=true", gone, "Content-Type", "application/yaml").wantProblem(422, "invalid")
+
 	// An unknown parameter is rejected, because a misspelled dryRun would cause a write.
 	r.call("PUT", "/config?dryrun=true", next, "Content-Type", "application/yaml").wantProblem(400, "bad-request")
 	r.call("PUT", "/config?dryRun=perhaps", next, "Content-Type", "application/yaml").wantProblem(400, "bad-request")
@@ -71,10 +74,12 @@ func TestHintsThatBypassSteeringWarn(t *testing.T) {
 	if !strings.Contains(strings.Join(w.Warnings, "\n"), want) {
 		t.Errorf("the import warned of %q", w.Warnings)
 	}
+
 	c := decode[api.ConfigResult](r.call("PUT", "/config?dryRun=true", webtest.Document, "Content-Type", "application/yaml").wantStatus(200))
 	if !strings.Contains(strings.Join(c.Warnings, "\n"), want) {
 		t.Errorf("the plan warned of %q", c.Warnings)
 	}
+
 	// An endpoint's own HTTPS record conflicts with the zone's. Without the zone's, it is stored unchanged.
 	doc := strings.Replace(webtest.Document, "{name: a, address: 198.51.100.1}", "{name: a, address: 198.51.100.1, records: {HTTPS: [1 . alpn=h2 ipv4hint=198.51.100.1]}}", 1)
 	r.call("PUT", "/config", doc, "Content-Type", "application/yaml").wantProblem(422, "invalid")
@@ -92,6 +97,7 @@ func TestTTLAndSizeWarnings(t *testing.T) {
 	for i := range 80 {
 		list = append(list, fmt.Sprintf("203.0.113.%d", i))
 	}
+
 	many := "addresses: [" + strings.Join(list, ", ") + "]}"
 	for what, c := range map[string]struct{ old, next, want string }{
 		"usual":     {"ttl: 30", "ttl: 300", ""},
@@ -114,20 +120,24 @@ func TestTTLAndSizeWarnings(t *testing.T) {
 
 func TestProblemsPointIntoSentDocument(t *testing.T) {
 	r := newLoadedRig(t)
+
 	// The stored configuration is sorted by name, unlike this document, and has more objects than a merged document.
 	doc := "pools:\n  - {name: web-zz, region: nowhere, endpoints: []}\n  - {name: web-aa, region: eu-central, monitor: web, endpoints: [{name: a, address: 192.0.2.9}]}\n"
 	p := r.call("PUT", "/config?merge=true", doc, "Content-Type", "application/yaml").wantProblem(422, "invalid")
 	if len(p.Problems) == 0 || p.Problems[0].Pointer != "/pools/0/region" || p.Problems[0].Line != 2 {
 		t.Errorf("the problems are %+v", p.Problems)
 	}
+
 	p = r.call("PUT", "/config?merge=true", "monitors:\n  - {name: x, tcp: {port: 1}}\n  - {name: x, tcp: {port: 2}}\n", "Content-Type", "application/yaml").wantProblem(422, "invalid")
 	if len(p.Problems) != 1 || p.Problems[0].Pointer != "/monitors/1" || p.Problems[0].Line != 3 {
 		t.Errorf("the problems are %+v", p.Problems)
 	}
+
 	p = r.call("PUT", "/config", "regions: []\npools:\n  - {name: x, regiom: y}\n", "Content-Type", "application/yaml").wantProblem(422, "invalid")
 	if len(p.Problems) == 0 || p.Problems[0].Line != 3 || p.Problems[0].Column == 0 {
 		t.Errorf("the problems are %+v", p.Problems)
 	}
+
 	// The missing zone is found only against the state, but is still reported at the service's line.
 	p = r.call("PUT", "/config?merge=true", "services:\n  - {name: www.example.org, steer: {pool: web-eu}}\n", "Content-Type", "application/yaml").wantProblem(422, "invalid")
 	if len(p.Problems) != 1 || p.Problems[0].Pointer != "/services/0" || p.Problems[0].Line != 2 {
@@ -155,6 +165,7 @@ func TestMassDeletionNeedsForce(t *testing.T) {
 	for i := range 12 {
 		fmt.Fprintf(&many, "  - {name: r%d}\n", i)
 	}
+
 	r.call("PUT", "/config", many.String(), "Content-Type", "application/yaml").wantStatus(200)
 	r.call("PUT", "/config", "{}", "Content-Type", "application/yaml").wantProblem(409, "unsafe")
 	r.call("PUT", "/config", "", "Content-Type", "application/yaml").wantProblem(422, "invalid")
@@ -162,6 +173,7 @@ func TestMassDeletionNeedsForce(t *testing.T) {
 	if n := r.node.State().Regions.Len(); n != 0 {
 		t.Errorf("%d regions are left", n)
 	}
+
 	d := newLoadedRig(t)
 	d.call("DELETE", "/zones/example.com", "").wantProblem(409, "conflict")
 }

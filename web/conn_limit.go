@@ -56,6 +56,7 @@ func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
 		defer l.mu.Unlock()
 		return float64(len(l.conns))
 	}))
+
 	next := srv.ConnContext
 	srv.ConnState = l.onStateChange
 	srv.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
@@ -65,6 +66,7 @@ func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
 		if c.LocalAddr().Network() == "unix" {
 			return ctx
 		}
+
 		tracked, surplus := l.add(c)
 		if surplus != nil {
 			l.dropped.Inc()
@@ -88,6 +90,7 @@ func markAuthenticated(ctx context.Context) {
 func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.clock++
 	t := &trackedConn{client: rateLimitKey(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
 	if len(l.conns) >= l.limit {
@@ -96,6 +99,7 @@ func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
 		}
 		l.remove(surplus)
 	}
+
 	t.clientConns = cmp.Or(l.clients[t.client], new(int))
 	*t.clientConns++
 	l.conns[c], l.clients[t.client] = t, t.clientConns
@@ -131,6 +135,7 @@ func (t *trackedConn) closesBefore(other *trackedConn) bool {
 func (l *connLimiter) onStateChange(c net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch t := l.conns[c]; {
 	case t == nil:
 	case state == http.StateClosed, state == http.StateHijacked:

@@ -18,6 +18,7 @@ func connOwner(from, to netip.AddrPort) string {
 		if strings.HasSuffix(file, "6") {
 			format = procAddr6
 		}
+
 		if uid := findUID(file, " "+format(from)+" "+format(to)+" "); uid != "" {
 			if u, err := user.LookupId(uid); err == nil {
 				return u.Username
@@ -25,6 +26,7 @@ func connOwner(from, to netip.AddrPort) string {
 			return ""
 		}
 	}
+
 	return ""
 }
 
@@ -35,6 +37,7 @@ func findUID(file, row string) string {
 		return ""
 	}
 	defer f.Close()
+
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		if _, rest, ok := strings.Cut(lines.Text(), row); ok {
 			if fields := strings.Fields(rest); len(fields) > 4 { // state, queues, timer, retransmits, uid

@@ -50,6 +50,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		s.drainLocally(c, in)
 		return
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
@@ -62,6 +63,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Reason = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason)
 	ch.Body = in.body()
 	if params.DryRun {
@@ -69,16 +71,19 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		s.previewControl(c, ch, in)
 		return
 	}
+
 	out, ok := s.proposeOrAbort(c, ch, 0)
 	if !ok {
 		return
 	}
+
 	state := s.cfg.Node.State()
 	control, ok := state.Controls.Get(out.Made)
 	if !ok {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "the traffic override %s was created, but has since expired or been lifted, so it is no longer in effect (it was created at Raft index %d)", out.Made, out.Index))
 		return
 	}
+
 	recordWarnings := make(chan []string, 1)
 	go func() {
 		recordWarnings <- append(staticWarnings(state, control), secondaryWarnings(state, control.ID)...)
@@ -96,12 +101,14 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	for i := range w.Nodes {
 		nodes = append(nodes, w.Nodes[i].Publication)
 	}
+
 	wg.Wait()
 	out.Warnings = slices.Concat(outages, overloads, out.Warnings, <-recordWarnings, state.WriterWarnings(control.ID))
 	r := newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)
 	c.Header("Location", basePath+"/controls/"+control.ID)
+
 	s.writeJSON(c, http.StatusCreated, api.ControlCreated{
 		Id: v.Id, Target: v.Target, Action: v.Action, Reason: v.Reason, Actor: v.Actor, ActorName: v.ActorName,
 		CreatedAt: v.CreatedAt, StartsAt: v.StartsAt, ExpiresAt: v.ExpiresAt,
@@ -119,6 +126,7 @@ func (s *server) ListControls(c *gin.Context) {
 	for _, v := range state.Controls.All {
 		controls = append(controls, v)
 	}
+
 	controls = append(controls, s.cfg.Local.Controls()...)
 	slices.SortFunc(controls, func(a, b policy.Control) int {
 		return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(creationIndex(a), creationIndex(b)))
@@ -136,6 +144,7 @@ func (s *server) ListControls(c *gin.Context) {
 		s.addOutages(&a, state)
 		list.Items = append(list.Items, a)
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }
@@ -152,11 +161,13 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 		s.writeJSON(c, http.StatusOK, a)
 		return
 	}
+
 	v, ok := state.Controls.Get(id)
 	if !ok {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", id))
 		return
 	}
+
 	w := s.controlWindow(c.Request.Context(), state, v)
 	setVersionHeaders(c, state, state.Revision)
 	a := s.renderControl(v, w)
@@ -184,11 +195,13 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 		s.writeError(c, apierr.Errorf(forbidden, "the break-glass (emergency) token cannot undo %s: it can only undo drains that it made on this node; use an operator token instead", id))
 		return
 	}
+
 	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	b := change.DeleteControl{ID: c.Param("id")}
 	if params.Over != "" {
 		if err := b.Over.UnmarshalText([]byte(params.Over)); err != nil || b.Over <= 0 {
@@ -196,6 +209,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 			return
 		}
 	}
+
 	ch.Body = b
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

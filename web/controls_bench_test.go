@@ -20,6 +20,7 @@ func BenchmarkStaticWarnings(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	s.Zones.Set(z.Name.Key(), z)
 	s.Pools.Set("web", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "web", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("10.0.0.1")}}}})
 	c := policy.Control{Target: "pool/web", Action: policy.Drain}

@@ -40,12 +40,14 @@ func describeOutages(all []safety.Outage, id string) (texts []string, gaveWay bo
 		if !slices.Contains(o.Controls, id) || (o.GaveWay && !holds) {
 			continue
 		}
+
 		if gaveWay = gaveWay || o.GaveWay; len(texts) < maxOutages {
 			texts = append(texts, o.String())
 		} else {
 			more++
 		}
 	}
+
 	if more > 0 {
 		texts = append(texts, fmt.Sprintf("affected services that are not listed here: %d", more))
 	}

@@ -28,12 +28,14 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	if kept := v.KeptPercent(); v.Active() && (v.Action == policy.Drain || v.Action == policy.Share) {
 		a.Kept = &kept
 	}
+
 	if r := v.Ramp; r != nil {
 		a.Ramp = &api.Ramp{Steps: r.Steps, Every: r.Every.String(), Done: r.Done, PauseWhen: r.PauseWhen, BackWhen: r.BackWhen}
 		if v.HasStepsLeft() && (v.Phase != policy.Paused || r.Unsafe) {
 			a.Ramp.NextAt = time.Unix(0, r.At+int64(r.Every)).UTC()
 		}
 	}
+
 	if v.StartsAt != 0 {
 		a.StartsAt = time.Unix(0, v.StartsAt).UTC()
 	}

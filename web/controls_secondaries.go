@@ -17,10 +17,12 @@ func affectedTransferZones(s *policy.State, c policy.Control) (ignoring, unliste
 	if s.Flats.Len() == 0 { // avoids WindowOf, which scans every pool
 		return nil, nil
 	}
+
 	zones := map[string]*policy.ZoneVersion{}
 	for copied := range edition.TransferredNames(s, s.WindowOf(c, 0)) {
 		zones[copied.Edition.Zone.String()] = copied.Edition
 	}
+
 	listsNone := func(t *policy.ZoneTransfer) bool { return len(t.Secondaries) == 0 }
 	for _, zone := range slices.Sorted(maps.Keys(zones)) {
 		if !zones[zone].Follows {

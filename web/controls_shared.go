@@ -22,6 +22,7 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 		if _, unlisted := affectedTransferZones(s, c); len(unlisted) > 0 {
 			shared[c.ID] = []string{"any outdated copy of " + abbreviateZones(unlisted) + " on an unlisted secondary"}
 		}
+
 		for _, e := range s.CoveredEndpoints(t) {
 			for _, a := range e.Addrs() {
 				if !slices.Contains(drained[a], c.ID) {
@@ -30,9 +31,11 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 			}
 		}
 	}
+
 	if len(drained) == 0 {
 		return shared
 	}
+
 	note := func(a netip.Addr, user string) {
 		for _, id := range drained[a] {
 			if len(shared[id]) < maxNamed && !slices.Contains(shared[id], user) {
@@ -40,6 +43,7 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 			}
 		}
 	}
+
 	forces := s.ActiveControls("")
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -51,6 +55,7 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 			}
 		}
 	}
+
 	for _, z := range s.Zones.All {
 		for name, set := range z.SetsOf(dnszone.TypeA, dnszone.TypeAAAA) {
 			for _, data := range set.Data {

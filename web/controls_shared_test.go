@@ -15,10 +15,12 @@ func TestSharedAddresses(t *testing.T) {
 		pool := policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr(address)}}}
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: pool})
 	}
+
 	z := dnszone.New(dnszone.MustName("example.com"))
 	if err := z.Set(dnszone.MustName("mail.example.com"), dnszone.RRset{Type: dnszone.TypeA, Data: [][]byte{{192, 0, 2, 1}}}); err != nil {
 		t.Fatal(err)
 	}
+
 	s.Zones.Set(z.Name.Key(), z)
 	c := policy.Control{ID: "c1", Target: "pool/web", Action: policy.Drain}
 	s.Controls.Set(c.ID, c)

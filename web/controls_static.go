@@ -18,15 +18,18 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 	if err != nil || !c.Removes() {
 		return nil
 	}
+
 	addresses := map[string]bool{} // keys are in RDATA form
 	for _, e := range s.CoveredEndpoints(t) {
 		for _, a := range e.Addrs() {
 			addresses[string(a.AsSlice())] = true
 		}
 	}
+
 	if len(addresses) == 0 {
 		return nil
 	}
+
 	var named []string
 	total := 0
 	for _, z := range s.Zones.All {
@@ -40,9 +43,11 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 			}
 		}
 	}
+
 	if total == 0 {
 		return nil
 	}
+
 	text := fmt.Sprintf("%d static records point to an address of %s, and drains do not affect them: %s", total, c.Target, strings.Join(named, ", "))
 	if total == 1 {
 		text = fmt.Sprintf("a static record points to an address of %s, and drains do not affect it: %s", c.Target, named[0])
@@ -80,5 +85,6 @@ func containsAddress(set *dnszone.RRset, addresses map[string]bool) bool {
 			}
 		}
 	}
+
 	return false
 }

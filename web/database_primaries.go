@@ -30,6 +30,7 @@ func (s *server) ListPrimaries(c *gin.Context) {
 		}
 		list.Items = append(list.Items, p)
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }

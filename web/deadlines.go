@@ -46,6 +46,7 @@ func (p *pace) move(transfer func([]byte) (int, error), b []byte) (int, error) {
 	if err == nil { // HTTP/2 enforces deadlines between calls too
 		_ = p.setDeadline(p.end)
 	}
+
 	p.moved, p.waited = p.moved+n, p.waited+time.Since(start)
 	if p.moved >= blockingPaceBytes || (p.moved >= paceBytes && !p.lease.Blocking()) {
 		p.moved, p.waited = 0, 0
@@ -101,6 +102,7 @@ func paceRequest(c *gin.Context, lease *budget.Lease) {
 	if c.GetString(actorKey) == "" {
 		return
 	}
+
 	rc, now := http.NewResponseController(c.Writer), time.Now()
 	if c.Request.ContentLength != 0 {
 		c.Request = c.Request.WithContext(c.Request.Context()) // the server inspects the body of its own copy
@@ -126,11 +128,14 @@ type waitingRequest struct {
 func (w *waitingRequests) join(ctx context.Context, arrived time.Time) (_ context.Context, leave func()) {
 	ctx, cancel := context.WithTimeout(ctx, budgetWait)
 	r := &waitingRequest{arrived, cancel}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if w.all == nil {
 		w.all = map[*waitingRequest]bool{}
 	}
+
 	w.all[r] = true
 	return ctx, func() {
 		cancel()

@@ -44,7 +44,10 @@ func (p *pipeServer) Accept() (net.Conn, error) {
 	}
 }
 
-func (p *pipeServer) Close() error   { close(p.closed); return nil }
+func (p *pipeServer) Close() error {
+	close(p.closed)
+	return nil
+}
 func (p *pipeServer) Addr() net.Addr { return &net.TCPAddr{} }
 
 // open sends the headers of a request whose body has size bytes.
@@ -94,9 +97,11 @@ func TestStalledClientsGiveUpTheirTurn(t *testing.T) {
 				p := newPipeServer(t, webtest.New())
 				var stalled sync.WaitGroup
 				defer stalled.Wait()
+
 				for range 2 { // all plan slots
 					stalled.Go(func() { stall(p) })
 				}
+
 				synctest.Wait()
 				start := time.Now()
 				if status := p.send("PUT", plan, "application/json", "{}"); status != http.StatusOK || time.Since(start) == 0 {
@@ -115,6 +120,7 @@ func TestSlowUploadsThatKeepMovingSucceed(t *testing.T) {
 			time.Sleep(8 * time.Second)
 			_, _ = io.WriteString(c, piece)
 		}
+
 		_, _ = io.WriteString(c, "{}")
 		if status := statusFrom(c); status != http.StatusOK {
 			t.Errorf("status %d", status)
@@ -137,6 +143,7 @@ func TestConcurrentInvalidRequestsAreAllRefusedSoon(t *testing.T) {
 					}
 				})
 				defer c.Close()
+
 				if status := statusFrom(c); (status != 422 && status != 429) || time.Since(start) > 5*time.Second {
 					t.Errorf("status %d after %v", status, time.Since(start))
 				}

@@ -16,6 +16,7 @@ func (s *server) GetDelegation(c *gin.Context, _ string, params api.GetDelegatio
 	if !ok {
 		return
 	}
+
 	var resolver netip.Addr
 	if params.Resolver != "" {
 		var err error
@@ -24,6 +25,7 @@ func (s *server) GetDelegation(c *gin.Context, _ string, params api.GetDelegatio
 			return
 		}
 	}
+
 	d, err := s.cfg.Node.Delegation(c.Request.Context(), apex, resolver)
 	if err != nil {
 		s.writeError(c, err)

@@ -28,6 +28,7 @@ func dependentWarnings(before, after *policy.State) (list []string) {
 				pools[c.Monitor.Name] = append(pools[c.Monitor.Name], pool)
 			}
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(checked)) {
 			text := fmt.Sprintf("the change to monitor %s affects %s", name, formatNames(checked[name], "endpoint"))
 			if services := servicesUsingPools(before, pools[name]); len(services) > 0 {
@@ -36,11 +37,13 @@ func dependentWarnings(before, after *policy.State) (list []string) {
 			list = append(list, text+": their health may change")
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(changedObjects(before.Pools, after.Pools))) {
 		if services := servicesUsingPools(before, []string{name}); len(services) > 0 {
 			list = append(list, fmt.Sprintf("the change to pool %s affects %s", name, formatNames(services, "service")))
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(changedObjects(before.Templates, after.Templates))) {
 		var services []string
 		for id, o := range before.Services.All {
@@ -51,10 +54,12 @@ func dependentWarnings(before, after *policy.State) (list []string) {
 				}
 			}
 		}
+
 		if len(services) > 0 {
 			list = append(list, fmt.Sprintf("the change to template %s affects %s", name, formatNames(services, "service")))
 		}
 	}
+
 	return list
 }
 
@@ -92,6 +97,7 @@ func usesTemplate(s *policy.State, t *policy.Steering, name string, depth int) b
 	case t.Template != "" && usesTemplate(s, s.Template(t.Template), name, depth+1):
 		return true
 	}
+
 	_, children := t.Kind()
 	for i := range children {
 		if usesTemplate(s, &children[i].Steering, name, depth+1) {

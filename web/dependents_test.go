@@ -23,6 +23,7 @@ services:
   - {name: s1.example.com, steer: {template: tree}}
   - {name: s2.example.com, steer: {pool: two, lastResort: {template: tree}}}
 `, "Content-Type", yaml).wantStatus(200)
+
 	for text, want := range map[string]string{
 		"monitors: [{name: shared, tcp: {port: 81}}]":                                 "the change to monitor shared affects endpoints one/a, one/b and two/a of services s1.example.com and s2.example.com: their health may change",
 		"pools: [{name: two, endpoints: [{name: a, address: 192.0.2.9}]}]":            "the change to pool two affects services s1.example.com and s2.example.com",

@@ -56,6 +56,7 @@ func (s *server) displayWarnings(response any) {
 	case planResponse:
 		warnings, codes = r.Warnings, r.WarningCodes
 	}
+
 	copy(warnings, s.displayAll(warnings))
 	for i := range codes {
 		codes[i].Message = s.display(codes[i].Message)
@@ -67,9 +68,11 @@ func warningCodes(out policy.Outcome) (list []api.WarningCode) {
 	for _, w := range out.Codes {
 		list = append(list, api.WarningCode(w))
 	}
+
 	if len(list) > 0 {
 		return list
 	}
+
 	for _, w := range out.Warnings {
 		if code := message.LegacyCode(w); code != "" {
 			list = append(list, api.WarningCode{Code: code, Message: w})

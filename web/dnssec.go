@@ -50,6 +50,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 	if z == nil {
 		return
 	}
+
 	var data []byte
 	var ch change.Change
 	var warnings []string
@@ -70,6 +71,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 		s.writeError(c, err)
 		return
 	}
+
 	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
 		r := s.awaitPublication(c, out)
 		r.Warnings = append(r.Warnings, warnings...)
@@ -88,9 +90,11 @@ func chooseSigningPolicy(state *policy.State, zone dnszone.Name, given *zonesign
 		}
 		return *given, nil
 	}
+
 	if signing := state.SigningOf(zone.Key()); signing != nil {
 		return signing.Policy, nil
 	}
+
 	p, _ := state.SigningPolicies.Get(zone.String())
 	p.Spec.Name = zone
 	return p.Spec, nil
@@ -102,6 +106,7 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	if c.Request.ContentLength != 0 {
 		in = new(zonesign.Policy)
 	}
+
 	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *dnszone.Zone) (change.Body, []string, error) {
 		given, _ := in.(*zonesign.Policy)
 		p, err := chooseSigningPolicy(state, z.Name, given)
@@ -147,6 +152,7 @@ func (s *server) newRollover(state *policy.State, zone dnszone.Name, r rollover.
 	if r.Emergency && state.Feature >= feature.Guards {
 		b.Damage = rollover.FindDamage(signing, s.cfg.Node.Open)
 	}
+
 	b.Keys, err = s.generateKeys(b.Order(state, signing))
 	return b, err
 }
@@ -166,6 +172,7 @@ func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeig
 		if err == nil {
 			err = s.checkKeysUnused(c.Request.Context(), state.SigningOf(z.Name.Key()), remove)
 		}
+
 		return change.EditForeignKeys{Zone: z.Name, Add: add, Remove: remove}, err
 	})
 }

@@ -22,6 +22,7 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 	if z == nil {
 		return
 	}
+
 	var in api.KeyExport
 	var file *backup.ZoneKeys
 	note, err := s.newChange(c, "", "", nil)
@@ -35,10 +36,12 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 		s.writeError(c, err)
 		return
 	}
+
 	note.Body, note.Override, note.Scopes = change.NoteKeyExport{Zone: z.Name}, nil, nil
 	if _, err := s.propose(c, note, 0); err != nil { // keys can still be rescued from a cluster without a leader
 		s.cfg.Log.Warn("a key export may be missing from the audit log", "zone", z.Name.String(), "error", err)
 	}
+
 	s.cfg.Log.Info("DNSSEC keys were exported", "zone", z.Name.String(), "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr)
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, file)
@@ -50,6 +53,7 @@ func (s *server) encryptZoneKeys(state *policy.State, zone dnszone.Name, passphr
 	if err != nil {
 		return nil, err
 	}
+
 	var pairs []dnskey.Pair
 	for _, k := range signing.Keys {
 		private, err := s.cfg.Node.Open(k.SealName(), k.Sealed)
@@ -58,6 +62,7 @@ func (s *server) encryptZoneKeys(state *policy.State, zone dnszone.Name, passphr
 		}
 		pairs = append(pairs, dnskey.Pair{DNSKEY: k.DNSKEY, PKCS8: private})
 	}
+
 	salt := make([]byte, backup.SaltSize)
 	rand.Read(salt) // never fails
 	return backup.LockZoneKeys(zone, pairs, passphrase, salt)

@@ -16,10 +16,17 @@ func TestForeignKeysAreParsed(t *testing.T) {
 		algorithm uint8
 		damage    func(key []byte) []byte
 	}{
-		"RSASHA256":       {dnskey.RSASHA256, func(key []byte) []byte { return key[:84] }},
-		"rsasha256":       {dnskey.RSASHA256, func(key []byte) []byte { return append(key[:200], 2) }},
-		"ECDSAP256SHA256": {dnskey.ECDSAP256, func(key []byte) []byte { key[9]++; return key }},
-		"ED25519":         {dnskey.Ed25519, func(key []byte) []byte { clear(key); key[0] = 2; return key }},
+		"RSASHA256": {dnskey.RSASHA256, func(key []byte) []byte { return key[:84] }},
+		"rsasha256": {dnskey.RSASHA256, func(key []byte) []byte { return append(key[:200], 2) }},
+		"ECDSAP256SHA256": {dnskey.ECDSAP256, func(key []byte) []byte {
+			key[9]++
+			return key
+		}},
+		"ED25519": {dnskey.Ed25519, func(key []byte) []byte {
+			clear(key)
+			key[0] = 2
+			return key
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newLoadedRig(t)
@@ -28,6 +35,7 @@ func TestForeignKeysAreParsed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			add := func(algorithm any, key []byte) response {
 				return r.send("POST", dnssecPath+"/foreign", fmt.Sprintf(`{"add":"@ DNSKEY 257 3 %v %s"}`, algorithm, base64.StdEncoding.EncodeToString(key)))
 			}

@@ -54,15 +54,18 @@ func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneK
 		if err := budgetOf(c).charge(in.unlockCost()); err != nil {
 			return nil, nil, err
 		}
+
 		im := newKeyImporter(&in, z, state.SigningOf(z.Name.Key()))
 		im.isSecondary = state.Fetched.Has(z.Name.Key())
 		if err := im.selectKeys(p); err != nil {
 			return nil, nil, err
 		}
+
 		role, err := im.loneRole(state)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		body := change.SignZone{Policy: p, Imported: true}
 		for _, k := range im.keys {
 			key, err := rollover.Seal(k.Pair, s.cfg.Node)
@@ -136,6 +139,7 @@ func newKeyImporter(in *keyImport, z *dnszone.Zone, signing *zonesign.Signing) *
 			im.own = append(im.own, k.DNSKEY)
 		}
 	}
+
 	return im
 }
 
@@ -162,9 +166,11 @@ func (im *keyImporter) selectKeys(p zonesign.Policy) error {
 			im.keys = append(im.keys, uploadedKey{pair, file})
 		}
 	}
+
 	if len(im.keys) == 0 && len(im.Files) > 0 {
 		return apierr.Errorf(apierr.Invalid, "none of these keys is in use, according to the dates in their files and the zone's DNSKEY set; import the active keys")
 	}
+
 	var keys []zonesign.Key
 	given := im.records()
 	for _, k := range im.keys {
@@ -173,12 +179,14 @@ func (im *keyImporter) selectKeys(p zonesign.Policy) error {
 		}
 		keys = append(keys, zonesign.Key{DNSKEY: k.DNSKEY})
 	}
+
 	if im.signing != nil && !rollover.Supersedes(im.signing, keys) {
 		return im.checkRepair()
 	}
 	if err := im.dropUnpublishedKeys(); err != nil {
 		return err
 	}
+
 	im.warnOfMissingZSK()
 	im.warnings = append(im.warnings, denialWarnings(im.zone, p)...)
 	return nil
@@ -197,6 +205,7 @@ func (im *keyImporter) loneRole(state *policy.State) (zonesign.KeyRole, error) {
 	case len(im.copied) == 0 && im.keys[0].file.Role != string(zonesign.KeyKSK):
 		return "", apierr.Errorf(apierr.Invalid, "%s is a ZSK, and its KSK is missing; import all of the zone's keys together. If this key alone signs the zone and the parent's DS record points to it, give its .key or .private file with --ksk", im.keys[0])
 	}
+
 	if state.Feature < feature.Moves {
 		return "", apierr.Errorf(apierr.Conflict, "%s is a ZSK without a KSK, and the cluster cannot import such a key until it is upgraded to feature level %d (it is at %d); upgrade every node, then run meridian cluster upgrade",
 			im.keys[0], feature.Moves, state.Feature)
@@ -217,6 +226,7 @@ func (im *keyImporter) checkRepair() error {
 			im.warn("%s was skipped: the zone is already signed with other keys, and this import cannot add new ones; see meridian zone key list %s", k, im.zone.Name)
 		}
 	}
+
 	return nil
 }
 
@@ -226,6 +236,7 @@ func (im *keyImporter) dropUnpublishedKeys() error {
 	if len(im.copied) == 0 || im.isSecondary {
 		return nil
 	}
+
 	const unpublished = "%s is not among the DNSKEY records that zone %s was copied with"
 	complete := im.coversAllRoles()
 	var kept []uploadedKey
@@ -243,6 +254,7 @@ func (im *keyImporter) dropUnpublishedKeys() error {
 		}
 		kept = append(kept, k)
 	}
+
 	im.keys = kept
 	return nil
 }
@@ -299,6 +311,7 @@ func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 		}
 		return []dnskey.Pair{pair}, err
 	}
+
 	return nil, errors.New("expected a .key or .private file from BIND or CoreDNS, a PEM file from Knot DNS, the output of pdnsutil export-zone-key, or a key backup")
 }
 
@@ -324,6 +337,7 @@ func (im *keyImporter) readPrivate(text []byte, file api.KeyFile) ([]dnskey.Pair
 	case len(im.copied) == 0 && file.Role == "":
 		return nil, errors.New("cannot tell whether this private key is a KSK or a ZSK: the matching .key file is missing, and the zone has no DNSKEY record for it; add one of those, or use --ksk FILE for flags 257, --zsk FILE for flags 256")
 	}
+
 	return []dnskey.Pair{pair}, err
 }
 
@@ -335,10 +349,12 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	if file.Role == string(zonesign.KeyZSK) {
 		flags = dnskey.FlagsZSK
 	}
+
 	pair, err := read(text, flags)
 	if err != nil || im.others.has(pair.DNSKEY) {
 		return pair, err
 	}
+
 	other := dnskey.Pair{DNSKEY: withOtherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
 	switch {
 	case im.others.has(other.DNSKEY):
@@ -352,6 +368,7 @@ func (im *keyImporter) readWithoutFlags(read func([]byte, uint16) (dnskey.Pair, 
 	case len(im.Files) > 1 && len(im.copied) == 0:
 		return pair, errors.New("a PEM file does not say whether it is a KSK or a ZSK; give its role (--ksk FILE, --zsk FILE)")
 	}
+
 	return pair, nil
 }
 

@@ -131,6 +131,7 @@ func TestKeyImportSkipsUnpublishedKeys(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("after signing by mistake", func(t *testing.T) {
 		r := newLoadedRig(t)
 		r.copyZone(ksk, zsk)
@@ -215,6 +216,7 @@ func TestKeyImportTakesTheFormsOfCoreDNSAndPowerDNS(t *testing.T) {
 	ksk, zsk := newSignerKey(t, 257), newSignerKey(t, 256)
 	asKSK := zsk.bind()
 	asKSK[0].Role, asKSK[1].Role = "ksk", "ksk"
+
 	for name, c := range map[string]struct {
 		copied, want []signerKey
 		files        []api.KeyFile
@@ -237,6 +239,7 @@ func TestKeyImportTakesTheFormsOfCoreDNSAndPowerDNS(t *testing.T) {
 				r.importKeys(c.files).wantStatus(422).contains(c.refusal)
 				return
 			}
+
 			r.importKeys(c.files).wantStatus(200)
 			r.checkSigningKeys(c.want...)
 			r.recordParentDS(c.want[0])

@@ -27,12 +27,14 @@ func TestOverrideEndsTheWaitForADelegatedServer(t *testing.T) {
 	if s := r.dnssec(); len(s.Ds) != 0 || !s.Overridable || !strings.Contains(s.Waiting, "ns.old.example answers unsigned") {
 		t.Fatalf("before the override: %+v", s)
 	}
+
 	r.node.SetFeature(feature.Guards)
 	r.call("POST", dnssecPath+"/override", "").wantStatus(409).contains("feature level")
 	r.node.SetFeature(feature.Moves)
 	r.call("POST", dnssecPath+"/override", "").wantStatus(200)
 	r.checkGetContains("/audit", "dnssec.override")
 	r.advanceSigning()
+
 	if s := r.dnssec(); len(s.Ds) != 1 || s.Overridable || !strings.Contains(strings.Join(s.Warnings, " "), "ns.old.example") {
 		t.Errorf("after the override: %+v", s)
 	}

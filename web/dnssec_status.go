@@ -37,6 +37,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	if z == nil {
 		return
 	}
+
 	signing := state.SigningOf(z.Name.Key())
 	status := rollover.Describe(signing)
 	declared, _ := state.SigningPolicies.Get(z.Name.String())
@@ -46,9 +47,11 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		DsWithoutKey: status.DSWithoutKey, KeyWithoutDs: status.KeyWithoutDS, Overridable: status.Overridable,
 		Ds: []string{}, Keys: []api.ZoneKey{}, Foreign: []api.ForeignKey{}, Warnings: append([]string{}, rollover.Warnings(state, z)...),
 	}}
+
 	for _, ds := range status.DS {
 		out.Ds = append(out.Ds, formatApexRecord(signing, dnszone.TypeDS, ds))
 	}
+
 	if signing != nil {
 		out.addSigning(signing)
 		out.Warnings = append(out.Warnings, ttlWarnings(signing, "its largest", s.largestTTLs.get(state, z))...)
@@ -57,6 +60,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency")
 		}
 	}
+
 	if signing == nil && state.Presigned(z) {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("zone %[1]s is served with its primary's signatures, and unsigned means only that Meridian does not sign it; "+
 			"validate it with meridian zone check --dnssec %[1]s", z.Name))
@@ -64,6 +68,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	if warning := change.NegativeTTLWarning(state, z.Name); warning != "" {
 		out.Warnings = append(out.Warnings, warning)
 	}
+
 	out.Warnings = append(out.Warnings, s.validationWarnings(c.Request.Context(), state, z)...)
 	setVersionHeaders(c, state, declared.Rev)
 	s.writeJSON(c, http.StatusOK, out)
@@ -76,6 +81,7 @@ func (s *server) validationWarnings(ctx context.Context, state *policy.State, z 
 	if text := edition.ExpiredSignatures(state, state.Fetched.Ref(z.Name.Key()), s.cfg.SigningTime()); text != "" {
 		list = append(list, text)
 	}
+
 	if len(state.Secondaries(z.Name)) > 0 {
 		for _, status := range s.cfg.Node.Transfers(ctx, state, []dnszone.Name{z.Name}) {
 			list = append(list, edition.SecondaryProblems(status, s.cfg.Now())...)
@@ -92,6 +98,7 @@ func (out *signingStatus) addSigning(s *zonesign.Signing) {
 			out.NextSteps = append(out.NextSteps, string(step))
 		}
 	}
+
 	for _, k := range s.Keys {
 		out.Keys = append(out.Keys, api.ZoneKey{
 			Tag: int(dnskey.Tag(k.DNSKEY)), Role: string(k.Role), Algorithm: rollover.AlgorithmOf(k.DNSKEY).String(),
@@ -99,12 +106,14 @@ func (out *signingStatus) addSigning(s *zonesign.Signing) {
 			Published: k.Published, SignsKeys: k.SignsKeys, SignsZone: k.SignsZone, Retiring: k.Retiring, DsAtParent: rollover.AtParent(s, k),
 		})
 	}
+
 	for _, r := range s.Foreign {
 		tag, algorithm := rollover.Identify(r)
 		out.Foreign = append(out.Foreign, api.ForeignKey{
 			Tag: int(tag), Type: zonefile.TypeString(r.Type), Algorithm: algorithm.String(), Record: formatApexRecord(s, r.Type, r.Data), DropAt: clockTime(r.DropAt),
 		})
 	}
+
 	if s.Parent.Since != 0 {
 		out.Parent = renderParentView(s.Parent)
 	}
@@ -116,6 +125,7 @@ func renderParentView(view zonesign.ParentView) api.DnssecParent {
 	if view.Zone != "" {
 		out.Zone = view.Zone.String()
 	}
+
 	for _, a := range view.Servers {
 		server := api.DnssecParentServer{Server: a.Server, Ttl: a.TTL, Error: a.Error, Ds: []string{}}
 		for _, ds := range a.DS {
@@ -156,10 +166,12 @@ func signingSummary(s *zonesign.Signing) string {
 	if s == nil || rollover.Step(s) == "" {
 		return text
 	}
+
 	text += fmt.Sprintf(" (%s)", rollover.Step(s))
 	if rollover.InEmergency(s) {
 		text += " in an emergency"
 	}
+
 	for _, k := range s.Keys {
 		if k.Retiring {
 			text += fmt.Sprintf(", replacing key %d (%s) with %s", dnskey.Tag(k.DNSKEY), k.Role, rollover.Algorithm(s))

@@ -83,6 +83,7 @@ func TestSigningKeysMoveToAnotherCluster(t *testing.T) {
 	to.send("POST", dnssecPath+"/import", fmt.Sprintf(request, "a wrong passphrase", file)).wantProblem(422, "invalid")
 	to.send("POST", dnssecPath+"/import", fmt.Sprintf(request, "correct horse battery", file)).wantStatus(200)
 	to.advanceSigning()
+
 	if ds := to.dnssec().Ds; len(ds) != 1 || !strings.HasSuffix(strings.ToUpper(ds[0]), " IN DS "+rfc8080DS) {
 		t.Errorf("DS records: %q", ds)
 	}
@@ -106,6 +107,7 @@ func TestSigningRefusesBadForeignRecords(t *testing.T) {
 			t.Errorf("%s: %d %s, want %q", text, got.status, got.body, want)
 		}
 	}
+
 	r.send("POST", dnssecPath+"/foreign", `{"add":"\ufeff`+rfc8080Key+`\r\n@ DS `+rfc8080DS+`\r\n"}`).wantStatus(200)
 	r.advanceSigning()
 	if s := r.dnssec(); len(s.Foreign) != 2 || len(s.Ds) != 2 {
@@ -149,6 +151,7 @@ func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
 	r.node.SetState(state)
 	r.checkGetContains(dnssecPath, "a KSK cannot be decrypted")
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
+
 	if s := r.dnssec(); s.Keys[0].SignsKeys || !s.Keys[2].SignsKeys || !s.Keys[2].Published || len(s.Ds) != 2 || len(s.Warnings) > 0 {
 		t.Errorf("%+v", s)
 	}
@@ -163,6 +166,7 @@ func TestSigningByDraft(t *testing.T) {
 		for _, bad := range []string{body + `,"undo":1`, `"unsign":{}`, `"rollKeys":{}`} {
 			r.send("POST", "/drafts", `{"title":"keys",`+bad+`}`).wantProblem(422, "invalid")
 		}
+
 		path := "/drafts/" + decode[api.DraftWritten](r.send("POST", "/drafts", `{"title":"keys",`+body+`}`).wantStatus(201)).Id
 		r.checkGetContains(path, state)
 		r.checkGetContains(dnssecPath, "waiting-for-ds")

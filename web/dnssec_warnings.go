@@ -37,9 +37,11 @@ func zonePutWarnings(before *policy.State, z *dnszone.Zone, found []apierr.Probl
 	for _, w := range found {
 		list = append(list, w.String())
 	}
+
 	if z == nil || !before.Signings.Has(z.Name.Key()) {
 		return list
 	}
+
 	list = withoutSignatureWarning(list, z.Name)
 	var known keySet
 	if old, ok := before.Zones.Get(z.Name.Key()); ok && old.Owner(z.Name) != nil {
@@ -47,6 +49,7 @@ func zonePutWarnings(before *policy.State, z *dnszone.Zone, found []apierr.Probl
 			known = append(known, set.Data...)
 		}
 	}
+
 	for _, typ := range keyTypes {
 		if slices.ContainsFunc(apexData(z, typ), func(record []byte) bool { return !known.has(record) }) {
 			return append(list, keysNotServedWarning(z.Name))
@@ -61,6 +64,7 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 	if signing == nil {
 		return list
 	}
+
 	list = withoutSignatureWarning(list, edit.Zone)
 	var ttl uint32
 	var keys bool
@@ -69,6 +73,7 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 			ttl, keys = max(ttl, u.TTL), keys || (u.Name == edit.Zone && slices.Contains(keyTypes, u.Type))
 		}
 	}
+
 	if keys {
 		list = append(list, keysNotServedWarning(edit.Zone))
 	}

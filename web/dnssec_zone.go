@@ -22,6 +22,7 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 	if z == nil {
 		return
 	}
+
 	signing := state.Signings.Ref(z.Name.Key())
 	if signing == nil && !state.Presigned(z) {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "zone %[1]s is not signed; sign it with meridian zone sign %[1]s", z.Name))
@@ -31,6 +32,7 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
 	s.streamZone(c, mediaZone, z, func(w io.Writer, z *dnszone.Zone) error {
 		if signing != nil {
@@ -62,5 +64,6 @@ func writePresigned(w io.Writer, z *dnszone.Zone) error {
 			err = zonefile.WriteRRset(w, name, record)
 		}
 	}
+
 	return err
 }

@@ -17,6 +17,7 @@ func TestExplainAgreesWithTheSignedExport(t *testing.T) {
 	if body := r.call("GET", explain+"www.example.com", "").wantStatus(200).body; strings.Contains(string(body), "dnssec") {
 		t.Errorf("an unsigned zone is explained with DNSSEC: %s", body)
 	}
+
 	r.send("PUT", "/zones/example.com/rrsets/*.any.example.com/A", `{"ttl":300,"records":["192.0.2.9"]}`).wantStatus(201)
 	signZone(r)
 	signatures := map[string]*dns.RRSIG{}
@@ -29,6 +30,7 @@ func TestExplainAgreesWithTheSignedExport(t *testing.T) {
 			signatures[s.Hdr.Name+" "+dns.Type(s.TypeCovered).String()] = s
 		}
 	}
+
 	for question, set := range map[string]string{
 		"www.example.com":         "www.example.com. A",
 		"a.any.example.com":       "*.any.example.com. A",

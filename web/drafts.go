@@ -55,6 +55,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	} else if err == nil {
 		body, err = in.encodeBody(c, data, s.cfg.Node.State(), s.cfg.Validated)
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
@@ -67,6 +68,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 		s.writeError(c, apierr.Errorf(apierr.Invalid, "the draft is too large (%d bytes); the limit is %s: make the change in parts, or without a draft", len(body), formatSize(policy.MaxDraftSize)))
 		return
 	}
+
 	ch.Body = change.PutDraft{ID: id, Title: in.Title, Body: body}
 	before := s.cfg.Node.State()
 	out, err := s.propose(c, ch, len(body))
@@ -77,6 +79,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 		s.writeError(c, document.Locate(data, "", changesRequest{Changes: in.Changes}.relocateProblems(err, before)))
 		return
 	}
+
 	w := s.awaitPublication(c, out)
 	if id == "" {
 		c.Header("Location", basePath+"/drafts/"+out.Made)
@@ -94,6 +97,7 @@ func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
 		return nil, apierr.Errorf(apierr.Invalid, `"rollKeys" and "unsign" each need a zone; give its name in their field "zone"`)
 	}
+
 	roll, err := s.newRollover(s.cfg.Node.State(), in.RollKeys.Zone, in.RollKeys.Request)
 	if err != nil {
 		return nil, err
@@ -110,16 +114,19 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 		}
 		return change.EncodeBody(batch)
 	}
+
 	if in.Undo != nil || (in.Rollback == nil) == (in.Changes == nil) {
 		return nil, apierr.Errorf(apierr.Invalid, "a draft needs exactly one of the fields \"changes\", \"rollback\" and \"undo\"")
 	}
 	if in.Rollback != nil {
 		return change.EncodeBody(change.Rollback{Revision: *in.Rollback, Force: in.Force})
 	}
+
 	var p apierr.Problems
 	if in.Force {
 		p.Add("/force", `the draft's top-level field "force" applies only to "rollback" and "undo"; in a draft with "changes", set "force" on each item of that list instead`)
 	}
+
 	batch, found := newChangesReader(c, state).read(changesRequest{Changes: in.Changes})
 	p = append(p, found...)
 	if err := document.Locate(data, "", p.Err("the changes are not valid")); err != nil {
@@ -154,6 +161,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no draft %q", id))
 		return
 	}
+
 	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
 	if v.Closed == "" {
 		resp.Conditions = s.canaryConditions(state, v)
@@ -164,6 +172,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 			resp.Problem, resp.Code = s.display(p.Detail), p.Code
 			next, _ = s.cfg.Validated.ApplyDraft(state, v) // preview it as if it had been approved
 		}
+
 		if next != nil {
 			err = s.addDraftPreview(c.Request.Context(), &resp, state, next)
 			if err != nil {
@@ -172,6 +181,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 			}
 		}
 	}
+
 	setVersionHeaders(c, state, v.Version)
 	s.writeJSON(c, http.StatusOK, resp)
 }
@@ -185,10 +195,12 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	if err != nil {
 		return err
 	}
+
 	now, err := s.cfg.Node.Draft(state) // not Snapshot: this node may be the draft's canary
 	if err != nil {
 		return err
 	}
+
 	comparison := draft.Compare(now, s.demand(ctx, false))
 	effects, more := comparison.Effects()
 	resp.Warnings = append(resp.Warnings, loadWarnings(next, s.changeForecast(comparison, next))...)
@@ -214,6 +226,7 @@ func compareHealth(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
 		h.DraftDown, h.DraftUnknown = draft.Unhealthy(id)
 		list = append(list, h)
 	}
+
 	return list
 }
 
@@ -222,6 +235,7 @@ func (s *server) canaryConditions(state *policy.State, v policy.Draft) (list []a
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil
 	}
+
 	for _, text := range v.Canary.AbortWhen {
 		problem, err := state.Condition(text, state.Clock)
 		if err != nil {
@@ -272,6 +286,7 @@ func (s *server) StartCanary(c *gin.Context, id api.DraftPath, params api.StartC
 		Hold      bool           `json:"hold"`
 		AbortWhen []string       `json:"abortWhen"`
 	}
+
 	data, err := readJSON(c, maxSmallBody, &in)
 	if err != nil {
 		s.writeError(c, err)
@@ -299,9 +314,11 @@ func (s *server) renderDraft(v policy.Draft) api.Draft {
 	if v.Closed != "" {
 		resp.State = api.DraftState(v.Closed)
 	}
+
 	for _, r := range v.Reviews {
 		resp.Reviews = append(resp.Reviews, api.Review{Actor: r.Actor, ActorName: s.actorName(r.Actor), At: clockTime(r.At), Approve: r.Approve, Comment: r.Comment})
 	}
+
 	if k := v.Canary; k != nil {
 		resp.Canary = &api.Canary{
 			Nodes: k.Nodes, Actor: k.Actor, ActorName: s.actorName(k.Actor),

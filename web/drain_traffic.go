@@ -23,9 +23,11 @@ func (s *server) controlTails(ctx context.Context, state *policy.State, controls
 			ids, queries = append(ids, v.ID), append(queries, q)
 		}
 	}
+
 	if len(queries) == 0 {
 		return nil
 	}
+
 	tails := map[string]*api.Tail{}
 	for i, c := range s.cfg.Node.Tails(ctx, queries) {
 		tails[ids[i]] = renderTail(c)
@@ -38,6 +40,7 @@ func renderTail(c *tail.Curve) *api.Tail {
 	if c == nil {
 		return nil
 	}
+
 	out := &api.Tail{
 		State: c.State(), Text: c.String(), Source: c.Source, StartAt: time.Unix(c.Start, 0).UTC(), ThroughAt: time.Unix(c.Through, 0).UTC(),
 		Before: c.Before, Rate: c.Rate, Problem: c.Problem, Gone50: c.Gone50, Gone90: c.Gone90, Gone99: c.Gone99, Points: []api.TailPoint{},
@@ -45,6 +48,7 @@ func renderTail(c *tail.Curve) *api.Tail {
 	if share, known := c.Share(); known {
 		out.Share = &share
 	}
+
 	for _, p := range c.Points {
 		out.Points = append(out.Points, api.TailPoint{From: p.From, To: p.To, Share: p.Share})
 	}
@@ -59,10 +63,12 @@ func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 	for pool, e := range state.EndpointsNamed(name) {
 		drains = append(drains, effects.EffectOn(pool, e).Drained)
 	}
+
 	if len(drains) == 0 {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "no endpoint has the ID, address or host name %q; an ID looks like endpoint/POOL/NAME", params.Endpoint))
 		return
 	}
+
 	slices.Sort(drains)
 	status := s.drainStatus(c.Request.Context(), state, slices.Compact(drains))
 	s.writeJSON(c, http.StatusOK, api.DrainStatus{Drained: status == "drained", State: status})
@@ -79,11 +85,13 @@ func (s *server) drainStatus(ctx context.Context, state *policy.State, ids []str
 		}
 		controls = append(controls, v)
 	}
+
 	for _, w := range s.controlWindows(ctx, state, controls) {
 		if w.State != policy.WindowDrained {
 			return "draining"
 		}
 	}
+
 	for _, id := range ids {
 		v := api.Control{Id: id}
 		if s.addOutages(&v, state); len(v.Outages) > 0 {

@@ -22,15 +22,18 @@ func (s *server) ListReports(c *gin.Context) {
 	for _, v := range state.Reports.All {
 		all = append(all, v)
 	}
+
 	slices.SortFunc(all, func(a, b policy.EvacuationReport) int {
 		return cmp.Or(cmp.Compare(b.At.Ended, a.At.Ended), strings.Compare(b.ID, a.ID))
 	})
+
 	list := api.ReportList{Items: []api.Report{}}
 	for i := range all {
 		practice := isPractice(state, &all[i])
 		all[i].Checks, all[i].Steps, all[i].Timeline, all[i].Tail = nil, nil, nil, nil
 		list.Items = append(list.Items, s.renderReport(&all[i], practice))
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }
@@ -43,10 +46,12 @@ func (s *server) GetReport(c *gin.Context, id string) {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no report %q; a report appears shortly after its run ends", id))
 		return
 	}
+
 	media, ok := s.negotiate(c, mediaJSON, mediaMarkdown, mediaHTML, mediaXML)
 	if !ok {
 		return
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	switch media {
 	case mediaMarkdown:
@@ -56,6 +61,7 @@ func (s *server) GetReport(c *gin.Context, id string) {
 		if media == mediaXML {
 			render = drill.JUnit
 		}
+
 		text, err := render(s.reportForDisplay(state, v))
 		if err != nil {
 			s.writeError(c, err)
@@ -76,12 +82,14 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 		At: api.ReportTimes{Decided: clockTime(v.At.Decided), Committed: clockTime(v.At.Committed), Published: clockTime(v.At.Published), Closed: clockTime(v.At.Closed), Restored: clockTime(v.At.Restored),
 			Recovered: clockTime(v.At.Recovered), Ended: clockTime(v.At.Ended), First: clockTime(v.At.First)},
 	}
+
 	for _, n := range v.Nodes {
 		out.Nodes = append(out.Nodes, api.ReportNode{
 			Node: n.Node, Reachable: n.Reachable, PublishedAt: clockTime(n.Published), MaxTTL: int(n.MaxTTL), ClosesAt: clockTime(n.Closes), LastAnswerAt: clockTime(n.LastNamed),
 			Asked: n.Asked, Answered: n.Answered, LastSeenAt: clockTime(n.LastSeen),
 		})
 	}
+
 	out.Tail = renderTail(v.Tail)
 	if v.Kind == "failover" {
 		out.Outage = renderOutage(drill.OutageOf(v))
@@ -98,6 +106,7 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 	if v.Reached > 0 {
 		out.Achieved = v.Reached.String()
 	}
+
 	return out
 }
 
@@ -143,14 +152,17 @@ func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport
 	if isPractice(state, &v) {
 		v.Kind = "practice"
 	}
+
 	v.Actor, v.Problem = s.displayName(v.Actor), s.replaceTokenIDs(v.Problem)
 	v.Checks, v.Steps, v.Timeline = slices.Clone(v.Checks), slices.Clone(v.Steps), slices.Clone(v.Timeline)
 	for i := range v.Checks {
 		v.Checks[i].Text = s.replaceTokenIDs(v.Checks[i].Text)
 	}
+
 	for i := range v.Steps {
 		v.Steps[i].Problem = s.replaceTokenIDs(v.Steps[i].Problem)
 	}
+
 	for i := range v.Timeline {
 		v.Timeline[i].Text = s.replaceTokenIDs(v.Timeline[i].Text)
 	}

@@ -33,11 +33,13 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.StartDrill{Plan: in.Plan, Practice: in.Practice}
 	out, ok := s.proposeOrAbort(c, ch, 0)
 	if !ok {
 		return
 	}
+
 	c.Header("Location", basePath+"/drills/"+out.Made)
 	s.writeJSON(c, http.StatusCreated, api.DraftWritten{Id: out.Made, Index: out.Index, Replayed: out.Replayed})
 }
@@ -76,15 +78,18 @@ func (s *server) ListDrills(c *gin.Context) {
 	for _, r := range state.Drills.All {
 		all = append(all, r)
 	}
+
 	slices.SortFunc(all, func(a, b policy.Drill) int {
 		return cmp.Or(cmp.Compare(b.CreatedAt, a.CreatedAt), strings.Compare(b.ID, a.ID))
 	})
+
 	list := struct {
 		Items []drillResponse `json:"items"`
 	}{[]drillResponse{}}
 	for i := range all {
 		list.Items = append(list.Items, s.renderDrill(state, &all[i]))
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }
@@ -109,6 +114,7 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drill plan %q", name))
 		return
 	}
+
 	out := api.Preflight{Plan: name, Steps: s.renderSteps(o.Spec.Compile())}
 	checks := s.cfg.Node.Preflight(c.Request.Context(), &o.Spec)
 	out.Ok, out.Checks = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail }), s.renderChecks(checks)
@@ -125,6 +131,7 @@ func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse
 	if v.Finished = drill.Finished(r); !v.Finished {
 		return v
 	}
+
 	report, ok := state.Reports.Get(r.ID)
 	if !ok { // the run was skipped, or newer reports have replaced its own
 		report = policy.EvacuationReport{Result: r.Phase, RTO: r.Plan.RTO}
@@ -135,6 +142,7 @@ func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse
 	if report.Reached > 0 {
 		v.Achieved = drill.RecoveryText(report.Reached, report.RTO)
 	}
+
 	return v
 }
 
@@ -148,15 +156,18 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 			StartedAt: clockTime(st.StartedAt), EndedAt: clockTime(st.EndedAt), Controls: st.Controls, Code: st.Code, Unreachable: st.Nodes, Problem: s.display(st.Problem),
 			ProblemCode: st.Why.GetCode(), Approvals: st.ApprovalsNeeded,
 		}
+
 		if st.State == policy.StepRunning {
 			v.Until = clockTime(st.Until)
 		}
+
 		for _, a := range st.Approvals {
 			v.ApprovedBy = append(v.ApprovedBy, a.Actor)
 			v.ApprovedByNames = append(v.ApprovedByNames, s.displayName(a.Actor))
 		}
 		list = append(list, v)
 	}
+
 	return list
 }
 
@@ -194,5 +205,6 @@ func stepText(st *policy.DrillStepRun) string {
 	case policy.StepWait:
 		return st.Wait.String()
 	}
+
 	return ""
 }

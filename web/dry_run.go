@@ -35,6 +35,7 @@ func (s *server) acquirePlanSlot(c *gin.Context) bool {
 	if !acquired {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "this node is already running %d costly requests, such as dry runs or restores, which is its limit; retry or use another node", maxPlans))
 	}
+
 	return acquired
 }
 
@@ -98,14 +99,17 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 	if err != nil {
 		return planResponse{}, err
 	}
+
 	r := planResponse{ConfigResult: api.ConfigResult{
 		DryRun: true, Revision: rev, Index: state.Index,
 		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...), WarningCodes: warningCodes(out),
 	}, Effects: []snapshot.Effect{}}
+
 	now, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary or a drill
 	if err != nil {
 		return planResponse{}, err
 	}
+
 	comparison := draft.Compare(now, s.demand(ctx, false))
 	effects, more := comparison.Effects()
 	r.Capacity = s.changeForecast(comparison, next)

@@ -18,6 +18,7 @@ func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesPar
 		s.writeError(c, err)
 		return
 	}
+
 	list := s.cfg.Node.Certificates()
 	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
 	more := max(len(list)-limit, 0)

@@ -32,6 +32,7 @@ func newHealthFilter(p api.ListHealthParams) (f healthFilter, err error) {
 	if p.Pool != "" {
 		f.pools = strings.Split(p.Pool, ",")
 	}
+
 	for _, state := range f.states {
 		if !slices.Contains(healthStates, state) {
 			return f, apierr.Errorf(badRequest, `the parameter "state" must be a comma-separated list of %s, not %q`, strings.Join(healthStates, ", "), state)
@@ -50,6 +51,7 @@ func (f healthFilter) matches(h *policy.EndpointHealth) bool {
 	case len(f.words) == 0:
 		return true
 	}
+
 	text := strings.ToLower(h.Endpoint + "\n" + h.Region + "\n" + h.State + "\n" + h.Why)
 	for _, w := range f.words {
 		if !strings.Contains(text, w) {
@@ -74,6 +76,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	if err == nil {
 		_, err = pageLimit(params.Limit, 0)
 	}
+
 	after := strings.TrimPrefix(params.After, "endpoint/")
 	pool, name, ok := strings.Cut(after, "/")
 	if err == nil && after != "" && !ok {
@@ -87,6 +90,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "endpoint %q no longer exists; start again from the first page", after))
 		return
 	}
+
 	resp, pastCursor, last := healthPage{}, after == "", ""
 	list := s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		inPage := pastCursor
@@ -94,6 +98,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		if !f.matches(h) {
 			return false
 		}
+
 		*counterFor(&resp.Counts, h.State)++
 		switch {
 		case !inPage, f.states != nil && !slices.Contains(f.states, h.State), resp.Next != "":
@@ -102,6 +107,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 			resp.Next = last
 			return false
 		}
+
 		params.Limit--
 		last = h.Endpoint
 		return true
@@ -109,6 +115,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	if resp.Items = list; list == nil {
 		resp.Items = []policy.EndpointHealth{}
 	}
+
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
 	s.writeJSON(c, http.StatusOK, resp)
 }
@@ -125,6 +132,7 @@ func counterFor(n *api.HealthCounts, state string) *int {
 	case "drained":
 		return &n.Drained
 	}
+
 	return &n.Unknown
 }
 
@@ -136,11 +144,13 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 		if len(list) > 0 && list[first].Pool != h.Pool {
 			first = len(list)
 		}
+
 		at := first + slices.IndexFunc(list[first:], func(p api.PoolHealth) bool { return p.Region == h.Region })
 		if at < first {
 			at = len(list)
 			list = append(list, api.PoolHealth{Pool: h.Pool, Region: h.Region})
 		}
+
 		p := &list[at]
 		*counterFor(&p.Counts, h.State)++
 		if h.State == "unknown" && len(h.Checks) == 0 {
@@ -151,6 +161,7 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 		}
 		return false
 	})
+
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
 	s.writeJSON(c, http.StatusOK, api.PoolHealthList{Items: list})
 }
@@ -162,9 +173,11 @@ func (s *server) GetHealth(c *gin.Context, _ string) {
 		s.writeError(c, err)
 		return
 	}
+
 	for i := range h.Checks {
 		h.Checks[i].History = policy.WithExactNumbers(h.Checks[i].History)
 	}
+
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
 	s.writeJSON(c, http.StatusOK, h)
 }
@@ -180,6 +193,7 @@ func (s *server) ProbeEndpoint(c *gin.Context, _ string) {
 	if !s.requireScope(c, "endpoint/"+strings.TrimPrefix(c.Param("endpoint"), "endpoint/")) {
 		return
 	}
+
 	r, err := s.cfg.Node.Probe(c.Request.Context(), c.Param("endpoint"), in.Vantage, in.Monitor)
 	if err != nil {
 		s.writeError(c, err)
@@ -198,12 +212,14 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 	if q.From.IsZero() {
 		q.From = q.To.Add(-24 * time.Hour)
 	}
+
 	if params.Step != "" {
 		if err := q.Step.UnmarshalText([]byte(params.Step)); err != nil || q.Step < policy.HistoryResolution || q.Step > policy.HistorySpan {
 			s.writeError(c, apierr.Errorf(badRequest, `the parameter "step" must be a duration from 10s to 90d, such as 1m, not %q`, params.Step))
 			return
 		}
 	}
+
 	switch {
 	case !q.From.Before(q.To):
 		s.writeError(c, apierr.Errorf(badRequest, "the parameter \"from\" (%s) must be before \"to\" (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
@@ -212,11 +228,13 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 		s.writeError(c, apierr.Errorf(badRequest, "history covers the last 90 days; %s to %s is outside that range", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
 		return
 	}
+
 	h, err := s.cfg.Node.History(c.Request.Context(), q)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	for i := range h.Checks {
 		h.Checks[i].Changes = policy.WithExactNumbers(h.Checks[i].Changes)
 	}

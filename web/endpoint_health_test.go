@@ -20,10 +20,12 @@ func newHealthRig(t *testing.T) *rig {
 	for i := range 5 {
 		endpoints = append(endpoints, fmt.Sprintf(`{"name":"e%d","address":"192.0.2.%d","region":"%s"}`, i, 100+i, []string{"us-east", "eu-central"}[i/3]))
 	}
+
 	r.call("PUT", "/pools/many", `{"name":"many","region":"us-east","monitor":"web","endpoints":[`+strings.Join(endpoints, ",")+`]}`, "Content-Type", "application/json").wantStatus(201)
 	for i := range 4 {
 		r.node.SetVerdict(fmt.Sprintf("many/e%d@web", i), []policy.Status{policy.Up, policy.Down, policy.Up, policy.Up}[i])
 	}
+
 	r.call("POST", "/controls", `{"target":"endpoint/many/e3","action":"drain","reason":"r"}`, "Content-Type", "application/json").wantStatus(201)
 	return r
 }
@@ -58,6 +60,7 @@ func TestHealthIsFiltered(t *testing.T) {
 			t.Errorf("%s: %q, want %q", query, got, want)
 		}
 	}
+
 	if _, list := listHealth(r, "?pool=many&state=down&limit=1"); list.Counts != (api.HealthCounts{Up: 2, Down: 1, Drained: 1, Unknown: 1}) || list.Next != "" {
 		t.Errorf("of all states there are %+v, next %q", list.Counts, list.Next)
 	}
@@ -78,10 +81,12 @@ func TestHealthPagination(t *testing.T) {
 				break
 			}
 		}
+
 		if strings.Join(got, " ") != whole {
 			t.Errorf("pages of %d: %v, want %s", limit, got, whole)
 		}
 	}
+
 	if ids, list := listHealth(r, "?pool=many&limit=2&after=endpoint/many/e2"); ids != "many/e3 many/e4" || list.Next != "" || list.Counts.Up != 2 {
 		t.Errorf("the last page has %s, next %q, %+v", ids, list.Next, list.Counts)
 	}
@@ -118,10 +123,12 @@ func TestPoolHealth(t *testing.T) {
 			many = append(many, p)
 		}
 	}
+
 	if len(many) != 2 || many[0].Region != "us-east" || many[0].Counts != (api.HealthCounts{Up: 2, Down: 1}) ||
 		many[1].Region != "eu-central" || many[1].Counts != (api.HealthCounts{Drained: 1, Unknown: 1}) || many[1].Unchecked != 0 {
 		t.Errorf("%+v", many)
 	}
+
 	r.call("PUT", "/pools/bare", `{"name":"bare","endpoints":[{"name":"a","address":"192.0.2.200"}]}`, "Content-Type", "application/json").wantStatus(201)
 	if p := decode[api.PoolHealthList](r.call("GET", "/pool-health", "").wantStatus(200)).Items[0]; p.Pool != "bare" || p.Unchecked != 1 || p.Region != "" {
 		t.Errorf("what nothing checks: %+v", p)
@@ -134,6 +141,7 @@ func TestCertificates(t *testing.T) {
 	if len(all.Items) < 3 || all.More != 0 || !slices.IsSortedFunc(all.Items, func(a, b api.SeenCertificate) int { return a.Expires.Compare(b.Expires) }) {
 		t.Fatalf("not what ends soonest first: %+v", all)
 	}
+
 	two := decode[api.CertificateList](r.call("GET", "/certificates?limit=2", "").wantStatus(200))
 	if !slices.Equal(two.Items, all.Items[:2]) || two.More != len(all.Items)-2 {
 		t.Errorf("the first two are %+v", two)
@@ -145,6 +153,7 @@ func TestHealthHistory(t *testing.T) {
 	r := newLoadedRig(t)
 	r.node.SetTime(webtest.Start)
 	r.node.SetVerdict("web-eu/a@web", policy.Up)
+
 	for _, path := range []string{"/health/web-eu/a/history", "/health/web-eu%2Fa/history", "/health/endpoint%2Fweb-eu%2Fa/history", "/health/endpoint/web-eu/a/history"} {
 		h := decode[api.EndpointHistory](r.call("GET", path+"?step=1m", "").wantStatus(200))
 		if h.Endpoint != "endpoint/web-eu/a" || h.Step != "1m0s" || len(h.Checks) != 1 || len(h.Checks[0].Timeline) != 6 || h.Checks[0].Timeline[5].Status != "down" ||
@@ -152,9 +161,11 @@ func TestHealthHistory(t *testing.T) {
 			t.Errorf("%s: %+v", path, h)
 		}
 	}
+
 	for _, query := range []string{"from=yesterday", "step=1s", "step=91d", "step=x", "from=2025-01-02T03:04:05Z", "to=2027-01-02T03:04:05Z", "from=2026-01-02T03:00:00Z&to=2026-01-02T02:00:00Z"} {
 		r.call("GET", "/health/web-eu%2Fa/history?"+query, "").wantProblem(400, "bad-request")
 	}
+
 	r.call("GET", "/health/web-eu%2Fnone/history", "").wantProblem(404, "not-found")
 	r.send("PUT", "/pools/spare", `{"region":"us-east","name":"spare","endpoints":[{"name":"history","address":"192.0.2.77"}]}`).wantStatus(201)
 	if h := decode[api.EndpointHealth](r.call("GET", "/health/spare/history", "").wantStatus(200)); h.Endpoint != "endpoint/spare/history" {
@@ -166,6 +177,7 @@ func TestHealthOfOneEndpoint(t *testing.T) {
 	r := newLoadedRig(t)
 	r.node.SetVerdict("web-eu/a@web", policy.Down)
 	c := decode[api.Control](r.drain(drainUSEast).wantStatus(201))
+
 	for _, path := range []string{"/health/web-eu/a", "/health/web-eu%2Fa", "/health/endpoint/web-eu/a", "/health/endpoint%2Fweb-eu%2Fa"} {
 		h := decode[api.EndpointHealth](r.call("GET", path, "").wantStatus(200))
 		if h.Endpoint != "endpoint/web-eu/a" || h.Measured != "down" || h.Effective != "down" || len(h.Checks) != 1 || len(h.Checks[0].Verdict.Ballots) != 3 || h.Checks[0].Circuit != "open" ||
@@ -173,6 +185,7 @@ func TestHealthOfOneEndpoint(t *testing.T) {
 			t.Errorf("%s: %+v", path, h)
 		}
 	}
+
 	h := decode[api.EndpointHealth](r.call("GET", "/health/web-us-east/b", "").wantStatus(200))
 	if h.Measured != "unknown" || h.Effective != "drained" || len(h.Controls) != 1 || h.Controls[0] != c.Id {
 		t.Errorf("the drained one: %+v", h)
@@ -191,9 +204,11 @@ func TestProbeNow(t *testing.T) {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
+
 	if p := decode[api.ProbeResult](post("/health/web-eu/a/probe", `{}`).wantStatus(200)); p.Evidence.Ok || p.Evidence.Error == "" {
 		t.Errorf("a failed probe: %+v", p)
 	}
+
 	post("/health/web-us-east/x/probe", `{}`).wantProblem(404, "not-found")
 	post("/health/web-us-east/b/probe", `{"vantage":"ns9"}`).wantProblem(422, "invalid")
 	post("/health/web-us-east/b/probe", `{"target":"169.254.169.254"}`).wantProblem(422, "invalid")

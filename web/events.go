@@ -30,19 +30,24 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 		return
 	}
 	defer s.streams.Add(-1)
+
 	ctx, cancel := context.WithCancel(c.Request.Context())
 	defer cancel()
+
 	events := s.cfg.Node.Events(ctx, 0)
 	seen := parseEventID(params.LastEventID)
 	w := flushWriter{c.Writer, http.NewResponseController(c.Writer)}
 	c.Header("Content-Type", "text/event-stream")
 	c.Header("X-Accel-Buffering", "no") // otherwise nginx buffers the events
 	c.Status(http.StatusOK)
+
 	if w.write("retry: 1000\n\n") != nil {
 		return
 	}
+
 	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
+
 	for {
 		var text string
 		select {
@@ -55,17 +60,20 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 			if seen.covers(ev) {
 				continue
 			}
+
 			if gap := seen.gapEvent(ev); gap != "" {
 				if w.write(gap) != nil {
 					return
 				}
 			}
+
 			seen = eventID{}
 			ev.Text = s.replaceTokenIDs(ev.Text)
 			text = fmt.Sprintf("id: %s:%d\nevent: %s\ndata: %s\n\n", ev.Node, ev.Seq, ev.Type, compactJSON(ev))
 		case <-tick.C:
 			text = ": nothing new\n\n"
 		}
+
 		if !s.credentialValid(callerOf(c)) {
 			return // the credential was revoked or has expired
 		}

@@ -27,6 +27,7 @@ func (s *server) Explain(c *gin.Context, params api.ExplainParams) {
 	if !ok {
 		return
 	}
+
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
 		s.writeError(c, err)
@@ -45,11 +46,13 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	next, err := s.mergeRequestDocument(c)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	snap, err := s.cfg.Node.Draft(next)
 	if err != nil {
 		s.writeError(c, err)
@@ -73,6 +76,7 @@ func (s *server) mergeRequestDocument(c *gin.Context) (*policy.State, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	next, _, err := s.dryRun(change.Change{Body: change.PutConfig{Config: *doc, Merge: true, Force: true}})
 	if err != nil {
 		return nil, locateProblems(err, data, doc, s.cfg.Node.State(), true)
@@ -88,12 +92,14 @@ func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.S
 		s.writeError(c, apierr.Errorf(badRequest, "invalid name parameter: %v", err))
 		return
 	}
+
 	if typ != "" {
 		if q.Type, err = zonefile.ParseType(typ); err != nil {
 			s.writeError(c, apierr.Errorf(badRequest, "invalid type parameter: %v", err))
 			return
 		}
 	}
+
 	err = setClient(&q, clientText, c.Request)
 	if err == nil && source != "" {
 		err = setSource(&q, source, clientText != "")
@@ -102,11 +108,13 @@ func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.S
 		s.writeError(c, err)
 		return
 	}
+
 	x, err := snap.Explain(q)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	c.Header("X-Index", strconv.FormatUint(x.Index, 10))
 	resp := explanation{x, explainDNSSEC(snap.State, x, q.Type, s.cfg.SigningTime())}
 	if media == mediaText {
@@ -121,6 +129,7 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 	if m := asNumberPattern.FindStringSubmatch(text); m != nil {
 		text = "asn/" + m[1]
 	}
+
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "city":
 		city, ok := geo.FindCity(rest)
@@ -139,6 +148,7 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 			q.Resolver = own.Addr() // as if the caller had sent a DNS query
 		}
 	}
+
 	return err
 }
 
@@ -167,6 +177,7 @@ func parseClientPrefix(text string, r *http.Request) (netip.Prefix, error) {
 		a := ap.Addr().Unmap().WithZone("")
 		return netip.PrefixFrom(a, a.BitLen()), nil
 	}
+
 	if strings.Contains(text, "/") {
 		if p, err := netip.ParsePrefix(text); err == nil {
 			return p.Masked(), nil

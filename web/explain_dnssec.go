@@ -69,6 +69,7 @@ func chainOfTrust(keys []api.ZoneKey, status rollover.Status, subject string, ke
 			signAnswer = append(signAnswer, fmt.Sprintf("key %d signs %s", k.Tag, subject))
 		}
 	}
+
 	switch {
 	case status.DSWithoutKey:
 		trusted = []string{"the parent's DS matches no key, so validating resolvers reject the answer"}
@@ -84,24 +85,29 @@ func (x explanation) dnssecText() string {
 	if d == nil {
 		return ""
 	}
+
 	var b strings.Builder
 	row := func(label, text string) {
 		if text != "" {
 			fmt.Fprintf(&b, "  %-9s %s\n", label, text)
 		}
 	}
+
 	row("state", d.State)
 	row("waits for", d.Waiting)
 	row("denial", d.Denial)
 	for _, k := range d.Keys {
 		row("key", fmt.Sprintf("%d (%s, %s)", k.Tag, k.Role, k.Algorithm))
 	}
+
 	for _, link := range d.Chain {
 		row("chain", link)
 	}
+
 	if layout := time.DateTime + "Z"; !d.ValidUntil.IsZero() {
 		row("signature", fmt.Sprintf("valid from %s to %s, renewed at %s", d.ValidFrom.Format(layout), d.ValidUntil.Format(layout), d.RenewsAt.Format(layout)))
 	}
+
 	row("parent", d.Parent.Problem)
 	for _, server := range d.Parent.Servers {
 		var records []string

@@ -33,14 +33,17 @@ func (b *browser) do(method, path, body string, headers ...string) *httptest.Res
 	if b.tls {
 		r.TLS = &tls.ConnectionState{}
 	}
+
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Sec-Fetch-Site", "same-origin")
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
+
 	for _, k := range b.cookies {
 		r.AddCookie(k)
 	}
+
 	w := httptest.NewRecorder()
 	b.handler.ServeHTTP(w, r)
 	for _, k := range w.Result().Cookies() {

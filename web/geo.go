@@ -22,6 +22,7 @@ func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
 		s.writeError(c, apierr.Errorf(badRequest, "%q is not an IP address, such as 91.10.0.1 or 2001:db8::1", params.Address))
 		return
 	}
+
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
 		s.writeError(c, err)
@@ -50,6 +51,7 @@ func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	found := geo.SearchCities(params.Q)
 	if params.Near != "" {
 		point, ok := parsePoint(params.Near)
@@ -59,6 +61,7 @@ func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
 		}
 		geo.SortByDistance(found, point)
 	}
+
 	list := api.CityList{Items: []api.City{}}
 	for _, v := range found[:min(limit, len(found))] {
 		list.Items = append(list.Items, api.City{

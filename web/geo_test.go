@@ -17,6 +17,7 @@ func TestCitySearch(t *testing.T) {
 			t.Errorf("%s: got %+v, want %s", query, got, want)
 		}
 	}
+
 	for _, query := range []string{"near=1", "near=91,0", "near=NaN,0", "limit=-1"} {
 		r.call("GET", "/geo/cities?"+query, "").wantProblem(400, "bad-request")
 	}
@@ -27,6 +28,7 @@ func TestListPoints(t *testing.T) {
 	r := newRig(t)
 	r.call("PUT", "/config", "regions:\n  - {name: b, place: {iata: FRA}}\n  - {name: a, place: {lat: 0, lon: 0}}\n  - {name: c}\n", "Content-Type", "application/yaml").wantStatus(200)
 	got := r.call("GET", "/geo/points", "").wantStatus(200)
+
 	points := decode[api.PointList](got).Items
 	if len(points) != 2 || points[0] != (api.RegionPoint{Region: "a"}) || points[1].Region != "b" || int(points[1].Lat) != 50 || int(points[1].Lon) != 8 {
 		t.Errorf("%s", got.body)
@@ -53,6 +55,7 @@ func TestLookupPlace(t *testing.T) {
 	if w := decode[api.Where](r.call("GET", "/geo/lookup?address=10.0.0.1", "").wantStatus(200)); w.Country != "" || w.Point != nil {
 		t.Errorf("%+v", w)
 	}
+
 	for _, query := range []string{"", "?address=", "?address=Berlin", "?address=91.10.0.0/24", "?address=fe80::1%25eth0", "?address=91.10.0.1&client=x"} {
 		r.call("GET", "/geo/lookup"+query, "").wantProblem(400, "bad-request")
 	}

@@ -51,10 +51,12 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	if wrong := apierr.CheckLabel(name); err == nil && wrong != nil {
 		err = apierr.Errorf(apierr.Invalid, "%v", wrong)
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, "", params.IdempotencyKey, sha256Sum(data))
 	}
+
 	var out policy.Outcome
 	if err == nil {
 		ch.Reason, ch.Body = strings.TrimSpace(in.Reason), change.PutSignal{Name: name, Status: in.Status, MaxAge: in.MaxAge}
@@ -64,12 +66,14 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
+
 	w := s.awaitPublication(c, out)
 	v, ok := s.cfg.Node.State().Signals.Get(name)
 	if !ok {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "health signal %s was set, but another request has since deleted it; set it again if you still need it (it was set at Raft index %d)", name, out.Index))
 		return
 	}
+
 	s.writeJSON(c, http.StatusOK, api.SignalWritten{
 		Revision: w.Revision, Index: w.Index, Warnings: w.Warnings, Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
 		StaleAt: time.Unix(0, v.StaleAt()).UTC(),

@@ -34,10 +34,12 @@ func TestSignalRoundTrip(t *testing.T) {
 	if again := decode[api.SignalWritten](r.send("PUT", "/signals/billing-ok", body, "Idempotency-Key", "k").wantStatus(200)); !again.Replayed || again.Index != w.Index {
 		t.Errorf("the retry gave %+v", again)
 	}
+
 	got := decode[api.Signal](r.call("GET", "/signals/billing-ok", "").wantStatus(200))
 	if got.Name != "billing-ok" || got.Status != "down" || got.Reason != "error budget is spent" || got.Actor == "" || got.MaxAge != "5m0s" || got.StaleAt.Sub(got.At) != 5*time.Minute {
 		t.Errorf("%+v", got)
 	}
+
 	w = decode[api.SignalWritten](r.send("PUT", "/signals/a", `{"status":"up"}`).wantStatus(200))
 	if v, _ := r.node.State().Signals.Get("a"); v.MaxAge != policy.DefaultSignalAge || w.StaleAt.UnixNano() != v.StaleAt() {
 		t.Errorf("without a maximum age it is %+v", v)
@@ -45,6 +47,7 @@ func TestSignalRoundTrip(t *testing.T) {
 	if got := signalStatuses(decode[api.SignalList](r.call("GET", "/signals", "").wantStatus(200))); !slices.Equal(got, []string{"a up", "billing-ok down"}) {
 		t.Errorf("the list is %q", got)
 	}
+
 	r.call("DELETE", "/signals/a", "").wantStatus(200)
 	r.call("DELETE", "/signals/a", "").wantProblem(404, "not-found")
 	r.call("GET", "/signals/a", "").wantProblem(404, "not-found")
@@ -60,16 +63,20 @@ func TestInvalidSignalsAreRefused(t *testing.T) {
 	if want := []string{"/status", "/reason", "/maxAge"}; !slices.Equal(pointersOf(p), want) || p.Problems[2].Line != 2 {
 		t.Errorf("the mistakes are at %q, want %q: %+v", pointersOf(p), want, p.Problems)
 	}
+
 	for _, body := range []string{`{}`, `{"status":"sideways"}`, `{"status":"up","since":1}`, `{"status":"up","maxAge":"721h"}`, fmt.Sprintf(`{"status":"up","reason":%q}`, strings.Repeat("x", 201))} {
 		r.send("PUT", "/signals/a", body).wantProblem(422, "invalid")
 	}
+
 	r.send("PUT", "/signals/a%20b", `{"status":"up"}`).wantProblem(422, "invalid")
 	r.send("PUT", "/signals/"+strings.Repeat("x", 64), `{"status":"up"}`).wantProblem(422, "invalid")
 	r.call("PUT", "/signals/a", `x`, "Content-Type", "text/plain").wantProblem(415, "unsupported-media")
+
 	for _, call := range []string{"GET /signals", "GET /signals/a", "PUT /signals/a", "DELETE /signals/a"} {
 		method, path, _ := strings.Cut(call, " ")
 		r.callRaw(method, "/api/v1"+path, `{"status":"up"}`, "Content-Type", asJSON).wantProblem(401, "unauthenticated")
 	}
+
 	if n := r.node.State().Signals.Len(); n != 0 {
 		t.Errorf("%d signals after refusals", n)
 	}
@@ -85,6 +92,7 @@ func TestSignalInHealth(t *testing.T) {
 	}) {
 		t.Errorf("warnings %q", c.Warnings)
 	}
+
 	check := func() api.CheckHealth {
 		h := decode[api.EndpointHealth](r.call("GET", "/health/web-eu/a", "").wantStatus(200))
 		if len(h.Checks) != 1 || len(h.Checks[0].Reports) != 1 {
@@ -95,6 +103,7 @@ func TestSignalInHealth(t *testing.T) {
 	if v := check().Reports[0]; v.Vantage != "signal/billing-ok" || v.Status != "unknown" || v.Fresh || v.Error != "never given; whenStale: down" {
 		t.Errorf("%+v", v)
 	}
+
 	r.send("PUT", "/signals/billing-ok", `{"status":"up","reason":"all paid"}`).wantStatus(200)
 	r.node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@billing", Status: policy.Up, Ballots: []policy.Ballot{{Vantage: "signal/billing-ok", Status: policy.Up, Error: "all paid"}}, Ramp: 100}})
 	c2 := check()

@@ -38,6 +38,7 @@ func mutations(body string) (list []mutation) {
 	if err := json.Unmarshal([]byte(body), &v); err != nil {
 		panic(err)
 	}
+
 	whole := func(at string, put func(raw json.RawMessage) any) {
 		for _, w := range badValues {
 			text, err := json.Marshal(put(json.RawMessage(w.json)))
@@ -47,6 +48,7 @@ func mutations(body string) (list []mutation) {
 			list = append(list, mutation{w.what + " at " + at, string(text)})
 		}
 	}
+
 	var walk func(at string, v any, put func(any) any)
 	walk = func(at string, v any, put func(any) any) {
 		whole(at, func(raw json.RawMessage) any { return put(raw) })
@@ -75,10 +77,12 @@ func mutations(body string) (list []mutation) {
 			}
 		}
 	}
+
 	walk("", v, func(in any) any { return in })
 	for n := range 10 {
 		list = append(list, mutation{"cut off", body[:len(body)*n/10]})
 	}
+
 	for what, text := range map[string]string{
 		"a second document": body + body, "bytes that are not UTF-8": strings.Replace(body, `":`, "\xff\":", 1), "a byte order mark": "\xef\xbb\xbf" + body,
 		"objects 10,000 deep": strings.Repeat(`{"a":`, 10_000) + `1` + strings.Repeat(`}`, 10_000), "lists 10,000 deep": strings.Repeat(`[`, 10_000) + strings.Repeat(`]`, 10_000),
@@ -105,6 +109,7 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 		if op.RequestBody == nil || op.RequestBody.Value.Content.Get(asJSON) == nil {
 			return
 		}
+
 		schema := op.RequestBody.Value.Content.Get(asJSON).Schema.Value
 		r := ex.setUp(t)
 		begin := r.node.State()
@@ -115,6 +120,7 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 				t.Errorf("%s: %d\n%s", m.what, res.status, res.body)
 				continue
 			}
+
 			if res.status < 400 {
 				omitted := m.body == "" && !op.RequestBody.Value.Required
 				if err := validateBody(schema, m.body); err != nil && !omitted {
@@ -124,6 +130,7 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 				r.serve()
 				continue
 			}
+
 			var p api.Problem
 			if err := json.Unmarshal(res.body, &p); err != nil || res.header.Get("Content-Type") != "application/problem+json" || p.Kind == "" {
 				t.Errorf("%s: %v %s", m.what, res.header, res.body)
@@ -131,11 +138,13 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 			if p.Status == 422 && len(p.Problems) == 0 && p.Detail == "" {
 				t.Errorf("%s: nothing says what is wrong: %s", m.what, res.body)
 			}
+
 			for _, mistake := range p.Problems {
 				if mistake.Pointer == "" && mistake.Line == 0 && p.Kind == "bad-request" {
 					t.Errorf("%s: nothing says where it is wrong: %+v", m.what, mistake)
 				}
 			}
+
 			if after := r.node.State(); after != before && (after.Revision != before.Revision || after.Zones.Sum() != before.Zones.Sum() || after.Controls.Sum() != before.Controls.Sum() ||
 				mustJSON(t, after.Config()) != mustJSON(t, before.Config())) {
 				t.Errorf("%s is refused and has changed the state", m.what)
@@ -175,6 +184,7 @@ func dropEmptyFields(v any) any {
 			v[i] = dropEmptyFields(v[i])
 		}
 	}
+
 	return v
 }
 
@@ -184,6 +194,7 @@ func FuzzAPIJSON(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	type call struct{ method, path string }
 	var calls []call
 	for _, item := range doc.Paths.Map() {
@@ -193,6 +204,7 @@ func FuzzAPIJSON(f *testing.F) {
 			}
 		}
 	}
+
 	slices.SortFunc(calls, func(a, b call) int { return strings.Compare(a.method+a.path, b.method+b.path) })
 	for i, c := range calls {
 		for _, ex := range examples {
@@ -202,6 +214,7 @@ func FuzzAPIJSON(f *testing.F) {
 		}
 		f.Add(uint8(i), `{"changes":[{"putObject":{}}]}`)
 	}
+
 	var node *webtest.Node // reused until its revision changes, because creating one is slow
 	f.Fuzz(func(t *testing.T, n uint8, body string) {
 		c := calls[int(n)%len(calls)]
@@ -212,12 +225,14 @@ func FuzzAPIJSON(f *testing.F) {
 		} else {
 			r.serve()
 		}
+
 		rev := node.State().Revision
 		defer func() {
 			if node.State().Revision != rev {
 				node = nil
 			}
 		}()
+
 		if a := r.sendUnchecked(c.method, c.path, body); a.status >= 500 && a.status != http.StatusServiceUnavailable {
 			t.Errorf("%s %s with %q: %d %s", c.method, c.path, body, a.status, a.body)
 		}

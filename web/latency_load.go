@@ -48,6 +48,7 @@ func (m measurement) subject() string {
 		}
 		list = append(list, *m.Client)
 	}
+
 	if m.Country != nil {
 		list = append(list, "country/"+*m.Country)
 	}
@@ -68,6 +69,7 @@ func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	b := change.PutLatency{MaxAge: in.MaxAge, Measurements: make([]change.Measurement, len(in.Measurements))}
 	for i, m := range in.Measurements {
 		out := change.Measurement{Subject: m.subject()}
@@ -109,6 +111,7 @@ func (s *server) proposeFeed(c *gin.Context, key string, data []byte, b change.B
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = b
 	out, err := s.propose(c, ch, len(data))
 	if err != nil {
@@ -125,6 +128,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	var start, only string
 	for name, to := range map[string]*string{"subject": &only, "after": &start} {
 		if text := c.Query(name); text != "" {
@@ -136,6 +140,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 			*to = subject.String()
 		}
 	}
+
 	state, now := s.cfg.Node.State(), s.cfg.Now()
 	page := api.LatencyPage{Items: []api.Latency{}}
 	rtts := 0
@@ -149,10 +154,12 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 			page.Next = page.Items[len(page.Items)-1].Subject
 			return false
 		}
+
 		rtts += len(l.Regions)
 		page.Items = append(page.Items, renderLatency(l, now))
 		return true
 	})
+
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
 	s.writeJSON(c, http.StatusOK, page)
 }

@@ -40,11 +40,13 @@ func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginSt
 			Name: "meridian_api_logins_total", Help: "Log-in attempts, by method (password, token, oidc) and outcome (ok, refused, limited, failed).",
 		}, []string{"method", "outcome"}),
 	}
+
 	for _, method := range []string{"password", "token", "oidc"} { // export every series from the start
 		for _, outcome := range []string{"ok", "refused", "limited", "failed"} {
 			l.attempts.WithLabelValues(method, outcome)
 		}
 	}
+
 	if registry != nil {
 		registry.MustRegister(l.attempts)
 	}
@@ -81,6 +83,7 @@ func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 		s.writeError(c, refusal)
 		return false
 	}
+
 	phc, u := "", policy.User{}
 	if found, ok := s.cfg.Node.State().Users.Get(name); ok && !found.Disabled {
 		u = found
@@ -91,9 +94,11 @@ func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 		}
 		phc = string(clear)
 	}
+
 	if len(password) > policy.MaxPassword {
 		password = ""
 	}
+
 	ok, err := l.hasher.matches(c.Request.Context(), phc, password)
 	switch {
 	case err != nil:
@@ -103,6 +108,7 @@ func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 		s.denyAccess(c, errBadCredentials())
 		return false
 	}
+
 	l.guesses.refund(pair)
 	l.account.refund(name)
 	return true
@@ -124,6 +130,7 @@ func (s *server) GetLoginMethods(c *gin.Context) {
 // BeginSession logs a user in with a password.
 func (s *server) BeginSession(c *gin.Context) {
 	defer s.logins.countOutcome(c, "password")
+
 	var in api.LogIn
 	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
 		s.writeError(c, err)
@@ -140,11 +147,13 @@ func (s *server) BeginSession(c *gin.Context) {
 // BeginTokenSession logs in with a token. The session ends when the token does, at the latest.
 func (s *server) BeginTokenSession(c *gin.Context) {
 	defer s.logins.countOutcome(c, "token")
+
 	var in api.LogInToken
 	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	token, ok := findToken(s.cfg.Node.State(), in.Token)
 	switch {
 	case !ok || token.Expired(s.stateClock()):
@@ -170,6 +179,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 	var in api.PasswordChange
 	_, err := readJSON(c, maxSmallBody, &in)
 	who := callerOf(c)
+
 	session, _ := s.cfg.Node.State().Sessions.Get(who.session)
 	if err == nil && session.User == "" {
 		err = apierr.Errorf(apierr.Conflict, "%s has no password to change", who.name)
@@ -184,6 +194,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 	if !s.verifyPassword(c, session.User, in.Old) {
 		return
 	}
+
 	sealed, err := s.sealPassword(c, session.User, in.New)
 	if err != nil {
 		s.writeError(c, err)

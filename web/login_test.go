@@ -27,10 +27,12 @@ func newServerWithUser(t *testing.T) *server {
 	s := newTestServer()
 	registry := s.cfg.Registry
 	s.cfg.Registry = nil
+
 	w := callAs(s, webtest.Token, "POST", "/users", `{"name":"anna","role":"editor","scopes":["zone/example.com"],"password":"`+annaPassword+`"}`)
 	if w.Code != http.StatusCreated {
 		t.Fatal(w.Body)
 	}
+
 	_ = registry
 	return s
 }
@@ -45,18 +47,22 @@ func TestSessionLifecycle(t *testing.T) {
 	if w.Code != 201 || json.Unmarshal(w.Body.Bytes(), &resp) != nil || resp.Actor != "user/anna" || resp.Role != "editor" || len(resp.Scopes) != 1 || resp.ExpiresAt.Sub(resp.IdleUntil) != 11*time.Hour {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
+
 	k := b.cookies["meridian"]
 	if k == nil || !k.HttpOnly || k.SameSite != http.SameSiteStrictMode || k.Path != "/" || k.Domain != "" || len(k.Value) != 43 {
 		t.Fatalf("%+v", b.cookies)
 	}
+
 	applied := node.Applied()
 	b.expect(200, "GET", "/regions", "")
 	b.expect(200, "GET", "/session", "")
 	b.expect(403, "GET", "/tokens", "")
 	b.expect(403, "DELETE", "/zones/example.org", "") // the zone does not exist, but the scopes are checked first
+
 	if got := node.Applied(); got != applied {
 		t.Errorf("%d writes for requests that read", got-applied)
 	}
+
 	// Another node accepts the session too, and uses the user's current role.
 	other := newBrowser(t, newServer(Config{Node: node, Log: s.cfg.Log, Now: s.cfg.Now}))
 	other.cookies = b.cookies
@@ -67,14 +73,17 @@ func TestSessionLifecycle(t *testing.T) {
 	if w := other.expect(200, "GET", "/session", ""); strings.Contains(w.Body.String(), "scopes") || !strings.Contains(w.Body.String(), "viewer") {
 		t.Errorf("%s", w.Body)
 	}
+
 	// A cookie does not work as a token, nor a token as a cookie.
 	if w := callAs(s, k.Value, "GET", "/session", ""); w.Code != 401 {
 		t.Errorf("the cookie as a token: %d", w.Code)
 	}
+
 	b.expect(200, "DELETE", "/session", "")
 	if len(b.cookies) != 0 {
 		t.Errorf("after logging out: %v", b.cookies)
 	}
+
 	other.cookies = map[string]*http.Cookie{"meridian": k}
 	other.expect(401, "GET", "/session", "")
 	other.cookies = map[string]*http.Cookie{"meridian": {Name: "meridian", Value: webtest.Token}}
@@ -111,6 +120,7 @@ func TestSessionEnds(t *testing.T) {
 			b.expect(401, "GET", "/session", "")
 		})
 	}
+
 	t.Run("twelve hours", func(t *testing.T) {
 		s := newServerWithUser(t)
 		b := newBrowser(t, s)
@@ -118,6 +128,7 @@ func TestSessionEnds(t *testing.T) {
 		start := time.Unix(0, s.cfg.Node.State().Clock)
 		now := start
 		s.cfg.Now = func() time.Time { return now }
+
 		for now.Sub(start) < 12*time.Hour-time.Minute { // in constant use
 			b.expect(200, "GET", "/session", "")
 			now = now.Add(30 * time.Minute)
@@ -131,14 +142,17 @@ func TestTokenSession(t *testing.T) {
 	s := newServerWithUser(t)
 	grantToken(t, s, "second", policy.RoleAdmin, 0)
 	grantToken(t, s, "joiner", policy.RoleNode, 0)
+
 	b := newBrowser(t, s)
 	if w := b.expect(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`); strings.Contains(w.Body.String()+w.Header().Get("Set-Cookie"), webtest.Token) {
 		t.Error("the token is shown, or in the cookie")
 	}
+
 	b.expect(200, "GET", "/tokens", "")
 	if w := callAs(s, "second", "DELETE", "/tokens/testtoke", ""); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
+
 	b.expect(401, "GET", "/tokens", "")
 	for _, bad := range []string{webtest.Token, "", "joiner"} {
 		if w := newBrowser(t, s).do("POST", "/session/token", `{"token":"`+bad+`"}`); w.Code != 401 && w.Code != 403 {
@@ -152,12 +166,15 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 	s := newServerWithUser(t)
 	b := newBrowser(t, s)
 	b.logIn("anna", annaPassword)
+
 	for _, c := range [][]string{{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Sec-Fetch-Site", "", "Origin", "https://evil.example"}} {
 		b.expect(403, "DELETE", "/session", "", c...)
 		b.expect(403, "PUT", "/session/password", `{"old":"`+annaPassword+`","new":"another password"}`, c...)
 		newBrowser(t, s).expect(403, "POST", "/session", `{"user":"anna","password":"`+annaPassword+`"}`, c...)
 	}
+
 	b.expect(200, "GET", "/session", "")
+
 	// Over TLS or from another machine, only the Secure cookie with the __Host- prefix is accepted.
 	for _, c := range []struct {
 		peer, host string
@@ -171,11 +188,13 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 		b := newBrowser(t, s)
 		b.peer, b.host, b.tls = c.peer, c.host, c.tls
 		b.logIn("anna", annaPassword)
+
 		k := b.cookies[c.name]
 		if k == nil || len(b.cookies) != 1 || k.Secure != (c.name != "meridian") {
 			t.Errorf("%+v: %v", c, b.cookies)
 			continue
 		}
+
 		b.expect(200, "GET", "/session", "")
 		other := *k
 		other.Name = map[bool]string{true: "__Host-meridian", false: "meridian"}[c.name == "meridian"]
@@ -194,6 +213,7 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 	callAs(s, webtest.Token, "POST", "/users", `{"name":"gone","role":"viewer","disabled":true,"password":"`+annaPassword+`"}`)
 	attacker, anna := newBrowser(t, s), newBrowser(t, s)
 	attacker.peer = "203.0.113.9:99"
+
 	var lastBody string
 	for _, c := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", strings.Repeat("x", 5000)}, {"nobody", annaPassword}, {"gone", annaPassword}, {"no such name!", annaPassword}, {"", ""}} {
 		w := attacker.logIn(c[0], c[1])
@@ -202,26 +222,32 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 		}
 		lastBody = w.Body.String()
 	}
+
 	attacker.logIn("anna", "wrong")
 	attacker.logIn("anna", "wrong")
 	attacker.peer = "203.0.113.9:100"
+
 	for _, password := range []string{"wrong", annaPassword} {
 		if w := attacker.logIn("anna", password); w.Code != 429 || w.Header().Get("Retry-After") == "" {
 			t.Errorf("one guess too many: %d", w.Code)
 		}
 	}
+
 	if w := anna.logIn("anna", annaPassword); w.Code != 201 {
 		t.Errorf("she is kept out by who guesses elsewhere: %d %s", w.Code, w.Body)
 	}
+
 	for range 2 * guessesBurst { // successful logins do not count
 		if w := newBrowser(t, s).logIn("anna", annaPassword); w.Code != 201 {
 			t.Fatal(w.Code)
 		}
 	}
+
 	now = now.Add(time.Minute)
 	if w := attacker.logIn("anna", annaPassword); w.Code != 201 {
 		t.Errorf("after a minute: %d", w.Code)
 	}
+
 	for outcome, want := range map[string]float64{"ok": 2 + 2*guessesBurst, "refused": 9, "limited": 2} {
 		if got := testutil.ToFloat64(s.logins.attempts.WithLabelValues("password", outcome)); got != want {
 			t.Errorf("%s: counted %v, want %v", outcome, got, want)
@@ -235,10 +261,12 @@ func TestPasswordHasher(t *testing.T) {
 	if ok, err := h.matches(t.Context(), "", "nobody's"); ok || err != nil {
 		t.Errorf("%v %v: the hash of nobody lets somebody in", ok, err)
 	}
+
 	real, err := h.hash(t.Context(), annaPassword)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cost := func(phc string) string { return strings.Join(strings.Split(phc, "$")[:4], "$") }
 	if cost(real) != "$argon2id$v=19$m=19456,t=2,p=1" || cost(h.dummyHash) != cost(real) {
 		t.Errorf("%s and %s", cost(real), cost(h.dummyHash))
@@ -249,14 +277,17 @@ func TestPasswordHasher(t *testing.T) {
 	if ok, _ := h.matches(t.Context(), real, annaPassword+"x"); ok {
 		t.Error("the wrong password")
 	}
+
 	for _, damaged := range []string{"x", "$argon2i$v=19$m=1,t=1,p=1$c2FsdA$c3Vt", strings.Replace(real, "m=19456", "m=999999999", 1), strings.Replace(real, "p=1", "p=0", 1), real[:len(real)-30]} {
 		if ok, err := h.matches(t.Context(), damaged, annaPassword); ok || err == nil {
 			t.Errorf("%s: %v %v", damaged, ok, err)
 		}
 	}
+
 	for range maxConcurrentHashes {
 		h.slots <- struct{}{}
 	}
+
 	if _, err := h.hash(t.Context(), annaPassword); apierr.KindOf(err) != apierr.TooMany {
 		t.Errorf("with all slots taken: %v", err)
 	}
@@ -272,6 +303,7 @@ func TestChangeOwnPassword(t *testing.T) {
 	b.expect(200, "PUT", "/session/password", `{"old":"`+annaPassword+`","new":"another password"}`)
 	b.expect(200, "GET", "/session", "")
 	elsewhere.expect(401, "GET", "/session", "")
+
 	if w := elsewhere.logIn("anna", annaPassword); w.Code != 401 {
 		t.Errorf("with the old password: %d", w.Code)
 	}
@@ -299,6 +331,7 @@ func TestUsers(t *testing.T) {
 			t.Errorf("%.80s: %d %s, want %q", body, w.Code, w.Body, want)
 		}
 	}
+
 	for _, c := range []struct {
 		body string
 		want int
@@ -307,6 +340,7 @@ func TestUsers(t *testing.T) {
 			t.Errorf("%s: %d %s", c.body, w.Code, w.Body)
 		}
 	}
+
 	newBrowser(t, s).logIn("anna", annaPassword)
 	w := callAs(s, webtest.Token, "GET", "/users", "")
 	if !strings.Contains(w.Body.String(), `"sessions": 1`) || !strings.Contains(w.Body.String(), `"createdBy": "testtoke"`) || strings.Contains(w.Body.String(), `assword":`) {
@@ -326,9 +360,11 @@ func TestCredentialsAreNotStoredOrLogged(t *testing.T) {
 	s.refusals = newRefusalLog(s.cfg.Log, s.cfg.Now, s.cfg.Local)
 	b := newBrowser(t, s)
 	b.logIn("anna", "the wrong canary")
+
 	if w := b.logIn("anna", annaPassword); w.Code != 201 {
 		t.Fatal(w.Body)
 	}
+
 	b.expect(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`)
 	phc := ""
 	if u, ok := s.cfg.Node.State().Users.Get("anna"); ok {
@@ -338,6 +374,7 @@ func TestCredentialsAreNotStoredOrLogged(t *testing.T) {
 		}
 		phc = string(clear)
 	}
+
 	var state bytes.Buffer
 	if err := change.WriteState(&state, s.cfg.Node.State()); err != nil {
 		t.Fatal(err)
@@ -345,6 +382,7 @@ func TestCredentialsAreNotStoredOrLogged(t *testing.T) {
 	if !strings.Contains(log.String(), "/session") || !strings.HasPrefix(phc, "$argon2id$") {
 		t.Fatalf("the search is broken: %q, %s", phc, log.String())
 	}
+
 	for what, canary := range map[string]string{"a password": annaPassword, "a wrong password": "the wrong canary", "a token": webtest.Token, "a cookie": b.cookies["meridian"].Value, "a hash": phc, "a salt": strings.Split(phc, "$")[4]} {
 		if strings.Contains(state.String(), canary) {
 			t.Errorf("%s is in the state", what)
@@ -361,17 +399,23 @@ func TestSessionActivityWritesAreThrottled(t *testing.T) {
 	b := newBrowser(t, s)
 	b.logIn("anna", annaPassword)
 	id := sessionID(b.cookies["meridian"].Value)
-	seen := func() int64 { v, _ := s.cfg.Node.State().Sessions.Get(id); return v.SeenAt }
+	seen := func() int64 {
+		v, _ := s.cfg.Node.State().Sessions.Get(id)
+		return v.SeenAt
+	}
 	first, applied := seen(), s.cfg.Node.(*webtest.Node).Applied()
 	now := time.Unix(0, first)
 	s.cfg.Now = func() time.Time { return now }
+
 	for range 9 {
 		now = now.Add(time.Minute)
 		b.expect(200, "GET", "/session", "")
 	}
+
 	if got := s.cfg.Node.(*webtest.Node).Applied(); got != applied {
 		t.Errorf("%d writes within ten minutes", got-applied)
 	}
+
 	now = now.Add(2 * time.Minute)
 	b.expect(200, "GET", "/session", "")
 	for deadline := time.Now().Add(10 * time.Second); seen() == first; time.Sleep(time.Millisecond) {

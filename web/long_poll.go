@@ -33,6 +33,7 @@ var pollFingerprints = func() map[string]func(*policy.State) uint64 {
 		return s.Verdicts.Sum() + s.Primaries.Sum() + controls(s) + s.Signals.Sum() + s.Resolutions.Sum() + s.ConfigRevision
 	}
 	signals := func(s *policy.State) uint64 { return s.Signals.Sum() }
+
 	table := map[string]func(*policy.State) uint64{
 		"GET /zones": signed, "GET /zones/:zone/dnssec": signed,
 		"GET /zones/:zone": zones, "GET /zones/:zone/rrsets": zones, "GET /zones/:zone/rrsets/:name/:type": zones,
@@ -47,9 +48,11 @@ var pollFingerprints = func() map[string]func(*policy.State) uint64 {
 		"GET /safety":   func(s *policy.State) uint64 { return health(s) + s.Switches.Sum() + s.Paces.Sum() },
 		"GET /tokens":   func(s *policy.State) uint64 { return s.Tokens.Sum() },
 	}
+
 	for _, k := range policy.ObjectKinds { // except the notification list, whose delivery status is not in the state
 		table["GET /"+k.Path], table["GET /"+k.Path+"/:name"] = config, config
 	}
+
 	delete(table, "GET /notifications")
 	return table
 }()
@@ -62,27 +65,32 @@ func (s *server) longPoll(c *gin.Context) {
 	if resp == nil {
 		return
 	}
+
 	query := c.Request.URL.Query()
 	until := query.Has("until") // checkRequest allows it on only one of these routes
 	if !until && !query.Has("wait") && !query.Has("index") {
 		return
 	}
+
 	index, wait, err := parseLongPoll(query)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	if s.longPolls.Add(1) > maxLongPolls {
 		s.longPolls.Add(-1)
 		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
+
 	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(wait + time.Minute)) // extend the server's WriteTimeout
 	if until {
 		s.waitForDrill(c, index, wait)
 	} else {
 		s.waitForChange(c, index, wait, resp)
 	}
+
 	s.longPolls.Add(-1)
 	s.authenticate(c)
 }
@@ -93,14 +101,17 @@ func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err erro
 	if until && query.Get("until") != "finished" {
 		return 0, 0, apierr.Errorf(badRequest, `the parameter "until" accepts only the value "finished", not %q`, query.Get("until"))
 	}
+
 	if !until || query.Has("index") {
 		if index, err = strconv.ParseUint(query.Get("index"), 10, 64); err != nil {
 			return 0, 0, apierr.Errorf(badRequest, "the parameter \"wait\" needs index=N too, where N is the X-Index of the previous response (wait=30s&index=17); got index=%q", query.Get("index"))
 		}
 	}
+
 	if until && !query.Has("wait") {
 		return index, maxPollWait, nil
 	}
+
 	var d units.Duration
 	if err := d.UnmarshalText([]byte(query.Get("wait"))); err != nil || d < 0 || time.Duration(d) > maxPollWait {
 		return 0, 0, apierr.Errorf(badRequest, `the parameter "wait" must be a duration of at most %v, such as 30s, not %q`, maxPollWait, query.Get("wait"))
@@ -130,11 +141,13 @@ func (s *server) waitForDrill(c *gin.Context, index uint64, wait time.Duration) 
 func (s *server) waitForState(c *gin.Context, wait time.Duration, done func(*policy.State) bool) {
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()
+
 	for {
 		changed := s.cfg.Node.Changed() // before reading the state, so that no change is missed
 		if done(s.cfg.Node.State()) {
 			return
 		}
+
 		select {
 		case <-changed:
 		case <-timeout.C:

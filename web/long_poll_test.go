@@ -135,11 +135,13 @@ func TestLongPollLimits(t *testing.T) {
 				t.Errorf("%s: %d %s", c.query, w.Code, w.Body)
 			}
 		}
+
 		for _, route := range []string{"/explain?name=a.&wait=1s&index=1", "/events?wait=1s&index=1"} { // routes that show no part of the state
 			if w := <-getAsync(s, route); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "unknown parameter") {
 				t.Errorf("%s: %d %s", route, w.Code, w.Body)
 			}
 		}
+
 		s.longPolls.Store(maxLongPolls)
 		if w := <-getAsync(s, "/config?wait=30s&index=99"); w.Code != http.StatusServiceUnavailable || s.longPolls.Load() != maxLongPolls {
 			t.Errorf("one too many: %d, and %d wait", w.Code, s.longPolls.Load())

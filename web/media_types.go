@@ -42,12 +42,14 @@ func (s *server) negotiate(c *gin.Context, offers ...string) (string, bool) {
 	if strings.TrimSpace(header) == "" {
 		return offers[0], true
 	}
+
 	best, most := "", 0.0
 	for _, offer := range offers {
 		if q := acceptQuality(header, offer); q > most {
 			best, most = offer, q
 		}
 	}
+
 	if best == "" {
 		s.writeError(c, apierr.Errorf(notAcceptable, "this resource is available as %s, but the Accept header asks for %q", strings.Join(offers, " or "), header))
 		return "", false
@@ -65,10 +67,12 @@ func acceptQuality(header, offer string) float64 {
 		if err != nil {
 			continue
 		}
+
 		level := slices.Index([]string{"*/*", major + "/*", offer}, canonicalMedia(t))
 		if level < 0 || level < specific {
 			continue
 		}
+
 		q, specific = 1, level
 		if v, ok := params["q"]; ok {
 			q, err = strconv.ParseFloat(v, 64)
@@ -77,6 +81,7 @@ func acceptQuality(header, offer string) float64 {
 			}
 		}
 	}
+
 	return q
 }
 
@@ -95,5 +100,6 @@ func contentType(r *http.Request, allowed ...string) (string, error) {
 	if e := r.Header.Get("Content-Encoding"); e != "" && e != "identity" {
 		return "", apierr.Errorf(unsupportedMedia, "Content-Encoding %q is not supported; send the body uncompressed", e)
 	}
+
 	return t, nil
 }

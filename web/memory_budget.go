@@ -85,6 +85,7 @@ func (b *requestBudget) grow(grow func(int64) error, n int64) error {
 	if b.err != nil {
 		return b.err
 	}
+
 	err := grow(n)
 	if errors.Is(err, budget.ErrBusy) {
 		if !b.await(b.lease.Wait) {
@@ -93,6 +94,7 @@ func (b *requestBudget) grow(grow func(int64) error, n int64) error {
 		}
 		err = grow(n)
 	}
+
 	if err != nil {
 		b.err = apierr.Errorf(tooLarge, "the request is %v; send it in smaller parts, or give every node more memory", err)
 	}
@@ -118,6 +120,7 @@ func (b chargedBody) Read(p []byte) (int, error) {
 func (s *server) limitMemory(c *gin.Context) {
 	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease(), waiting: &s.waiting, arrived: time.Now()}
 	defer b.lease.Release()
+
 	c.Set(budgetKey, b)
 	paceRequest(c, b.lease)
 	if route := routeOf(c); configCopyingRoutes[route] {
@@ -143,6 +146,7 @@ func (s *server) limitConcurrency(c *gin.Context) {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
 		return false
 	}
+
 	switch actor := c.GetString(actorKey); {
 	case actor != "":
 		markAuthenticated(c.Request.Context())

@@ -73,6 +73,7 @@ func TestRequestsOverTheMemoryBudgetAreRefused(t *testing.T) {
 			t.Errorf("%s: %s", test.path, p.Detail)
 		}
 	}
+
 	if r.node.State() != before {
 		t.Error("a refused request changed the state")
 	}
@@ -122,6 +123,7 @@ func TestTemplatesCountPerRequest(t *testing.T) {
 			`{"name":"a","steer":{"weighted":[` + repeatItems(40, `{"pool":"p"}`) + `]}},{"name":"b","steer":{"weighted":[` + repeatItems(40, `{"template":"a"}`) + `]}}],` +
 			`"services":[` + repeatItems(700, `{"name":"s#.example.com","steer":`+steer+`}`) + `]}`
 	}
+
 	distinct := doc(`{"weighted":[{"template":"b","weight":#}]}`)
 	for _, a := range []response{
 		r.send("PUT", "/config?merge=true&dryRun=true", distinct),
@@ -167,6 +169,7 @@ func TestAnonymousConnectionsAreClosedFirst(t *testing.T) {
 	r := newLimitedRig(t, 0, 4)
 	known := r.connect()
 	known.get("/api/v1/zones", webtest.Token)
+
 	var flood []keepAliveConn
 	for range 20 {
 		c := r.connect()
@@ -174,12 +177,14 @@ func TestAnonymousConnectionsAreClosedFirst(t *testing.T) {
 			t.Fatal("a new connection was not served")
 		}
 	}
+
 	open := 0
 	for _, c := range flood {
 		if c.get("/healthz", "") != 0 {
 			open++
 		}
 	}
+
 	if status := known.get("/api/v1/zones", webtest.Token); open != 3 || status != 200 {
 		t.Errorf("%d anonymous connections are open, and the authenticated one gets %d", open, status)
 	}

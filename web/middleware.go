@@ -28,11 +28,13 @@ func escapeEndpointSlashes(next http.Handler) http.Handler {
 					id, end = before, act
 				}
 			}
+
 			if before, ok := strings.CutSuffix(id, "/history"); ok && r.Method == http.MethodGet {
 				if name := strings.TrimPrefix(strings.ReplaceAll(before, "%2F", "/"), "endpoint/"); strings.Contains(name, "/") { // likewise
 					id, end = before, "/history"
 				}
 			}
+
 			u.RawPath = prefix + strings.ReplaceAll(id, "/", "%2F") + end
 			r2 := *r
 			r2.URL = u
@@ -52,6 +54,7 @@ func (s *server) recoverPanic(c *gin.Context) {
 		if v == http.ErrAbortHandler {
 			panic(v)
 		}
+
 		s.cfg.Log.Error("a request panicked", "method", c.Request.Method, "path", c.Request.URL.Path, "panic", v, "stack", string(debug.Stack()))
 		if c.Writer.Written() {
 			panic(http.ErrAbortHandler)
@@ -70,6 +73,7 @@ func (s *server) instrument() gin.HandlerFunc {
 	if s.cfg.Registry != nil {
 		s.cfg.Registry.MustRegister(count)
 	}
+
 	return func(c *gin.Context) {
 		start := time.Now()
 		c.Next()

@@ -53,17 +53,21 @@ type replayGuard struct {
 func (r *replayGuard) use(state string, expires, now int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.used == nil {
 		r.used = map[string]int64{}
 	}
+
 	for k, until := range r.used {
 		if until <= now {
 			delete(r.used, k)
 		}
 	}
+
 	if _, again := r.used[state]; again || len(r.used) >= maxUsedStates {
 		return false
 	}
+
 	r.used[state] = expires
 	return true
 }
@@ -91,6 +95,7 @@ func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		res.Body = io.NopCloser(bytes.NewReader(body))
 	}
+
 	if err != nil {
 		return nil, err
 	}
@@ -111,14 +116,17 @@ var providerClient = &http.Client{
 func (p *oidcCache) getProvider(cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.provider != nil && p.cfg == cfg && now.Sub(p.fetchedAt) < providerCacheTTL {
 		return p.provider, nil
 	}
+
 	// The library keeps this context to fetch the provider's keys later.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), providerClient), cfg.Issuer)
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
 	}
+
 	p.cfg, p.fetchedAt, p.provider = cfg, now, provider
 	return provider, nil
 }
@@ -132,6 +140,7 @@ func (p *oidcCache) getClient(cfg *policy.OIDC, provider *oidc.Provider, secret 
 	} else if !slices.Contains(scopes, oidc.ScopeOpenID) {
 		scopes = append([]string{oidc.ScopeOpenID}, scopes...)
 	}
+
 	endpoint := provider.Endpoint()
 	var metadata struct {
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
@@ -139,8 +148,10 @@ func (p *oidcCache) getClient(cfg *policy.OIDC, provider *oidc.Provider, secret 
 	if err := provider.Claims(&metadata); err == nil && slices.Contains(metadata.Methods, "client_secret_post") && !slices.Contains(metadata.Methods, "client_secret_basic") {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if c := p.client; c == nil || c.ClientID != cfg.ClientID || c.ClientSecret != secret || c.Endpoint != endpoint || c.RedirectURL != cfg.RedirectURL || !slices.Equal(c.Scopes, scopes) {
 		p.client = &oauth2.Config{ClientID: cfg.ClientID, ClientSecret: secret, Endpoint: endpoint, RedirectURL: cfg.RedirectURL, Scopes: scopes}
 	}
@@ -154,6 +165,7 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 	if cfg == nil {
 		return nil, nil, nil, apierr.Errorf(apierr.NotFound, "OIDC log-in is not configured; an admin can set it up (PUT %s/access/oidc)", basePath)
 	}
+
 	secret := ""
 	if ref := cfg.ClientSecret; ref != nil {
 		sealed, _ := state.Secrets.Get(ref.Secret)
@@ -163,6 +175,7 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 		}
 		secret = string(clear)
 	}
+
 	provider, err := s.logins.oidc.getProvider(cfg, s.cfg.Now())
 	if err != nil {
 		return nil, nil, nil, err
@@ -187,11 +200,13 @@ func (s *server) BeginOIDC(c *gin.Context) {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "too many log-ins from this address; retry shortly"))
 		return
 	}
+
 	_, _, client, err := s.oidcClient()
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	f := oidcFlow{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Expires: s.cfg.Now().Add(flowTimeout).UnixNano()}
 	data, err := json.Marshal(f)
 	var sealed []byte
@@ -202,6 +217,7 @@ func (s *server) BeginOIDC(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	setFlowCookie(c, base64.RawURLEncoding.EncodeToString(sealed), flowTimeout)
 	c.Redirect(http.StatusFound, client.AuthCodeURL(f.State, oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)))
 }
@@ -215,6 +231,7 @@ func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err erro
 	if err != nil {
 		return f, apierr.Errorf(unauthenticated, "this browser has no log-in in progress: %s", again)
 	}
+
 	setFlowCookie(c, "", 0)
 	sealed, err := base64.RawURLEncoding.DecodeString(k.Value)
 	var data []byte
@@ -224,6 +241,7 @@ func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err erro
 	if err == nil {
 		err = json.Unmarshal(data, &f)
 	}
+
 	now := s.cfg.Now().UnixNano()
 	switch {
 	case err != nil:
@@ -235,20 +253,24 @@ func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err erro
 	case !s.logins.replay.use(f.State, f.Expires, now):
 		return f, apierr.Errorf(unauthenticated, `the provider's response has already been used (its OIDC "state" parameter is valid only once): %s`, again)
 	}
+
 	return f, nil
 }
 
 // EndOIDC handles the provider's callback and creates a session.
 func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 	defer s.logins.countOutcome(c, "oidc")
+
 	f, err := s.consumeFlow(c, params.State)
 	if err == nil && (params.Error != "" || params.Code == "") {
 		err = apierr.Errorf(unauthenticated, "the provider rejected the log-in: %.200q", params.Error)
 	}
+
 	var session policy.Session
 	if err == nil {
 		session, err = s.exchangeCode(c.Request.Context(), f, params.Code)
 	}
+
 	var refusal *apierr.Error
 	switch {
 	case errors.As(err, &refusal) && (refusal.Kind == unauthenticated || refusal.Kind == forbidden):
@@ -269,6 +291,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	if err != nil {
 		return session, err
 	}
+
 	got, err := client.Exchange(oidc.ClientContext(ctx, providerClient), code, oauth2.VerifierOption(f.Verifier))
 	var refused *oauth2.RetrieveError
 	switch {
@@ -279,6 +302,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	case err != nil:
 		return session, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s; log in with a password or a token instead", cfg.Issuer)
 	}
+
 	raw, _ := got.Extra("id_token").(string)
 	id, err := provider.Verifier(&oidc.Config{ClientID: cfg.ClientID, Now: s.cfg.Now}).Verify(oidc.ClientContext(ctx, providerClient), raw)
 	if err != nil {
@@ -287,10 +311,12 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(f.Nonce)) != 1 {
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (its nonce does not match); log in again")
 	}
+
 	claims := map[string]any{}
 	if err := id.Claims(&claims); err != nil {
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token cannot be read")
 	}
+
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
 	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", claim)
 	email, advice := verifiedEmail(cfg, claims)
@@ -298,10 +324,12 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
 		return session, apierr.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
 	}
+
 	role, ok := cfg.Match(email, claimStrings(claims[claim]))
 	if !ok {
 		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; ask an admin to add one to the OIDC settings%s%s", claim, advice, missing)
 	}
+
 	session = policy.Session{Subject: email, Role: role.Role, Scopes: role.Limits}
 	if email == "" {
 		session.Subject = "sub/" + id.Subject
@@ -322,11 +350,13 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims[name] == nil }) {
 		return ""
 	}
+
 	more := map[string]any{}
 	info, err := provider.UserInfo(oidc.ClientContext(ctx, providerClient), oauth2.StaticTokenSource(token))
 	if err == nil {
 		err = info.Claims(&more)
 	}
+
 	switch {
 	case err != nil:
 		s.cfg.Log.Warn("OIDC UserInfo request failed", "error", err)
@@ -334,6 +364,7 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	case info.Subject != subject: // section 5.3.2: the response must not be used
 		return "; the provider's UserInfo endpoint returned a different user (sub)"
 	}
+
 	if claims["email"] == nil { // take email and email_verified from the same source
 		delete(claims, "email_verified")
 		if more["email_verified"] != nil {
@@ -342,6 +373,7 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	} else {
 		delete(more, "email_verified")
 	}
+
 	for name, v := range more {
 		if claims[name] == nil {
 			claims[name] = v
@@ -377,6 +409,7 @@ func claimStrings(v any) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -423,6 +456,7 @@ func (s *server) proposeOIDC(c *gin.Context, ifMatch, key string, data []byte, t
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.PutOIDC{OIDC: to}
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

@@ -55,6 +55,7 @@ func newMockProvider(t *testing.T) *mockProvider {
 	mux := http.NewServeMux()
 	p.server = httptest.NewServer(mux)
 	t.Cleanup(p.server.Close)
+
 	answer := func(w http.ResponseWriter, v any) {
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(v)
@@ -63,14 +64,17 @@ func newMockProvider(t *testing.T) *mockProvider {
 		p.mu.Lock()
 		p.discoveries++
 		p.mu.Unlock()
+
 		of := map[string]any{"issuer": p.server.URL, "authorization_endpoint": p.server.URL + "/authorize", "token_endpoint": p.server.URL + "/token", "jwks_uri": p.server.URL + "/keys",
 			"id_token_signing_alg_values_supported": []string{"RS256"}}
 		if p.info != nil {
 			of["userinfo_endpoint"] = p.server.URL + "/userinfo"
 		}
+
 		maps.Copy(of, p.discovery)
 		answer(w, of)
 	})
+
 	mux.HandleFunc("GET /userinfo", func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer x" {
 			w.WriteHeader(http.StatusUnauthorized)
@@ -78,9 +82,11 @@ func newMockProvider(t *testing.T) *mockProvider {
 		}
 		answer(w, p.info)
 	})
+
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {
 		answer(w, map[string]any{"keys": []any{map[string]any{"kty": "RSA", "alg": "RS256", "use": "sig", "kid": "k1", "n": b64(p.key.N.Bytes()), "e": b64(big.NewInt(int64(p.key.E)).Bytes())}}})
 	})
+
 	mux.HandleFunc("GET /authorize", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -89,9 +95,11 @@ func newMockProvider(t *testing.T) *mockProvider {
 		p.codes[code] = q
 		http.Redirect(w, r, q.Get("redirect_uri")+"?iss="+url.QueryEscape(p.server.URL)+"&code="+code+"&state="+url.QueryEscape(q.Get("state")), http.StatusFound)
 	})
+
 	mux.HandleFunc("POST /token", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
+
 		r.ParseForm()
 		q, ok := p.codes[r.Form.Get("code")]
 		sum := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
@@ -104,21 +112,25 @@ func newMockProvider(t *testing.T) *mockProvider {
 			answer(w, map[string]string{"error": "invalid_client"})
 			return
 		}
+
 		if secret == "" {
 			id, secret = r.Form.Get("client_id"), r.Form.Get("client_secret")
 		}
+
 		if !ok || q.Get("code_challenge_method") != "S256" || q.Get("code_challenge") != b64(sum[:]) || id != "meridian" || secret != "the client's secret" {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusBadRequest)
 			answer(w, map[string]string{"error": "invalid_grant"})
 			return
 		}
+
 		delete(p.codes, r.Form.Get("code"))
 		claims := map[string]any{"iss": p.server.URL, "aud": "meridian", "sub": "1234", "nonce": q.Get("nonce"), "iat": webtest.Start.Unix(), "exp": webtest.Start.Add(time.Hour).Unix(),
 			"email": "anna@example.com", "email_verified": true, "groups": []string{"staff", "dns-team"}}
 		for k, v := range p.claims {
 			claims[k] = v
 		}
+
 		body, _ := json.Marshal(claims)
 		sign := p.sign
 		if sign == nil {
@@ -156,6 +168,7 @@ func newServerWithOIDC(t *testing.T, p *mockProvider) *server {
 		"domains":["example.com"],"roles":[{"email":"boss@example.com","role":"admin"},{"group":"dns-team","role":"editor","limits":["zone/example.com"]}]}`); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
+
 	return s
 }
 
@@ -165,10 +178,12 @@ func (b *browser) authorizeAtProvider() string {
 	b.t.Helper()
 	to := b.expect(302, "GET", "/auth/oidc/login", "").Header().Get("Location")
 	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+
 	res, err := client.Get(to)
 	if err != nil {
 		b.t.Fatal(err)
 	}
+
 	res.Body.Close()
 	_, path, ok := strings.Cut(res.Header.Get("Location"), basePath)
 	if !ok {
@@ -230,6 +245,7 @@ func TestOIDCRejectsInvalidLogins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, c := range map[string]struct {
 		claims map[string]any
 		sign   func(header, claims []byte) string
@@ -256,7 +272,10 @@ func TestOIDCRejectsInvalidLogins(t *testing.T) {
 		"no state":                        {break_: func(_ *server, _ *browser, u string) string { return "/auth/oidc/callback?code=code-1" }, want: 401, says: "state"},
 		"another code":                    {break_: func(_ *server, _ *browser, u string) string { return strings.Replace(u, "code=", "code=x", 1) }, want: 401, says: "invalid_grant"},
 		"the provider says no":            {break_: func(_ *server, _ *browser, u string) string { return u + "&error=access_denied" }, want: 401, says: "access_denied"},
-		"no cookie":                       {break_: func(_ *server, b *browser, u string) string { clear(b.cookies); return u }, want: 401, says: "no log-in in progress"},
+		"no cookie": {break_: func(_ *server, b *browser, u string) string {
+			clear(b.cookies)
+			return u
+		}, want: 401, says: "no log-in in progress"},
 		"another browser's code and state": {break_: func(s *server, b *browser, u string) string {
 			o := newBrowser(t, s)
 			o.authorizeAtProvider()
@@ -281,6 +300,7 @@ func TestOIDCRejectsInvalidLogins(t *testing.T) {
 			if c.break_ != nil {
 				callback = c.break_(s, b, callback)
 			}
+
 			w := b.do("GET", callback, "", crossSiteHeaders...)
 			if w.Code != c.want || !strings.Contains(w.Body.String(), c.says) {
 				t.Errorf("%d %s, want %d with %q", w.Code, w.Body, c.want, c.says)
@@ -301,6 +321,7 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 		maps.DeleteFunc(of, func(_ string, v any) bool { return v == nil })
 		return of
 	}
+
 	for name, c := range map[string]struct {
 		claims, info map[string]any
 		trust        bool
@@ -328,6 +349,7 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 					t.Fatal(w.Body)
 				}
 			}
+
 			b := newBrowser(t, s)
 			if w := b.do("GET", b.authorizeAtProvider(), "", crossSiteHeaders...); w.Code != c.want || !strings.Contains(w.Body.String(), c.says) {
 				t.Errorf("%d %s, want %d with %q", w.Code, w.Body, c.want, c.says)
@@ -355,6 +377,7 @@ func TestOIDCClientAuthStyleIsCached(t *testing.T) {
 				b := newBrowser(t, s)
 				b.expect(302, "GET", b.authorizeAtProvider(), "", crossSiteHeaders...)
 			}
+
 			if p.wrongAuthStyle != c.wrong {
 				t.Errorf("%d tries were wrong, want %d", p.wrongAuthStyle, c.wrong)
 			}
@@ -375,6 +398,7 @@ func TestOIDCProviderFailures(t *testing.T) {
 			}
 		}
 	})
+
 	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
 	p.server.Config.Handler = http.RedirectHandler("http://127.0.0.1:1/", http.StatusFound)
 	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
@@ -402,6 +426,7 @@ func TestOIDCSettingsAreValidated(t *testing.T) {
 			t.Errorf("%s for %s: %d %s", new, old, w.Code, w.Body)
 		}
 	}
+
 	grantToken(t, s, "editors", "editor", 0)
 	if w := callAs(s, "editors", "PUT", "/access/oidc", good); w.Code != 403 {
 		t.Errorf("an editor says who is an admin: %d", w.Code)

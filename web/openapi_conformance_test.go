@@ -26,14 +26,17 @@ var loadContract = sync.OnceValues(func() (*openapi3.T, error) {
 	for _, t := range []string{"text/dns", "application/yaml", "text/event-stream", "application/x-ndjson", "text/html", "text/css", "text/markdown", "application/xml"} {
 		openapi3filter.RegisterBodyDecoder(t, plain)
 	}
+
 	data, err := os.ReadFile("openapi.yaml")
 	if err != nil {
 		return nil, err
 	}
+
 	doc, err := openapi3.NewLoader().LoadFromData(data)
 	if err != nil {
 		return nil, err
 	}
+
 	addOtherContent(doc)
 	return doc, doc.Validate(context.Background())
 })
@@ -78,21 +81,25 @@ func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Re
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	find := req.Clone(context.Background())
 	find.URL = &url.URL{Path: req.URL.Path, RawQuery: req.URL.RawQuery}
 	find.Host = ""
 	if !strings.HasPrefix(req.URL.Path, "/api/") {
 		return // not an API route, such as /healthz
 	}
+
 	if strings.HasPrefix(req.URL.Path, "/api/v1/health/") {
 		find.URL.Path = "/api/v1/health/x" // this router cannot handle %2F
 		if req.Method == http.MethodPost || strings.HasSuffix(req.URL.Path, "/a/history") {
 			find.URL.Path += req.URL.Path[strings.LastIndexByte(req.URL.Path, '/'):]
 		}
 	}
+
 	if strings.Contains(req.URL.Path, "/rrsets/") || strings.Contains(req.URL.Path, "/places/") {
 		find.URL.Path = req.URL.EscapedPath() // likewise
 	}
+
 	find.Body = io.NopCloser(bytes.NewReader(sent))
 	route, params, err := r.FindRoute(find)
 	if err != nil {
@@ -101,6 +108,7 @@ func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Re
 		}
 		return
 	}
+
 	in := &openapi3filter.RequestValidationInput{
 		Request: find, PathParams: params, Route: route,
 		Options: &openapi3filter.Options{IncludeResponseStatus: true, MultiError: true, AuthenticationFunc: openapi3filter.NoopAuthenticationFunc},
@@ -110,6 +118,7 @@ func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Re
 			t.Errorf("%s %s was accepted and does not conform to openapi.yaml: %v", req.Method, req.URL, err)
 		}
 	}
+
 	out := &openapi3filter.ResponseValidationInput{RequestValidationInput: in, Status: res.StatusCode, Header: res.Header, Options: in.Options}
 	out.SetBodyBytes(body)
 	if err := openapi3filter.ValidateResponse(context.Background(), out); err != nil {

@@ -35,12 +35,14 @@ func (s *server) GetDocs(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	view := ref.view(c.Query("operation"), c.Query("schema"), c.Query("q"))
 	var page bytes.Buffer
 	if err := ref.template.Execute(&page, view); err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	c.Header("Cache-Control", "no-cache")
 	c.Header("Content-Security-Policy", "default-src 'none'; style-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'")
 	c.Data(http.StatusOK, "text/html; charset=utf-8", page.Bytes())
@@ -65,10 +67,12 @@ var loadReference = sync.OnceValues(func() (*docsReference, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var root yaml.Node // JSON is valid YAML, and the YAML parser keeps the order of keys
 	if err := yaml.Unmarshal(api.Document(), &root); err != nil {
 		return nil, err
 	}
+
 	contract := readContract(specNode{Node: root.Content[0]})
 	return &docsReference{docsContract: contract, template: t, index: indexContract(&contract)}, nil
 })
@@ -96,6 +100,7 @@ func (r *docsReference) view(operation, schema, query string) docsView {
 			}
 		}
 	}
+
 	if found := r.schema(schema); found != nil {
 		v.Heading, v.Schemas = found.Name, []*docsSchema{found}
 		return v
@@ -103,6 +108,7 @@ func (r *docsReference) view(operation, schema, query string) docsView {
 	if v.Query = strings.TrimSpace(cmp.Or(operation, schema, query)); v.Query == "" {
 		return v
 	}
+
 	v.Query = strings.ToValidUTF8(v.Query[:min(len(v.Query), maxDocsQuery)], "")
 	v.Heading, v.Results = "Search", searchDocs(r.index, v.Query)
 	if operation != "" || schema != "" {

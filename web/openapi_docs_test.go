@@ -21,6 +21,7 @@ func TestOpenAPINeedsNoToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var want, have any
 	if err := yaml.Unmarshal(text, &want); err != nil {
 		t.Fatal(err)
@@ -31,6 +32,7 @@ func TestOpenAPINeedsNoToken(t *testing.T) {
 	if mustJSON(t, want) != mustJSON(t, have) {
 		t.Error("web/api/openapi.json is not openapi.yaml any more: go generate ./web/api")
 	}
+
 	r.callRaw("POST", "/api/v1/docs", "").wantStatus(401)
 	r.call("POST", "/docs", "").wantProblem(405, "method-not-allowed")
 }
@@ -43,15 +45,18 @@ func TestReferencePage(t *testing.T) {
 	if !strings.Contains(csp, "default-src 'none'; style-src 'self'") || strings.Contains(csp, "script") || strings.Contains(csp, "unsafe") {
 		t.Errorf("the policy is %q", csp)
 	}
+
 	html := string(page.body)
 	for _, no := range []string{"<script", "style=", "onclick", "http://fonts", "javascript:"} {
 		if strings.Contains(html, no) {
 			t.Errorf("the page has %s in it", no)
 		}
 	}
+
 	if css := r.callRaw("GET", "/api/v1/docs/style.css", "").wantStatus(200); !strings.HasPrefix(css.header.Get("Content-Type"), "text/css") {
 		t.Errorf("the style is %v", css.header)
 	}
+
 	var doc struct {
 		Paths map[string]map[string]struct {
 			OperationID string `json:"operationId"`
@@ -61,6 +66,7 @@ func TestReferencePage(t *testing.T) {
 	if err := json.Unmarshal(operationsOnly(t), &doc); err != nil {
 		t.Fatal(err)
 	}
+
 	ids := map[string]bool{}
 	for _, m := range regexp.MustCompile(` id="([^"]+)"`).FindAllStringSubmatch(html, -1) {
 		if ids[m[1]] {
@@ -68,6 +74,7 @@ func TestReferencePage(t *testing.T) {
 		}
 		ids[m[1]] = true
 	}
+
 	for path, methods := range doc.Paths {
 		for _, op := range methods {
 			if op.OperationID != "" && !ids[op.OperationID] {
@@ -75,20 +82,24 @@ func TestReferencePage(t *testing.T) {
 			}
 		}
 	}
+
 	for name := range doc.Components.Schemas {
 		if !ids["schema-"+name] {
 			t.Errorf("the page has no schema %s", name)
 		}
 	}
+
 	for _, m := range regexp.MustCompile(`href="#([^"]+)"`).FindAllStringSubmatch(html, -1) {
 		if !ids[m[1]] {
 			t.Errorf("a link leads to #%s, which is not there", m[1])
 		}
 	}
+
 	for _, m := range regexp.MustCompile(` id="([^"]+)"><a href="(docs\?[^"]+)"`).FindAllStringSubmatch(html, -1) {
 		delete(ids, m[1])
 		r.callRaw("GET", "/api/v1/"+m[2], "").wantStatus(200).mentions(`<article id="` + m[1] + `"`)
 	}
+
 	if ids["startDrill"] || ids["schema-Drill"] {
 		t.Error("the overview does not link to the pages")
 	}
@@ -101,6 +112,7 @@ func TestReferenceSearch(t *testing.T) {
 		results, _, _ = strings.Cut(results, "</main>")
 		return results
 	}
+
 	for query, first := range map[string]string{
 		"Start  DRILL": "operation=startDrill", "junit": "operation=getReport", "DrillPlan": "schema=DrillPlan",
 		"targetResult": "schema=Drill", "POST /drills/{id}/abort": "operation=abortDrill",
@@ -109,9 +121,11 @@ func TestReferenceSearch(t *testing.T) {
 			t.Errorf("%q finds %q first, want %s", query, m, first)
 		}
 	}
+
 	if got := search(`"><script>nothing`); strings.Contains(got, "<script") || !strings.Contains(got, "Nothing contains") {
 		t.Errorf("a search without results shows %s", got)
 	}
+
 	r.callRaw("GET", "/api/v1/docs?schema=DrillSched", "").wantStatus(200).mentions("No page has that name", "schema=DrillSchedule")
 	r.callRaw("GET", "/api/v1/docs?operation=getReport", "").wantStatus(200).mentions("200 application/xml", `id="schema-Report"`)
 	r.callRaw("GET", "/api/v1/docs?schema=DrillPlan", "").wantStatus(200).mentions("default 15m")
@@ -137,10 +151,12 @@ func TestOpenAPIIsFullyDocumented(t *testing.T) {
 	if err := json.Unmarshal(api.Document(), &doc); err != nil {
 		t.Fatal(err)
 	}
+
 	spec, err := loadContract()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	components := doc["components"].(map[string]any)
 	for name, s := range components["schemas"].(map[string]any) {
 		schema := s.(map[string]any)
@@ -149,17 +165,20 @@ func TestOpenAPIIsFullyDocumented(t *testing.T) {
 		if schema["type"] == "object" && len(examples) == 0 {
 			t.Errorf("%s has no example", name)
 		}
+
 		for _, v := range examples {
 			if err := spec.Components.Schemas[name].Value.VisitJSON(v, openapi3.EnableJSONSchema2020()); err != nil {
 				t.Errorf("the example of %s is not one: %v", name, err)
 			}
 		}
 	}
+
 	for name, p := range components["parameters"].(map[string]any) {
 		if p := p.(map[string]any); p["description"] == nil || p["example"] == nil {
 			t.Errorf("the parameter %s has no description or no example", name)
 		}
 	}
+
 	for path, item := range spec.Paths.Map() {
 		for method, op := range item.Operations() {
 			if op.Summary == "" || len(op.Tags) == 0 {
@@ -180,17 +199,20 @@ func checkDescriptions(t *testing.T, at string, s map[string]any, required bool)
 	if required && s["$ref"] == nil && strings.TrimSpace(text) == "" {
 		t.Errorf("%s has no description", at)
 	}
+
 	if fields, ok := s["properties"].(map[string]any); ok {
 		for name, f := range fields {
 			checkDescriptions(t, at+"."+name, f.(map[string]any), true)
 		}
 	}
+
 	for _, key := range []string{"oneOf", "allOf", "anyOf"} {
 		list, _ := s[key].([]any)
 		for _, one := range list {
 			checkDescriptions(t, at, one.(map[string]any), false)
 		}
 	}
+
 	if items, ok := s["items"].(map[string]any); ok {
 		checkDescriptions(t, at+"[]", items, false)
 	}

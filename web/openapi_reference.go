@@ -62,6 +62,7 @@ func (e specNode) text() string {
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	}
+
 	return e.Value
 }
 
@@ -107,6 +108,7 @@ func readContract(doc specNode) docsContract {
 		}
 		page.Tags = append(page.Tags, tag)
 	}
+
 	for _, s := range doc.at("components", "schemas").members() {
 		page.Schemas = append(page.Schemas, readSchema(s))
 	}
@@ -126,9 +128,11 @@ func readOperation(doc, path, method specNode) docsOperation {
 		f.Type += " in " + p.at("in").Value
 		call.Parameters = append(call.Parameters, f)
 	}
+
 	for _, m := range method.at("requestBody", "content").members() {
 		call.Body = append(call.Body, readField(m.Key, m.at("schema")))
 	}
+
 	for _, status := range method.at("responses").members() {
 		r := resolveRef(doc, status)
 		for _, m := range append(r.at("content").members(), r.at("x-other-content").members()...) {
@@ -146,20 +150,24 @@ func readSchema(s specNode) docsSchema {
 	if list := s.at("examples").items(); len(list) > 0 {
 		out.Example = list[0].text()
 	}
+
 	for _, part := range append([]specNode{s}, s.at("allOf").items()...) {
 		if ref := refName(part); ref != "" {
 			out.Fields = append(out.Fields, docsField{Name: "…", Ref: ref, Type: ref, Description: "Includes all fields of this schema."})
 		}
+
 		var required []string
 		for _, r := range part.at("required").items() {
 			required = append(required, r.Value)
 		}
+
 		for _, p := range part.at("properties").members() {
 			f := readField(p.Key, p)
 			f.Required = slices.Contains(required, p.Key)
 			out.Fields = append(out.Fields, f)
 		}
 	}
+
 	return out
 }
 
@@ -183,12 +191,14 @@ func readField(name string, s specNode) docsField {
 		}
 		f.Type = strings.Join(parts, " or ")
 	}
+
 	var limits []string
 	for _, key := range []string{"enum", "default", "x-default", "minimum", "exclusiveMinimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern", "format"} {
 		if v := s.at(key); v.Kind != 0 {
 			limits = append(limits, strings.TrimPrefix(key, "x-")+" "+v.text())
 		}
 	}
+
 	f.Limits = strings.Join(limits, ", ")
 	if list := s.at("examples").items(); len(list) > 0 {
 		f.Example = list[0].text()
@@ -219,6 +229,7 @@ func markdownToHTML(text string) template.HTML {
 			b.WriteString("<code>" + part + "</code>")
 			continue
 		}
+
 		for j, word := range strings.Split(part, "**") {
 			if j%2 == 1 {
 				word = "<strong>" + word + "</strong>"
@@ -226,5 +237,6 @@ func markdownToHTML(text string) template.HTML {
 			b.WriteString(word)
 		}
 	}
+
 	return template.HTML(b.String())
 }

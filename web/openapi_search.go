@@ -26,12 +26,14 @@ func indexContract(c *docsContract) (index []docsEntry) {
 		e.name, e.heading, e.text = strings.ToLower(name), strings.ToLower(name+" "+heading), strings.ToLower(strings.Join(parts, " "))
 		index = append(index, e)
 	}
+
 	for _, tag := range c.Tags {
 		for i := range tag.Calls {
 			call := &tag.Calls[i]
 			add(docsEntry{Operation: call}, call.ID, call.Method+" "+call.Path+" "+call.Summary, call.Description, slices.Concat(call.Parameters, call.Body, call.Answers))
 		}
 	}
+
 	for i := range c.Schemas {
 		s := &c.Schemas[i]
 		add(docsEntry{Schema: s}, s.Name, "", s.Description, s.Fields)
@@ -58,5 +60,6 @@ func searchDocs(index []docsEntry, query string) []docsEntry {
 			inText = append(inText, e)
 		}
 	}
+
 	return slices.Concat(named, inHeading, inText)
 }

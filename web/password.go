@@ -95,10 +95,12 @@ func (h *passwordHasher) matches(ctx context.Context, phc, password string) (boo
 		return false, err
 	}
 	defer h.release()
+
 	unknownUser := phc == ""
 	if unknownUser {
 		phc = h.dummyHash
 	}
+
 	var version, memory, passes int
 	var threads uint8
 	parts := strings.Split(phc, "$") // "", argon2id, v=19, m=..., salt, sum
@@ -109,11 +111,13 @@ func (h *passwordHasher) matches(ctx context.Context, phc, password string) (boo
 		version != argon2.Version || memory < 1 || memory > 1<<18 || passes < 1 || passes > 16 || threads < 1 {
 		return false, fmt.Errorf("the password hash uses cost parameters that this version does not support")
 	}
+
 	salt, err1 := base64.RawStdEncoding.DecodeString(parts[4])
 	sum, err2 := base64.RawStdEncoding.DecodeString(parts[5])
 	if err1 != nil || err2 != nil || len(sum) < 16 || len(sum) > 128 {
 		return false, fmt.Errorf("the password hash is damaged")
 	}
+
 	got := argon2.IDKey([]byte(password), salt, uint32(passes), uint32(memory), threads, uint32(len(sum)))
 	return subtle.ConstantTimeCompare(got, sum) == 1 && !unknownUser, nil
 }

@@ -37,6 +37,7 @@ func (s *server) PutPoolEndpoint(c *gin.Context, name, endpoint string, params a
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	body := change.PutEndpoint{Pool: name, ReplaceRecords: params.ReplaceRecords != nil && *params.ReplaceRecords}
 	data, err := readJSON(c, maxObjectBody, &body.Endpoint)
@@ -47,10 +48,12 @@ func (s *server) PutPoolEndpoint(c *gin.Context, name, endpoint string, params a
 	if err == nil {
 		err = checkEndpoint(state, name, &body.Endpoint)
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, ifMatch, params.IdempotencyKey, sha256Sum(data))
 	}
+
 	var out policy.Outcome
 	if ch.Body = body; err == nil {
 		out, err = s.propose(c, ch, len(data))
@@ -59,6 +62,7 @@ func (s *server) PutPoolEndpoint(c *gin.Context, name, endpoint string, params a
 		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
+
 	status := http.StatusOK
 	if pool, _ := state.Pools.Get(name); pool.Spec.EndpointIndex(endpoint) < 0 {
 		status = http.StatusCreated

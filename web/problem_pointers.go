@@ -35,6 +35,7 @@ func remapProblems(refusal *apierr.Error, from, to *policy.Config) *apierr.Error
 			p.Message = elsewhere + ", which is not in this document: " + p.Message
 		}
 	}
+
 	return &moved
 }
 
@@ -56,11 +57,13 @@ func pointerMapper(from, to *policy.Config) func(pointer string) (moved, elsewhe
 		was  []string
 		at   map[string]int
 	}
+
 	known := map[string]*kindIndex{}
 	name := func(key string) *kindIndex {
 		if n, ok := known[key]; ok {
 			return n
 		}
+
 		known[key] = nil
 		for _, k := range policy.ObjectKinds {
 			if k.List == key {
@@ -71,25 +74,31 @@ func pointerMapper(from, to *policy.Config) func(pointer string) (moved, elsewhe
 				known[key] = n
 			}
 		}
+
 		return known[key]
 	}
+
 	return func(pointer string) (moved, elsewhere string) {
 		parts := strings.SplitN(strings.TrimPrefix(pointer, "/"), "/", 3)
 		if len(parts) < 2 {
 			return pointer, ""
 		}
+
 		n := name(parts[0])
 		if n == nil {
 			return pointer, ""
 		}
+
 		i, err := strconv.Atoi(parts[1])
 		if err != nil || i < 0 || i >= len(n.was) {
 			return pointer, ""
 		}
+
 		j, ok := n.at[n.was[i]]
 		if !ok {
 			return "", fmt.Sprintf("%s %q", n.what, n.was[i])
 		}
+
 		parts[1] = strconv.Itoa(j)
 		return "/" + strings.Join(parts, "/"), ""
 	}
@@ -102,6 +111,7 @@ func (in changesRequest) relocateProblems(err error, before *policy.State) error
 	if !errors.As(err, &refusal) {
 		return err
 	}
+
 	moved := *refusal
 	moved.Problems = slices.Clone(refusal.Problems)
 	moves := map[int]func(string) (string, string){} // by index of the change
@@ -111,14 +121,17 @@ func (in changesRequest) relocateProblems(err error, before *policy.State) error
 		if len(parts) < 3 || parts[1] != "changes" {
 			continue
 		}
+
 		n, err := strconv.Atoi(parts[2])
 		if err != nil || n < 0 || n >= len(in.Changes) {
 			continue
 		}
+
 		item, rest := in.Changes[n], ""
 		if len(parts) == 4 {
 			rest = "/" + parts[3]
 		}
+
 		at := "/changes/" + parts[2] + "/" + item.keys()[0]
 		switch {
 		case item.PutObject != nil:
@@ -137,5 +150,6 @@ func (in changesRequest) relocateProblems(err error, before *policy.State) error
 		}
 		p.Pointer = at + rest
 	}
+
 	return &moved
 }

@@ -62,6 +62,7 @@ func (s *server) writeError(c *gin.Context, err error) {
 	if request := c.GetString(idempotencyKeyKey); request != "" && p.Status == http.StatusServiceUnavailable {
 		p.Request = request
 	}
+
 	noteRefusal(c, p.Status)
 	s.displayProblem(c, &p)
 	writeProblem(c, p)
@@ -83,12 +84,14 @@ func problemOf(err error) (p api.Problem, known bool) {
 	default:
 		known = false
 	}
+
 	if known {
 		_, known = statusByKind[refusal.Kind]
 	}
 	if !known {
 		refusal = apierr.Errorf(internal, "internal error; see the node's log for details")
 	}
+
 	entry := statusByKind[refusal.Kind]
 	p = api.Problem{
 		Type: "urn:meridian:problem:" + string(refusal.Kind), Title: entry.title, Status: entry.status,
@@ -115,6 +118,7 @@ func parameterError(err error) *apierr.Error {
 	case errors.As(err, &moment):
 		return apierr.Errorf(badRequest, "%s must be an RFC 3339 time, such as 2026-01-02T03:04:05Z, not %q", name, moment.Value)
 	}
+
 	return apierr.Errorf(badRequest, "%v", err)
 }
 
@@ -128,6 +132,7 @@ func writeProblem(c *gin.Context, p api.Problem) {
 	case http.StatusRequestEntityTooLarge:
 		c.Header("Connection", "close") // the rest of the body is not read
 	}
+
 	c.Header("ETag", "")
 	c.Data(p.Status, "application/problem+json", encodeJSON(p))
 }

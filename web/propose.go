@@ -50,6 +50,7 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 	if ch.Override, err = parseOverrides(c); err != nil {
 		return ch, err
 	}
+
 	if ifMatch != "" {
 		rev, err := parseRevision(ifMatch)
 		if err != nil {
@@ -57,16 +58,19 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 		}
 		ch.IfMatch = &rev
 	}
+
 	if key = strings.Trim(key, `"`); key == "" {
 		key = rand.Text()
 	} else if !idempotencyKeyPattern.MatchString(key) {
 		return ch, apierr.Errorf(badRequest, "Idempotency-Key must be 1 to 128 characters: letters, digits and ._:-")
 	}
+
 	c.Set(idempotencyKeyKey, key)
 	h := sha256.New()
 	for _, part := range []string{ch.Actor, c.Request.Method, c.Request.URL.Path, c.Request.URL.RawQuery, c.GetHeader("Content-Type"), ifMatch + c.GetHeader("X-Override")} {
 		io.WriteString(h, part+"\x00")
 	}
+
 	h.Write(content)
 	ch.Request = key + "#" + hex.EncodeToString(h.Sum(nil)[:12])
 	var other string
@@ -76,6 +80,7 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 		}
 		return false
 	})
+
 	if other != "" {
 		return ch, apierr.Errorf(apierr.Invalid, "the Idempotency-Key %q was used for another request; use a new key for each write", key)
 	}
@@ -101,18 +106,22 @@ func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Out
 	if err := budgetError(c); err != nil { // the change may be incomplete
 		return policy.Outcome{}, err
 	}
+
 	if len(ch.Override) > 0 {
 		if err := change.CheckOverrideLevel(s.cfg.Node.State()); err != nil {
 			return policy.Outcome{}, err
 		}
 	}
+
 	if len(ch.Scopes) > 0 { // reject an out-of-scope change here, to keep it out of the log
 		if _, _, err := s.dryRun(ch); apierr.KindOf(err) == forbidden {
 			return policy.Outcome{}, err
 		}
 	}
+
 	size = max(size, int(budgetOf(c).lease.Size()/recordCopies))         // $GENERATE makes a change larger than its request
 	limit := 4500*time.Millisecond + time.Duration(size)*time.Second>>19 // two seconds for each MiB
+
 	// A client that disconnects does not cancel its write.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), limit)
 	defer cancel()
@@ -145,6 +154,7 @@ func newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publicati
 			r.Unpublished = append(r.Unpublished, n.Node)
 		}
 	}
+
 	c.Header("ETag", entityTag(r.Revision))
 	c.Header("X-Index", strconv.FormatUint(r.Index, 10))
 	return r
@@ -193,16 +203,19 @@ func (s *server) proposeWithReason(c *gin.Context, ifMatch, key string, in any, 
 		s.writeError(c, err)
 		return
 	}
+
 	reason, body := build()
 	if err = validateReason(reason); err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	ch, err := s.newChange(c, ifMatch, key, sha256Sum(data))
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(reason), ch.Reason), body
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

@@ -20,9 +20,11 @@ func TestStaleIfMatchIsRefused(t *testing.T) {
 	theirs := strings.Replace(webtest.Document, "ttl: 30", "ttl: 25", 1)
 	r.call("PUT", "/config", theirs, "Content-Type", "application/yaml", "If-Match", tag).wantStatus(200)
 	r.call("PUT", "/config", mine, "Content-Type", "application/yaml", "If-Match", tag).wantProblem(412, "stale")
+
 	if got := r.call("GET", "/config", "", "Accept", "application/yaml"); !strings.Contains(string(got.body), "ttl: 25") {
 		t.Errorf("the later write was lost:\n%s", got.body)
 	}
+
 	zone := strings.Replace(webtest.Zone, " 1 7200", " 2 7200", 1)
 	r.call("PUT", "/zones/example.com", zone, "Content-Type", "text/dns", "If-Match", `"0"`).wantProblem(412, "stale")
 	r.call("DELETE", "/zones/example.com", "", "If-Match", `"0"`).wantProblem(412, "stale")
@@ -48,6 +50,7 @@ func TestRetryIsAppliedOnce(t *testing.T) {
 	r := newLoadedRig(t)
 	first := decode[api.ControlCreated](r.drain(drainUSEast, "Idempotency-Key", "one").wantStatus(201))
 	before := r.node.Applied()
+
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
@@ -57,10 +60,12 @@ func TestRetryIsAppliedOnce(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 	if r.node.Applied() != before {
 		t.Errorf("%d retries were done", r.node.Applied()-before)
 	}
+
 	other := strings.Replace(drainUSEast, "us-east", "eu-central", 1)
 	r.drain(other, "Idempotency-Key", "one").wantProblem(422, "invalid")
 	r.drain(other, "Idempotency-Key", "a key with spaces").wantProblem(400, "bad-request")
@@ -85,6 +90,7 @@ func TestEveryKindOfRefusalHasItsStatus(t *testing.T) {
 			t.Errorf("%s: Retry-After %q, request %q", kind, a.header.Get("Retry-After"), p.Request)
 		}
 	}
+
 	r.node.FailWrites(fmt.Errorf("disk 0x2f is on fire"))
 	if p := r.drain(drainUSEast).wantProblem(500, "internal"); strings.Contains(p.Detail, "fire") {
 		t.Errorf("an internal error was disclosed: %+v", p)

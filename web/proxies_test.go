@@ -37,15 +37,18 @@ func listenAPI(t *testing.T, proxies ...netip.Prefix) (addr, socket string) {
 	s := newTestServer()
 	s.cfg.Registry, s.cfg.Local, s.cfg.Proxies = prometheus.NewRegistry(), &fakeLocal{}, proxies
 	server := NewServer(New(s.cfg))
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	socket = filepath.Join(peertest.Dir(t, ""), "api.sock")
 	u, err := net.Listen("unix", socket)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	go server.Serve(l)
 	go server.Serve(u)
 	t.Cleanup(func() { server.Close() })
@@ -71,11 +74,13 @@ func (s proxyClient) status(t *testing.T, path, token, host string) int {
 	if req.Host = host; token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
+
 	res, err := s.client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	_, _ = io.Copy(io.Discard, res.Body)
 	return res.StatusCode
 }
@@ -93,6 +98,7 @@ func (s proxyClient) checkNeedsClusterToken(t *testing.T, api string) {
 			t.Errorf("with the break-glass token, Host %q: %d", host, code)
 		}
 	}
+
 	if code := s.status(t, "/metrics", webtest.Token, ""); code != 200 {
 		t.Errorf("/metrics with a token: %d", code)
 	}
@@ -110,11 +116,13 @@ func startProxy(t *testing.T, program, as string, port int, conf func(dir string
 	t.Helper()
 	file, dir := peertest.Program(t, program), peertest.Dir(t, as)
 	writeFile(t, filepath.Join(dir, "conf"), []byte(conf(dir)))
+
 	args := map[string][]string{
 		"nginx":   {"-p", dir, "-c", filepath.Join(dir, "conf"), "-e", "stderr"},
 		"haproxy": {"-db", "-f", filepath.Join(dir, "conf")},
 		"caddy":   {"run", "--adapter", "caddyfile", "--config", filepath.Join(dir, "conf")},
 	}[program]
+
 	cmd := peertest.Command(t, "", dir, file, args...)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
 	peertest.Start(t, cmd, syscall.SIGTERM)
@@ -141,6 +149,7 @@ func TestDefaultProxyIsNotLocal(t *testing.T) {
 			if c.as != "" && os.Getuid() != 0 {
 				t.Skip("only root runs a server as somebody else")
 			}
+
 			api, _ := listenAPI(t)
 			port := peertest.Port(t)
 			startProxy(t, c.program, c.as, port, func(dir string) string {
@@ -166,10 +175,12 @@ func documentedConfig(t *testing.T, kind, dir, api string, port int) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m := regexp.MustCompile("(?ms)^```" + kind + "\n(.*?)^```").FindSubmatch(page)
 	if m == nil {
 		t.Fatalf("docs/proxy.md has no configuration of %s", kind)
 	}
+
 	cert, key := selfSignedCert(t)
 	writeFile(t, filepath.Join(dir, "gtm.pem"), append(cert, key...))
 	writeFile(t, filepath.Join(dir, "gtm.key"), key)
@@ -181,6 +192,7 @@ func documentedConfig(t *testing.T, kind, dir, api string, port int) string {
 	} {
 		text = strings.ReplaceAll(text, change[0], change[1])
 	}
+
 	switch kind {
 	case "nginx":
 		return fmt.Sprintf(nginxHTTP, dir, "master_process off;", text)
@@ -197,12 +209,14 @@ func selfSignedCert(t *testing.T) (cert, key []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	of := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "gtm.example.com"}, DNSNames: []string{"gtm.example.com"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, of, of, k.Public(), k)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	secret, err := x509.MarshalPKCS8PrivateKey(k)
 	if err != nil {
 		t.Fatal(err)
@@ -234,6 +248,7 @@ func TestDocumentedProxies(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				req.Header.Set("Authorization", "Bearer "+webtest.Token)
 				req.Header.Set("Content-Type", "application/json")
 				res, err := s.client.Do(req)

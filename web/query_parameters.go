@@ -21,14 +21,17 @@ func (s *server) checkRequest(c *gin.Context) {
 		}
 		c.Params[i].Value = v
 	}
+
 	if c.FullPath() == "" || !strings.HasPrefix(c.FullPath(), basePath) {
 		return
 	}
+
 	query, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
 		s.writeError(c, apierr.Errorf(badRequest, "invalid query string: %v", err))
 		return
 	}
+
 	allowed := allowedParameters(routeOf(c))
 	for name, values := range query {
 		switch {

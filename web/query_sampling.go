@@ -28,11 +28,13 @@ func (s *server) PutQueries(c *gin.Context) {
 		Sample string         `json:"sample"`
 		For    units.Duration `json:"for"`
 	}
+
 	_, err := readJSON(c, maxSmallBody, &in)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	var p apierr.Problems
 	r := querystats.SampleRequest{For: cmp.Or(in.For, units.Duration(10*time.Minute))}
 	if in.Sample != "off" {
@@ -41,6 +43,7 @@ func (s *server) PutQueries(c *gin.Context) {
 			p.Add("/sample", "%q is not a sampling rate; use off, or 1/N with N from 1 to 1,000,000", in.Sample)
 		}
 	}
+
 	if r.For < units.Duration(time.Second) || r.For > querystats.MaxSamplingPeriod {
 		p.Add("/for", "the sampling duration %v is not between 1s and 1h", r.For)
 	}
@@ -61,15 +64,18 @@ func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 			return
 		}
 	}
+
 	if limit < 1 || limit > querystats.MaxSampledQueries {
 		s.writeError(c, apierr.Errorf(badRequest, `the parameter "limit" must be from 1 to 1000, not %d`, limit))
 		return
 	}
+
 	if wait > 0 && s.longPolls.Add(1) > maxLongPolls {
 		s.longPolls.Add(-1)
 		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
+
 	ctx := c.Request.Context()
 	out := s.cfg.Node.Queries(ctx, limit)
 	if wait > 0 {
@@ -85,6 +91,7 @@ func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 				waiting = false
 			}
 		}
+
 		ticker.Stop()
 		timeout.Stop()
 		s.longPolls.Add(-1)

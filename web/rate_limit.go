@@ -38,18 +38,21 @@ func newRateLimiter(rate, burst float64, now func() time.Time) *rateLimiter {
 func (l *rateLimiter) allow(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	now := l.now()
 	b, ok := l.buckets[key]
 	if !ok {
 		l.evict(now)
 		b = tokenBucket{l.burst, now}
 	}
+
 	b.tokens = min(l.burst, b.tokens+now.Sub(b.at).Seconds()*l.rate)
 	b.at = now
 	allowed := b.tokens >= 1
 	if allowed {
 		b.tokens--
 	}
+
 	l.buckets[key] = b
 	return allowed
 }
@@ -69,11 +72,13 @@ func (l *rateLimiter) evict(now time.Time) {
 	if len(l.buckets) < maxBuckets {
 		return
 	}
+
 	for key, b := range l.buckets {
 		if b.tokens+now.Sub(b.at).Seconds()*l.rate >= l.burst {
 			delete(l.buckets, key)
 		}
 	}
+
 	for key := range l.buckets {
 		if len(l.buckets) < maxBuckets {
 			return

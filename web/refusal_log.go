@@ -29,10 +29,12 @@ func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusal
 func (l *refusalLog) record(r *http.Request, actor string, refusal *apierr.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if !l.limiter.allow("") {
 		l.skipped++
 		return
 	}
+
 	l.log.Warn("an API call was refused", "kind", refusal.Kind, "method", r.Method, "path", r.URL.Path, "peer", r.RemoteAddr, "unlogged", l.skipped)
 	act := auditlog.LocalEntry{At: l.now().UTC(), Kind: auditlog.LocalRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
 	if len(act.Call) > 300 {

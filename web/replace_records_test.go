@@ -109,6 +109,7 @@ func TestRecordOptionsNeedTheZonesScope(t *testing.T) {
 	services := policy.Scopes{"service/shop.example.com", "service/store.example.com", "service/www.example.com"}
 	var shop policy.Config
 	shop.Services = []policy.Service{{Name: "\x04shop\x07example\x03com\x00", Steer: policy.Steering{Pool: "web-eu"}}}
+
 	replace, keep := change.RecordOptions{ReplaceRecords: true}, change.RecordOptions{KeepRecords: true}
 	for _, body := range []change.Body{
 		change.PutConfig{Config: shop, Merge: true, RecordOptions: replace},
@@ -155,6 +156,7 @@ func TestRecordOptionsNeedTheirFeatureLevel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, proposal := range []change.Body{body, batch, change.PutDraft{Body: encoded}} {
 			if change.CheckProposal(r.node.State(), proposal) == nil {
 				t.Errorf("%T with %T may enter the log", proposal, body)

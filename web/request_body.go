@@ -28,6 +28,7 @@ func readBody(c *gin.Context, limit int64, allowed ...string) (data []byte, medi
 	if c.GetString(actorKey) == "" {
 		limit = min(limit, maxAnonymousBody)
 	}
+
 	data, err = io.ReadAll(chargedBody{http.MaxBytesReader(c.Writer, c.Request.Body, limit), budgetOf(c)})
 	var large *http.MaxBytesError
 	if err != nil && !errors.As(err, &large) {
@@ -53,12 +54,14 @@ func checkJSON(data []byte) error {
 	if json.Valid(data) {
 		return nil
 	}
+
 	var raw json.RawMessage
 	err := json.Unmarshal(data, &raw)
 	var syntax *json.SyntaxError
 	if !errors.As(err, &syntax) {
 		return err
 	}
+
 	read := data[:max(0, min(int(syntax.Offset)-1, len(data)))]
 	return &apierr.Error{Kind: badRequest, Message: "the body is not JSON", Problems: []apierr.Problem{{
 		Line: 1 + bytes.Count(read, []byte("\n")), Column: len(read) - bytes.LastIndexByte(read, '\n'), Message: syntax.Error(),

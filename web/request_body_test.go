@@ -18,6 +18,7 @@ func TestBodiesAreLimited(t *testing.T) {
 	big := "# " + strings.Repeat("x", document.MaxSize)
 	r.call("PUT", "/config", big, "Content-Type", "application/yaml").wantProblem(413, "too-large")
 	r.call("PUT", "/zones/example.com", big, "Content-Type", "application/json").wantProblem(413, "too-large")
+
 	if r.node.State() != before {
 		t.Error("a refused call changed the state")
 	}
@@ -35,12 +36,14 @@ func TestBodiesAreReadStrictly(t *testing.T) {
 		`{"target":"region/us-east","action":"drain","reason":"x","expiresIn":-5}`: 422, `{"target":"region/us-east","action":"drain","reason":"x","expiresIn":"soon"}`: 422,
 		"{\"target\":\"\xff\xfe\"}": 422,
 	}
+
 	for body, want := range bodies {
 		for _, route := range []string{"POST /controls", "PUT /secrets/s", "PUT /config?merge=true", "PUT /zones/example.com"} {
 			method, path, _ := strings.Cut(route, " ")
 			if body == "{}" && strings.HasPrefix(path, "/config") {
 				continue // an empty merge is valid
 			}
+
 			a := r.call(method, path, body, "Content-Type", "application/json")
 			if a.status < 400 || a.status >= 500 || a.header.Get("Content-Type") != "application/problem+json" {
 				t.Errorf("%s %.60q: %d %s", route, body, a.status, a.body)
@@ -50,10 +53,12 @@ func TestBodiesAreReadStrictly(t *testing.T) {
 			}
 		}
 	}
+
 	for _, ct := range []string{"", "application/x-www-form-urlencoded", "text/html", "application/json; charset=utf-16", "nonsense/"} {
 		r.call("POST", "/controls", drainUSEast, "Content-Type", ct).wantProblem(415, "unsupported-media")
 		r.call("PUT", "/zones/example.com", webtest.Zone, "Content-Type", ct).wantProblem(415, "unsupported-media")
 	}
+
 	r.drain(drainUSEast, "Content-Encoding", "gzip").wantProblem(415, "unsupported-media")
 	if r.node.State().Revision != before.Revision {
 		t.Error("a refused call changed the state")

@@ -54,16 +54,19 @@ func (s *server) PutObservations(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	var p apierr.Problems
 	if n := len(list); n < 1 || n > policy.MaxObserveBatch {
 		p.Add("/observations", "found %d observations (reports of client traffic) in the request; send 1 to %d", n, policy.MaxObserveBatch)
 		list = nil
 	}
+
 	now := s.cfg.Now()
 	batch := make([]policy.Observation, len(list))
 	for i := range list {
 		batch[i] = list[i].validate(fmt.Sprintf("/observations/%d", i), now, &p)
 	}
+
 	if err := p.Err("the observations are not valid; none were recorded"); err != nil {
 		if media == mediaJSON {
 			err = document.Locate(data, "", err)
@@ -71,6 +74,7 @@ func (s *server) PutObservations(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	s.cfg.Node.Observe(batch)
 	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch)})
 }
@@ -87,12 +91,14 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 		err = document.DecodeIntoWithin(data, "", &in, budgetOf(c).charge)
 		return in.Observations, err
 	}
+
 	n := 0
 	for line := range bytes.Lines(data) {
 		n++
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			continue
 		}
+
 		var o observation
 		if err := checkJSON(line); err != nil {
 			return nil, apierr.Errorf(badRequest, "line %d is not JSON", n)
@@ -107,6 +113,7 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 			break
 		}
 	}
+
 	return list, nil
 }
 
@@ -116,6 +123,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 	if out.At.Before(now.Add(-time.Duration(policy.ObservationRetention))) || out.At.After(now.Add(maxObservationSkew)) {
 		p.Add(at+"/at", "%s is more than 24 hours old or more than 5 minutes in the future", out.At.UTC().Format(time.RFC3339))
 	}
+
 	prefix, err := netip.ParsePrefix(o.Client)
 	if err != nil {
 		a, e := netip.ParseAddr(o.Client)
@@ -123,6 +131,7 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 			prefix = netip.PrefixFrom(a.WithZone(""), a.BitLen())
 		}
 	}
+
 	if o.Heartbeat != nil {
 		out.Count, out.Heartbeat = 0, time.Duration(*o.Heartbeat)
 		if out.Heartbeat < time.Second || out.Heartbeat > tail.MaxSilence*time.Second {
@@ -136,9 +145,11 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 	} else {
 		out.Client = policy.ClientPrefix(prefix)
 	}
+
 	if len(o.Endpoint) > maxObservedName {
 		p.Add(at+"/endpoint", "the value is too long (%d bytes); the limit is %d", len(o.Endpoint), maxObservedName)
 	}
+
 	if o.Service != "" {
 		name, err := dnszone.ParseName(o.Service)
 		if err != nil {
@@ -146,14 +157,17 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 		}
 		out.Service = name.String()
 	}
+
 	if o.Endpoint == "" && o.Service == "" {
 		p.Add(at, "name the endpoint or service that the client connected to")
 	}
+
 	if o.Count != nil {
 		if out.Count = *o.Count; out.Count < 1 || out.Count > maxObservationCount {
 			p.Add(at+"/count", "the count %d is not between 1 and 1,000,000,000; to report no traffic, send a heartbeat", out.Count)
 		}
 	}
+
 	if len(o.Source) > maxSourceName {
 		p.Add(at+"/source", "the value is too long (%d bytes); the limit is %d", len(o.Source), maxSourceName)
 	}
@@ -168,6 +182,7 @@ func (s *server) GetResidual(c *gin.Context, params api.GetResidualParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	found := s.cfg.Node.Residual(c.Request.Context(), q)
 	out := api.ResidualList{
 		Since: apiTime(q.Since), Endpoints: append([]string{}, endpoints...), Total: len(found.Items), Measured: found.Measured, Missing: append([]string{}, found.Missing...),
@@ -208,6 +223,7 @@ func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.G
 		if params.Since.IsZero() {
 			return q, nil, apierr.Errorf(badRequest, "the parameter \"target\" needs \"since\", the time to start counting clients: since=2026-01-02T03:04:05Z")
 		}
+
 		q.Since = params.Since
 		if name, ok := strings.CutPrefix(policy.CanonicalTarget(params.Target), "service/"); ok {
 			if !state.Services.Has(name) {
@@ -216,15 +232,18 @@ func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.G
 			q.Services = []string{name}
 			return q, nil, nil
 		}
+
 		t, err := policy.ParseTarget(params.Target)
 		if err != nil {
 			return q, nil, apierr.Errorf(badRequest, "invalid target parameter: %v", err)
 		}
 		endpoints = state.EndpointsOf(t)
 	}
+
 	for _, id := range endpoints {
 		q.Names = append(q.Names, state.ObservableNames(id)...)
 	}
+
 	slices.Sort(q.Names)
 	q.Names = slices.Compact(q.Names)
 	return q, endpoints, nil

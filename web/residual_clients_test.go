@@ -16,6 +16,7 @@ func TestResidual(t *testing.T) {
 	r := newLoadedRig(t)
 	c := decode[api.ControlCreated](r.drain(drainUSEast).wantStatus(201))
 	closes := c.Window.ClosesAt
+
 	var id, address string
 	for _, o := range r.node.State().Pools.All {
 		for i := range o.Spec.Endpoints {
@@ -24,6 +25,7 @@ func TestResidual(t *testing.T) {
 			}
 		}
 	}
+
 	now := closes.Add(10 * time.Second).UTC()
 	for i, body := range []string{
 		fmt.Sprintf(`{"observations":[{"client":"91.10.3.77","endpoint":%q,"count":3,"source":"nginx","at":%q}]}`, address, now.Format(time.RFC3339)),
@@ -35,6 +37,7 @@ func TestResidual(t *testing.T) {
 			t.Errorf("%d: %d were taken in", i, got.Observations)
 		}
 	}
+
 	list := decode[api.ResidualList](r.call("GET", "/residual?control="+c.Id, "").wantStatus(200))
 	if !list.Since.Equal(closes) || list.Total != 2 || len(list.Items) != 2 || list.Items[0].Client != "91.10.3.0/24" || list.Items[1].Client != "2003:a:b:cd00::/56" || list.Items[0].Count != 3 {
 		t.Errorf("%+v", list)
@@ -42,6 +45,7 @@ func TestResidual(t *testing.T) {
 	if list := decode[api.ResidualList](r.call("GET", "/residual?target=region/us-east&since="+now.Add(time.Hour).Format(time.RFC3339), "").wantStatus(200)); list.Total != 0 {
 		t.Errorf("%+v", list)
 	}
+
 	for query, want := range map[string]int{
 		"": 400, "?control=c1&target=region/us-east": 400, "?control=c99999": 404, "?target=region/us-east": 400, "?target=x&since=2026-01-02T03:04:05Z": 400,
 		"?target=service/nope.example.com&since=2026-01-02T03:04:05Z": 404,
@@ -65,6 +69,7 @@ func TestObservationsAreChecked(t *testing.T) {
 			t.Errorf("%s: %d %s", c.body, a.status, a.body)
 		}
 	}
+
 	lines := "{\"client\":\"192.0.2.1\",\"endpoint\":\"192.0.2.1\"}\n\n{\"client\":\"192.0.2.0/23\",\"service\":\"www.example.com\"}\n"
 	a := r.call("PUT", "/observations", lines, "Content-Type", "application/x-ndjson")
 	if a.status != http.StatusAccepted || (!strings.Contains(string(a.body), `"observations": 2`) && !strings.Contains(string(a.body), `"observations":2`)) {

@@ -28,6 +28,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	state := s.cfg.Node.State()
 	from, h, sum, err := readBackup(c, state)
 	access := params.Access || change.NeverConfigured(state)
@@ -35,10 +36,12 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 	if err == nil {
 		warnings, err = s.resealCredentials(from, h, params.XPassphrase, access)
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sum)
 	}
+
 	var body change.Restore
 	if err == nil {
 		body, err = change.NewRestore(from, h)
@@ -47,6 +50,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	body.Access, body.Controls, body.Force = params.Access, params.Controls == nil || *params.Controls, params.Force
 	ch.Body = body
 	if params.DryRun {
@@ -55,6 +59,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		s.planRestore(c, state, ch, forced, warnings)
 		return
 	}
+
 	if out, ok := s.proposeOrAbort(c, ch, body.Size); ok {
 		r := s.awaitPublication(c, out)
 		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings()...)
@@ -73,9 +78,11 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 		s.writeError(c, err)
 		return
 	}
+
 	for _, e := range change.NonConfigEdits(state, next) {
 		r.Changes = append(r.Changes, renderAuditEdit(e, change.AuditedValue(next, e))...)
 	}
+
 	r.Warnings = append(warnings, r.Warnings...)
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, r)
@@ -86,6 +93,7 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 	if _, err := contentType(c.Request, mediaBinary); err != nil {
 		return nil, backup.Header{}, nil, err
 	}
+
 	sum := sha256.New()
 	body := &countingReader{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
 	from, h, err := change.ReadBackupWithin(body, state.Feature, budgetOf(c).charge)
@@ -95,6 +103,7 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 			err = apierr.Errorf(badRequest, "the request body is incomplete: %v", err)
 		}
 	}
+
 	if err == nil && h.Lock != nil && c.GetHeader("X-Passphrase") != "" {
 		err = budgetOf(c).charge(int64(h.Lock.Memory) << 10) // to derive the key
 	}
@@ -113,12 +122,14 @@ func validateBackupZones(from, state *policy.State) error {
 		if from.Fetched.Has(key) { // a secondary zone's records are served as received
 			continue
 		}
+
 		now, _ := state.Zones.Get(key)
 		var last dnszone.Name
 		change.ZoneDiff(now, z, func(name dnszone.Name, _, set *dnszone.RRset) {
 			if len(p) >= maxBackupProblems {
 				return
 			}
+
 			if set != nil {
 				for _, data := range set.Data {
 					if _, err := zonefile.FormatRData(set.Type, data); err != nil {
@@ -126,6 +137,7 @@ func validateBackupZones(from, state *policy.State) error {
 					}
 				}
 			}
+
 			if name != last { // these rules concern all RRsets of a name together
 				last = name
 				for _, m := range zonefile.NameErrors(z, name) {
@@ -134,6 +146,7 @@ func validateBackupZones(from, state *policy.State) error {
 			}
 		})
 	}
+
 	return p.Err("the backup contains invalid zones")
 }
 
@@ -149,6 +162,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 	if h.Lock != nil {
 		why = "they are protected by a passphrase. Provide it with --passphrase-file or X-Passphrase"
 	}
+
 	if h.Lock != nil && passphrase != "" {
 		key, err := h.Lock.DeriveKey(passphrase)
 		if err != nil {
@@ -156,6 +170,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		}
 		open = key.Open
 	}
+
 	current, all := change.Credentials(node.State()), change.Credentials(from)
 	var kept, lost, users, tokens []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -163,6 +178,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		if isAccess && !access {
 			continue
 		}
+
 		value, err := open(name, all[name])
 		now, found := current[name]
 		switch {
@@ -184,16 +200,19 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 			delete(all, name)
 			continue
 		}
+
 		if before, err := node.Open(name, now); found && err == nil && bytes.Equal(before, value) {
 			all[name] = now
 		} else if all[name], err = node.Seal(name, value); err != nil {
 			return nil, err
 		}
 	}
+
 	if len(lost) > 0 {
 		return nil, apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set these secrets yourself with meridian secret set NAME, then restore again. Nothing was changed",
 			strings.Join(lost, ", "), why)
 	}
+
 	change.Reseal(from, all)
 	change.DropOldKeys(from, node.State(), access)
 	lostKeys, err := change.ResealKeys(from, func(name string, sealed []byte) ([]byte, error) {
@@ -209,6 +228,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 	if err != nil {
 		return nil, err
 	}
+
 	warnings := append([]string{}, lostKeys...)
 	for _, w := range []struct {
 		names []string
@@ -222,5 +242,6 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 			warnings = append(warnings, fmt.Sprintf(w.text, name))
 		}
 	}
+
 	return warnings, nil
 }

@@ -21,6 +21,7 @@ func TestSmallBackupCannotExpandBeyondTheBudget(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		w.Write(append(encoding.AppendUvarint([]byte("MERIDIAN STATE 1\np\x01a"), uint64(len(value))), value...))
 		if err := w.Close(); err != nil || file.Len() > 64<<10 {
 			t.Fatalf("%s: %d bytes, %v", name, file.Len(), err)

@@ -132,6 +132,7 @@ func TestRestoreReportsInvalidZones(t *testing.T) {
 	bad := r.node.State().Clone()
 	apex := dnszone.MustName("example.com")
 	before, _ := bad.Zones.Get(apex.Key())
+
 	z := before.Copy()
 	for name, set := range map[string]dnszone.RRset{
 		"example.com":       {Type: dnszone.TypeNS},
@@ -142,18 +143,22 @@ func TestRestoreReportsInvalidZones(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := z.Set(dnszone.MustName("both.example.com"), dnszone.RRset{Type: dnszone.TypeCNAME, TTL: 5, Data: [][]byte{[]byte(apex)}}); err != nil {
 		t.Fatal(err)
 	}
+
 	bad.Zones.Set(apex.Key(), z)
 	var file bytes.Buffer
 	if _, err := (change.Backup{}).Write(&file, bad); err != nil {
 		t.Fatal(err)
 	}
+
 	var got []string
 	for _, p := range r.restore("", file.String()).wantProblem(422, "invalid").Problems {
 		got = append(got, p.Message)
 	}
+
 	if text := strings.Join(got, "\n"); len(got) != 3 || !strings.Contains(text, "example.com has no NS record") || !strings.Contains(text, "short.example.com has a record that cannot be read") || !strings.Contains(text, "both.example.com has a CNAME and also A") {
 		t.Errorf("it lists %d mistakes:\n%s", len(got), text)
 	}

@@ -21,6 +21,7 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	page := api.RevisionPage{Items: []api.Revision{}, Current: state.Revision, Oldest: oldestRevision(state)}
 	err = change.Audit(state, func(_ auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
@@ -38,6 +39,7 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, page)
 }
@@ -71,11 +73,13 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 	if diff.From > diff.To {
 		diff.From, diff.To = diff.To, diff.From
 	}
+
 	to, err := change.AtRevision(state, diff.To)
 	var from *policy.State
 	if err == nil {
 		from, err = change.AtRevision(state, diff.From)
 	}
+
 	if err == nil {
 		err = change.Audit(state, func(_ auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 			if e.Revision == rev {
@@ -84,10 +88,12 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 			return e.Revision == 0 || e.Revision > rev
 		})
 	}
+
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	d := diffStates(from, to)
 	diff.Changes, diff.More = d.edits, d.more
 	setVersionHeaders(c, state, state.Revision)
@@ -111,6 +117,7 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.Rollback{Revision: rev, Force: params.Force}
 	if params.DryRun {
 		state := s.cfg.Node.State()
@@ -122,6 +129,7 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 		s.writePlan(c, state, next, out, state.Revision)
 		return
 	}
+
 	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
 		r := s.awaitPublication(c, out)
 		r.Warnings = append(r.Warnings, s.snapshotWarnings()...)

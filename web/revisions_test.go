@@ -32,6 +32,7 @@ func TestRollbackOf100ChangesIsExact(t *testing.T) {
 	r.putConfig("regions: [{name: before, place: {iata: LHR}}]").wantStatus(200)
 	rev := r.node.State().Revision
 	before := r.servedContent()
+
 	for i := range 100 {
 		switch i % 5 {
 		case 0:
@@ -46,17 +47,21 @@ func TestRollbackOf100ChangesIsExact(t *testing.T) {
 			r.call("DELETE", fmt.Sprintf("/zones/z%d.example", i-1), "").wantStatus(200)
 		}
 	}
+
 	if r.servedContent() == before {
 		t.Fatal("nothing has changed")
 	}
+
 	plan := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true&force=true", rev), "").wantStatus(200))
 	if !plan.DryRun || len(plan.Changes) < 20 || len(plan.Effects) == 0 {
 		t.Errorf("the plan: %+v", plan)
 	}
+
 	unforced := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", rev), "").wantStatus(200)) // a preview needs no force
 	if len(unforced.Changes) != len(plan.Changes) || !strings.Contains(strings.Join(unforced.Warnings, "\n"), "this would delete") {
 		t.Errorf("the plan without force: %+v", unforced)
 	}
+
 	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", rev), "").wantProblem(409, "unsafe")
 	r.call("POST", fmt.Sprintf("/revisions/%d/rollback?force=true", rev), "", "If-Match", `"3"`).wantProblem(412, "stale")
 	done := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?force=true", rev), "", "X-Reason", "back to before").wantStatus(200))
@@ -66,6 +71,7 @@ func TestRollbackOf100ChangesIsExact(t *testing.T) {
 	if done.Revision != r.node.State().Revision || done.Revision < rev+100 {
 		t.Errorf("it made revision %d", done.Revision)
 	}
+
 	page := decode[api.RevisionPage](r.call("GET", "/revisions?limit=2", "").wantStatus(200))
 	if v := page.Items[0]; v.Kind != "revision.rollback" || v.Reason != "back to before" || v.ActorName != "bootstrap" || page.Next != page.Items[1].Revision {
 		t.Errorf("%+v", page)
@@ -82,6 +88,7 @@ func TestADelayedWriteIsRefused(t *testing.T) {
 	for i := range 40 {
 		r.putConfig(fmt.Sprintf("services: [{name: www.example.com, ttl: %d, steer: {pool: web-eu}}]", 30+i)).wantStatus(200)
 	}
+
 	before := r.servedContent()
 	r.call("PUT", "/config", string(read.body), "Content-Type", mediaYAML, "If-Match", read.header.Get("ETag")).wantProblem(412, "stale")
 	if r.servedContent() != before {
@@ -94,18 +101,22 @@ func TestRevisionDiffs(t *testing.T) {
 	first := r.node.State().Revision
 	r.putConfig("services: [{name: www.example.com, ttl: 77, steer: {pool: web-eu}}]", "X-Reason", "slower").wantStatus(200)
 	r.call("PUT", "/zones/example.com/rrsets/n7.example.com/A", `{"ttl":60,"records":["192.0.2.7","192.0.2.8"]}`, "Content-Type", mediaJSON).wantStatus(201)
+
 	diff := decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+1), "").wantStatus(200))
 	if diff.Revision.Reason != "slower" || len(diff.Changes) == 0 || diff.Changes[0].Object != "service/www.example.com" {
 		t.Errorf("%+v", diff)
 	}
+
 	diff = decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+2), "").wantStatus(200))
 	if want := (api.Edit{Op: "add", Object: "zone/example.com", Field: "n7.example.com A", New: "60 192.0.2.7 | 192.0.2.8"}); len(diff.Changes) != 1 || diff.Changes[0] != want {
 		t.Errorf("%+v", diff)
 	}
+
 	both := decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d?from=%d", first+2, first), "").wantStatus(200))
 	if len(both.Changes) < 2 || both.From != first || both.To != first+2 {
 		t.Errorf("%+v", both)
 	}
+
 	r.call("GET", "/revisions/9999", "").wantProblem(404, "not-found")
 	r.call("GET", "/revisions/x", "").wantProblem(400, "bad-request")
 	r.call("GET", "/revisions?limit=0x", "").wantProblem(400, "bad-request")
@@ -140,10 +151,12 @@ func TestPlanOnCanaryNode(t *testing.T) {
 	r.putConfig(elsewhere).wantStatus(200)
 	r.node.Canary = r.node.State()
 	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", first.Revision), "").wantStatus(200)
+
 	plan := decode[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", elsewhere, "Content-Type", mediaYAML).wantStatus(200))
 	if len(plan.Effects) != 1 || plan.Effects[0].Moved == 0 {
 		t.Errorf("it says that nobody is sent elsewhere: %+v", plan.Effects)
 	}
+
 	r.call("POST", "/drafts", `{"title":"elsewhere","changes":[{"config":{"merge":true,"document":`+elsewhere+`}}]}`, "Content-Type", mediaJSON).wantStatus(201)
 	for _, draft := range r.node.State().Drafts.All {
 		reach := decode[api.Answers](r.call("GET", "/answers?service=www.example.com&draft="+draft.ID, "").wantStatus(200))

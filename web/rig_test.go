@@ -87,14 +87,17 @@ func (r *rig) callRaw(method, path, body string, headers ...string) response {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
+
 	res, err := http.DefaultTransport.RoundTrip(req) // follows no redirects
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	got, err := io.ReadAll(res.Body)
 	if err != nil {
 		r.t.Fatal(err)
@@ -121,6 +124,7 @@ func (a response) wantProblem(status int, kind string) api.Problem {
 	if got := a.header.Get("Content-Type"); got != "application/problem+json" {
 		a.t.Errorf("%s: Content-Type %q", a.request, got)
 	}
+
 	p := decode[api.Problem](a)
 	if p.Kind != kind || p.Status != status || p.Detail == "" || p.Title == "" {
 		a.t.Errorf("%s: the problem is %+v, want kind %s", a.request, p, kind)

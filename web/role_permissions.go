@@ -54,6 +54,7 @@ var requiredRoles = func() map[string]string {
 			rules[c] = role
 		}
 	}
+
 	for _, k := range policy.ObjectKinds {
 		rules["GET /"+k.Path], rules["GET /"+k.Path+"/:name"] = policy.RoleViewer, policy.RoleViewer
 		rules["PUT /"+k.Path+"/:name"] = policy.RoleEditor
@@ -80,6 +81,7 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 			call = planRoute
 		}
 	}
+
 	required, ok := requiredRoles[call]
 	switch {
 	case ok && who.breakGlass && (c.Request.Method == http.MethodGet || breakGlassRoutes[call]):
@@ -93,5 +95,6 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call]:
 		return apierr.Errorf(forbidden, "%s is limited to certain objects (its scopes: %s), so it cannot call %s; use a token or user without that limit", who.name, strings.Join(who.scopes, ", "), call)
 	}
+
 	return nil
 }

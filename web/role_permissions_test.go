@@ -49,15 +49,18 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 		if open[route.Path] || publicRoutes[call] {
 			continue
 		}
+
 		least, ok := requiredRoles[call]
 		if !ok {
 			t.Errorf("%s has no rule in leastRoles", call)
 			continue
 		}
+
 		seen[call] = true
 		if read := route.Method == http.MethodGet; read != policy.RolePermits(policy.RoleViewer, least) && call != "POST /explain" && call != "POST /capacity" && call != "POST /changes/plan" && !accessRoutes[call] {
 			t.Errorf("%s needs %s", call, least)
 		}
+
 		for _, role := range policy.TokenRoles {
 			s := newTestServer()
 			grantToken(t, s, "tok-"+role, role, 0)
@@ -66,11 +69,13 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 			ctx, cancel := shortContext(t)
 			w := serve(s, r.WithContext(ctx))
 			cancel()
+
 			if denied := w.Code == http.StatusForbidden; denied == policy.RolePermits(role, least) {
 				t.Errorf("%s as %s: %d, and it needs %s: %s", call, role, w.Code, least, w.Body)
 			}
 		}
 	}
+
 	for call := range requiredRoles {
 		if !seen[call] {
 			t.Errorf("leastRoles has %q, which is no route", call)
@@ -108,6 +113,7 @@ func TestTokens(t *testing.T) {
 		e.ServeHTTP(w, r)
 		return w
 	}
+
 	made := call(webtest.Token, "POST", "/tokens", `{"name":"ci","role":"viewer","expiresIn":"1h"}`, "Idempotency-Key", "k1")
 	var m api.TokenMade
 	if made.Code != http.StatusCreated || json.Unmarshal(made.Body.Bytes(), &m) != nil || !strings.HasPrefix(m.Token, "mer_") || len(m.Token) != 47 {
@@ -116,6 +122,7 @@ func TestTokens(t *testing.T) {
 	if again := call(webtest.Token, "POST", "/tokens", `{"name":"ci","role":"viewer","expiresIn":"1h"}`, "Idempotency-Key", "k1"); again.Code != http.StatusConflict || !strings.Contains(again.Body.String(), "shown only once") {
 		t.Errorf("made again: %d %s", again.Code, again.Body)
 	}
+
 	for _, c := range []struct {
 		method, path, body string
 		want               int
@@ -132,10 +139,12 @@ func TestTokens(t *testing.T) {
 			t.Errorf("%s %s as a viewer: %d, want %d: %s", c.method, c.path, w.Code, c.want, w.Body)
 		}
 	}
+
 	var state bytes.Buffer
 	if err := change.WriteState(&state, s.cfg.Node.State()); err != nil || strings.Contains(state.String(), m.Token) || strings.Contains(state.String(), m.Token[4:]) {
 		t.Errorf("the token is in the state (%v)", err)
 	}
+
 	for body, want := range map[string]string{
 		`{"name":"ci","role":"admin"}`:                         "a token named \\\"ci\\\" already",
 		`{"name":"x","role":"king"}`:                           "is not a role",
@@ -148,9 +157,11 @@ func TestTokens(t *testing.T) {
 			t.Errorf("%s: %d %s, want %q", body, w.Code, w.Body, want)
 		}
 	}
+
 	if w := call(webtest.Token, "DELETE", "/tokens/testtoke", ""); w.Code != http.StatusConflict || !strings.Contains(w.Body.String(), "the last admin token that never expires") {
 		t.Errorf("the last admin's: %d %s", w.Code, w.Body)
 	}
+
 	later := webtest.Start.Add(time.Hour + time.Minute)
 	s.cfg.Now = func() time.Time { return later }
 	if w := call(m.Token, "GET", "/regions", ""); w.Code != http.StatusUnauthorized || !strings.Contains(w.Body.String(), "has expired") {
@@ -159,6 +170,7 @@ func TestTokens(t *testing.T) {
 	if w := call(webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"expired": true`) || strings.Contains(w.Body.String(), "hash") {
 		t.Errorf("%s", w.Body)
 	}
+
 	grantToken(t, s, "second", policy.RoleAdmin, 0)
 	if w := call("second", "DELETE", "/tokens/testtoke", ""); w.Code != http.StatusOK {
 		t.Errorf("%d %s", w.Code, w.Body)

@@ -261,6 +261,7 @@ func sampleBackup() string {
 	if err == nil {
 		_, err = n.Apply(change.Change{Body: change.PutZone{Zone: zone}})
 	}
+
 	var b strings.Builder
 	if err == nil {
 		_, err = change.Backup{}.Write(&b, n.State())
@@ -335,6 +336,7 @@ func forEachOperation(t *testing.T, do func(t *testing.T, method, path string, o
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	seen := map[string]bool{}
 	for path, item := range doc.Paths.Map() {
 		for method, op := range item.Operations() {
@@ -343,6 +345,7 @@ func forEachOperation(t *testing.T, do func(t *testing.T, method, path string, o
 				t.Errorf("%s %s (%s) is not exercised: give it an example", method, path, op.OperationID)
 				continue
 			}
+
 			seen[op.OperationID] = true
 			if ex.media == "" {
 				ex.media = asJSON
@@ -350,12 +353,14 @@ func forEachOperation(t *testing.T, do func(t *testing.T, method, path string, o
 			if ex.status == 0 {
 				ex.status = 200
 			}
+
 			t.Run(op.OperationID, func(t *testing.T) {
 				t.Parallel()
 				do(t, method, path, op, ex)
 			})
 		}
 	}
+
 	for id := range examples {
 		if !seen[id] {
 			t.Errorf("there is an example of %s, which is no operation", id)
@@ -416,19 +421,23 @@ func TestEveryRouteRefuses(t *testing.T) {
 		open := op.Security != nil && len(*op.Security) == 0
 		write := method != http.MethodGet
 		has := func(header string) bool { return op.Parameters.GetByInAndName("header", header) != nil }
+
 		if !open {
 			r.callRaw(method, "/api/v1"+ex.path, ex.body, "Content-Type", ex.media).wantProblem(401, "unauthenticated")
 			r.callRaw(method, "/api/v1"+ex.path, ex.body, "Content-Type", ex.media, "Authorization", "Bearer nobody's").wantProblem(401, "unauthenticated")
 		}
+
 		and := "?"
 		if strings.Contains(ex.path, "?") {
 			and = "&"
 		}
+
 		if !ex.ignoresUnknownParams {
 			ex2 := ex
 			ex2.path += and + "nonsense=1"
 			ex2.call(r, method).wantProblem(400, "bad-request")
 		}
+
 		r.call(unsupportedMethod(t, path), ex.path, "").wantProblem(405, "method-not-allowed")
 		if write {
 			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Sec-Fetch-Site", "cross-site").wantProblem(403, "forbidden")
@@ -437,6 +446,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			ex.call(r, method, "If-Match", "nonsense").wantProblem(400, "bad-request")
 			ex.call(r, method, "If-Match", `"999999"`).wantProblem(412, "stale")
 		}
+
 		if has("Idempotency-Key") {
 			ex.call(r, method, "Idempotency-Key", "two words").wantProblem(400, "bad-request")
 			r.node.FailWrites(apierr.Errorf(apierr.Unavailable, "there is no quorum"))
@@ -447,6 +457,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			ex.call(r, method).wantProblem(503, "not-leader")
 			r.node.FailWrites(nil)
 		}
+
 		if op.RequestBody != nil {
 			r.call(method, ex.path, ex.body, "Content-Type", "image/png").wantProblem(415, "unsupported-media")
 			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Content-Encoding", "gzip").wantProblem(415, "unsupported-media")
@@ -459,9 +470,11 @@ func TestEveryRouteRefuses(t *testing.T) {
 			}
 			r.call(method, ex.path, `{"unknown-key":1}`, "Content-Type", ex.media).wantProblem(422, "invalid")
 		}
+
 		if ok := op.Responses.Value("200"); ok != nil && len(ok.Value.Content) > 1 {
 			r.call(method, ex.path, ex.body, "Accept", "image/png").wantProblem(406, "not-acceptable")
 		}
+
 		if placeholder.MatchString(path) && (method == http.MethodGet || method == http.MethodDelete) {
 			none := "/api/v1" + placeholder.ReplaceAllString(path, "none")
 			if strings.Contains(path, "/rrsets/{") {
@@ -470,6 +483,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			none = strings.ReplaceAll(none, "revisions/none", "revisions/999999") // a revision must be a number
 			r.call(method, none, "").wantProblem(404, "not-found")
 		}
+
 		if after := r.node.State(); after.Revision != before {
 			t.Errorf("a refused %s has made revision %d of %d", op.OperationID, after.Revision, before)
 		}

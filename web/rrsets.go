@@ -43,6 +43,7 @@ func parseRData(at string, typ uint16, texts []string, p *apierr.Problems) (data
 	if len(texts) == 0 {
 		p.Add(at+"/records", "the RRset has no records")
 	}
+
 	for j, text := range texts {
 		d, err := zonefile.ParseValue(typ, text)
 		if err != nil {
@@ -90,6 +91,7 @@ func (s *server) rrsetFromPath(c *gin.Context) (apex, name dnszone.Name, typ uin
 	if apex, ok = s.apexFromPath(c); !ok {
 		return
 	}
+
 	name, err := parseOwnerName(apex, c.Param("name"))
 	if err == nil {
 		typ, err = zonefile.ParseType(c.Param("type"))
@@ -100,6 +102,7 @@ func (s *server) rrsetFromPath(c *gin.Context) (apex, name dnszone.Name, typ uin
 	if err != nil {
 		s.writeError(c, apierr.Errorf(badRequest, "the path does not name an RRset: %v", err))
 	}
+
 	return apex, name, typ, err == nil
 }
 
@@ -124,6 +127,7 @@ func (s *server) GetRRset(c *gin.Context, _, _, _ string) {
 	if !ok {
 		return
 	}
+
 	state := s.cfg.Node.State()
 	z, set := findRRset(state, apex, name, typ)
 	switch {
@@ -134,11 +138,13 @@ func (s *server) GetRRset(c *gin.Context, _, _, _ string) {
 		s.writeError(c, errNoRRset(apex, name, typ))
 		return
 	}
+
 	rr, err := renderRRset(name, *set)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	setVersionHeaders(c, state, z.Rev)
 	s.writeJSON(c, http.StatusOK, rr)
 }
@@ -156,12 +162,14 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 	if !ok {
 		return
 	}
+
 	var in rrsetWrite
 	data, err := readJSON(c, maxRRsetBody, &in)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	var p apierr.Problems
 	if n, err := parseOwnerName(apex, in.Name); in.Name != "" && (err != nil || n != name) {
 		p.Add("/name", "the path names %s, but the body names %s; use the same name and type in both", name.FQDN(), in.Name)
@@ -169,6 +177,7 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 	if t, err := zonefile.ParseType(in.Type); in.Type != "" && (err != nil || t != typ) {
 		p.Add("/type", "the path names %s, but the body names %s; use the same name and type in both", zonefile.TypeString(typ), in.Type)
 	}
+
 	u := change.Update{Op: change.Replace, Name: name, Type: typ}
 	if in.TTL == nil {
 		p.Add("/ttl", "the TTL is missing; give it in seconds")
@@ -176,6 +185,7 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		u.TTL = *in.TTL
 		checkTTL("", u.TTL, &p)
 	}
+
 	p = append(p, apierr.Collect(func(p *apierr.Problems) {
 		u.Data = parseRData("", typ, in.Records, p)
 		checkLengths("", u, p)
@@ -184,6 +194,7 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		s.writeError(c, err)
 		return
 	}
+
 	status := http.StatusOK
 	if _, set := findRRset(s.cfg.Node.State(), apex, name, typ); set == nil {
 		status = http.StatusCreated
@@ -209,9 +220,11 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = edit
 	out, err := s.propose(c, ch, 0)
 	u := edit.Updates[0]
+
 	var refusal *apierr.Error
 	if errors.As(err, &refusal) {
 		moved := *refusal
@@ -226,10 +239,12 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 		}
 		err = &moved
 	}
+
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, s.editWarnings(edit)...)
 	s.writeJSON(c, status, r)
@@ -242,6 +257,7 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 	if !ok {
 		return nil
 	}
+
 	var names []dnszone.Name
 	seen := map[dnszone.Name]bool{}
 	touched := dnszone.New(z.Name) // only the edited names, since HintWarnings scans a whole zone
@@ -255,6 +271,7 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 			touched.Owners.Set(u.Name.Key(), o)
 		}
 	}
+
 	list := append(zonefile.Warnings(z, names...), snapshot.HintWarnings(state, touched)...)
 	if seen[z.Name] {
 		list = append(list, s.nameserverCycleWarnings(z.Name)...)

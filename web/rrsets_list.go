@@ -31,17 +31,20 @@ func (s *server) ListRRsets(c *gin.Context, _ string, params api.ListRRsetsParam
 	if !ok {
 		return
 	}
+
 	p, err := newRRsetPager(apex, c, params)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
 		s.writeError(c, errNoZone(apex))
 		return
 	}
+
 	start := p.after
 	if start == "" {
 		start = z.Name
@@ -49,11 +52,13 @@ func (s *server) ListRRsets(c *gin.Context, _ string, params api.ListRRsetsParam
 	if p.name != "" && p.name.Key() > start.Key() {
 		start = p.name
 	}
+
 	z.SetsFrom(start, p.visit)
 	if p.err != nil {
 		s.writeError(c, p.err)
 		return
 	}
+
 	setVersionHeaders(c, state, z.Rev)
 	s.writeJSON(c, http.StatusOK, p.page)
 }
@@ -63,17 +68,20 @@ func newRRsetPager(apex dnszone.Name, c *gin.Context, params api.ListRRsetsParam
 	if err != nil {
 		return nil, err
 	}
+
 	p := &rrsetPager{limit: limit, page: api.RRsetPage{Items: []api.RRset{}}}
 	if params.Name != "" {
 		if p.name, err = parseOwnerName(apex, params.Name); err != nil {
 			return nil, apierr.Errorf(badRequest, "name: %v", err)
 		}
 	}
+
 	if params.Type != "" {
 		if p.typ, err = zonefile.ParseType(params.Type); err != nil {
 			return nil, apierr.Errorf(badRequest, "type: %v", err)
 		}
 	}
+
 	if params.After != "" {
 		i := strings.LastIndexByte(params.After, '/')
 		if i >= 0 {
@@ -86,6 +94,7 @@ func newRRsetPager(apex dnszone.Name, c *gin.Context, params api.ListRRsetsParam
 			return nil, apierr.Errorf(badRequest, `the parameter "after" must be the value of the field "next" in the previous page of results, such as mail.example.com./MX, not %q`, params.After)
 		}
 	}
+
 	return p, nil
 }
 
@@ -97,24 +106,29 @@ func (p *rrsetPager) visit(name dnszone.Name, set dnszone.RRset) bool {
 	case p.name != "" && name != p.name:
 		return false // names are sorted, so no later one matches
 	}
+
 	wanted := p.typ == 0 || set.Type == p.typ
 	if p.visited == maxPageWalk || (wanted && (len(p.page.Items) == p.limit || p.textBytes >= maxPageText)) {
 		p.page.Next = p.after.FQDN() + "/" + zonefile.TypeString(p.afterType)
 		return false
 	}
+
 	p.after, p.afterType = name, set.Type
 	p.visited++
 	if !wanted {
 		return true
 	}
+
 	rr, err := renderRRset(name, set)
 	if err != nil {
 		p.err = err
 		return false
 	}
+
 	for _, text := range rr.Records {
 		p.textBytes += len(text)
 	}
+
 	p.page.Items = append(p.page.Items, rr)
 	return true
 }

@@ -19,29 +19,35 @@ func TestRRsetRoundTrip(t *testing.T) {
 	if got.header.Get("ETag") != fmt.Sprintf(`"%d"`, w.Revision) || got.header.Get("ETag") == tag {
 		t.Errorf("ETag %s of revision %d, before %s", got.header.Get("ETag"), w.Revision, tag)
 	}
+
 	rr := decode[api.RRset](got)
 	if rr.Name != "mail.example.com." || rr.Type != "MX" || rr.Ttl != 60 || strings.Join(rr.Records, "|") != "10 A.example.net.|20 b.example.net." {
 		t.Errorf("the RRset is %+v", rr)
 	}
+
 	r.send("PUT", mail, `{"ttl":1,"records":["10 a."]}`, "If-Match", tag).wantProblem(412, "stale")
 	back := decode[api.WriteResult](r.send("PUT", mail, string(got.body)).wantStatus(200))
 	if again := r.call("GET", mail, "").wantStatus(200); string(again.body) != string(got.body) || back.Revision != w.Revision {
 		t.Errorf("putting back what was read changed it: revision %d of %d\n%s", back.Revision, w.Revision, again.body)
 	}
+
 	// The same RRset under every spelling of its path.
 	for _, path := range []string{"MAIL.example.com./mx", "mail.example.com/TYPE15", "mail.example.com./MX"} {
 		if same := r.call("GET", "/zones/example.com./rrsets/"+path, "").wantStatus(200); string(same.body) != string(got.body) {
 			t.Errorf("%s is %s", path, same.body)
 		}
 	}
+
 	r.call("GET", "/zones/example.com/rrsets/@/SOA", "").wantStatus(200)
 	slash := "/zones/example.com/rrsets/" + url.PathEscape("0/25.example.com") + "/TXT"
 	r.send("PUT", slash, `{"ttl":60,"records":["\"x\""]}`).wantStatus(201)
 	r.call("GET", slash, "").wantStatus(200)
+
 	first := decode[api.WriteResult](r.call("DELETE", slash, "", "Idempotency-Key", "k").wantStatus(200))
 	if again := decode[api.WriteResult](r.call("DELETE", slash, "", "Idempotency-Key", "k").wantStatus(200)); !again.Replayed || again.Index != first.Index {
 		t.Errorf("the retry gave %+v", again)
 	}
+
 	r.call("GET", slash, "").wantProblem(404, "not-found")
 	r.call("DELETE", slash, "").wantProblem(404, "not-found")
 	r.call("GET", "/zones/example.org/rrsets/example.org/A", "").wantProblem(404, "not-found")
@@ -76,14 +82,17 @@ func TestRRsetIsRefusedWithPointers(t *testing.T) {
 			t.Errorf("%s %s: %+v, want %s", c.path, c.body, p.Problems, c.want)
 		}
 	}
+
 	r.send("PUT", "/zones/example.com/rrsets/www/A", `{"ttl":1,"records":["192.0.2.1"]}`).wantProblem(400, "bad-request")
 	r.send("PUT", "/zones/example.com/rrsets/@/NONSENSE", `{"ttl":1,"records":["192.0.2.1"]}`).wantProblem(400, "bad-request")
 	r.send("PUT", "/zones/example.com/rrsets/@/TXT", `{"ttl":1,"records":["`+strings.Repeat("x", 1<<20)+`"]}`).wantProblem(413, "too-large")
 	r.call("DELETE", "/zones/example.com/rrsets/@/SOA", "").wantProblem(409, "conflict")
 	r.call("DELETE", "/zones/example.com/rrsets/@/NS", "").wantProblem(409, "conflict")
+
 	if r.node.State().Revision != before {
 		t.Error("a refused call changed something")
 	}
+
 	w := decode[api.WriteResult](r.send("PUT", "/zones/example.com/rrsets/@/NS", `{"ttl":1,"records":["alias.example.com."]}`).wantStatus(200))
 	if len(w.Warnings) != 2 {
 		t.Errorf("a single name server without an address is answered with %q", w.Warnings)
@@ -97,6 +106,7 @@ func TestRRsetPagination(t *testing.T) {
 	for i := range 2500 {
 		fmt.Fprintf(&zone, "h%d A 192.0.2.1\nh%d TXT x\n", i, i)
 	}
+
 	r.call("PUT", "/zones/example.com", zone.String(), "Content-Type", "text/dns").wantStatus(201)
 	whole := decode[api.Zone](r.call("GET", "/zones/example.com", "").wantStatus(200))
 	browse := func(query string) (list []string, pages int) {
@@ -111,15 +121,18 @@ func TestRRsetPagination(t *testing.T) {
 			}
 		}
 	}
+
 	var want []string
 	for _, rr := range whole.Rrsets {
 		want = append(want, rr.Name+" "+rr.Type)
 	}
+
 	for query, n := range map[string]int{"limit=1000": 6, "": 51, "limit=333": 16} {
 		if list, pages := browse(query); strings.Join(list, "|") != strings.Join(want, "|") || pages != n {
 			t.Errorf("%s: %d RRsets of %d on %d pages", query, len(list), len(want), pages)
 		}
 	}
+
 	if list, pages := browse("type=mx&limit=1"); strings.Join(list, "|") != "mail.example.com. MX" || pages != 1 {
 		t.Errorf("the MX are %q on %d pages", list, pages)
 	}
@@ -129,6 +142,7 @@ func TestRRsetPagination(t *testing.T) {
 	if list, _ := browse("name=h7.example.com&type=TXT"); strings.Join(list, "|") != "h7.example.com. TXT" {
 		t.Errorf("h7 has %q", list)
 	}
+
 	for _, query := range []string{"limit=-1", "limit=1001", "name=example.org", "type=NONSENSE", "after=x", "after=x.example.com./NONSENSE", "offset=3"} {
 		r.call("GET", "/zones/example.com/rrsets?"+query, "").wantProblem(400, "bad-request")
 	}

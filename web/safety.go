@@ -30,6 +30,7 @@ func parseOverrides(c *gin.Context) (rules []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range strings.Split(list, ",") {
 		if name = strings.TrimSpace(name); name != "" {
 			rules = append(rules, name)
@@ -64,6 +65,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	outages, _ := s.outageWarnings(next, out.Made)
@@ -79,6 +81,7 @@ func (s *server) GetSafety(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
+
 	state := s.cfg.Node.State()
 	now := max(state.Clock, s.cfg.Now().UnixNano())
 	up := func(pool, endpoint string) bool {
@@ -89,6 +92,7 @@ func (s *server) GetSafety(c *gin.Context) {
 	for _, v := range safety.RuleStatuses(state, now, up, snap.AutomationRuleStatus()) {
 		r.Items = append(r.Items, api.SafetyStanding{Rule: v.Rule, State: api.SafetyStandingState(v.State), Wants: s.displayAll(v.Wants), Says: s.displayAll(v.Says)})
 	}
+
 	targets := drainTargets(state)
 	if len(targets)*state.Services.Len() <= maxDrainPreviewCost {
 		demand := sync.OnceValue(func() *capacity.Demand { return s.demand(c.Request.Context(), false) })
@@ -96,6 +100,7 @@ func (s *server) GetSafety(c *gin.Context) {
 			r.Targets = append(r.Targets, s.previewDrain(c, t, now, demand))
 		}
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, r)
 }
@@ -114,6 +119,7 @@ func drainTargets(s *policy.State) (list []string) {
 			}
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -135,12 +141,14 @@ func (s *server) previewDrain(c *gin.Context, target string, now int64, demand f
 		}
 		return v
 	}
+
 	v.Allowed = false
 	var refusal *apierr.Error
 	if !errors.As(err, &refusal) || len(refusal.Problems) == 0 {
 		v.Problems = []string{s.display(err.Error())}
 		return v
 	}
+
 	for _, p := range refusal.Problems {
 		if p.Rule != "" {
 			v.Rules = append(v.Rules, p.Rule)

@@ -19,6 +19,7 @@ func (s *server) ListSwitches(c *gin.Context) {
 			At: time.Unix(0, v.At).UTC(), Rules: append([]string{}, state.RulesGatedBy(name)...),
 		})
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }

@@ -22,6 +22,7 @@ func callAs(s *server, token, method, path, body string) *httptest.ResponseRecor
 	case strings.HasPrefix(body, "regions:"):
 		media = "application/yaml"
 	}
+
 	r.Header.Set("Content-Type", media)
 	return serve(s, r)
 }
@@ -31,14 +32,17 @@ func newScopedServer(t *testing.T, scopes ...string) *server {
 	t.Helper()
 	s := newTestServer()
 	s.cfg.Registry = nil // each request builds a router, which would register its metrics again
+
 	for path, body := range map[string]string{"/zones/example.com": webtest.Zone} {
 		if w := callAs(s, webtest.Token, "PUT", path, body); w.Code != http.StatusCreated {
 			t.Fatal(w.Body)
 		}
 	}
+
 	if w := callAs(s, webtest.Token, "PUT", "/config", webtest.Document); w.Code != http.StatusOK {
 		t.Fatal(w.Body)
 	}
+
 	node := s.cfg.Node.(*webtest.Node)
 	if out, err := node.Apply(change.Change{Reason: "because", Body: change.PutControl{Target: "pool/web-eu", Action: policy.Drain}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
@@ -49,6 +53,7 @@ func newScopedServer(t *testing.T, scopes ...string) *server {
 	if out, err := node.Apply(change.Change{Body: change.PutToken{Token: policy.Token{ID: "c1c1c1c1", Name: "ci", Hash: sha256Sum([]byte("ci")), Role: policy.RoleEditor, Scopes: scopes}}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
+
 	return s
 }
 
@@ -59,6 +64,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 	for id := range newScopedServer(t, "region/none").cfg.Node.State().Controls.All {
 		control = id
 	}
+
 	const rrset = `{"ttl":60,"records":["192.0.2.9"]}`
 	calls := map[string][2]string{ // path and body, by route
 		"PUT /config":                             {"/config?merge=true", strings.Replace(webtest.Document, "ttl: 30", "ttl: 31", 1)},
@@ -89,12 +95,14 @@ func TestScopesOnEveryRoute(t *testing.T) {
 		"DELETE /signals/:name":                   {"/signals/billing", ""},
 		"POST /beacons":                           {"/beacons", `{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":5}]}`},
 	}
+
 	for _, route := range newTestServer().newRouter().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
 		least, ok := requiredRoles[call]
 		if !ok || least == policy.RoleViewer || least == policy.RoleDrainStatus { // scopes limit only writes
 			continue
 		}
+
 		if !scopedRoutes[call] {
 			s := newScopedServer(t, "zone/*", "service/*", "region/*", "pool/*")
 			if w := callAs(s, "ci", route.Method, strings.TrimPrefix(pathParameter.ReplaceAllString(route.Path, "x"), basePath), "{}"); w.Code != http.StatusForbidden {
@@ -102,11 +110,13 @@ func TestScopesOnEveryRoute(t *testing.T) {
 			}
 			continue
 		}
+
 		c, ok := calls[call]
 		if !ok {
 			t.Errorf("%s is in scopedCalls, and no call here shows that it is limited", call)
 			continue
 		}
+
 		s := newScopedServer(t, "zone/none.example", "service/none.example", "region/none", "pool/none")
 		index := s.cfg.Node.State().Index
 		if w := callAs(s, "ci", route.Method, c[0], c[1]); w.Code != http.StatusForbidden {
@@ -116,6 +126,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 			t.Errorf("%s: a refused call went into the log", call)
 		}
 	}
+
 	for call := range scopedRoutes {
 		if least, ok := requiredRoles[call]; !ok || least == policy.RoleAdmin {
 			t.Errorf("scopedCalls has %q, which needs %q", call, least)
@@ -149,6 +160,7 @@ func TestScopesAllowCoveredWrites(t *testing.T) {
 			t.Errorf("%s %s: %d, want %d: %s", c.method, c.path, w.Code, c.want, w.Body)
 		}
 	}
+
 	for body, want := range map[string]int{
 		`{"name":"a","role":"editor","scopes":["zone/example.com"]}`: 201,
 		`{"name":"b","role":"editor","scopes":[]}`:                   422,
@@ -159,6 +171,7 @@ func TestScopesAllowCoveredWrites(t *testing.T) {
 			t.Errorf("%s: %d, want %d: %s", body, w.Code, want, w.Body)
 		}
 	}
+
 	if w := callAs(s, webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"zone/example.com"`) {
 		t.Errorf("%s", w.Body)
 	}

@@ -33,12 +33,14 @@ func (s *server) GetSecondaryStatus(c *gin.Context, _ string) {
 	if !ok {
 		return
 	}
+
 	state := s.cfg.Node.State()
 	f := state.Fetched.Ref(name.Key())
 	if f == nil {
 		s.writeError(c, change.NoSecondary(name))
 		return
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	status := s.newSecondaryView(state).status(f)
 	if z, ok := state.Zones.Get(name.Key()); ok {
@@ -86,11 +88,13 @@ func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(dn
 	if !ok {
 		return
 	}
+
 	ch, err := s.newChange(c, "", key, nil)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = body(name)
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
@@ -113,9 +117,11 @@ func (s *server) newSecondaryView(state *policy.State) secondaryView {
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		v.served = snap.State
 	}
+
 	for _, h := range state.HiddenRRsets() {
 		v.hidden[h.Zone] = append(v.hidden[h.Zone], api.HiddenRRset{Name: h.Name.String(), Type: zonefile.TypeString(h.Type), Service: h.Service})
 	}
+
 	for _, f := range state.Fetched.Refs {
 		if v.members[f.Catalog]++; f.Held {
 			v.held[f.Catalog] = append(v.held[f.Catalog], f.Zone.String())
@@ -132,22 +138,28 @@ func (v secondaryView) status(f *policy.SecondaryZoneState) api.SecondaryStatus 
 		Catalog: v.state.IsCatalog(f.Zone), Members: v.members[f.Zone], Hold: f.Hold, Held: v.held[f.Zone],
 		MoreAwaiting: f.MoreAwaiting, Overridden: impact.Warnings(v.cuts[f.Zone]),
 	}
+
 	for _, m := range f.Awaiting {
 		out.Awaiting = append(out.Awaiting, m.Zone.String())
 	}
+
 	if f.Catalog != "" {
 		out.MemberOf = f.Catalog.String()
 	}
+
 	for _, name := range f.Skipped {
 		out.Skipped = append(out.Skipped, name.String())
 	}
+
 	if f.Last == nil {
 		return out
 	}
+
 	out.Serial, out.Primary, out.Incremental = f.Last.Serial, f.Last.Primary, f.Last.Incremental
 	if v.state.SecondaryZoneExpired(f, f.Expires()) {
 		out.ExpiresAt = clockTime(f.Expires())
 	}
+
 	if z, ok := v.state.Zones.Get(f.Zone.Key()); ok {
 		served, ok := v.served.Zones.Get(f.Zone.Key())
 		out.Pending = out.Pending || !ok || served.Rev < z.Rev
@@ -172,5 +184,6 @@ func (v secondaryView) stateName(f *policy.SecondaryZoneState) string {
 	case f.Last == nil:
 		return "loading"
 	}
+
 	return "current"
 }

@@ -31,6 +31,7 @@ func TestTransferSettingsRepeatNoSteeringWarnings(t *testing.T) {
 	if w := decode[api.WriteResult](r.send("PUT", "/services/slow.example.com", `{"name":"slow.example.com","ttl":3600,"steer":{"pool":"web-eu"}}`).wantStatus(201)); len(w.Warnings) == 0 {
 		t.Fatal("there is no warning to repeat")
 	}
+
 	for path, body := range map[string]string{
 		"/secondary-zones/catalog.example": consumedCatalog,
 		"/zone-transfers/copy":             `{"name":"copy","zones":["example.org"],"secondaries":["192.0.2.1"]}`,

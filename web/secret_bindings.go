@@ -24,6 +24,7 @@ func (s *server) BindSecret(c *gin.Context, _ string, params api.BindSecretParam
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.BindSecret{Name: c.Param("name"), Binding: &binding}
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
@@ -46,6 +47,7 @@ func (s *server) ListSecretAccess(c *gin.Context) {
 	for _, u := range impact.Uses(state) {
 		uses[u.Secret] = append(uses[u.Secret], u)
 	}
+
 	list := api.SecretAccessList{Items: []api.SecretAccess{}, Enforced: state.Feature >= feature.Grants}
 	for name, secret := range state.Secrets.All {
 		item := api.SecretAccess{Name: name, Binding: renderBinding(secret.Binding), Uses: []api.SecretUse{}, Holders: []api.SecretHolder{}}
@@ -56,11 +58,13 @@ func (s *server) ListSecretAccess(c *gin.Context) {
 				item.Uses = append(item.Uses, resp)
 			}
 		}
+
 		for _, h := range impact.Holders(state, secret, uses[name], s.stateClock()) {
 			item.Holders = append(item.Holders, api.SecretHolder{Kind: h.Kind, Name: h.Name, Id: h.ID, Why: h.Why, Confined: h.Confined})
 		}
 		list.Items = append(list.Items, item)
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }

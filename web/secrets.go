@@ -40,10 +40,12 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 	case in.Value == "" || len(in.Value) > maxSecret:
 		err = apierr.Errorf(apierr.Invalid, "the secret's value is %d bytes long; it must be 1 to %d bytes", len(in.Value), maxSecret)
 	}
+
 	var ch change.Change
 	if err == nil {
 		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	}
+
 	var sealed []byte
 	if err == nil {
 		sealed, err = s.cfg.Node.Seal(name, []byte(in.Value))
@@ -52,10 +54,12 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 		s.writeError(c, err)
 		return
 	}
+
 	status := http.StatusOK
 	if !s.cfg.Node.State().Secrets.Has(name) {
 		status = http.StatusCreated
 	}
+
 	ch.Body = change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
 	s.proposeAndRespond(c, status, ch, 0)
 }

@@ -86,6 +86,7 @@ func newServer(cfg Config) *server {
 	if cfg.Local == nil {
 		cfg.Local = noLocal{}
 	}
+
 	return &server{
 		cfg:      cfg,
 		writes:   newRateLimiter(writesPerSecond, writesBurst, cfg.Now),
@@ -113,6 +114,7 @@ func (s *server) newRouter() *gin.Engine {
 			s.writeError(c, apierr.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
 	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.limitMemory)
+
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
 		BaseURL:      basePath,
 		ErrorHandler: func(c *gin.Context, err error, _ int) { s.writeError(c, parameterError(err)) },
@@ -120,14 +122,17 @@ func (s *server) newRouter() *gin.Engine {
 	s.registerObjectRoutes(e)
 	e.GET("/healthz", s.handleHealthz)
 	e.GET("/readyz", s.handleReadyz)
+
 	if s.cfg.Registry != nil {
 		resp := cmp.Or[prometheus.Gatherer](s.cfg.Gatherer, s.cfg.Registry)
 		e.GET("/metrics", gin.WrapH(promhttp.HandlerFor(resp, promhttp.HandlerOpts{Registry: s.cfg.Registry})))
 	}
+
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
 		e.Handle(method, "/", s.handleUIPage)
 		e.Handle(method, "/assets/*file", s.handleUIAsset)
 	}
+
 	e.NoRoute(func(c *gin.Context) {
 		if isPageRequest(c.Request) {
 			s.handleUIPage(c)
@@ -135,6 +140,7 @@ func (s *server) newRouter() *gin.Engine {
 		}
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, basePath).WithCode(message.NoRoute))
 	})
+
 	e.NoMethod(func(c *gin.Context) {
 		s.writeError(c, apierr.Errorf(methodNotAllowed, "%s does not support %s; use %s", c.Request.URL.Path, c.Request.Method, c.Writer.Header().Get("Allow")))
 	})
@@ -162,6 +168,7 @@ func NewServer(h *Handler) *http.Server {
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ConnContext:       withConnOwner,
 	}
+
 	srv.RegisterOnShutdown(cancel)
 	return srv
 }

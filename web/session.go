@@ -59,10 +59,12 @@ type sessionActivity struct {
 func (a *sessionActivity) touch(id string, now int64, state *policy.State) (due []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.seen[id] = now
 	if a.updating {
 		return nil
 	}
+
 	for id, at := range a.seen {
 		s, ok := state.Sessions.Get(id)
 		switch {
@@ -72,6 +74,7 @@ func (a *sessionActivity) touch(id string, now int64, state *policy.State) (due 
 			due = append(due, id)
 		}
 	}
+
 	a.updating = len(due) > 0
 	return due
 }
@@ -91,6 +94,7 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 	if !ok || session.ExpiresAt(s.sessions.lastUse(id)) <= now || state.CheckSession(session) != nil {
 		return who, session, apierr.Errorf(unauthenticated, "your session has ended; log in again (POST %s/session)", basePath)
 	}
+
 	who = caller{actor: session.Actor(), session: id}
 	switch {
 	case session.User != "":
@@ -105,6 +109,7 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 	default:
 		who.name, who.role, who.scopes = session.Subject, session.Role, session.Scopes
 	}
+
 	return who, session, nil
 }
 
@@ -116,6 +121,7 @@ func (s *server) callerFromCookie(c *gin.Context) (who caller, found bool, refus
 	if err != nil || k.Value == "" {
 		return who, false, nil
 	}
+
 	id := sessionID(k.Value)
 	if who, _, refusal = s.sessionCaller(id); refusal == nil {
 		s.touchSession(id)
@@ -129,6 +135,7 @@ func (s *server) touchSession(id string) {
 	if len(due) == 0 {
 		return
 	}
+
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
@@ -147,10 +154,12 @@ func (s *server) createSession(c *gin.Context, session policy.Session) (id strin
 	rand.Read(random) // never fails (crypto/rand, Go 1.24)
 	value := base64.RawURLEncoding.EncodeToString(random)
 	session.ID = sessionID(value)
+
 	out, ok := s.proposeOrAbort(c, change.Change{Actor: session.Actor(), Body: change.PutSession{Session: session}}, 0)
 	if !ok {
 		return "", false
 	}
+
 	s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index) // so that every reachable node knows the session
 	setSessionCookie(c, value)
 	return session.ID, true
@@ -163,6 +172,7 @@ func (s *server) writeSession(c *gin.Context, status int, id string) {
 		s.writeError(c, refusal)
 		return
 	}
+
 	ends := time.Unix(0, session.ExpiresAt(s.stateClock())).UTC()
 	s.writeJSON(c, status, api.Session{
 		Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes,
@@ -177,6 +187,7 @@ func (s *server) GetSession(c *gin.Context) {
 		s.writeSession(c, http.StatusOK, who.session)
 		return
 	}
+
 	resp := api.Session{Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes}
 	if t, ok := s.cfg.Node.State().Tokens.Get(who.actor); ok && t.ExpiresAt != 0 {
 		resp.ExpiresAt = time.Unix(0, t.ExpiresAt).UTC()
@@ -191,10 +202,12 @@ func (s *server) EndSession(c *gin.Context) {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "this request used a token, so there is no session to end; to revoke the token, use DELETE %s/tokens/%s", basePath, who.actor))
 		return
 	}
+
 	out, ok := s.proposeOrAbort(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}}, 0)
 	if !ok {
 		return
 	}
+
 	setSessionCookie(c, "")
 	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
 }

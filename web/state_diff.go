@@ -42,6 +42,7 @@ func diffStates(from, to *policy.State) stateDiff {
 			all = append(all, e)
 		}
 	}
+
 	addEdit := func(e api.Edit) {
 		group := &others
 		if e.Op == document.Remove && e.Field == "" {
@@ -50,15 +51,18 @@ func diffStates(from, to *policy.State) stateDiff {
 		}
 		add(group, func() api.Edit { return e })
 	}
+
 	for _, e := range renderEdits(document.Diff(from.Config(), to.Config())) {
 		addEdit(e)
 	}
+
 	for _, name := range zoneNames(from, to) {
 		before, _ := from.Zones.Get(name.Key())
 		after, _ := to.Zones.Get(name.Key())
 		if before != nil && after != nil && before.Owners.Sum() == after.Owners.Sum() {
 			continue
 		}
+
 		zone := "zone/" + name.String()
 		switch {
 		case before == nil:
@@ -66,6 +70,7 @@ func diffStates(from, to *policy.State) stateDiff {
 		case after == nil:
 			addEdit(api.Edit{Op: document.Remove, Object: zone})
 		}
+
 		change.ZoneDiff(before, after, func(owner dnszone.Name, old, now *dnszone.RRset) {
 			d.records += countChangedRecords(old, now)
 			group := &others
@@ -76,6 +81,7 @@ func diffStates(from, to *policy.State) stateDiff {
 			add(group, func() api.Edit { return rrsetEdit(zone, owner, old, now) })
 		})
 	}
+
 	d.edits = append([]api.Edit{}, all...)
 	if total > maxEdits {
 		d.edits, d.more = slices.Concat(objectsGone, setsGone, others)[:maxEdits], total-maxEdits
@@ -107,6 +113,7 @@ func countChangedRecords(old, now *dnszone.RRset) int {
 	case now.Type == dnszone.TypeSOA && bytes.Equal(withoutSerial(old.Data[0]), withoutSerial(now.Data[0])):
 		return 0
 	}
+
 	same := 0
 	for _, data := range now.Data {
 		if slices.ContainsFunc(old.Data, func(before []byte) bool { return bytes.Equal(before, data) }) {
@@ -146,6 +153,7 @@ func rrsetEdit(zone string, owner dnszone.Name, old, now *dnszone.RRset) api.Edi
 	case now == nil:
 		e.Op, set = document.Remove, old
 	}
+
 	e.Field = owner.String() + " " + zonefile.TypeString(set.Type)
 	e.Old, e.New = formatRRset(owner, old), formatRRset(owner, now)
 	return e

@@ -23,6 +23,7 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 			services[doc.Services[i].ID()] = &doc.Services[i]
 		}
 	}
+
 	before := newExpansionCounter(state.Template)
 	after := newExpansionCounter(func(name string) *policy.Steering {
 		if t := templates[name]; t != nil {
@@ -30,12 +31,14 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 		}
 		return state.Template(name)
 	})
+
 	for id, s := range services {
 		after.add(s)
 		if old := state.Services.Ref(id); old != nil {
 			before.add(&old.Spec)
 		}
 	}
+
 	if len(templates) > 0 {
 		for id, old := range state.Services.Refs {
 			if services[id] == nil {
@@ -44,6 +47,7 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 			}
 		}
 	}
+
 	if added := after.total - before.total; added > maxExpansion {
 		return apierr.Errorf(apierr.Invalid, "the request is too large: the services' templates would add %d routing branches in total, and the limit is %d per request; change fewer services at a time", added, maxExpansion)
 	}
@@ -71,9 +75,11 @@ func (e *expansionCounter) add(s *policy.Service) {
 			n += e.countBranches(&side.LastResort.Steering, 0)
 		}
 	}
+
 	if n == 0 {
 		return
 	}
+
 	nameless := *s
 	if s.Inside == nil { // services with an inside are compiled one by one
 		nameless.Name, nameless.Names = "", nil
@@ -90,10 +96,12 @@ func (e *expansionCounter) countBranches(s *policy.Steering, own int64) int64 {
 	if s.Template != "" {
 		n += e.countTemplate(s.Template)
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		n += e.countBranches(&children[i].Steering, own)
 	}
+
 	if s.LastResort != nil {
 		n += e.countBranches(&s.LastResort.Steering, own)
 	}

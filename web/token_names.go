@@ -43,12 +43,14 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 	if last, ok := state.Audit.Get(auditlog.Key(r.seq)); !ok || last.Hash != r.hash {
 		r.seq, r.byID = 0, map[string]revokedToken{}
 	}
+
 	state.Audit.Ascend(auditlog.Key(r.seq+1), func(_ string, record auditlog.Record) bool {
 		if bytes.Contains(record.Entry, []byte(`"token/`)) {
 			r.addRecord(record)
 		}
 		return true
 	})
+
 	head := state.AuditHead
 	maps.DeleteFunc(r.byID, func(_ string, t revokedToken) bool { return t.seq < head.First })
 	r.index, r.seq, r.hash = state.Index, head.Seq, head.Hash
@@ -60,6 +62,7 @@ func (r *revokedTokens) addRecord(record auditlog.Record) {
 	if err != nil {
 		return // GET /audit reports damaged entries
 	}
+
 	for _, edit := range entry.Edits {
 		var token policy.Token
 		if id, ok := strings.CutPrefix(edit.Object, "token/"); ok && json.Unmarshal(edit.Before, &token) == nil {

@@ -13,6 +13,7 @@ func TestTokenNamesOutliveTheToken(t *testing.T) {
 	r := newLoadedRig(t)
 	r.node.AddToken("viewer", "viewer", "viewer")
 	putDrillPlan(r)
+
 	for _, name := range []string{"deploy", "oncall"} { // the second is revoked after the index was built
 		token := decode[api.TokenMade](r.send("POST", "/tokens", `{"name":"`+name+`","role":"editor"}`).wantStatus(201))
 		as := []string{"Authorization", "Bearer " + token.Token, "Content-Type", mediaJSON}
@@ -63,6 +64,7 @@ func TestLoginMethodsNeedNoCredentials(t *testing.T) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
+
 	expect(api.LoginMethods{})
 	r.send("POST", "/users", `{"name":"oncall","role":"viewer","password":"correct horse battery"}`).wantStatus(201)
 	expect(api.LoginMethods{Password: true})

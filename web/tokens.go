@@ -50,6 +50,7 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 		Scopes    *policy.Scopes `json:"scopes"`
 		ExpiresIn units.Duration `json:"expiresIn"`
 	}
+
 	data, err := readJSON(c, maxSmallBody, &in)
 	var ch change.Change
 	var scopes policy.Scopes
@@ -63,10 +64,12 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	random := make([]byte, 32)
 	rand.Read(random) // never fails (crypto/rand, Go 1.24)
 	secret := "mer_" + base64.RawURLEncoding.EncodeToString(random)
 	hash := sha256.Sum256([]byte(secret))
+
 	body := change.PutToken{
 		Token:     policy.Token{ID: hex.EncodeToString(hash[:4]), Name: in.Name, Hash: hash[:], Role: in.Role, Scopes: scopes, CreatedBy: c.GetString(actorKey)},
 		ExpiresIn: in.ExpiresIn,
@@ -77,6 +80,7 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 			return
 		}
 	}
+
 	ch.Body = body
 	out, ok := s.proposeOrAbort(c, ch, 0)
 	switch {

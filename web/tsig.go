@@ -48,6 +48,7 @@ func (s *server) ListTSIGKeys(c *gin.Context) {
 		}
 		list.Items = append(list.Items, item)
 	}
+
 	slices.SortFunc(list.Items, func(a, b api.TSIGKey) int { return strings.Compare(a.Name, b.Name) })
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
@@ -60,20 +61,24 @@ func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	var p apierr.Problems
 	name, err := dnszone.ParseName(in.Name)
 	if err != nil || !tsigNamePattern.MatchString(in.Name) {
 		p.Add("/name", "%.80q is not a key name; write it like a host name, such as certbot or transfer.example.com", in.Name)
 	}
+
 	algorithm := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(in.Algorithm), "."), ".sig-alg.reg.int")
 	key := tsigkey.Key{
 		Name: name, Algorithm: cmp.Or(algorithm, tsigkey.DefaultAlgorithm),
 		Grants: parseGrants(&p, in.Grants), Rate: in.UpdatesPerMinute, SkipReview: in.SkipReview,
 	}
+
 	if err := p.Err("the TSIG key is not valid"); err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	s.putTSIGSecret(c, http.StatusCreated, params.IdempotencyKey, key, in.Secret, func(sealed []byte) change.Body {
 		key.Sealed = sealed
 		return change.PutTSIGKey{Key: key}
@@ -95,6 +100,7 @@ func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyPar
 		s.writeError(c, err)
 		return
 	}
+
 	key = tsigkey.Key{Name: name, Algorithm: key.Algorithm} // only fields that stay the same for a retry
 	s.putTSIGSecret(c, http.StatusOK, params.IdempotencyKey, key, in.Secret, func(sealed []byte) change.Body {
 		return change.EditTSIGKey{Name: name, Roll: sealed}
@@ -116,11 +122,13 @@ func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, k
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = body(sealed)
 	out, ok := s.proposeOrAbort(c, ch, 0)
 	if !ok {
 		return
 	}
+
 	made := api.TSIGKeyMade{Name: key.Name.String(), Algorithm: key.Algorithm, Written: s.awaitPublication(c, out)}
 	if given == "" {
 		if stored, _ := s.cfg.Node.State().TSIGKeys.Get(key.Name.Key()); out.Replayed && !slices.Equal(stored.Sealed, sealed) {
@@ -140,6 +148,7 @@ func tsigSecret(given, algorithm string) ([]byte, error) {
 		rand.Read(secret) // never fails
 		return secret, nil
 	}
+
 	secret, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(given), ""))
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "the secret is not base64; copy it from the peer's configuration, without quotes")
@@ -160,10 +169,12 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 		body.Grants = new(parseGrants(&p, *in.Grants))
 		err = p.Err("the grants (the names and record types that the TSIG key may update) are not valid")
 	}
+
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	s.proposeTSIGChange(c, params.IdempotencyKey, data, func(name dnszone.Name) change.Body {
 		body.Name = name
 		return body
@@ -191,6 +202,7 @@ func (s *server) proposeTSIGChange(c *gin.Context, idempotency string, content [
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = body(name)
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
@@ -210,6 +222,7 @@ func parseGrants(p *apierr.Problems, texts []string) []tsigkey.Grant {
 		p.Add("/grants", "there are %d grants (rules for what the TSIG key may update); the limit is %d", len(texts), tsigkey.MaxGrants)
 		return grants
 	}
+
 	for i, text := range texts {
 		g, err := zonefile.ParseGrant(text)
 		if err != nil {

@@ -38,6 +38,7 @@ func (s *server) controlWindows(ctx context.Context, state *policy.State, contro
 			ask, at = append(ask, state.WindowOf(v, creationIndex(v))), append(at, i)
 		}
 	}
+
 	if len(ask) > 0 {
 		for i, w := range s.cfg.Node.Windows(ctx, ask) {
 			list[at[i]] = w
@@ -53,6 +54,7 @@ func renderWindow(w policy.Window) api.Window {
 		MaxTTL: int(w.MaxTTL), ClosesAt: apiTime(w.ClosesAt), LastAnswerAt: apiTime(w.LastAnswer), StillServed: w.StillServed,
 		Nodes: make([]api.NodeWindow, 0, len(w.Nodes)),
 	}
+
 	for i := range w.Nodes {
 		n := &w.Nodes[i]
 		out.Nodes = append(out.Nodes, api.NodeWindow{
@@ -73,6 +75,7 @@ func (s *server) ListWindows(c *gin.Context) {
 			DecidedAt: apiTime(v.DecidedAt), CommittedAt: apiTime(v.CommittedAt), PublishedAt: apiTime(v.PublishedAt),
 			MaxTTL: int(v.MaxTTL), ClosesAt: apiTime(v.ClosesAt), LastAnswerAt: apiTime(v.LastAnswer), Nodes: make([]api.NodeDeparture, 0, len(v.Nodes)),
 		}
+
 		out.Unconfirmed = d.Unconfirmed(&v)
 		for _, n := range v.Nodes {
 			out.Nodes = append(out.Nodes, api.NodeDeparture{

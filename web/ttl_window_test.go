@@ -22,19 +22,23 @@ func TestWindowOfADrain(t *testing.T) {
 		!w.DecidedAt.Equal(c.CreatedAt) || w.CommittedAt.IsZero() || w.CommittedAt.After(published) || w.LastAnswerAt.After(published) || w.LastAnswerAt.IsZero() {
 		t.Errorf("the window is %+v", w)
 	}
+
 	for _, n := range w.Nodes {
 		if n.MaxTTL != 30 || !n.ClosesAt.Equal(w.ClosesAt) || n.LastAnswerAt.IsZero() {
 			t.Errorf("of node %s it is %+v", n.Node, n)
 		}
 	}
+
 	list := decode[api.DepartureList](r.call("GET", "/windows", "").wantStatus(200))
 	if len(list.Items) == 0 || list.Items[0].Cause != "drain" || list.Items[0].By != "control/"+c.Id || len(list.Items[0].Nodes) != 3 || len(list.Missing) != 0 {
 		t.Errorf("the windows are %+v", list)
 	}
+
 	r.node.SetTime(published.Add(31*time.Second - time.Millisecond))
 	if w := decode[api.Control](r.call("GET", "/controls/"+c.Id, "").wantStatus(200)).Window; w.State != api.WindowStateDraining {
 		t.Errorf("a moment before it closes it is %s", w.State)
 	}
+
 	r.node.SetTime(published.Add(31 * time.Second))
 	if w := decode[api.ControlList](r.call("GET", "/controls", "").wantStatus(200)).Items[0].Window; w.State != api.WindowStateDrained {
 		t.Errorf("when it closes it is %s", w.State)
@@ -53,6 +57,7 @@ func TestJoinWindow(t *testing.T) {
 		}
 		return n
 	}
+
 	for _, c := range []struct {
 		what  string
 		nodes []policy.NodeWindow
@@ -90,6 +95,7 @@ func TestADrainWarnsOfStaticRecords(t *testing.T) {
 			}
 		}
 	}
+
 	warned := func() string {
 		c := decode[api.ControlCreated](r.drain(`{"target":"` + target + `","action":"drain","reason":"x"}`).wantStatus(201))
 		r.call("DELETE", "/controls/"+c.Id, "").wantStatus(200)
@@ -98,14 +104,17 @@ func TestADrainWarnsOfStaticRecords(t *testing.T) {
 	if text := warned(); strings.Contains(text, "records of the zones") {
 		t.Errorf("it warns of nothing: %s", text)
 	}
+
 	r.call("PUT", "/zones/example.com/rrsets/direct.example.com/A", fmt.Sprintf(`{"ttl":300,"records":[%q]}`, address), "Content-Type", "application/json").wantStatus(201)
 	if text := warned(); !strings.Contains(text, "a static record points to an address of region/us-east") || !strings.Contains(text, "direct.example.com A") {
 		t.Errorf("it warns: %q", text)
 	}
+
 	r.call("PUT", "/zones/example.com/rrsets/hint.example.com/HTTPS", fmt.Sprintf(`{"ttl":300,"records":["1 . ipv4hint=192.0.2.250,%s"]}`, address), "Content-Type", "application/json").wantStatus(201)
 	for i := range 30 {
 		r.call("PUT", fmt.Sprintf("/zones/example.com/rrsets/n%d.example.com/A", i), fmt.Sprintf(`{"ttl":300,"records":["192.0.2.251",%q]}`, address), "Content-Type", "application/json").wantStatus(201)
 	}
+
 	text := warned()
 	if !strings.Contains(text, "32 static records") || !strings.Contains(text, "hint.example.com HTTPS") || !strings.HasSuffix(text, "and 12 more") {
 		t.Errorf("it warns: %q", text)

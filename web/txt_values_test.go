@@ -16,17 +16,20 @@ func TestTXTValuesAreNotSplit(t *testing.T) {
 	r.send("POST", "/changes", `{"changes":[{"editZone":{"zone":"example.com","updates":[{"op":"add","name":"two.example.com","type":"TXT","ttl":60,"records":["`+text+`"]}]}}]}`).wantStatus(200)
 	r.send("POST", "/changes", `{"changes":[{"putObject":{"pool":{"name":"three","endpoints":[{"name":"a","address":"192.0.2.1","records":{"TXT":["`+text+`"]}}]}}}]}`).wantStatus(200)
 	r.send("PUT", "/pools/four", `{"name":"four","endpoints":[{"name":"a","address":"192.0.2.1","records":{"TXT":["`+text+`"]}}]}`).wantStatus(201)
+
 	for _, name := range []string{"one", "two"} {
 		if rr := decode[api.RRset](r.call("GET", at+name+".example.com/TXT", "").wantStatus(200)); strings.Join(rr.Records, "|") != `"`+text+`"` {
 			t.Errorf("%s has %q", name, rr.Records)
 		}
 	}
+
 	for _, name := range []string{"three", "four"} {
 		// It is stored in zone file syntax, which nodes of every version parse alike.
 		if p := r.call("GET", "/pools/"+name, "").wantStatus(200); !strings.Contains(string(p.body), `"\"`+text+`\""`) {
 			t.Errorf("%s has %s", name, p.body)
 		}
 	}
+
 	whole := `{"putZone":{"zone":"example.org","rrsets":[{"name":"example.org","type":"SOA","ttl":1,"records":["a. b. 1 2 3 4 5"]},{"name":"example.org","type":"NS","ttl":1,"records":["a."]},{"name":"example.org","type":"TXT","ttl":1,"records":["` + text + `"]}]}}`
 	if got := r.send("POST", "/changes", `{"changes":[`+whole+`]}`); got.status != 200 {
 		t.Errorf("%d %s", got.status, got.body)

@@ -64,15 +64,18 @@ func readUI(dist fs.FS) (uiBundle, error) {
 	if err != nil {
 		return uiBundle{}, err
 	}
+
 	u := uiBundle{page: page, assets: map[string]uiAsset{}}
 	err = fs.WalkDir(dist, "assets", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.HasSuffix(name, ".br") || strings.HasSuffix(name, ".gz") {
 			return err
 		}
+
 		a := uiAsset{media: mime.TypeByExtension(path.Ext(name)), compressed: map[string][]byte{}}
 		if a.plain, err = fs.ReadFile(dist, name); err != nil {
 			return err
 		}
+
 		sum := sha256.Sum256(a.plain)
 		a.etag = hex.EncodeToString(sum[:8])
 		for _, coding := range uiCodings {
@@ -84,6 +87,7 @@ func readUI(dist fs.FS) (uiBundle, error) {
 				return err
 			}
 		}
+
 		u.assets["/"+name] = a
 		return nil
 	})
@@ -129,6 +133,7 @@ func (u uiBundle) serveFile(c *gin.Context) bool {
 	if !ok {
 		return false
 	}
+
 	body, etag := a.plain, a.etag
 	accepted := c.GetHeader("Accept-Encoding")
 	for _, coding := range uiCodings {
@@ -138,14 +143,17 @@ func (u uiBundle) serveFile(c *gin.Context) bool {
 			break
 		}
 	}
+
 	etag = `"` + etag + `"`
 	c.Header("ETag", etag)
 	c.Header("Vary", "Accept-Encoding")
 	c.Header("Cache-Control", "public, max-age=31536000, immutable")
+
 	if strings.Contains(c.GetHeader("If-None-Match"), etag) {
 		c.Status(http.StatusNotModified)
 		return true
 	}
+
 	c.Data(http.StatusOK, a.media, body)
 	return true
 }

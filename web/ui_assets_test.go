@@ -27,19 +27,23 @@ func serveUI(t *testing.T, method, target string, with ...string) *httptest.Resp
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	gin.SetMode(gin.ReleaseMode)
 	e := gin.New()
 	e.Use(securityHeaders)
 	e.GET("/", u.servePage)
+
 	e.GET("/assets/*file", func(c *gin.Context) {
 		if !u.serveFile(c) {
 			c.Status(http.StatusNotFound)
 		}
 	})
+
 	r := httptest.NewRequest(method, target, nil)
 	for i := 0; i < len(with); i += 2 {
 		r.Header.Set(with[i], with[i+1])
 	}
+
 	w := httptest.NewRecorder()
 	e.ServeHTTP(w, r)
 	return w
@@ -56,9 +60,11 @@ func TestUIPageHasStrictCSP(t *testing.T) {
 				t.Errorf("the policy %q has no %s", policy, want)
 			}
 		}
+
 		if strings.Contains(policy, "unsafe") || strings.Contains(policy, "data:") {
 			t.Errorf("the policy lets in too much: %s", policy)
 		}
+
 		m := regexp.MustCompile(`style-src 'self' 'nonce-([A-Z2-7]{26})'`).FindStringSubmatch(policy)
 		if m == nil {
 			t.Fatalf("no nonce in %q", policy)
@@ -66,6 +72,7 @@ func TestUIPageHasStrictCSP(t *testing.T) {
 		if !strings.Contains(w.Body.String(), `nonce="`+m[1]+`"`) || strings.Contains(w.Body.String(), uiNonce) {
 			t.Errorf("the page does not carry the nonce %s: %s", m[1], w.Body)
 		}
+
 		nonces[m[1]] = true
 		for name, want := range map[string]string{"X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer", "Cache-Control": "no-cache", "Content-Type": "text/html; charset=utf-8"} {
 			if got := w.Header().Get(name); got != want {
@@ -73,6 +80,7 @@ func TestUIPageHasStrictCSP(t *testing.T) {
 			}
 		}
 	}
+
 	if len(nonces) != 2 {
 		t.Error("two loads of the page have the same nonce")
 	}
@@ -84,18 +92,22 @@ func TestUIAssetsAreCachedAndCompressed(t *testing.T) {
 		if w.Code != 200 || w.Body.String() != want {
 			t.Errorf("Accept-Encoding %q: %d %q, want %q", accepted, w.Code, w.Body, want)
 		}
+
 		h := w.Header()
 		if !strings.HasPrefix(h.Get("Content-Type"), "text/javascript") || !strings.Contains(h.Get("Cache-Control"), "immutable") || h.Get("Vary") != "Accept-Encoding" {
 			t.Errorf("Accept-Encoding %q: %v", accepted, h)
 		}
+
 		again := serveUI(t, "GET", "/assets/a-1.js", "Accept-Encoding", accepted, "If-None-Match", h.Get("ETag"))
 		if h.Get("ETag") == "" || again.Code != http.StatusNotModified || again.Body.Len() != 0 {
 			t.Errorf("Accept-Encoding %q with the ETag %q: %d, %d bytes", accepted, h.Get("ETag"), again.Code, again.Body.Len())
 		}
 	}
+
 	if w := serveUI(t, "GET", "/assets/style-2.css", "Accept-Encoding", "br"); w.Body.String() != "style" || w.Header().Get("Content-Encoding") != "" {
 		t.Errorf("a file that was not compressed: %q, %v", w.Body, w.Header())
 	}
+
 	for _, packed := range []string{"/assets/a-1.js.br", "/assets/nothing.js", "/assets/../index.html", "/assets/"} {
 		if w := serveUI(t, "GET", packed); w.Code != http.StatusNotFound {
 			t.Errorf("%s: %d, want 404", packed, w.Code)
@@ -108,10 +120,12 @@ func TestEmbeddedUIHasEveryFileItsPageLoads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := regexp.MustCompile(`/assets/[\w.-]+\.(js|css)`).FindAllString(string(u.page), -1)
 	if len(files) == 0 {
 		t.Fatalf("the page loads nothing: %s", u.page)
 	}
+
 	for _, name := range files {
 		if a := u.assets[name]; len(a.plain) == 0 || len(a.compressed) != len(uiCodings) {
 			t.Errorf("%s has %d bytes and %d compressed copies", name, len(a.plain), len(a.compressed))

@@ -23,16 +23,19 @@ func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.U
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Reason = strings.TrimSuffix(fmt.Sprintf("undo revision %d: %s", rev, ch.Reason), ": ")
 	if params.DryRun {
 		s.planUndo(c, ch, rev, params.Force)
 		return
 	}
+
 	out, err := s.proposeUndo(c, ch, rev, params.Force)
 	if err != nil {
 		s.writeError(c, stripBatchDetails(err))
 		return
 	}
+
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
 	s.writeJSON(c, http.StatusOK, r)
@@ -46,6 +49,7 @@ func (s *server) proposeUndo(c *gin.Context, ch change.Change, rev uint64, force
 	} else if ch.Body, err = s.cfg.Validated.Inverse(state, rev, force); err != nil {
 		return out, err
 	}
+
 	encoded, err := change.EncodeBody(ch.Body)
 	if err != nil {
 		return out, err
@@ -59,6 +63,7 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 		return
 	}
 	defer func() { <-s.planSlots }()
+
 	state := s.cfg.Node.State()
 	attempt := func(force bool) (next *policy.State, out policy.Outcome, err error) {
 		if ch.Body, err = s.cfg.Validated.Inverse(state, rev, force); err == nil {
@@ -66,6 +71,7 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 		}
 		return next, out, stripBatchDetails(err)
 	}
+
 	next, out, err := attempt(force)
 	if unsafe := new(apierr.Error); !force && errors.As(err, &unsafe) && unsafe.Kind == apierr.Unsafe {
 		next, out, err = attempt(true)
@@ -84,6 +90,7 @@ func stripBatchDetails(err error) error {
 	if !errors.As(err, &refusal) {
 		return err
 	}
+
 	resp := &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
 	for _, p := range refusal.Problems {
 		if p.Message != resp.Message {

@@ -72,6 +72,7 @@ func TestUndoKeepsLaterRevisions(t *testing.T) {
 				}
 				return text
 			}
+
 			earlier := []string{recordChange("old", "example.com"), zoneChange("example.org", 1, "")}
 			later := []string{regionChange("later"), recordChange("later", "example.com")}
 			want, r := newLoadedRig(t), newLoadedRig(t)
@@ -131,6 +132,7 @@ func TestUndoHonoursIfMatchAndRetries(t *testing.T) {
 	r := newLoadedRig(t)
 	rev := r.commit(regionChange("sa"))
 	r.undo(rev, "", "If-Match", fmt.Sprint(rev-1)).wantProblem(412, "stale")
+
 	for _, replayed := range []bool{false, true} {
 		done := decode[api.ConfigResult](r.undo(rev, "", "If-Match", fmt.Sprint(rev), "Idempotency-Key", "k", "X-Reason", "typo").wantStatus(200))
 		if done.Replayed != replayed || done.Revision != rev+1 {
@@ -153,6 +155,7 @@ func TestUndoCannotOverwriteAConcurrentWrite(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		r.commit(c[1])
 		if out, _ := r.node.Apply(change.Change{Body: batch}); out.Refused == nil || out.Refused.Kind != apierr.Stale {
 			t.Errorf("%s: %+v", c[0], out)
@@ -165,6 +168,7 @@ func TestUndoNeedsForceForMassDeletion(t *testing.T) {
 	for i := range 11 {
 		regions, zones = append(regions, regionChange(fmt.Sprint("r", i))), append(zones, zoneChange(fmt.Sprintf("z%d.example", i), 1, ""))
 	}
+
 	r := newLoadedRig(t)
 	for _, rev := range []uint64{r.commit(regions...), r.commit(zones...)} {
 		r.undo(rev, "?dryRun=true").wantStatus(200).mentions("--force")

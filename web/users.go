@@ -22,12 +22,14 @@ func (s *server) ListUsers(c *gin.Context) {
 			open[v.User]++
 		}
 	}
+
 	for _, u := range state.Users.All {
 		list.Items = append(list.Items, api.User{
 			Name: u.Name, Role: api.Role(u.Role), Scopes: u.Scopes, Disabled: u.Disabled, CreatedBy: u.CreatedBy, CreatedByName: s.actorName(u.CreatedBy), Sessions: open[u.Name],
 			CreatedAt: time.Unix(0, u.CreatedAt).UTC(), PasswordAt: time.Unix(0, u.PasswordAt).UTC(),
 		})
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }
@@ -62,16 +64,19 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 	if scopes, err = validateScopes(in.Scopes); err != nil {
 		return
 	}
+
 	if in.Password != nil {
 		if err = validatePassword("/password", *in.Password); err != nil {
 			return
 		}
 	}
+
 	resp := in
 	resp.Password = nil
 	if ch, err = s.newChange(c, "", key, encodeJSON(resp)); err != nil || in.Password == nil {
 		return
 	}
+
 	sealed, err = s.sealPassword(c, name, *in.Password)
 	return
 }
@@ -85,6 +90,7 @@ func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.PutUser{User: policy.User{Name: in.Name, Password: sealed, Role: in.Role, Scopes: scopes, Disabled: in.Disabled != nil && *in.Disabled}}
 	s.proposeAndRespond(c, http.StatusCreated, ch, 0)
 }

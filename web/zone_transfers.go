@@ -23,6 +23,7 @@ func (s *server) ListTransfers(c *gin.Context, params api.ListTransfersParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	s.writeJSON(c, http.StatusOK, struct {
 		Items []policy.TransferStatus `json:"items"`
 		Next  string                  `json:"next,omitempty"`
@@ -35,6 +36,7 @@ func transferredZones(state *policy.State, params api.ListTransfersParams) (zone
 	if limit < 0 || limit > maxTransferPage {
 		return nil, "", apierr.Errorf(badRequest, `the parameter "limit" must be from 1 to %d, not %d`, maxTransferPage, limit)
 	}
+
 	name, err := dnszone.ParseName(cmp.Or(params.Zone, params.After, "."))
 	switch {
 	case err != nil:
@@ -47,6 +49,7 @@ func transferredZones(state *policy.State, params api.ListTransfersParams) (zone
 	default:
 		return nil, "", errNoZone(name)
 	}
+
 	state.Editions.Ascend(name.Key(), func(_ string, e policy.ZoneVersion) bool {
 		switch {
 		case !e.Transferred() || (params.After != "" && e.Zone == name):

@@ -33,6 +33,7 @@ func (s *server) ListZones(c *gin.Context) {
 		}
 		list.Items = append(list.Items, item)
 	}
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }
@@ -52,16 +53,19 @@ func (s *server) GetZone(c *gin.Context, _ string) {
 	if !ok {
 		return
 	}
+
 	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return
 	}
+
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
 		s.writeError(c, errNoZone(apex))
 		return
 	}
+
 	setVersionHeaders(c, state, z.Rev)
 	write := writeZoneJSON
 	if media == mediaZone {
@@ -75,10 +79,12 @@ func (s *server) streamZone(c *gin.Context, media string, z *dnszone.Zone, write
 	c.Header("Content-Type", media)
 	c.Status(http.StatusOK)
 	w := bufio.NewWriterSize(c.Writer, 64<<10)
+
 	err := write(w, z)
 	if err == nil {
 		err = w.Flush()
 	}
+
 	switch {
 	case err != nil && !c.Writer.Written():
 		s.writeError(c, err)
@@ -106,6 +112,7 @@ func writeZoneJSON(w io.Writer, z *dnszone.Zone) error {
 		}
 		comma = ","
 	}
+
 	_, err := io.WriteString(w, "\n  ]\n}\n")
 	return err
 }
@@ -116,6 +123,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	if !ok {
 		return
 	}
+
 	media, err := contentType(c.Request, mediaZone, mediaJSON)
 	var z *dnszone.Zone
 	var warnings []apierr.Problem
@@ -129,6 +137,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	default:
 		z, warnings, content, length, err = readZoneText(c, apex)
 	}
+
 	if err == nil && z.Name != apex {
 		err = apierr.Errorf(apierr.Invalid, "the path names zone %s, but the file contains %s; use the same zone in both", apex, z.Name)
 	}
@@ -136,20 +145,24 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		s.writeError(c, err)
 		return
 	}
+
 	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, content)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	status, before := http.StatusOK, s.cfg.Node.State()
 	if !before.Zones.Has(apex.Key()) {
 		status = http.StatusCreated
 	}
+
 	ch.Body = change.PutZone{Zone: z}
 	out, ok := s.proposeOrAbort(c, ch, length)
 	if !ok {
 		return
 	}
+
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, zonePutWarnings(before, z, warnings)...)
 	r.Warnings = append(r.Warnings, foreignNameserverWarnings(s.cfg.Node.State(), z)...)
@@ -179,6 +192,7 @@ func readZoneJSON(c *gin.Context, apex dnszone.Name) (*dnszone.Zone, []apierr.Pr
 	if err != nil {
 		return nil, nil, nil, err
 	}
+
 	var z *dnszone.Zone
 	var warnings []apierr.Problem
 	p := apierr.Collect(func(p *apierr.Problems) {
@@ -217,11 +231,13 @@ func buildZone(at string, apex dnszone.Name, sets []api.RRset, tally *zonefile.T
 		if !chargeRecords(at, tally, name, set.Data, p) {
 			return z, nil
 		}
+
 		for j, data := range set.Data {
 			if err := zonefile.CheckContent(set.Type, data); err != nil && data != nil { // nil: parseRRset has reported it
 				p.Add(fmt.Sprintf("%s/records/%d", at, j), "bad %s record: %v", rr.Type, err)
 			}
 		}
+
 		key := fmt.Sprintf("%s %d", name, set.Type)
 		if seen[key] {
 			p.Add(at, "the %s records of %s appear twice; combine them into one RRset", rr.Type, rr.Name)
@@ -232,9 +248,11 @@ func buildZone(at string, apex dnszone.Name, sets []api.RRset, tally *zonefile.T
 		}
 		seen[key] = true
 	}
+
 	if z.Records > zonefile.DefaultRecords {
 		p.Add(at+"/rrsets", "the zone has too many records (%d); the limit is %d", z.Records, zonefile.DefaultRecords)
 	}
+
 	problems, warnings := zonefile.Check(z)
 	if len(*p) == before {
 		for _, m := range problems {
@@ -252,12 +270,14 @@ func parseRRset(at string, rr api.RRset, p *apierr.Problems) (dnszone.Name, dnsz
 	if err != nil {
 		p.Add(at+"/name", "%v", err)
 	}
+
 	set := dnszone.RRset{TTL: rr.Ttl}
 	if set.Type, err = zonefile.ParseType(rr.Type); err != nil {
 		p.Add(at+"/type", "%v", err)
 	} else {
 		set.Data = parseRData(at, set.Type, rr.Records, p)
 	}
+
 	checkTTL(at, rr.Ttl, p)
 	if len(*p) > before {
 		return "", set
@@ -270,11 +290,13 @@ func (s *server) DeleteZone(c *gin.Context, _ string, params api.DeleteZoneParam
 	if !ok {
 		return
 	}
+
 	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
+
 	ch.Body = change.DeleteZone{Name: apex}
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

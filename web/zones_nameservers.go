@@ -17,6 +17,7 @@ func foreignNameserverWarnings(state *policy.State, z *dnszone.Zone) []string {
 	if len(own) == 0 {
 		return nil
 	}
+
 	var names []string
 	for n := range own {
 		if n.Under(z.Name) {
@@ -24,6 +25,7 @@ func foreignNameserverWarnings(state *policy.State, z *dnszone.Zone) []string {
 		}
 		names = append(names, n.String())
 	}
+
 	others := false
 	for _, other := range state.Zones.All {
 		if other.Name == z.Name {
@@ -36,9 +38,11 @@ func foreignNameserverWarnings(state *policy.State, z *dnszone.Zone) []string {
 			}
 		}
 	}
+
 	if !others { // no other zone to compare with
 		return nil
 	}
+
 	slices.Sort(names)
 	return []string{fmt.Sprintf("the NS records of %s list %s, which no other zone here uses; if these are your previous name servers, replace them with your nodes before you change the delegation", z.Name, strings.Join(names, ", "))}
 }

@@ -15,6 +15,7 @@ func TestZoneRoundTrip(t *testing.T) {
 	if len(w.Nodes) != 3 || len(w.Unpublished) != 0 || w.Revision == 0 {
 		t.Errorf("the write answered %+v", w)
 	}
+
 	first := r.call("GET", "/zones/example.com", "", "Accept", "text/dns").wantStatus(200)
 	if ct := first.header.Get("Content-Type"); ct != "text/dns" {
 		t.Errorf("Content-Type %q", ct)
@@ -22,15 +23,18 @@ func TestZoneRoundTrip(t *testing.T) {
 	if want := fmt.Sprintf(`"%d"`, w.Revision); first.header.Get("ETag") != want {
 		t.Errorf("ETag %s, want %s", first.header.Get("ETag"), want)
 	}
+
 	again := decode[api.WriteResult](r.call("PUT", "/zones/example.com", string(first.body), "Content-Type", "text/dns; charset=utf-8").wantStatus(200))
 	if again.Revision != w.Revision {
 		t.Errorf("the same zone made revision %d of %d", again.Revision, w.Revision)
 	}
+
 	asJSON := r.call("GET", "/zones/example.com", "").wantStatus(200)
 	z := decode[api.Zone](asJSON)
 	if z.Records != 6 || len(z.Rrsets) != 5 || z.Rrsets[0].Name != "example.com." {
 		t.Errorf("the zone in JSON is %+v", z)
 	}
+
 	back := decode[api.WriteResult](r.call("PUT", "/zones/example.com", string(asJSON.body), "Content-Type", "application/json").wantStatus(200))
 	if back.Revision != w.Revision {
 		t.Errorf("the zone's own JSON changed it: revision %d of %d", back.Revision, w.Revision)
@@ -38,6 +42,7 @@ func TestZoneRoundTrip(t *testing.T) {
 	if list := decode[api.ZoneList](r.call("GET", "/zones", "").wantStatus(200)); len(list.Items) != 1 || list.Items[0].Name != "example.com" {
 		t.Errorf("the list is %+v", list)
 	}
+
 	r.call("DELETE", "/zones/example.com", "").wantStatus(200)
 	r.call("GET", "/zones/example.com", "").wantProblem(404, "not-found")
 }
@@ -49,11 +54,13 @@ func TestInvalidZoneIsRefusedWithLineNumbers(t *testing.T) {
 	if len(p.Problems) != 1 || p.Problems[0].Line != 7 {
 		t.Errorf("the problems are %+v", p.Problems)
 	}
+
 	p = r.call("PUT", "/zones/example.org", webtest.Zone, "Content-Type", "text/dns").wantProblem(422, "invalid")
 	r.call("GET", "/zones", "").wantStatus(200)
 	if r.node.State().Zones.Len() != 0 {
 		t.Error("something of a refused zone went in")
 	}
+
 	for body, want := range map[string]string{
 		`{"rrsets":[{"name":"example.com.","type":"A","ttl":1,"records":["nonsense"]}]}`:                   "/rrsets/0/records/0",
 		`{"rrsets":[{"name":"example.org.","type":"A","ttl":1,"records":["192.0.2.1"]}]}`:                  "/rrsets/0/name",

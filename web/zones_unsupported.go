@@ -22,6 +22,7 @@ func computedRecordWarnings(state *policy.State, z *dnszone.Zone) (list []string
 	for name, set := range z.SetsOf(typeALIAS, typeLUA) {
 		names, types = append(names, name), append(types, set.Type)
 	}
+
 	steered, more := state.SteeredBy(names...), 0
 	for i, name := range names {
 		switch {
@@ -34,6 +35,7 @@ func computedRecordWarnings(state *policy.State, z *dnszone.Zone) (list []string
 			list = append(list, fmt.Sprintf("%s has an ALIAS record, which only PowerDNS can expand, so it gets no address here; convert it to a service with meridian import pdns-lua, or set outgoing-axfr-expand-alias on the primary", name))
 		}
 	}
+
 	if more > 0 {
 		list = append(list, fmt.Sprintf("%d more LUA or ALIAS records get no answer here", more))
 	}

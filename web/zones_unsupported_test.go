@@ -20,6 +20,7 @@ www TYPE65402 \# 3 000100
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	state := policy.NewState()
 	state.Services.Set("steered.p.test", policy.Object[policy.Service]{})
 	got := computedRecordWarnings(state, z)

@@ -19,6 +19,7 @@ func scriptedCommands(t *testing.T) (commands []string) {
 	if err != nil || len(files) == 0 {
 		t.Fatal("no scripts", err)
 	}
+
 	for _, file := range files {
 		a, err := txtar.ParseFile(file)
 		if err != nil {
@@ -30,6 +31,7 @@ func scriptedCommands(t *testing.T) (commands []string) {
 			}
 		}
 	}
+
 	return commands
 }
 
@@ -42,20 +44,24 @@ func TestEveryCommandIsScripted(t *testing.T) {
 			listed["meridian "+entry[:last]+verb] = true
 		}
 	}
+
 	shown := scriptedCommands(t)
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {
 			walk(sub)
 		}
+
 		path := c.CommandPath()
 		if c.HasSubCommands() || !c.Runnable() || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns", "meridian observe", "meridian load pull"}, path) || strings.HasPrefix(path, "meridian import ") {
 			return // long-running commands and importers have tests of their own
 		}
+
 		found := false
 		for _, command := range shown {
 			found = found || command == path || strings.HasPrefix(command, path+" ")
 		}
+
 		if !found {
 			t.Errorf("no script runs %s", path)
 		}

@@ -62,16 +62,19 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
+
 			log, err := newLogger(cmd.ErrOrStderr(), level)
 			if err != nil {
 				return err
 			}
+
 			if dir == "" {
 				if dir, err = os.MkdirTemp("", "meridian-demo-"); err != nil {
 					return err
 				}
 				defer os.RemoveAll(dir)
 			}
+
 			d := demo{dir: dir, token: os.Getenv("MERIDIAN_TOKEN"), out: cmd.OutOrStdout()}
 			version, _ := buildVersion()
 			group, ctx := errgroup.WithContext(ctx)
@@ -79,6 +82,7 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 				group.Go(func() error { return d.runNode(ctx, i, node.Options{Version: version, Log: log}) })
 				group.Go(func() error { return d.runBackend(ctx, i) })
 			}
+
 			group.Go(func() error { return d.serveFaults(ctx) })
 			group.Go(func() error { return d.configure(ctx) })
 			if err := group.Wait(); err != nil && !errors.Is(err, context.Canceled) {
@@ -87,6 +91,7 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&dir, "data-dir", "", "keep the data here instead of in a temporary directory")
 	c.Flags().StringVar(&level, "log-level", "error", "debug, info, warn or error")
 	return c
@@ -109,12 +114,14 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 		Cluster: node.Cluster{Listen: r.cluster, Bootstrap: i == 0},
 		Probing: node.Probing{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
 	}
+
 	if i > 0 {
 		cfg.Cluster.Join = []string{demoRegions[0].cluster}
 	}
 	if err := cfg.Complete(); err != nil {
 		return err
 	}
+
 	opts.Token = d.token
 	if i > 0 && opts.Token == "" {
 		var err error
@@ -122,6 +129,7 @@ func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 			return err
 		}
 	}
+
 	n, err := node.New(*cfg, opts)
 	if err != nil {
 		return fmt.Errorf("node %s: %w", r.name, err)
@@ -134,6 +142,7 @@ func (d *demo) adminToken(ctx context.Context) (string, error) {
 	if d.token != "" {
 		return d.token, nil
 	}
+
 	file := filepath.Join(d.dir, demoRegions[0].name, "admin.token")
 	var token string
 	err := retry(ctx, func() error {
@@ -166,6 +175,7 @@ func (d *demo) configure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	marker := filepath.Join(d.dir, "prepared")
 	if _, err := os.Stat(marker); errors.Is(err, os.ErrNotExist) {
 		for _, put := range []struct {
@@ -176,13 +186,16 @@ func (d *demo) configure(ctx context.Context) error {
 				return err
 			}
 		}
+
 		if err := os.WriteFile(marker, nil, 0o600); err != nil {
 			return err
 		}
 	}
+
 	if err := retry(ctx, func() error { return d.checkReady(ctx, token) }); err != nil {
 		return err
 	}
+
 	clients := &demoClients{demo: d, token: token, region: map[[2]int]int{}}
 	_ = clients.report(ctx, time.Now().Truncate(time.Second), time.Second) // so that even the first drain has a rate before it
 	d.printWelcome(token)
@@ -201,6 +214,7 @@ func (d *demo) request(ctx context.Context, method, url, token, media string, bo
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("Content-Type", media)
 	res, err := http.DefaultClient.Do(req)
@@ -208,6 +222,7 @@ func (d *demo) request(ctx context.Context, method, url, token, media string, bo
 		return err
 	}
 	defer res.Body.Close()
+
 	answer, err := io.ReadAll(res.Body)
 	if err != nil {
 		return err
@@ -218,6 +233,7 @@ func (d *demo) request(ctx context.Context, method, url, token, media string, bo
 	if into == nil {
 		return nil
 	}
+
 	return json.Unmarshal(answer, into)
 }
 
@@ -232,15 +248,18 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 	if err := d.request(ctx, http.MethodGet, "http://"+demoRegions[0].api+"/api/v1/cluster", token, "", nil, &c); err != nil {
 		return err
 	}
+
 	voters := 0
 	for _, m := range c.Members {
 		if m.Voter {
 			voters++
 		}
 	}
+
 	if voters != len(demoRegions) || c.Leader == "" {
 		return fmt.Errorf("the demo cluster is not ready: %d of %d nodes are Raft voters, and it needs all of them and an elected leader", voters, len(demoRegions))
 	}
+
 	for _, server := range demoRegions {
 		for _, r := range demoRegions {
 			address, err := demoResolve(ctx, server.dns, r.client)
@@ -252,5 +271,6 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 			}
 		}
 	}
+
 	return nil
 }

@@ -37,15 +37,19 @@ func (d *demo) runBackend(ctx context.Context, i int) error {
 // healBackend starts region i's server, unless it is running.
 func (d *demo) healBackend(i int) error {
 	f, r := &d.backends[i], demoRegions[i]
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.server != nil {
 		return nil
 	}
+
 	l, err := net.Listen("tcp", net.JoinHostPort(r.backend, "8000"))
 	if err != nil {
 		return fmt.Errorf("cannot start the %s backend (is another demo running?): %w", r.name, err)
 	}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, req *http.Request) {
@@ -77,12 +81,14 @@ func (d *demo) serveFaults(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot start the demo's HTTP server for simulating outages (is another demo running?): %w", err)
 	}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /{what}/{region}", func(w http.ResponseWriter, req *http.Request) {
 		for i, r := range demoRegions {
 			if r.name != req.PathValue("region") {
 				continue
 			}
+
 			switch req.PathValue("what") {
 			case "break":
 				d.breakBackend(i)
@@ -96,14 +102,17 @@ func (d *demo) serveFaults(ctx context.Context) error {
 			default:
 				http.Error(w, "POST /break/REGION or /heal/REGION", http.StatusNotFound)
 			}
+
 			return
 		}
+
 		var names []string
 		for _, r := range demoRegions {
 			names = append(names, r.name)
 		}
 		http.Error(w, "unknown region; choose one of "+strings.Join(names, ", "), http.StatusNotFound)
 	})
+
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	defer context.AfterFunc(ctx, func() { s.Close() })()
 	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {

@@ -64,6 +64,7 @@ func (c *demoClients) report(ctx context.Context, end time.Time, period time.Dur
 			if _, resolved := c.region[key]; !resolved || (c.second+3*n)%habit.seconds == 0 {
 				c.resolve(ctx, key)
 			}
+
 			if i, resolved := c.region[key]; resolved && c.backends[i].serving() {
 				rate := network.rate * habit.percent / 100
 				rates[i] += rate
@@ -74,10 +75,12 @@ func (c *demoClients) report(ctx context.Context, end time.Time, period time.Dur
 			}
 		}
 	}
+
 	for i, r := range demoRegions {
 		observations = append(observations, object{"at": end, "heartbeat": period.String(), "endpoint": r.backend, "source": "demo"})
 		loads = append(loads, object{"target": "region/" + r.name, "value": rates[i], "maxAge": demoLoadAge})
 	}
+
 	put := func(path string, value object) error {
 		body, _ := json.Marshal(value) // numbers, strings and times always encode
 		return c.request(ctx, http.MethodPut, "http://"+demoRegions[0].api+"/api/v1/"+path, c.token, "application/json", body, nil)
@@ -95,6 +98,7 @@ func (c *demoClients) resolve(ctx context.Context, key [2]int) {
 	if err != nil {
 		return
 	}
+
 	delete(c.region, key)
 	for i, r := range demoRegions {
 		if r.backend == address {
@@ -107,15 +111,18 @@ func (c *demoClients) resolve(ctx context.Context, key [2]int) {
 func demoResolve(ctx context.Context, server, client string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond) // a drill may have silenced the node
 	defer cancel()
+
 	q := new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA)
 	q.SetEdns0(1232, false)
 	q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{
 		Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: net.ParseIP(client).Mask(net.CIDRMask(24, 32)),
 	})
+
 	reply, _, err := new(dns.Client).ExchangeContext(ctx, q, server)
 	if err != nil {
 		return "", err
 	}
+
 	for _, record := range reply.Answer {
 		if a, ok := record.(*dns.A); ok {
 			return a.A.String(), nil

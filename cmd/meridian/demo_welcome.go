@@ -53,10 +53,12 @@ func (d *demo) printWelcome(token string) {
 	if dir != "" {
 		exports += fmt.Sprintf("  export PATH=%s:\"$PATH\"\n", client.ShellQuote(dir))
 	}
+
 	var queries strings.Builder
 	for i, r := range demoRegions {
 		fmt.Fprintf(&queries, "  %-70s  # %s\n", demoQuery(i), r.city)
 	}
+
 	fmt.Fprint(d.out, strings.NewReplacer(
 		"{api}", api, "{token}", token, "{exports}", exports, "{queries}", queries.String(), "{query}", demoQuery(0),
 		"{meridian}", client.ShellQuote(name), "{faults}", demoFaultsAddr, "{dir}", d.dir,

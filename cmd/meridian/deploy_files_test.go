@@ -27,6 +27,7 @@ func parseConfigFlag(args []string) (config string, err error) {
 	if n := cmd.Flags().NArg(); n > 0 {
 		return "", fmt.Errorf("%s is left over", cmd.Flags().Args())
 	}
+
 	return cmd.Flag("config").Value.String(), nil
 }
 
@@ -40,14 +41,17 @@ func TestSystemdUnit(t *testing.T) {
 		}
 		return m[1]
 	}
+
 	line := strings.Fields(setting("ExecStart"))
 	if !strings.Contains(unit, "bin/meridian "+line[0]+"\n") {
 		t.Errorf("it runs %s, which is not where its own comment installs the binary", line[0])
 	}
+
 	config, err := parseConfigFlag(line[1:])
 	if err != nil {
 		t.Fatalf("ExecStart: %v", err)
 	}
+
 	name, source, _ := strings.Cut(setting("LoadCredential"), ":")
 	if config != "${CREDENTIALS_DIRECTORY}/"+name {
 		t.Errorf("it reads %s, and systemd hands over %s", config, name)
@@ -70,10 +74,12 @@ func verifyUnit(t *testing.T, systemdAnalyze, unit, installed string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	copied := filepath.Join(t.TempDir(), "meridian.service")
 	if err := os.WriteFile(copied, []byte(strings.ReplaceAll(unit, installed, file)), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	out, err := exec.Command(systemdAnalyze, "verify", "--man=no", copied).CombinedOutput()
 	if strings.Contains(string(out), "meridian.service:") {
 		t.Errorf("systemd-analyze: %v\n%s", err, out)
@@ -94,6 +100,7 @@ func TestDockerfile(t *testing.T) {
 		}
 		return words
 	}
+
 	config, err := parseConfigFlag(list("CMD"))
 	if err != nil {
 		t.Fatalf("CMD: %v", err)
@@ -105,6 +112,7 @@ func TestDockerfile(t *testing.T) {
 		!strings.Contains(text, "COPY --from=build /src/"+built[1]+" "+list("ENTRYPOINT")[0]+"\n") {
 		t.Errorf("what `make build` makes does not get to %s", list("ENTRYPOINT"))
 	}
+
 	for _, f := range regexp.MustCompile(`(?m)^COPY (?:--from=build )?(.*) \S+$`).FindAllStringSubmatch(text, -1) {
 		for _, name := range strings.Fields(f[1]) {
 			if own, ok := strings.CutPrefix(name, "/src/"); ok && own != "bin/meridian" {
@@ -112,14 +120,17 @@ func TestDockerfile(t *testing.T) {
 			}
 		}
 	}
+
 	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(harness.ReadRepoFile(t, "go.mod"))[1]
 	if !strings.Contains(text, "FROM golang:"+version+" ") {
 		t.Errorf("it is not built with Go %s, as go.mod says", version)
 	}
+
 	cfg := node.Config{Node: "ns1", DataDir: "/d", Cluster: node.Cluster{Advertise: "192.0.2.1:7300"}}
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	exposed := strings.Fields(regexp.MustCompile(`(?m)^EXPOSE (.*)$`).FindStringSubmatch(text)[1])
 	for _, addr := range []string{cfg.DNS.Listen[0] + "/udp", cfg.DNS.Listen[0] + "/tcp", cfg.API.Listen, cfg.Cluster.Listen} {
 		if port := addr[strings.LastIndex(addr, ":")+1:]; !slices.Contains(exposed, port) {

@@ -24,10 +24,12 @@ func manageHeap(ctx context.Context, memory int64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
+
 	paceCollector(ctx, memory)
 	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	tick := time.NewTicker(heapCheckInterval)
 	defer tick.Stop()
+
 	var b burstDetector
 	for {
 		select {
@@ -47,6 +49,7 @@ func paceCollector(ctx context.Context, memory int64) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	live := readRuntimeBytes("/gc/heap/live")
 	debug.SetGCPercent(gcPercent(live))
 	if os.Getenv("GOMEMLIMIT") == "" && memory > 0 {
@@ -62,6 +65,7 @@ func readRuntimeBytes(name string, less ...string) int64 {
 	for _, part := range less {
 		samples = append(samples, metrics.Sample{Name: part + ":bytes"})
 	}
+
 	metrics.Read(samples)
 	size := int64(samples[0].Value.Uint64())
 	for _, part := range samples[1:] {

@@ -44,6 +44,7 @@ func TestAvailableMemory(t *testing.T) {
 		v1 = "35 25 0:30 /docker/a /sys/fs/cgroup/memory ro - cgroup cgroup rw,memory\n"
 	)
 	type files = map[string]string
+
 	for name, test := range map[string]struct {
 		cgroup, mounts string
 		files          files
@@ -65,13 +66,16 @@ func TestAvailableMemory(t *testing.T) {
 			"proc/self/cgroup":    {Data: []byte(test.cgroup)},
 			"proc/self/mountinfo": {Data: []byte(test.mounts)},
 		}
+
 		for file, text := range test.files {
 			root[file] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		if got := availableMemory(root); got != test.want {
 			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
 	}
+
 	if got := availableMemory(fstest.MapFS{}); got != 0 {
 		t.Errorf("without /proc: %d", got)
 	}

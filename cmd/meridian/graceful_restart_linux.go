@@ -34,24 +34,30 @@ func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 	if os.Getpid() == 1 {
 		return nil, errors.New("this process is PID 1, so replacing it would stop the container; restart the container instead")
 	}
+
 	program, err := exec.LookPath(os.Args[0])
 	if err != nil {
 		return nil, err
 	}
+
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a socket pair for the new process: %w", err)
 	}
+
 	ours, theirs := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
 	defer theirs.Close()
+
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.ExtraFiles = append(sockets, theirs)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", predecessorEnv, firstInheritedFD+len(sockets)))
+
 	if err := cmd.Start(); err != nil {
 		ours.Close()
 		return nil, err
 	}
+
 	go func() { _ = cmd.Wait() }() // the new process logs its own errors
 	return ours, nil
 }
@@ -66,9 +72,11 @@ func inheritedFiles() (sockets []*os.File, predecessor io.ReadWriteCloser) {
 		count, _ := strconv.Atoi(os.Getenv("LISTEN_FDS"))
 		last = firstInheritedFD + count
 	}
+
 	for fd := firstInheritedFD; fd < last; fd++ {
 		sockets = append(sockets, inheritedFile(fd))
 	}
+
 	for _, name := range []string{predecessorEnv, "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"} {
 		os.Unsetenv(name) // programs that probes start must not see it
 	}

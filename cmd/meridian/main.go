@@ -34,10 +34,12 @@ func buildVersion() (name, commit string) {
 	if version != "" {
 		return version, ""
 	}
+
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "(unknown version)", ""
 	}
+
 	for _, s := range info.Settings {
 		if s.Key == "vcs.revision" && len(s.Value) >= 12 {
 			commit = s.Value[:12]

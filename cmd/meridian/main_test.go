@@ -22,18 +22,21 @@ func TestEveryCommandHasHelp(t *testing.T) {
 		for _, sub := range c.Commands() {
 			walk(sub)
 		}
+
 		if c.Short == "" {
 			t.Errorf("%s has no Short", c.CommandPath())
 		}
 		if c.HasSubCommands() || (len(c.Flags().FlagUsages()) == 0 && c.Long == "") {
 			return
 		}
+
 		for l := range strings.Lines(c.Long + "\n" + c.Example) {
 			if utf8.RuneCountInString(l) > 120 {
 				t.Errorf("%s: a line of its help is too long: %s", c.CommandPath(), l)
 			}
 		}
 	}
+
 	root := rootCommand()
 	walk(root)
 	for _, name := range []string{"serve", "demo", "apply", "plan", "get", "explain", "dig", "drain", "undrain", "zone", "cluster", "check", "version"} {
@@ -46,10 +49,12 @@ func TestEveryCommandHasHelp(t *testing.T) {
 			t.Errorf("%s has no examples", name)
 		}
 	}
+
 	var b bytes.Buffer
 	if code := client.Run(t.Context(), rootCommand(), []string{"nonsense"}, strings.NewReader(""), &b, &b); code != 1 || !strings.Contains(b.String(), "nonsense") {
 		t.Errorf("exit code %d: %s", code, b.String())
 	}
+
 	b.Reset()
 	if code := client.Run(t.Context(), rootCommand(), []string{"version"}, strings.NewReader(""), &b, &b); code != 0 || !strings.Contains(b.String(), "DB-IP") {
 		t.Errorf("exit code %d: %s", code, b.String())

@@ -21,6 +21,7 @@ func availableMemory(root fs.FS) int64 {
 		}
 		limits = append(limits, readNumber(root, path.Join(dir, "memory.stat"), "hierarchical_memory_limit ")) // v1, also of hidden ancestors
 	}
+
 	if limits = slices.DeleteFunc(limits, func(n int64) bool { return n <= 0 }); len(limits) == 0 {
 		return 0
 	}
@@ -40,24 +41,28 @@ func memoryCgroups(root fs.FS) (dirs []string) {
 			groups["cgroup"] = f[2]
 		}
 	}
+
 	for _, line := range readLines(root, "proc/self/mountinfo") {
 		before, after, _ := strings.Cut(line, " - ")
 		mount, system := strings.Fields(before), strings.Fields(after)
 		if len(mount) < 5 || len(system) < 3 || groups[system[0]] == "" || (system[0] == "cgroup" && !hasMemory(system[2])) {
 			continue
 		}
+
 		// A container mounts its own cgroup as the top. Backslashes, as in systemd's names, are escaped here.
 		top, at := strings.ReplaceAll(mount[3], `\134`, `\`), strings.TrimPrefix(mount[4], "/")
 		below, inside := strings.CutPrefix(groups[system[0]]+"/", strings.TrimSuffix(top, "/")+"/")
 		if !inside {
 			continue
 		}
+
 		for dir := path.Clean("/" + below); ; dir = path.Dir(dir) {
 			if dirs = append(dirs, path.Join(at, dir)); dir == "/" {
 				break
 			}
 		}
 	}
+
 	return dirs
 }
 

@@ -41,15 +41,18 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 			if err != nil {
 				return err
 			}
+
 			log, err := newLogger(cmd.ErrOrStderr(), "error")
 			if err != nil {
 				return err
 			}
+
 			r, err := node.NewRecovery(cmd.Context(), *cfg, log)
 			if err != nil {
 				return err
 			}
 			defer r.Close()
+
 			out := cmd.OutOrStdout()
 			warning := printRecoveryStatus(out, cfg, r)
 			if yes || dryRun {
@@ -64,10 +67,12 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 			if err := r.Run(); err != nil {
 				return err
 			}
+
 			fmt.Fprintf(out, "Recovered. Start the node now: meridian serve --config %s\n", file)
 			return nil
 		},
 	}
+
 	c.Flags().StringVarP(&file, "config", "c", "/etc/meridian/node.yaml", "the node's configuration file")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "only show the node's revision and what may be lost")
 	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
@@ -82,6 +87,7 @@ func printRecoveryStatus(out io.Writer, cfg *node.Config, r *node.Recovery) stri
 	if err := r.Short(); err != nil {
 		fmt.Fprintf(out, "Later changes may be missing: %v.\n", err)
 	}
+
 	var lost []string
 	for _, m := range r.Others() {
 		if m.Answers {
@@ -91,6 +97,7 @@ func printRecoveryStatus(out io.Writer, cfg *node.Config, r *node.Recovery) stri
 		fmt.Fprintf(out, "%s at %s is unreachable.\n", m.Node, m.Cluster)
 		lost = append(lost, m.Node)
 	}
+
 	warning := fmt.Sprintf("This is permanent: %s becomes a single-node cluster.", cfg.Node)
 	if len(lost) > 0 {
 		warning += fmt.Sprintf(" Recent changes that reached only %s will be lost, even if they were acknowledged.", strings.Join(lost, " and "))

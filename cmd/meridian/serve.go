@@ -59,17 +59,21 @@ binary and configuration file, and takes over once it is serving.`,
 					_ = releaseStoredSockets()
 				}
 			}()
+
 			log, err := newLogger(cmd.ErrOrStderr(), level)
 			if err != nil {
 				return err
 			}
+
 			cfg, err := node.LoadConfig(file)
 			if err != nil {
 				return err
 			}
+
 			memory := availableMemory(os.DirFS("/"))
 			heapCtx, stopHeap := context.WithCancel(cmd.Context())
 			defer stopHeap()
+
 			go manageHeap(heapCtx, memory) // before the state loads
 			version, _ := buildVersion()
 			options := node.Options{
@@ -82,6 +86,7 @@ binary and configuration file, and takes over once it is serving.`,
 					}
 				},
 			}
+
 			var n interface{ Run(context.Context) error }
 			if cfg.Role == node.RoleAgent {
 				n, err = node.NewAgent(*cfg, options)
@@ -89,17 +94,21 @@ binary and configuration file, and takes over once it is serving.`,
 				n, err = node.New(*cfg, options)
 				node.TuneProcess()
 			}
+
 			if err != nil {
 				return err
 			}
+
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
+
 			if cfg.Role != node.RoleAgent && predecessor == nil {
 				options.Notify("Web UI and API: " + uiAddress(cfg))
 			}
 			return n.Run(ctx)
 		},
 	}
+
 	c.Flags().StringVarP(&file, "config", "c", "/etc/meridian/node.yaml", "the node's configuration file")
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	return c

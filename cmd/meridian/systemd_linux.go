@@ -34,15 +34,18 @@ func sdNotify(text string, files ...*os.File) error {
 	if path == "" {
 		return nil
 	}
+
 	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err
 	}
 	defer unix.Close(socket)
+
 	wait := unix.NsecToTimeval(int64(time.Second))
 	if err := unix.SetsockoptTimeval(socket, unix.SOL_SOCKET, unix.SO_SNDTIMEO, &wait); err != nil {
 		return err
 	}
+
 	var rights []byte
 	if len(files) > 0 {
 		fds := make([]int, len(files))

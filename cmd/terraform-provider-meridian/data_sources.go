@@ -70,6 +70,7 @@ func (d *dataSource) Read(ctx context.Context, req datasource.ReadRequest, res *
 	if err != nil {
 		res.Diagnostics.AddError("Cannot read meridian_"+d.name, err.Error())
 	}
+
 	for name, v := range computed {
 		res.Diagnostics.Append(res.State.SetAttribute(ctx, path.Root(name), v)...)
 	}
@@ -83,6 +84,7 @@ func readDSRecords(ctx context.Context, s *session, in attributes) (map[string]a
 		Digest     string `tfsdk:"digest"`
 		Value      string `tfsdk:"value"`
 	}
+
 	var status struct {
 		State string
 		DS    []string
@@ -90,6 +92,7 @@ func readDSRecords(ctx context.Context, s *session, in attributes) (map[string]a
 	if _, err := s.get(ctx, &status, "zones", in.text("zone"), "dnssec"); err != nil {
 		return nil, err
 	}
+
 	records := []record{}
 	for _, line := range status.DS {
 		fields := strings.Fields(line)
@@ -107,6 +110,7 @@ func readNameservers(ctx context.Context, s *session, in attributes) (map[string
 	if _, err := s.get(ctx, &ns, "zones", in.text("zone"), "rrsets", "@", "NS"); err != nil {
 		return nil, err
 	}
+
 	names, glue := []string{}, map[string][]string{}
 	for _, server := range ns.Records {
 		server = strings.ToLower(server)
@@ -115,6 +119,7 @@ func readNameservers(ctx context.Context, s *session, in attributes) (map[string
 		if !strings.HasSuffix("."+server, "."+ns.Name) {
 			continue
 		}
+
 		for _, typ := range []string{"A", "AAAA"} {
 			var set api.RRset
 			if _, err := s.get(ctx, &set, "zones", ns.Name, "rrsets", server, typ); err == nil {
@@ -124,6 +129,7 @@ func readNameservers(ctx context.Context, s *session, in attributes) (map[string
 			}
 		}
 	}
+
 	return map[string]any{"names": names, "glue": glue}, nil
 }
 
@@ -135,11 +141,13 @@ func readHealth(ctx context.Context, s *session, in attributes) (map[string]any,
 		Measured string `tfsdk:"measured"`
 		State    string `tfsdk:"state"`
 	}
+
 	list := struct{ Items []endpoint }{[]endpoint{}}
 	res, err := s.ListHealth(ctx, &api.ListHealthParams{Pool: in.text("pool"), Region: in.text("region")})
 	if err := decode(res, err, &list); err != nil {
 		return nil, err
 	}
+
 	allUp := len(list.Items) > 0
 	for i, e := range list.Items {
 		list.Items[i].Name = e.Name[strings.LastIndex(e.Name, "/")+1:]

@@ -26,6 +26,7 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 	if err == nil {
 		return
 	}
+
 	add := func(attribute, detail string) {
 		var d diag.Diagnostic = diag.NewErrorDiagnostic(summary, detail)
 		if severity == diag.SeverityWarning {
@@ -36,6 +37,7 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 		}
 		diags.Append(d)
 	}
+
 	var problems []api.Mistake
 	var advice string
 	if e, ok := errors.AsType[*refusal](err); ok {
@@ -48,6 +50,7 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 		add(e.attribute, e.text)
 		return
 	}
+
 	var general string
 	for _, p := range problems {
 		if attribute, at := r.Shape.Locate(p.Pointer); attribute != "" {
@@ -56,6 +59,7 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 			general += "\n" + p.Message
 		}
 	}
+
 	if general != "" || len(problems) == 0 {
 		add("", cmp.Or(general, err.Error())+advice)
 	}
@@ -82,6 +86,7 @@ func (r *managedResource) advice(e *refusal) string {
 			return "\n\nA safety check (" + p.Rule + ") refuses this change, and the provider never overrides one. `meridian safety` shows the rules and what they allow now."
 		}
 	}
+
 	switch {
 	case e.Code == message.NeedsReview:
 		return "\n\nThe provider cannot pass a review. Make this change in a draft (`meridian draft create`), have it approved and published, and apply again."
@@ -96,6 +101,7 @@ func (r *managedResource) advice(e *refusal) string {
 	case e.Kind == "unauthenticated":
 		return "\n\nCheck token in the provider block, or MERIDIAN_TOKEN."
 	}
+
 	return ""
 }
 

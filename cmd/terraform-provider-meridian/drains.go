@@ -31,12 +31,14 @@ func (d *drainCheck) fetch(ctx context.Context, s *session) error {
 		var list api.ControlList
 		res, err := s.ListControls(ctx)
 		d.err = decode(res, err, &list)
+
 		d.drains = slices.DeleteFunc(list.Items, func(c api.Control) bool {
 			return c.Action != string(policy.Drain) || slices.Contains([]policy.Phase{policy.Planned, policy.Imminent, policy.Refused}, policy.Phase(c.Phase))
 		})
 		if len(d.drains) == 0 {
 			return
 		}
+
 		var config policy.Config
 		_, d.err = s.get(ctx, &config, "config")
 		d.state = policy.NewState()
@@ -64,13 +66,16 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 			}
 			pool.Spec.Endpoints = append(pool.Spec.Endpoints, e)
 		}
+
 		next.Pools.Set(poolName, pool)
 		return next
 	}
+
 	if w.deletes() {
 		r.Kind.Delete(next, w.id)
 		return next
 	}
+
 	object := w.object
 	if stored, _, ok := r.Kind.Get(next, w.id); ok && r.Name == "pool" { // the write keeps the endpoints of other owners
 		object = maps.Clone(object)
@@ -81,6 +86,7 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 		}
 		object["endpoints"] = endpoints
 	}
+
 	v := r.Kind.New()
 	if tfconfig.Decode(object, v) != nil {
 		return nil
@@ -88,6 +94,7 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 	if w.newID != "" {
 		r.Kind.Delete(next, w.id)
 	}
+
 	r.Kind.Set(next, cmp.Or(w.newID, w.id), v, 1)
 	return next
 }
@@ -110,6 +117,7 @@ func (d *drainCheck) drained(state *policy.State) map[string]drainedEndpoint {
 			found[pool.Name+"/"+e.Name] = drainedEndpoint{&d.drains[i], e}
 		}
 	}
+
 	return found
 }
 
@@ -124,12 +132,14 @@ func (d *drainCheck) escapes(next *policy.State) (lines []string) {
 		if _, stays := after[id]; !stays {
 			lines = append(lines, fmt.Sprintf("Endpoint %s leaves %s.", id, drain))
 		}
+
 		for _, address := range addressesOf(e.endpoint) {
 			if to := will[address]; to != "" && to != id && was[address] == "" {
 				lines = append(lines, fmt.Sprintf("Endpoint %s gets %s, the address of %s, and is outside %s.", to, address, id, drain))
 			}
 		}
 	}
+
 	return lines
 }
 
@@ -145,6 +155,7 @@ func undrainedAddresses(state *policy.State, drained map[string]drainedEndpoint)
 			}
 		}
 	}
+
 	return found
 }
 
@@ -163,6 +174,7 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 	if !slices.Contains([]string{"region", "pool", "endpoint", "template", "service"}, r.Name) {
 		return
 	}
+
 	d := &r.session.drains
 	if err := d.fetch(ctx, r.session); err != nil {
 		r.report(diags, diag.SeverityWarning, "Cannot check the plan against active drains", err)
@@ -170,24 +182,29 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 	} else if d.state == nil {
 		return
 	}
+
 	known := *w
 	known.object, _ = withoutUnknown(w.object).(tfconfig.Object) // an unknown address must not hide a new region
 	next := d.after(r.Resource, &known)
 	if next == nil {
 		return
 	}
+
 	lines := d.escapes(next)
 	if len(lines) == 0 {
 		return
 	}
+
 	const most = 10
 	if len(lines) > most {
 		lines = append(lines[:most], fmt.Sprintf("There are %d more.", len(lines)-most))
 	}
+
 	verb := "takes"
 	if !tfconfig.IsKnown(w.object) {
 		verb = "may take"
 	}
+
 	diags.AddWarning(fmt.Sprintf("The change to %s %s %s endpoints out of an active drain", r.Text, w.id, verb), strings.Join(lines, "\n")+
 		"\n\nThe drain stays, but it no longer keeps clients away from these servers if they are still in a pool. Drain them under their new target first, or apply after the drain is lifted.")
 }
@@ -214,5 +231,6 @@ func withoutUnknown(v any) any {
 		}
 		return out
 	}
+
 	return v
 }

@@ -33,6 +33,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	if r.session == nil {
 		r.session = new(session)
 	}
+
 	var replacedBy []string
 	if !w.deletes() {
 		var err error
@@ -45,9 +46,11 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		}
 		res.Plan.Raw = tftypes.NewValue(req.Plan.Raw.Type(), map[string]tftypes.Value(w.planned))
 	}
+
 	if r.session.Client == nil {
 		return
 	}
+
 	foreign := checkOwner(w.prior.text("owner"), r.owner(), w)
 	switch {
 	case !w.creates() && !w.deletes() && !w.changesAnything():
@@ -83,12 +86,14 @@ func (r *managedResource) refusesSharedPool(ctx context.Context, w *write, repla
 	if r.Name != "pool" || (!replaces && !w.deletes()) {
 		return false
 	}
+
 	pool, _, err := objectChanges{r.Kind}.fetch(ctx, r.session, w.id)
 	r.report(diags, diag.SeverityWarning, "Cannot check pool "+w.id+" for the endpoints of other stacks", err)
 	for _, e := range pool.Foreign {
 		if stack, ok := strings.CutSuffix(e.Owner, tfconfig.EndpointOwnerSuffix); ok && (stack == r.session.owner || stack == w.lastOwner) {
 			continue // it usually goes in the same plan
 		}
+
 		if replaces {
 			r.report(diags, diag.SeverityError, "Cannot replace pool "+w.id, fmt.Errorf(
 				"%w. To rename a pool that other Terraform configurations add endpoints to, add the new pool as another resource, have each configuration move its endpoints there, and then remove the old pool", foreignEndpointError(e)))
@@ -97,6 +102,7 @@ func (r *managedResource) refusesSharedPool(ctx context.Context, w *write, repla
 		}
 		return true
 	}
+
 	return false
 }
 
@@ -122,12 +128,14 @@ func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 	if w.planned.setText("id", id); id == "" {
 		w.planned.setUnknown("id")
 	}
+
 	if !w.creates() {
 		for name, a := range r.store.attributes() {
 			if a.IsComputed() {
 				w.planned[name] = w.prior[name]
 			}
 		}
+
 		r.keepSpelling(w)
 		if id != w.id && !r.keepsName(w) {
 			for _, key := range r.Identity {
@@ -135,11 +143,13 @@ func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 			}
 		}
 	}
+
 	if _, owned := w.planned["owner"]; owned && (w.creates() || w.changesAnything() || r.claims(w)) {
 		if w.planned.setText("owner", r.owner()); r.session.Client == nil {
 			w.planned.setUnknown("owner")
 		}
 	}
+
 	if p, ok := r.store.(planner); ok {
 		more, err := p.plan(w)
 		return append(replacedBy, more...), err
@@ -166,6 +176,7 @@ func (r *managedResource) keepSpelling(w *write) {
 	if _, ok := r.session.refreshed.Load(objectKey{r.Name, w.id}); !ok || !tfconfig.IsKnown(w.object) || !r.Same(w.object, prior) {
 		return
 	}
+
 	kept := maps.Clone(w.planned)
 	for _, f := range r.Shape.Fields {
 		if kept[f.Name].IsNull() != w.prior[f.Name].IsNull() { // Terraform insists on that
@@ -173,6 +184,7 @@ func (r *managedResource) keepSpelling(w *write) {
 		}
 		kept[f.Name] = w.prior[f.Name]
 	}
+
 	if !(&write{prior: w.prior, planned: kept}).changesAnything() && !r.claims(w) {
 		w.planned = kept
 	}
@@ -188,6 +200,7 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 	if _, replaces := r.session.refreshed.Load(objectKey{r.Name, w.id}); replaces && w.creates() {
 		return
 	}
+
 	var result api.ConfigResult
 	err := r.withImportHint(store.send(ctx, r.session, w, true, &result), w)
 	_, refused := errors.AsType[*refusal](err)
@@ -223,9 +236,11 @@ func (r *managedResource) needsPending(w *write) (found bool) {
 			check(to.Name, id)
 		}
 	})
+
 	for _, t := range r.Targets(w.object) {
 		check(t.Resource, t.ID)
 	}
+
 	if r.Name == "provider" && !w.deletes() {
 		check(regionOfProvider, w.id)
 	}
@@ -246,6 +261,7 @@ func effectsText(effects []api.Effect) string {
 			fmt.Fprintf(&out, "  %s: %s -> %s (%s of all clients)\n", cmp.Or(m.Country, "unknown country"), m.From, m.To, percent(m.Share))
 		}
 	}
+
 	if len(effects) > mostServices {
 		fmt.Fprintf(&out, "and %d more\n", len(effects)-mostServices)
 	}

@@ -93,7 +93,10 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 	addresses := strings.FieldsFunc(os.Getenv("MERIDIAN_ADDR"), func(c rune) bool { return c == ',' })
 	if !in["addresses"].IsNull() {
 		addresses = nil
-		tfconfig.Walk(plain(in["addresses"]), "", func(_ string, a any) { text, _ := a.(string); addresses = append(addresses, text) })
+		tfconfig.Walk(plain(in["addresses"]), "", func(_ string, a any) {
+			text, _ := a.(string)
+			addresses = append(addresses, text)
+		})
 	}
 	if len(addresses) == 0 {
 		fail("addresses", `There is no address. Set MERIDIAN_ADDR, or list the nodes in the provider block: addresses = ["https://ns1.example.com:8080"].`)

@@ -73,6 +73,7 @@ func storeOf(r *tfconfig.Resource) store {
 	case "tsig_key":
 		return tsigStore{}
 	}
+
 	return batchStore{objectChanges{r.Kind}}
 }
 
@@ -100,10 +101,12 @@ func (r *managedResource) objectOf(a attributes) (tfconfig.Object, error) {
 	if a == nil {
 		return nil, nil
 	}
+
 	o := tfconfig.Object{}
 	for _, f := range r.Shape.Fields {
 		o[f.Name] = plain(a[f.Name])
 	}
+
 	var p apierr.Problems
 	o = r.Shape.ToAPI(o, "", &p).(tfconfig.Object)
 	return o, p.Err("the value is not valid")
@@ -141,6 +144,7 @@ func (r *managedResource) Read(ctx context.Context, req resource.ReadRequest, re
 		res.State.RemoveResource(ctx)
 		return
 	}
+
 	r.session.refreshed.Store(objectKey{r.Name, id}, true)
 	earlier, _ := r.objectOf(state) // it was validated before it was stored
 	current = r.Respell(current, earlier)
@@ -158,6 +162,7 @@ func (r *managedResource) read(ctx context.Context, id string, state attributes)
 	if r.session.Client == nil {
 		return nil, errNotConfigured
 	}
+
 	o, err := r.store.read(ctx, r.session, id, state)
 	if err != nil || o == nil {
 		return nil, err
@@ -206,11 +211,13 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 	if w.id, w.lastOwner = w.prior.text("id"), lastOwner(ctx, private); w.creates() {
 		w.id = r.ID(w.object)
 	}
+
 	if err == nil {
 		w.newID = r.renamedID(w)
 		r.awaitVerdicts(ctx, w, diags)
 		err = r.withImportHint(r.store.write(ctx, r.session, w), w)
 	}
+
 	r.showWarnings(diags, w.id, w.warnings)
 	if err != nil {
 		r.report(diags, diag.SeverityError, fmt.Sprintf("Cannot %s %s %s", verb, r.Text, w.id), err)
@@ -223,5 +230,6 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 		text, _ := json.Marshal(owner) // cannot fail for a string
 		diags.Append(private.SetKey(ctx, "owner", text)...)
 	}
+
 	return true
 }

@@ -50,12 +50,14 @@ func renameItems(ctx context.Context, s *session, w *write, put tfconfig.Object)
 	} else if service.ID(other.Object) == w.newID {
 		return nil, fmt.Errorf("the service cannot be renamed, because another service already has the new first name: %w", errExists)
 	}
+
 	items := []any{tfconfig.Object{"ifMatch": put["ifMatch"], "deleteObject": tfconfig.Object{"object": "service/" + w.id}}}
 	if w.planned.flag("keep_records") {
 		current, _, err := source.fetch(ctx, s, w.id)
 		if err != nil {
 			return nil, err
 		}
+
 		staying := serviceNames(w.object)
 		leaving := slices.DeleteFunc(serviceNames(current.Object), func(name string) bool { return slices.Contains(staying, name) })
 		if len(leaving) > 0 { // a deletion keeps records for every name, so these get a service of their own to delete
@@ -67,5 +69,6 @@ func renameItems(ctx context.Context, s *session, w *write, put tfconfig.Object)
 				tfconfig.Object{"deleteObject": tfconfig.Object{"object": "service/" + leaving[0], "keepRecords": true}})
 		}
 	}
+
 	return append(items, tfconfig.Object{"ifMatch": 0, "putObject": put["putObject"]}), nil
 }

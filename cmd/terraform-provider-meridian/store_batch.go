@@ -43,6 +43,7 @@ func (b batchStore) write(ctx context.Context, s *session, w *write) error {
 		lock.(*sync.Mutex).Lock()
 		defer lock.(*sync.Mutex).Unlock()
 	}
+
 	deadline := time.Now().Add(s.timeout)
 	for round := 0; ; round++ {
 		var result api.ChangesResult
@@ -67,33 +68,39 @@ func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool
 	if err != nil {
 		return err
 	}
+
 	items := []any{item}
 	if w.newID != "" {
 		if items, err = renameItems(ctx, s, w, item); err != nil {
 			return err
 		}
 	}
+
 	body, err := json.Marshal(tfconfig.Object{"changes": items})
 	if err != nil {
 		return err
 	}
+
 	var res *http.Response
 	if preview {
 		res, err = s.PlanChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))
 	} else {
 		res, err = s.PostChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))
 	}
+
 	err = decode(res, err, result)
 	r, refused := errors.AsType[*refusal](err)
 	if !refused {
 		return err
 	}
+
 	r.deletion = w.deletes()
 	exists := r.Kind == "stale"
 	for i, p := range r.Problems {
 		exists = exists || p.Pointer == "/changes/0/editZone/prerequisites/0"
 		r.Problems[i].Pointer = itemPointer.ReplaceAllString(p.Pointer, "")
 	}
+
 	if exists && w.creates() {
 		return errExists
 	}

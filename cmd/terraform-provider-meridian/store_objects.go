@@ -32,6 +32,7 @@ func (o objectChanges) attributes() map[string]schema.Attribute {
 		all["replace_records"] = replaceRecordsAttribute
 		all["keep_records"] = schema.BoolAttribute{Optional: true, Description: "Leaves static records with the current answers behind when a name stops being steered."}
 	}
+
 	return all
 }
 
@@ -62,16 +63,19 @@ func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconf
 			return nil, err
 		}
 	}
+
 	for _, e := range current.Foreign {
 		if w.deletes() || findEndpoint(w.object, e.Object["name"]) != nil {
 			return nil, foreignEndpointError(e)
 		}
 	}
+
 	if w.deletes() {
 		return tfconfig.Object{"ifMatch": revision, "deleteObject": tfconfig.Object{
 			"object": o.kind.Name + "/" + w.id, "force": w.prior.flag("force"), "keepRecords": w.prior.flag("keep_records"),
 		}}, nil
 	}
+
 	object := maps.Clone(w.object)
 	object["owner"] = s.owner
 	return tfconfig.Object{"ifMatch": revision, "putObject": tfconfig.Object{
@@ -140,10 +144,12 @@ func (e endpointChanges) change(ctx context.Context, s *session, w *write) (tfco
 			return nil, err
 		}
 	}
+
 	pool, name, _ := strings.Cut(w.id, "/")
 	if w.deletes() {
 		return tfconfig.Object{"ifMatch": revision, "deleteEndpoint": tfconfig.Object{"pool": pool, "name": name}}, nil
 	}
+
 	endpoint := maps.Clone(w.object)
 	delete(endpoint, "pool")
 	endpoint["owner"] = owner

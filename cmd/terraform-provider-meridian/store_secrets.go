@@ -44,6 +44,7 @@ func (store secretStore) write(ctx context.Context, s *session, w *write) error 
 	if w.deletes() {
 		return absentIfNotFound(w.record(s.DeleteSecret(ctx, w.id, nil)))
 	}
+
 	if w.creates() {
 		if current, err := store.read(ctx, s, w.id, nil); err != nil {
 			return err
@@ -51,15 +52,18 @@ func (store secretStore) write(ctx context.Context, s *session, w *write) error 
 			return errExists
 		}
 	}
+
 	var secret api.SecretName
 	if err := tfconfig.Decode(w.object, &secret); err != nil {
 		return err
 	}
+
 	if w.creates() || w.changes("value_wo_version") {
 		if err := w.record(s.PutSecret(ctx, w.id, nil, api.SecretWrite{Value: w.config.text("value_wo"), Binding: secret.Binding})); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case w.creates() || !w.changes("binding"):
 		return nil

@@ -52,10 +52,12 @@ func (tokenStore) read(ctx context.Context, s *session, id string, state attribu
 	if known := state.text("token_id"); t == nil || (known != "" && known != t.Id) { // the latter is someone else's
 		return nil, err
 	}
+
 	token := tfconfig.Token{Name: t.Name, Role: string(t.Role), Scopes: t.Scopes}
 	if !t.ExpiresAt.IsZero() {
 		token.ExpiresIn = units.Duration(t.ExpiresAt.Sub(t.CreatedAt))
 	}
+
 	setTokenStatus(state, t.Id, t.ExpiresAt)
 	return tfconfig.ObjectOf(token), nil
 }
@@ -73,19 +75,23 @@ func (tokenStore) write(ctx context.Context, s *session, w *write) error {
 	} else if !w.creates() {
 		return nil // only the spelling has changed
 	}
+
 	if t, err := findToken(ctx, s, w.id); err != nil {
 		return err
 	} else if t != nil {
 		return errExists
 	}
+
 	var token tfconfig.Token
 	if err := tfconfig.Decode(w.object, &token); err != nil {
 		return err
 	}
+
 	body := api.TokenWrite{Name: token.Name, Role: api.Role(token.Role), Scopes: token.Scopes}
 	if token.ExpiresIn != 0 {
 		body.ExpiresIn = token.ExpiresIn.String()
 	}
+
 	var made api.TokenMade
 	res, err := s.CreateToken(ctx, nil, body)
 	if err = decode(res, err, &made); refusedAs(err, "conflict") && res.Header.Get(retriedHeader) != "" {
@@ -95,6 +101,7 @@ func (tokenStore) write(ctx context.Context, s *session, w *write) error {
 			err = decode(res, err, &made)
 		}
 	}
+
 	w.planned.setText("token", made.Token)
 	setTokenStatus(w.planned, made.Id, made.ExpiresAt)
 	w.warnings = append(w.warnings, made.Written.Warnings...)

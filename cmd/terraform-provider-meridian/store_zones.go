@@ -49,12 +49,14 @@ func (z zoneChanges) change(ctx context.Context, s *session, w *write) (tfconfig
 			return nil, err
 		}
 	}
+
 	if w.deletes() {
 		if current != nil && !w.prior.flag("force") {
 			err = checkZoneEmpty(ctx, s, w.id)
 		}
 		return tfconfig.Object{"ifMatch": revision, "deleteZone": api.ZoneRef{Zone: w.id}}, err
 	}
+
 	zone, err := tfconfig.DecodeZone(w.object)
 	if err != nil {
 		return nil, err
@@ -62,6 +64,7 @@ func (z zoneChanges) change(ctx context.Context, s *session, w *write) (tfconfig
 	if !tfconfig.Find("zone").Same(current, w.object) {
 		serial++
 	}
+
 	soa, ns := zone.Records(serial)
 	if current == nil {
 		return tfconfig.Object{"ifMatch": 0, "putZone": api.ZonePut{Zone: w.id, Rrsets: []api.RRset{soa, ns}}}, nil
@@ -76,6 +79,7 @@ func checkZoneEmpty(ctx context.Context, s *session, zone string) error {
 	if err := decode(res, err, &page); err != nil {
 		return err
 	}
+
 	for _, set := range page.Items {
 		if set.Name != zone+"." || (set.Type != "SOA" && set.Type != "NS") {
 			return fmt.Errorf("the zone still has records, such as %s %s. Delete them, or set force = true and apply that before you destroy the zone", set.Name, set.Type)
@@ -112,12 +116,14 @@ func (recordSetChanges) change(_ context.Context, _ *session, w *write) (tfconfi
 	if err != nil {
 		return nil, err
 	}
+
 	edit := api.ZoneEdit{Zone: zone, Updates: []api.Update{{Op: "deleteRRset", Name: name, Type: typ}}}
 	if !w.deletes() {
 		var set tfconfig.RecordSet
 		err = tfconfig.Decode(w.object, &set)
 		edit.Updates[0] = replaceWith(api.RRset{Name: name, Type: typ, Ttl: set.TTL, Records: set.Records})
 	}
+
 	if w.creates() {
 		edit.Prerequisites = []api.Prerequisite{{Require: "rrsetAbsent", Name: name, Type: typ}}
 	}

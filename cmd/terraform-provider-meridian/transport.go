@@ -63,6 +63,7 @@ func (t *retryingTransport) Do(req *http.Request) (*http.Response, error) {
 			req.Header.Set("X-Reason", t.reason)
 		}
 	}
+
 	deadline := time.Now().Add(t.timeout)
 	for round := 0; ; round++ {
 		var failures []error
@@ -84,6 +85,7 @@ func (t *retryingTransport) Do(req *http.Request) (*http.Response, error) {
 			}
 			failures = append(failures, fmt.Errorf("%s: %v", t.nodes[node].Redacted(), err))
 		}
+
 		if !t.reached.Load() { // a mistake is likelier than an outage
 			return nil, fmt.Errorf("no node can be reached; check addresses in the provider block, or MERIDIAN_ADDR\n%w", errors.Join(failures...))
 		}
@@ -115,15 +117,18 @@ func (t *retryingTransport) send(req *http.Request, node int) (*http.Response, e
 	if req.GetBody != nil {
 		body, _ = req.GetBody() // it reads from memory
 	}
+
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { t.reached.Store(true) }}
 	attempt, err := http.NewRequestWithContext(httptrace.WithClientTrace(req.Context(), trace), req.Method, t.nodes[node].String()+req.URL.RequestURI(), body)
 	if err != nil {
 		return nil, err
 	}
+
 	attempt.Header, attempt.ContentLength = req.Header.Clone(), req.ContentLength
 	attempt.Header.Set("Authorization", "Bearer "+t.token)
 	attempt.Header.Set("Accept", "application/json")
 	attempt.Header.Set("User-Agent", "terraform-provider-meridian/"+version)
+
 	res, err := t.client.Do(attempt)
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		return nil, wrapped.Err
@@ -131,6 +136,7 @@ func (t *retryingTransport) send(req *http.Request, node int) (*http.Response, e
 		return nil, err
 	}
 	defer res.Body.Close()
+
 	text, err := io.ReadAll(res.Body)
 	res.Body = io.NopCloser(bytes.NewReader(text))
 	return res, err
@@ -141,6 +147,7 @@ func pause(ctx context.Context, round int, deadline time.Time) bool {
 	if time.Now().After(deadline) {
 		return false
 	}
+
 	longest := 50 * time.Millisecond << min(round, 5)
 	select {
 	case <-ctx.Done():
@@ -171,6 +178,7 @@ func decode(res *http.Response, err error, into any) error {
 		return err
 	}
 	defer res.Body.Close()
+
 	d := json.NewDecoder(res.Body)
 	d.UseNumber()
 	if res.StatusCode >= 300 {
@@ -179,6 +187,7 @@ func decode(res *http.Response, err error, into any) error {
 		}
 		return fmt.Errorf("%s returned %s, which is not a response of Meridian's API; check the address, and whether it needs https://", res.Request.URL.Host, res.Status)
 	}
+
 	if into == nil {
 		return nil
 	}
@@ -193,14 +202,17 @@ func (s *session) get(ctx context.Context, into any, segments ...string) (revisi
 	for i := range segments {
 		segments[i] = url.PathEscape(segments[i])
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.Server+strings.Join(segments, "/"), nil)
 	if err != nil {
 		return 0, err
 	}
+
 	res, err := s.Client.Client.Do(req)
 	if err := decode(res, err, into); err != nil {
 		return 0, err
 	}
+
 	_, _ = fmt.Sscan(strings.Trim(res.Header.Get("ETag"), `W/"`), &revision) // some responses have none
 	return revision, nil
 }

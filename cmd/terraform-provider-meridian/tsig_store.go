@@ -33,6 +33,7 @@ func (tsigStore) plan(w *write) ([]string, error) {
 	if setsSecret(w) {
 		w.planned.setUnknown("secret")
 	}
+
 	algorithm := func(a attributes) tfconfig.Object {
 		return tfconfig.Object{"name": w.id, "algorithm": a.text("algorithm")}
 	}
@@ -59,10 +60,12 @@ func (store tsigStore) write(ctx context.Context, s *session, w *write) error {
 	if w.deletes() {
 		return absentIfNotFound(w.record(s.DeleteTSIGKey(ctx, w.id, nil)))
 	}
+
 	var key tfconfig.TSIGKey
 	if err := tfconfig.Decode(w.object, &key); err != nil {
 		return err
 	}
+
 	secret := w.config.text("secret_wo")
 	if setsSecret(w) {
 		w.planned.setText("secret", "")
@@ -75,6 +78,7 @@ func (store tsigStore) write(ctx context.Context, s *session, w *write) error {
 			return &attributeError{"secret_wo", "The secret is empty. Give it in base64, or leave secret_wo out to have one generated."}
 		}
 	}
+
 	if w.creates() {
 		if current, err := store.read(ctx, s, w.id, nil); err != nil {
 			return err
@@ -85,12 +89,14 @@ func (store tsigStore) write(ctx context.Context, s *session, w *write) error {
 			Name: w.id, Algorithm: key.Algorithm, Secret: secret, Grants: key.Grants, UpdatesPerMinute: key.UpdatesPerMinute, SkipReview: key.SkipReview,
 		}))
 	}
+
 	grants := append([]string{}, key.Grants...)
 	err := w.record(s.EditTSIGKey(ctx, w.id, nil, api.TSIGKeyEdit{Grants: &grants, UpdatesPerMinute: &key.UpdatesPerMinute, SkipReview: &key.SkipReview}))
 	retires := !w.planned.flag("keep_previous_secret")
 	if err == nil && retires && (setsSecret(w) || w.prior.flag("keep_previous_secret")) { // a key has two secrets at most
 		err = w.record(s.RetireTSIGSecret(ctx, w.id, nil))
 	}
+
 	if err == nil && setsSecret(w) {
 		if err = w.record(s.RollTSIGKey(ctx, w.id, nil, api.TSIGKeyRoll{Secret: secret})); err == nil && retires {
 			err = w.record(s.RetireTSIGSecret(ctx, w.id, nil))

@@ -31,6 +31,7 @@ func attributeFor(f tfconfig.Field) schema.Attribute {
 	case isText(s.MapEntries):
 		return schema.MapAttribute{ElementType: types.StringType, Required: f.Required, Optional: !f.Required, Description: f.Description}
 	}
+
 	return schema.DynamicAttribute{Required: f.Required, Optional: !f.Required, Description: f.Description}
 }
 
@@ -74,6 +75,7 @@ func plain(v tftypes.Value) any {
 	case !v.IsKnown():
 		return tfconfig.Unknown{}
 	}
+
 	var (
 		text    string
 		number  big.Float
@@ -81,6 +83,7 @@ func plain(v tftypes.Value) any {
 		items   []tftypes.Value
 		members map[string]tftypes.Value
 	)
+
 	switch {
 	case v.As(&text) == nil:
 		return text
@@ -98,6 +101,7 @@ func plain(v tftypes.Value) any {
 		}
 		return list
 	}
+
 	_ = v.As(&members) // nothing else is left
 	o := tfconfig.Object{}
 	for name, member := range members {
@@ -116,11 +120,13 @@ func typed(t tftypes.Type, v any) tftypes.Value {
 		if !isList {
 			list.ElementType = tftypes.DynamicPseudoType
 		}
+
 		items, tuple := make([]tftypes.Value, len(v)), tftypes.Tuple{ElementTypes: make([]tftypes.Type, len(v))}
 		for i := range v {
 			items[i] = typed(list.ElementType, v[i])
 			tuple.ElementTypes[i] = items[i].Type()
 		}
+
 		if isList {
 			return tftypes.NewValue(list, items)
 		}
@@ -130,11 +136,13 @@ func typed(t tftypes.Type, v any) tftypes.Value {
 		if !isMap {
 			m.ElementType = tftypes.DynamicPseudoType
 		}
+
 		members, object := map[string]tftypes.Value{}, tftypes.Object{AttributeTypes: map[string]tftypes.Type{}}
 		for name := range v {
 			members[name] = typed(m.ElementType, v[name])
 			object.AttributeTypes[name] = members[name].Type()
 		}
+
 		if isMap {
 			return tftypes.NewValue(m, members)
 		}
@@ -146,5 +154,6 @@ func typed(t tftypes.Type, v any) tftypes.Value {
 			return tftypes.NewValue(tftypes.Number, n)
 		}
 	}
+
 	return tftypes.NewValue(tftypes.String, fmt.Sprint(v))
 }

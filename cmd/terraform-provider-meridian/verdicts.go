@@ -32,14 +32,17 @@ func (r *managedResource) awaitVerdicts(ctx context.Context, w *write, diags *di
 	if err == nil && len(pools) > 0 {
 		unknown, err = r.session.awaitPools(ctx, pools)
 	}
+
 	r.report(diags, diag.SeverityWarning, fmt.Sprintf("Cannot wait for health checks before the change to %s %s", r.Text, w.id), err)
 	if len(unknown) == 0 {
 		return
 	}
+
 	const most = 10
 	if len(unknown) > most {
 		unknown = append(unknown[:most], fmt.Sprintf("and %d more", len(unknown)-most))
 	}
+
 	diags.AddWarning(fmt.Sprintf("The change to %s %s goes ahead without health verdicts", r.Text, w.id),
 		"These endpoints did not pass their health checks in time: "+strings.Join(unknown, ", ")+".\n\n"+
 			"Until they do, their clients may be sent elsewhere. `meridian get health POOL/ENDPOINT` shows the probes.")
@@ -58,18 +61,22 @@ func (r *managedResource) poolsTakingOver(ctx context.Context, w *write) ([]stri
 			return []string{pool}, nil
 		}
 	}
+
 	if (r.Name != "service" && r.Name != "template") || w.creates() || w.deletes() {
 		return nil, nil
 	}
+
 	prior, _ := r.objectOf(w.prior) // it was validated before it was stored
 	before, after := map[objectKey]bool{}, map[objectKey]bool{}
 	if err := s.addSteered(ctx, prior, before); err != nil {
 		return nil, err
 	}
+
 	maps.Copy(after, before)
 	if err := s.addSteered(ctx, w.object, after); err != nil {
 		return nil, err
 	}
+
 	var pools []string
 	for key := range after {
 		if key.resource == "pool" && !before[key] {
@@ -86,6 +93,7 @@ func (s *session) addSteered(ctx context.Context, o tfconfig.Object, found map[o
 		if err != nil || name == "" || (key != "pool" && key != "template") || found[objectKey{key, name}] {
 			return
 		}
+
 		if found[objectKey{key, name}] = true; key == "template" {
 			var template tfconfig.Owned
 			if template, _, err = (objectChanges{tfconfig.Find(key).Kind}).fetch(ctx, s, name); err == nil {
@@ -107,10 +115,12 @@ func (s *session) awaitPools(ctx context.Context, pools []string) ([]string, err
 				Checks                   []struct{ Monitor string }
 			}
 		}
+
 		res, err := s.ListHealth(ctx, &api.ListHealthParams{Pool: strings.Join(pools, ",")})
 		if err := decode(res, err, &health); err != nil {
 			return nil, err
 		}
+
 		var unknown []string
 		monitors := map[string][]string{} // of the unknown endpoints, by pool
 		for _, e := range health.Items {
@@ -124,6 +134,7 @@ func (s *session) awaitPools(ctx context.Context, pools []string) ([]string, err
 				}
 			}
 		}
+
 		waiting := false
 		for pool, names := range monitors {
 			deadline, err := s.verdictDeadline(ctx, pool, names)
@@ -132,9 +143,11 @@ func (s *session) awaitPools(ctx context.Context, pools []string) ([]string, err
 			}
 			waiting = waiting || asked.Before(deadline)
 		}
+
 		if !waiting {
 			return unknown, nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -148,6 +161,7 @@ func (s *session) verdictDeadline(ctx context.Context, pool string, monitors []s
 	if deadline, ok := s.awaited.Load(pool); ok {
 		return deadline.(time.Time), nil
 	}
+
 	var interval time.Duration
 	for _, name := range monitors {
 		var m monitor.Monitor
@@ -158,6 +172,7 @@ func (s *session) verdictDeadline(ctx context.Context, pool string, monitors []s
 			interval = max(interval, time.Duration(m.WithDefaults().Interval))
 		}
 	}
+
 	deadline, _ := s.awaited.LoadOrStore(pool, time.Now().Add(min(interval+verdictMargin, maxVerdictWait)))
 	return deadline.(time.Time), nil
 }

@@ -27,10 +27,12 @@ func (r *release) writeImage(programs []program) error {
 	if !slices.Contains(r.formats, "image") {
 		return nil
 	}
+
 	roots, err := rootCertificates()
 	if err != nil {
 		return err
 	}
+
 	layout := fileSet{"oci-layout": encodeJSON(jsonObject{"imageLayoutVersion": "1.0.0"})}
 	var manifests []jsonObject
 	for _, p := range programs {
@@ -38,18 +40,22 @@ func (r *release) writeImage(programs []program) error {
 		if err != nil {
 			return err
 		}
+
 		manifest := layout.addBlob("manifest.v1+json", encodeJSON(jsonObject{
 			"schemaVersion": 2,
 			"mediaType":     mediaPrefix + "manifest.v1+json",
 			"config":        layout.addBlob("config.v1+json", r.imageConfig(p.arch, layer)),
 			"layers":        []jsonObject{layout.addBlob("layer.v1.tar+gzip", gzipped(layer))},
 		}))
+
 		manifest["platform"] = jsonObject{"os": "linux", "architecture": p.arch}
 		manifests = append(manifests, manifest)
 	}
+
 	top := layout.addBlob("index.v1+json", imageIndex(manifests...))
 	top["annotations"] = jsonObject{"org.opencontainers.image.ref.name": strings.NewReplacer("+", "-", "~", "-").Replace(r.version)}
 	layout["index.json"] = imageIndex(top)
+
 	archive, err := r.tar(layout)
 	if err != nil {
 		return err
@@ -134,6 +140,7 @@ func (r *release) tar(files fileSet) ([]byte, error) {
 			all[dir+"/"] = nil
 		}
 	}
+
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -146,6 +153,7 @@ func (r *release) tar(files fileSet) ([]byte, error) {
 		case name == imageBinary || strings.HasSuffix(name, "/"):
 			h.Mode = 0o755
 		}
+
 		if err := w.WriteHeader(&h); err != nil {
 			return nil, err
 		}
@@ -153,6 +161,7 @@ func (r *release) tar(files fileSet) ([]byte, error) {
 			return nil, err
 		}
 	}
+
 	err := w.Close()
 	return b.Bytes(), err
 }

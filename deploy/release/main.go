@@ -46,6 +46,7 @@ func main() {
 	r.arches, r.formats, r.date = strings.Fields(*arches), strings.Fields(*formats), sourceDate()
 	r.providers = strings.Fields(*providers)
 	r.version = packageVersion(*version, r.date)
+
 	if err := r.run(); err != nil {
 		log.Fatal(err)
 	}
@@ -57,12 +58,14 @@ func (r *release) run() (err error) {
 		return err
 	}
 	defer os.RemoveAll(r.work)
+
 	if r.out, err = filepath.Abs(r.out); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
 	}
+
 	var programs []program
 	for _, arch := range r.arches {
 		p, err := r.buildProgram(arch)
@@ -71,6 +74,7 @@ func (r *release) run() (err error) {
 		}
 		programs = append(programs, p)
 	}
+
 	if err := errors.Join(r.buildPackages(programs), r.writeImage(programs), r.buildProviders()); err != nil {
 		return err
 	}
@@ -97,6 +101,7 @@ func (r *release) buildProgram(arch string) (program, error) {
 	if p.sbom, p.copyright, err = r.inventory(p.binary); err != nil {
 		return p, err
 	}
+
 	return p, os.WriteFile(filepath.Join(r.out, "meridian_"+r.version+"_"+arch+".cdx.json"), p.sbom, 0o644)
 }
 
@@ -115,20 +120,24 @@ func (r *release) buildPackages(programs []program) error {
 	if len(formats) == 0 {
 		return nil
 	}
+
 	native, err := r.compile(runtime.GOOS, runtime.GOARCH)
 	if err != nil {
 		return err
 	}
+
 	files, err := packageFiles(native)
 	if err != nil {
 		return err
 	}
+
 	for _, p := range programs {
 		dir := filepath.Join(r.work, "package-"+p.arch)
 		files["meridian"], files["doc/sbom.cdx.json"], files["doc/copyright"] = p.binary, p.sbom, p.copyright
 		if err := files.write(dir, r.date); err != nil {
 			return err
 		}
+
 		for _, format := range formats {
 			cmd := exec.Command("nfpm", "package", "--config", "nfpm.yml", "--packager", format, "--target", r.out)
 			cmd.Dir = dir
@@ -138,6 +147,7 @@ func (r *release) buildPackages(programs []program) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -147,10 +157,12 @@ func (r *release) writeChecksums() error {
 	if err != nil {
 		return err
 	}
+
 	archives, err := filepath.Glob(filepath.Join(r.out, providerMirror, "*.zip"))
 	if err != nil {
 		return err
 	}
+
 	var sums []byte
 	for _, name := range append(names, archives...) {
 		data, err := os.ReadFile(name)

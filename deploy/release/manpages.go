@@ -14,14 +14,17 @@ func addManPages(files fileSet, binary string, command []string, summary string)
 	if err != nil {
 		return err
 	}
+
 	children, err := output(exec.Command(binary, slices.Concat([]string{"__complete", "help"}, command, []string{""})...))
 	if err != nil {
 		return err
 	}
+
 	var related []string
 	if len(command) > 0 {
 		related = append(related, pageName(command[:len(command)-1]))
 	}
+
 	for line := range strings.Lines(string(children)) {
 		word, summary, ok := strings.Cut(strings.TrimSpace(line), "\t")
 		if !ok || word == "help" {
@@ -33,6 +36,7 @@ func addManPages(files fileSet, binary string, command []string, summary string)
 			return err
 		}
 	}
+
 	name := pageName(command)
 	files["man/"+name+".1.gz"] = gzipped([]byte(manPage(name, summary, string(help), related)))
 	return nil
@@ -70,6 +74,7 @@ func manPage(name, summary, help string, related []string) string {
 			fmt.Fprintf(&b, "\\&%s\n", roffText(line))
 		}
 	}
+
 	fmt.Fprintf(&b, ".SH SEE ALSO\n%s(1)\n", roffText(strings.Join(related, "(1),\n")))
 	return b.String()
 }

@@ -44,6 +44,7 @@ func packageFiles(binary string) (fileSet, error) {
 			}
 		}
 	}
+
 	unit, err := os.ReadFile("deploy/systemd/meridian.service")
 	if err != nil {
 		return nil, err
@@ -51,6 +52,7 @@ func packageFiles(binary string) (fileSet, error) {
 	if files["meridian.service"], err = packagedUnit(unit); err != nil {
 		return nil, err
 	}
+
 	for _, shell := range []string{"bash", "zsh", "fish"} {
 		if files["completion."+shell], err = output(exec.Command(binary, "completion", shell)); err != nil {
 			return nil, err
@@ -89,6 +91,7 @@ func (f fileSet) write(dir string, date time.Time) error {
 			return err
 		}
 	}
+
 	return filepath.WalkDir(dir, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err

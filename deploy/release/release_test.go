@@ -64,6 +64,7 @@ func TestSBOMListsOnlyRuntimePackages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for prefix, want := range map[string]bool{"pkg:npm/react@": true, "pkg:npm/%40mantine/core@": true, "pkg:npm/vitest@": false} {
 		if got := slices.ContainsFunc(list, func(c component) bool { return strings.HasPrefix(c.PURL, prefix) }); got != want {
 			t.Errorf("%s listed: %v, want %v", prefix, got, want)
@@ -75,15 +76,18 @@ func TestSkopeoReadsBothArchitectures(t *testing.T) {
 	if _, err := exec.LookPath("skopeo"); err != nil {
 		t.Skip("skopeo is not installed (Debian: apt-get install skopeo)")
 	}
+
 	r := release{version: "1.0.0~rc.1+2", date: time.Unix(0, 0), formats: []string{"image"}, out: t.TempDir()}
 	programs := []program{{arch: "amd64", binary: []byte("a")}, {arch: "arm64", binary: []byte("b")}}
 	if err := r.writeImage(programs); err != nil {
 		t.Fatal(err)
 	}
+
 	archive := "oci-archive:" + filepath.Join(r.out, "meridian.oci.tar")
 	if _, err := output(exec.Command("skopeo", "copy", "--all", archive, "dir:"+t.TempDir())); err != nil { // verifies every digest
 		t.Fatal(err)
 	}
+
 	for _, p := range programs {
 		config, err := output(exec.Command("skopeo", "--override-os=linux", "--override-arch="+p.arch, "inspect", "--config", archive))
 		if err != nil {

@@ -38,19 +38,23 @@ func (r *release) inventory(binary []byte) (sbom, copyright []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	components, err := uiComponents()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	components = append(components, libraryComponent("golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go")))
 	modules := []string{info.Main.Path}
 	for _, m := range info.Deps {
 		components = append(components, libraryComponent("golang", m.Path, m.Version))
 		modules = append(modules, m.Path)
 	}
+
 	if copyright, err = licenses(modules); err != nil {
 		return nil, nil, err
 	}
+
 	sbom, err = json.MarshalIndent(jsonObject{
 		"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
 		"metadata":   jsonObject{"timestamp": r.date, "component": component{Type: "application", Name: "meridian", Version: r.version}},
@@ -65,6 +69,7 @@ func uiComponents() (list []component, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lock struct {
 		Packages map[string]struct {
 			Version          string
@@ -74,6 +79,7 @@ func uiComponents() (list []component, err error) {
 	if err := json.Unmarshal(data, &lock); err != nil {
 		return nil, err
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(lock.Packages)) {
 		p, nested := lock.Packages[path], strings.Split(path, "node_modules/")
 		c := libraryComponent("npm", nested[len(nested)-1], p.Version)
@@ -93,12 +99,14 @@ func licenses(modules []string) (all []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for line := range strings.Lines(string(listed)) {
 		module, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, entry := range entries {
 			if entry.IsDir() || !licenseFile.MatchString(entry.Name()) {
 				continue
@@ -110,5 +118,6 @@ func licenses(modules []string) (all []byte, err error) {
 			all = fmt.Appendf(all, "==== %s: %s ====\n\n%s\n", module, entry.Name(), text)
 		}
 	}
+
 	return all, nil
 }

@@ -31,16 +31,19 @@ func (r *release) buildProviders() error {
 		if system == "windows" {
 			name += ".exe"
 		}
+
 		file := filepath.Join(r.work, platform, name)
 		cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.version="+version, "-o", file, "./cmd/"+providerName)
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch)
 		if _, err := output(cmd); err != nil {
 			return err
 		}
+
 		archive, err := r.zipProvider(file)
 		if err != nil {
 			return err
 		}
+
 		dir := filepath.Join(r.out, providerMirror)
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
@@ -49,6 +52,7 @@ func (r *release) buildProviders() error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -58,18 +62,22 @@ func (r *release) zipProvider(file string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	info, err := buildinfo.Read(bytes.NewReader(binary))
 	if err != nil {
 		return nil, err
 	}
+
 	modules := []string{info.Main.Path}
 	for _, m := range info.Deps {
 		modules = append(modules, m.Path)
 	}
+
 	copyright, err := licenses(modules)
 	if err != nil {
 		return nil, err
 	}
+
 	var archive bytes.Buffer
 	z := zip.NewWriter(&archive)
 	for _, f := range []struct {
@@ -87,6 +95,7 @@ func (r *release) zipProvider(file string) ([]byte, error) {
 			return nil, err
 		}
 	}
+
 	err = z.Close()
 	return archive.Bytes(), err
 }

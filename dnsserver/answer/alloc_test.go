@@ -42,11 +42,13 @@ func hotPacket(t testing.TB, name string, typ uint16, ecs string) []byte {
 	q := new(dns.Msg)
 	q.SetQuestion(name, typ)
 	q.SetEdns0(1232, false)
+
 	if ecs != "" {
 		q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{
 			Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: netip.MustParseAddr(ecs).AsSlice(),
 		})
 	}
+
 	packet, err := q.Pack()
 	if err != nil {
 		t.Fatal(err)
@@ -73,11 +75,13 @@ func checkNoAllocation(t *testing.T, v *View, list []hotQuery) {
 			t.Errorf("%s: %v allocations a query", c.what, n)
 		}
 	}
+
 	const client = "0102030405060708"
 	q := question("www.example.test", dns.TypeA)
 	chaos := question("version.bind", dns.TypeTXT)
 	chaos[len(chaos)-1] = 3
 	r.Chaos.Version, r.NSID, r.Amplification = "Meridian", []byte("ns1"), 4
+
 	for what, packet := range map[string][]byte{
 		"client's cookie": message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client))),
 		"good cookie":     message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client+goodCookie(client, now)))),

@@ -44,6 +44,7 @@ $GENERATE 1-40 fat2 IN SRV $ 0 1 host$.example.net.
 $GENERATE 1-40 fat2 IN CAA 0 issue "ca$.example.net"
 $GENERATE 1-30 fat2 IN TXT "record $ of a text that is as long as texts are wont to be, when there is something to prove"
 `)
+
 	key := "AwEAAcNEU67LJI5GEgF9QLNqLO1SMq1EdoQ6E9f85ha0k0ewQGCblyW2836GiVsm6k8Kr5ECIoMJ6fZWf3CQSQ9ycWfTyOHfmI3eQ/1Covhb2y4bAmL/07PhrL7ozWBW3wBfM335Ft9xjtXHPy7ztCbV9qZ4TVDTW/Iyg0PiwgoXVesz"
 	for range 3 {
 		key = "AQAB" + key
@@ -73,6 +74,7 @@ func TestAmplification(t *testing.T) {
 		{"bad cookie", opt(0, 0, cookieOption(client+"00112233445566778899aabbccddeeff"))},
 		{"ECS", opt(0, 0, "0008 0007 0001 18 00 5b0a00")},
 	}
+
 	worst, worstAt, worstBare, truncated := 0.0, "", 0.0, 0
 	for _, name := range []string{"example.test", "fat.example.test", "fat2.example.test", "web.example.test", "www.example.test", "none.example.test", "x.cut.example.test", "x.fatcut.example.test", "example.org", "."} {
 		for typ := range 300 {
@@ -82,6 +84,7 @@ func TestAmplification(t *testing.T) {
 				if o.opt != nil {
 					n = 1
 				}
+
 				packet := message(0, 1, 0, 0, n, question(name, uint16(typ)), o.opt)
 				b := r.Respond(v, buf, &Request{Packet: packet, Client: resolver, Keys: keys, Now: now})
 				ratio := float64(len(b)+ipHeaders) / float64(len(packet)+ipHeaders)
@@ -99,6 +102,7 @@ func TestAmplification(t *testing.T) {
 			worstBare = max(worstBare, float64(out)/float64(in))
 		}
 	}
+
 	if truncated == 0 || worst < 3 {
 		t.Errorf("%d truncated, %.2f at most: the zone is not fat enough to show anything", truncated, worst)
 	}
@@ -134,6 +138,7 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 			if edns {
 				packet = message(0, 1, 0, 0, 1, question(c.name, c.typ), opt(0, 0, ""))
 			}
+
 			for _, free := range []struct {
 				what string
 				req  Request
@@ -143,6 +148,7 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 				req := free.req
 				req.Packet, req.Client, req.Keys, req.Now = packet, resolver, keys, now
 				r.Respond(v, nil, &req)
+
 				whole := c.whole || free.what == "TCP"
 				if free.what == "exempt" && !whole {
 					continue // the limits of 512 and 1232 bytes still apply
@@ -153,6 +159,7 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 			}
 		}
 	}
+
 	// A query with EDNS is large enough for thirteen addresses. A valid cookie lifts the limit.
 	const client = "0102030405060708"
 	for what, whole := range map[string]bool{"": true, cookieOption(client + goodCookie(client, now)): true} {
@@ -163,6 +170,7 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 			t.Errorf("thirteen addresses with options %q: truncated %v", what, r.Outcome.Truncated)
 		}
 	}
+
 	r := newResponder()
 	r.Amplification = 4
 	r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, question("fat.example.test", dns.TypeTXT), opt(0, 0, cookieOption(client+goodCookie(client, now)))), Client: resolver, Keys: keys, Now: now})

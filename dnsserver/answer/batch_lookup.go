@@ -65,11 +65,13 @@ func (b *Batch) Lookup(v *View, n int, cache *sigcache.Cache, clientOf func(i in
 		likely[i] = names.candidate(b.Asked[i].hash)
 		prefetch.Line(likely[i])
 	}
+
 	for i := range n {
 		asked := &b.Asked[i]
 		if asked.verdict != wire.OK || !asked.findEntry(names, likely[i]) {
 			continue
 		}
+
 		switch s, q := asked.entry, &asked.query; {
 		case s.service > 0 && (q.Type == dnszone.TypeA || q.Type == dnszone.TypeAAAA):
 			v.snapshot.PrefetchService(s.service - 1)
@@ -108,18 +110,22 @@ func decideAll(v *View, list []steeredQuery) {
 		s.service = v.snapshot.Services.At(s.query.entry.service - 1)
 		prefetch.Lines(s.service, 2)
 	}
+
 	for i := range list {
 		s := &list[i]
 		s.packed = packedOf(s.service)
 		prefetch.Line(s.packed)
 		s.place.Start(s.service.Classes(), s.client.Client)
 	}
+
 	for i := range list {
 		list[i].place.Cell()
 	}
+
 	for i := range list {
 		list[i].place.Runs()
 	}
+
 	for i := range list {
 		s, ok := &list[i], false
 		if s.client.Kind, ok = s.packed.kind(s.query.query.Type); !ok {

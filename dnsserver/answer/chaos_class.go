@@ -24,6 +24,7 @@ func (r *Responder) chaosText() string {
 	if r.q.Class != wire.ClassCH || (r.q.Type != dnszone.TypeTXT && r.q.Type != dnszone.TypeANY) {
 		return ""
 	}
+
 	for i := range versionNames {
 		switch {
 		case bytes.EqualFold(r.q.Name, versionNames[i]):

@@ -16,6 +16,7 @@ func TestChaos(t *testing.T) {
 		m, _ := respond(t, r, message(0, 1, 0, 0, 1, q, opt(0, 0, "")), true)
 		return m
 	}
+
 	all := Chaos{Version: "Meridian", ID: "ns1.us-east"}
 	for _, c := range []struct {
 		name       string
@@ -43,6 +44,7 @@ func TestChaos(t *testing.T) {
 			}
 			continue
 		}
+
 		txt, ok := new(dns.TXT), false
 		if len(m.Answer) == 1 {
 			txt, ok = m.Answer[0].(*dns.TXT)

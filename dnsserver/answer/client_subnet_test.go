@@ -21,14 +21,17 @@ func parseSubnetReference(data []byte) (netip.Prefix, bool) {
 	if len(data) < 4 || data[3] != 0 {
 		return netip.Prefix{}, false
 	}
+
 	family, source, rest := int(data[0])<<8|int(data[1]), int(data[2]), data[4:]
 	if family == 0 {
 		return netip.Prefix{}, source == 0 && len(rest) == 0
 	}
+
 	size := map[int]int{1: 4, 2: 16}[family]
 	if source > 8*size || len(rest) != (source+7)/8 || size == 0 {
 		return netip.Prefix{}, false
 	}
+
 	addr, _ := netip.AddrFromSlice(append(bytes.Clone(rest), make([]byte, size-len(rest))...))
 	p := netip.PrefixFrom(addr, source)
 	return p, p.Masked() == p
@@ -45,6 +48,7 @@ func askSubnet(t *testing.T, r *Responder, v *View, name string, option []byte) 
 	if err := m.Unpack(b); err != nil {
 		t.Fatalf("option %x: %v: %x", option, err, b)
 	}
+
 	o = subnetOption(option)
 	if m.IsEdns0() == nil || len(m.IsEdns0().Option) != 1 || len(b) < len(o) || !bytes.Equal(b[len(b)-len(o):][:4], o[:4]) {
 		return m, nil
@@ -65,11 +69,13 @@ func FuzzECS(f *testing.F) {
 	} {
 		f.Add(data, uint8(i))
 	}
+
 	r := newResponder()
 	f.Fuzz(func(t *testing.T, data []byte, which uint8) {
 		if len(data) > 64 {
 			return
 		}
+
 		name := names[int(which)%len(names)]
 		m, back := askSubnet(t, r, v, name, data)
 		prefix, ok := parseSubnetReference(data)
@@ -79,15 +85,18 @@ func FuzzECS(f *testing.F) {
 			}
 			return
 		}
+
 		if m.Rcode == dns.RcodeFormatError || back == nil || !bytes.Equal(back[:3], data[:3]) || !bytes.Equal(back[4:], data[4:]) {
 			t.Fatalf("%x is well formed, and answered with %x\n%v", data, back, m)
 		}
+
 		scope := int(back[3])
 		if source := int(data[2]); (source == 0 && scope != 0) || (len(m.Answer) == 0 && scope != 0) || (prefix.IsValid() && scope > prefix.Addr().BitLen()) {
 			t.Fatalf("%x has scope %d\n%v", data, scope, m)
 		} else if scope == 0 || scope >= source {
 			return
 		}
+
 		wide := netip.PrefixFrom(prefix.Addr(), scope).Masked()
 		again := append([]byte{data[0], data[1], byte(scope), 0}, wide.Addr().AsSlice()[:(scope+7)/8]...)
 		w, _ := askSubnet(t, r, v, name, again)

@@ -84,11 +84,13 @@ func TestCookies(t *testing.T) {
 			}
 		}
 	}
+
 	// All but the first option are ignored, even malformed ones (RFC 7873 section 5.2).
 	m, _ := respond(t, newResponder(), message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, cookieOption(client)+cookieOption("01"))), false)
 	if m.Rcode != 0 || cookieOf(m) != fresh {
 		t.Errorf("with a second option: %v", m)
 	}
+
 	// No cookie state leaks into the next query.
 	r := newResponder()
 	respond(t, r, message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, cookieOption(fresh))), false)

@@ -35,12 +35,14 @@ func (r *Responder) writeSignedDenial(p *match, name wire.Ref) {
 	if !r.q.DO {
 		return
 	}
+
 	apex := signingContext{zone: p.zone, owner: p.zone.Apex, name: ancestor(r.name.suffix(0), r.name.labels, p.apexLabels)}
 	r.truncateUnless(r.writeSignatures(wire.Authority, r.ancestorRef(name, p.apexLabels), &apex, *p.zone.SOA, ttl))
 	if p.kind == nameExists || p.zone.security.denial == zonesign.DenialCompact {
 		r.proveNoData(p)
 		return
 	}
+
 	encloser := r.proveEncloser(p.zone, int(p.encloser))
 	r.proveAbsent(p.zone, r.wildcardAt(r.name, encloser))
 }
@@ -53,11 +55,13 @@ func (r *Responder) proveNoData(p *match) {
 		r.writeProof(&from, r.buildNSEC(&proof{zone: z, owner: p.owner, tailored: tailored}, from.name))
 		return
 	}
+
 	link, matches := r.findProof(z, from.name)
 	if !matches && z.security.nsec3 != nil { // left out by opt-out (RFC 5155 sections 7.2.4 and 7.2.7)
 		r.proveEncloser(z, max(p.depth-1, p.apexLabels))
 		return
 	}
+
 	link.covers, link.tailored = !matches, tailored // in an NSEC chain, an empty non-terminal is covered
 	r.addProof(link)
 	if p.wildcard {
@@ -98,6 +102,7 @@ func (r *Responder) addProof(link proof) {
 	if link.owner == nil {
 		return // the chain is not ready, or a presigned zone came without one
 	}
+
 	for i := range r.proofs {
 		if have := &r.proofs[i]; have.zone == link.zone && have.key == link.key {
 			have.covers, have.tailored = have.covers || link.covers, have.tailored || link.tailored
@@ -128,9 +133,11 @@ func (r *Responder) findProof(z *zone, name []byte) (link proof, matches bool) {
 		link.key, link.owner = z.nsecPredecessor(key)
 		return link, link.key == key
 	}
+
 	if !r.truncateUnless(r.canHash(chain)) {
 		return link, false
 	}
+
 	hash := chain.params.hash(name)
 	if found, ok := chain.find(hash); ok {
 		link.key, link.hash = found.key, found.hash
@@ -163,6 +170,7 @@ func (r *Responder) writeProofs() {
 			r.writeProof(&from, r.buildNSEC3(link))
 			continue
 		}
+
 		r.wildcardName.setKey(link.key)
 		from.name = r.wildcardName.suffix(0)
 		r.writeProof(&from, r.buildNSEC(link, from.name))

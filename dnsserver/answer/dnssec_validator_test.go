@@ -40,6 +40,7 @@ func findRRset(section []dns.RR, name string, typ uint16) (set []dns.RR, signatu
 			set = append(set, rr)
 		}
 	}
+
 	return set, signatures
 }
 
@@ -70,6 +71,7 @@ func (v validator) verify(zone string, section []dns.RR, name string, typ uint16
 		}
 		labels = int(signatures[i].Labels)
 	}
+
 	return labels, nil
 }
 
@@ -82,12 +84,14 @@ func (v validator) validate(m *dns.Msg) error {
 		if zone == "" || (chainEndsBefore(m, zone) && len(seen) > 1 && !hasAnswerFor(m, name)) {
 			return nil
 		}
+
 		next, err := v.validateLink(m, zone, name, typ)
 		if err != nil || next == "" || typ == dns.TypeCNAME || typ == dns.TypeANY {
 			return err
 		}
 		name = strings.ToLower(next)
 	}
+
 	return nil
 }
 
@@ -113,12 +117,14 @@ func (v validator) validateLink(m *dns.Msg, zone, name string, typ uint16) (next
 	if alias, _ := findRRset(m.Answer, name, dns.TypeCNAME); alias != nil {
 		next, typ = alias[0].(*dns.CNAME).Target, dns.TypeCNAME
 	}
+
 	for n := dns.CountLabel(zone); n < dns.CountLabel(name); n++ {
 		if set, _ := findRRset(m.Answer, suffix(name, n), dns.TypeDNAME); set != nil {
 			_, err := v.verify(zone, m.Answer, suffix(name, n), dns.TypeDNAME)
 			return next, err
 		}
 	}
+
 	p, err := v.proofsOf(m, zone)
 	if err != nil || v.keys[zone] == nil {
 		return next, err
@@ -129,6 +135,7 @@ func (v validator) validateLink(m *dns.Msg, zone, name string, typ uint16) (next
 	if typ == dns.TypeRRSIG {
 		return "", nil
 	}
+
 	labels, err := v.verify(zone, m.Answer, name, typ)
 	if err == nil && labels < dns.CountLabel(strings.TrimPrefix(name, "*.")) && !p.absent(suffix(name, labels+1)) {
 		err = fmt.Errorf("nothing proves that %s comes from a wildcard", name)
@@ -144,6 +151,7 @@ func (v validator) validateNegative(m *dns.Msg, p proofs, name string, typ uint1
 	if _, err := v.verify(p.zone, m.Ns, p.zone, dns.TypeSOA); err != nil {
 		return err
 	}
+
 	types, exists := p.types(name)
 	encloser, enclosed := p.encloser(name)
 	if m.Rcode == dns.RcodeNameError {
@@ -152,11 +160,13 @@ func (v validator) validateNegative(m *dns.Msg, p proofs, name string, typ uint1
 		}
 		return errors.New("NXDOMAIN is not proven")
 	}
+
 	if !exists && enclosed {
 		if types, exists = p.types("*." + encloser); !exists && p.optOut() {
 			return nil
 		}
 	}
+
 	if !exists || slices.Contains(types, typ) || slices.Contains(types, dns.TypeCNAME) || (isDelegationBitmap(types) && typ != dns.TypeDS) {
 		return errors.New("NODATA is not proven")
 	}
@@ -172,6 +182,7 @@ func (v validator) validateDelegation(m *dns.Msg, p proofs, cut string) error {
 		_, err := v.verify(p.zone, m.Ns, cut, dns.TypeDS)
 		return err
 	}
+
 	types, _ := p.types(cut)
 	if _, enclosed := p.encloser(cut); (enclosed && p.optOut()) || (isDelegationBitmap(types) && !slices.Contains(types, dns.TypeDS)) {
 		return nil
@@ -202,6 +213,7 @@ func (v validator) proofsOf(m *dns.Msg, zone string) (proofs, error) {
 		if _, err := v.verify(zone, m.Ns, sig.Hdr.Name, sig.TypeCovered); err != nil {
 			return p, err
 		}
+
 		set, _ := findRRset(m.Ns, sig.Hdr.Name, sig.TypeCovered)
 		switch record := set[0].(type) {
 		case *dns.NSEC:
@@ -210,6 +222,7 @@ func (v validator) proofsOf(m *dns.Msg, zone string) (proofs, error) {
 			p.nsec3 = append(p.nsec3, record)
 		}
 	}
+
 	return p, nil
 }
 
@@ -236,11 +249,13 @@ func (p proofs) types(name string) (types []uint16, exists bool) {
 			return n.TypeBitMap, true
 		}
 	}
+
 	for _, n := range p.nsec3 {
 		if n.Match(name) {
 			return n.TypeBitMap, true
 		}
 	}
+
 	n := p.covering(name)
 	return nil, n != nil && dns.IsSubDomain(name, n.NextDomain)
 }

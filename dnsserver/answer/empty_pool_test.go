@@ -15,6 +15,7 @@ func TestEmptyPool(t *testing.T) {
 	empty, full := policy.Branch{Steering: policy.Steering{Pool: "empty"}}, policy.Branch{Steering: policy.Steering{Pool: "four"}}
 	everywhere := empty
 	everywhere.Match = &policy.Match{Continents: []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}}
+
 	for kind, tree := range map[string]func(other policy.Branch) policy.Steering{
 		"failover": func(b policy.Branch) policy.Steering { return policy.Steering{Failover: []policy.Branch{empty, b}} },
 		"weighted": func(b policy.Branch) policy.Steering { return policy.Steering{Weighted: []policy.Branch{empty, b}} },
@@ -30,12 +31,14 @@ func TestEmptyPool(t *testing.T) {
 		s := state.Clone()
 		putService(s, "some.example.test", tree(full))
 		putService(s, "none.example.test", tree(empty))
+
 		v := viewOf(t, s, noLocal)
 		for range 20 {
 			if m := ask(t, v, "some.example.test", dns.TypeA); len(m.Answer) == 0 {
 				t.Fatalf("%s with another pool:\n%v", kind, m)
 			}
 		}
+
 		if m := ask(t, v, "none.example.test", dns.TypeA); m.Rcode != dns.RcodeSuccess || len(m.Answer) != 0 || len(m.Ns) != 1 {
 			t.Errorf("%s with only empty pools:\n%v", kind, m)
 		}

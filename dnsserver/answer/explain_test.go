@@ -40,6 +40,7 @@ func TestExplainMatchesAnswer(t *testing.T) {
 			o := location.Override{CIDR: p, Country: []string{"DE", "US"}[i%2]}
 			state.Places.Set(o.ID(), policy.Object[location.Override]{Rev: 1, Spec: o})
 		}
+
 		branch := func(pool string, cidrs []netip.Prefix) policy.Branch {
 			b := policy.Branch{Steering: policy.Steering{Pool: pool}}
 			if len(cidrs) > 0 {
@@ -47,16 +48,19 @@ func TestExplainMatchesAnswer(t *testing.T) {
 			}
 			return b
 		}
+
 		cidrs := nets.Draw(rt, "cidrs")
 		half := len(cidrs) / 2
 		steer := policy.Steering{Nearest: []policy.Branch{branch("us", nil), branch("eu", nil)}}
 		if half > 0 {
 			steer = policy.Steering{Geo: []policy.Branch{branch("us", cidrs[:half]), branch("eu", cidrs[half:])}, Default: &policy.Steering{Pool: "four"}, Fence: rapid.Bool().Draw(rt, "fence")}
 		}
+
 		s := policy.Service{Name: dnszone.MustName("www.example.test"), TTL: fixedTTL(30), Steer: steer}
 		if rapid.Bool().Draw(rt, "sticky") {
 			s.Sticky = &policy.Sticky{IPv4: 24, IPv6: 56}
 		}
+
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 		v := viewOf(t, state, snapshot.Local{Geo: geo.EmptyTable()})
 		for range 8 {
@@ -66,11 +70,13 @@ func TestExplainMatchesAnswer(t *testing.T) {
 			if err != nil {
 				rt.Fatal(err)
 			}
+
 			var want []string
 			for _, d := range x.Distribution {
 				slices.Sort(d.Answers)
 				want = append(want, strings.Join(d.Answers, " "))
 			}
+
 			if got := sortedAddresses(m); !slices.Contains(want, got) || scopeOf(m) != int(x.Scope) {
 				rt.Fatalf("%v is answered %s with scope %d, and explained %q with scope %d: %q", client, got, scopeOf(m), want, x.Scope, x.Reasons)
 			}
@@ -106,6 +112,7 @@ func TestPrivateSubnets(t *testing.T) {
 		o := location.Override{CIDR: netip.MustParsePrefix(cidr), Country: country}
 		state.Places.Set(o.ID(), policy.Object[location.Override]{Rev: 1, Spec: o})
 	}
+
 	v := viewOf(t, state, snapshot.Local{Geo: geo.EmptyTable()})
 	for _, c := range []struct {
 		client string

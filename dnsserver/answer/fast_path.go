@@ -14,6 +14,7 @@ func (r *Responder) tryFastPath(a *BatchQuery) bool {
 	if s == nil || s.flags&isCut != 0 || (q.Type != dnszone.TypeA && q.Type != dnszone.TypeAAAA) || q.Class != wire.ClassIN || q.Version != 0 {
 		return false
 	}
+
 	z, done := r.view.names.zones[s.zone], false
 	switch {
 	case !z.usable() || (z.security != nil && z.Presigned):
@@ -28,6 +29,7 @@ func (r *Responder) tryFastPath(a *BatchQuery) bool {
 			r.rcode = wire.NXDomain
 		}
 	}
+
 	if done {
 		r.flags |= wire.FlagAA
 		r.Outcome.Zone = z.hash
@@ -57,6 +59,7 @@ func (r *Responder) cachedSignatures(a *BatchQuery, keys *sigcache.Keys) (sigcac
 	if found, ok := s.usage.signatures.Find(keys, a.name.suffix(0), now); ok {
 		return found, true
 	}
+
 	r.subject.Set(keys, a.name.suffix(0), s.packed.sets[s.decision.Set].rrset(s.service.TTL))
 	r.subject.Invented = false
 	return r.Signatures.FindAndBookmark(&s.usage.signatures, &r.subject, now)
@@ -74,11 +77,13 @@ func (r *Responder) fastPathAddresses(a *BatchQuery, signatures []byte) bool {
 		if set.typ != a.query.Type || set.stride == 0 || len(set.records) > space {
 			return false
 		}
+
 		if ttl, r.scope, r.clientQuery.Kind = d.TTL, d.Scope, steered.client.Kind; set.single {
 			r.b.Address(ttl, set.address)
 		} else {
 			r.b.Packed(wire.Ref{Off: wire.HeaderLen}, ttl, set.records, set.stride)
 		}
+
 		steered.packed.markServed(d.Set, r.req.Mono)
 		r.picks.list[0], r.picks.n = Pick{steered.service, s.service - 1, d.Set}, 1
 	case s.flags&hasSingleA != 0 && a.query.Type == dnszone.TypeA && space >= wire.AddressLen:
@@ -86,6 +91,7 @@ func (r *Responder) fastPathAddresses(a *BatchQuery, signatures []byte) bool {
 	default:
 		return false
 	}
+
 	if signatures != nil {
 		r.b.PackedWithTTL(ttl, signatures)
 	}
@@ -105,6 +111,7 @@ func (r *Responder) writePrepacked(s *nameEntry, wild bool) bool {
 	case typ == dnszone.TypeCNAME: // may belong to a wildcard, and is compressed only for its own name
 		return false
 	}
+
 	records, n := s.prepacked(r.q.Type)
 	return n > 0 && r.b.PackedUnchanged(records, n)
 }

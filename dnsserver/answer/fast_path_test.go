@@ -26,12 +26,15 @@ var batchPool = sync.Pool{New: func() any { return new(Batch) }}
 func compareWithBatch(r *Responder, v *View, req Request, want []byte) error {
 	ahead, other := batchPool.Get().(*Batch), Responder{Options: r.Options}
 	defer batchPool.Put(ahead)
+
 	const n = 2 // the second query finds the first one's bookmark
 	for i := range n {
 		ahead.Add(v, i, req.Packet)
 	}
+
 	ahead.Lookup(v, n, r.Signatures, func(int) (netip.Addr, uint64) { return req.Client, req.Rand })
 	defer ahead.Release(n)
+
 	for i := range n {
 		ahead.PrefetchSignatures(i, r.Signatures)
 		req.Asked = &ahead.Asked[i]
@@ -50,10 +53,12 @@ func TestFastPathMatchesResolve(t *testing.T) {
 	l.steer("*.mix.example.test", "four", "us")
 	l.put("example.test", "old.example.test", "DNAME wild.example.test.", "A 192.0.2.9")
 	l.put("other.test", "to.other.test", "CNAME ns1.example.test.")
+
 	for _, denial := range append([]zonesign.Denial{""}, denials...) {
 		if denial != "" {
 			l.sign("example.test", denial, dns.ECDSAP256SHA256, dns.ED25519)
 		}
+
 		l.publish()
 		for _, z := range l.view.snapshot.Zones() {
 			for key := range z.Owners.All {
@@ -79,6 +84,7 @@ func variedQuery(random *rand.Rand, name string) *dns.Msg {
 	if oneIn(4) {
 		return q
 	}
+
 	opt := q.SetEdns0(1232, !oneIn(3)).IsEdns0()
 	if opt.SetCo(oneIn(2)); oneIn(20) {
 		opt.SetVersion(1)
@@ -89,6 +95,7 @@ func variedQuery(random *rand.Rand, name string) *dns.Msg {
 	if oneIn(2) {
 		opt.Option = append(opt.Option, &dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: "0123456789abcdef"})
 	}
+
 	return q
 }
 
@@ -98,6 +105,7 @@ func TestNamesOfOneServiceKeepTheirOwnSignatures(t *testing.T) {
 	s.Names = []dnszone.Name{dnszone.MustName("two.example.test")}
 	setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	l.publish()
+
 	for _, name := range []string{"one", "two", "one"} {
 		if m := l.exchangeValidated(dnssecQuery(name+".example.test", dns.TypeA)); len(m.Answer) != 2 {
 			t.Errorf("want an address and its signature:\n%v", m)

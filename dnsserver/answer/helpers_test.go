@@ -27,6 +27,7 @@ func stateOf(t testing.TB, zones map[string]string) *policy.State {
 		}
 		state.Zones.Set(apex.Key(), z)
 	}
+
 	return state
 }
 
@@ -65,10 +66,12 @@ func exchange(t testing.TB, v *View, q *dns.Msg, tcp bool) *dns.Msg {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b := exchangeRaw(v, packet, tcp)
 	if b == nil {
 		t.Fatalf("no response to\n%v", q)
 	}
+
 	m := new(dns.Msg)
 	if err := m.Unpack(b); err != nil {
 		t.Fatalf("response to\n%v\ndoes not parse: %v\n%x", q, err, b)

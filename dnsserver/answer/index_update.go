@@ -17,6 +17,7 @@ func (n *nameIndex) update(to *snapshot.Snapshot) *nameIndex {
 	if len(all) != len(n.zoneIDs) {
 		return newNameIndex(to)
 	}
+
 	for apex, z := range all {
 		id, ok := n.zoneIDs[apex]
 		if !ok || !u.updateZone(id, apex, z) {
@@ -39,10 +40,12 @@ func (u *indexUpdate) updateZone(id uint32, apex string, z *snapshot.Zone) bool 
 	if old == z {
 		return true
 	}
+
 	changed, ok := z.Owners.Since(old.Owners)
 	if !ok || (z.Apex == nil) != (old.Apex == nil) {
 		return false
 	}
+
 	u.zones[id] = newZone(apex, z)
 	slices.Sort(changed)
 	for _, key := range slices.Compact(changed) {
@@ -55,6 +58,7 @@ func (u *indexUpdate) updateZone(id uint32, apex string, z *snapshot.Zone) bool 
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -64,18 +68,22 @@ func (u *indexUpdate) setOwner(id uint32, z *snapshot.Zone, key string, o *dnszo
 	var w wireName
 	w.setKey(key)
 	name, hash := w.suffix(0), w.hash(0)
+
 	at, ok := u.lookupID(u.table, name, hash)
 	if !ok && u.overflow != nil {
 		at, ok = u.lookupID(u.overflow, name, hash)
 	}
+
 	vacant := !ok || u.entry(at).owner == nil // a cut may have been added above a deleted name
 	if (ok && u.entry(at).zone != id) || (vacant && (o == nil || u.isOccluded(id, &w))) {
 		return true // in a child zone, occluded, or already absent
 	}
+
 	s := nameEntry{owner: o, zone: id, flags: flagsOrZero(z, key, o)}
 	if o != nil && z.Owners.Has(key+"*\x00") {
 		s.flags |= hasWildcard
 	}
+
 	if ok {
 		s.prepack(name, len(z.Name))
 		u.linkCNAME(&s)
@@ -102,6 +110,7 @@ func (u *indexUpdate) insertNew(key string, s nameEntry) bool {
 		if u.overflow.used > max(minOverflowLimit, u.table.used/overflowDivisor) {
 			return false
 		}
+
 		larger := newHashTable(2 * len(u.overflow.slots))
 		for _, slot := range u.overflow.slots {
 			if slot.id > 0 {
@@ -112,12 +121,14 @@ func (u *indexUpdate) insertNew(key string, s nameEntry) bool {
 	case !u.overflowCopied:
 		u.overflow = &hashTable{slots: slices.Clone(u.overflow.slots), used: u.overflow.used}
 	}
+
 	u.overflowCopied = true
 	if u.count&(1<<chunkBits-1) != 0 {
 		u.mutableEntry(u.count)
 	} else {
 		u.copied[u.count>>chunkBits] = true
 	}
+
 	u.insert(u.overflow, key, s)
 	u.linkCNAME(u.entry(u.count - 1))
 	return true

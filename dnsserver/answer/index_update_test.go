@@ -12,10 +12,12 @@ func withRRset(t *testing.T, view *View, name string, set dnszone.RRset) *View {
 	t.Helper()
 	state := view.snapshot.State.Clone()
 	state.Index++
+
 	z := state.ZoneFor(dnszone.MustName(name)).Copy()
 	if err := z.Set(dnszone.MustName(name), set); err != nil {
 		t.Fatal(err)
 	}
+
 	state.Zones.Set(z.Name.Key(), z)
 	s, err := snapshot.Compile(view.snapshot, state, noLocal)
 	if err != nil {
@@ -33,6 +35,7 @@ func TestANameThatReturnsBelowANewCutIsHidden(t *testing.T) {
 	edit("ns.sub.example.test", dnszone.TypeA)
 	edit("sub.example.test", dnszone.TypeNS, []byte(dnszone.MustName("ns.other.test")))
 	edit("ns.sub.example.test", dnszone.TypeA, []byte{192, 0, 2, 2})
+
 	for _, name := range []string{"ns.sub.example.test", "x.ns.sub.example.test"} {
 		if m := ask(t, view, name, dnszone.TypeA); m.Authoritative || len(m.Answer) > 0 {
 			t.Errorf("%s is answered, not referred:\n%v", name, m)

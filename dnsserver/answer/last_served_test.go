@@ -39,18 +39,22 @@ func TestLastServed(t *testing.T) {
 		ask := func(now int64) {
 			r.Respond(v, nil, &Request{Packet: hotPacket(t, c.name, c.typ, ""), Client: resolver, Mono: now})
 		}
+
 		if len(lastServed(v, c.service)) != 0 {
 			t.Fatalf("%s: given before it was asked for", c.name)
 		}
+
 		ask(5 * ms)
 		if at := lastServed(v, c.service)[c.endpoint]; at != 5*ms {
 			t.Errorf("%s %s: %s was given at %d, not 5 ms", c.name, dns.TypeToString[c.typ], c.endpoint, at)
 		}
+
 		ask(5*ms + ms/2) // within lastServedResolution
 		ask(7 * ms)
 		if at := lastServed(v, c.service)[c.endpoint]; at != 7*ms {
 			t.Errorf("%s %s: %s was given at %d, not 7 ms", c.name, dns.TypeToString[c.typ], c.endpoint, at)
 		}
+
 		next := *v.snapshot
 		next.Position.Index++
 		if at := lastServed(NewView(v, &next), c.service)[c.endpoint]; at != 7*ms {

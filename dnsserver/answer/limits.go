@@ -43,6 +43,7 @@ func (r *Responder) rateLimitClass() limit.Class {
 	case r.flags&wire.FlagAA == 0 && r.b.Records(wire.Authority) > 0:
 		return limit.Referral
 	}
+
 	return limit.NoData
 }
 

@@ -17,6 +17,7 @@ func TestErrorsAreSmall(t *testing.T) {
 		if name == "example.test" {
 			typ = dns.TypeAXFR
 		}
+
 		for _, c := range []struct {
 			what, options string
 			tcp, cookie   bool
@@ -46,15 +47,18 @@ func TestSlip(t *testing.T) {
 	r := newResponder()
 	r.NSID = []byte("ns1")
 	respond(t, r, message(0x0100, 1, 0, 0, 1, question("www.example.test", dns.TypeA), opt(0, 0x8000, cookieOption(client)+"00030000"+"0008 0007 0001 18 00 5b0a00")), false)
+
 	m := new(dns.Msg)
 	if err := m.Unpack(r.Slip(nil)); err != nil {
 		t.Fatal(err)
 	}
+
 	o := m.IsEdns0()
 	if !m.Truncated || !m.RecursionDesired || m.Rcode != 0 || len(m.Question) != 1 || len(m.Answer)+len(m.Ns) > 0 ||
 		cookieOf(m) != client+goodCookie(client, now) || len(o.Option) != 2 || !o.Do() || !r.Outcome.Truncated {
 		t.Errorf("slipped\n%v", m)
 	}
+
 	respond(t, r, message(0, 1, 0, 0, 0, soaQuestion), false)
 	if err := m.Unpack(r.Slip(nil)); err != nil || !m.Truncated || m.IsEdns0() != nil || len(m.Answer) > 0 {
 		t.Errorf("slipped\n%v", m)
@@ -86,6 +90,7 @@ func TestRateLimitClass(t *testing.T) {
 			t.Errorf("%s: class %d, want %d; zone %x, want %x", c.name, class, c.class, z, apex)
 		}
 	}
+
 	for _, c := range []struct {
 		name string
 		typ  uint16
@@ -94,6 +99,7 @@ func TestRateLimitClass(t *testing.T) {
 			t.Errorf("%s: class %d, zone %x", c.name, class, z)
 		}
 	}
+
 	r.Respond(steeredView(t), nil, &Request{Packet: message(0, 2, 0, 0, 0), Client: resolver})
 	if r.Outcome.Class != limit.Error || r.Outcome.Zone != 0 {
 		t.Errorf("malformed: %+v", r.Outcome)

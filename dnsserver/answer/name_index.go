@@ -178,6 +178,7 @@ func (n *nameIndex) find(name []byte, hash uint64) *nameEntry {
 	if s := n.entry(id); s.owner != nil {
 		return s
 	}
+
 	return nil // the name was deleted
 }
 
@@ -206,10 +207,12 @@ func newNameIndex(s *snapshot.Snapshot) *nameIndex {
 	all := s.Zones()
 	n := &nameIndex{zoneIDs: make(map[string]uint32, len(all))}
 	apexes := slices.Sorted(maps.Keys(all))
+
 	size := 0
 	for _, z := range all {
 		size += z.Owners.Len() + 1
 	}
+
 	n.table = newHashTable(size)
 	for i, apex := range apexes {
 		n.indexZone(all[apex], apexes[i+1:])
@@ -226,10 +229,12 @@ func (n *nameIndex) linkCNAME(s *nameEntry) {
 	if s.owner == nil || s.service > 0 || s.flags&hasSingleA != 0 {
 		return
 	}
+
 	set := s.owner.Find(dnszone.TypeCNAME)
 	if set == nil || wire.WireName(set.Data[0]) == nil {
 		return
 	}
+
 	var w wireName
 	w.set(wire.WireName(set.Data[0]))
 	id, ok := n.lookupID(n.table, w.suffix(0), w.hash(0))
@@ -253,6 +258,7 @@ func (n *nameIndex) indexZone(z *snapshot.Zone, after []string) {
 	if z.Apex == nil {
 		n.insert(n.table, apex, nameEntry{owner: new(dnszone.Owner), zone: id})
 	}
+
 	hidden := "" // names below this key are skipped
 	for key, o := range z.Owners.All {
 		for len(after) > 0 && after[0] <= key {
@@ -261,14 +267,17 @@ func (n *nameIndex) indexZone(z *snapshot.Zone, after []string) {
 			}
 			after = after[1:]
 		}
+
 		if above, ok := strings.CutSuffix(key, "*\x00"); ok && key != apex && (above == "" || above[len(above)-1] == 0) {
 			if s := n.findKey(above); s != nil && s.zone == id {
 				s.flags |= hasWildcard
 			}
 		}
+
 		if hidden != "" && strings.HasPrefix(key, hidden) {
 			continue
 		}
+
 		flags := flagsOf(z, key, o)
 		if flags != 0 {
 			hidden = key
@@ -318,6 +327,7 @@ func (n *nameIndex) insert(t *hashTable, key string, s nameEntry) {
 	if n.count&(1<<chunkBits-1) == 0 {
 		n.chunks = append(n.chunks, new(entryChunk))
 	}
+
 	var w wireName
 	w.setKey(key)
 	s.prepack(w.suffix(0), len(n.zones[s.zone].name))
@@ -339,6 +349,7 @@ func (e *nameEntry) prepack(name []byte, zoneLen int) {
 		e.packed = string(text)
 		return
 	}
+
 	e.service = e.owner.Service
 	if set := e.owner.Find(dnszone.TypeA); set != nil && len(set.Data) == 1 && len(set.Data[0]) == 4 && e.service == 0 {
 		e.flags, e.ttl, e.address = e.flags|hasSingleA, set.TTL, [4]byte(set.Data[0])
@@ -356,6 +367,7 @@ func appendPrepacked(b, name []byte, o *dnszone.Owner) []byte {
 	if o.Service > 0 {
 		return b
 	}
+
 	for i := range o.RRsets {
 		set := &o.RRsets[i]
 		if set.Type == dnszone.TypeCNAME {
@@ -365,12 +377,15 @@ func appendPrepacked(b, name []byte, o *dnszone.Owner) []byte {
 			}
 			continue
 		}
+
 		if !wire.CanPrepack(set.Type) || len(set.Data) > 0xff || (set.Type == dnszone.TypeA && len(set.Data) == 1) {
 			continue
 		}
+
 		start := len(b)
 		b = append(b, byte(set.Type>>8), byte(set.Type), byte(len(set.Data)), 0, 0)
 		b = wire.AppendPacked(b, set.Type, set.TTL, set.Data)
+
 		size := len(b) - start - prepackedHeaderLen
 		if size > maxPrepacked {
 			b = b[:start]
@@ -378,6 +393,7 @@ func appendPrepacked(b, name []byte, o *dnszone.Owner) []byte {
 		}
 		b[start+3], b[start+4] = byte(size>>8), byte(size)
 	}
+
 	return b
 }
 
@@ -389,6 +405,7 @@ func (e *nameEntry) prepacked(typ uint16) (records string, count int) {
 	if int(e.prefixLen) > len(e.inlinePrefix) {
 		b = b[e.prefixLen:]
 	}
+
 	for len(b) > prepackedHeaderLen {
 		size := int(b[3])<<8 | int(b[4])
 		if typ == uint16(b[0])<<8|uint16(b[1]) {

@@ -36,16 +36,19 @@ func (p *match) compare(walked *match) error {
 	if p.entry == nil {
 		return nil
 	}
+
 	for _, set := range p.owner.RRsets {
 		if set.Type == dnszone.TypeCNAME { // covered by TestPrepackedCNAMEsMatchChains
 			continue
 		}
+
 		if set.Type == dnszone.TypeA && len(set.Data) == 1 && p.owner.Service == 0 {
 			if p.entry.flags&hasSingleA == 0 || p.entry.ttl != set.TTL || string(p.entry.address[:]) != string(set.Data[0]) {
 				return fmt.Errorf("the address is ready as %v, not %+v", p.entry, set)
 			}
 			continue
 		}
+
 		records, n := p.entry.prepacked(set.Type)
 		if n > 0 && records != string(wire.AppendPacked(nil, set.Type, set.TTL, set.Data)) {
 			return fmt.Errorf("type %d is ready as %x, not %+v", set.Type, records, set)
@@ -54,6 +57,7 @@ func (p *match) compare(walked *match) error {
 			return fmt.Errorf("type %d is not ready", set.Type)
 		}
 	}
+
 	return nil
 }
 
@@ -72,6 +76,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 			}
 			state.Zones.Set(apex.Key(), z)
 		}
+
 		addZone(dnszone.MustName("example.test"))
 		var view *View
 		r := newResponder()
@@ -108,14 +113,17 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 					state.Zones.Set(z.Name.Key(), z)
 				}
 			}
+
 			var before *snapshot.Snapshot
 			if view != nil {
 				before = view.snapshot
 			}
+
 			s, err := snapshot.Compile(before, state, snapshot.Local{})
 			if err != nil {
 				rt.Fatal(err)
 			}
+
 			next := NewView(view, s)
 			if view != nil && next.names != view.names {
 				if next.names.table == view.names.table {
@@ -124,6 +132,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 					rebuilt++
 				}
 			}
+
 			view = next
 			r.view = view
 			for range 40 {
@@ -134,6 +143,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 				if got := string(r.other.suffix(0)); got != string(name) {
 					rt.Fatalf("%q becomes %q", name, got)
 				}
+
 				packet := append(append(make([]byte, wire.HeaderLen), asked...), 0, 1, 0, 1)
 				packet[5] = 1
 				for _, packet := range [][]byte{packet[:len(packet):len(packet)], append(packet, make([]byte, 20)...)} {
@@ -142,6 +152,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 						rt.Fatalf("%q is %q in a packet, or has another hash", name, a.name.suffix(0))
 					}
 				}
+
 				found := r.find(&r.other, 0)
 				r.key.set(asked)
 				walked := r.walkZone(&r.key)
@@ -151,6 +162,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 			}
 		}
 	})
+
 	if !t.Failed() && (rebuilt == 0 || updated == 0) {
 		t.Errorf("%d tables were rebuilt, %d kept", rebuilt, updated)
 	}
@@ -186,10 +198,12 @@ via11 IN CNAME x.wild
 		"other.test":  "$TTL 60\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nwww IN A 192.0.2.7\n",
 		"broken.test": "$TTL 60\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\none IN A 192.0.2.7\n",
 	})
+
 	broken := state.ZoneFor(dnszone.MustName("broken.test")).Copy()
 	if err := broken.Set(broken.Name, dnszone.RRset{Type: dnszone.TypeSOA}); err != nil {
 		t.Fatal(err)
 	}
+
 	state.Zones.Set(broken.Name.Key(), broken)
 	view := viewOf(t, state, noLocal)
 	names := []string{"a1", "a2", "a3", "a4", "a5", "a6", "a7", "a8", "a9", "a10", "x.wild"}
@@ -204,12 +218,14 @@ via11 IN CNAME x.wild
 					}
 					continue
 				}
+
 				if fmt.Sprint(got.Answer, got.Rcode) != fmt.Sprint(chain.Answer[1:], chain.Rcode) {
 					t.Errorf("%s is answered\n%v\nin a chain\n%v", name, got, chain)
 				}
 			}
 		}
 	}
+
 	check()
 	for i, change := range []struct {
 		name string
@@ -246,29 +262,35 @@ func TestIndexUpdateIsCopyOnWrite(t *testing.T) {
 		if err := z.Set(name, dnszone.RRset{Type: dnszone.TypeA, TTL: 1, Data: [][]byte{{10, 0, byte(i >> 8), byte(i)}}}); err != nil {
 			t.Fatal(err)
 		}
+
 		state.Zones.Set(z.Name.Key(), z)
 		s, err := snapshot.Compile(view.snapshot, state, noLocal)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		next := NewView(view, s)
 		if next.names.table != first.names.table {
 			t.Fatalf("change %d made a new table", i)
 		}
+
 		copied := 0
 		for j, c := range view.names.chunks {
 			if c != next.names.chunks[j] {
 				copied++
 			}
 		}
+
 		if copied > 2 { // the name's and the apex's
 			t.Fatalf("change %d copied %d chunks", i, copied)
 		}
+
 		view = next
 		if m := ask(t, view, name.String(), dnszone.TypeA); len(m.Answer) != 1 || m.Answer[0].Header().Ttl != 1 {
 			t.Fatalf("%s is answered\n%v", name, m)
 		}
 	}
+
 	if m := ask(t, first, "new1.example.test", dnszone.TypeA); len(m.Answer) != 0 {
 		t.Errorf("an earlier view has a later name:\n%v", m)
 	}

@@ -84,6 +84,7 @@ func newNSEC3Chain(z *snapshot.Zone, params nsec3Params, before *nsec3Chain) *ns
 			build, quick = func() { c.buildIncrementally(before, changed) }, before.links.Load() != nil
 		}
 	}
+
 	if quick {
 		build()
 	} else {
@@ -95,6 +96,7 @@ func newNSEC3Chain(z *snapshot.Zone, params nsec3Params, before *nsec3Chain) *ns
 // build hashes all names of the zone and publishes the chain.
 func (c *nsec3Chain) build() {
 	defer close(c.done)
+
 	list := make([]nsec3Link, 0, c.zone.Owners.Len())
 	var hiding *string // the last delegation or DNAME
 	for key, o := range c.zone.Owners.All {
@@ -104,6 +106,7 @@ func (c *nsec3Chain) build() {
 			}
 		}
 	}
+
 	slices.SortFunc(list, compareLinks)
 	links := btree.NewBTreeGOptions(func(a, b nsec3Link) bool { return compareLinks(a, b) < 0 }, btree.Options{NoLocks: true})
 	for _, link := range list {
@@ -115,10 +118,13 @@ func (c *nsec3Chain) build() {
 // buildIncrementally builds the chain from an earlier one and the sort keys that have changed since.
 func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 	defer close(c.done)
+
 	<-before.done
+
 	before.copyMu.Lock()
 	links := before.links.Load().IsoCopy()
 	before.copyMu.Unlock()
+
 	updateLink := func(key string, o *dnszone.Owner) {
 		link, ok := c.linkOf(key)
 		if _, by := occludedBy(c.zone, c.apexLen, key); ok && o != nil && c.includes(o, by != nil) {
@@ -127,6 +133,7 @@ func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 			links.Delete(link)
 		}
 	}
+
 	slices.Sort(changed)
 	for _, key := range slices.Compact(changed) {
 		oldOwner, _ := before.zone.Owners.Get(key)
@@ -151,9 +158,11 @@ func (c *nsec3Chain) linkOf(key string) (link nsec3Link, ok bool) {
 		link.hash = c.params.hash(name.suffix(0))
 		return link, true
 	}
+
 	if len(key) != c.apexLen+hashLabelLen+1 {
 		return link, false
 	}
+
 	hash, err := base32.HexEncoding.DecodeString(strings.ToUpper(key[c.apexLen : c.apexLen+hashLabelLen]))
 	ok = err == nil && copy(link.hash[:], hash) == len(link.hash)
 	return link, ok

@@ -31,6 +31,7 @@ func (z *zone) nsecPredecessor(last string) (key string, owner *dnszone.Owner) {
 	if !z.inNSECChain(owner) {
 		return "", nil
 	}
+
 	return key, owner
 }
 
@@ -44,6 +45,7 @@ func (r *Responder) nsecSuccessor(z *zone, name []byte, o *dnszone.Owner) []byte
 		}
 		r.scratchKey.buf[len(key)-1] = 1 // replacing the label's final 0 sorts after all names below
 	}
+
 	z.Owners.Ascend(key, func(k string, other *dnszone.Owner) bool {
 		if k == key || !z.inNSECChain(other) {
 			return true
@@ -79,6 +81,7 @@ func (r *Responder) buildNSEC(link *proof, name []byte) dnszone.RRset {
 	default:
 		next = r.nsecSuccessor(z, name, link.owner)
 	}
+
 	r.record[0] = sign.AppendNSEC(r.record[0][:0], next, r.bitmapTypes(link))
 	return dnszone.RRset{Type: dnszone.TypeNSEC, TTL: r.proofTTL(link), Data: r.record[:]}
 }
@@ -120,9 +123,11 @@ func (r *Responder) typesAt(o *dnszone.Owner) []uint16 {
 	if r.types = r.types[:0]; o == nil {
 		return append(r.types, typeNXNAME)
 	}
+
 	for i := range o.RRsets {
 		r.types = append(r.types, o.RRsets[i].Type)
 	}
+
 	if o.Service > 0 {
 		r.types = r.view.snapshot.Services.At(o.Service - 1).AppendTypes(r.types)
 	}

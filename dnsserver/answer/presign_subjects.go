@@ -22,6 +22,7 @@ func (v *View) PresignSubjects(done *View) iter.Seq[*sigcache.Subject] {
 				rekeyed = append(rekeyed, s)
 			}
 		}
+
 		hot, cold := v.changedServices(done, len(rekeyed) > 0)
 		if l.yieldServices(hot) && l.yieldApexes(rekeyed) {
 			l.yieldServices(cold)
@@ -37,6 +38,7 @@ func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 		if done != nil && int(i) < done.services.Len() {
 			earlier = done.snapshot.Services.Last(i)
 		}
+
 		switch {
 		case service == earlier && !all:
 		case inUse(service) || (earlier != nil && inUse(earlier)):
@@ -45,6 +47,7 @@ func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 			cold = append(cold, i)
 		}
 	}
+
 	return hot, cold
 }
 
@@ -101,6 +104,7 @@ func (l *subjectLister) yieldServices(indexes []int32) bool {
 			}
 		}
 	}
+
 	return true
 }
 

@@ -113,6 +113,7 @@ func TestMalformed(t *testing.T) {
 			case c.want >= headerOnly && (len(b) != 12 || !bytes.Equal(b[4:], make([]byte, 8))):
 				t.Errorf("%s: answered %x, want a header only", c.what, b)
 			}
+
 			if rcode := int(b[3] & 0xf); rcode != c.want%headerOnly || (b[2]&0x06 != 0 && c.want >= headerOnly) || b[3]&0xf0 != 0 {
 				t.Errorf("%s: header %x", c.what, b[:12])
 			}
@@ -161,16 +162,19 @@ func TestRFC8906(t *testing.T) {
 		if c.opt != nil {
 			extra = 1
 		}
+
 		packet := message(c.flags, 1, 0, 0, extra, question("example.test", c.typ), c.opt)
 		for _, tcp := range []bool{false, true} {
 			m := new(dns.Msg)
 			if err := m.Unpack(exchangeRaw(v, packet, tcp)); err != nil {
 				t.Fatalf("%s: %v", c.id, err)
 			}
+
 			bits := m.RecursionAvailable || m.AuthenticatedData || m.CheckingDisabled || m.Zero || m.Truncated
 			if m.Rcode != c.rcode || (len(m.Answer) == 1) != c.soa || m.Authoritative != c.aa || m.RecursionDesired != c.rdBack || bits {
 				t.Errorf("%s: answered\n%v", c.id, m)
 			}
+
 			o := m.IsEdns0()
 			if (o == nil) != (c.optBack == noOPT) {
 				t.Errorf("%s: OPT is %v", c.id, o)
@@ -218,6 +222,7 @@ func TestMetaTypesAndOtherClassesAreRejected(t *testing.T) {
 		q.SetQuestion("example.test.", c.typ)
 		q.Question[0].Qclass = c.class
 		q.SetEdns0(1232, false)
+
 		for _, tcp := range []bool{false, true} {
 			m := exchange(t, v, q, tcp)
 			if m.Rcode != c.rcode || m.Authoritative || len(m.Answer)+len(m.Ns) > 0 || m.IsEdns0() == nil || len(m.Question) != 1 {
@@ -225,6 +230,7 @@ func TestMetaTypesAndOtherClassesAreRejected(t *testing.T) {
 			}
 		}
 	}
+
 	q := new(dns.Msg)
 	q.SetQuestion("version.bind.", dns.TypeTXT)
 	q.Question[0].Qclass = dns.ClassCHAOS
@@ -251,11 +257,13 @@ func TestExtendedError(t *testing.T) {
 		if err := m.Unpack(b); err != nil || m.Rcode != dns.RcodeRefused {
 			t.Fatalf("%v\n%v", err, m)
 		}
+
 		var got bool
 		for _, o := range m.IsEdns0().Option {
 			e, ok := o.(*dns.EDNS0_EDE)
 			got = got || (ok && e.InfoCode == 20)
 		}
+
 		if got != c.ede || (!c.tcp && len(b) > len(packet)) {
 			t.Errorf("options %q, TCP %v: EDE %v, %d bytes for %d", c.options, c.tcp, got, len(b), len(packet))
 		}
@@ -271,6 +279,7 @@ func TestQuestionCaseIsPreserved(t *testing.T) {
 			t.Errorf("%s is answered\n%v", name, m)
 		}
 	}
+
 	// The SOA record's owner is a suffix of the question's name.
 	if m := ask(t, v, "none.eXample.Test.", dns.TypeA); len(m.Ns) != 1 || m.Ns[0].Header().Name != "eXample.Test." {
 		t.Errorf("answered\n%v", m)
@@ -307,6 +316,7 @@ func TestMalformedECS(t *testing.T) {
 		if err := m.Unpack(b); err != nil {
 			t.Fatalf("%s: %v", c.what, err)
 		}
+
 		if c.ok {
 			want := len(packet) - len(message(0, 1, 0, 0, 1, question("www.example.test", dns.TypeA), opt(0, 0, "")))
 			if m.Rcode != 0 || len(m.Answer) == 0 || dns.Len(m.IsEdns0()) != 11+want {
@@ -330,6 +340,7 @@ func TestNSID(t *testing.T) {
 	if o := m.IsEdns0().Option; len(o) != 1 || o[0].(*dns.EDNS0_NSID).Nsid != hex.EncodeToString(r.NSID) {
 		t.Errorf("options are %v", o)
 	}
+
 	b = r.Respond(v, nil, &Request{Packet: message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "")), Client: resolver})
 	if m.Unpack(b) != nil || len(m.IsEdns0().Option) > 0 {
 		t.Errorf("options nobody asked for: %v", m)
@@ -360,15 +371,18 @@ func TestPadding(t *testing.T) {
 			if err := m.Unpack(b); err != nil {
 				t.Fatal(err)
 			}
+
 			padded := false
 			for _, o := range m.IsEdns0().Option {
 				padded = padded || o.Option() == dns.EDNS0PADDING
 			}
+
 			if padded != c.padded || padded != (len(b)%468 == 0) {
 				t.Errorf("%s with %q, TCP %v, encrypted %v: %d bytes, padded %v", name, c.options, c.tcp, c.encrypted, len(b), padded)
 			}
 		}
 	}
+
 	// There is no padding without OPT, with another EDNS version, or in a header-only response.
 	for _, packet := range [][]byte{
 		message(0, 1, 0, 0, 0, soaQuestion),
@@ -389,9 +403,11 @@ func FuzzServe(f *testing.F) {
 		f.Add(c.packet, true)
 		f.Add(c.packet, false)
 	}
+
 	for _, c := range hotQueries {
 		f.Add(hotPacket(f, c.name, c.typ, c.ecs), false)
 	}
+
 	f.Add(message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "000c 0000")), true)
 	f.Add(message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0x8000, "000a 0008 0102030405060708 0003 0000 000b 0000 0008 0007 0001 18 00 5b0a00")), true)
 	f.Add(message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "000a 0018 0102030405060708"+goodCookie("0102030405060708", now))), false)
@@ -399,18 +415,21 @@ func FuzzServe(f *testing.F) {
 	f.Add(message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "000a 0010 01020304050607080000000000000000 000a 0000")), false)
 	r := newResponder()
 	r.NSID, r.Chaos, r.Amplification = []byte("ns1"), Chaos{"v1", "ns1"}, 4
+
 	f.Fuzz(func(t *testing.T, packet []byte, tcp bool) {
 		prefix := []byte("xy")
 		b := r.Respond(v, prefix, &Request{Packet: packet, Client: resolver, TCP: tcp, Encrypted: tcp, Rand: uint64(len(packet)) << 60, Keys: keys, Now: now})
 		if !bytes.HasPrefix(b, prefix) {
 			t.Fatal("what the buffer held is gone")
 		}
+
 		if b = b[2:]; len(b) == 0 {
 			if len(packet) >= 12 && packet[2]&0x80 == 0 {
 				t.Fatal("a query without a response")
 			}
 			return
 		}
+
 		most := 65535
 		if !tcp {
 			most = 512
@@ -418,9 +437,11 @@ func FuzzServe(f *testing.F) {
 				most = max(512, min(1232, int(r.q.UDPSize)))
 			}
 		}
+
 		if len(b) > most || len(b) < 12 || !bytes.Equal(b[:2], packet[:2]) || b[2]&0x80 == 0 {
 			t.Fatalf("%d bytes, limit %d: %x", len(b), most, b)
 		}
+
 		if n := binary.BigEndian.Uint16(b[4:]); n == 1 {
 			if q := len(r.q.Question); len(b) < 12+q || !bytes.Equal(b[12:12+q], packet[12:12+q]) {
 				t.Fatalf("the question is not the query's: %x", b)
@@ -428,6 +449,7 @@ func FuzzServe(f *testing.F) {
 		} else if n != 0 || (len(b) != 12 && len(b) != 12+11+28) {
 			t.Fatalf("no question, and yet more than a header and a cookie: %x", b)
 		}
+
 		if !tcp && !r.Outcome.Verified {
 			if len(b)+ipHeaders >= 4*(len(packet)+ipHeaders) {
 				t.Fatalf("%d bytes for a query of %d", len(b), len(packet))
@@ -439,6 +461,7 @@ func FuzzServe(f *testing.F) {
 				t.Fatalf("slipped %x", slip)
 			}
 		}
+
 		m := new(dns.Msg)
 		if err := m.Unpack(b); err != nil {
 			t.Fatalf("%v: %x", err, b)
@@ -469,6 +492,7 @@ func TestExtendedErrors(t *testing.T) {
 				got = e.InfoCode
 			}
 		}
+
 		if got != c.code {
 			t.Errorf("%s: extended error %d, want %d\n%v", c.what, got, c.code, m)
 		}

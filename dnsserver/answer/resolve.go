@@ -54,29 +54,35 @@ func (r *Responder) resolve() {
 			r.name.set(name.Name)
 			p = r.locate(r.name)
 		}
+
 		if link == 0 && p.zone != nil {
 			r.Outcome.Zone = p.zone.hash
 		}
+
 		if p.zone == nil {
 			if link == 0 { // a chain that leaves all zones just ends
 				r.rcode, r.extra.EDE = wire.Refused, wire.NotAuthoritative
 			}
 			return
 		}
+
 		if r.hasSignedData && r.needsNSECOutside(p.zone) {
 			return // the resolver queries for the rest of the chain
 		}
+
 		p.signed = p.zone.security != nil && r.enterSigned(&p)
 		if p.kind == nameDelegated && !p.zone.Expired {
 			r.writeReferral(&p, name, link == 0)
 			return
 		}
+
 		if !p.zone.usable() { // a broken or expired zone cannot deny anything (D-35)
 			if link == 0 {
 				r.rcode, r.extra.EDE = wire.ServFail, wire.InvalidData
 			}
 			return
 		}
+
 		r.flags |= wire.FlagAA
 		target, off := r.answerLink(&p, name)
 		if link++; target == nil || off == 0 || link == maxChain || r.inChain(link, target) {
@@ -92,6 +98,7 @@ func (r *Responder) answerLink(p *match, name wire.Ref) (target []byte, off int)
 	if p.signed {
 		return r.answerSignedLink(p, name)
 	}
+
 	switch p.kind {
 	case nameMissing:
 		r.rcode = wire.NXDomain
@@ -167,6 +174,7 @@ func (r *Responder) matchFromEntry(w *wireName, s *nameEntry, depth int) match {
 			p.kind, p.wildcard = nameExists, true
 			star := &r.wildcardName
 			star.set(r.wildcardAt(w, depth))
+
 			if p.entry = names.find(star.suffix(0), star.hash(0)); p.entry != nil && p.entry.zone == s.zone {
 				p.owner = p.entry.owner
 			} else { // a child zone has the wildcard's name
@@ -177,6 +185,7 @@ func (r *Responder) matchFromEntry(w *wireName, s *nameEntry, depth int) match {
 			p.service = p.owner.Service
 		}
 	}
+
 	return p
 }
 
@@ -190,9 +199,11 @@ func (r *Responder) walkZone(k *sortKey) match {
 			zone, top = parent, t
 		}
 	}
+
 	if zone == nil {
 		return match{}
 	}
+
 	p := match{zone: zone, apexLabels: top, owner: zone.Apex, depth: top}
 	for ; ; p.depth++ {
 		if p.depth > top && p.owner.Find(dnszone.TypeNS) != nil && (p.depth < k.labels || r.q.Type != dnszone.TypeDS) {
@@ -206,6 +217,7 @@ func (r *Responder) walkZone(k *sortKey) match {
 			p.kind = nameBelowDNAME
 			return p
 		}
+
 		next, ok := zone.Owners.Get(k.ancestorString(p.depth + 1))
 		if !ok || (zone.Presigned && isNSEC3Only(next)) {
 			p.encloser = uint8(p.depth)
@@ -238,14 +250,17 @@ func (r *Responder) answerExisting(p *match, name wire.Ref) (target []byte, off 
 			return target, off
 		}
 	}
+
 	if r.q.Type == dnszone.TypeANY && len(p.owner.RRsets) > 0 {
 		set := &p.owner.RRsets[0]
 		r.writeAnswer(name, set)
 		return nil, 0
 	}
+
 	if p.entry != nil && name.Off == wire.HeaderLen && r.writePrepacked(p.entry, p.wildcard) {
 		return nil, 0
 	}
+
 	if set := p.owner.Find(r.q.Type); set != nil {
 		// A chain may lead back to a DNAME that it already passed through.
 		if set.Type != dnszone.TypeDNAME || p.wildcard || !r.seenDNAME(set) {
@@ -253,9 +268,11 @@ func (r *Responder) answerExisting(p *match, name wire.Ref) (target []byte, off 
 		}
 		return nil, 0
 	}
+
 	if set := p.owner.Find(dnszone.TypeCNAME); set != nil {
 		return r.writeCNAME(name, set.TTL, set.Data[0])
 	}
+
 	r.writeNegativeSOA(p, name)
 	return nil, 0
 }
@@ -297,11 +314,13 @@ func (r *Responder) followDNAME(p *match, name wire.Ref) (target []byte, off int
 	if !r.seenDNAME(set) && (!r.writeAnswer(owner, set) || (r.wantsSignatures(p.zone) && !r.appendSignatures(p, wire.Answer, owner, set))) {
 		return nil, 0
 	}
+
 	prefix, to := name.Name[:len(name.Name)-len(owner.Name)], set.Data[0]
 	if len(prefix)+len(to) > dnszone.MaxNameLength {
 		r.rcode = wire.YXDomain
 		return nil, 0
 	}
+
 	r.synthesizedIndex ^= 1 // name may be in the buffer that was used last
 	made := append(append(r.synthesized[r.synthesizedIndex][:0], prefix...), to...)
 	target, off = r.writeCNAME(name, set.TTL, made)
@@ -335,6 +354,7 @@ func (r *Responder) writeNegativeSOA(p *match, name wire.Ref) (ttl uint32) {
 		r.truncateUnless(r.b.FromTemplate(wire.Authority, soa, wire.HeaderLen+len(name.Name)-len(p.zone.name), ttl))
 		return ttl
 	}
+
 	soa := p.zone.SOA
 	r.truncateUnless(r.b.RRset(wire.Authority, r.ancestorRef(name, p.apexLabels), soa.Type, ttl, soa.Data))
 	return ttl
@@ -369,6 +389,7 @@ func (r *Responder) writeReferral(p *match, name wire.Ref, isQuestion bool) {
 	if r.hasSignedData {
 		r.writeProofs() // they precede the glue
 	}
+
 	for _, inDomain := range [...]bool{true, false} {
 		for _, target := range ns.Data {
 			r.scratchKey.set(target)
@@ -376,6 +397,7 @@ func (r *Responder) writeReferral(p *match, name wire.Ref, isQuestion bool) {
 			if !bytes.HasPrefix(key, r.key.ancestor(p.apexLabels)) || inDomain != bytes.HasPrefix(key, r.key.ancestor(p.depth)) {
 				continue
 			}
+
 			owner := r.glueOwner(p)
 			if r.wantsSignatures(p.zone) && r.addSignedNSAddresses(p.zone, target) {
 				continue
@@ -394,6 +416,7 @@ func (r *Responder) glueOwner(p *match) *dnszone.Owner {
 	if owner, ok := p.zone.Owners.Get(k.ancestorString(k.labels)); ok {
 		return owner
 	}
+
 	for depth := k.labels; depth >= p.apexLabels; depth-- {
 		if depth > p.apexLabels && r.view.names.zone(k.ancestor(depth)) != nil {
 			return nil // in another zone, so no wildcard of this one matches

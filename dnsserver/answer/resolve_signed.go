@@ -38,11 +38,13 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 	if p.kind == nameBelowDNAME {
 		return r.followDNAME(p, name)
 	}
+
 	if p.kind == nameMissing && (p.zone.security.denial != zonesign.DenialCompact || !r.q.DO || r.q.CO) {
 		r.rcode = wire.NXDomain
 		r.writeSignedDenial(p, name)
 		return nil, 0
 	}
+
 	if p.needsWildcardProof() && r.q.DO {
 		r.proveAbsent(p.zone, ancestor(r.name.suffix(0), r.name.labels, int(p.encloser)+1))
 	}
@@ -52,6 +54,7 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 	if (r.q.Type == dnszone.TypeRRSIG && r.answerRRSIGQuery(p, name)) || (r.q.Type == dnszone.TypeNSEC && r.answerNSECQuery(p, name)) {
 		return nil, 0
 	}
+
 	set, ttl, scope := r.chooseRRset(p, r.q.Type)
 	if p.service > 0 {
 		declined := r.failIfDeclined(name)
@@ -59,14 +62,17 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 			return nil, 0
 		}
 	}
+
 	if set.Data == nil {
 		r.writeSignedDenial(p, name)
 		return nil, 0
 	}
+
 	r.scope = max(r.scope, scope)
 	if set.Type == dnszone.TypeDNAME && !p.wildcard && r.seenDNAME(p.owner.Find(set.Type)) {
 		return nil, 0
 	}
+
 	from := r.signingContextOf(p, r.name)
 	fits := r.noteAnswer(name, r.writeSigned(wire.Answer, name, &from, set, ttl), set.Type, set.Data)
 	if !fits || set.Type != dnszone.TypeCNAME || r.q.Type == dnszone.TypeCNAME || r.q.Type == dnszone.TypeANY {
@@ -83,9 +89,11 @@ func (r *Responder) chooseRRset(p *match, typ uint16) (set dnszone.RRset, ttl ui
 			return steered.rrset(r.view.services.At(p.service - 1).service.TTL), ttl, scope
 		}
 	}
+
 	if p.kind == nameMissing {
 		return set, 0, 0
 	}
+
 	for _, own := range p.owner.RRsets {
 		if (own.Type == typ || typ == dnszone.TypeANY) && !dnszone.IsSignatureOrDenial(own.Type) {
 			return own, own.TTL, 0
@@ -113,6 +121,7 @@ func (r *Responder) answerRRSIGQuery(p *match, name wire.Ref) (found bool) {
 	from, aliased := r.signingContextOf(p, r.name), false
 	types := r.typesAt(p.owner)
 	slices.Sort(types)
+
 	for _, typ := range slices.Compact(types) {
 		set, ttl, scope := r.chooseRRset(p, typ)
 		if set.Data == nil || (aliased && set.Type == dnszone.TypeCNAME) {
@@ -121,6 +130,7 @@ func (r *Responder) answerRRSIGQuery(p *match, name wire.Ref) (found bool) {
 		r.scope, found, aliased = max(r.scope, scope), true, aliased || set.Type == dnszone.TypeCNAME
 		r.truncateUnless(r.writeSignatures(wire.Answer, name, &from, set, ttl))
 	}
+
 	if set, ok := r.nsecAt(&from); ok {
 		r.truncateUnless(r.writeSignatures(wire.Answer, name, &from, set, set.TTL))
 		return true
@@ -150,12 +160,14 @@ func (r *Responder) addSignedAdditional(p *match, name wire.Ref, typ uint16) add
 	if p.needsWildcardProof() || r.Outcome.Obstacle != NoObstacle {
 		return addedRecords{}
 	}
+
 	from := r.signingContextOf(p, &r.other)
 	set, ttl, scope := r.chooseRRset(p, typ)
 	if set.Data == nil || !r.writeSigned(wire.Additional, name, &from, set, ttl) {
 		r.Outcome.Obstacle = NoObstacle
 		return addedRecords{}
 	}
+
 	r.scope = max(r.scope, scope)
 	if set.Type == dnszone.TypeCNAME {
 		return addedRecords{cname: set.Data[0], off: r.b.Target()}
@@ -171,6 +183,7 @@ func (r *Responder) addSignedNSAddresses(z *zone, name []byte) bool {
 	if p.zone != z || p.kind != nameExists {
 		return false
 	}
+
 	p.service = 0 // referrals are the same for all clients
 	for _, typ := range [...]uint16{dnszone.TypeA, dnszone.TypeAAAA} {
 		if p.owner.Find(typ) != nil {

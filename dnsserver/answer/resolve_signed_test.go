@@ -80,6 +80,7 @@ func TestChainsWithNSECStayInTheirZone(t *testing.T) {
 		l.sign(parent, zonesign.DenialNSEC, dns.ECDSAP256SHA256)
 		l.sign(child, c.denial, dns.ECDSAP256SHA256)
 		l.publish()
+
 		if m := l.exchangeValidated(dnssecQuery(c.name+"."+c.zone, dns.TypeTXT)); (formatType(dns.TypeSOA, m.Ns) == "") != c.ends {
 			t.Errorf("%+v:\n%v", c, m)
 		}
@@ -106,6 +107,7 @@ func TestOriginalTTLIsTheServicesLargest(t *testing.T) {
 	service := policy.Service{Name: dnszone.MustName("flat.example.test"), TTL: fixedTTL(900), Steer: policy.Steering{Pool: "flat"}}
 	setInCopy(&l.state.Services, service.ID(), policy.Object[policy.Service]{Rev: 1, Spec: service})
 	l.publish()
+
 	if sig := l.exchangeValidated(dnssecQuery(service.ID(), dns.TypeA)).Answer[1].(*dns.RRSIG); sig.Hdr.Ttl != 300 || sig.OrigTtl != 900 {
 		t.Errorf("want TTL 300 and original TTL 900: %v", sig)
 	}
@@ -120,6 +122,7 @@ func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
 			t.Fatalf("%d s are left, or another node differs", left)
 		}
 	}
+
 	l.sign("example.test", zonesign.DenialNSEC, dns.RSASHA256, dns.ED25519)
 	l.publish()
 	l.exchangeValidated(q)
@@ -134,6 +137,7 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 		setInCopy(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 		l.publish()
 	}
+
 	order("us", "eu")
 	l.exchangeValidated(q)
 	cache, listed := l.responder.Signatures, 0
@@ -144,6 +148,7 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 		_, err := cache.Sign(subject, now)
 		l.must(err)
 	}
+
 	before := cache.SignatureCount()
 	l.put("example.test", "new.example.test", "TXT x")
 	setInCopy(&l.state.Signings, keyOf("example.test"), *l.state.Signings.Ref(keyOf("example.test")))
@@ -160,9 +165,11 @@ func TestInventedNamesLoseTheBudgetFirst(t *testing.T) {
 	for i := range 100 {
 		l.exchangeRaw(invented(i))
 	}
+
 	if m := l.exchange(invented(100)); !m.Truncated || len(m.Ns) > 0 {
 		t.Errorf("beyond the budget:\n%v", m)
 	}
+
 	l.exchangeValidated(invented(0))
 	l.exchangeValidated(dnssecQuery("www.example.test", dns.TypeA))
 	l.request.Mono += int64(time.Second)
@@ -192,10 +199,12 @@ func TestLargeZoneIsHashedInTheBackground(t *testing.T) {
 	l.publish()
 	l.put("other.test", "new.other.test", "TXT x")
 	l.publish()
+
 	q := dnssecQuery("new.other.test", dns.TypeA)
 	if m := l.exchange(q); l.responder.Outcome.Obstacle != Hashing || !m.Truncated {
 		l.must(l.validator().validate(m))
 	}
+
 	l.exchangeValidated(dnssecQuery("h1.other.test", dns.TypeA))
 	<-l.view.signed[dnszone.MustName("other.test")].nsec3.done
 	l.exchangeValidated(q)
@@ -206,11 +215,13 @@ func TestExpiredZone(t *testing.T) {
 	l.put("other.test", "to.other.test", "CNAME ns1.example.test.")
 	setInCopy(&l.state.Fetched, keyOf("example.test"), policy.SecondaryZoneState{Zone: dnszone.MustName("example.test"), Expired: true})
 	l.publish()
+
 	for _, name := range []string{"ns1", "www", "no", "x.cut"} {
 		if m := ask(t, l.view, name+".example.test", dns.TypeA); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {
 			t.Errorf("want SERVFAIL:\n%v", m)
 		}
 	}
+
 	if m := ask(t, l.view, "to.other.test", dns.TypeA); len(m.Answer) != 1 {
 		t.Errorf("the chain goes on in the expired zone:\n%v", m)
 	}
@@ -221,16 +232,19 @@ func signedByBIND(t *testing.T, zone, options string) *dnszone.Zone {
 	if _, err := exec.LookPath("dnssec-signzone"); err != nil {
 		t.Skip("dnssec-signzone is not installed (Debian: apt-get install bind9-utils)")
 	}
+
 	cmd := exec.Command("sh", "-c", "dnssec-keygen -a 13 -f KSK example.test >&2 && dnssec-signzone -S -z -o example.test -f - "+options+" zone")
 	var log bytes.Buffer
 	cmd.Dir, cmd.Stderr = t.TempDir(), &log
 	if err := os.WriteFile(filepath.Join(cmd.Dir, "zone"), []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v: %s", err, &log)
 	}
+
 	z, _ := stateOf(t, map[string]string{"example.test": string(out)}).Zones.Get(keyOf("example.test"))
 	return z
 }
@@ -242,6 +256,7 @@ func TestZonesSignedByBIND(t *testing.T) {
 		l, z := newFixture(t), signedByBIND(t, zone, options)
 		l.state, l.request.SigningTime = policy.NewState(), time.Now().Unix()
 		l.setSecondaryZone(z)
+
 		for range 2 {
 			l.publish()
 			for key, o := range z.Owners.All {
@@ -264,6 +279,7 @@ func TestBatchDecisionIsUsedForTheAnswer(t *testing.T) {
 	l.publish()
 	ahead, q := new(Batch), dnssecQuery("both.example.test", dns.TypeA)
 	l.exchangeValidated(q)
+
 	for rand, want := range map[uint64]string{1: "203.0.113.4", 1<<64 - 1: "203.0.113.1"} {
 		allocations := testing.AllocsPerRun(3, func() {
 			ahead.Add(l.view, 0, l.request.Packet)

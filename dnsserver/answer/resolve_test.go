@@ -51,6 +51,7 @@ _ssh._tcp.host2 IN SRV 0 0 22 host2
 subdel IN NS ns.example.com.
 subdel IN NS ns.example.net.
 `}), snapshot.Local{})
+
 	const soa = "example. 3600 SOA"
 	answerCases{
 		{"host3.example", "MX", 0, "host3.example. 3600 MX 10 host1.example.", "", ""},
@@ -226,6 +227,7 @@ func TestTruncation(t *testing.T) {
 	for i := range 40 {
 		fmt.Fprintf(&zone, "ns.inside IN A 192.0.2.%d\nns.apart IN A 192.0.2.%d\nmany IN A 192.0.2.%d\nwide IN NS ns%d.a-long-name-for-a-server\n", i, i, i, i)
 	}
+
 	v := viewOf(t, stateOf(t, map[string]string{"example.test": zone.String()}), snapshot.Local{})
 	for _, c := range []struct {
 		name                  string

@@ -127,6 +127,7 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 		r.q = &r.parsed
 		verdict = r.q.Parse(req.Packet)
 	}
+
 	switch verdict {
 	case wire.Drop:
 		r.Outcome.Answered = false
@@ -143,10 +144,12 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 			return r.headerOnly(dst, wire.FormErr)
 		}
 	}
+
 	r.begin(v, dst, req, verdict)
 	if req.Asked != nil && r.tryFastPath(req.Asked) {
 		return r.finish()
 	}
+
 	if rcode := r.rejectionRcode(verdict); rcode != wire.NoError {
 		r.rcode = rcode
 	} else if text := r.chaosText(); text != "" {
@@ -158,6 +161,7 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 		}
 		r.addSVCBAdditionals()
 	}
+
 	return r.finish()
 }
 
@@ -179,16 +183,19 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseR
 	if req.TCP {
 		limit = wire.MaxTCP
 	}
+
 	if q.EDNS {
 		if !req.TCP {
 			limit = max(wire.MinUDP, int(min(q.UDPSize, r.UDPSize)))
 		}
+
 		r.extra = wire.OPT{}
 		r.extra.Size, r.extra.DO, r.extra.EDELimit = r.UDPSize, q.DO, wire.MaxTCP
 		r.processCookie(verdict)
 		if r.spoofable() {
 			r.extra.EDELimit = len(req.Packet)
 		}
+
 		if req.TCP {
 			// RFC 7828 section 3.3.2 allows this option in any response with OPT, but RFC 8906 section 8.2.1 forbids
 			// options that were not requested. It is therefore sent only on request.
@@ -199,6 +206,7 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseR
 				r.extra.PadTo = paddingBlock
 			}
 		}
+
 		if q.NSID {
 			r.extra.NSID = r.NSID
 		}
@@ -207,9 +215,11 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseR
 		}
 		reserve = r.extra.Reserve()
 	}
+
 	if req.MaxUDP > 0 && !req.TCP {
 		limit = min(limit, int(req.MaxUDP))
 	}
+
 	r.fullSize, r.amplificationSize = limit, r.amplificationLimit(limit)
 	r.b.Start(dst, q, r.amplificationSize, reserve)
 }
@@ -225,6 +235,7 @@ func (r *Responder) rejectionRcode(verdict wire.ParseResult) uint16 {
 	if verdict == wire.BadOption {
 		return wire.FormErr
 	}
+
 	switch {
 	case verdict == wire.NoQuestion:
 		return r.cookieOnlyRcode()
@@ -240,6 +251,7 @@ func (r *Responder) rejectionRcode(verdict wire.ParseResult) uint16 {
 		r.extra.EDE = wire.NotSupported
 		return wire.Refused
 	}
+
 	return wire.NoError
 }
 
@@ -263,6 +275,7 @@ func (r *Responder) finish() []byte {
 	if !r.q.EDNS {
 		return r.b.Finish(r.flags, r.rcode, nil)
 	}
+
 	r.trimErrorOptions()
 	r.Outcome.Amplified = r.hasSignedData && r.b.Available() < r.fullSize-r.amplificationSize && r.q.DO
 	r.extra.Scope = r.responseScope()

@@ -79,6 +79,7 @@ func (r *Responder) writeSignatures(section wire.Section, name wire.Ref, from *s
 	if keys == nil {
 		return r.writePresigned(section, name, from.owner, set.Type, ttl)
 	}
+
 	r.subject.Set(keys, from.name, set)
 	r.subject.Invented = from.invented
 	found, ok := r.Signatures.Find(&r.subject, r.req.SigningTime)
@@ -94,6 +95,7 @@ func (r *Responder) writePresigned(section wire.Section, name wire.Ref, o *dnszo
 	if all == nil {
 		return true
 	}
+
 	for _, data := range all.Data {
 		if len(data) >= 2 && binary.BigEndian.Uint16(data) == covered {
 			if _, fits := r.b.Record(section, name, dnszone.TypeRRSIG, ttl, data); !fits {
@@ -123,6 +125,7 @@ func (r *Responder) chargeBudget(cost time.Duration, invented bool) bool {
 	if invented {
 		maxDebt = maxInventedDebt
 	}
+
 	switch {
 	case budget == nil || r.req.Trusted:
 	case r.prepaid:
@@ -133,6 +136,7 @@ func (r *Responder) chargeBudget(cost time.Duration, invented bool) bool {
 	default:
 		budget.Spend(cost, r.req.Mono)
 	}
+
 	return true
 }
 

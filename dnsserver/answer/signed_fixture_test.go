@@ -97,6 +97,7 @@ func (f *fixture) put(zone, name string, records ...string) {
 			f.must(z.Set(dnszone.MustName(name), dnszone.RRset{Type: set.Type}))
 		}
 	}
+
 	for _, record := range records {
 		rr, err := dns.NewRR(". " + record)
 		f.must(err)
@@ -151,6 +152,7 @@ func (f *fixture) validator() validator {
 		}
 		v.keys[z.Name.FQDN()] = keys
 	}
+
 	return v
 }
 

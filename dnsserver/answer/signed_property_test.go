@@ -34,6 +34,7 @@ func (f *fixture) randomEdit(t *rapid.T, zone string, steered bool) {
 		f.state.Services = f.state.Services.Copy()
 		f.state.Services.Delete(dnszone.MustName(name).String())
 	}
+
 	if steered && rapid.IntRange(0, 3).Draw(t, "steer") == 0 {
 		f.put(zone, name)
 		f.steer(name, rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"us", "four", "out"}), 1, 2, rapid.ID).Draw(t, "pools")...)
@@ -52,6 +53,7 @@ func (f *fixture) presign(zone string) {
 	for _, set := range f.state.ServedApex(plain) {
 		f.must(plain.Set(plain.Name, set))
 	}
+
 	f.must(signer.SignZone(plain, time.Unix(now, 0), func(name dnszone.Name, set dnszone.RRset) bool {
 		if o := signed.Owner(name); o != nil && o.Find(set.Type) != nil {
 			set.Data = append(set.Data, o.Find(set.Type).Data...)
@@ -67,6 +69,7 @@ func TestSignedAnswersValidate(t *testing.T) {
 		l := newFixture(t, randomZones...)
 		l.t = rt
 		l.put("one.test.", "sub.one.test.", "NS ns.test.")
+
 		var editable []string
 		for _, zone := range randomZones {
 			denial := rapid.SampledFrom(append(slices.Clone(denials), "")).Draw(rt, "denial")
@@ -74,15 +77,18 @@ func TestSignedAnswersValidate(t *testing.T) {
 			for range rapid.IntRange(0, 12).Draw(rt, "names") {
 				l.randomEdit(rt, zone, !presigned)
 			}
+
 			if l.publish(); denial != "" {
 				l.sign(zone, denial, dns.ECDSAP256SHA256)
 			}
+
 			if presigned {
 				l.presign(zone)
 			} else {
 				editable = append(editable, zone)
 			}
 		}
+
 		for range 3 {
 			l.publish()
 			fresh := l.restarted()
@@ -103,6 +109,7 @@ func (f *fixture) checkRandomQuery(t *rapid.T, fresh *fixture) {
 	if rapid.Bool().Draw(t, "capitals") {
 		name = strings.ToUpper(name)
 	}
+
 	q := dnssecQuery(name, rapid.SampledFrom([]uint16{
 		dns.TypeA, dns.TypeAAAA, dns.TypeTXT, dns.TypeMX, dns.TypeDS, dns.TypeCNAME, dns.TypeDNAME, dns.TypeNS, dns.TypeHTTPS,
 		dns.TypeANY, dns.TypeNSEC, dns.TypeRRSIG, dns.TypeNSEC3, dns.TypeDNSKEY,
@@ -114,12 +121,14 @@ func (f *fixture) checkRandomQuery(t *rapid.T, fresh *fixture) {
 	if !bytes.Equal(f.exchangeRaw(q), fresh.exchangeRaw(q)) {
 		t.Fatalf("a node that has just started answers\n%v\nand not\n%v", fresh.exchange(q), m)
 	}
+
 	for _, rr := range m.Extra {
 		if sig, ok := rr.(*dns.RRSIG); ok {
 			_, err := f.validator().verify(sig.SignerName, m.Extra, sig.Hdr.Name, sig.TypeCovered)
 			f.must(err)
 		}
 	}
+
 	q.IsEdns0().SetDo(false)
 	data := slices.DeleteFunc(slices.Clone(m.Answer), func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeRRSIG })
 	plain := f.exchange(q)

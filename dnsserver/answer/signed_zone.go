@@ -34,6 +34,7 @@ func (s *zoneSecurity) update(z *snapshot.Zone) *zoneSecurity {
 	if s.zone == z {
 		return s
 	}
+
 	next := &zoneSecurity{zone: z, denial: zonesign.DenialNSEC}
 	if z.Signing != nil {
 		next.denial, next.keys = z.Signing.Denial, s.keys
@@ -41,6 +42,7 @@ func (s *zoneSecurity) update(z *snapshot.Zone) *zoneSecurity {
 			next.keys = sigcache.NewKeys(z.Signing)
 		}
 	}
+
 	if params := nsec3ParamsOf(z); params != nil {
 		next.denial, next.nsec3 = zonesign.DenialNSEC3, newNSEC3Chain(z, params, s.nsec3)
 	}
@@ -90,6 +92,7 @@ func occludedBy(z *snapshot.Zone, apexLen int, key string) (string, *dnszone.Own
 	if len(key) > apexLen && occludes(z, z.Apex) {
 		return key[:apexLen], z.Apex
 	}
+
 	for end := apexLen + 1; end < len(key); end++ {
 		if key[end-1] != 0 {
 			continue

@@ -20,17 +20,20 @@ func (r *Responder) decide(p *match, typ uint16) (set *packedSet, ttl uint32, sc
 	if !ok {
 		return nil, 0, 0
 	}
+
 	r.clientQuery.Kind = kind
 	d := service.service.Decide(&r.clientQuery)
 	if d.Set < 0 {
 		r.noDataScope, pick.Set = max(r.noDataScope, d.Scope), d.Set
 		return nil, 0, 0 // no data, which static records of the type cannot contradict
 	}
+
 	set = &service.sets[d.Set]
 	if set.cname == nil && set.typ != typ && typ != dnszone.TypeANY {
 		r.noDataScope = max(r.noDataScope, d.Scope)
 		return nil, 0, 0 // a CNAME would have answered this type, but this client gets none
 	}
+
 	service.markServed(d.Set, r.req.Mono)
 	pick.Set = d.Set
 	return set, d.TTL, d.Scope
@@ -43,6 +46,7 @@ func (r *Responder) failIfDeclined(name wire.Ref) bool {
 	if pick.Set != snapshot.Declined {
 		return false
 	}
+
 	pick.Set = -1
 	if name.Off == wire.HeaderLen {
 		r.rcode, r.extra.EDE, r.proofs = wire.ServFail, wire.NotReady, r.proofs[:0]
@@ -60,6 +64,7 @@ func (r *Responder) answerSteered(p *match, name wire.Ref) (target []byte, off i
 		r.picks.commit()
 		return nil, 0, declined
 	}
+
 	r.picks.commit()
 	r.scope = max(r.scope, scope)
 	switch {
@@ -73,5 +78,6 @@ func (r *Responder) answerSteered(p *match, name wire.Ref) (target []byte, off i
 	default:
 		r.noteAnswer(name, r.b.RRset(wire.Answer, name, set.typ, ttl, set.data), set.typ, set.data)
 	}
+
 	return nil, 0, true
 }

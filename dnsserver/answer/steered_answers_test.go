@@ -63,6 +63,7 @@ func steeredState(t testing.TB) *policy.State {
 	} {
 		state.Regions.Set(r.Name, policy.Object[policy.Region]{Rev: 1, Spec: r})
 	}
+
 	for _, p := range []policy.Pool{
 		{Name: "us", Region: "us", Endpoints: []policy.Endpoint{endpoint("a", "203.0.113.1", "2001:db8::1", "2001:db8::11")}},
 		{Name: "eu", Region: "eu", Endpoints: []policy.Endpoint{endpoint("a", "203.0.113.2", "203.0.113.3", "2001:db8::2")}},
@@ -73,6 +74,7 @@ func steeredState(t testing.TB) *policy.State {
 	} {
 		state.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
+
 	branch := func(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
 	nearest := policy.Steering{Nearest: []policy.Branch{branch("us"), branch("eu")}}
 	for _, s := range []policy.Service{
@@ -87,6 +89,7 @@ func steeredState(t testing.TB) *policy.State {
 	} {
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	}
+
 	return state
 }
 
@@ -184,6 +187,7 @@ func askECS(t testing.TB, v *View, name string, typ uint16, client string, bits 
 	if bits < 0 {
 		bits = a.BitLen()
 	}
+
 	q := new(dns.Msg)
 	q.SetQuestion(dns.Fqdn(name), typ)
 	q.SetEdns0(1232, false)
@@ -192,6 +196,7 @@ func askECS(t testing.TB, v *View, name string, typ uint16, client string, bits 
 	if a.Is6() {
 		family = 2
 	}
+
 	q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{
 		Code: dns.EDNS0SUBNET, Family: family, SourceNetmask: uint8(bits), Address: p.Addr().AsSlice(),
 	})
@@ -231,6 +236,7 @@ func TestECSScope(t *testing.T) {
 				got = s
 			}
 		}
+
 		if got == nil {
 			t.Errorf("%s for %s/%d: no option", c.name, c.client, c.bits)
 			continue
@@ -242,6 +248,7 @@ func TestECSScope(t *testing.T) {
 			t.Errorf("%s for %s/%d: SCOPE %d, want %d to %d", c.name, c.client, c.bits, s, c.lo, c.hi)
 		}
 	}
+
 	// Without the option in the query there is none in the response (D-70).
 	q := new(dns.Msg)
 	q.SetQuestion("www.example.test.", dns.TypeA)
@@ -258,6 +265,7 @@ func TestViewReuse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v1 := NewView(nil, s1)
 	state = state.Clone()
 	state.Index++
@@ -265,10 +273,12 @@ func TestViewReuse(t *testing.T) {
 	pool.Spec.Endpoints = []policy.Endpoint{endpoint("b", "203.0.113.9")}
 	pool.Rev++
 	state.Pools.Set("four", pool)
+
 	s2, err := snapshot.Compile(s1, state, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v2 := NewView(v1, s2)
 	kept := 0
 	for i := range v2.services.All() {
@@ -276,12 +286,14 @@ func TestViewReuse(t *testing.T) {
 			kept++
 		}
 	}
+
 	if kept != v2.services.Len()-3 { // three services use the pool
 		t.Errorf("%d of %d services were taken over", kept, v2.services.Len())
 	}
 	if m := ask(t, v2, "x.wild.example.test", dns.TypeA); formatRRs(m.Answer) != "x.wild.example.test. 20 A 203.0.113.9" {
 		t.Errorf("the new view answers %s", formatRRs(m.Answer))
 	}
+
 	v := steeredView(t)
 	if v.MaxTTL("us") != 40 || v.MaxTTL("eu") != 30 || v.MaxTTL("none") != 0 {
 		t.Errorf("largest TTLs are %d, %d and %d", v.MaxTTL("us"), v.MaxTTL("eu"), v.MaxTTL("none"))
@@ -299,10 +311,12 @@ func TestCNAMESplitIsConsistentPerClient(t *testing.T) {
 	putService(state, "split.example.test", policy.Steering{Weighted: []policy.Branch{
 		{Steering: policy.Steering{Pool: "four"}, Weight: new(9)}, {Steering: policy.Steering{Pool: "out"}},
 	}})
+
 	v := viewOf(t, state, snapshot.Local{})
 	if warnings := strings.Join(v.Snapshot().ServiceWarnings("split.example.test"), "\n"); !strings.Contains(warnings, "resolve: flatten") {
 		t.Errorf("the warnings do not point to flatten: %q", warnings)
 	}
+
 	const clients = 2000
 	aliased := 0
 	for i := range clients {
@@ -316,11 +330,13 @@ func TestCNAMESplitIsConsistentPerClient(t *testing.T) {
 				t.Fatalf("%s, type %d: scope /%d", client, typ, scope)
 			}
 		}
+
 		if aliases%3 != 0 {
 			t.Fatalf("%s gets the hostname for %d of 3 types", client, aliases)
 		}
 		aliased += aliases / 3
 	}
+
 	if aliased < clients*8/100 || aliased > clients*12/100 {
 		t.Errorf("%d of %d clients get the hostname", aliased, clients)
 	}

@@ -57,6 +57,7 @@ func recordsView(t testing.TB) *View {
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA"} {
 		state.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
+
 	us, eu := endpoint("a", "203.0.113.1", "2001:db8::1"), endpoint("a", "203.0.113.2", "2001:db8::2")
 	us.Records = map[string][]string{"HTTPS": {"1 . alpn=h2 ipv4hint=203.0.113.1"}, "MX": {"10 mail.us.example.test.", "20 MAIL.eu.example.test."}, "TXT": {`"region=us"`}, "SRV": {"1 2 443 us.example.test."}}
 	eu.Records = map[string][]string{"HTTPS": {"1 self.example.test."}, "MX": {"10 mail.eu.example.test."}}
@@ -71,6 +72,7 @@ func recordsView(t testing.TB) *View {
 	} {
 		state.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
+
 	branch := func(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
 	for name, steer := range map[string]policy.Steering{
 		"www.example.test": {Nearest: []policy.Branch{branch("us"), branch("eu")}}, "example.test": {Pool: "flat"},
@@ -79,6 +81,7 @@ func recordsView(t testing.TB) *View {
 		s := policy.Service{Name: dnszone.MustName(name), TTL: fixedTTL(30), Steer: steer}
 		state.Services.Set(s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
 	}
+
 	table, err := geo.Embedded()
 	if err != nil {
 		t.Fatal(err)
@@ -95,20 +98,24 @@ func askFrom(t testing.TB, v *View, name string, typ uint16, client string, size
 	q := new(dns.Msg)
 	q.SetQuestion(dns.Fqdn(name), typ)
 	q.SetEdns0(size, false)
+
 	packet, err := q.Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m := new(dns.Msg)
 	if err := m.Unpack(newResponder().Respond(v, nil, &Request{Packet: packet, Client: netip.MustParseAddr(client), Rand: 1})); err != nil {
 		t.Fatal(err)
 	}
+
 	var extra []dns.RR
 	for _, rr := range m.Extra {
 		if rr.Header().Rrtype != dns.TypeOPT {
 			extra = append(extra, rr)
 		}
 	}
+
 	m.Extra = extra
 	return m
 }
@@ -176,15 +183,18 @@ func TestAdditionalIsOptional(t *testing.T) {
 		}
 		seen[len(m.Extra)] = true
 	}
+
 	if len(whole.Extra) != 6 || !seen[3] {
 		t.Errorf("%d records of a chain; %v of a direct answer", len(whole.Extra), seen)
 	}
+
 	// RRsets of increasing size leave space in 512 bytes for all, some or none of the addresses.
 	var zone strings.Builder
 	zone.WriteString("$TTL 300\n@ IN SOA ns1 h 7 3600 600 86400 60\n@ IN NS ns1\nns1 IN A 192.0.2.53\nns1 IN AAAA 2001:db8::53\n")
 	for n := range 250 {
 		fmt.Fprintf(&zone, "n%d IN HTTPS 1 ns1 key65000=%s\n", n, strings.Repeat("x", n+180))
 	}
+
 	v = viewOf(t, stateOf(t, map[string]string{"example.test": zone.String()}), noLocal)
 	got := map[string]int{}
 	for n := range 250 {
@@ -198,6 +208,7 @@ func TestAdditionalIsOptional(t *testing.T) {
 		}
 		got[strings.Join(types, " ")]++
 	}
+
 	if got["A AAAA"] == 0 || got["A"] == 0 || got[""] == 0 {
 		t.Errorf("%v: there should be some of each", got)
 	}

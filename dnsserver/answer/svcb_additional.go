@@ -53,6 +53,7 @@ func (r *Responder) addTarget(name wire.Ref, alias bool) {
 		if p.zone == nil || p.zone.Expired || p.kind != nameExists {
 			return
 		}
+
 		var bindings [][]byte
 		if alias && !sameName(name.Name, r.svcb.name.Name) {
 			a := r.addAdditional(&p, name, r.q.Type)
@@ -62,10 +63,12 @@ func (r *Responder) addTarget(name wire.Ref, alias bool) {
 			}
 			bindings = a.data
 		}
+
 		a := r.addAdditional(&p, name, dnszone.TypeA)
 		if a.cname == nil {
 			a = r.addAdditional(&p, name, dnszone.TypeAAAA)
 		}
+
 		r.addTargets(name, bindings)
 		name = wire.Ref{Name: a.cname, Off: a.off}
 	}
@@ -79,9 +82,11 @@ func (r *Responder) markVisited(name []byte) bool {
 			return false
 		}
 	}
+
 	if r.visitedCount == maxVisited {
 		return false
 	}
+
 	r.visited[r.visitedCount] = name
 	r.visitedCount++
 	return true
@@ -100,6 +105,7 @@ func (r *Responder) addAdditional(p *match, name wire.Ref, typ uint16) addedReco
 	if r.wantsSignatures(p.zone) {
 		return r.addSignedAdditional(p, name, typ)
 	}
+
 	if p.service > 0 {
 		if set, ttl, scope := r.decide(p, typ); set != nil {
 			a := r.writeAdditional(name, typ, ttl, set.data, set.cname)
@@ -109,6 +115,7 @@ func (r *Responder) addAdditional(p *match, name wire.Ref, typ uint16) addedReco
 			return a
 		}
 	}
+
 	if set := p.owner.Find(typ); set != nil {
 		return r.writeAdditional(name, typ, set.TTL, set.Data, nil)
 	}

@@ -88,6 +88,7 @@ func NewView(prev *View, s *snapshot.Snapshot) *View {
 	default:
 		v.signed, v.names = buildSecurity(s, prev.signed), prev.names.update(s)
 	}
+
 	v.attachSecurity()
 	return v
 }
@@ -128,6 +129,7 @@ func packService(service *snapshot.Service) *packedService {
 	if service.Common.Load() == nil {
 		service.Common.CompareAndSwap(nil, packSets(service.Sets))
 	}
+
 	sets := service.Common.Load().([]packedSet)
 	p := &packedService{service: service, sets: sets, usage: make([]setUsage, len(sets)), addressKinds: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
 	for i, typ := range [...]uint16{dnszone.TypeA, dnszone.TypeAAAA} {
@@ -148,6 +150,7 @@ func packSets(sets []snapshot.AnswerSet) []packedSet {
 			out.typ, out.data = dnszone.TypeCNAME, [][]byte{out.cname}
 			continue
 		}
+
 		out.typ, out.data = set.Type, set.Data
 		if set.Type == dnszone.TypeA || set.Type == dnszone.TypeAAAA {
 			out.records, out.stride = wire.Pack(set.Type, set.Data)
@@ -156,6 +159,7 @@ func packSets(sets []snapshot.AnswerSet) []packedSet {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -186,6 +190,7 @@ func (v *View) LastServed(service int32, yield func(endpoint string, at int64)) 
 	if !ok { // never queried
 		return
 	}
+
 	for i := range p.sets {
 		if at := p.usage[i].lastServed.Load(); at != 0 {
 			for _, e := range p.service.Sets[i].Endpoints {

@@ -26,16 +26,19 @@ func TestOldViewsAreGarbageCollected(t *testing.T) {
 		if view != nil {
 			prev = view.Snapshot()
 		}
+
 		s, err := snapshot.Compile(prev, state, snapshot.Local{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		view = NewView(view, s)
 		if i%2 == 0 {
 			ask(t, view, "x.wild.example.test", dns.TypeA)
 		}
 		old = append(old, weak.Make(s))
 	}
+
 	view.Snapshot().Finish(func() bool { return true })
 	runtime.GC()
 	for i, s := range old[:len(old)-1] {

@@ -39,6 +39,7 @@ func TestChallengesDoNotHideAWildcardService(t *testing.T) {
 		state, secondary := view.snapshot.State, policy.NewState()
 		flat := edition.TransferZone(state, state.ZoneFor(dnszone.MustName("example.test")))
 		secondary.Zones.Set(flat.Name.Key(), flat)
+
 		for i, v := range []*View{view, viewOf(t, state, noLocal), viewOf(t, secondary, noLocal)} {
 			m := ask(t, v, name+".example.test", typ)
 			if got := fmt.Sprint(dns.RcodeToString[m.Rcode], m.Answer); !strings.Contains(got, answer) {

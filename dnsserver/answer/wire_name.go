@@ -69,6 +69,7 @@ func (a *BatchQuery) parse(packet []byte) {
 	if a.verdict = a.query.Parse(packet); len(a.query.Name) == 0 {
 		return
 	}
+
 	w := &a.name
 	w.length, w.labels = len(a.query.Name), int(a.query.Labels)
 	if packet = packet[wire.HeaderLen:cap(packet)]; w.length+8 > len(packet) { // workers' buffers have spare capacity after the name
@@ -76,12 +77,14 @@ func (a *BatchQuery) parse(packet []byte) {
 		a.hash = w.hash(0)
 		return
 	}
+
 	hash, i := hashSeed, 0
 	for ; i+8 <= w.length; i += 8 {
 		word := lowerWord(binary.LittleEndian.Uint64(packet[i:]))
 		binary.LittleEndian.PutUint64(w.buf[i:], word)
 		hash = hashWord(hash, word)
 	}
+
 	word := lowerWord(binary.LittleEndian.Uint64(packet[i:]))
 	binary.LittleEndian.PutUint64(w.buf[i:], word)
 	a.hash = hashWord(hash, word&(1<<(8*(w.length-i))-1))
@@ -95,6 +98,7 @@ func (w *wireName) setKey(key string) {
 		for start > 0 && key[start-1] != 0 {
 			start--
 		}
+
 		head := w.length
 		w.length++
 		for i := start; i < end-1; i++ {
@@ -106,10 +110,12 @@ func (w *wireName) setKey(key string) {
 			w.buf[w.length] = c
 			w.length++
 		}
+
 		w.buf[head] = byte(w.length - head - 1)
 		w.labels++
 		end = start
 	}
+
 	w.buf[w.length] = 0
 	w.length++
 }

@@ -64,6 +64,7 @@ func (k *Keys) Answer(reply *[Size]byte, option []byte, client netip.Addr, now u
 		copy(reply[:], option)
 		return true
 	}
+
 	copy(reply[:ClientSize], option)
 	copy(reply[ClientSize:], []byte{version, 0, 0, 0})
 	binary.BigEndian.PutUint32(reply[12:], now)
@@ -76,14 +77,17 @@ func (k *Keys) validate(option []byte, client netip.Addr, now uint32) (good, ren
 	if len(option) != Size || option[ClientSize] != version {
 		return false, false
 	}
+
 	age := int32(now - binary.BigEndian.Uint32(option[12:])) // serial arithmetic (RFC 1982)
 	if age > maxAge || age < -maxClockSkew {
 		return false, false
 	}
+
 	hash := binary.LittleEndian.Uint64(option[16:])
 	if k.sign.hash(option[:16], client) == hash { // one 64-bit comparison takes constant time
 		return true, age > renewAfter
 	}
+
 	for i := range k.verify {
 		if k.verify[i].hash(option[:16], client) == hash {
 			return true, true

@@ -59,6 +59,7 @@ func TestCookieLifetime(t *testing.T) {
 		if k.Answer(&first, option, client, made) {
 			t.Error("a client's cookie alone is good")
 		}
+
 		for _, c := range []struct {
 			after         int32
 			good, renewed bool
@@ -83,6 +84,7 @@ func TestForgedCookiesAreInvalid(t *testing.T) {
 	k, client := NewKeys(Key{1}, Key{2}), netip.MustParseAddr("2001:db8::1")
 	var reply, other [Size]byte
 	k.Answer(&reply, []byte("12345678"), client, 1000)
+
 	for i := range reply {
 		forged := reply
 		forged[i] ^= 1
@@ -90,9 +92,11 @@ func TestForgedCookiesAreInvalid(t *testing.T) {
 			t.Errorf("byte %d does not count", i)
 		}
 	}
+
 	if k.Answer(&other, reply[:], netip.MustParseAddr("2001:db8::2"), 1000) {
 		t.Error("the address does not count")
 	}
+
 	long := append(reply[:], 0)
 	for n := ClientSize; n <= len(long); n++ {
 		if good := k.Answer(&other, long[:n], client, 1000); good != (n == Size) {
@@ -141,10 +145,12 @@ func FuzzAnswer(f *testing.F) {
 	k, client := NewKeys(Key{1}), netip.MustParseAddr("192.0.2.1")
 	f.Add([]byte("12345678"), uint32(1))
 	f.Add([]byte("12345678\x01\x00\x00\x00\x00\x00\x00\x01abcdefgh"), uint32(1))
+
 	f.Fuzz(func(t *testing.T, option []byte, now uint32) {
 		if len(option) < ClientSize {
 			return
 		}
+
 		var reply, second [Size]byte
 		good := k.Answer(&reply, option, client, now)
 		if good && len(option) != Size {

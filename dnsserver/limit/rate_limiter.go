@@ -89,6 +89,7 @@ func (l *Limiter) takeFromCells(a, b *atomic.Int64, now, n int64) bool {
 		if other := high.Load(); other < was {
 			low, high, was = high, low, other
 		}
+
 		paid := max(was, now) + n*l.interval
 		if paid > now+l.burst {
 			return false

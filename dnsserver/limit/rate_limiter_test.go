@@ -65,6 +65,7 @@ func TestWhichKeysShareALimit(t *testing.T) {
 			t.Errorf("%s: %d passed", c.what, got)
 		}
 	}
+
 	for _, c := range []struct {
 		client string
 		same   bool
@@ -87,6 +88,7 @@ func TestHashCollisionsAreRare(t *testing.T) {
 			t.Fatalf("network %d: %d passed, the rate is 10", i, got)
 		}
 	}
+
 	lost := 0
 	for i := range 1000 {
 		k := Key{netip.AddrFrom4([4]byte{11, byte(i >> 8), byte(i), 1}), 1, Answer}
@@ -94,6 +96,7 @@ func TestHashCollisionsAreRare(t *testing.T) {
 			lost++
 		}
 	}
+
 	if lost > 5 { // about 0.2 are expected by chance
 		t.Errorf("%d of 1000 networks suffer for the sins of 1000 others", lost)
 	}
@@ -111,6 +114,7 @@ func TestConcurrent(t *testing.T) {
 			passed.Add(int64(countAllowed(l, k, time.Hour, 0, 1000)))
 		})
 	}
+
 	wg.Wait()
 	if n := passed.Load(); n < 1000 || n >= 1000+takers {
 		t.Errorf("%d passed at one moment, want 1000, or a few more of %d goroutines", n, takers)

@@ -37,6 +37,7 @@ func (p *TokenCache) Take(k Key, now int64) bool {
 			n = p.batchSize
 		}
 	}
+
 	a, b := p.limiter.cellsFor(net, k)
 	if n > 1 && !p.limiter.takeFromCells(a, b, now, int64(n)) {
 		n = 1
@@ -44,6 +45,7 @@ func (p *TokenCache) Take(k Key, now int64) bool {
 	if n == 1 && !p.limiter.takeFromCells(a, b, now, 1) {
 		return false
 	}
+
 	*slot = tokenSlot{net: net, zone: k.Zone, class: k.Class, takenAt: now, tokens: n - 1}
 	return true
 }

@@ -14,6 +14,7 @@ func TestTokenCachesKeepTheRate(t *testing.T) {
 	for i := range purses {
 		purses[i] = l.NewTokenCache()
 	}
+
 	k := key("192.0.2.1", 7, Answer)
 	ask := func(k Key, from, over time.Duration, n int) (passed int) {
 		for i := range n {
@@ -32,6 +33,7 @@ func TestTokenCachesKeepTheRate(t *testing.T) {
 	if got := ask(k, 2*time.Hour+30*time.Second, 0, 10*rate); got < rate-16 || got > rate+workers*16 {
 		t.Errorf("%d passed at once after a rest, want about %d", got, rate)
 	}
+
 	// Keys that share a slot do not reduce each other's rate.
 	for i := range 1000 {
 		k := Key{netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i), 1}), 1, Answer}
@@ -50,6 +52,7 @@ func TestTokenCacheIsExactAtLowRate(t *testing.T) {
 			passed++
 		}
 	}
+
 	if passed != 10 {
 		t.Errorf("%d passed at once, want 10", passed)
 	}

@@ -96,15 +96,18 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	owner := dnszone.Name(wire.WireName(s.content))
 	set, err := dnszone.ParseRRset(s.content[len(owner):])
 	if err != nil {
 		return nil, err
 	}
+
 	records, err := signer.Sign(owner, set, time.Unix(at, 0))
 	if err != nil {
 		return nil, err
 	}
+
 	c.signed.Add(uint64(len(records)))
 	window := signer.Window(owner, time.Unix(at, 0))
 	e := newEntry(s.content, wire.AppendPacked(make([]byte, 0, 256), dnszone.TypeRRSIG, 0, records))
@@ -134,6 +137,7 @@ func (c *Cache) Sweep(now, soon int64, current func(zone dnszone.Name) *Keys, re
 				renew(&Subject{hash: e.hash, keys: keys, content: e.content()})
 			}
 		}
+
 		for _, t := range []*table{&c.data, &c.invented} {
 			t.removeIf(&t.shards[i], func(e *entry) bool { return outdated(e, now) })
 		}

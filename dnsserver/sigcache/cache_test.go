@@ -72,6 +72,7 @@ func TestInventedNamesEvictNoOthers(t *testing.T) {
 			}
 		})
 	}
+
 	if flood.Wait(); !c.Has(unused, now) {
 		t.Error("the flood evicted a record of the zone")
 	}
@@ -81,6 +82,7 @@ func TestSweep(t *testing.T) {
 	c, keys := newTestCache(t, 1<<20)
 	hot, cold := mustSign(t, c, newSubject(keys, 1), now), mustSign(t, c, newSubject(keys, 2), now)
 	c.Find(hot, now)
+
 	sweep := func(at int64, keys *Keys) {
 		c.Sweep(at, now+hour, func(dnszone.Name) *Keys { return keys }, func(s *Subject) { mustSign(t, c, s, now+hour) })
 	}

@@ -100,6 +100,7 @@ func (t *table) find(s *Subject, at int64) *entry {
 	if slots == nil {
 		return nil
 	}
+
 	for probe := uint32(0); ; probe++ {
 		slot := slots.at(hash, probe)
 		e := slot.entry.Load()
@@ -112,13 +113,16 @@ func (t *table) find(s *Subject, at int64) *entry {
 // put adds an entry, first evicting others or growing its shard if necessary.
 func (t *table) put(e *entry) {
 	sh := &t.shards[e.hash%numShards]
+
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
+
 	if limit := int(t.limit / numShards); sh.size+e.size() > limit {
 		t.rebuild(sh, sh.evictTo(limit*3/4))
 	} else if slots := sh.slots.Load(); slots == nil || 2*sh.count >= len(*slots) {
 		t.rebuild(sh, slices.Collect(sh.all))
 	}
+
 	sh.add(*sh.slots.Load(), e)
 	t.size.Add(int64(e.size()))
 }
@@ -173,6 +177,7 @@ func (sh *shard) all(yield func(*entry) bool) {
 // marks the others as evicted.
 func (sh *shard) evictTo(limit int) []*entry {
 	entries := slices.Collect(sh.all)
+
 	// In slot order the survivors would pile up at the start of the shard.
 	rand.Shuffle(len(entries), func(i, j int) { entries[i], entries[j] = entries[j], entries[i] })
 	used := 0
@@ -182,6 +187,7 @@ func (sh *shard) evictTo(limit int) []*entry {
 			used++
 		}
 	}
+
 	for i, e := range entries {
 		if limit -= e.size(); limit < 0 {
 			for _, e := range entries[i:] {

@@ -34,6 +34,7 @@ func (c *Cache) FindAndBookmark(b *Bookmark, s *Subject, now int64) (Signatures,
 	if e == nil {
 		return nil, false
 	}
+
 	if c.HasSpareCapacity() {
 		b.entry.Store(e)
 	} else if b.entry.Load() != nil {

@@ -38,6 +38,7 @@ func NewKeys(signing *zonesign.Signing) *Keys {
 			k.cost += signatureCost(key.DNSKEY)
 		}
 	}
+
 	k.id = maphash.Bytes(seed, identity)
 	return k
 }

@@ -49,6 +49,7 @@ func appendCanonical(b []byte, owner dnszone.Name, set dnszone.RRset) []byte {
 	for i, data := range set.Data {
 		records[i] = canonicalRDATA(set.Type, data)
 	}
+
 	slices.SortFunc(records, bytes.Compare)
 	for _, data := range slices.CompactFunc(records, bytes.Equal) {
 		b = append(b, owner...)
@@ -66,20 +67,24 @@ func canonicalRDATA(typ uint16, data []byte) []byte {
 	if int(typ) >= len(lowercased) || lowercased[typ].names == 0 || len(data) == 0 {
 		return data
 	}
+
 	left := lowercased[typ]
 	at := left.fixed
 	if typ == typeA6 {
 		at -= int(min(data[0], 128)) / 8
 	}
+
 	for ; left.strings > 0 && at < len(data); left.strings-- {
 		at += 1 + int(data[at])
 	}
+
 	end := at
 	for ; left.names > 0 && end < len(data); end += 1 + int(data[end]) {
 		if data[end] == 0 {
 			left.names--
 		}
 	}
+
 	data = bytes.Clone(data)
 	for ; at < min(end, len(data)); at++ {
 		if c := data[at]; 'A' <= c && c <= 'Z' { // label lengths are below 'A'

@@ -27,6 +27,7 @@ func appendBitmap(b []byte, types []uint16) []byte {
 		}
 		b[len(b)-1] |= 0x80 >> (typ % 8)
 	}
+
 	return b
 }
 
@@ -98,6 +99,7 @@ func AppendSibling(b, name []byte, zone dnszone.Name) []byte {
 		if len(label) < maxLabel && len(name) < dnszone.MaxNameLength {
 			return appendChild(b, label, 0, parent)
 		}
+
 		for i, c := range slices.Backward(label) {
 			if c == 'A'-1 { // capitals sort as lower case
 				c = 'Z'
@@ -108,6 +110,7 @@ func AppendSibling(b, name []byte, zone dnszone.Name) []byte {
 		}
 		name = parent
 	}
+
 	return append(b, zone...)
 }
 

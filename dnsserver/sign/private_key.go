@@ -35,9 +35,11 @@ func Generate(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	default:
 		err = dnskey.ErrAlgorithm
 	}
+
 	if err != nil {
 		return nil, nil, err
 	}
+
 	pair, err := dnskey.PairOf(private, flags)
 	return pair.PKCS8, pair.DNSKEY, err
 }
@@ -56,6 +58,7 @@ func openKey(k *zonesign.Key, unseal Unseal) (signingKey, error) {
 	if err != nil {
 		return signingKey{}, err
 	}
+
 	pair := dnskey.Pair{DNSKEY: k.DNSKEY, PKCS8: pkcs8}
 	private, err := pair.Signer()
 	if err != nil {

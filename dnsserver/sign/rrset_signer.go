@@ -40,6 +40,7 @@ func Open(signing *zonesign.Signing, unseal Unseal) (*Signer, error) {
 		if !k.SignsKeys && !k.SignsZone {
 			continue
 		}
+
 		opened, err := openKey(&k, unseal)
 		if err != nil {
 			return nil, fmt.Errorf("cannot open key %d of %s for DNSSEC signing: %w", dnskey.Tag(k.DNSKEY), s.zone, err)
@@ -51,6 +52,7 @@ func Open(signing *zonesign.Signing, unseal Unseal) (*Signer, error) {
 			s.zsks = append(s.zsks, opened)
 		}
 	}
+
 	return s, nil
 }
 
@@ -73,6 +75,7 @@ func (s *Signer) Sign(owner dnszone.Name, set dnszone.RRset, at time.Time) ([][]
 	if len(keys) == 0 {
 		return nil, fmt.Errorf("zone %s has no DNSSEC key that signs records of type %d", s.zone, set.Type)
 	}
+
 	data := s.rrsigHeader(owner, set, s.Window(owner, at))
 	headerSize := len(data)
 	data = appendCanonical(data, owner, set)
@@ -86,6 +89,7 @@ func (s *Signer) Sign(owner dnszone.Name, set dnszone.RRset, at time.Time) ([][]
 		}
 		records[i] = slices.Concat(data[:headerSize], signature)
 	}
+
 	return records, nil
 }
 
@@ -103,6 +107,7 @@ func (s *Signer) rrsigHeader(owner dnszone.Name, set dnszone.RRset, w dnskey.Win
 	if owner.Wildcard() {
 		labels--
 	}
+
 	b := binary.BigEndian.AppendUint16(make([]byte, 0, 256), set.Type)
 	b = append(b, 0, byte(labels))
 	b = binary.BigEndian.AppendUint32(b, set.TTL)

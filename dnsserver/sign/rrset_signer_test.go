@@ -83,6 +83,7 @@ func TestKeyRoles(t *testing.T) {
 			t.Errorf("type %d has the signatures %x", typ, got)
 		}
 	}
+
 	signing.Keys[1].SignsZone = false
 	if _, err := must(Open(signing, unsealPlain)).Sign(apex, addresses, time.Now()); err == nil {
 		t.Error("a set went unsigned without an error")
@@ -90,6 +91,7 @@ func TestKeyRoles(t *testing.T) {
 	if _, err := Open(signing, func(string, []byte) ([]byte, error) { return nil, errors.New("no key") }); err == nil {
 		t.Error("a key opened although it could not be unsealed")
 	}
+
 	signing.Keys[0].Sealed = signing.Keys[1].Sealed
 	if _, err := Open(signing, unsealPlain); err == nil {
 		t.Error("a private key opened for another key's DNSKEY")
@@ -108,10 +110,12 @@ func TestWindow(t *testing.T) {
 			t.Fatalf("%+v", w)
 		}
 	})
+
 	var days [7]int
 	for i := range 7000 {
 		days[dnskey.WindowAt(dnszone.MustName(fmt.Sprintf("host%d.example.com", i)), fortnight, time.Now()).Renew/86400%7]++
 	}
+
 	for _, n := range days {
 		if n < 800 || n > 1200 {
 			t.Fatalf("renewals by day are uneven: %v", days)

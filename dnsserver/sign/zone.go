@@ -26,6 +26,7 @@ func (s *Signer) SignZone(z *dnszone.Zone, at time.Time, yield func(dnszone.Name
 	if z.SOA() == nil {
 		return fmt.Errorf("zone %s has no SOA record", z.Name)
 	}
+
 	for e := range s.EntriesWithDenial(z) {
 		if !yield(e.Owner, e.Set) {
 			break
@@ -33,6 +34,7 @@ func (s *Signer) SignZone(z *dnszone.Zone, at time.Time, yield func(dnszone.Name
 		if !e.Signed {
 			continue
 		}
+
 		signatures, err := s.Sign(e.Owner, e.Set, at)
 		if err != nil {
 			return err
@@ -41,6 +43,7 @@ func (s *Signer) SignZone(z *dnszone.Zone, at time.Time, yield func(dnszone.Name
 			break
 		}
 	}
+
 	return nil
 }
 
@@ -54,16 +57,19 @@ func (s *Signer) EntriesWithDenial(z *dnszone.Zone) iter.Seq[Entry] {
 		if soa == nil || !yield(Entry{z.Name, *soa, true}) {
 			return
 		}
+
 		minimum := binary.BigEndian.Uint32(soa.Data[0][len(soa.Data[0])-4:])
 		out := emitter{zone: z.Name, ttl: min(soa.TTL, minimum), yield: yield} // RFC 9077
 		var links denialChain = &nsecChain{emitter: out}
 		if s.denial == zonesign.DenialNSEC3 {
 			links = &nsec3Chain{emitter: out}
 		}
+
 		for n := range nodes(z) {
 			if !n.occluded && !links.add(n.name, BitmapTypes(s.denial, n.types(), n.cut)) {
 				return
 			}
+
 			for _, set := range n.sets {
 				if dnszone.IsSignatureOrDenial(set.Type) || set.Type == dnszone.TypeSOA {
 					continue
@@ -102,6 +108,7 @@ func nodes(z *dnszone.Zone) iter.Seq[node] {
 			if !slices.ContainsFunc(o.RRsets, func(set dnszone.RRset) bool { return !dnszone.IsSignatureOrDenial(set.Type) }) {
 				continue
 			}
+
 			n := node{name: dnszone.NameOfKey(key), sets: o.RRsets, occluded: cover != "" && strings.HasPrefix(key, cover)}
 			n.cut = n.name != z.Name && o.Find(dnszone.TypeNS) != nil
 			if !n.occluded && (n.cut || o.Find(dnszone.TypeDNAME) != nil) {

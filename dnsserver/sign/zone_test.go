@@ -47,6 +47,7 @@ func randomNames(r *rand.Rand) string {
 		for range r.IntN(4) {
 			name = []string{"a.", "b.", "*."}[r.IntN(3)] + name
 		}
+
 		switch {
 		case name[0] != 'b':
 			fmt.Fprintf(&text, "%s A 192.0.2.%d\n", name, r.IntN(9))
@@ -58,6 +59,7 @@ func randomNames(r *rand.Rand) string {
 			fmt.Fprintln(&text, name, "NS ns.example.net.")
 		}
 	}
+
 	return text.String()
 }
 
@@ -84,10 +86,12 @@ func TestPeersVerifyZones(t *testing.T) {
 			if err != nil || strings.Contains(text.String(), "stale") {
 				t.Fatalf("%v\n%s", err, &text)
 			}
+
 			dir := t.TempDir()
 			if err := os.WriteFile(filepath.Join(dir, "zone"), []byte(text.String()), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			for _, command := range []string{"dnssec-verify -z -o example.com zone", "ldns-verify-zone zone"} {
 				args := strings.Fields(command)
 				peertest.Run(t, peertest.Command(t, "", dir, peertest.Program(t, args[0]), args[1:]...))
@@ -102,7 +106,10 @@ func TestZoneStopsWhenAsked(t *testing.T) {
 		s, z := must(Open(signing, unsealPlain)), zoneWithKeys(t, cornerCaseZone, signing)
 		for limit := 1; limit < 60; limit++ {
 			calls := 0
-			if err := s.SignZone(z, time.Now(), func(dnszone.Name, dnszone.RRset) bool { calls++; return calls < limit }); err != nil || calls > limit {
+			if err := s.SignZone(z, time.Now(), func(dnszone.Name, dnszone.RRset) bool {
+				calls++
+				return calls < limit
+			}); err != nil || calls > limit {
 				t.Fatalf("%s: %d calls with a limit of %d: %v", denial, calls, limit, err)
 			}
 		}

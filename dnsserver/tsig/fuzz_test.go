@@ -17,6 +17,7 @@ func FuzzVerify(f *testing.F) {
 	f.Add(message, first)
 	_, late, _ := Accept(request, lookupKey, now.Add(time.Hour))
 	f.Add(late.Sign(message, now), []byte{})
+
 	f.Fuzz(func(t *testing.T, one, two []byte) {
 		_, client := Sign(message, rollingKey, now)
 		for _, msg := range [][]byte{one, two} {

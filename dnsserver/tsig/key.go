@@ -73,5 +73,6 @@ func (e Error) Error() string {
 	case BadTrunc:
 		return "TSIG error BADTRUNC: truncated signatures are not accepted"
 	}
+
 	return fmt.Sprintf("TSIG error %d", uint16(e))
 }

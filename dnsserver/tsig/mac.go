@@ -48,17 +48,20 @@ func Accept(msg []byte, keys func(dnszone.Name) *Key, now time.Time) ([]byte, *S
 	if r == nil {
 		return bare, nil, err
 	}
+
 	s := &Session{request: *r, failure: BadKey}
 	key := keys(r.key)
 	if key == nil || algorithms[key.Algorithm].name != r.algorithm {
 		return bare, s, BadKey
 	}
+
 	for _, secret := range key.Secrets {
 		s.digest, s.signed = hmac.New(algorithms[key.Algorithm].hash, secret), 0
 		if s.failure = s.verifyMAC(bare, r, now); s.failure != BadSig {
 			break
 		}
 	}
+
 	switch s.failure {
 	case 0:
 		return bare, s, nil
@@ -89,6 +92,7 @@ func (s *Session) Sign(msg []byte, now time.Time) []byte {
 	if s == nil {
 		return msg
 	}
+
 	r := record{key: s.request.key, algorithm: s.request.algorithm, time: uint64(now.Unix()), fudge: fudge, id: s.request.id, code: uint16(s.failure)}
 	if s.failure == BadTime { // the client can verify this by its own clock, and learns the server's (section 5.2.3)
 		r.time, r.other = s.request.time, appendTime(nil, r.time)
@@ -97,6 +101,7 @@ func (s *Session) Sign(msg []byte, now time.Time) []byte {
 		r.mac = s.computeMAC(msg, &r)
 		s.startDigest(r.mac)
 	}
+
 	out := slices.Concat(msg, r.pack())
 	be.PutUint16(out[arcountOffset:], be.Uint16(out[arcountOffset:])+1)
 	return out
@@ -107,6 +112,7 @@ func (s *Session) Verify(msg []byte, now time.Time) error {
 	if s == nil {
 		return nil
 	}
+
 	bare, r, err := splitTSIG(msg)
 	switch {
 	case err != nil:
@@ -122,6 +128,7 @@ func (s *Session) Verify(msg []byte, now time.Time) error {
 	case r.key != s.request.key || r.algorithm != s.request.algorithm:
 		return BadKey
 	}
+
 	if failure := s.verifyMAC(bare, r, now); failure != 0 {
 		return failure
 	}
@@ -153,6 +160,7 @@ func (s *Session) verifyMAC(msg []byte, r *record, now time.Time) Error {
 	case n < len(want):
 		return BadTrunc
 	}
+
 	return 0
 }
 

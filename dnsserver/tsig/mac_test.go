@@ -85,11 +85,13 @@ func TestUnsignedMessagesInATransfer(t *testing.T) {
 	if _, fresh := Sign(message, rollingKey, now); fresh.Verify(message, now) == nil {
 		t.Error("an unsigned first response is accepted")
 	}
+
 	err := client.Verify(server.Sign(message, now), now)
 	for range maxUnsigned {
 		server.digest.Write(message)
 		err = errors.Join(err, client.Verify(message, now))
 	}
+
 	if client.Done() == nil {
 		t.Error("a transfer may end unsigned")
 	}
@@ -110,6 +112,7 @@ func FuzzAccept(f *testing.F) {
 		f.Add(damaged)
 		f.Add(request[:i])
 	}
+
 	f.Fuzz(func(t *testing.T, msg []byte) {
 		if bare, s, err := Accept(msg, lookupKey, now); s != nil && err == nil && !bytes.Equal(bare[2:], message[2:]) {
 			t.Errorf("accepted %x", msg)

@@ -31,12 +31,14 @@ func splitTSIG(msg []byte) ([]byte, *record, error) {
 	if len(msg) < headerLen {
 		return nil, nil, Malformed
 	}
+
 	off := headerLen
 	for range be.Uint16(msg[4:]) {
 		if off = skipName(msg, off) + 4; off > len(msg) {
 			return nil, nil, Malformed
 		}
 	}
+
 	additional := be.Uint16(msg[arcountOffset:])
 	for left := int(be.Uint16(msg[6:])) + int(be.Uint16(msg[8:])) + int(additional); left > 0; left-- {
 		start, fixed := off, skipName(msg, off)
@@ -49,14 +51,17 @@ func splitTSIG(msg []byte) ([]byte, *record, error) {
 		if be.Uint16(msg[fixed:]) != dns.TypeTSIG {
 			continue
 		}
+
 		r := parseRecord(msg[:off], start, fixed)
 		if r == nil || left > 1 || additional == 0 {
 			return nil, nil, Malformed
 		}
+
 		bare := bytes.Clone(msg[:start])
 		be.PutUint16(bare[arcountOffset:], additional-1)
 		return bare, r, nil
 	}
+
 	return msg, nil, nil
 }
 
@@ -78,6 +83,7 @@ func parseRecord(msg []byte, start, fixed int) *record {
 	if r.key == "" || r.algorithm == "" || be.Uint16(msg[fixed+2:]) != dns.ClassANY || be.Uint32(msg[fixed+4:]) != 0 {
 		return nil
 	}
+
 	rest := cryptobyte.String(bytes.Clone(msg[skipName(msg, fixed+fixedLen):]))
 	ok := rest.ReadUint48(&r.time) && rest.ReadUint16(&r.fudge) && rest.ReadUint16LengthPrefixed((*cryptobyte.String)(&r.mac)) &&
 		rest.ReadUint16(&r.id) && rest.ReadUint16(&r.code) && rest.ReadUint16LengthPrefixed((*cryptobyte.String)(&r.other))

@@ -37,6 +37,7 @@ func (x *OPT) Reserve() int {
 	if x.Cookie != nil {
 		n += 4 + len(x.Cookie)
 	}
+
 	return n
 }
 
@@ -50,12 +51,14 @@ func (b *Builder) writeOPT(rcode uint16, x *OPT) {
 	if x.CO {
 		do |= 0x40
 	}
+
 	at := len(b.buf)
 	buf := append(b.buf, 0, 0, typeOPT, byte(x.Size>>8), byte(x.Size), byte(rcode>>4), 0, do, 0, 0, 0)
 	if s := x.Subnet; s != nil {
 		buf = append(buf, 0, optionECS, 0, byte(4+len(s.raw)), byte(s.Family>>8), byte(s.Family), s.Source, x.Scope)
 		buf = append(buf, s.raw...)
 	}
+
 	b.buf = buf
 	if x.NSID != nil {
 		b.writeOptionHeader(optionNSID, len(x.NSID))
@@ -76,6 +79,7 @@ func (b *Builder) writeOPT(rcode uint16, x *OPT) {
 	if x.PadTo > 0 {
 		b.writePadding(x.PadTo, end)
 	}
+
 	binary.BigEndian.PutUint16(b.buf[at+9:], uint16(len(b.buf)-at-11))
 	b.counts[Additional]++
 }

@@ -11,6 +11,7 @@ func (b *Builder) Packed(owner Ref, ttl uint32, packed []byte, stride int) bool 
 	if b.Available() < len(packed) {
 		return false
 	}
+
 	at := len(b.buf)
 	b.buf = append(b.buf, packed...)
 	for rr := b.buf[at:]; len(rr) >= stride; rr = rr[stride:] {
@@ -46,6 +47,7 @@ func (b *Builder) PackedWithOwner(s Section, owner Ref, ttl uint32, records []by
 		binary.BigEndian.PutUint32(b.buf[at+4:], ttl)
 		b.counts[s]++
 	}
+
 	return true
 }
 
@@ -79,11 +81,13 @@ func (b *Builder) CNAMEWithAddress(cname string, ttl uint32, a [4]byte) bool {
 	if b.Available() < len(cname)+AddressLen {
 		return false
 	}
+
 	b.buf = append(b.buf, cname...)
 	owner := at + 12 // offset of the CNAME's target
 	if cname[12] >= 0xc0 {
 		owner = int(cname[12]&0x3f)<<8 | int(cname[13])
 	}
+
 	b.buf = append(b.buf, 0xc0|byte(owner>>8), byte(owner), 0, typeA, 0, byte(ClassIN), byte(ttl>>24), byte(ttl>>16), byte(ttl>>8), byte(ttl), 0, 4, a[0], a[1], a[2], a[3])
 	b.counts[Answer] += 2
 	return true

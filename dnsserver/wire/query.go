@@ -70,6 +70,7 @@ func (q *Query) Parse(msg []byte) ParseResult {
 	if len(msg) < HeaderLen {
 		return Drop
 	}
+
 	q.ID = binary.BigEndian.Uint16(msg)
 	q.Flags = binary.BigEndian.Uint16(msg[2:])
 	q.Opcode = uint8(q.Flags >> 11 & 0xf)
@@ -79,6 +80,7 @@ func (q *Query) Parse(msg []byte) ParseResult {
 	if q.Opcode != OpcodeQuery {
 		return OtherOpcode
 	}
+
 	switch binary.BigEndian.Uint16(msg[4:]) {
 	case 0:
 		if q.parseRecords(msg, HeaderLen) != OK || q.Cookie == nil {
@@ -89,10 +91,12 @@ func (q *Query) Parse(msg []byte) ParseResult {
 	default:
 		return Malformed
 	}
+
 	off, labels := scanQuestionName(msg)
 	if off < 0 || off+4 > len(msg) {
 		return Malformed
 	}
+
 	q.Name, q.Labels = msg[HeaderLen:off:off], labels
 	q.Type = binary.BigEndian.Uint16(msg[off:])
 	q.Class = binary.BigEndian.Uint16(msg[off+2:])
@@ -112,16 +116,19 @@ func (q *Query) parseRecords(msg []byte, off int) ParseResult {
 		if off = skipName(msg, off); off < 0 || off+10 > len(msg) {
 			return Malformed
 		}
+
 		h := msg[off:]
 		end := off + 10 + int(binary.BigEndian.Uint16(h[8:]))
 		if end > len(msg) {
 			return Malformed
 		}
+
 		if binary.BigEndian.Uint16(h) == typeOPT {
 			// At most one, in the additional section, owned by the root (RFC 6891 section 6.1.1).
 			if q.EDNS || i < before || off != start+1 || msg[start] != 0 {
 				return Malformed
 			}
+
 			q.EDNS = true
 			q.UDPSize = binary.BigEndian.Uint16(h[2:])
 			q.Version = h[5]
@@ -130,9 +137,11 @@ func (q *Query) parseRecords(msg []byte, off int) ParseResult {
 				return Malformed
 			}
 		}
+
 		q.Signed = q.Signed || binary.BigEndian.Uint16(h) == typeTSIG
 		off = end
 	}
+
 	return verdict
 }
 
@@ -143,15 +152,18 @@ func (q *Query) parseOptions(data []byte) ParseResult {
 		if len(data) < 4 {
 			return Malformed
 		}
+
 		code, n := binary.BigEndian.Uint16(data), int(binary.BigEndian.Uint16(data[2:]))
 		if 4+n > len(data) {
 			return Malformed
 		}
+
 		value := data[4 : 4+n : 4+n]
 		data = data[4+n:]
 		if q.Version != 0 {
 			continue // options have no known meaning in other versions
 		}
+
 		switch code {
 		case optionECS:
 			if q.Subnet.Present || !q.Subnet.parse(value) {
@@ -173,6 +185,7 @@ func (q *Query) parseOptions(data []byte) ParseResult {
 			q.Padding = true
 		}
 	}
+
 	return verdict
 }
 
@@ -182,6 +195,7 @@ func (s *Subnet) parse(value []byte) bool {
 	if len(value) < 4 || value[3] != 0 {
 		return false // SCOPE must be 0 in queries (RFC 7871 section 6)
 	}
+
 	s.Family, s.Source, s.raw = binary.BigEndian.Uint16(value), value[2], value[4:]
 	var size int
 	switch s.Family {
@@ -194,6 +208,7 @@ func (s *Subnet) parse(value []byte) bool {
 	default:
 		return false
 	}
+
 	n := (int(s.Source) + 7) / 8
 	if int(s.Source) > size || len(s.raw) != n {
 		return false
@@ -201,6 +216,7 @@ func (s *Subnet) parse(value []byte) bool {
 	if rest := s.Source % 8; rest != 0 && s.raw[n-1]<<rest != 0 {
 		return false // bits beyond SOURCE must be 0
 	}
+
 	switch s.Family {
 	case 1:
 		var x uint32 // in a register: reading back a partial copy would stall the processor
@@ -215,6 +231,7 @@ func (s *Subnet) parse(value []byte) bool {
 		copy(a[:], s.raw)
 		s.Addr = netip.AddrFrom16(a)
 	}
+
 	s.Present = true
 	return true
 }
@@ -232,6 +249,7 @@ func scanQuestionName(msg []byte) (end int, labels uint8) {
 			break
 		}
 	}
+
 	return -1, 0
 }
 
@@ -269,5 +287,6 @@ func skipName(msg []byte, off int) int {
 			return -1
 		}
 	}
+
 	return -1
 }

@@ -24,6 +24,7 @@ func NewRecordTemplate(owner []byte, typ uint16, data []byte) *RecordTemplate {
 	if len(owner) == 1 || len(owner)+len(data) > 200 || len(data) < int(f.skip) {
 		return nil
 	}
+
 	rest := data[f.skip:]
 	for range f.names {
 		n := WireName(rest)
@@ -32,12 +33,14 @@ func NewRecordTemplate(owner []byte, typ uint16, data []byte) *RecordTemplate {
 		}
 		rest = rest[len(n):]
 	}
+
 	var b Builder
 	b.Start(nil, &Query{Name: owner, Question: append(owner[:len(owner):len(owner)], 0, 0, 0, 0), Class: ClassIN}, MaxTCP, 0)
 	start := b.Len()
 	b.Record(Authority, Ref{owner, HeaderLen}, typ, 0, data)
 	s := &RecordTemplate{data: b.buf[start:]}
 	s.addRelocation(0, start)
+
 	for at, left := 12+int(f.skip), f.names; left > 0; left-- {
 		for s.data[at] != 0 && s.data[at] < 0xc0 {
 			at += 1 + int(s.data[at])
@@ -49,6 +52,7 @@ func NewRecordTemplate(owner []byte, typ uint16, data []byte) *RecordTemplate {
 		s.addRelocation(at, start)
 		at += 2
 	}
+
 	return s
 }
 
@@ -78,6 +82,7 @@ func (b *Builder) FromTemplate(section Section, s *RecordTemplate, owner int, tt
 	if b.Available() < len(s.data) {
 		return false
 	}
+
 	at := b.Len()
 	b.buf = append(b.buf, s.data...)
 	record := b.buf[b.start+at:]
@@ -88,6 +93,7 @@ func (b *Builder) FromTemplate(section Section, s *RecordTemplate, owner int, tt
 		}
 		binary.BigEndian.PutUint16(record[f.at:], 0xc000|uint16(to+int(f.to)))
 	}
+
 	binary.BigEndian.PutUint32(record[6:], ttl)
 	b.counts[section]++
 	return true

@@ -120,16 +120,19 @@ func (b *Builder) writeRecord(s Section, owner *Ref, typ uint16, ttl uint32, dat
 	if layout.names == 0 && b.Available() < 2+10+len(data) {
 		return false // cannot fit, so skip the copy
 	}
+
 	b.writeOwner(owner)
 	h := len(b.buf)
 	b.buf = append(b.buf, byte(typ>>8), byte(typ), byte(b.class>>8), byte(b.class),
 		byte(ttl>>24), byte(ttl>>16), byte(ttl>>8), byte(ttl), 0, 0)
+
 	if typ == typeDNAME {
 		// The target is not compressed (RFC 6672 section 2.5), but the synthesized CNAME can point to it.
 		for i := 0; i < len(data) && data[i] != 0; i += 1 + int(data[i]) {
 			b.rememberSuffix(b.Len()+i, len(data)-i)
 		}
 	}
+
 	b.writeRDATA(layout, data)
 	binary.BigEndian.PutUint16(b.buf[h+8:], uint16(len(b.buf)-h-10))
 	b.counts[s]++
@@ -172,6 +175,7 @@ func (b *Builder) writeRDATA(f rdataLayout, data []byte) {
 		b.buf = append(b.buf, data...)
 		return
 	}
+
 	b.buf = append(b.buf, data[:f.skip]...)
 	data = data[f.skip:]
 	for range f.names {
@@ -213,6 +217,7 @@ func (b *Builder) writeName(n []byte) int {
 		b.rememberSuffix(len(b.buf)-b.start, len(n)-i)
 		b.buf = append(b.buf, n[i:i+1+int(n[i])]...)
 	}
+
 	b.buf = append(b.buf, 0)
 	return b.pointerTarget(at)
 }
@@ -244,6 +249,7 @@ func (b *Builder) findSuffix(n []byte) int {
 			return off
 		}
 	}
+
 	for i := range b.names[:b.n] {
 		if s := b.names[i]; int(s.len) == len(n) && b.NameEquals(int(s.off), n) {
 			return int(s.off)
@@ -267,11 +273,13 @@ func (b *Builder) NameEquals(off int, n []byte) bool {
 		if l == 0 {
 			return true
 		}
+
 		for j := 1; j <= l; j++ {
 			if x, y := msg[off+j], n[i+j]; x != y && toLower(x) != toLower(y) {
 				return false
 			}
 		}
+
 		off += 1 + l
 		i += 1 + l
 	}

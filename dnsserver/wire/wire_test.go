@@ -28,6 +28,7 @@ func packRDATA(t testing.TB, text string) (typ uint16, data []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b := make([]byte, 2000)
 	n, err := dns.PackRR(rr, b, 0, nil, false)
 	if err != nil {
@@ -40,14 +41,17 @@ func parseQuery(t testing.TB, qname string, edns ...dns.EDNS0) *Query {
 	t.Helper()
 	m := new(dns.Msg)
 	m.SetQuestion(dns.Fqdn(qname), dns.TypeA)
+
 	if edns != nil {
 		m.SetEdns0(1400, true)
 		m.IsEdns0().Option = edns
 	}
+
 	packet, err := m.Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	q := new(Query)
 	if v := q.Parse(packet); v != OK {
 		t.Fatalf("a query of %s is %d", qname, v)
@@ -71,6 +75,7 @@ func TestParse(t *testing.T) {
 	if s := q.Subnet; !s.Present || s.Family != 1 || s.Source != 20 || s.Addr != netip.MustParseAddr("91.10.16.0") {
 		t.Errorf("subnet %+v", s)
 	}
+
 	// No state leaks from one packet into the next.
 	m := new(dns.Msg)
 	m.SetQuestion(".", dns.TypeNS)
@@ -105,13 +110,16 @@ func TestCompression(t *testing.T) {
 		var b Builder
 		b.Start(nil, q, MaxTCP, 0)
 		before := b.Len()
+
 		if !b.RRset(Answer, Ref{q.Name, HeaderLen}, typ, 1, [][]byte{data}) {
 			t.Fatalf("%s does not fit", c.text)
 		}
+
 		msg := b.Finish(0, 0, nil)
 		if got := len(msg) - before - 12; got != c.want {
 			t.Errorf("%s takes %d bytes of RDATA, want %d", c.text, got, c.want)
 		}
+
 		want, _ := dns.NewRR("www.example.test. 1 IN " + c.text)
 		m := new(dns.Msg)
 		if err := m.Unpack(msg); err != nil || len(m.Answer) != 1 || m.Answer[0].String() != want.String() {
@@ -143,6 +151,7 @@ func TestRRsetThatDoesNotFit(t *testing.T) {
 		for i := range 5 {
 			sets = append(sets, packName(fmt.Sprintf("ns%d.servers.example.net", i)))
 		}
+
 		whole := b.RRset(Authority, Ref{q.Name, HeaderLen}, dns.TypeNS, 1, sets)
 		one := b.RRset(Additional, Ref{Name: packName("ns4.servers.example.net")}, dns.TypeA, 1, [][]byte{{1, 2, 3, 4}})
 		msg := b.Finish(0, 0, &OPT{Size: 1232})
@@ -173,6 +182,7 @@ func TestPadding(t *testing.T) {
 	q := parseQuery(t, "www.example.test", &dns.EDNS0_PADDING{})
 	var b Builder
 	b.Start(nil, q, MaxTCP, new(OPT).Reserve())
+
 	bare := len(b.Finish(0, 0, &OPT{}))
 	for _, c := range []struct{ block, limit, want int }{
 		{0, MaxTCP, bare},
@@ -210,6 +220,7 @@ func TestRoundTrip(t *testing.T) {
 		if q.Parse(packet) != OK {
 			t.Fatal("not a query")
 		}
+
 		var b Builder
 		b.Start([]byte("before"), &q, MaxTCP, 0)
 		var want []string
@@ -222,11 +233,13 @@ func TestRoundTrip(t *testing.T) {
 			}
 			want = append(want, strings.ToLower(fmt.Sprintf("%s\t9\tIN\t%s\t%s", owner, dns.TypeToString[typ], target)))
 		}
+
 		out := b.Finish(FlagAA, 0, nil)
 		var got dns.Msg
 		if err := got.Unpack(out[len("before"):]); err != nil || len(got.Answer) != len(want) {
 			t.Fatalf("%v\n%x", err, out)
 		}
+
 		for i, rr := range got.Answer {
 			if strings.ToLower(rr.String()) != want[i] {
 				t.Errorf("record %d is %s, want %s", i, rr, want[i])
@@ -244,11 +257,13 @@ func FuzzParse(f *testing.F) {
 	m.SetEdns0(4096, true)
 	packet, _ = m.Pack()
 	f.Add(packet)
+
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		var q Query
 		if q.Parse(packet) != OK {
 			return
 		}
+
 		var m dns.Msg
 		if err := m.Unpack(packet); err != nil {
 			return // miekg/dns also validates RDATA

@@ -27,6 +27,7 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.N
 	if hint, _, err := dns.UnpackRRWithHeader(header, soa.Data[0], 0); err == nil { // saves an up-to-date secondary the SOA query
 		m.Answer, m.Compress = []dns.RR{hint}, true
 	}
+
 	response, err := s.exchange(ctx, to, m)
 	if err == nil && response.Rcode != dns.RcodeSuccess {
 		err = fmt.Errorf("the secondary answers %s; check that it has the zone and accepts NOTIFY from node %s", dns.RcodeToString[response.Rcode], s.cfg.Node)
@@ -34,6 +35,7 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.N
 			err = fmt.Errorf("%w, and that it has the secret of key %s, which Meridian uses to sign its NOTIFY messages with TSIG", err, to.Key)
 		}
 	}
+
 	if err != nil {
 		s.failures.WithLabelValues("notify").Inc()
 		return fmt.Errorf("NOTIFY failed: %w", err)
@@ -49,12 +51,14 @@ func (s *Server) QuerySerial(ctx context.Context, of policy.Secondary, zone dnsz
 			s.failures.WithLabelValues("soa").Inc()
 		}
 	}()
+
 	m := new(dns.Msg).SetQuestion(zone.FQDN(), dns.TypeSOA).SetEdns0(1232, false)
 	m.RecursionDesired = false
 	response, err := s.exchange(ctx, policy.Secondary{Address: of.Address}, m)
 	if err != nil {
 		return 0, err
 	}
+
 	if response.Rcode == dns.RcodeRefused && of.Key != "" {
 		if signed, err := s.exchange(ctx, of, m); err == nil {
 			response = signed
@@ -81,18 +85,21 @@ func (s *Server) exchange(ctx context.Context, to policy.Secondary, m *dns.Msg) 
 			return nil, fmt.Errorf("the TSIG key %s is missing; see meridian tsig list", to.Key)
 		}
 	}
+
 	conn, err := s.dial(to.Address, m.Opcode == dns.OpcodeNotify)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
 	for _, secret := range key.PerSecret() {
 		// Any failure may be about the secret: PowerDNS sends NOTAUTH without BADSIG.
 		if response, err = roundTrip(conn, m, secret); err == nil && (response.Rcode == dns.RcodeSuccess || response.IsTsig() != nil) {
 			break
 		}
 	}
+
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		err = fmt.Errorf("no response within %v", exchangeTimeout)
 	} else if cause, ok := errors.AsType[*os.SyscallError](err); ok {
@@ -107,11 +114,13 @@ func (s *Server) dial(to netip.AddrPort, asServer bool) (*net.UDPConn, error) {
 	if err := s.cfg.Guard(to); err != nil {
 		return nil, err
 	}
+
 	remote := net.UDPAddrFromAddrPort(to)
 	conn, err := net.DialUDP("udp", nil, remote)
 	if err != nil || !asServer || slices.Contains(s.cfg.Sources, conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()) {
 		return conn, err
 	}
+
 	for _, from := range s.cfg.Sources {
 		if from.Is4() == to.Addr().Is4() && (!from.IsLoopback() || to.Addr().IsLoopback()) {
 			conn.Close()
@@ -128,17 +137,20 @@ func roundTrip(conn net.Conn, m *dns.Msg, key *tsig.Key) (*dns.Msg, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	packed, session := tsig.Sign(packed, key, time.Now())
 	conn.SetDeadline(time.Now().Add(exchangeTimeout))
 	if _, err := conn.Write(packed); err != nil {
 		return nil, err
 	}
+
 	buf := make([]byte, 2048)
 	for {
 		n, err := conn.Read(buf)
 		if err != nil {
 			return nil, err
 		}
+
 		r := new(dns.Msg)
 		if r.Unpack(buf[:n]) != nil || !r.Response || r.Id != m.Id || (len(r.Answer) > 0 && len(r.Question) != 1) {
 			continue

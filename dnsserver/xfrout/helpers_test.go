@@ -79,20 +79,31 @@ func newTestPrimary(t *testing.T) *testPrimary {
 	r.state.Clock = time.Now().UnixNano()
 	r.dns = must(dnsserver.New(cfg, must(dnsserver.Listen(cfg)), log, prometheus.NewRegistry()))
 	r.addr, r.tlsAddr = r.dns.Addrs()[0].String(), r.dns.TLSAddrs()[0].String()
+
 	keys := func(name dnszone.Name) *tsig.Key {
 		if r.rolled.Load() {
 			return &tsig.Key{Name: name, Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("a new secret"), secret}}
 		}
 		return &tsig.Key{Name: name, Algorithm: "hmac-sha256", Secrets: [][]byte{secret}}
 	}
+
 	r.Server = New(Config{
 		Node: "ns1", Key: keys, Log: log, Guard: func(netip.AddrPort) error { return nil },
 		AwaitZone: func(context.Context, *policy.State, dnszone.Name) {},
 
-		Unseal:  func(_ string, sealed []byte) ([]byte, error) { return sealed, nil },
-		State:   func(context.Context) *policy.State { r.lock.Lock(); defer r.lock.Unlock(); return r.state },
-		Changed: func() <-chan struct{} { r.lock.Lock(); defer r.lock.Unlock(); return r.changed },
+		Unseal: func(_ string, sealed []byte) ([]byte, error) { return sealed, nil },
+		State: func(context.Context) *policy.State {
+			r.lock.Lock()
+			defer r.lock.Unlock()
+			return r.state
+		},
+		Changed: func() <-chan struct{} {
+			r.lock.Lock()
+			defer r.lock.Unlock()
+			return r.changed
+		},
 	})
+
 	r.dns.Handle(dnsserver.Handlers{Keys: keys, Transfer: r.Serve, Notify: func(_ context.Context, request *dnsserver.Request) {
 		r.notifies.Add(1)
 		_ = request.Reply(dns.RcodeRefused)
@@ -109,6 +120,7 @@ func newTestPrimary(t *testing.T) *testPrimary {
 func (p *testPrimary) change(edit func(*policy.State)) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
+
 	next := p.state.Clone()
 	next.Index++
 	edit(next)

@@ -29,16 +29,19 @@ func diffZones(old, next *zoneContent, cpu cpuSlots) (changes []rrsetChange, ok 
 	if old.signer != next.signer && (old.signer == nil || !old.signer.Same(next.signer)) {
 		return nil, false
 	}
+
 	limit := min(max(next.zone.Records, minChangeLimit), maxChangeLimit)
 	before, after := changedExcerpts(old, next, limit)
 	m := matcher{old: old, next: next, unpaired: map[rrsetID]rrsetChange{}}
 	pull, stop := iter.Pull(old.entries(before))
 	defer stop()
+
 	compared := 0
 	for e := range next.entries(after) {
 		if was, more := pull(); more {
 			m.add(0, was)
 		}
+
 		m.add(1, e)
 		if compared++; compared%yieldEvery == 0 {
 			cpu.release()
@@ -48,6 +51,7 @@ func diffZones(old, next *zoneContent, cpu cpuSlots) (changes []rrsetChange, ok 
 			return nil, false
 		}
 	}
+
 	for was, more := pull(); more && m.size() <= limit; was, more = pull() {
 		m.add(0, was)
 	}
@@ -80,6 +84,7 @@ func (m *matcher) add(side int, e sign.Entry) {
 		m.unpaired[id] = c
 		return
 	}
+
 	delete(m.unpaired, id)
 	renewed := e.Signed && m.old.SignedAt != m.next.SignedAt && m.old.signer.Window(e.Owner, m.old.at) != m.next.signer.Window(e.Owner, m.next.at)
 	if renewed || c[0].Signed != c[1].Signed || !sameSet(c[0].Set, c[1].Set) {
@@ -112,6 +117,7 @@ func changedExcerpts(old, next *zoneContent, limit int) (before, after *dnszone.
 	if !ok || (signed && (old.SignedAt != next.SignedAt || !sameChain(old, next))) {
 		return old.zone, next.zone
 	}
+
 	before, after = dnszone.New(next.Zone), dnszone.New(next.Zone)
 	sameType := func(a, b dnszone.RRset) bool { return a.Type == b.Type }
 	for _, key := range keys {
@@ -122,12 +128,14 @@ func changedExcerpts(old, next *zoneContent, limit int) (before, after *dnszone.
 		if (signed && !slices.EqualFunc(was, is, sameType)) || after.Owners.Len() > limit {
 			return old.zone, next.zone
 		}
+
 		// Include the ancestors, because a delegation determines whether the name is signed.
 		for name := dnszone.NameOfKey(key); len(name) >= len(next.Zone) && !after.Owners.Has(name.Key()); name = name.Parent() {
 			before.Owners.Set(name.Key(), &dnszone.Owner{RRsets: setsAt(old.zone, name.Key())})
 			after.Owners.Set(name.Key(), &dnszone.Owner{RRsets: setsAt(next.zone, name.Key())})
 		}
 	}
+
 	return before, after
 }
 

@@ -37,10 +37,12 @@ type pastState struct {
 func (h *history) add(s *policy.State) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	prev := h.newest
 	if prev != nil && !prev.Position().Before(s.Position()) {
 		return
 	}
+
 	h.newest = s
 	if prev == nil {
 		return
@@ -51,6 +53,7 @@ func (h *history) add(s *policy.State) {
 	if len(h.past) == 0 {
 		return
 	}
+
 	names := replacedNames(prev, s)
 	h.past[len(h.past)-1].names += names
 	h.names += names
@@ -69,6 +72,7 @@ func replacedNames(prev, next *policy.State) int {
 		if !existed {
 			continue
 		}
+
 		gone := before.Owners.Len()
 		if after, ok := next.Zones.Get(key); ok {
 			if edited, related := after.Owners.Since(before.Owners); related {
@@ -77,6 +81,7 @@ func replacedNames(prev, next *policy.State) int {
 		}
 		n += gone
 	}
+
 	return n
 }
 
@@ -86,6 +91,7 @@ func (h *history) find(zone dnszone.Name, serial uint32) *edition.Version {
 	h.mu.Lock()
 	past := slices.Clone(h.past)
 	h.mu.Unlock()
+
 	var first, last *edition.Version
 	for _, old := range past {
 		if v, ok := edition.VersionOf(old.state, zone); ok && v.Serial == serial {
@@ -93,6 +99,7 @@ func (h *history) find(zone dnszone.Name, serial uint32) *edition.Version {
 			first = cmp.Or(first, last)
 		}
 	}
+
 	if first != last && first.Records().Owners.Sum() != last.Records().Owners.Sum() {
 		return nil
 	}

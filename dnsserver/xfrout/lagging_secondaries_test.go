@@ -39,6 +39,7 @@ func (tp *testPrimary) awaitProblem(want string) {
 				reports[0].Seen[i].BehindSince = p.BehindSince.Add(-edition.LagGrace)
 			}
 		}
+
 		if got := edition.SecondaryProblems(Status(tp.state, apex, reports), time.Now()); len(got) != 1 || !strings.Contains(got[0], want) {
 			return fmt.Errorf("%q", got)
 		}
@@ -54,9 +55,11 @@ func TestStatusSaysWhyBINDIsBehind(t *testing.T) {
 	r.enable(settings)
 	ns.Start(peertest.Zone{Name: "example.com", Primary: r.addr})
 	r.await(policy.PeerCurrent)
+
 	if got := edition.SecondaryProblems(Status(r.state, apex, r.Reports([]dnszone.Name{apex})), time.Now().Add(time.Hour)); len(got) > 0 {
 		t.Errorf("a current secondary: %q", got)
 	}
+
 	r.set("h", dnszone.RRset{Type: dnszone.TypeHTTPS, TTL: 60, Data: [][]byte{{0, 1, 0, 0, 2, 0, 0}}})
 	r.awaitProblem("h.example.com has a bad HTTPS record")
 	settings.RequireTLS = true

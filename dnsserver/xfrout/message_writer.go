@@ -45,6 +45,7 @@ func newMessageWriter(r *dnsserver.Request) (*messageWriter, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	head := headerSize + len(r.Name) + 4
 	w := &messageWriter{zone: r.Name, send: r.SendPacked, maxSize: dns.MaxMsgSize, msg: empty[:head:head], head: head, opt: empty[head:]}
 	if r.TCP { // over UDP, SendPacked truncates
@@ -67,16 +68,19 @@ func (w *messageWriter) add(owner dnszone.Name, set dnszone.RRset) bool {
 		if w.err != nil {
 			break
 		}
+
 		ttl := set.TTL
 		if set.Type == dnszone.TypeRRSIG && len(data) >= originalTTLOffset+4 { // stored as one set, whatever they cover
 			ttl = be.Uint32(data[originalTTLOffset:])
 		}
+
 		w.writeOwner(owner)
 		w.msg = be.AppendUint32(be.AppendUint16(be.AppendUint16(w.msg, set.Type), dns.ClassINET), ttl)
 		w.msg = append(be.AppendUint16(w.msg, uint16(len(data))), data...)
 		w.count++
 		w.total++
 	}
+
 	return w.err == nil
 }
 

@@ -44,9 +44,11 @@ func (s *Server) Describe(ch chan<- *prometheus.Desc) {
 func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	s.requests.Collect(ch)
 	s.failures.Collect(ch)
+
 	s.mu.Lock()
 	zones := slices.Collect(maps.Keys(s.watches))
 	s.mu.Unlock()
+
 	for i, report := range s.Reports(zones) {
 		for _, p := range report.Seen {
 			lag := 0.0

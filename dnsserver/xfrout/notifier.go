@@ -54,11 +54,13 @@ type zoneWatch struct {
 // Run notifies secondaries and checks their serials until ctx is done.
 func (s *Server) Run(ctx context.Context) error {
 	defer s.running.Wait()
+
 	for prev := policy.NewState(); ; {
 		changed := s.cfg.Changed()
 		next := s.cfg.State(ctx)
 		s.RecordState(next)
 		s.syncWatches(ctx, prev, next)
+
 		prev = next
 		select {
 		case <-changed:
@@ -78,6 +80,7 @@ func (s *Server) syncWatches(ctx context.Context, prev, next *policy.State) {
 			keys = append(keys, key)
 		}
 	}
+
 	for _, key := range keys {
 		s.syncZoneWatches(ctx, next, dnszone.NameOfKey(key))
 	}
@@ -88,8 +91,10 @@ func (s *Server) syncWatches(ctx context.Context, prev, next *policy.State) {
 func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone dnszone.Name) {
 	version, transferred := edition.VersionOf(state, zone)
 	secondaries := state.Secondaries(zone)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	old, watches := s.watches[zone], []*zoneWatch(nil)
 	for _, secondary := range secondaries {
 		var w *zoneWatch
@@ -98,16 +103,19 @@ func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone 
 		} else {
 			w = s.newWatch(ctx, zone, secondary)
 		}
+
 		if w.soa.Data == nil || w.wantSerial != version.Serial {
 			w.scheduleNotify(version)
 		}
 		watches = append(watches, w)
 	}
+
 	for _, w := range old {
 		if !slices.Contains(watches, w) {
 			s.removeWatch(w)
 		}
 	}
+
 	s.watches[zone] = watches
 	s.confirmWithdrawals(zone)
 	if !transferred {
@@ -126,6 +134,7 @@ func (s *Server) newWatch(ctx context.Context, zone dnszone.Name, to policy.Seco
 		s.peers[to.Address] = p
 		s.running.Go(func() { s.runQueue(ctx, p) })
 	}
+
 	p.zones++
 	w := &zoneWatch{Secondary: to, peer: p, zone: zone, status: policy.TransferPeer{Address: to.Address.String()}}
 	w.timer = time.AfterFunc(recheckInterval, func() {
@@ -176,6 +185,7 @@ func (w *zoneWatch) enqueue() {
 	default:
 		p.routine = append(p.routine, w)
 	}
+
 	w.queued = true
 	select {
 	case p.wake <- struct{}{}:
@@ -187,6 +197,7 @@ func (w *zoneWatch) enqueue() {
 func (s *Server) dequeue(p *peerQueue) (w *zoneWatch, urgent bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, queue := range []*[]*zoneWatch{&p.urgent, &p.routine} {
 		for len(*queue) > 0 {
 			w = (*queue)[0]
@@ -204,6 +215,7 @@ func (s *Server) runQueue(ctx context.Context, p *peerQueue) {
 	polls := make(chan struct{}, maxConcurrentPolls)
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
+
 	for ctx.Err() == nil {
 		w, urgent := s.dequeue(p)
 		if w == nil {
@@ -213,11 +225,13 @@ func (s *Server) runQueue(ctx context.Context, p *peerQueue) {
 			}
 			continue
 		}
+
 		polls <- struct{}{}
 		s.running.Go(func() {
 			defer func() { <-polls }()
 			s.poll(ctx, w)
 		})
+
 		if !urgent {
 			<-time.After(routinePollInterval)
 		}
@@ -281,6 +295,7 @@ func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
 	if problem := cmp.Or(err, notifyErr); problem != nil {
 		seen.Problem = problem.Error()
 	}
+
 	if err == nil && serial == w.wantSerial {
 		seen.BehindSince = time.Time{}
 	} else if advanced || seen.BehindSince.IsZero() {

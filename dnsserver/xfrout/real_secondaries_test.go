@@ -21,12 +21,14 @@ func TestRealSecondariesFollowSignedZone(t *testing.T) {
 			if ns.Key = peerKey; program != peertest.Knot {
 				zone.Primary, zone.TLSName, ns.CAFile = r.tlsAddr, "ns.example.com", peertest.PrivateFile(t, "", r.certificate)
 			}
+
 			r.load(300, "sub NS ns.sub\nns.sub A 127.0.0.1\n*.wild TXT any")
 			r.signWith(zonesign.DenialNSEC3)
 			settings := policy.ZoneTransfer{Secondaries: []string{ns.Addr}, Key: keyName, RequireTLS: zone.TLSName != ""}
 			r.enable(settings)
 			ns.Start(zone)
 			r.await(policy.PeerCurrent)
+
 			address := dnszone.RRset{Type: dnszone.TypeA, TTL: 60, Data: [][]byte{{192, 0, 2, 1}}}
 			for i, step := range []func(){func() { r.set("h1", address) }, func() { r.set("a.new", address) }, r.renew} {
 				step()
@@ -34,6 +36,7 @@ func TestRealSecondariesFollowSignedZone(t *testing.T) {
 					t.Fatalf("step %d took %+v", i, last)
 				}
 			}
+
 			settings.RequireTLS = false
 			r.enable(settings)
 			if !slices.Equal(must(peertest.Transfer(ns.Addr, zone.Name, peerKey)), must(peertest.Transfer(r.addr, zone.Name, peerKey))) {

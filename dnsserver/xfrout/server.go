@@ -131,10 +131,12 @@ func authorize(state *policy.State, r *dnsserver.Request) (rcode int, why string
 	case len(settings) == 0 && r.Key != "" && !state.Zones.Has(r.Name.Key()):
 		return dns.RcodeNotAuth, "there is no such zone"
 	}
+
 	why = "transfers of the zone are not enabled"
 	if len(settings) > 0 {
 		why = fmt.Sprintf("%s is not among the zone's secondaries or allowed networks", r.Client)
 	}
+
 	for _, t := range settings {
 		switch _, hasSerial := clientSerial(r); {
 		case !t.Admits(r.Client):
@@ -148,6 +150,7 @@ func authorize(state *policy.State, r *dnsserver.Request) (rcode int, why string
 			return dns.RcodeSuccess, ""
 		}
 	}
+
 	return dns.RcodeRefused, why
 }
 
@@ -175,10 +178,12 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 			r.Abort() // some clients read the response code of the first message only
 		}
 	}()
+
 	// Without a leader, only the view knows of the expiry.
 	if expired(state, r.Name) || (r.View != nil && expired(r.View.Snapshot().State, r.Name)) {
 		return errors.New("the zone has expired, because its primaries are unreachable")
 	}
+
 	s.cfg.AwaitZone(ctx, state, r.Name)
 	version, _ := edition.VersionOf(state, r.Name)
 	serial, incremental := clientSerial(r)
@@ -186,6 +191,7 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 		w.add(r.Name, version.SOA()) // the client is current, or retries over TCP (RFC 1995 section 2)
 		return w.flush()
 	}
+
 	select {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
@@ -194,10 +200,12 @@ func (s *Server) transfer(ctx context.Context, state *policy.State, r *dnsserver
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	var from *edition.Version
 	if incremental {
 		from = s.history.find(r.Name, serial)
 	}
+
 	kind, err := s.stream(w, from, version)
 	if err == nil {
 		s.recordTransfer(r, policy.SentTransfer{At: time.Now().UTC(), Node: s.cfg.Node, Type: kind, Serial: version.Serial, Records: w.total})

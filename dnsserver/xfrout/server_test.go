@@ -56,6 +56,7 @@ func applyIXFR(t *testing.T, zone map[string]bool, records []dns.RR) map[string]
 			zone[rr.String()] = true
 		}
 	}
+
 	return zone
 }
 
@@ -66,6 +67,7 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 		if r.enable(loopback); denial != "" {
 			r.signWith(denial)
 		}
+
 		var serials []uint32
 		var zones []map[string]bool
 		for i := range 120 {
@@ -79,6 +81,7 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 			default:
 				r.set(owner, set)
 			}
+
 			serials, zones = append(serials, r.serial()), append(zones, asSet(r.requestTransfer(axfr())))
 			for _, from := range []int{max(0, i-1), random.IntN(i + 1)} {
 				if !maps.Equal(applyIXFR(t, zones[from], r.requestTransfer(ixfr(serials[from]))), zones[i]) {
@@ -93,12 +96,14 @@ func TestIXFRIsSmall(t *testing.T) {
 	r := newTestPrimary(t)
 	r.load(700, "")
 	r.enable(loopback)
+
 	expect := func(what string, least, most int) {
 		t.Helper()
 		if n := len(r.requestTransfer(ixfr(r.serial() - 1))); n < least || n > most {
 			t.Errorf("%s takes %d records, want %d to %d", what, n, least, most)
 		}
 	}
+
 	expect("an unknown serial", 704, 704)
 	r.load(701, "")
 	expect("an import with one more record", 5, 5)
@@ -118,6 +123,7 @@ func TestLargeRecords(t *testing.T) {
 	if n := len(asSet(r.requestTransfer(axfr().SetEdns0(1232, false)))); n != 2005 {
 		t.Errorf("%d records arrived", n)
 	}
+
 	r.set("h7", dnszone.RRset{Type: 65280, Data: [][]byte{make([]byte, dnszone.MaxRDataLength)}})
 	if _, err := peertest.Transfer(r.addr, "example.com", nil); err == nil {
 		t.Error("a transfer that cannot hold a record succeeded")
@@ -166,10 +172,12 @@ func TestSecondaryZoneIsTransferredOnwards(t *testing.T) {
 	r.enable(loopback)
 	r.load(1, "")
 	r.load(1, "@ DNSKEY 257 3 13 AAAA\n@ RRSIG SOA 13 2 300"+signature+"@ RRSIG NS 13 2 900"+signature)
+
 	records := r.requestTransfer(axfr())
 	if r.serial() != 1 || !slices.ContainsFunc(records, func(rr dns.RR) bool { return rr.Header().Ttl == 900 }) {
 		t.Errorf("a presigned zone lost its serial or the TTL of a signature: %v", records)
 	}
+
 	r.change(func(s *policy.State) { s.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex, Expired: true}) })
 	if _, err := peertest.Transfer(r.addr, "example.com", nil); err == nil {
 		t.Error("an expired zone was transferred")
@@ -183,9 +191,11 @@ func TestHistoryIsBounded(t *testing.T) {
 	for i := range uint32(historyChanges + 1) {
 		r.set("a", dnszone.RRset{Type: dnszone.TypeA, TTL: i, Data: [][]byte{{1, 1, 1, 1}}})
 	}
+
 	if r.history.find(apex, 1) != nil || r.history.find(apex, 2) == nil {
 		t.Errorf("the history does not hold exactly %d changes", historyChanges)
 	}
+
 	r.change(func(s *policy.State) { s.Clock += int64(2 * historyAge) })
 	if r.history.find(apex, r.serial()-1) != nil {
 		t.Error("old versions stay")
@@ -204,6 +214,7 @@ func TestNotifyIsPaced(t *testing.T) {
 		}
 		return nil
 	})
+
 	if took := time.Since(began); took < 2*notifyInterval { // a slow machine only makes it longer
 		t.Errorf("three NOTIFYs within %v", took)
 	}
@@ -219,9 +230,11 @@ func TestStatusNamesProblems(t *testing.T) {
 	r.await(policy.PeerAhead)
 	r.load(2, "")
 	r.load(3, "")
+
 	if p := r.await(policy.PeerBehind); !strings.Contains(p.Problem, "REFUSED") || p.BehindSince.IsZero() {
 		t.Errorf("a secondary that refuses NOTIFY is %+v", p)
 	}
+
 	forbidden := errors.New("forbidden")
 	guarded := New(Config{Guard: func(netip.AddrPort) error { return forbidden }})
 	if _, err := guarded.QuerySerial(t.Context(), r.state.Secondaries(apex)[0], apex); !errors.Is(err, forbidden) {

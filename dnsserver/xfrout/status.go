@@ -19,15 +19,19 @@ const maxClients = 64
 // recordTransfer records a completed transfer, and schedules an early serial check of the secondary that received it.
 func (s *Server) recordTransfer(r *dnsserver.Request, t policy.SentTransfer) {
 	s.cfg.Log.Debug("sent a zone", "zone", r.Name.String(), "client", r.Client, "type", t.Type, "serial", t.Serial, "records", t.Records)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.sent[r.Name] == nil {
 		s.sent[r.Name] = map[netip.Addr]policy.SentTransfer{}
 	}
+
 	sent := s.sent[r.Name]
 	if sent[r.Client] = t; len(sent) > maxClients {
 		delete(sent, slices.MinFunc(slices.Collect(maps.Keys(sent)), func(a, b netip.Addr) int { return sent[a].At.Compare(sent[b].At) }))
 	}
+
 	for _, w := range s.watches[r.Name] {
 		if w.Address.Addr() == r.Client && !w.notifyPending && !w.catalog {
 			w.retryDelay = minRetryDelay
@@ -52,12 +56,14 @@ func (s *Server) recordRefusal(r *dnsserver.Request, why string) {
 func (s *Server) Lagging() (zones []dnszone.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	now := time.Now()
 	for zone, watches := range s.watches {
 		if slices.ContainsFunc(watches, func(w *zoneWatch) bool { return edition.Lags(w.status, now) }) {
 			zones = append(zones, zone)
 		}
 	}
+
 	slices.Sort(zones)
 	return zones
 }
@@ -74,6 +80,7 @@ type Report struct {
 func (s *Server) Reports(zones []dnszone.Name) []Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	reports := make([]Report, len(zones))
 	for i, zone := range zones {
 		reports[i].Sent = maps.Clone(s.sent[zone])
@@ -87,6 +94,7 @@ func (s *Server) Reports(zones []dnszone.Name) []Report {
 			}
 		}
 	}
+
 	return reports
 }
 
@@ -101,12 +109,14 @@ func Status(state *policy.State, zone dnszone.Name, reports []Report) policy.Tra
 				seen[p.Address] = p
 			}
 		}
+
 		for client, t := range r.Sent {
 			if last := sent[client]; last == nil || t.At.After(last.At) {
 				sent[client] = &t
 			}
 		}
 	}
+
 	e, _ := state.Editions.Get(zone.Key())
 	status := policy.TransferStatus{
 		Zone: zone.String(), Serial: e.Serial, Catalog: e.Catalog, FollowHealth: e.Follows, Settings: e.Transfers, Secondaries: []policy.TransferPeer{},
@@ -118,6 +128,7 @@ func Status(state *policy.State, zone dnszone.Name, reports []Report) policy.Tra
 		status.Secondaries = append(status.Secondaries, withCause(withPeerState(p, e.Serial), state, zone, refused[p.Address]))
 		delete(unlisted, secondary.Address.Addr())
 	}
+
 	for _, client := range slices.SortedFunc(maps.Keys(unlisted), netip.Addr.Compare) {
 		status.Secondaries = append(status.Secondaries, policy.TransferPeer{Address: client.String(), State: policy.PeerUnlisted, LastTransfer: sent[client]})
 	}
@@ -144,6 +155,7 @@ func withPeerState(p policy.TransferPeer, serial uint32) policy.TransferPeer {
 	default:
 		p.State = policy.PeerBehind
 	}
+
 	return p
 }
 
@@ -157,10 +169,12 @@ func withCause(p policy.TransferPeer, state *policy.State, zone dnszone.Name, re
 	if p.State == policy.PeerAhead || !edition.Lags(p, time.Now()) {
 		return p
 	}
+
 	var cause string
 	if z != nil && (p.State == policy.PeerBehind || p.LastTransfer != nil) {
 		cause = edition.Obstacle(z)
 	}
+
 	switch sent := p.LastTransfer; {
 	case refusal != "":
 		cause = "its transfer was refused, because " + refusal
@@ -170,9 +184,11 @@ func withCause(p policy.TransferPeer, state *policy.State, zone dnszone.Name, re
 	case p.Problem == "":
 		cause = "it has not transferred the new serial; check that it lists the nodes as its primaries, reaches them over TCP and has any TSIG key"
 	}
+
 	if cause != "" && p.Problem != "" {
 		cause = "; " + cause
 	}
+
 	p.Problem += cause
 	return p
 }

@@ -48,9 +48,11 @@ func (c *zoneContent) write(w *messageWriter, e sign.Entry, kept dnszone.RRset) 
 			return found
 		})
 	}
+
 	if set.Type != dnszone.TypeSOA {
 		w.add(e.Owner, set)
 	}
+
 	if e.Signed && w.err == nil {
 		signatures := dnszone.RRset{Type: dnszone.TypeRRSIG}
 		signatures.Data, w.err = c.signer.Sign(e.Owner, e.Set, c.at)
@@ -64,16 +66,19 @@ func (c *zoneContent) write(w *messageWriter, e sign.Entry, kept dnszone.RRset) 
 func (s *Server) stream(w *messageWriter, from *edition.Version, to edition.Version) (kind string, err error) {
 	s.cpu.acquire()
 	defer s.cpu.release()
+
 	send := w.send
 	w.send = func(msg []byte) error { // free the CPU slot while waiting for the client
 		s.cpu.release()
 		defer s.cpu.acquire()
 		return send(msg)
 	}
+
 	next, err := loadContent(to, s.cfg.Unseal)
 	if err != nil {
 		return "", err
 	}
+
 	w.add(to.Zone, to.SOA())
 	kind = "IXFR"
 	if from == nil || !s.writeDifference(w, *from, next) {
@@ -84,6 +89,7 @@ func (s *Server) stream(w *messageWriter, from *edition.Version, to edition.Vers
 			}
 		}
 	}
+
 	w.add(to.Zone, to.SOA())
 	return kind, w.flush()
 }
@@ -96,10 +102,12 @@ func (s *Server) writeDifference(w *messageWriter, from edition.Version, next *z
 	if err != nil {
 		return false
 	}
+
 	changes, ok := diffZones(old, next, s.cpu)
 	if !ok {
 		return false
 	}
+
 	for side, c := range []*zoneContent{old, next} {
 		w.add(c.Zone, c.SOA())
 		for _, change := range changes {

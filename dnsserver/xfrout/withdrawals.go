@@ -68,6 +68,7 @@ func endpointRecords(s *policy.State, owner dnszone.Name, e *policy.Endpoint) ma
 func (s *Server) recordWithdrawals(prev, next *policy.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.syncedState = next
 	for _, key := range next.Flats.Touched(prev.Flats) {
 		flat, _ := prev.Flats.Get(key)
@@ -75,6 +76,7 @@ func (s *Server) recordWithdrawals(prev, next *policy.State) {
 		if withdrawn == nil {
 			continue
 		}
+
 		e, _ := next.Editions.Get(flat.Zone.Key())
 		kept := transferredRecords(next, owner)
 		for r, ttl := range recordsOf(owner, flat.Sets) {
@@ -98,6 +100,7 @@ func (s *Server) confirmWithdrawals(zone dnszone.Name) {
 	} else if s.withdrawn[zone] == nil {
 		s.withdrawn[zone] = map[steeredRecord]withdrawal{{}: {serial: watches[0].wantSerial}}
 	}
+
 	for r, w := range s.withdrawn[zone] {
 		if w.confirmed.IsZero() && !slices.ContainsFunc(watches, w.missingAt) {
 			w.confirmed = now
@@ -121,11 +124,13 @@ func (s *Server) ExtendWindow(state *policy.State, q policy.WindowQuery, window 
 	if window.ClosesAt.IsZero() {
 		return window
 	}
+
 	served := map[string]bool{}
 	for c := range edition.TransferredNames(state, q) {
 		if len(state.Secondaries(c.Edition.Zone)) == 0 {
 			continue
 		}
+
 		for id, e := range c.Leaving {
 			for _, w := range s.withdrawalsFor(state, c, e) {
 				if w.confirmed.IsZero() {
@@ -136,6 +141,7 @@ func (s *Server) ExtendWindow(state *policy.State, q policy.WindowQuery, window 
 			}
 		}
 	}
+
 	if len(served) > 0 {
 		window.StillServed, window.ClosesAt = slices.Sorted(maps.Keys(served)), time.Time{}
 	}
@@ -150,6 +156,7 @@ func (s *Server) ExtendWindow(state *policy.State, q policy.WindowQuery, window 
 func (s *Server) withdrawalsFor(state *policy.State, c edition.TransferredName, e *policy.Endpoint) []withdrawal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	withdrawn, transferred := s.withdrawn[c.Edition.Zone], transferredRecords(state, c.Name)
 	maps.Copy(transferred, transferredRecords(s.syncedState, c.Name))
 	list := []withdrawal{{ttl: uint32(c.Service.TTLRange().Max), confirmed: withdrawn[steeredRecord{}].confirmed}}
@@ -164,5 +171,6 @@ func (s *Server) withdrawalsFor(state *policy.State, c edition.TransferredName, 
 			list = append(list, w)
 		}
 	}
+
 	return list
 }

@@ -43,10 +43,12 @@ func (e *Error) Error() string {
 	if len(e.Problems) == 0 {
 		return e.Message
 	}
+
 	lines := make([]string, 0, len(e.Problems)+1)
 	if e.Message != "" {
 		lines = append(lines, e.Message)
 	}
+
 	for _, p := range e.Problems {
 		lines = append(lines, p.String())
 	}
@@ -108,6 +110,7 @@ func (e *Error) Text() message.Text {
 	if e.Message != "" {
 		lines = append(lines, e.Summary())
 	}
+
 	for _, p := range e.Problems {
 		lines = append(lines, message.Sprintf("%s%s", strings.TrimSuffix(p.String(), p.Message), p.Text()))
 		if p.Rule != "" && !slices.Contains(reason.Args, p.Rule) {

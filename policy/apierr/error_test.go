@@ -12,6 +12,7 @@ func TestErrors(t *testing.T) {
 	if KindOf(err) != Conflict || KindOf(errors.New("x")) != "" || KindOf(nil) != "" || !strings.Contains(err.Error(), "x is there") {
 		t.Error(err)
 	}
+
 	for want, p := range map[string]Problem{
 		"m": {Message: "m"}, "/a: m": {Pointer: "/a", Message: "m"}, "f: m": {File: "f", Message: "m"},
 		"f:3: m": {File: "f", Line: 3, Message: "m"}, "f:3:5: /a: m": {File: "f", Line: 3, Column: 5, Pointer: "/a", Message: "m"},
@@ -20,6 +21,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%+v prints as %q", p, p.String())
 		}
 	}
+
 	if Problems(nil).Err("x") != nil {
 		t.Error("no problems are an error")
 	}

@@ -16,6 +16,7 @@ func CheckLabel(s string) error {
 	if len(s) > 63 {
 		return message.Errorf("name %q has %d characters; the limit is 63", s, len(s))
 	}
+
 	for i, r := range s {
 		switch {
 		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9':

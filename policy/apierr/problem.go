@@ -32,12 +32,14 @@ func (p Problem) String() string {
 	if p.File != "" {
 		b.WriteString(p.File + ":")
 	}
+
 	if p.Line > 0 {
 		fmt.Fprintf(&b, "%d:", p.Line)
 		if p.Column > 0 {
 			fmt.Fprintf(&b, "%d:", p.Column)
 		}
 	}
+
 	if b.Len() > 0 {
 		b.WriteByte(' ')
 	}

@@ -52,6 +52,7 @@ func (c *collection) run(check func(p *Problems)) (found Problems) {
 			panic(r)
 		}
 	}()
+
 	check(&found)
 	return found
 }

@@ -22,6 +22,7 @@ func WithoutSyntax(err error) error {
 	if !errors.As(err, &e) || len(e.Problems) == 0 {
 		return err
 	}
+
 	rest := *e
 	rest.Problems = slices.DeleteFunc(slices.Clone(e.Problems), func(p Problem) bool { return p.Code == message.Syntax })
 	if len(rest.Problems) == 0 {

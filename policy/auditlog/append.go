@@ -20,6 +20,7 @@ func Append(records *cowtree.Tree[Record], last *Head, revision uint64, e Entry)
 			head.Since = e.Revision - 1
 		}
 	}
+
 	if e.Refused != "" {
 		if head.Refused >= MaxRefusals {
 			head.Missed++
@@ -28,17 +29,21 @@ func Append(records *cowtree.Tree[Record], last *Head, revision uint64, e Entry)
 		head.Refused++
 		e.Refused, e.Note = clipRefusal(e.Refused), clipRefusal(e.Note)
 	}
+
 	e.Missed, head.Missed = head.Missed, 0
 	head.Seq++
 	e.Seq = head.Seq
+
 	entry, err := json.Marshal(e)
 	if err != nil {
 		panic("auditlog: cannot encode an entry: " + err.Error()) // cannot happen: it holds only strings, numbers and valid JSON
 	}
+
 	r := Record{Seq: e.Seq, Hash: ChainHash(head.Hash, entry), Entry: entry, Note: e.Note}
 	head.Hash = r.Hash
 	head.Size += len(entry)
 	records.Set(Key(e.Seq), r)
+
 	for records.Len() > 1 && (records.Len() > MaxEntries || head.Size > MaxSize) {
 		for key, old := range records.All {
 			records.Delete(key)
@@ -52,6 +57,7 @@ func Append(records *cowtree.Tree[Record], last *Head, revision uint64, e Entry)
 			break
 		}
 	}
+
 	if e.Omitted > 0 && e.Revision != 0 {
 		head.Since = e.Revision // earlier revisions can no longer be restored
 	}

@@ -69,11 +69,13 @@ func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	w := &Writer{out: out, sum: sha256.New()}
 	all := io.MultiWriter(out, w.sum)
 	if _, err := fmt.Fprintf(all, "%s%s\n%s\n", magic, format, line); err != nil {
 		return nil, err
 	}
+
 	w.Encoder, err = zstd.NewWriter(all, zstd.WithEncoderConcurrency(1)) // leaves CPU for answering queries
 	return w, err
 }
@@ -113,6 +115,7 @@ func (r *checksumReader) Read(p []byte) (int, error) {
 	case !bytes.Equal(ahead, r.sum.Sum(nil)):
 		return 0, errDamaged
 	}
+
 	return 0, io.EOF
 }
 
@@ -130,10 +133,12 @@ func readHeader(in io.Reader) (*bufio.Reader, Header, error) {
 		}
 		return nil, h, err
 	}
+
 	name, err := r.ReadString('\n')
 	if name = strings.TrimSpace(strings.TrimPrefix(name, magic)); err == nil && name != format {
 		return nil, h, apierr.Errorf(apierr.Invalid, "the backup is in format %.20q, and this version reads format %s; restore it with the version that wrote it, or a later one", name, format)
 	}
+
 	var line []byte
 	if err == nil {
 		line, err = r.ReadSlice('\n')
@@ -144,6 +149,7 @@ func readHeader(in io.Reader) (*bufio.Reader, Header, error) {
 	if err != nil {
 		return nil, h, errDamaged
 	}
+
 	return r, h, nil
 }
 

@@ -26,6 +26,7 @@ func writeBackup(t *testing.T, content string) []byte {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	return b.Bytes()
 }
 
@@ -52,6 +53,7 @@ func TestBackupRoundTrip(t *testing.T) {
 			t.Errorf("%+v, %v", h, err)
 		}
 	}
+
 	if _, err := readBackup(iotest.TimeoutReader(bytes.NewReader(writeBackup(t, strings.Repeat("x", 1<<20))))); err != nil {
 		t.Log(err) // should be the reader's error, and not errDamaged
 	}
@@ -70,14 +72,17 @@ func TestDamagedFile(t *testing.T) {
 			}
 		}
 	}
+
 	for n := len(magic) + 32; n < len(file); n++ {
 		refused("a file that was cut off", file[:n], "damaged or truncated")
 	}
+
 	for i := len(magic) + 2; i < len(file); i++ { // an earlier flip would change the format line
 		bad := bytes.Clone(file)
 		bad[i] ^= 0x10
 		refused("a flipped bit", bad, "damaged or truncated")
 	}
+
 	refused("an empty file", nil, "empty")
 	refused("a short text", []byte("hello\n"), "empty, or too short")
 	refused("a text", []byte(strings.Repeat("regions:\n  - {name: us-east}\n", 10)), "not a Meridian backup; create one with")

@@ -24,6 +24,7 @@ func FuzzReader(f *testing.F) {
 		w.Close()
 		f.Add(file.Bytes()[:file.Len()-sha256.Size])
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sum := sha256.Sum256(data)
 		if _, err := readBackup(bytes.NewReader(append(data[:len(data):len(data)], sum[:]...))); err != nil && apierr.KindOf(err) != apierr.Invalid {
@@ -36,16 +37,19 @@ func FuzzZoneKeys(f *testing.F) {
 	zone, lock := dnszone.MustName("example.org"), Lock{Salt: make([]byte, SaltSize), Passes: 1, Memory: 32}
 	pair, _ := dnskey.PairOf(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), dnskey.FlagsKSK)
 	key, _ := lock.DeriveKey("passphrase")
+
 	seed, _ := json.Marshal(ZoneKeys{zoneKeysFormat, zone, lock, []lockedKey{{pair.DNSKEY, key.Seal(zoneKeyName(zone, pair.DNSKEY), pair.PKCS8)}}})
 	if pairs, err := UnlockZoneKeys(zone, seed, "passphrase"); len(pairs) != 1 {
 		f.Fatal(err)
 	}
+
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var file ZoneKeys
 		if json.Unmarshal(text, &file) == nil && file.Lock.Memory > lock.Memory && file.Lock.Memory <= maxMemory {
 			return // skip: it would only be slower
 		}
+
 		pairs, _ := UnlockZoneKeys(zone, text, "passphrase")
 		for _, got := range pairs {
 			if !bytes.Equal(got.DNSKEY, pair.DNSKEY) {

@@ -34,11 +34,13 @@ func LockZoneKeys(zone dnszone.Name, pairs []dnskey.Pair, passphrase string, sal
 	if err := CheckPassphrase(passphrase); err != nil {
 		return nil, err
 	}
+
 	file := &ZoneKeys{Format: zoneKeysFormat, Zone: zone, Lock: *NewLock(salt)}
 	key, err := file.Lock.DeriveKey(passphrase)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range pairs {
 		file.Keys = append(file.Keys, lockedKey{p.DNSKEY, key.Seal(zoneKeyName(zone, p.DNSKEY), p.PKCS8)})
 	}
@@ -56,10 +58,12 @@ func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []
 	case passphrase == "":
 		return nil, apierr.Errorf(apierr.Invalid, "this key backup needs its passphrase (--passphrase-file)")
 	}
+
 	key, err := file.Lock.DeriveKey(passphrase)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, k := range file.Keys {
 		pair := dnskey.Pair{DNSKEY: k.DNSKEY}
 		if pair.PKCS8, err = key.Open(zoneKeyName(zone, k.DNSKEY), k.Private); err != nil {
@@ -70,5 +74,6 @@ func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []
 		}
 		pairs = append(pairs, pair)
 	}
+
 	return pairs, nil
 }

@@ -92,6 +92,7 @@ func (l *Lease) Grow(n int64) error {
 			return &LimitError{l.limit, p.memory}
 		}
 	}
+
 	return l.Share(n)
 }
 
@@ -112,6 +113,7 @@ func (l *Lease) Share(n int64) error {
 			}
 		}
 	}
+
 	l.size = size
 	return nil
 }
@@ -121,8 +123,10 @@ func (l *Lease) Wait(ctx context.Context) error {
 	if l.hasTurn {
 		return nil
 	}
+
 	l.pool.waiting.Add(1)
 	defer l.pool.waiting.Add(-1)
+
 	select {
 	case l.pool.turn <- struct{}{}:
 		l.takeTurn()

@@ -31,6 +31,7 @@ func TestOneJobAtATimeExceedsTheShare(t *testing.T) {
 	if err := late.Grow(2 * mib); err != ErrBusy {
 		t.Fatalf("beyond the share: %v", err)
 	}
+
 	medium.Release()
 	if err := late.Grow(100 * mib); err != nil {
 		t.Errorf("after a release: %v", err)
@@ -56,6 +57,7 @@ func TestJobsTakeTurnsInOrder(t *testing.T) {
 		if err := first.Grow(200 * mib); err != nil || first.Blocking() {
 			t.Fatal(err)
 		}
+
 		var order []int
 		for i := range 4 {
 			go func() {
@@ -68,9 +70,11 @@ func TestJobsTakeTurnsInOrder(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
+
 		if first.Reset(); !first.Blocking() {
 			t.Error("Reset gave up the turn")
 		}
+
 		first.Release()
 		synctest.Wait()
 		if !slices.Equal(order, []int{0, 1, 2, 3}) || p.shared.Load() != 0 {

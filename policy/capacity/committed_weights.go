@@ -15,6 +15,7 @@ import (
 // classes.
 func Layout(t *steer.Tree) string {
 	h := fnv.New64a()
+
 	// Centroids may differ in their last bits between processors. The odd grid keeps round coordinates off its edges.
 	coarse := func(degrees float64) int { return int(math.Floor(float64(degrees*math.Pi) + 1/math.E)) }
 	for _, n := range t.Ordered {
@@ -26,6 +27,7 @@ func Layout(t *steer.Tree) string {
 			fmt.Fprint(h, c.Regions, c.Place.Bias, coarse(c.Place.Point.Lat), coarse(c.Place.Point.Lon), ";")
 		}
 	}
+
 	return strconv.FormatUint(h.Sum64(), 16)
 }
 
@@ -49,15 +51,18 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 		families string
 		answers  int
 	}
+
 	type unitKey struct {
 		steering
 		weights string
 	}
+
 	type layouts struct {
 		before, after string
 		ordered       bool
 		changes       bool
 	}
+
 	known, byKey, volumes := map[steering]layouts{}, map[string]Clients{}, map[string]float64{}
 	clients := map[string]Clients{}
 	for id, o := range before.Services.Refs {
@@ -72,10 +77,12 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 				known[key] = l
 			}
 		}
+
 		w, ok := after.Weights.Get("service/" + id)
 		if !ok || w.Layout != l.before {
 			w, ok = after.Weights.Get("layout/" + l.before)
 		}
+
 		switch {
 		case ok && l.before == l.after:
 		case !l.ordered:
@@ -85,6 +92,7 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 				missing = append(missing, id)
 			}
 		}
+
 		c, ok := byKey[w.Key]
 		if !ok {
 			c = clientsOf(&w)
@@ -95,6 +103,7 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 		}
 		clients[id], volumes[id] = c, w.Volume
 	}
+
 	ScaleVolumes(before, volumes, loads)
 	return New(was, then, func(id string) Clients {
 		c := clients[id]
@@ -123,9 +132,11 @@ func ScaleVolumes(s *policy.State, volumes map[string]float64, loads Loads) {
 			load, volume = load+v, volume+volumes[id]
 		}
 	}
+
 	if load == 0 {
 		return
 	}
+
 	for id := range s.Services.Refs {
 		if v, ok := loads["service/"+id]; ok {
 			volumes[id] = max(v, load*1e-9)

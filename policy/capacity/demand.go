@@ -64,6 +64,7 @@ func Declared(s *policy.State) bool {
 			return true
 		}
 	}
+
 	for _, o := range s.Pools.Refs {
 		if o.Spec.Capacity != nil {
 			return true
@@ -124,6 +125,7 @@ func MainSources(weights map[string]float64) []string {
 	for _, source := range Sources {
 		total += weights[source]
 	}
+
 	for _, source := range Sources {
 		if w := weights[source]; w > 0 && w >= total/100 {
 			list = append(list, source)

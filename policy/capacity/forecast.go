@@ -73,15 +73,18 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 			}
 		}
 	}
+
 	for i := range m.sites {
 		if s := &m.sites[i]; !loads[i].known && !loads[i].idle && (needed[i] || (s.flow > 0 && changes[i].stays < 1-negligible)) {
 			f.Unreported = append(f.Unreported, s.reporter())
 		}
 	}
+
 	f.Unreported = slices.Compact(slices.Sorted(slices.Values(f.Unreported)))
 	if stranded := changes[len(m.sites)]; stranded.gained > negligible {
 		f.Result, f.Stranded = Stranded, min(1, stranded.volume/m.volume)
 	}
+
 	headroom, unknown := math.Inf(1), false
 	for _, t := range f.Targets {
 		if t.Affected && severity(t.Result) > severity(f.Result) {
@@ -92,9 +95,11 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 		}
 		unknown = unknown || (t.Affected && t.Result == Unknown)
 	}
+
 	if headroom < 0 || (!unknown && headroom <= 1) {
 		f.Headroom = new(round(headroom))
 	}
+
 	slices.SortFunc(f.Targets, func(a, b TargetLoad) int { return cmp.Or(b.rank()-a.rank(), strings.Compare(a.Target, b.Target)) })
 	m.addMoves(f, transfers, loads)
 	return f
@@ -123,18 +128,24 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	for _, i := range l.sites {
 		s, c, known := &m.sites[i], changes[i], loads[i].known || loads[i].idle
 		knownNow, knownThen = knownNow && known, knownThen && (known || c.stays < negligible) && c.unknown < negligible
-		survives = survives || len(s.endpoints) == 0 || slices.ContainsFunc(s.endpoints, func(id string) bool { _, gone := lost[id]; return !gone })
+		survives = survives || len(s.endpoints) == 0 || slices.ContainsFunc(s.endpoints, func(id string) bool {
+			_, gone := lost[id]
+			return !gone
+		})
 		t.Gain += c.volume / m.volume
+
 		if gains := c.gained > negligible; l.capacity != nil {
 			t.Affected = t.Affected || gains
 		} else if l.region || s.region == "" {
 			// Without any capacity for the site, its region or else its pool stands for it.
 			t.Affected, unlimited = t.Affected || (gains && !s.bounded), unlimited || (l.region && !s.bounded)
 		}
+
 		if c.gained > negligible {
 			t.pools = append(t.pools, s.pool)
 		}
 	}
+
 	now, then := l.sum(loads, changes)
 	if l.capacity != nil && knownNow && knownThen && then <= now*margin && t.Gain < 1e-12 {
 		t.Affected = false // clients only move within it
@@ -151,6 +162,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	if knownThen {
 		t.Predicted = new(t.AtLeast)
 	}
+
 	if l.capacity != nil {
 		c := l.capacity.WithDefaults()
 		switch t.Limit = c.Limit; {
@@ -163,6 +175,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 			t.Result = OK
 		}
 	}
+
 	return t, true
 }
 
@@ -222,6 +235,7 @@ func (f *Forecast) Describe(t *TargetLoad) string {
 	case t.Predicted == nil:
 		load = "at least " + load
 	}
+
 	text := fmt.Sprintf("%s would carry %s of %s", t.Target, load, FormatLoad(t.Limit))
 	if t.Now != nil {
 		text += " (now " + FormatLoad(*t.Now) + ")"
@@ -245,6 +259,7 @@ func (f *Forecast) Warnings() (list []string) {
 			list = append(list, f.Describe(t))
 		}
 	}
+
 	return append(list, f.insideTexts()...)
 }
 
@@ -271,12 +286,14 @@ func (f *Forecast) Check() (result, text string, loads *policy.LoadForecast) {
 			texts = append(texts, f.Describe(t))
 		}
 	}
+
 	if f.Result == Stranded {
 		texts = append(texts, "some clients would get no answer")
 	}
 	if texts = append(texts, f.insideTexts()...); len(texts) == 0 {
 		return policy.CheckOK, "no other region or pool would gain clients", nil
 	}
+
 	result = cmp.Or(map[string]string{OK: policy.CheckOK, Overloaded: policy.CheckFail}[f.Result], policy.CheckWarn)
 	return result, strings.Join(texts, "; ") + "; " + DescribeSources(f.Sources), loads
 }

@@ -41,20 +41,25 @@ func stateOf(t testing.TB, text, loads string) *policy.State {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := policy.NewState()
 	s.Feature = feature.Latest
 	for _, v := range c.Regions {
 		s.Regions.Set(v.Name, policy.Object[policy.Region]{Spec: v})
 	}
+
 	for _, v := range c.Pools {
 		s.Pools.Set(v.Name, policy.Object[policy.Pool]{Spec: v})
 	}
+
 	for _, v := range c.Services {
 		s.Services.Set(v.ID(), policy.Object[policy.Service]{Spec: v})
 	}
+
 	for _, v := range c.SafetyRules {
 		s.SafetyRules.Set(v.Name, policy.Object[policy.SafetyRule]{Spec: v})
 	}
+
 	for l := range strings.FieldsSeq(loads) {
 		target, text, _ := strings.Cut(l, "=")
 		v, _ := strconv.ParseFloat(text, 64)
@@ -69,6 +74,7 @@ func compile(t testing.TB, prev *snapshot.Snapshot, s *policy.State) *snapshot.S
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	snap, err := snapshot.Compile(prev, s, snapshot.Local{Geo: table})
 	if err != nil {
 		t.Fatal(err)
@@ -129,6 +135,7 @@ func TestDrainForecast(t *testing.T) {
 			t.Errorf("%+v: got %s with %s: %v", c, f.Result, loadOf(f, "region/eu"), f.Warnings())
 		}
 	}
+
 	expired := compile(t, prev, drained(prev.State, "region/us")).Compare(prev, demand).Forecast(int64(time.Hour))
 	if expired.Result != capacity.Unknown || expired.Headroom != nil {
 		t.Errorf("expired loads give %+v", expired)
@@ -157,6 +164,7 @@ func TestSourcesInOrderOfPreference(t *testing.T) {
 		if f := r.Losses[0]; !slices.Equal(f.Sources, []string{c.source}) || math.Abs(f.Moved-c.us) > 0.02 || *f.AddedKm < 1000 {
 			t.Errorf("want %s and %v, got %v and %v", c.source, c.us, f.Sources, f.Moved)
 		}
+
 		world := s.Compare(s, c.demand).WorldReach()
 		us := world.Regions[slices.IndexFunc(world.Regions, func(r snapshot.ReachShare) bool { return r.Region == "us" })]
 		effects, _ := compile(t, s, drained(s.State, "region/us")).Compare(s, c.demand).Effects()
@@ -173,6 +181,7 @@ func TestLosses(t *testing.T) {
 		{At: time.Unix(3600, 0), Loads: capacity.Loads{"region/us": 0, "region/eu": 100, "region/ap": 990}},
 		{At: busy, Loads: capacity.Loads{"region/us": 600, "region/eu": 450, "region/ap": 0}},
 	}}
+
 	lose := func(q snapshot.LossQuery) []*capacity.Forecast {
 		t.Helper()
 		r, err := s.Compare(s, demand).Losses(q)
@@ -184,6 +193,7 @@ func TestLosses(t *testing.T) {
 	if all := lose(snapshot.LossQuery{}); len(all) != 5 || all[3].Lost != "provider/one" || loadOf(all[3], "region/ap") != "600" || *all[3].Headroom != 0.4 {
 		t.Errorf("the loss of a provider: %+v", all[3])
 	}
+
 	us := []string{"region/us"}
 	if f := lose(snapshot.LossQuery{Targets: us, Peak: true})[0]; !f.At.Equal(busy) || loadOf(f, "region/eu") != "1050" {
 		t.Errorf("at the peak: %+v", f)
@@ -223,6 +233,7 @@ func TestMaxLoadRule(t *testing.T) {
 				s.Weights.Set(w.Key, w)
 			}
 		}
+
 		err := safety.Check(s, drained(s, "region/us"), safety.Options{})
 		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%+v: %v", c, err)
@@ -237,6 +248,7 @@ func TestShedClientsCount(t *testing.T) {
 	config := strings.Replace(threeRegions, "nearest: [{pool: us}, {pool: eu}, {pool: ap}]", "failover: [{pool: us}, {pool: eu}]", 1)
 	s := stateOf(t, config+"safetyRules: [{name: room, maxLoad: 100%}]\n", "region/us=900 region/eu=300")
 	s.Sheds.Set("region/us", policy.Shedding{Target: "region/us", Share: 0.25, Demand: 1200, Limits: []policy.ShedLimit{{Target: "region/eu", Share: 0.25}}})
+
 	snap := compile(t, nil, s)
 	for lost, survivor := range map[string]string{"region/eu": "region/us", "region/us": "region/eu"} {
 		r, err := snap.Compare(snap, nil).Losses(snapshot.LossQuery{Targets: []string{lost}})
@@ -277,19 +289,23 @@ func BenchmarkLosses(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		s.Services.Set(c.Services[0].ID(), policy.Object[policy.Service]{Spec: c.Services[0]})
 		for name, o := range pools.All {
 			o.Spec.Name = name + strconv.Itoa(i)
 			s.Pools.Set(o.Spec.Name, o)
 		}
+
 		for n := 5 * i; n < 5*i+5; n++ {
 			subject, addr := "service/"+c.Services[0].ID(), netip.AddrFrom4([4]byte{byte(1 + n%223), byte(n / 223), 0, 0})
 			demand.Queries[subject] = append(demand.Queries[subject], capacity.NetworkCount{Network: netip.PrefixFrom(addr, 24), Count: 100})
 		}
 	}
+
 	s.Regions = stateOf(b, strings.ReplaceAll(threeRegions, ", capacity: 1000", ""), "").Regions // so that setting up is quick
 	snap := compile(b, nil, s)
 	snap.Finish(func() bool { return true })
+
 	for b.Loop() {
 		if _, err := snap.Compare(snap, demand).Losses(snapshot.LossQuery{}); err != nil {
 			b.Fatal(err)

@@ -16,6 +16,7 @@ func (m *Model) insidePools() map[poolKey]bool {
 		if o.Spec.Inside == nil {
 			continue
 		}
+
 		for name := range m.after.state.PoolsOf(o.Spec.InsideService()) {
 			was, is := m.before.poolsOf(id)(name), m.after.poolsOf(id)(name)
 			pools[poolKey{id, name}] = was != nil && slices.ContainsFunc(is.Members, func(now steer.Member) bool {
@@ -24,6 +25,7 @@ func (m *Model) insidePools() map[poolKey]bool {
 			})
 		}
 	}
+
 	return pools
 }
 
@@ -46,9 +48,11 @@ func (m *Model) noteInside(f *Forecast, pools map[poolKey]bool, lost map[string]
 			left["pool/"+key.pool] = true
 		}
 	}
+
 	if len(left) == 0 {
 		return f
 	}
+
 	f.Inside = slices.Sorted(maps.Keys(left))
 	if severity(f.Result) < severity(Unknown) {
 		f.Result, f.Headroom = Unknown, nil

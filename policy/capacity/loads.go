@@ -32,11 +32,13 @@ func (m *Model) siteLoads(loads Loads) siteLoads {
 			list[i] = m.sites[i].endpointLoad(loads)
 		}
 	}
+
 	for _, r := range m.regions {
 		if v, ok := loads[r.target]; ok {
 			m.divideRegionLoad(r.sites, v, list)
 		}
 	}
+
 	m.addServiceLoads(loads, list)
 	for _, r := range m.regions {
 		reported := false
@@ -47,6 +49,7 @@ func (m *Model) siteLoads(loads Loads) siteLoads {
 			list[i].idle = reported && !list[i].known && m.sites[i].flow == 0
 		}
 	}
+
 	return list
 }
 
@@ -70,6 +73,7 @@ func (m *Model) divide(sites []int, load float64, set func(site int, part float6
 		for _, i := range sites {
 			total += weight(&m.sites[i])
 		}
+
 		if total > 0 {
 			for _, i := range sites {
 				set(i, float64(load*(weight(&m.sites[i])/total)))
@@ -90,6 +94,7 @@ func (m *Model) divideRegionLoad(sites []int, load float64, list siteLoads) {
 		}
 		list[i].known = true
 	}
+
 	switch rest := load - reported; {
 	case rest < 0:
 		for _, i := range sites {
@@ -114,6 +119,7 @@ func (m *Model) addServiceLoads(loads Loads, list siteLoads) {
 			v, ok := loads[target]
 			load, missing = load+v, missing || !ok
 		}
+
 		for _, s := range u.flows {
 			if s.site != nowhere {
 				e := &estimates[s.site]
@@ -121,15 +127,18 @@ func (m *Model) addServiceLoads(loads Loads, list siteLoads) {
 				e.some = true
 			}
 		}
+
 		if missing || u.tree == nil {
 			continue
 		}
+
 		for _, p := range u.tree.Pools { // a standby is known to get none of this load
 			for i := range p.Members {
 				estimates[m.siteIndex[siteKey{p.Name, p.Members[i].Region}]].some = true
 			}
 		}
 	}
+
 	for i, e := range estimates {
 		if l := &list[i]; !l.known {
 			l.own, l.known = max(l.own, e.load), e.some && !e.missing
@@ -157,6 +166,7 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 	for i := range list {
 		list[i].stays = 1
 	}
+
 	for _, t := range transfers {
 		from, to, l := &list[t.from], &list[(t.to+len(list))%len(list)], loads[t.from]
 		from.stays -= t.fraction
@@ -164,12 +174,14 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 		if t.pending {
 			continue
 		}
+
 		volume := float64(t.unit.weights[t.class] * t.part)
 		from.volume, to.volume, to.gained = from.volume-volume, to.volume+volume, to.gained+t.fraction
 		if !l.known {
 			to.unknown += t.fraction
 		}
 	}
+
 	return list
 }
 
@@ -185,6 +197,7 @@ func (m *Model) addLimits() {
 	for _, r := range m.regions {
 		m.limits = append(m.limits, limit{r, true, capacityOf(m.after.state, r.name, true), capacityOf(m.before.state, r.name, true)})
 	}
+
 	for _, p := range m.pools {
 		c, listed := capacityOf(m.after.state, p.name, false), false
 		for _, i := range p.sites {
@@ -230,6 +243,7 @@ func (m *Model) highestUse(transfers []transfer, loads siteLoads) (use float64) 
 			use = max(use, then/l.capacity.Limit)
 		}
 	}
+
 	if use == 0 {
 		return total / feed.MaxLoad / feed.MaxLoads
 	}
@@ -243,6 +257,7 @@ func ReportedLoad(s *policy.State, target string, loads Loads) (load float64, ok
 	if load, ok = loads[target]; ok || err != nil {
 		return load, ok
 	}
+
 	counted := map[string]bool{}
 	for pool, e := range s.CoveredEndpoints(t) {
 		id := "pool/" + pool.Name
@@ -253,5 +268,6 @@ func ReportedLoad(s *policy.State, target string, loads Loads) (load float64, ok
 			load, ok, counted[id] = load+v, true, true
 		}
 	}
+
 	return load, ok
 }

@@ -70,6 +70,7 @@ func New(before, after *World, clients func(service string) Clients) *Model {
 	m.addSites()
 	m.addLimits()
 	m.addUnits(clients)
+
 	for _, u := range m.units {
 		u.tree = before.Tree(u.id)
 		u.now = m.evaluate(u, before, u.tree, false, nil)
@@ -78,12 +79,14 @@ func New(before, after *World, clients func(service string) Clients) *Model {
 				u.flows = addShare(u.flows, s.site, u.weights[class]*s.share/u.volume)
 			}
 		}
+
 		for _, s := range u.flows {
 			if s.site != nowhere {
 				m.sites[s.site].flow += float64(u.volume * s.share)
 			}
 		}
 	}
+
 	m.addFormerFlows()
 	return m
 }
@@ -99,10 +102,12 @@ func (m *Model) addSites() {
 		}
 		(*sets)[i].sites = append((*sets)[i].sites, site)
 	}
+
 	for n, w := range []*World{m.before, m.after} {
 		if n == 1 && w.state.Pools.Sum() == m.before.state.Pools.Sum() {
 			break
 		}
+
 		for name := range w.state.Pools.Refs {
 			for _, member := range w.pool(poolKey{pool: name}).Members {
 				key := siteKey{name, member.Region}
@@ -115,6 +120,7 @@ func (m *Model) addSites() {
 						join(&m.regions, regions, "region/", key.region, i)
 					}
 				}
+
 				if s := &m.sites[i]; n == 0 {
 					s.endpoints = append(s.endpoints, member.ID)
 					s.serving = append(s.serving, member.Drained == "" && member.Status != policy.Down && member.Weight > 0)
@@ -130,12 +136,14 @@ func (m *Model) addUnits(clients func(service string) Clients) {
 		*unit
 		*Audience
 	}
+
 	byKey, audiences := map[any]*unit{}, map[audienceKey]int{}
 	for id := range m.before.state.Services.Refs {
 		c := clients(id)
 		if m.before.ownControls[id] || m.after.ownControls[id] {
 			c.Key = nil
 		}
+
 		u := byKey[c.Key]
 		if u == nil {
 			u = &unit{id: id, classes: c.Classes, weights: make([]float64, len(c.Classes))}
@@ -143,12 +151,15 @@ func (m *Model) addUnits(clients func(service string) Clients) {
 				byKey[c.Key] = u
 			}
 		}
+
 		if len(c.Classes) > len(u.classes) { // the caller may have found more classes since
 			u.classes, u.weights = c.Classes, append(u.weights, make([]float64, len(c.Classes)-len(u.weights))...)
 		}
+
 		u.services = append(u.services, "service/"+id)
 		u.volume += c.Volume
 		m.volume += c.Volume
+
 		for _, a := range c.Audiences {
 			i, ok := audiences[audienceKey{u, a.Audience}]
 			if !ok {
@@ -158,6 +169,7 @@ func (m *Model) addUnits(clients func(service string) Clients) {
 			u.audiences[i].Share += float64(c.Volume * a.Share)
 		}
 	}
+
 	for _, u := range m.units {
 		for _, a := range u.audiences {
 			for _, g := range a.Groups {
@@ -175,6 +187,7 @@ func (m *Model) addFormerFlows() {
 			return (member.Drained != "" || member.Status == policy.Down || member.Share == 0) && m.sites[m.siteIndex[siteKey{p.Name, member.Region}]].flow == 0
 		})
 	}
+
 	for _, u := range m.units {
 		if u.tree == nil || !slices.ContainsFunc(u.tree.Pools, idle) {
 			continue
@@ -182,6 +195,7 @@ func (m *Model) addFormerFlows() {
 		if undisturbed == nil {
 			undisturbed = m.before.undisturbed()
 		}
+
 		u.former = m.evaluate(u, undisturbed, undisturbed.Tree(u.id), false, nil)
 		for class, shares := range u.former {
 			for _, s := range shares {
@@ -201,14 +215,17 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 	if tree != nil {
 		kind = slices.Index(tree.Serves[:], true)
 	}
+
 	for class, c := range u.classes {
 		if u.weights[class] == 0 {
 			continue
 		}
+
 		orders, left := c.Before, 1.0
 		if after {
 			orders = c.After
 		}
+
 		if kind >= 0 {
 			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
 			for _, part := range shedParts(w.state, tree, orders, k, together) {
@@ -224,10 +241,12 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 				}
 			}
 		}
+
 		if left > 1e-9 {
 			byClass[class] = append(byClass[class], siteShare{nowhere, left})
 		}
 	}
+
 	return byClass
 }
 
@@ -238,6 +257,7 @@ func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.Ans
 	if s.Sheds.Len() == 0 {
 		return []steer.Overflow{rest}
 	}
+
 	var class [1]steer.WeightedClass
 	class[0].Orders = orders
 	tree.AddOverflows(s, class[:], k, together)
@@ -260,12 +280,14 @@ func spread(picks []steer.Pick, n int) []steer.Pick {
 				rest += p
 			}
 		}
+
 		for i := range picks {
 			if p := &picks[i].Probability; *p < most && rest > 0 {
 				*p += excess * *p / rest
 			}
 		}
 	}
+
 	return picks
 }
 
@@ -307,6 +329,7 @@ func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
 		if tree == nil || (tree == u.tree && u.former == nil && !hasEndpoint(tree, lost)) {
 			continue
 		}
+
 		for class, then := range m.evaluate(u, w, tree, true, lost) {
 			list = m.appendTransfers(list, u, class, u.now[class], then, false)
 			if u.former != nil {
@@ -314,6 +337,7 @@ func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -325,13 +349,16 @@ func (m *Model) treeIn(w *World, u *unit) *steer.Tree {
 	if w.state != m.before.state {
 		return w.Tree(u.id)
 	}
+
 	pools, pool := make([]*steer.Pool, len(u.tree.Pools)), w.poolsOf(u.id)
 	for i, p := range u.tree.Pools {
 		pools[i] = pool(p.Name)
 	}
+
 	if slices.Equal(pools, u.tree.Pools) {
 		return u.tree
 	}
+
 	tree := u.tree.WithPools(pools) // in one state, worlds differ only in health
 	tree.ApplySafetyRules(w.state, &w.state.Services.Ref(u.id).Spec)
 	return tree
@@ -340,7 +367,10 @@ func (m *Model) treeIn(w *World, u *unit) *steer.Tree {
 // hasEndpoint reports whether one of the endpoints is in a pool of the tree.
 func hasEndpoint(tree *steer.Tree, endpoints map[string]policy.Status) bool {
 	return slices.ContainsFunc(tree.Pools, func(p *steer.Pool) bool {
-		return slices.ContainsFunc(p.Members, func(member steer.Member) bool { _, ok := endpoints[member.ID]; return ok })
+		return slices.ContainsFunc(p.Members, func(member steer.Member) bool {
+			_, ok := endpoints[member.ID]
+			return ok
+		})
 	})
 }
 
@@ -350,11 +380,13 @@ func (m *Model) appendTransfers(list []transfer, u *unit, class int, was, then [
 	for _, to := range then {
 		total += max(0, to.share-shareOf(was, to.site))
 	}
+
 	for _, from := range was {
 		loses := from.share - shareOf(then, from.site)
 		if from.site == nowhere || loses < 1e-9 || pending != (m.sites[from.site].flow == 0) {
 			continue
 		}
+
 		s := &m.sites[from.site]
 		for _, to := range then {
 			if gains := to.share - shareOf(was, to.site); gains > 1e-9 {
@@ -363,5 +395,6 @@ func (m *Model) appendTransfers(list []transfer, u *unit, class int, was, then [
 			}
 		}
 	}
+
 	return list
 }

@@ -49,16 +49,19 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 		if t.pending {
 			continue
 		}
+
 		for _, a := range t.unit.audiences {
 			g := a.group(t.class)
 			if g == nil {
 				continue
 			}
+
 			volume, l := float64(a.Share*g.Share*t.part), loads[t.from]
 			sources[a.Source] += volume
 			if t.to == nowhere {
 				continue
 			}
+
 			f.Moved += volume / m.volume
 			r := route{g, m.sites[t.from].region, m.sites[t.to].region}
 			s := sums[r]
@@ -84,6 +87,7 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 		if r.from == r.to {
 			continue
 		}
+
 		from, ok := pointOf(m.before.state, r.from)
 		to, ok2 := pointOf(m.after.state, r.to)
 		sum := sums[r]
@@ -94,6 +98,7 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 				s = new(moveSum)
 				byCountry[key] = s
 			}
+
 			s.volume, s.load, s.unknown = s.volume+volume, s.load+sum.load*part, s.unknown || sum.unknown
 			if ok && ok2 && p.Located {
 				km := volume * (geo.Distance(p.Point, to) - geo.Distance(p.Point, from))

@@ -23,12 +23,14 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		at        int
 		use       float64
 	}
+
 	losses := make([]loss, len(targets))
 	inParallel(len(targets), func(i int) {
 		l := &losses[i]
 		l.endpoints = m.after.endpointsOf(targets[i])
 		l.transfers, l.use = m.transfers(m.after.Assuming(l.endpoints), l.endpoints), -1
 	})
+
 	for at, c := range candidates {
 		loads := m.siteLoads(c.Loads)
 		for i := range losses {
@@ -38,6 +40,7 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 			}
 		}
 	}
+
 	list, inside := make([]*Forecast, len(targets)), m.insidePools()
 	inParallel(len(targets), func(i int) {
 		l := &losses[i]
@@ -52,7 +55,10 @@ func inParallel(n int, f func(i int)) {
 	var g errgroup.Group
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range n {
-		g.Go(func() error { f(i); return nil })
+		g.Go(func() error {
+			f(i)
+			return nil
+		})
 	}
 	_ = g.Wait() // no call fails
 }

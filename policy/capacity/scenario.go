@@ -43,6 +43,7 @@ func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name strin
 			w.ownControls[t.Name] = true
 		}
 	}
+
 	unbounded := withoutRegionCapacities(s)
 	w.resolve = func(key poolKey) *steer.Pool {
 		o := s.Pools.Ref(key.pool)
@@ -52,10 +53,12 @@ func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name strin
 		case compiled != nil && key.service == "":
 			return compiled(key.pool)
 		}
+
 		answers := make([]steer.Answers, len(o.Spec.Endpoints))
 		for i := range answers {
 			answers[i] = edition.Answers(s, &o.Spec.Endpoints[i])
 		}
+
 		by := inputs
 		by.Service = key.service
 		return steer.NewPool(unbounded, &o.Spec, answers, by)
@@ -87,6 +90,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	if len(statuses) == 0 {
 		return w
 	}
+
 	next := *w
 	next.pools, next.assumed = newPoolCache(w.state), maps.Clone(statuses)
 	for id, status := range w.assumed {
@@ -94,6 +98,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 			next.assumed[id] = status
 		}
 	}
+
 	for domain := range health.DownDomainsAssuming(w.state, w.inputs.Down, next.assumed) {
 		for id := range w.endpointsOf(domain) {
 			if _, ok := next.assumed[id]; !ok {
@@ -101,11 +106,16 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 			}
 		}
 	}
+
 	next.resolve = func(key poolKey) *steer.Pool {
 		p := w.pool(key)
-		if p == nil || !slices.ContainsFunc(p.Members, func(m steer.Member) bool { _, ok := next.assumed[m.ID]; return ok }) {
+		if p == nil || !slices.ContainsFunc(p.Members, func(m steer.Member) bool {
+			_, ok := next.assumed[m.ID]
+			return ok
+		}) {
 			return p
 		}
+
 		own := *p
 		own.Members = slices.Clone(p.Members)
 		for i := range own.Members {
@@ -115,6 +125,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 				m.Pending = false
 			}
 		}
+
 		own.UpdatePanic()
 		return &own
 	}
@@ -171,10 +182,12 @@ func (w *World) Tree(service string) *steer.Tree {
 	if o == nil {
 		return nil
 	}
+
 	tree, err := steer.Build(&o.Spec, w.poolsOf(service), w.state.Template)
 	if err != nil { // a state holds only valid trees
 		return nil
 	}
+
 	tree.ApplySafetyRules(w.state, &o.Spec)
 	return tree
 }
@@ -191,5 +204,6 @@ func LossTargets(s *policy.State) []string {
 			}
 		}
 	}
+
 	return append(slices.Sorted(maps.Keys(regions)), slices.Sorted(maps.Keys(providers))...)
 }

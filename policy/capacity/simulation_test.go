@@ -28,6 +28,7 @@ func drawResolvers(r *rand.Rand, snap *snapshot.Snapshot) []resolver {
 			}
 		}
 	}
+
 	list, total := make([]resolver, 1000), 0.0
 	for i := range list {
 		at := located()
@@ -36,6 +37,7 @@ func drawResolvers(r *rand.Rand, snap *snapshot.Snapshot) []resolver {
 		}
 		total += list[i].share
 	}
+
 	for i := range list {
 		list[i].share /= total
 	}
@@ -65,6 +67,7 @@ func TestPredictionAgainstSimulatedDrains(t *testing.T) {
 		{"browsers", math.Pow(1+after/4.0, -0.8)},
 		{"long-lived clients", math.Pow(1+after/10.0, -0.5)},
 	}
+
 	errs := map[string][]float64{}
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -73,12 +76,14 @@ func TestPredictionAgainstSimulatedDrains(t *testing.T) {
 		for _, region := range []string{"region/us", "region/eu", "region/ap"} {
 			reported += fmt.Sprintf(" %s=%v", region, was[region]*(1+0.02*r.NormFloat64()))
 		}
+
 		var requests, queries []capacity.NetworkCount
 		for _, v := range resolvers {
 			rate := v.share * requestsPerSecond
 			requests = append(requests, capacity.NetworkCount{Network: v.clients, Count: 3600 * rate})
 			queries = append(queries, capacity.NetworkCount{Network: v.seen, Count: 3600 / (ttl + 1/rate)})
 		}
+
 		s := base.State.Clone()
 		s.Loads = stateOf(t, threeRegions, reported).Loads
 		before := compile(t, base, s)
@@ -103,6 +108,7 @@ func TestPredictionAgainstSimulatedDrains(t *testing.T) {
 			}
 		}
 	}
+
 	for _, source := range capacity.Sources {
 		for i, tail := range tails {
 			list := slices.Sorted(slices.Values(errs[source+", "+tail.name]))

@@ -102,6 +102,7 @@ func objectScopeRule(before, after *policy.State, b Body) []string {
 	case DeleteObject:
 		b = &v
 	}
+
 	named := subject(b)
 	if named == "" {
 		named = KindOf(b)
@@ -141,6 +142,7 @@ func (tx *txn) applyScoped(b Body) error {
 	if len(scopes) == 0 {
 		return tx.applyBody(b)
 	}
+
 	before := tx.Clone()
 	err := tx.applyBody(b)
 	rule, ok := scopeRules[KindOf(b)]
@@ -150,18 +152,21 @@ func (tx *txn) applyScoped(b Body) error {
 	case err != nil && scopedByDiff[KindOf(b)]: // a failed change has no difference to check
 		return err
 	}
+
 	var outOfScope []string
 	for _, object := range rule(before, tx.State, b) {
 		if !scopes.Allow(before, object) && !slices.Contains(outOfScope, object) {
 			outOfScope = append(outOfScope, object)
 		}
 	}
+
 	if len(outOfScope) == 0 {
 		return err // other errors are revealed only to a caller who may make the change
 	}
 	if n := len(outOfScope); n > 8 {
 		outOfScope = append(outOfScope[:8], "…")
 	}
+
 	return apierr.Errorf(apierr.Forbidden, "this would change %s, but %s may change only %s; ask an admin for more scopes, or have someone else make the change",
 		strings.Join(outOfScope, ", "), tx.change.Actor, strings.Join(scopes, ", "))
 }
@@ -178,6 +183,7 @@ func changedObjects(before, after *policy.State) (list []string) {
 				list = append(list, t.prefix+key)
 				continue
 			}
+
 			for _, s := range []*policy.State{before, after} {
 				if o, ok := s.Services.Get(key); ok {
 					for _, n := range o.Spec.Owners() {
@@ -187,6 +193,7 @@ func changedObjects(before, after *policy.State) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 

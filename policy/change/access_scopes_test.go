@@ -61,7 +61,10 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			[]Body{
 				PutConfig{Config: with(func(c *policy.Config) { poolAt(c, "eu").MinAvailable.Count = 1 })},
 				PutConfig{Config: with(func(c *policy.Config) { c.Services[1].Names = []dnszone.Name{name("victim.example.com")} })}, // a name outside the scopes
-				PutConfig{Config: with(func(c *policy.Config) { c.Services = nil; c.Regions[0].Provider = "gcp" })},
+				PutConfig{Config: with(func(c *policy.Config) {
+					c.Services = nil
+					c.Regions[0].Provider = "gcp"
+				})},
 				PutConfig{Config: with(func(c *policy.Config) { c.Providers = append(c.Providers, policy.Provider{Name: "aws", DownWhen: 70}) })},
 				PutConfig{Config: with(func(c *policy.Config) {
 					c.SafetyRules = []policy.SafetyRule{{Name: "x", AtLeast: &policy.AtLeast{Regions: 1}}}
@@ -95,18 +98,21 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			t.Errorf("%s has no rule in scopeRules (access_scopes.go): what objects is it about?", k.name)
 			continue
 		}
+
 		c, tested := cases[k.name]
 		if !tested && k.name[:6] != "stage." { // staging has its own test
 			if objects := rule(cl.s, cl.s, k.empty()); len(objects) != 1 || objects[0] != k.name {
 				t.Errorf("%s has a rule and no test of it", k.name)
 			}
 		}
+
 		for _, b := range c.within {
 			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.acceptChange(Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 			fresh = &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.rejectChange(apierr.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
 		}
+
 		for _, b := range c.beyond {
 			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.rejectChange(apierr.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
@@ -130,6 +136,7 @@ func TestScopesHoldForStagedChanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		sum := sha256.Sum256(body)
 		cl.accept(StageChunk{ID: "s", Data: body})
 		commit := Change{Actor: "ci", Scopes: policy.Scopes{"zone/example.com"}, Body: CommitStaged{"s", sum[:], 1}}
@@ -153,6 +160,7 @@ func TestScopesAreCheckedOnApply(t *testing.T) {
 			moved.Pools[i].Region = "eu"
 		}
 	}
+
 	cl.accept(PutConfig{Config: moved})
 	cl.rejectChange(apierr.Forbidden, "this would change endpoint/us/a", drain)
 	cl.rejectChange(apierr.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})

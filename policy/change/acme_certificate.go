@@ -45,10 +45,12 @@ func (b ClaimCertificate) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	c, _ := tx.Certificates.Get(b.ID)
 	if c.Expires != b.Replaces || (c.Holder != b.Holder && tx.Clock < c.Until) {
 		return nil
 	}
+
 	c.ID, c.Directory, c.Names, c.Account = b.ID, b.Directory, b.Names, b.Account
 	c.Holder, c.Until = b.Holder, tx.Clock+int64(CertificateLease)
 	for id, other := range tx.base.Certificates.All {
@@ -59,6 +61,7 @@ func (b ClaimCertificate) apply(tx *txn) error {
 			tx.Certificates.Delete(id)
 		}
 	}
+
 	tx.outcome.Made = b.ID
 	return tx.putCertificate(c, b.Proofs)
 }
@@ -94,6 +97,7 @@ func (b FinishCertificate) apply(tx *txn) error {
 	if !ok || c.Holder != b.Holder {
 		return nil // another node has taken over
 	}
+
 	if len(b.Chain) > 0 {
 		c.Chain, c.Sealed, c.Expires, c.Failures = b.Chain, b.Sealed, b.Expires, 0
 		// Even a node whose clock is far ahead does not renew at once.
@@ -102,6 +106,7 @@ func (b FinishCertificate) apply(tx *txn) error {
 		c.Until = tx.Clock + int64(b.wait(tx.Feature, c.Failures))
 		c.Failures++
 	}
+
 	c.Holder = ""
 	return tx.putCertificate(c, nil)
 }
@@ -114,16 +119,19 @@ func (tx *txn) putCertificate(c acmecert.Certificate, proofs []acmecert.Challeng
 		if z == nil || tx.Fetched.Has(z.Name.Key()) {
 			continue
 		}
+
 		r := UpdateRecord{Name: p.Name, Class: classNone, Type: dnszone.TypeTXT, Data: append([]byte{byte(len(p.Text))}, p.Text...)}
 		if slices.Contains(proofs, p) {
 			r.Class, r.TTL = classIN, proofTTL
 		}
+
 		u := tx.newZoneUpdater(z, nil)
 		u.edit(r)
 		if err := u.commit(); err != nil {
 			return err
 		}
 	}
+
 	c.Proofs = proofs
 	tx.Certificates.Set(c.ID, c)
 	return nil

@@ -31,6 +31,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	if c.Body == nil {
 		return s, policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "cannot apply a change without a body: it does not say what to change")
 	}
+
 	if c.Request != "" {
 		if old, ok := s.Requests.Get(c.Request); ok {
 			old.Replayed = true
@@ -39,6 +40,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 			return next, old, nil
 		}
 	}
+
 	next := stamp(s, index, c.Clock)
 	outcome := policy.Outcome{Request: c.Request, Index: index}
 	body := c.Body
@@ -50,6 +52,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	if err == nil {
 		err = tx.updateSerials(s)
 	}
+
 	if err = tx.enforceProposerSyntax(err); err != nil {
 		var refusal *apierr.Error
 		if !errors.As(err, &refusal) {
@@ -58,13 +61,16 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 		if refusal.Kind == apierr.Unsupported {
 			return s, policy.Outcome{}, refusal
 		}
+
 		next = stamp(s, index, c.Clock)
 		dropStaged(next, c.Body)
 		outcome = policy.Outcome{Request: c.Request, Index: index, Refused: refusal}
 	}
+
 	if outcome.Refused == nil {
 		tx.warnOfNegativeTTL()
 	}
+
 	recordUpdateAnswer(next, body, outcome.Stored(s.Feature))
 	was := s
 	if outcome.Refused == nil && tx.auditBase != nil {
@@ -73,6 +79,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	if omitted := recordAudit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
 		outcome.Warn(message.Coded(message.NoRollback, "you cannot undo this change or roll back past it, because it changed %d objects, which is too much for the history's limit of %d MiB per change: no rollback reaches beyond revision %d", omitted, auditlog.MaxEditsSize>>20, next.Revision))
 	}
+
 	recordOutcome(next, outcome.Stored(s.Feature))
 	return next, outcome, nil
 }
@@ -104,12 +111,14 @@ func recordOutcome(s *policy.State, o policy.Outcome) {
 	if o.Request == "" {
 		return
 	}
+
 	if r := o.Refused; r != nil && len(r.Problems) > maxProblems {
 		short := *r
 		short.Problems = slices.Clone(r.Problems[:maxProblems])
 		short.Problems[maxProblems-1] = apierr.Problem{Message: fmt.Sprintf("and %d more", len(r.Problems)-maxProblems+1)}
 		o.Refused = &short
 	}
+
 	s.Requests.Set(o.Request, o)
 	s.RequestLog.Set(fmt.Sprintf("%016x", o.Index), o.Request)
 	for s.RequestLog.Len() > MaxRequests {
@@ -127,6 +136,7 @@ func (tx *txn) applyBody(b Body) error {
 	if err := b.apply(tx); err != nil || tx.base.Feature < feature.Codes {
 		return err
 	}
+
 	switch v := bodyValue(b).(type) {
 	case encoding.BinaryMarshaler: // its decoder requires every field, or its parts come here themselves
 		return nil
@@ -134,6 +144,7 @@ func (tx *txn) applyBody(b Body) error {
 		v.Config.Pools, v.Config.Services = nil, nil
 		b = v
 	}
+
 	_, err := NewEntry(Change{Body: b})
 	return err
 }
@@ -144,6 +155,7 @@ func (tx *txn) applyChecked(b Body) error {
 	if err := tx.checkMayOverride(tx.change.Override); err != nil {
 		return err
 	}
+
 	before := tx.Clone()
 	if err := tx.applyScoped(b); err != nil {
 		return err
@@ -160,6 +172,7 @@ func (tx *txn) applyChecked(b Body) error {
 	if err := tx.checkRecordOverrides(before); err != nil {
 		return err
 	}
+
 	tx.refreshAwaitingCatalogs(before)
 	tx.warnOfEmptyServices(before)
 	err := tx.checkSafety(before)

@@ -43,6 +43,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 	if staging {
 		kinds = append(kinds, "chunk", "commit", "batch", "batch")
 	}
+
 	switch kind := rapid.SampledFrom(kinds).Draw(t, "kind"); kind {
 	case "zone":
 		apex := pick(zones...)
@@ -64,6 +65,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 				b.Parts = append(b.Parts, p)
 			}
 		}
+
 		return b
 	case "delete zone":
 		return DeleteZone{name(pick(zones...))}
@@ -165,6 +167,7 @@ func drawEdit(t *rapid.T, apex string) EditZone {
 			e.Prerequisites = append(e.Prerequisites, Prerequisite{r, owner(), rr.Type, nil})
 		}
 	}
+
 	for range rapid.IntRange(0, 3).Draw(t, "updates") {
 		rr := set()
 		u := Update{Op: Op(pick(string(Add), string(Add), string(Replace), string(DeleteRRset), string(DeleteName), string(DeleteRecords))), Name: owner(), Type: rr.Type}
@@ -176,6 +179,7 @@ func drawEdit(t *rapid.T, apex string) EditZone {
 		}
 		e.Updates = append(e.Updates, u)
 	}
+
 	return e
 }
 
@@ -184,11 +188,13 @@ func drawConfig(t *rapid.T) policy.Config {
 	if rapid.IntRange(0, 3).Draw(t, "secret") == 0 {
 		c.Monitors[0] = monitor.Monitor{Name: "web", HTTP: &monitor.HTTPCheck{Authorization: &secrets.Ref{Secret: "s"}}}
 	}
+
 	s := policy.Service{Name: name(rapid.SampledFrom([]string{"www.example.com", "www.sub.example.com", "example.org", "nowhere.test", "*.example.com"}).Draw(t, "service"))}
 	for i, r := range []string{"us", "eu", "ap"} {
 		if rapid.IntRange(0, 3).Draw(t, "skip") == 0 {
 			continue
 		}
+
 		c.Regions = append(c.Regions, policy.Region{Name: r, Provider: "aws"})
 		p := policy.Pool{Name: r, Region: r, Monitor: "web", MinAvailable: units.Amount{Count: rapid.IntRange(0, 1).Draw(t, "min")}}
 		for j, e := range []string{"a", "b"}[:rapid.IntRange(1, 2).Draw(t, "endpoints")] {
@@ -198,9 +204,11 @@ func drawConfig(t *rapid.T) policy.Config {
 			}
 			p.Endpoints = append(p.Endpoints, ep)
 		}
+
 		c.Pools = append(c.Pools, p)
 		s.Steer.Failover = append(s.Steer.Failover, branch(r))
 	}
+
 	if len(s.Steer.Failover) > 0 {
 		c.Services = []policy.Service{s}
 		if rapid.IntRange(0, 2).Draw(t, "rule") == 0 {
@@ -215,19 +223,23 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 	if err := s.Config().Validate(); err != nil {
 		t.Fatalf("the state's own configuration is not valid: %v", err)
 	}
+
 	checks := map[string]bool{}
 	for _, k := range s.Checks() {
 		checks[k.ID] = true
 	}
+
 	for id := range s.Verdicts.All {
 		if !checks[id] {
 			t.Fatalf("a verdict on %s, which nothing probes", id)
 		}
 	}
+
 	tx := &txn{State: s.Clone(), change: &Change{}, outcome: &policy.Outcome{}}
 	if err := tx.checkServices(s.Config().Services); err != nil {
 		t.Fatalf("services and zones clash: %v", err)
 	}
+
 	seen := map[uint32]string{}
 	was := objectIDs(before)
 	for id, n := range s.IDs.All {
@@ -240,6 +252,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 		}
 		seen[n] = id
 	}
+
 	for _, p := range s.Pools.All {
 		for _, e := range p.Spec.Endpoints {
 			if !s.IDs.Has(policy.EndpointID(p.Spec.Name, e.Name)) {
@@ -247,6 +260,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 			}
 		}
 	}
+
 	for _, z := range s.Zones.All {
 		for _, o := range z.Owners.All {
 			if o.Service != 0 || (len(o.RRsets) == 0 && o.Children == 0) {
@@ -257,6 +271,7 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 			t.Fatalf("zone %s has the id %d, of %d, and the revision %d of %d", z.Name, z.ID, id, z.Rev, s.Revision)
 		}
 	}
+
 	for key, l := range s.Latencies.All {
 		if l.Subject != key || len(l.Regions) == 0 || s.Feature < feature.Steering {
 			t.Fatalf("%s has the latency %+v", key, l)
@@ -267,28 +282,33 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 			}
 		}
 	}
+
 	for target, l := range s.Loads.All {
 		if l.Target != target || !s.IDs.Has(target) || s.Feature < feature.Steering {
 			t.Fatalf("%s has the load %+v", target, l)
 		}
 	}
+
 	for name, v := range s.Signals.All {
 		if v.Name != name || v.Status == policy.Unknown || v.MaxAge < policy.MinSignalAge || (v.Stale && v.StaleAt() > s.Clock) || s.Feature < feature.Health {
 			t.Fatalf("the signal %s is %+v at %d", name, v, s.Clock)
 		}
 	}
+
 	if s.Revision < before.Revision || s.Revision > before.Revision+1 || s.ConfigRevision > s.Revision {
 		t.Fatalf("the revision went from %d to %d", before.Revision, s.Revision)
 	}
 	if s.Requests.Len() != s.RequestLog.Len() {
 		t.Fatalf("%d requests, %d in the log", s.Requests.Len(), s.RequestLog.Len())
 	}
+
 	switch c.Body.(type) {
 	case RecordVerdicts, PutMember, DeleteMember, StageChunk, RaiseFeature, PutLatency, PutLoad, PutSignal, DeleteSignal, ExpireMeasured:
 		if s.Revision != before.Revision {
 			t.Fatalf("%s raised the revision", KindOf(c.Body))
 		}
 	}
+
 	if o.Refused != nil && o.Refused.Message == "" && len(o.Refused.Problems) == 0 {
 		t.Fatal("a refusal without a word")
 	}
@@ -298,11 +318,13 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 // snapshot in the middle (I-15, R-13). No earlier state is ever modified.
 func TestReplayIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+
 	rapid.Check(t, func(t *rapid.T) {
 		cl := startCluster(t)
 		if level := rapid.SampledFrom([]int{1, feature.Steering, feature.Health}).Draw(t, "level in force"); level > 1 {
 			cl.withLevel(level)
 		}
+
 		start := cl.s
 		base, first := cl.index, cl.s.Hash()
 		var log [][]byte
@@ -318,6 +340,7 @@ func TestReplayIsDeterministic(t *testing.T) {
 			case o.Refused != nil:
 				cl.checkUnchanged(before, c.Body)
 			}
+
 			checkInvariants(t, before, cl.s, c, o)
 			b, err := Encode(c)
 			if err != nil {
@@ -325,6 +348,7 @@ func TestReplayIsDeterministic(t *testing.T) {
 			}
 			log, hashes, states = append(log, b), append(hashes, cl.s.Hash()), append(states, cl.s)
 		}
+
 		replay := func(s *policy.State, from int) error {
 			for i := from; i < len(log); i++ {
 				c, err := Decode(log[i])
@@ -338,8 +362,10 @@ func TestReplayIsDeterministic(t *testing.T) {
 					return fmt.Errorf("at entry %d of %d (%s) the hash is %x, not %x", i, len(log), KindOf(c.Body), s.Hash(), hashes[i])
 				}
 			}
+
 			return nil
 		}
+
 		cut := rapid.IntRange(0, len(log)-1).Draw(t, "cut")
 		restored := roundTrip(t, states[cut])
 		for _, n := range []int{1, 2, 8} {
@@ -350,17 +376,20 @@ func TestReplayIsDeterministic(t *testing.T) {
 			wg.Go(func() { errs[1] = replay(start, 0) })
 			wg.Go(func() { errs[2] = replay(restored, cut+1) })
 			wg.Wait()
+
 			for i, err := range errs {
 				if err != nil {
 					t.Fatalf("replay %d with %d processors: %v", i, n, err)
 				}
 			}
 		}
+
 		for i, s := range states {
 			if s.Hash() != hashes[i] {
 				t.Fatalf("state %d changed after it was made", i)
 			}
 		}
+
 		if start.Hash() != first {
 			t.Fatal("the state before the log changed")
 		}
@@ -376,20 +405,24 @@ func FuzzApply(f *testing.F) {
 	if data, err := EncodeBody(DeleteZone{name("example.com")}); err == nil {
 		staged.Staged.Set("s-2", policy.StagedWrite{ID: "s-2"}.Append(data, 1))
 	}
+
 	hash := staged.Hash()
 	for _, c := range sampleChanges(f) {
 		b, err := Encode(c)
 		if err != nil {
 			f.Fatal(err)
 		}
+
 		f.Add(b)
 		c.IfMatch, c.Request = nil, ""
 		if b, err = Encode(c); err != nil {
 			f.Fatal(err)
 		}
+
 		f.Add(b)
 		f.Add(b[:len(b)-1])
 	}
+
 	f.Add([]byte{})
 	f.Add([]byte{entryFormat, 2, '{', '}'})
 	for _, forged := range []struct{ kind, body string }{ // each lacks a required name
@@ -399,6 +432,7 @@ func FuzzApply(f *testing.F) {
 	} {
 		f.Add(Entry{entryHeader{Kind: forged.kind, Version: 1}, []byte(forged.body)}.Bytes())
 	}
+
 	latest := staged.Clone()
 	latest.Feature = feature.Latest
 	f.Fuzz(func(t *testing.T, in []byte) {
@@ -409,6 +443,7 @@ func FuzzApply(f *testing.F) {
 			}
 			return
 		}
+
 		_, unencodable := Encode(c)
 		for _, s := range []*policy.State{staged, latest, policy.NewState()} {
 			before := s.Hash()
@@ -416,22 +451,27 @@ func FuzzApply(f *testing.F) {
 			if s.Hash() != before {
 				t.Fatal("the state that was given changed")
 			}
+
 			if err != nil {
 				if apierr.KindOf(err) != apierr.Unsupported || next != s {
 					t.Fatalf("Apply gives %v", err)
 				}
 				continue
 			}
+
 			if next.Index != s.Index+1 && !o.Replayed {
 				t.Fatalf("index %d", next.Index)
 			}
+
 			roundTrip(t, next)
+
 			// Encode refuses a body that lacks a required name, and so must Apply. Below feature.Codes it has to decide
 			// as released versions do.
 			if unencodable != nil && s.Feature >= feature.Codes && o.Refused == nil && !o.Replayed {
 				t.Fatalf("an accepted change cannot be encoded: %v", unencodable)
 			}
 		}
+
 		if staged.Hash() != hash {
 			t.Fatal("the state changed over many changes")
 		}
@@ -445,12 +485,14 @@ func TestReadStateDamage(t *testing.T) {
 	if err := WriteState(&b, s); err != nil {
 		t.Fatal(err)
 	}
+
 	whole := bytes.Clone(b.Bytes())
 	for n := 0; n < len(whole); n += 7 {
 		if _, err := ReadState(bytes.NewReader(whole[:n])); err == nil {
 			t.Fatalf("%d of %d bytes pass for a state", n, len(whole))
 		}
 	}
+
 	for i := 0; i < len(whole); i += 5 {
 		bad := bytes.Clone(whole)
 		bad[i] ^= 0x01
@@ -461,6 +503,7 @@ func TestReadStateDamage(t *testing.T) {
 			}
 		}
 	}
+
 	// Trailing data is not read as part of the state.
 	if got, err := ReadState(bytes.NewReader(append(bytes.Clone(whole), "more"...))); err != nil || got.Hash() != s.Hash() {
 		t.Fatalf("%v", err)

@@ -30,6 +30,7 @@ func TestFeatureLevel(t *testing.T) {
 	mustEqual(t, "the feature level", cl.s.Feature, 1)
 	cl.accept(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
 	cl.reject(apierr.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
+
 	// A level above this version's must stop the node, which cannot know what it means.
 	before := cl.s
 	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: &RaiseFeature{feature.Latest + 1}}); apierr.KindOf(err) != apierr.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
@@ -47,6 +48,7 @@ func TestMembers(t *testing.T) {
 	cl.reject(apierr.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
 	cl.accept(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
 	cl.reject(apierr.Conflict, "ns4 already uses the address 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: feature.Latest}})
+
 	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: feature.Latest}
 	for want, spoil := range map[string]func(*policy.Member){
 		"label":            func(a *policy.Member) { a.Node = "a\nb" },
@@ -59,6 +61,7 @@ func TestMembers(t *testing.T) {
 		spoil(&bad)
 		cl.reject(apierr.Invalid, want, PutMember{bad})
 	}
+
 	agent.Absent = true
 	cl.accept(PutMember{agent})
 	cl.reject(apierr.Invalid, "applies only to probe-only agents", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
@@ -78,12 +81,14 @@ func TestRequestIsAppliedOnce(t *testing.T) {
 	if !again.Replayed || again.Made != first.Made || again.Index != first.Index || cl.s.Controls.Len() != 1 {
 		t.Fatalf("the retry gives %+v; there are %d controls", again, cl.s.Controls.Len())
 	}
+
 	// A rejection is stored like any other outcome.
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
 	cl.rejectChange(apierr.NotFound, "no control", gone)
 	if o := cl.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != apierr.NotFound {
 		t.Fatalf("%+v", o)
 	}
+
 	// Without a request ID, each change is applied.
 	drain.Request = ""
 	cl.acceptChange(drain)
@@ -92,6 +97,7 @@ func TestRequestIsAppliedOnce(t *testing.T) {
 	if cl.s.Requests.Len() != 2 {
 		t.Fatalf("%d requests are kept", cl.s.Requests.Len())
 	}
+
 	// A retry works on a restored state as well.
 	cl.s = roundTrip(t, cl.s)
 	if o := cl.apply(gone); !o.Replayed {
@@ -109,6 +115,7 @@ func TestRequestsBounded(t *testing.T) {
 		}
 		cl.s = next
 	}
+
 	if cl.s.Requests.Len() != MaxRequests || cl.s.RequestLog.Len() != MaxRequests {
 		t.Fatalf("%d requests and %d in the log; %d are the most", cl.s.Requests.Len(), cl.s.RequestLog.Len(), MaxRequests)
 	}
@@ -124,6 +131,7 @@ func TestStoredRejectionIsTruncated(t *testing.T) {
 	for i := range 100 {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Provider: "no good"})
 	}
+
 	bad := Change{Request: "r", Body: PutConfig{Config: c}}
 	o := cl.rejectChange(apierr.Invalid, "no good", bad)
 	mustEqual(t, "the number of errors reported at once", len(o.Refused.Problems), 100)
@@ -146,10 +154,14 @@ func TestIfMatch(t *testing.T) {
 	cl := startCluster(t)
 	cl.accept(PutSecret{secrets.Secret{Name: "s", Sealed: []byte{1}}})
 	control := cl.accept(PutControl{Target: "region/us", Action: policy.Drain}).Made
-	z := func() uint64 { o, _ := cl.s.Zones.Get(name("example.com").Key()); return o.Rev }
+	z := func() uint64 {
+		o, _ := cl.s.Zones.Get(name("example.com").Key())
+		return o.Rev
+	}
 	changed := zone(t, "example.com", "static.example.com A", "more.example.com A")
 	other := config("us", "eu", "ap")
 	other.Services[0].TTL = &policy.TTL{Min: 7, Max: 7}
+
 	for _, c := range []struct {
 		body    Body
 		current func() uint64
@@ -161,8 +173,14 @@ func TestIfMatch(t *testing.T) {
 		{PutSecret{secrets.Secret{Name: "s", Sealed: []byte{2}}}, func() uint64 { return cl.s.Revision }},
 		{DeleteSecret{"s"}, func() uint64 { return cl.s.Revision }},
 		{PutZone{zone(t, "example.org")}, func() uint64 { return 0 }}, // create only
-		{PutZone{zone(t, "example.org", "a.example.org A")}, func() uint64 { o, _ := cl.s.Zones.Get(name("example.org").Key()); return o.Rev }},
-		{DeleteZone{name("example.org")}, func() uint64 { o, _ := cl.s.Zones.Get(name("example.org").Key()); return o.Rev }},
+		{PutZone{zone(t, "example.org", "a.example.org A")}, func() uint64 {
+			o, _ := cl.s.Zones.Get(name("example.org").Key())
+			return o.Rev
+		}},
+		{DeleteZone{name("example.org")}, func() uint64 {
+			o, _ := cl.s.Zones.Get(name("example.org").Key())
+			return o.Rev
+		}},
 	} {
 		rev := c.current()
 		for _, wrong := range []uint64{rev + 1, rev - 1} {
@@ -171,11 +189,13 @@ func TestIfMatch(t *testing.T) {
 				t.Fatal("a refusal made a revision")
 			}
 		}
+
 		o := cl.acceptChange(Change{Reason: "x", IfMatch: &rev, Body: c.body})
 		if o.Revision != cl.s.Revision {
 			t.Fatalf("%s says revision %d; the state is at %d", KindOf(c.body), o.Revision, cl.s.Revision)
 		}
 	}
+
 	// An existing zone fails a create-only write.
 	cl.rejectChange(apierr.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
 }
@@ -190,6 +210,7 @@ func TestRevisions(t *testing.T) {
 	if cl.s.Revision != rev || cl.s.ConfigRevision != conf {
 		t.Fatal("a verdict raised the revision")
 	}
+
 	cl.accept(PutZone{zone(t, "example.com", "static.example.com A")})
 	if cl.s.Revision != rev+1 || cl.s.ConfigRevision != conf {
 		t.Fatalf("a zone took the revision to %d and the configuration's to %d", cl.s.Revision, cl.s.ConfigRevision)
@@ -200,6 +221,7 @@ func TestRevisions(t *testing.T) {
 	if o := cl.accept(PutConfig{Config: config("us", "eu", "ap")}); o.Revision != conf || cl.s.Revision != rev+1 {
 		t.Fatal("the same configuration again is another revision")
 	}
+
 	c := config("us", "eu", "ap")
 	c.Pools[1].MinAvailable.Count = 2
 	cl.accept(PutConfig{Config: c})
@@ -233,6 +255,7 @@ func TestVerdicts(t *testing.T) {
 	}
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
 	mustList(t, "the verdicts", keys(cl.s.Verdicts), "eu/b@web", "us/a@web")
+
 	// An edited monitor keeps its last verdict, and a deleted check loses it.
 	c := config("us", "ap")
 	c.Monitors[0].HTTP.Path = "/other"
@@ -250,6 +273,7 @@ func TestUnknownChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	body := func(h string, b string) []byte {
 		return append(append([]byte{entryFormat, byte(len(h))}, h...), b...)
 	}
@@ -267,6 +291,7 @@ func TestUnknownChanges(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
+
 	s := policy.NewState()
 	if next, _, err := Apply(s, 1, Change{}); apierr.KindOf(err) != apierr.Unsupported || next != s {
 		t.Errorf("a change without a body: %v", err)
@@ -284,9 +309,11 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 			t.Errorf("%s is written down", what)
 		}
 	}
+
 	if _, err := Encode(Change{}); err == nil {
 		t.Error("no body is written down")
 	}
+
 	// Applied without encoding, as in a dry run, such a change is only rejected.
 	cl := startCluster(t)
 	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
@@ -296,4 +323,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	}
 }
 
-func nan() float64 { zero := 0.0; return zero / zero }
+func nan() float64 {
+	zero := 0.0
+	return zero / zero
+}

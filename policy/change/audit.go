@@ -28,6 +28,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 	if was.Feature < feature.Review || unaudited[kind] {
 		return 0
 	}
+
 	e := auditlog.Entry{
 		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: kind, Object: subject(body), Reason: c.Reason, Override: c.Override,
 	}
@@ -37,6 +38,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 	if is.Revision != was.Revision {
 		e.Revision = is.Revision
 	}
+
 	switch {
 	case refused == nil:
 		e.Edits, e.Omitted = auditEdits(was, is)
@@ -46,9 +48,11 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 		why := refused.Text().Reason()
 		e.Code, e.Refused, e.Note = why.Code, strings.Join(append([]string{why.Code}, why.Args...), " "), refused.Error()
 	}
+
 	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
 		return 0 // nothing changed
 	}
+
 	is.AppendAudit(e)
 	return e.Omitted
 }
@@ -135,6 +139,7 @@ func subject(b Body) string {
 	case *Restore:
 		return "backup/" + b.Of
 	}
+
 	return ""
 }
 
@@ -169,6 +174,7 @@ func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 			list = append(list, auditlog.Edit{Object: object, Zone: zone, Before: before, After: auditlog.Sum(after)})
 		}
 	}
+
 	for _, t := range auditTables {
 		keys := t.touched(was, is)
 		list = slices.Grow(list, len(keys))
@@ -176,6 +182,7 @@ func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 			note(t.prefix+key, "", t.value(was, key), t.value(is, key))
 		}
 	}
+
 	for _, key := range is.Zones.Touched(was.Zones) {
 		old, _ := was.Zones.Get(key)
 		now, _ := is.Zones.Get(key)
@@ -183,11 +190,13 @@ func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 		if z == nil {
 			z = old
 		}
+
 		zone := z.Name.String()
 		whole := func() { note("zone/"+zone, "", zoneValue(old), zoneValue(now)) }
 		if old == nil {
 			whole()
 		}
+
 		if old != nil || now.Owners.Len() <= maxNewOwners {
 			ZoneDiff(old, now, func(name dnszone.Name, a, b *dnszone.RRset) {
 				set := a
@@ -197,10 +206,12 @@ func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 				note(rrsetID(name, set.Type), zone, rrsetValue(a), rrsetValue(b))
 			})
 		}
+
 		if now == nil { // last, so that a rollback, which goes backwards, creates the zone first
 			whole()
 		}
 	}
+
 	if size > auditlog.MaxEditsSize {
 		return nil, n
 	}
@@ -217,6 +228,7 @@ func ZoneDiff(was, is *dnszone.Zone, differ func(name dnszone.Name, old, now *dn
 	if is == nil {
 		is = none
 	}
+
 	for _, key := range is.Owners.Touched(was.Owners) {
 		a, _ := was.Owners.Get(key)
 		b, _ := is.Owners.Get(key)
@@ -229,6 +241,7 @@ func ZoneDiff(was, is *dnszone.Zone, differ func(name dnszone.Name, old, now *dn
 		if slices.EqualFunc(a.RRsets, b.RRsets, sameRRset) { // the common case when the trees share no structure
 			continue
 		}
+
 		name := dnszone.NameOfKey(key)
 		for _, typ := range unionOfTypes(a, b) {
 			old, now := a.Find(typ), b.Find(typ)
@@ -260,6 +273,7 @@ func AuditedValue(s *policy.State, edit auditlog.Edit) json.RawMessage {
 	if zone, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		return zoneValue(zoneNamed(s, zone))
 	}
+
 	if name, typ, ok := ParseRRsetID(edit.Object); ok {
 		z := zoneNamed(s, edit.Zone)
 		if z == nil || z.Owner(name) == nil {
@@ -267,6 +281,7 @@ func AuditedValue(s *policy.State, edit auditlog.Edit) json.RawMessage {
 		}
 		return rrsetValue(z.Owner(name).Find(typ))
 	}
+
 	for _, t := range auditTables {
 		if key, ok := strings.CutPrefix(edit.Object, t.prefix); ok {
 			return t.value(s, key)
@@ -302,6 +317,7 @@ func Audit(s *policy.State, yield func(r auditlog.Record, e auditlog.Entry, afte
 			}
 			later[id] = edit.Before
 		}
+
 		return yield(r, e, after), nil
 	})
 }
@@ -311,11 +327,13 @@ func walkAuditBackward(s *policy.State, visit func(r auditlog.Record, e auditlog
 	if s.AuditHead == nil {
 		return nil
 	}
+
 	for seq := s.AuditHead.Seq; seq >= s.AuditHead.First; seq-- {
 		r, ok := s.Audit.Get(auditlog.Key(seq))
 		if !ok {
 			return apierr.Errorf(apierr.Conflict, "entry %d of the audit log is missing", seq)
 		}
+
 		e, err := r.Decode()
 		if err != nil {
 			return apierr.Errorf(apierr.Conflict, "entry %d of the audit log cannot be read: %v", seq, err)
@@ -324,5 +342,6 @@ func walkAuditBackward(s *policy.State, visit func(r auditlog.Record, e auditlog
 			return err
 		}
 	}
+
 	return nil
 }

@@ -50,7 +50,10 @@ var nonConfigTables = []auditTable{
 	treeTable("signal/", func(s *policy.State) *cowtree.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
 	treeTable("switch/", func(s *policy.State) *cowtree.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
 	signingTable,
-	treeTable("token/", func(s *policy.State) *cowtree.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any { t.Hash = nil; return t }),
+	treeTable("token/", func(s *policy.State) *cowtree.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any {
+		t.Hash = nil
+		return t
+	}),
 	tsigTable,
 	treeTable("draft/", func(s *policy.State) *cowtree.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
 		return struct { // only a checksum of the draft's change, which is audited when published
@@ -58,7 +61,10 @@ var nonConfigTables = []auditTable{
 			Body string `json:"body,omitempty"`
 		}{v.Decision(), auditlog.Sum(v.Body)}
 	}),
-	treeTable("user/", func(s *policy.State) *cowtree.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
+	treeTable("user/", func(s *policy.State) *cowtree.Tree[policy.User] { return s.Users }, func(u policy.User) any {
+		u.Password = nil
+		return u
+	}),
 	treeTable("session/", func(s *policy.State) *cowtree.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
 	treeTable("drill/", func(s *policy.State) *cowtree.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
 		return auditedDrill{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why}
@@ -79,10 +85,12 @@ func configTable(k policy.ObjectKind) auditTable {
 				k.Delete(s, key)
 				return nil
 			}
+
 			next := k.New()
 			if err := json.Unmarshal(value, next); err != nil {
 				return err
 			}
+
 			k.Set(s, key, next, rev)
 			return nil
 		},
@@ -141,10 +149,12 @@ func ParseRRsetID(id string) (name dnszone.Name, typ uint16, ok bool) {
 	if !ok || at < 0 {
 		return "", 0, false
 	}
+
 	n, err := strconv.ParseUint(rest[at+1:], 10, 16)
 	if err != nil {
 		return "", 0, false
 	}
+
 	name, err = dnszone.ParseName(rest[:at])
 	return name, uint16(n), err == nil
 }
@@ -235,15 +245,18 @@ var signingTable = auditTable{
 		if err != nil {
 			return nil
 		}
+
 		s := state.SigningOf(zone.Key())
 		if s == nil {
 			return nil
 		}
+
 		keys := map[uint16]zonesign.Key{}
 		for _, k := range s.Keys {
 			k.Sealed = nil
 			keys[dnskey.Tag(k.DNSKEY)] = k
 		}
+
 		value := map[string]any{
 			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]zonesign.ForeignRecord{}, s.Foreign...),
 		}

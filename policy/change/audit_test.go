@@ -34,6 +34,7 @@ func auditEntries(t testingT, s *policy.State) (list []auditlog.Entry, records [
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
+
 	slices.Reverse(list)
 	slices.Reverse(records)
 	return list, records
@@ -56,6 +57,7 @@ func configText(t testingT, s *policy.State) string {
 	t.Helper()
 	var b strings.Builder
 	b.Write(mustJSON(s.Config()))
+
 	for _, z := range s.Zones.All {
 		fmt.Fprintf(&b, "\n%s %d %x", z.Name, z.Records, z.Owners.Sum())
 		z.Sets(func(name dnszone.Name, set dnszone.RRset) bool {
@@ -72,6 +74,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 		cl := startCluster(t).withLevel(feature.Review)
 		at := map[uint64]string{cl.s.Revision: configText(t, cl.s)}
 		since := cl.s.Revision
+
 		for range rapid.IntRange(1, 30).Draw(t, "changes") {
 			before := cl.s
 			c := drawChange(t, cl.s)
@@ -89,10 +92,12 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			}
 			at[cl.s.Revision] = configText(t, cl.s)
 		}
+
 		_, records := auditEntries(t, cl.s)
 		if err := verifyAuditChain(records); err != nil {
 			t.Fatalf("%v", err)
 		}
+
 		for rev := since; rev <= cl.s.Revision; rev++ {
 			s, err := AtRevision(cl.s, rev)
 			if err != nil {
@@ -102,6 +107,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 				t.Fatalf("revision %d is\n%s\nwant\n%s", rev, got, at[rev])
 			}
 		}
+
 		back := rapid.Uint64Range(since, cl.s.Revision).Draw(t, "back to")
 		before := cl.s
 		if o := cl.apply(Change{Actor: "a", Body: Rollback{back, true}}); o.Refused == nil && configText(t, cl.s) != at[back] {
@@ -123,6 +129,7 @@ func TestAuditRecordsChanges(t *testing.T) {
 	if cl.s.AuditHead != nil || cl.s.Audit.Len() > 0 {
 		t.Fatal("there is an audit before every node knows it")
 	}
+
 	cl.withLevel(feature.Review)
 	cl.acceptChange(Change{Actor: "alice", From: "192.0.2.7", Request: "r1", Reason: "why not", Body: PutConfig{Config: config("us", "eu")}})
 	cl.reject(apierr.NotFound, "no zone", DeleteZone{name("other.example.")})
@@ -138,23 +145,28 @@ func TestAuditRecordsChanges(t *testing.T) {
 		}
 		lines = append(lines, strings.TrimSpace(line))
 	}
+
 	mustList(t, "the entries", lines,
 		"1 config.put   region/ap pool/ap service/www.example.com",
 		"2 zone.delete zone/other.example there is no zone other.example",
 		"3 zone.edit zone/example.com  rrset/new.example.com/1",
 		"4 control.put region/us  control/c"+fmt.Sprint(cl.index-1),
 		"5 secret.put secret/key  secret/key")
+
 	if e := entries[0]; e.Actor != "alice" || e.From != "192.0.2.7" || e.Request != "r1" || e.Reason != "why not" || e.Revision == 0 {
 		t.Fatalf("%+v", e)
 	}
+
 	for _, r := range records {
 		if bytes.Contains(r.Entry, []byte("c2VhbGVk")) { // "sealed" in base64
 			t.Fatalf("the audit holds a secret: %s", r.Entry)
 		}
 	}
+
 	if got := roundTrip(t, cl.s); got.Hash() != cl.s.Hash() || got.AuditHead.Hash != cl.s.AuditHead.Hash {
 		t.Fatal("the audit does not survive being written and read")
 	}
+
 	// A flipped byte or a removed entry is detected and located (S-20).
 	for i := range records {
 		bad := slices.Clone(records)
@@ -179,28 +191,34 @@ func TestRollbackIsRefused(t *testing.T) {
 	rev := cl.s.Revision
 	cl.reject(apierr.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
 	cl.reject(apierr.NotFound, "the oldest available is", Rollback{Revision: 0})
+
 	o := cl.accept(Rollback{Revision: rev})
 	if cl.s.Revision != rev || len(o.Warnings) == 0 {
 		t.Fatalf("a rollback to what is made revision %d: %+v", cl.s.Revision, o)
 	}
+
 	// The limit on deletions applies to a rollback.
 	var many policy.Config
 	for i := range 30 {
 		many.Regions = append(many.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
+
 	cl.accept(PutConfig{Config: many, Merge: true})
 	cl.reject(apierr.Unsafe, "at once requires force", Rollback{Revision: rev})
 	cl.accept(Rollback{Revision: rev, Force: true})
+
 	// A rollback deletes and restores a zone together with its services, although the zone cannot be deleted alone.
 	cl.reject(apierr.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
 	cl.accept(Rollback{Revision: start})
 	if cl.s.Services.Has("www.example.net") || cl.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is there still")
 	}
+
 	cl.accept(Rollback{Revision: rev})
 	if !cl.s.Services.Has("www.example.net") || !cl.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is not there again")
 	}
+
 	cl.accept(Rollback{Revision: zoned})
 	cl.rejectChange(apierr.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
 }
@@ -210,6 +228,7 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Review)
 	cl.accept(PutZone{zone(t, "example.com")})
 	rev := cl.s.Revision
+
 	big := func(fill byte) *dnszone.Zone {
 		z := zone(t, "example.com")
 		for i := range 400 {
@@ -219,6 +238,7 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 		}
 		return z
 	}
+
 	cl.accept(PutZone{big(1)}) // a new zone takes only its names
 	if s, err := AtRevision(cl.s, rev); err != nil || s.Zones.Len() != 1 {
 		t.Fatalf("%v", err)
@@ -226,9 +246,11 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 	if o := cl.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
 		t.Error("no warning that the change cannot be undone")
 	}
+
 	cut := cl.s.Revision
 	cl.reject(apierr.NotFound, "the oldest available is", Rollback{Revision: rev})
 	cl.accept(Rollback{Revision: cl.s.Revision})
+
 	// The limit stays when older entries expire.
 	for range auditlog.MaxEntries {
 		cl.s = cl.s.Clone()
@@ -249,6 +271,7 @@ func TestEveryTableIsAudited(t *testing.T) {
 			shown--
 		}
 	}
+
 	if -shown != len(auditTables)-1 { // the OIDC settings are not a table
 		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into auditTables, or here", -shown, leave, len(auditTables))
 	}

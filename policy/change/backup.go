@@ -39,10 +39,12 @@ func backupState(s *policy.State, history bool) *policy.State {
 	for _, k := range policy.ObjectKinds {
 		k.Take(b, s)
 	}
+
 	b.Editions, b.Fetched = s.Editions, s.Fetched
 	b.Signings, b.Takeovers, b.SigningPolicies, b.TSIGKeys = s.Signings.Copy(), s.Takeovers.Copy(), s.SigningPolicies.Copy(), s.TSIGKeys.Copy()
 	b.Zones, b.Controls, b.Verdicts, b.Primaries, b.Tokens = s.Zones, s.Controls, s.Verdicts, s.Primaries, s.Tokens
 	b.Secrets, b.Users = s.Secrets.Copy(), s.Users.Copy()
+
 	if history {
 		b.AuditHead, b.Audit, b.Reports = s.AuditHead, s.Audit, s.Reports
 		for id, r := range s.Drills.All {
@@ -69,6 +71,7 @@ func Credentials(s *policy.State) map[string][]byte {
 	for name, u := range s.Users.All {
 		all[userSeal+name] = u.Password
 	}
+
 	for id, key := range s.Cluster.JoinKeys {
 		all[joinSeal+id] = key
 	}
@@ -87,10 +90,12 @@ func Reseal(s *policy.State, sealed map[string][]byte) {
 			s.Secrets.Delete(name)
 		}
 	}
+
 	for name, u := range s.Users.Copy().All {
 		u.Password = sealed[userSeal+name]
 		s.Users.Set(name, u)
 	}
+
 	keys := map[string][]byte{}
 	for id := range s.Cluster.JoinKeys {
 		if v, ok := sealed[joinSeal+id]; ok {
@@ -110,11 +115,13 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 	for _, z := range s.Zones.All {
 		h.Records += z.Records
 	}
+
 	if b.Passphrase != "" {
 		if err := b.sealWithPassphrase(kept, &h); err != nil {
 			return h, err
 		}
 	}
+
 	_, err := writeBackupFile(out, kept, h)
 	return h, err
 }
@@ -126,6 +133,7 @@ func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 	if err != nil {
 		return err
 	}
+
 	reseal := func(name string, sealed []byte) ([]byte, error) {
 		value, err := b.Open(name, sealed)
 		if err != nil {
@@ -133,12 +141,14 @@ func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 		}
 		return key.Seal(name, value), nil
 	}
+
 	all := Credentials(kept)
 	for name, sealed := range all {
 		if all[name], err = reseal(name, sealed); err != nil {
 			return err
 		}
 	}
+
 	Reseal(kept, all)
 	_, err = ResealKeys(kept, reseal)
 	return err
@@ -187,14 +197,17 @@ func readBackup(in io.Reader, level int, charge func(bytes int64) error, checkSy
 		return nil, backup.Header{}, err
 	}
 	defer r.Close()
+
 	if r.Feature > level {
 		return nil, r.Header, apierr.Errorf(apierr.Conflict, "the backup comes from a cluster with newer features switched on: it needs feature level %d, but this cluster is at %d; upgrade every node, then run meridian cluster upgrade", r.Feature, level)
 	}
+
 	var content, frames io.Reader = r, r
 	if charge != nil {
 		charged := &chargedReader{in: r, charge: charge}
 		content, frames = charged, newMeteredState(charged, charged.take)
 	}
+
 	s, err := ReadState(frames)
 	if _, end := io.Copy(io.Discard, content); end != nil { // a damaged file explains any earlier error
 		return nil, r.Header, end
@@ -205,6 +218,7 @@ func readBackup(in io.Reader, level int, charge func(bytes int64) error, checkSy
 	if err != nil {
 		return nil, r.Header, apierr.Errorf(apierr.Invalid, "the backup is intact, but its content cannot be read: %v", err)
 	}
+
 	return s, r.Header, nil
 }
 
@@ -214,12 +228,14 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 	if s.Feature != level {
 		return fmt.Errorf("it is at feature level %d, and the backup says %d", s.Feature, level)
 	}
+
 	check := func(kind, key, name string, valid bool) error {
 		if key != name || !valid {
 			return message.Errorf("the %s %q is not valid cluster data, so this backup cannot be used", kind, key)
 		}
 		return nil
 	}
+
 	var errs []error
 	for _, k := range policy.ObjectKinds {
 		for key := range k.Keys(s) {
@@ -227,37 +243,47 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 			errs = append(errs, check(k.Text, key, k.NameOf(v), true))
 		}
 	}
+
 	for key, z := range s.Zones.All {
 		soa := z.SOA()
 		errs = append(errs, check("zone", z.Name.String(), dnszone.NameOfKey(key).String(), soa != nil && len(soa.Data) == 1))
 	}
+
 	for key, v := range s.Secrets.All {
 		errs = append(errs, check("secret", key, v.Name, apierr.CheckLabel(key) == nil))
 	}
+
 	for key, v := range s.AllSignings {
 		short := slices.ContainsFunc(v.Keys, func(k zonesign.Key) bool { return len(k.DNSKEY) <= 4 })
 		errs = append(errs, check("signed zone", key, v.Zone.Key(), len(v.Keys) > 0 && !short && v.Validity > 0))
 	}
+
 	for key, v := range s.TSIGKeys.All {
 		errs = append(errs, check("TSIG key", key, v.Name.Key(), slices.Contains(tsigkey.Algorithms, v.Algorithm)))
 	}
+
 	for key, v := range s.Fetched.Refs {
 		errs = append(errs, check("secondary zone", key, v.Zone.Key(), s.SecondarySettings(v) != nil))
 	}
+
 	for key, u := range s.Users.All {
 		errs = append(errs, check("user", key, u.Name, apierr.CheckLabel(key) == nil && checkUserRole(level, u.Role, u.Scopes) == nil))
 	}
+
 	for key, t := range s.Tokens.All {
 		errs = append(errs, check("token", key, t.ID, policy.CheckTokenRole(level, t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
 	}
+
 	for key, v := range s.Verdicts.All {
 		errs = append(errs, check("verdict", key, v.Check, v.Status <= policy.Down && v.Ramp >= 0 && v.Ramp <= 100))
 	}
+
 	for key, c := range s.Controls.All {
 		_, err := policy.ParseTarget(c.Target)
 		ramp := (c.Ramp == nil && !c.HasStepsLeft()) || (c.Ramp != nil && c.Ramp.Done >= 0 && c.Ramp.Done <= len(c.Ramp.Steps))
 		errs = append(errs, check("control", key, c.ID, err == nil && slices.Contains(controlActions, c.Action) && ramp))
 	}
+
 	if o := s.Cluster.OIDC; o != nil {
 		err := o.CheckAt(level)
 		if !checkSyntax {
@@ -304,5 +330,6 @@ func (b Backup) Describe(reason string) string {
 	if reason == "" {
 		return text
 	}
+
 	return reason + " (" + text + ")"
 }

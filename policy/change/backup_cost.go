@@ -49,6 +49,7 @@ func (m *meteredState) Read(p []byte) (int, error) {
 		m.frames.frame(tag, key, value)
 		_ = m.frames.w.Flush() // a bytes.Buffer does not fail
 	}
+
 	return m.out.Read(p)
 }
 
@@ -57,6 +58,7 @@ func (m *meteredState) costOf(tag byte, key string, value []byte) int64 {
 	if name := dnszone.Name(key); tag == 'R' && name.Valid() {
 		return m.cost.Of(name, len(value))
 	}
+
 	if head, tree, ok := bytes.Cut(value, []byte(`"steer":`)); ok && len(tree) >= policy.MinCachedTreeSize { // equal trees are stored once
 		sum := maphash.Bytes(m.seed, tree[:bytes.LastIndexByte(tree, ']')+1])
 		if m.trees[sum] {

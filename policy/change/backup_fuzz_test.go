@@ -20,9 +20,11 @@ func FuzzRestore(f *testing.F) {
 			frames = append(frames, stateFrame{table, key, value})
 		})
 	}
+
 	for i, frame := range frames {
 		f.Add(uint8(i), frame.value)
 	}
+
 	empty := policy.NewState()
 	empty.Feature = full.Feature
 	f.Fuzz(func(t *testing.T, at uint8, value []byte) {
@@ -30,15 +32,18 @@ func FuzzRestore(f *testing.F) {
 		if frame.table.Read(s, frame.key, value) != nil {
 			return
 		}
+
 		body, err := NewRestore(s, backup.Header{Feature: s.Feature})
 		if err != nil {
 			return
 		}
+
 		_, _, plain := ReadBackup(bytes.NewReader(body.Data), s.Feature)
 		_, _, metered := ReadBackupWithin(bytes.NewReader(body.Data), s.Feature, func(int64) error { return nil })
 		if (plain == nil) != (metered == nil) {
 			t.Fatalf("the API reads %v, but Apply reads %v", metered, plain)
 		}
+
 		body.Controls = true
 		if _, _, err := Apply(empty, 1, Change{Body: body}); err != nil {
 			t.Fatal(err)

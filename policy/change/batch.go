@@ -43,9 +43,11 @@ func (b Batch) apply(tx *txn) error {
 	case n > MaxParts:
 		return apierr.Errorf(apierr.Invalid, "there are %d changes; the limit is %d per request", n, MaxParts)
 	}
+
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	tx.inBatch = true // safety is checked on the combined result
 	before, drained := tx.Clone(), len(b.Parts)-1
 	var made []string
@@ -55,6 +57,7 @@ func (b Batch) apply(tx *txn) error {
 		if p.Reason != "" {
 			c.Reason = p.Reason
 		}
+
 		part := *tx
 		part.change, part.outcome = &c, &policy.Outcome{}
 		if !batchable[KindOf(p.Body)] {
@@ -66,15 +69,18 @@ func (b Batch) apply(tx *txn) error {
 		if k := KindOf(p.Body); k == "control.put" || k == "control.delete" {
 			drained = i
 		}
+
 		tx.outcome.AddWarningsFrom(part.outcome)
 		if part.outcome.Made != "" {
 			made = append(made, part.outcome.Made)
 		}
 	}
+
 	tx.inBatch = false
 	if err := tx.checkSafety(before); err != nil {
 		return partError(drained, len(b.Parts), b.Parts[drained].Body, err)
 	}
+
 	tx.outcome.Made = strings.Join(made, " ")
 	tx.outcome.Revision = tx.Revision
 	return nil
@@ -89,6 +95,7 @@ func partError(i, n int, b Body, err error) error {
 	if e.Kind == apierr.Unsupported {
 		return e
 	}
+
 	out := apierr.Errorf(e.Kind, "change %d of %d (%s) was refused, so nothing was changed: %s", i+1, n, KindOf(b), e.Summary())
 	out.Code, out.Cause = e.Code, e.Message
 	at := fmt.Sprintf("/changes/%d", i)
@@ -96,6 +103,7 @@ func partError(i, n int, b Body, err error) error {
 		p.Pointer = at + p.Pointer
 		out.Problems = append(out.Problems, p)
 	}
+
 	if len(e.Problems) == 0 {
 		out.Problems = []apierr.Problem{apierr.Problem{Pointer: at, Code: e.Code}.WithText(e.Summary())}
 	}
@@ -122,19 +130,23 @@ func (b *Batch) UnmarshalBinary(in []byte) error {
 	if used <= 0 || count > uint64(len(in)) {
 		return fmt.Errorf("no number of parts")
 	}
+
 	in = in[used:]
 	for range count {
 		n, used := binary.Uvarint(in)
 		if used <= 0 || n > uint64(len(in)-used) {
 			return fmt.Errorf("a part that is cut off")
 		}
+
 		c, err := decodeKinds(in[used:used+int(n)], batchable) // in particular, batches cannot nest
 		if err != nil {
 			return err
 		}
+
 		b.Parts = append(b.Parts, Part{c.IfMatch, c.Reason, c.Body})
 		in = in[used+int(n):]
 	}
+
 	if len(in) > 0 {
 		return fmt.Errorf("something after the last part")
 	}

@@ -21,6 +21,7 @@ func TestBatchIsOneChange(t *testing.T) {
 		{nil, "", PutControl{Target: "region/us", Action: policy.Drain}},
 		{nil, "of its own", PutControl{Target: "region/eu", Action: policy.Drain}},
 	}})
+
 	mustEqual(t, "the revision", cl.s.Revision, before+1)
 	mustEqual(t, "the outcome's", o.Revision, before+1)
 	mustEqual(t, "the zone's", cl.zone().Rev, before+1)
@@ -29,10 +30,12 @@ func TestBatchIsOneChange(t *testing.T) {
 	mustEqual(t, "the region's", region.Rev, before+1)
 	mustList(t, "what was made", keys(cl.s.Controls), "c"+itoa(o.Index), "c"+itoa(o.Index)+"-2")
 	mustEqual(t, "the ids", o.Made, "c"+itoa(o.Index)+" c"+itoa(o.Index)+"-2")
+
 	for id, want := range map[string]string{"c" + itoa(o.Index): "because", "c" + itoa(o.Index) + "-2": "of its own"} {
 		c, _ := cl.s.Controls.Get(id)
 		mustEqual(t, "the reason of "+id, c.Reason, want)
 	}
+
 	// IfMatch is checked for each part and for the batch as a whole.
 	cl.reject(apierr.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{ptr(before), "", DeleteZone{name("example.net")}}}})
 	cl.rejectChange(apierr.Stale, "the state is now at revision", Change{IfMatch: ptr(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
@@ -61,12 +64,14 @@ func TestBatchIsRejectedAtomically(t *testing.T) {
 			t.Errorf("%+v, want it at %s", p, c.pointer)
 		}
 	}
+
 	cl := withRecords(t)
 	cl.reject(apierr.Invalid, "there are no changes", Batch{})
 	many := Batch{Parts: make([]Part, MaxParts+1)}
 	for i := range many.Parts {
 		many.Parts[i] = edit()
 	}
+
 	cl.reject(apierr.Invalid, "10001 changes; the limit is 10000 per request", many)
 	for _, b := range []Body{Batch{}, CommitStaged{}, PutSecret{}, ExpireControls{}, RaiseFeature{}} {
 		_, o, err := Apply(cl.s, cl.index+1, Change{Body: Batch{[]Part{{nil, "", b}}}})

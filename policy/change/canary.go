@@ -34,6 +34,7 @@ func (b StartCanary) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v, _, after, err := tx.publishableDraft(b.ID)
 	if err != nil {
 		return err
@@ -41,14 +42,17 @@ func (b StartCanary) apply(tx *txn) error {
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 		return apierr.Errorf(apierr.Conflict, "draft %s is already running as a canary (a trial on some nodes before it is published) on %s", v.ID, strings.Join(v.Canary.Nodes, ", "))
 	}
+
 	var p apierr.Problems
 	if b.For < policy.MinCanary || b.For > policy.MaxCanary {
 		p.Add("/for", "a canary (a trial of a draft on some nodes) must last between %v and %v, not %v", policy.MinCanary, policy.MaxCanary, b.For)
 	}
+
 	tx.checkCanaryNodes(&p, v.ID, b.Nodes)
 	if len(b.AbortWhen) > policy.MaxAbortWhen {
 		p.Add("/abortWhen", `there are %d conditions in "abortWhen"; the limit is %d`, len(b.AbortWhen), policy.MaxAbortWhen)
 	}
+
 	for i, text := range b.AbortWhen {
 		if problem, err := tx.ConditionText(text, tx.Clock); err != nil {
 			p.Add(fmt.Sprintf("/abortWhen/%d", i), "%v", err)
@@ -56,12 +60,14 @@ func (b StartCanary) apply(tx *txn) error {
 			p.Add(fmt.Sprintf("/abortWhen/%d", i), "%s already", problem)
 		}
 	}
+
 	if err := p.Err("the canary is not valid"); err != nil {
 		return err
 	}
 	if err := tx.checkApprovals(after, &v); err != nil {
 		return err
 	}
+
 	v.Canary = &policy.Canary{
 		Nodes: b.Nodes, Actor: tx.change.Actor, StartedAt: tx.Clock, EndsAt: tx.Clock + int64(b.For), Hold: b.Hold, AbortWhen: b.AbortWhen, State: policy.CanaryRunning,
 	}
@@ -71,6 +77,7 @@ func (b StartCanary) apply(tx *txn) error {
 		}
 		v.Canary.TTLs = draftedTTLs(tx.State, after)
 	}
+
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Revision = tx.Revision
 	return nil
@@ -83,9 +90,11 @@ func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 	for _, m := range tx.Members.All {
 		serving[m.Node] = serving[m.Node] || !m.Agent
 	}
+
 	if len(nodes) == 0 {
 		p.Add("/nodes", "a canary needs at least one node; name the nodes that should try the draft before it is published")
 	}
+
 	for i, n := range nodes {
 		at := fmt.Sprintf("/nodes/%d", i)
 		switch {
@@ -94,12 +103,14 @@ func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 		case slices.Contains(nodes[:i], n):
 			p.Add(at, "%q is listed twice", n)
 		}
+
 		for other, v := range tx.Drafts.All {
 			if other != id && v.Running(n) {
 				p.Add(at, "node %q is already running draft %s as a canary (a trial before publishing); end that canary first, or choose another node", n, other)
 			}
 		}
 	}
+
 	if len(nodes) > 0 && len(nodes) >= len(serving) {
 		p.Add("/nodes", "a canary (a trial of a draft) cannot run on every node, because some must keep the current configuration; choose fewer nodes, or publish the draft")
 	}
@@ -109,6 +120,7 @@ func (b EndCanary) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
@@ -116,6 +128,7 @@ func (b EndCanary) apply(tx *txn) error {
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return apierr.Errorf(apierr.Conflict, "draft %s is not running as a canary (a trial on some nodes), so there is no canary to end", v.ID)
 	}
+
 	c := *v.Canary
 	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, tx.Clock
 	switch {
@@ -126,6 +139,7 @@ func (b EndCanary) apply(tx *txn) error {
 	case tx.Feature >= feature.Codes:
 		c.Why = cmp.Or(canaryProblem(tx.State, v, tx.Clock).Reason(), &policy.Reason{Code: "failed"})
 	}
+
 	v.Canary = &c
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Revision = tx.Revision
@@ -160,11 +174,13 @@ func canaryProblem(s *policy.State, v policy.Draft, now int64) message.Text {
 			return problem
 		}
 	}
+
 	for _, actor := range []string{v.Author, v.Canary.Actor} {
 		if !s.MayEdit(actor) {
 			return message.Coded("no-permission", "the draft's trial run cannot continue, because %s no longer has permission to make changes; both the draft's author and whoever started the trial need that permission", actor)
 		}
 	}
+
 	if _, reject := s.Approvers(v); len(reject) > 0 {
 		return message.Coded("rejected", "%s rejected it", strings.Join(reject, ", "))
 	}
@@ -183,6 +199,7 @@ func (t *CanaryCache) NextCanaryChange(s *policy.State, v policy.Draft, now int6
 	if err := t.checkPublishable(s, v); err != nil {
 		return EndCanary{ID: v.ID, Problem: "it no longer applies: " + err.Error()}
 	}
+
 	switch {
 	case now < v.Canary.EndsAt:
 		return nil

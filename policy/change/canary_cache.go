@@ -54,6 +54,7 @@ func (t *CanaryCache) refresh(s *policy.State, v policy.Draft) {
 	if t.key == key {
 		return
 	}
+
 	*t = CanaryCache{Validated: t.Validated, key: key}
 	if t.after, t.err = t.Validated.ApplyDraft(s, v); t.err == nil {
 		t.ds = changedDS(s, t.after)
@@ -87,6 +88,7 @@ func (t *CanaryCache) ServedState(s *policy.State, node string, now int64) (*pol
 	if err := checkCanaryDS(s, t.ds); err != nil {
 		return s, err
 	}
+
 	return t.overlay(s), nil
 }
 
@@ -98,9 +100,11 @@ func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 	if t.after.SecondaryZones.Sum() != s.SecondaryZones.Sum() {
 		tx.Fetched = t.after.Fetched
 	}
+
 	for _, k := range policy.ObjectKinds {
 		k.Take(tx.State, t.after)
 	}
+
 	if t.after.ConfigRevision != s.ConfigRevision {
 		tx.dropOrphanVerdicts()
 		tx.dropOrphanMeasured(s)

@@ -16,12 +16,14 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Review).withEditors()
 	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
 	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
+
 	without := cl.s.Config()
 	for i, p := range without.Pools {
 		if p.Name == "us" {
 			without.Pools[i].Endpoints = p.Endpoints[:1] // drops the verdicts of us/b
 		}
 	}
+
 	id := cl.createDraft("anna", PutConfig{Config: *without, Force: true}, putRegion("sa", 1),
 		EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), dnszone.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
 	cl.accept(StartCanary{ID: id, Nodes: []string{"ns1"}, For: units.Duration(time.Minute)})
@@ -33,6 +35,7 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		v, _ := cl.s.Drafts.Get(id)
 		want, err := ApplyDraft(cl.s, v)
 		if err != nil {
@@ -48,11 +51,13 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 			t.Fatalf("after %s the canary has ended", what)
 		}
 	}
+
 	verify("the start", false)
 	for _, check := range []string{"us/a@web", "us/b@web", "eu/a@web"} {
 		cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: check, Status: policy.Down}}}})
 		verify("the verdict on "+check, true)
 	}
+
 	cl.accept(PutSignal{Name: "slo", Status: policy.Down, MaxAge: units.Duration(time.Hour)})
 	cl.accept(latency(Measurement{"192.0.2.0/24", "us", 12, 0}))
 	verify("a signal and a measurement", true)
@@ -60,9 +65,11 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 	verify("a drain", false)
 	cl.accept(PutZone{zone(t, "example.net")})
 	verify("a zone", false)
+
 	if v, ok := trial.after.Verdicts.Get("us/a@web"); !ok || v.Status != policy.Down {
 		t.Fatalf("the verdict is not there: %+v", v)
 	}
+
 	// A conflicting change is detected although the Trial was cached until then.
 	cl.accept(putRegion("sa", 2))
 	v, _ := cl.s.Drafts.Get(id)

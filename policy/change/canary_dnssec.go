@@ -63,6 +63,7 @@ func draftedTTLs(s, after *policy.State) map[string]uint32 {
 			ttls[z.Name.String()] = max(ttls[z.Name.String()], ttl)
 		}
 	}
+
 	for _, key := range after.Zones.Touched(s.Zones) {
 		was, _ := s.Zones.Get(key)
 		is, _ := after.Zones.Get(key)
@@ -70,6 +71,7 @@ func draftedTTLs(s, after *policy.State) map[string]uint32 {
 			note(is.Name, rollover.LargestTTL(is, nil))
 		}
 	}
+
 	for _, id := range after.Services.Touched(s.Services) {
 		if is := after.Services.Ref(id); is != nil && !sameJSON(s.Services.Ref(id), is) {
 			for _, name := range is.Spec.Owners() {

@@ -22,6 +22,7 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 	const apex = "example.com"
 	slow := config("us", "eu", "ap")
 	slow.Services[0].TTL = &policy.TTL{Max: 3600, Min: 5}
+
 	record := EditZone{Zone: name(apex), Updates: []Update{{Add, name("a." + apex), dnszone.TypeA, 3600, [][]byte{{192, 0, 2, 1}}}}}
 	for _, body := range []Body{record, PutConfig{Config: slow}} {
 		for _, c := range []struct {
@@ -35,6 +36,7 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 			if cl.s = roundTrip(t, cl.s); c.ended {
 				cl.accept(CloseDraft{start.ID})
 			}
+
 			cl.accept(signWith(apex, 1))
 			cl.stepSigningAfter(0, apex)
 			cl.stepSigningAfter(59*time.Minute, apex)

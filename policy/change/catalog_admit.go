@@ -25,6 +25,7 @@ func (tx *txn) shadowedZone(catalog, member dnszone.Name, steered steeredNameFun
 	if o, at, hidden := dnszone.Lookup(parent.Owners, parent.Name, member); hidden && at != parent.Name && o.Find(dnszone.TypeNS) != nil {
 		return ""
 	}
+
 	return parent.Name
 }
 
@@ -48,6 +49,7 @@ func (tx *txn) refreshAwaitingCatalogs(before *policy.State) {
 	if tx.Feature < feature.Grants || tx.isTransfer || (before.Zones.Sum() == tx.Zones.Sum() && before.SecondaryZones.Sum() == tx.SecondaryZones.Sum()) {
 		return
 	}
+
 	steered := tx.steeredNameLookup()
 	for _, o := range tx.SecondaryZones.Refs {
 		f, _ := tx.Fetched.Get(o.Spec.Name.Key())
@@ -73,23 +75,28 @@ func (b AdmitMember) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	catalog, ok := tx.Fetched.Get(b.Catalog.Key())
 	if !ok {
 		return NoSecondary(b.Catalog)
 	}
+
 	i := slices.IndexFunc(catalog.Awaiting, func(m policy.AwaitingMember) bool { return m.Zone == b.Zone })
 	if i < 0 {
 		return apierr.Errorf(apierr.NotFound, "zone %s is not waiting for approval in catalog zone %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
 	}
+
 	m := catalog.Awaiting[i]
 	for name, rule := range tx.ReviewRules.Refs {
 		if slices.Contains(rule.Spec.Kinds, "zone") || slices.Contains(rule.Spec.Kinds, "secondary-zone") {
 			return apierr.Errorf(apierr.Unsafe, `review rule %s requires a review of new zones, so zone %s cannot be added directly from the catalog zone; propose a draft that adds it to "secondaryZones", or that adds NS records for it to its parent zone %s`, name, m.Zone, m.Parent)
 		}
 	}
+
 	if !tx.addCatalogMember(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {
 		return apierr.Errorf(apierr.Conflict, "zone %s already exists here", m.Zone)
 	}
+
 	catalog.Awaiting = slices.Concat(catalog.Awaiting[:i], catalog.Awaiting[i+1:])
 	tx.requestRefresh(catalog)
 	tx.bumpRevision()

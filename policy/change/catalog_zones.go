@@ -44,6 +44,7 @@ func (tx *txn) applyCatalog(catalog *policy.SecondaryZoneState, step Fetch, stee
 			catalog.Skipped = append(catalog.Skipped, m.Zone)
 		}
 	}
+
 	var dropped []policy.SecondaryZoneState
 	waiting := false
 	for _, name := range step.Dropped {
@@ -51,6 +52,7 @@ func (tx *txn) applyCatalog(catalog *policy.SecondaryZoneState, step Fetch, stee
 			dropped, waiting = append(dropped, f), waiting || f.Held
 		}
 	}
+
 	switch use := tx.whyInUse(dropped, steered); {
 	case use != "":
 		catalog.Hold = "it dropped a zone that is in use: " + use
@@ -59,6 +61,7 @@ func (tx *txn) applyCatalog(catalog *policy.SecondaryZoneState, step Fetch, stee
 	case !waiting:
 		catalog.Hold = ""
 	}
+
 	for _, f := range dropped {
 		if catalog.Hold == "" {
 			tx.dropFetched(f.Zone)
@@ -67,6 +70,7 @@ func (tx *txn) applyCatalog(catalog *policy.SecondaryZoneState, step Fetch, stee
 			tx.Fetched.Set(f.Zone.Key(), f)
 		}
 	}
+
 	if len(dropped) > 0 && catalog.Hold == "" {
 		tx.refreshSkippingCatalogs()
 	}
@@ -91,6 +95,7 @@ func (tx *txn) addCatalogMember(catalog dnszone.Name, m CatalogMember) bool {
 	if (fetched && f.Catalog != catalog && f.MovesTo != catalog) || (!fetched && tx.Zones.Has(key) && former != catalog) {
 		return false
 	}
+
 	f.Full = f.Full || f.MemberID != m.ID // a new ID resets the zone (section 5.4)
 	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = m.Zone, catalog, m.ID, m.MovesTo, false
 	tx.requestRefresh(f)
@@ -105,6 +110,7 @@ func (tx *txn) whyInUse(zones []policy.SecondaryZoneState, steered steeredNameFu
 			flattens[z.Name] = id
 		}
 	})
+
 	for _, f := range zones {
 		switch {
 		case !tx.Zones.Has(f.Zone.Key()):
@@ -116,6 +122,7 @@ func (tx *txn) whyInUse(zones []policy.SecondaryZoneState, steered steeredNameFu
 			return fmt.Sprintf("Meridian signs zone %s", f.Zone)
 		}
 	}
+
 	return ""
 }
 
@@ -135,9 +142,11 @@ func (tx *txn) dropUnused(zones []policy.SecondaryZoneState, instead string) err
 		}
 		return apierr.Errorf(apierr.Conflict, "no zone was deleted, because %s; remove that dependency first, or use %s to keep serving the records", use, instead)
 	}
+
 	for _, f := range zones {
 		tx.dropFetched(f.Zone)
 	}
+
 	tx.refreshSkippingCatalogs()
 	return nil
 }
@@ -165,12 +174,14 @@ func (b ApproveCatalog) apply(tx *txn) error {
 	case catalog.Last.Serial != b.Serial:
 		return apierr.Errorf(apierr.Stale, "catalog %s is now at serial %d, not %d as in your approval; review it again to see which zones would be deleted", b.Catalog, catalog.Last.Serial, b.Serial)
 	}
+
 	var held []policy.SecondaryZoneState
 	for _, f := range tx.catalogMembers(b.Catalog) {
 		if f.Held {
 			held = append(held, f)
 		}
 	}
+
 	catalog.Hold = ""
 	tx.Fetched.Set(b.Catalog.Key(), catalog)
 	tx.bumpRevision()

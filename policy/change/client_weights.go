@@ -19,12 +19,15 @@ func (b RecordWeights) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	for _, key := range b.Delete {
 		tx.Weights.Delete(key)
 	}
+
 	for _, w := range b.Put {
 		tx.Weights.Set(w.Key, w)
 	}
+
 	if n := tx.Weights.Len(); n > policy.MaxClientWeights {
 		return apierr.Errorf(apierr.Invalid, "cannot store more measurements of where each service's clients come from: there would be %d sets of these client weights, and the limit is %d", n, policy.MaxClientWeights)
 	}

@@ -23,6 +23,7 @@ func (b InitCluster) apply(tx *txn) error {
 	if b.Feature > feature.Latest {
 		return apierr.Errorf(apierr.Unsupported, "this node's Meridian version is too old for the features that the cluster is switching on: they need feature level %d, but it supports only up to level %d; upgrade this node", b.Feature, feature.Latest)
 	}
+
 	tx.bumpRevision()
 	tx.Cluster = b.Cluster
 	tx.Feature = max(1, b.Feature)
@@ -41,11 +42,13 @@ func (b RaiseFeature) apply(tx *txn) error {
 	if b.Level > feature.Latest {
 		return apierr.Errorf(apierr.Unsupported, "this node's Meridian version is too old for the features that the cluster is switching on: they need feature level %d, but it supports only up to level %d; upgrade this node", b.Level, feature.Latest)
 	}
+
 	for _, m := range tx.Members.All {
 		if m.Feature < b.Level {
 			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d is switched on for the cluster, because its Meridian version lacks the features of that level", m.Node, m.Feature, b.Level)
 		}
 	}
+
 	if tx.Feature < feature.Grants && b.Level >= feature.Grants && grantUsedSecrets(tx.State) {
 		tx.bumpRevision()
 	}
@@ -82,6 +85,7 @@ func (b PutMember) apply(tx *txn) error {
 	if b.Agent && b.Feature < tx.Feature {
 		return apierr.Errorf(apierr.Conflict, "the agent's Meridian version is too old for this cluster: it supports feature level %d, but the cluster uses the newer features of level %d; upgrade the agent", b.Feature, tx.Feature)
 	}
+
 	for _, m := range tx.Members.All {
 		if b.Agent && m.ID != b.ID && m.Cluster == b.Cluster {
 			return apierr.Errorf(apierr.Conflict, "cluster member %s already uses the address %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
@@ -90,6 +94,7 @@ func (b PutMember) apply(tx *txn) error {
 			return apierr.Errorf(apierr.Conflict, "node %q is in the cluster already with id %s; remove that member first, or start this node with another label", b.Node, m.ID)
 		}
 	}
+
 	tx.Members.Set(b.ID, b.Member)
 	return nil
 }

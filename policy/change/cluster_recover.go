@@ -30,16 +30,19 @@ func (b RecoverCluster) apply(tx *txn) error {
 	if tx.Cluster.ID == "" || b.Member.ID == "" || tx.Members.Has(b.Member.ID) || tx.Removed.Has(b.Member.ID) {
 		return apierr.Errorf(apierr.Conflict, "cannot recover the cluster: the data directory holds no cluster, or the recovery did not provide this node with a new ID; run the recovery again on the data directory of a surviving node")
 	}
+
 	var lost []string
 	for id, m := range tx.Members.All {
 		if !m.Agent {
 			lost = append(lost, id)
 		}
 	}
+
 	for _, id := range lost {
 		tx.Members.Delete(id)
 		tx.Removed.Set(id, policy.RemovedByRecovery)
 	}
+
 	tx.Members.Set(b.Member.ID, b.Member)
 	tx.Epoch++
 	tx.Revision += lostRevisions

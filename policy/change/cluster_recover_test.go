@@ -20,6 +20,7 @@ func TestRecoverCluster(t *testing.T) {
 	before := cl.s
 	now := before.Clock + int64(90*time.Minute)
 	body := RecoverCluster{policy.Member{ID: "m4", Node: "ns1", Feature: feature.Latest, Voter: true}}
+
 	s, o, err := Apply(before, RecoveredIndex(before, now), Change{Actor: "node/ns1", Body: body})
 	if err != nil || o.Refused != nil {
 		t.Fatal(err, o.Refused)
@@ -30,14 +31,17 @@ func TestRecoverCluster(t *testing.T) {
 	if s.Members.Len() != 2 || !s.Members.Has("m4") || !s.Members.Has("a1") {
 		t.Errorf("%d members are left", s.Members.Len())
 	}
+
 	for id, want := range map[string]bool{"m1": true, "m2": true, "m3": false} {
 		if at, ok := s.Removed.Get(id); !ok || (at == policy.RemovedByRecovery) != want {
 			t.Errorf("%s was removed at %d, %v; left behind: %v", id, at, ok, want)
 		}
 	}
+
 	if s.Zones.Sum() != before.Zones.Sum() || s.Services.Sum() != before.Services.Sum() {
 		t.Error("what is answered has changed")
 	}
+
 	again := &testCluster{t: t, s: s, index: s.Index}
 	again.reject(apierr.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
 	again.accept(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: feature.Latest}})

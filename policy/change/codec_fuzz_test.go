@@ -14,6 +14,7 @@ func FuzzReadState(f *testing.F) {
 	if err := WriteState(&whole, fullState(f)); err != nil {
 		f.Fatal(err)
 	}
+
 	frame := func(tag byte, key string, value []byte) []byte {
 		var b bytes.Buffer
 		w := &frameWriter{w: bufio.NewWriterSize(&b, 16)}
@@ -21,6 +22,7 @@ func FuzzReadState(f *testing.F) {
 		_ = w.w.Flush() // into memory
 		return b.Bytes()
 	}
+
 	f.Add([]byte{}, byte(arrivalTag), "x", []byte("null"))
 	var zone []byte
 	seen := map[byte]bool{}
@@ -32,6 +34,7 @@ func FuzzReadState(f *testing.F) {
 		if tag == 'Z' {
 			zone = frame(tag, key, value)
 		}
+
 		if !seen[tag] {
 			seen[tag] = true
 			f.Add(zone, tag, key, value)
@@ -39,17 +42,20 @@ func FuzzReadState(f *testing.F) {
 			f.Add(zone, tag, key, []byte("{}"))
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, before []byte, tag byte, key string, value []byte) {
 		in := bytes.Join([][]byte{[]byte(stateMagic), before, frame(tag, key, value), frame('E', "end", []byte("0"))}, nil)
 		s, err := readState(bytes.NewReader(in), false)
 		if err != nil {
 			return
 		}
+
 		_ = validateBackupState(s, s.Feature, true) // must not panic either: it is the first to see a backup's state
 		var b bytes.Buffer
 		if err := WriteState(&b, s); err != nil {
 			t.Fatal(err)
 		}
+
 		// A frame can omit a name, which is then written as empty and refused.
 		if back, err := readState(&b, false); err == nil && back.Hash() != s.Hash() {
 			t.Fatalf("the hash was %x and is %x after writing and reading", s.Hash(), back.Hash())

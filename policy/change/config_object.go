@@ -40,6 +40,7 @@ func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err erro
 			n++
 		}
 	}
+
 	if n != 1 {
 		return kind, "", apierr.Errorf(apierr.Invalid, "expected one object, but found %d; this request must contain exactly one configuration object, such as a pool or a service", n)
 	}
@@ -60,6 +61,7 @@ func (b PutObject) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+
 	_, rev, _ := kind.Get(tx.base, name)
 	if err := tx.checkIfMatch(kind.Name+" "+strconv.Quote(name), rev); err != nil {
 		return err
@@ -67,6 +69,7 @@ func (b PutObject) apply(tx *txn) error {
 	if err := tx.useRecordOptions(b); err != nil {
 		return err
 	}
+
 	before := tx.Clone()
 	changed, err := tx.putObjects(kind, PutConfig{Config: b.Config, Merge: true, Force: b.Force, Exact: b.Exact}, false)
 	if err != nil {
@@ -78,6 +81,7 @@ func (b PutObject) apply(tx *txn) error {
 	if changed == 0 {
 		tx.outcome.Revision = rev
 	}
+
 	return tx.checkEmptied(before, b.Force || b.Exact)
 }
 
@@ -88,6 +92,7 @@ func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error
 	if !errors.As(err, &refusal) {
 		return err
 	}
+
 	c := tx.Config()
 	own := fmt.Sprintf("/%s/%d", kind.List, slices.Index(kind.Names(c), name))
 	moved := *refusal
@@ -102,6 +107,7 @@ func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error
 			p.Pointer = ""
 		}
 	}
+
 	return &moved
 }
 
@@ -114,6 +120,7 @@ func (b DeleteObject) apply(tx *txn) error {
 	if !ok || name == "" {
 		return apierr.Errorf(apierr.Invalid, "%q is not a configuration object; use KIND/NAME, such as pool/web-eu", b.Object)
 	}
+
 	_, rev, _ := kind.Get(tx.base, name)
 	if err := tx.checkIfMatch(kind.Name+" "+strconv.Quote(name), rev); err != nil {
 		return err
@@ -124,6 +131,7 @@ func (b DeleteObject) apply(tx *txn) error {
 	if err := tx.useRecordOptions(b); err != nil {
 		return err
 	}
+
 	before := tx.Clone()
 	kind.Delete(tx.State, name)
 	tx.IDs.Delete(b.Object)
@@ -143,17 +151,20 @@ func (tx *txn) inUseError(object string, err error) error {
 	if !errors.As(err, &refusal) || refusal.Kind != apierr.Invalid || len(refusal.Problems) == 0 {
 		return err
 	}
+
 	c := tx.Config()
 	problems, incomplete := refusal.Problems, apierr.Problems(refusal.Problems).Incomplete()
 	if incomplete {
 		problems = problems[:len(problems)-1]
 	}
+
 	var by []string
 	for _, p := range problems {
 		if user := objectAt(c, p.Pointer); !slices.Contains(by, user) {
 			by = append(by, user)
 		}
 	}
+
 	const maxUsers = 10
 	text := strings.Join(by[:min(len(by), maxUsers)], ", ")
 	if incomplete {
@@ -177,5 +188,6 @@ func objectAt(c *policy.Config, pointer string) string {
 			return k.Name + "/" + names[i]
 		}
 	}
+
 	return pointer
 }

@@ -35,12 +35,14 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 	other, _ := cl.s.Pools.Get("eu")
 	mustEqual(t, "another's", other.Rev, eu.Rev)
 	mustEqual(t, "the configuration's", cl.s.ConfigRevision, o.Revision)
+
 	// IfMatch refers to the object's revision, not the configuration's. A delayed request is rejected, and one for
 	// another object is not (I-03).
 	cl.rejectChange(apierr.Stale, `pool "us" is now at revision`, Change{IfMatch: ptr(us.Rev), Body: putPool(p)})
 	e := eu.Spec
 	e.MinAvailable.Count = 1
 	cl.acceptChange(Change{IfMatch: ptr(eu.Rev), Body: putPool(e)})
+
 	// An unchanged object creates no revision.
 	rev := cl.s.Revision
 	mustEqual(t, "the revision of what changed nothing", cl.accept(putPool(p)).Revision, got.Rev)
@@ -55,17 +57,20 @@ func TestPutObjectCreateOnly(t *testing.T) {
 	if !cl.s.IDs.Has("pool/sa") || !cl.s.IDs.Has("endpoint/sa/a") {
 		t.Error("it has no ids")
 	}
+
 	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(uint64(0)), Body: putPool(p)})
 	cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(pool("x", "mars")))
 	us, _ := cl.s.Pools.Get("us")
 	us.Spec.Endpoints = slices.Clone(us.Spec.Endpoints)
 	us.Spec.Endpoints[0].Region = "mars"
+
 	for pointer, o := range map[string]policy.Outcome{
 		"/region":             cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(pool("x", "mars"))),
 		"/endpoints/0/region": cl.reject(apierr.Invalid, `there is no region "mars"`, putPool(us.Spec)),
 	} {
 		mustEqual(t, "the pointer", o.Refused.Problems[0].Pointer, pointer)
 	}
+
 	cl.reject(apierr.Invalid, "expected one object, but found 0", PutObject{})
 	cl.reject(apierr.Invalid, "expected one object, but found 2", PutObject{Config: policy.Config{Pools: []policy.Pool{p}, Regions: []policy.Region{{Name: "x"}}}})
 }
@@ -79,6 +84,7 @@ func TestDeleteObjectThatIsInUse(t *testing.T) {
 	} {
 		cl.reject(apierr.Conflict, by, DeleteObject{Object: object})
 	}
+
 	cl.reject(apierr.NotFound, `there is no pool "mars"`, DeleteObject{Object: "pool/mars"})
 	cl.reject(apierr.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pools/ap"})
 	cl.reject(apierr.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pool/"}) // never all (I-05)
@@ -86,6 +92,7 @@ func TestDeleteObjectThatIsInUse(t *testing.T) {
 	rev := cl.s.ConfigRevision
 	cl.rejectChange(apierr.Stale, `pool "sa" is now at revision`, Change{IfMatch: ptr(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
 	cl.acceptChange(Change{IfMatch: ptr(rev), Body: DeleteObject{Object: "pool/sa"}})
+
 	if cl.s.Pools.Has("sa") || cl.s.IDs.Has("pool/sa") || cl.s.IDs.Has("endpoint/sa/a") || cl.s.ConfigRevision == rev {
 		t.Error("something of it is left")
 	}
@@ -113,6 +120,7 @@ func TestObjectsInABatch(t *testing.T) {
 		{ptr(uint64(0)), "", putPool(fresh)},
 		{ptr(us.Rev), "", putPool(us.Spec)},
 	}})
+
 	cl.reject(apierr.Conflict, "change 1 of 2 (object.delete) was refused, so nothing was changed: region/sa is in use by pool/sa", Batch{[]Part{
 		{nil, "", DeleteObject{Object: "region/sa"}}, {nil, "", DeleteObject{Object: "pool/sa"}},
 	}})

@@ -32,15 +32,18 @@ func (tx *txn) warnOfOwners(kind policy.ObjectKind, name string, old, given, nex
 	if len(kind.OwnersIn(old)) == 0 {
 		return
 	}
+
 	stored, named, changed := kind.OwnerOf(old), kind.OwnerOf(given), !sameJSON(old, next)
 	tx.warnOfOwner(kind.Text+" "+name, stored, named, changed)
 	if inDocument && changed && stored != nil && *stored == policy.OwnerName(named) { // an edited export names the owner too
 		tx.warnCoded(message.OwnedChanged, "%s %s is managed by %s, which may undo this change unless you also make the change there", kind.Text, name, *stored)
 	}
+
 	was, ok := old.(*policy.Pool)
 	if !ok {
 		return
 	}
+
 	listed, is := given.(*policy.Pool), next.(*policy.Pool)
 	kept := map[string][]string{}
 	for i := range was.Endpoints {
@@ -99,6 +102,7 @@ func (tx *txn) withoutOwned(kind policy.ObjectKind, names []string) []string {
 		}
 		return len(owners) > 0
 	})
+
 	tx.warnOfKept(kind.Text, kept)
 	return names
 }
@@ -111,6 +115,7 @@ func (tx *txn) checkForeignEndpoints(pool *policy.Pool, force bool) error {
 			foreign = append(foreign, fmt.Sprintf("%s (%s)", e.Name, *e.Owner))
 		}
 	}
+
 	switch {
 	case len(foreign) == 0:
 	case force:

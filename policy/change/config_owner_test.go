@@ -51,6 +51,7 @@ func TestEveryKindKeepsItsOwner(t *testing.T) {
 			reflect.ValueOf(v).Elem().FieldByName("Owner").Set(reflect.ValueOf(owner))
 			return v
 		}
+
 		s := policy.NewState()
 		var c policy.Config
 		kind.Add(&c, with(ptr("")))
@@ -138,10 +139,12 @@ func TestUndoAndRollbackRestoreOwnersExactly(t *testing.T) {
 		cl := startCluster(t).withLevel(feature.Owners)
 		want, first := cl.s.Config(), cl.s.Revision
 		changed := cl.accept(b).Revision
+
 		undo, err := Inverse(cl.s, changed, false)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, back := range []Body{undo, Rollback{Revision: first}} {
 			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
 			if fresh.accept(back); !sameJSON(fresh.s.Config(), want) {

@@ -43,6 +43,7 @@ func (b PutConfig) apply(tx *txn) error {
 	if err := tx.useRecordOptions(b); err != nil {
 		return err
 	}
+
 	before, changed := tx.Clone(), 0
 	for _, k := range policy.ObjectKinds {
 		n, err := tx.putObjects(k, b, true)
@@ -51,6 +52,7 @@ func (b PutConfig) apply(tx *txn) error {
 		}
 		changed += n
 	}
+
 	if err := tx.finishConfig(before, changed, b.Force); err != nil {
 		if !b.Merge && tx.Feature >= feature.Codes {
 			return ExplainDeletions(err, before, tx.Config())
@@ -84,19 +86,23 @@ func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) 
 		if !b.Exact {
 			v = kind.Inherit(tx.State, n, given)
 		}
+
 		if kind.Create(tx.State, n, v, tx.nextRevision()) {
 			keep[n] = true
 			changed++
 			continue
 		}
+
 		if _, err := json.Marshal(v); err != nil { // NaN or infinity, which no log or hash can hold
 			return 0, apierr.Errorf(apierr.Invalid, "%s %q cannot be encoded: %v", kind.Name, n, err)
 		}
+
 		if keep[n] {
 			var p apierr.Problems
 			p.Add(fmt.Sprintf("/%s/%d", kind.List, len(keep)), "%s %q is there twice in the configuration; remove or rename one of them", kind.Name, n)
 			return 0, p.Err("the configuration is not valid")
 		}
+
 		keep[n] = true
 		old, _, ok := kind.Get(tx.State, n)
 		if ok && !b.Exact {
@@ -105,24 +111,29 @@ func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) 
 		if ok && sameJSON(old, v) {
 			continue
 		}
+
 		kind.Set(tx.State, n, v, tx.nextRevision())
 		changed++
 	}
+
 	if b.Merge {
 		return changed, nil
 	}
+
 	var gone []string
 	for n := range kind.Keys(tx.State) {
 		if !keep[n] {
 			gone = append(gone, n)
 		}
 	}
+
 	if !b.Exact {
 		gone = tx.withoutOwned(kind, gone)
 	}
 	if err := checkDeleteLimit(len(gone), before, kind.Name, b.Force); err != nil {
 		return 0, err
 	}
+
 	for _, n := range gone {
 		kind.Delete(tx.State, n)
 		tx.IDs.Delete(kind.Name + "/" + n)
@@ -158,6 +169,7 @@ func (tx *txn) checkSecrets(c *policy.Config) error {
 			i++
 		}
 	}
+
 	return p.Err("the configuration is not valid")
 }
 
@@ -173,6 +185,7 @@ func (tx *txn) updateIDs(c *policy.Config, force bool) error {
 			endpoints[policy.EndpointID(p.Name, e.Name)] = true
 		}
 	}
+
 	var gone []string
 	before := 0
 	tx.IDs.Ascend("endpoint/", func(id string, _ uint32) bool {
@@ -185,9 +198,11 @@ func (tx *txn) updateIDs(c *policy.Config, force bool) error {
 		}
 		return true
 	})
+
 	if err := checkDeleteLimit(len(gone), before, "endpoint", force); err != nil {
 		return err
 	}
+
 	tx.assignIDs(c, gone)
 	return nil
 }
@@ -197,21 +212,26 @@ func (tx *txn) assignIDs(c *policy.Config, gone []string) {
 	for _, r := range c.Regions {
 		tx.assignID("region/" + r.Name)
 	}
+
 	for _, m := range c.Monitors {
 		tx.assignID("monitor/" + m.Name)
 	}
+
 	for _, p := range c.Pools {
 		tx.assignID("pool/" + p.Name)
 		for _, e := range p.Endpoints {
 			tx.assignID(policy.EndpointID(p.Name, e.Name))
 		}
 	}
+
 	for i := range c.Services {
 		tx.assignID("service/" + c.Services[i].ID())
 	}
+
 	for _, id := range gone {
 		tx.IDs.Delete(id)
 	}
+
 	if tx.IDs.Len()-tx.base.IDs.Len() > compactThreshold {
 		tx.IDs.Compact()
 		tx.Pools.Compact()
@@ -224,6 +244,7 @@ func (tx *txn) dropOrphanVerdicts() {
 	if tx.Verdicts.Len() == 0 {
 		return
 	}
+
 	live := tx.liveChecks()
 	var gone []string
 	for id := range tx.Verdicts.All {
@@ -231,6 +252,7 @@ func (tx *txn) dropOrphanVerdicts() {
 			gone = append(gone, id)
 		}
 	}
+
 	for _, id := range gone {
 		tx.Verdicts.Delete(id)
 	}
@@ -267,6 +289,7 @@ func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
 		tx.validated.add(tx.State)
 		return nil
 	}
+
 	whole := tx.Config()
 	if err := tx.validate(whole); err != nil {
 		return err
@@ -280,21 +303,25 @@ func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
 	if err := tx.checkFlattened(); err != nil {
 		return err
 	}
+
 	if err := tx.checkReviewRules(); err != nil && !tx.isRestore {
 		return err
 	} else if err != nil { // only a warning in a restore: the approvers may come back later
 		tx.warnf("%v", err)
 	}
+
 	if !objects {
 		return nil
 	}
 	if err := tx.checkSecrets(whole); err != nil {
 		return err
 	}
+
 	tx.ConfigRevision = tx.Revision
 	if err := tx.updateIDs(whole, force); err != nil {
 		return err
 	}
+
 	tx.dropOrphanVerdicts()
 	tx.dropOrphanPrimaries()
 	tx.dropOrphanMeasured(before)

@@ -20,6 +20,7 @@ func TestPutConfigReplacesOrMerges(t *testing.T) {
 	mustList(t, "the pools after a replacement", keys(cl.s.Pools), "eu", "us")
 	mustList(t, "the regions", keys(cl.s.Regions), "eu", "us")
 	cl.accept(PutConfig{})
+
 	if cl.s.Pools.Len()+cl.s.Services.Len()+cl.s.Monitors.Len()+cl.s.Regions.Len() != 0 || cl.s.Zones.Len() != 1 {
 		t.Fatal("an empty document takes out everything but the zones")
 	}
@@ -34,9 +35,11 @@ func TestPutConfigIsRejectedAtomically(t *testing.T) {
 	c = config("us", "eu", "ap")
 	c.Pools = append(c.Pools, c.Pools[0])
 	cl.reject(apierr.Invalid, `/pools/3: pool "us" is there twice`, PutConfig{Config: c})
+
 	// A merge is validated together with the existing configuration.
 	cl.reject(apierr.Invalid, "www.example.com is steered twice", PutConfig{Merge: true, Config: policy.Config{
 		Services: []policy.Service{{Name: name("a.example.com"), Names: []dnszone.Name{name("www.example.com")}, Steer: policy.Steering{Pool: "us"}}}}})
+
 	// Referenced objects cannot be deleted (I-04).
 	c = config("us", "eu", "ap")
 	c.Pools = c.Pools[:2]
@@ -92,6 +95,7 @@ func TestIDs(t *testing.T) {
 			t.Fatalf("%s has no id; there are %v", id, before)
 		}
 	}
+
 	// An edit keeps ids.
 	c := config("us", "eu", "ap")
 	c.Services[0].TTL = &policy.TTL{Min: 5, Max: 5}
@@ -100,16 +104,19 @@ func TestIDs(t *testing.T) {
 	if !maps.Equal(objectIDs(cl.s), before) {
 		t.Fatalf("an edit changed the ids from %v to %v", before, objectIDs(cl.s))
 	}
+
 	// A deleted object loses its ID, and gets a new one if it is created again.
 	cl.accept(PutConfig{Config: config("us", "eu")})
 	if now := objectIDs(cl.s); now["endpoint/ap/a"] != 0 || now["pool/ap"] != 0 || now["region/ap"] != 0 {
 		t.Fatalf("ids of what is gone: %v", now)
 	}
+
 	cl.accept(PutConfig{Config: config("us", "eu", "ap")})
 	after := objectIDs(cl.s)
 	if after["pool/ap"] == before["pool/ap"] || after["endpoint/ap/a"] == before["endpoint/ap/a"] || after["pool/us"] != before["pool/us"] {
 		t.Fatalf("before %v, after %v", before, after)
 	}
+
 	seen := map[uint32]string{}
 	for id, n := range after {
 		if seen[n] != "" || n == 0 || n > cl.s.NextID {
@@ -127,14 +134,17 @@ func TestSafetyRulesHoldForConfigurations(t *testing.T) {
 		c.SafetyRules = rule
 		return c
 	}
+
 	cl.accept(PutConfig{Config: with("us", "eu", "ap")})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
 	cl.reject(apierr.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
 	cl.accept(PutConfig{Config: with("eu", "ap")})
 	cl.accept(PutConfig{Config: with("us", "eu", "ap")})
+
 	// Deleting the rule or the service is allowed.
 	cl.accept(PutConfig{Config: config("us", "eu")})
 	cl.accept(PutConfig{Config: policy.Config{}})
+
 	// A rule that was never met rejects only changes that make things worse.
 	cl.accept(PutConfig{Config: with("eu")})
 	c := with("eu")

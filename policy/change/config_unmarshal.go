@@ -31,24 +31,29 @@ func (b *PutConfig) unmarshalFast(data []byte) (ok bool) {
 	if json.Unmarshal(data, &in) != nil {
 		return false
 	}
+
 	c := in.Config.Config
 	if in.Config.Pools != nil {
 		c.Pools = make([]policy.Pool, len(in.Config.Pools))
 	}
+
 	for i, pool := range in.Config.Pools {
 		if pool == nil {
 			return false
 		}
 		c.Pools[i] = *pool
 	}
+
 	if in.Config.Services != nil {
 		c.Services = make([]policy.Service, len(in.Config.Services))
 	}
+
 	trees := map[string]*policy.Steering{}
 	for i, svc := range in.Config.Services {
 		if svc == nil {
 			return false
 		}
+
 		c.Services[i] = svc.Service
 		tree := &c.Services[i].Steer
 		if known := trees[string(svc.Steer)]; known != nil {
@@ -59,6 +64,7 @@ func (b *PutConfig) unmarshalFast(data []byte) (ok bool) {
 			trees[string(svc.Steer)] = tree
 		}
 	}
+
 	*b = in.PutConfig
 	b.Config = c
 	return true

@@ -47,6 +47,7 @@ func (b *PutControl) requiredLevel() int {
 	case level > 1:
 		return level
 	}
+
 	return 0
 }
 
@@ -66,6 +67,7 @@ func (b PutControl) apply(tx *txn) error {
 	if err := tx.checkTargetExists(b.Target); err != nil {
 		return err
 	}
+
 	c := policy.Control{
 		ID: tx.newControlID(), Target: b.Target, Action: b.Action, Reason: tx.change.Reason,
 		Actor: tx.change.Actor, CreatedAt: tx.Clock, Override: tx.change.Override, GiveWay: b.GiveWay,
@@ -73,6 +75,7 @@ func (b PutControl) apply(tx *txn) error {
 	if b.Share != nil {
 		c.Share = *b.Share
 	}
+
 	if b.Ramp != nil {
 		var err error
 		if c.Ramp, err = b.Ramp.Ramp(c.Share); err == nil {
@@ -82,6 +85,7 @@ func (b PutControl) apply(tx *txn) error {
 			return err
 		}
 	}
+
 	if b.ExpiresIn > 0 {
 		c.ExpiresAt = tx.Clock + int64(b.StartsIn) + int64(b.ExpiresIn)
 	}
@@ -91,6 +95,7 @@ func (b PutControl) apply(tx *txn) error {
 	if err := tx.startControl(c); err != nil { // also for a planned control, to report now what would be unsafe now
 		return err
 	}
+
 	if b.StartsIn > 0 {
 		c.Phase = policy.Planned
 		if c.Phase, _ = c.NextPhase(tx.Clock, tx.TTLLeadTime()); c.Phase == policy.Imminent {
@@ -98,6 +103,7 @@ func (b PutControl) apply(tx *txn) error {
 		}
 		tx.Controls.Set(c.ID, c)
 	}
+
 	tx.bumpRevision()
 	tx.outcome.Made = c.ID
 	tx.warnOverlappingControls(c)
@@ -134,6 +140,7 @@ func (b *PutControl) validate(reason string) error {
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
 		return apierr.Errorf(apierr.Invalid, `a %s takes effect immediately; only drains and shares can have a ramp (a schedule that moves traffic in steps), so remove the "ramp" setting`, b.Action)
 	}
+
 	return nil
 }
 
@@ -154,6 +161,7 @@ func (tx *txn) checkRampConditions(r *policy.Ramp) error {
 			p.Add(fmt.Sprintf("/ramp/pauseWhen/%d", i), "%v", err)
 		}
 	}
+
 	for i, text := range r.BackWhen {
 		if problem, err := tx.Condition(text, tx.Clock); err != nil {
 			p.Add(fmt.Sprintf("/ramp/backWhen/%d", i), "%v", err)
@@ -175,6 +183,7 @@ func (tx *txn) enforceControl(c policy.Control) error {
 		tx.Controls.Set(c.ID, c)
 		return nil
 	}
+
 	before := tx.Clone()
 	tx.Controls.Set(c.ID, c)
 	err := tx.checkControlSafety(before, c, units.Duration(max(0, c.StartsAt-tx.Clock)))
@@ -184,6 +193,7 @@ func (tx *txn) enforceControl(c policy.Control) error {
 	if err == nil {
 		return nil
 	}
+
 	tx.Controls = before.Controls
 	return err
 }
@@ -194,6 +204,7 @@ func (tx *txn) startControl(c policy.Control) error {
 	if c.Ramp == nil {
 		return tx.enforceControl(c)
 	}
+
 	whole := *c.Ramp
 	whole.Done = len(whole.Steps)
 	end := c
@@ -201,6 +212,7 @@ func (tx *txn) startControl(c policy.Control) error {
 	if err := tx.enforceControl(end); err != nil {
 		return err
 	}
+
 	r := *c.Ramp
 	r.Done, r.At = 0, tx.Clock-int64(r.Every)
 	c.Ramp, c.Phase = &r, policy.Ramping
@@ -223,9 +235,11 @@ func (tx *txn) checkTargetExists(target string) error {
 	if err != nil {
 		return err
 	}
+
 	for range tx.CoveredEndpoints(t) {
 		return nil
 	}
+
 	var known []string
 	switch t.Kind {
 	case "region":
@@ -246,6 +260,7 @@ func (tx *txn) checkTargetExists(target string) error {
 	case "label":
 		known = tx.labelTargets()
 	}
+
 	if len(known) > 8 {
 		known = append(known[:8], "…")
 	}
@@ -273,6 +288,7 @@ func (tx *txn) warnOverlappingControls(c policy.Control) {
 	if tx.Controls.Len() == 1 {
 		return
 	}
+
 	r := tx.ControlOverlaps()[c.ID]
 	name := func(id string) string {
 		other, _ := tx.Controls.Get(id)
@@ -281,6 +297,7 @@ func (tx *txn) warnOverlappingControls(c policy.Control) {
 	for _, id := range r.OverriddenBy {
 		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s is overridden by %s where both cover an endpoint: lift that first", c.ID, name(id)))
 	}
+
 	for _, id := range r.Overrides {
 		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s overrides %s where both cover an endpoint", c.ID, name(id)))
 	}
@@ -296,6 +313,7 @@ func (b DeleteControl) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	c, ok := tx.Controls.Get(b.ID)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", b.ID)
@@ -309,6 +327,7 @@ func (b DeleteControl) apply(tx *txn) error {
 	if err := tx.liftControl(c); err != nil {
 		return err
 	}
+
 	tx.bumpRevision()
 	return nil
 }
@@ -321,6 +340,7 @@ func (tx *txn) liftControl(c policy.Control) error {
 	if !tx.checkPerControl || (c.Action != policy.ForceUp && c.Action != policy.Share) {
 		return nil
 	}
+
 	err := tx.checkControlSafety(before, c, 0)
 	if err != nil {
 		tx.Controls = before.Controls

@@ -18,14 +18,17 @@ func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	case over < 0 || over > policy.MaxRampOver:
 		return apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) must be between 0 and %v, not %v`, policy.MaxRampOver, over)
 	}
+
 	if !c.Active() || c.KeptPercent() >= 100 { // the control has no effect yet
 		tx.bumpRevision()
 		return tx.liftControl(c)
 	}
+
 	r := policy.EvenRamp(c.KeptPercent(), over)
 	if len(r.Steps) > 1 && r.Every < policy.MinRampEvery {
 		return apierr.Errorf(apierr.Invalid, `the "over" setting (how long the gradual traffic move takes) is too short: %v cannot fit %d steps at least %v apart; use %v or more`, over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*units.Duration(len(r.Steps)-1))
 	}
+
 	r.Done, r.At = len(r.Steps), tx.Clock-int64(r.Every)
 	c.Phase, c.Problem, c.Why, c.Ramp = policy.Returning, "", nil, &r
 	next, gone := tx.StepRamp(c, tx.Clock)
@@ -33,6 +36,7 @@ func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	if gone {
 		return tx.liftControl(c)
 	}
+
 	tx.markMoved(&next)
 	return tx.enforceControl(next)
 }
@@ -45,11 +49,13 @@ func (ExpireControls) apply(tx *txn) error {
 	if len(tx.change.Override) > 0 {
 		return apierr.Errorf(apierr.Invalid, "the request to start and end scheduled drains was refused, because it may not override safety rules; send it without an override")
 	}
+
 	tx.checkPerControl = true
 	var all []policy.Control
 	for _, c := range tx.Controls.All {
 		all = append(all, c)
 	}
+
 	ahead := tx.TTLLeadTime()
 	for _, c := range all { // lift first, so that ending controls make starting ones safe
 		if _, over := c.NextPhase(tx.Clock, ahead); over {
@@ -61,6 +67,7 @@ func (ExpireControls) apply(tx *txn) error {
 			}
 		}
 	}
+
 	for _, c := range all {
 		next, over := c.NextPhase(tx.Clock, ahead)
 		switch {
@@ -73,6 +80,7 @@ func (ExpireControls) apply(tx *txn) error {
 				tx.Controls.Set(c.ID, c)
 				break
 			}
+
 			tx.markMoved(&c)
 			if err := tx.startControl(c); err != nil {
 				c.Phase = policy.Refused
@@ -83,6 +91,7 @@ func (ExpireControls) apply(tx *txn) error {
 			tx.advanceRamp(c)
 		}
 	}
+
 	return nil
 }
 
@@ -92,16 +101,19 @@ func (tx *txn) advanceRamp(c policy.Control) {
 	if next.SameStep(c) && !gone {
 		return
 	}
+
 	tx.bumpRevision()
 	if gone {
 		tx.Controls.Delete(c.ID)
 		return
 	}
+
 	tx.markMoved(&next)
 	if next.KeptPercent() == c.KeptPercent() {
 		tx.Controls.Set(next.ID, next)
 		return
 	}
+
 	if err := tx.enforceControl(next); err != nil {
 		r := *c.Ramp
 		c.Ramp = &r
@@ -133,6 +145,7 @@ func ControlsDue(s *policy.State, now int64) bool {
 			return true
 		}
 	}
+
 	return false
 }
 

@@ -50,15 +50,18 @@ func TestRampSteps(t *testing.T) {
 			mustEqual(t, fmt.Sprint("at ", step.second), cl.controlStatus(id), step.is)
 		}
 	}
+
 	if c, _ := cl.s.Controls.Get(id); c.Moved == 0 || c.Moved >= cl.index {
 		t.Errorf("the last step is of index %d", c.Moved)
 	}
+
 	roundTrip(t, cl.s)
 	cl.acceptAt(10000, DeleteControl{ID: id, Over: units.Duration(90 * time.Second)})
 	mustEqual(t, "on its way back", cl.controlStatus(id), "returning 10")
 	for range 8 {
 		cl.acceptAt(cl.s.Clock/int64(time.Second)+10, ExpireControls{})
 	}
+
 	mustEqual(t, "before it is back", cl.controlStatus(id), "returning 90")
 	cl.acceptAt(cl.s.Clock/int64(time.Second)+10, ExpireControls{})
 	mustEqual(t, "back", cl.controlStatus(id), "gone")
@@ -73,13 +76,16 @@ func TestRampWaitsForSafety(t *testing.T) {
 	other := cl.acceptAt(1010, PutControl{Target: "region/eu", Action: policy.Drain}).Made
 	cl.acceptAt(1060, ExpireControls{})
 	mustEqual(t, "refused", cl.controlStatus(id), "paused 50")
+
 	if c, _ := cl.s.Controls.Get(id); c.Problem == "" {
 		t.Error("no reason is given")
 	}
+
 	mustEqual(t, "it is tried all the time", RampStepsDue(cl.s, seconds(1061)), false)
 	cl.acceptAt(1100, DeleteControl{ID: other})
 	cl.acceptAt(1120, ExpireControls{})
 	mustEqual(t, "allowed", cl.controlStatus(id), " 0")
+
 	// A ramp whose final step would be unsafe does not start.
 	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: units.Duration(time.Hour)}})
 	cl.reject(apierr.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
@@ -96,10 +102,12 @@ func TestUnsafeLiftIsRejected(t *testing.T) {
 	eu := cl.acceptAt(1002, PutControl{Target: "region/eu", Action: policy.Drain}).Made
 	cl.reject(apierr.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
 	cl.acceptAt(1061, ExpireControls{})
+
 	c, ok := cl.s.Controls.Get(up.Made)
 	if !ok || c.Problem == "" || c.ExpiresAt != seconds(1061)+int64(time.Minute) {
 		t.Fatalf("after its time it is %+v", c)
 	}
+
 	cl.acceptAt(1062, DeleteControl{ID: eu})
 	cl.acceptAt(1121, ExpireControls{})
 	mustEqual(t, "when it may end", cl.controlStatus(up.Made), "gone")
@@ -152,12 +160,14 @@ func TestControlScopes(t *testing.T) {
 	c := config("us", "eu")
 	c.Pools[0].Endpoints[0].Labels = map[string]string{"tier": "gold"}
 	cl.accept(PutConfig{Config: c})
+
 	try := func(target string, scopes ...string) policy.Outcome {
 		return cl.apply(Change{Actor: "ci", Reason: "x", Scopes: scopes, Body: PutControl{Target: target, Action: policy.ForceUp}})
 	}
 	if o := try("label/tier=gold", "pool/us"); o.Refused != nil {
 		t.Errorf("all of the label is theirs: %v", o.Refused)
 	}
+
 	c.Pools[1].Endpoints[0].Labels = map[string]string{"tier": "gold"}
 	cl.accept(PutConfig{Config: c})
 	if o := try("label/tier=gold", "pool/us"); o.Refused == nil || o.Refused.Kind != apierr.Forbidden {

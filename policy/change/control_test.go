@@ -23,6 +23,7 @@ func TestDrain(t *testing.T) {
 	if !ok || !reflect.DeepEqual(c, policy.Control{ID: o.Made, Target: "region/us", Action: policy.Drain, Reason: "maintenance", Actor: "alice", CreatedAt: 5000, ExpiresAt: 5000 + int64(time.Second)}) {
 		t.Fatalf("%+v", c)
 	}
+
 	for _, c := range []struct {
 		kind     apierr.Kind
 		fragment string
@@ -45,6 +46,7 @@ func TestDrain(t *testing.T) {
 	} {
 		cl.rejectChange(c.kind, c.fragment, c.change)
 	}
+
 	conf := config("us", "eu", "ap")
 	conf.Regions = append(conf.Regions, policy.Region{Name: "empty"})
 	cl.accept(PutConfig{Config: conf})
@@ -105,6 +107,7 @@ func TestExpiry(t *testing.T) {
 	cl.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "endpoint/eu/a", Action: policy.Drain, ExpiresIn: units.Duration(20 * time.Second)}})
 	forever := cl.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "endpoint/eu/b", Action: policy.Drain}}).Made
 	rev := cl.s.Revision
+
 	// Passing time alone lifts nothing: expiry is a change of its own.
 	cl.acceptChange(Change{Clock: at(111), Body: PutMember{policy.Member{ID: "m2", Node: "n2"}}})
 	mustEqual(t, "the number of controls", cl.s.Controls.Len(), 3)
@@ -135,6 +138,7 @@ func TestPlannedDrain(t *testing.T) {
 	}
 	id := plan("endpoint/eu/a", 100, 50)
 	soon := plan("endpoint/eu/b", 30, 0)
+
 	phase := func(id string) string {
 		c, ok := cl.s.Controls.Get(id)
 		if !ok {
@@ -142,6 +146,7 @@ func TestPlannedDrain(t *testing.T) {
 		}
 		return string(c.Phase)
 	}
+
 	mustEqual(t, "what starts within the longest TTL", phase(soon), "near")
 	cl.accept(DeleteControl{ID: soon})
 	for _, step := range []struct {
@@ -155,6 +160,7 @@ func TestPlannedDrain(t *testing.T) {
 		eu, _ := cl.s.Pools.Get("eu")
 		mustEqual(t, fmt.Sprint("drained at ", step.second), cl.s.ActiveControls("").EffectOn(&eu.Spec, &eu.Spec.Endpoints[0]).Drained != "", step.phase == "")
 	}
+
 	cl.s.Clock = at(1000)
 	last := plan("region/us", 10, 0)
 	for pool := range cl.s.Pools.All {
@@ -162,6 +168,7 @@ func TestPlannedDrain(t *testing.T) {
 			cl.accept(drain("pool/" + pool))
 		}
 	}
+
 	cl.acceptChange(Change{Clock: at(1010), Body: ExpireControls{}})
 	c, _ := cl.s.Controls.Get(last)
 	if c.Phase != policy.Refused || !strings.Contains(c.Problem, "no undrained") {

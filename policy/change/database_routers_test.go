@@ -16,6 +16,7 @@ func TestRoutersHaveNoPrimary(t *testing.T) {
 		edge.Verdict.Standing = &policy.ReplicationStatus{Router: true}
 		edges = append(edges, edge)
 	}
+
 	mustEqual(t, "primaries before", cl.s.Primaries.Len(), 1)
 	cl.withLevel(feature.Failover).accept(RecordVerdicts{edges})
 	mustEqual(t, "primaries", cl.s.Primaries.Len(), 0)

@@ -19,6 +19,7 @@ func (cl *testCluster) withDatabases() *testCluster {
 	}}}}})
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RolePrimary, 1), roleVerdict("b", monitor.RolePrimary, 2)}})
 	cl.acceptChange(Change{Clock: cl.s.Clock + int64(time.Second), Reason: "because", Body: PutControl{Target: "endpoint/db/b", Action: policy.Drain}})
+
 	if cl.s.Feature >= feature.Roles {
 		cl.accept(StepPrimaries{[]string{"db"}, "node/ns1/17"})
 	}
@@ -34,7 +35,10 @@ func roleVerdict(endpoint, role string, term uint64) policy.VerdictChange {
 
 func TestPrimaryFollowsVerdicts(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Roles).withDatabases()
-	primary := func() policy.Primary { p, _ := cl.s.Primaries.Get("db"); return p }
+	primary := func() policy.Primary {
+		p, _ := cl.s.Primaries.Get("db")
+		return p
+	}
 	mustEqual(t, "the primary of two", primary().Endpoint, "b")
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", "", 0)}})
 	mustEqual(t, "the primary while an obsolete one alone claims to be it", primary().Endpoint, "b")

@@ -22,11 +22,13 @@ func (b RollCookies) apply(tx *txn) error {
 	if b.Step != c.Next() || b.From != signing {
 		return apierr.Errorf(apierr.Conflict, "a step in rotating the DNS cookie key was skipped, because another leader has taken this step already: the rotation is at step %q with key %q, but the request was for step %q with key %q", c.Next(), signing, b.Step, b.From)
 	}
+
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {
 			return apierr.Errorf(apierr.Invalid, "a new DNS cookie key needs an id of its own (not the current key's), and a secret of 1 to 1024 bytes; key %q has a secret of %d bytes", b.Key.ID, len(b.Key.Sealed))
 		}
 	}
+
 	tx.Cluster.Cookies = c.Step(b.Key, b.Due)
 	return nil
 }

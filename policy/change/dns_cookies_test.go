@@ -19,6 +19,7 @@ func TestRollCookies(t *testing.T) {
 	cl.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 10})
 	before := cl.s.Cluster.Cookies
 	mustEqual(t, "the first key signs: it", before.Signing, "a")
+
 	for i, step := range []struct {
 		body    RollCookies
 		signing string
@@ -38,9 +39,11 @@ func TestRollCookies(t *testing.T) {
 		for _, k := range now.Keys {
 			ids = append(ids, k.ID)
 		}
+
 		mustList(t, "keys", ids, step.keys...)
 		mustEqual(t, "the signing key", now.Signing, step.signing)
 		mustEqual(t, "the next step's time", now.Due, step.body.Due)
+
 		for _, pair := range [][2]*policy.Cookies{{was, now}, {now, was}} {
 			known := false
 			for _, k := range pair[1].Keys {
@@ -50,9 +53,11 @@ func TestRollCookies(t *testing.T) {
 				t.Errorf("step %d: a node at %+v makes cookies that one at %+v refuses", i, pair[0], pair[1])
 			}
 		}
+
 		cl.reject(apierr.Conflict, "another leader has taken this step", step.body) // a second time
 		cl.s = roundTrip(t, cl.s)
 	}
+
 	mustEqual(t, "the operators' revision", cl.s.Revision, revision)
 	mustEqual(t, "the configuration's revision", cl.s.ConfigRevision, config)
 }

@@ -115,15 +115,18 @@ func (b SignZone) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	key := b.Policy.Name.Key()
 	z, ok := tx.Zones.Get(key)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no zone %s; import it first", b.Policy.Name)
 	}
+
 	err := tx.putSigningPolicy(b.Policy)
 	if err != nil {
 		return err
 	}
+
 	b.Policy.Owner = tx.SigningPolicies.Ref(b.Policy.Name.String()).Spec.Owner
 	s := tx.SigningOf(key)
 	first := s == nil || (b.Imported && rollover.Supersedes(s, b.Keys))
@@ -137,17 +140,21 @@ func (b SignZone) apply(tx *txn) error {
 	default:
 		s = rollover.CancelUnsign(s, tx.signingNow())
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if first && len(s.Foreign) > 0 {
 		if len(tx.outcome.Warnings) < maxProblems {
 			tx.warnf("the zone already has DNSKEY records from another DNS provider, and they stay published; once that provider has stopped signing the zone, remove them with: meridian zone key remove-foreign %s all", z.Name)
 		}
 	}
+
 	if ttl := tx.largestTTL(z); ttl > time.Duration(s.Validity)/2 {
 		tx.warnSigning(z.Name, fmt.Sprintf("its largest TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", ttl))
 	}
+
 	tx.reviseSigning(s)
 	return nil
 }
@@ -167,6 +174,7 @@ func (b OverrideSigningWait) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	s, err := tx.signingIfMatch(b.Zone)
 	if err != nil {
 		return err
@@ -174,6 +182,7 @@ func (b OverrideSigningWait) apply(tx *txn) error {
 	if s, err = rollover.OverrideDelegation(s, tx.signingNow()); err != nil {
 		return err
 	}
+
 	tx.reviseSigning(s)
 	return nil
 }
@@ -199,20 +208,24 @@ func (b RollKeys) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+
 	if b.isEmergency(tx.State) {
 		s, err = rollover.Emergency(s, b.Request, b.Damage, b.Keys, tx.signingNow())
 	} else {
 		s, err = rollover.Roll(s, b.Request, b.Keys, tx.signingNow())
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if p := s.Policy; p.Algorithm != 0 && b.Request.Algorithm != 0 { // or the policy would roll it back
 		p.Algorithm, p.Owner = b.Request.Algorithm, nil // the stored policy keeps its owner
 		if err := tx.putSigningPolicy(p); err != nil {
 			return err
 		}
 	}
+
 	tx.reviseSigning(s)
 	return nil
 }
@@ -225,11 +238,13 @@ func (b EditForeignKeys) apply(tx *txn) error {
 	if s, err = rollover.AddForeign(s, b.Add, tx.signingNow()); err != nil {
 		return err
 	}
+
 	z, _ := tx.Zones.Get(b.Zone.Key())
 	lingering, _ := tx.Lingering.Get(b.Zone.Key())
 	if s, err = rollover.RemoveForeign(s, b.Remove, max(int64(tx.largestTTL(z)), lingering-tx.Clock), tx.signingNow()); err != nil {
 		return err
 	}
+
 	tx.reviseSigning(s)
 	return nil
 }
@@ -242,19 +257,23 @@ func (b UnsignZone) apply(tx *txn) error {
 	if err := tx.checkSigningPolicyIfMatch(b.Zone); err != nil {
 		return err
 	}
+
 	tx.outcome.Revision = tx.Revision
 	if name := b.Zone.String(); tx.SigningPolicies.Has(name) {
 		if err := (DeleteObject{Object: "signingPolicy/" + name}).apply(tx); err != nil {
 			return err
 		}
 	}
+
 	if err := rollover.CheckUnsign(tx.State, z); err != nil && !b.Moved {
 		return err
 	}
+
 	s := tx.SigningOf(b.Zone.Key())
 	if s == nil {
 		return nil
 	}
+
 	tx.reviseSigning(rollover.BeginUnsign(s, b.Moved, tx.signingNow()))
 	if b.Moved || !s.Trusted || tx.Fetched.Has(b.Zone.Key()) {
 		return nil
@@ -272,9 +291,11 @@ func (tx *txn) dropKeyRecords(old *dnszone.Zone) error {
 			return err
 		}
 	}
+
 	if z.Records == old.Records {
 		return nil
 	}
+
 	tx.warnSigning(z.Name, "the DNSKEY, CDS and CDNSKEY records that it moved in with were deleted; remove them from your zone file too")
 	return tx.putZone(z)
 }
@@ -290,6 +311,7 @@ func (b StepSignings) apply(tx *txn) error {
 			tx.dropSigning(key)
 		}
 	}
+
 	return nil
 }
 
@@ -304,14 +326,17 @@ func (f ZoneFindings) Next(state *policy.State, now rollover.LogPosition) *zones
 		}
 		return s
 	}
+
 	if request, at := rollover.Due(s); at != 0 && at <= now.Clock && f.Changed == s.Changed {
 		if next, err := rollover.Roll(s, request, f.Keys, now); err == nil {
 			return next
 		}
 	}
+
 	if state.Feature < feature.Moves {
 		f.Delegation = nil
 	}
+
 	lingering, _ := state.Lingering.Get(key)
 	f.LargestTTL = max(f.LargestTTL, canaryTTL(state, f.Zone))
 	next := rollover.Advance(s, f.Findings, lingering, now)
@@ -374,6 +399,7 @@ func (tx *txn) putSigning(s *zonesign.Signing) bool {
 	if s.Standby {
 		in, out = out, in
 	}
+
 	out.Delete(key)
 	in.Set(key, *s)
 	return true

@@ -29,6 +29,7 @@ func (tx *txn) syncBootstrapRecords(before *policy.State) error {
 			keys = append(keys, key)
 		}
 	}
+
 	for _, key := range keys {
 		hosts := apexNameservers(tx.State, key)
 		for _, host := range slices.Concat(apexNameservers(before, key), hosts) {
@@ -41,6 +42,7 @@ func (tx *txn) syncBootstrapRecords(before *policy.State) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -63,17 +65,20 @@ func (tx *txn) copyBootstrapRecords(zone, host dnszone.Name, s *zonesign.Signing
 	if !name.Valid() || host.Under(zone) { // RFC 9615 section 4.4
 		return nil
 	}
+
 	key := (signalLabel + host).Key()
 	old, ok := tx.Zones.Get(key)
 	if !ok || tx.Fetched.Has(key) {
 		return nil
 	}
+
 	z := old.Copy()
 	for _, set := range []dnszone.RRset{{Type: dnszone.TypeCDS, TTL: s.KeyTTL, Data: s.CDS}, {Type: dnszone.TypeCDNSKEY, TTL: s.KeyTTL, Data: s.CDNSKEY}} {
 		if err := z.Set(name, set); err != nil {
 			return err
 		}
 	}
+
 	if z.Owners.Sum() != old.Owners.Sum() {
 		tx.Zones.Set(key, z)
 	}

@@ -19,11 +19,13 @@ func (tx *txn) followSigning(before *policy.State) error {
 	if err := tx.dropCopiedSignatures(before); err != nil {
 		return err
 	}
+
 	for _, key := range tx.Zones.Touched(before.Zones) {
 		if err := tx.followSignedZone(before, key); err != nil {
 			return err
 		}
 	}
+
 	tx.noteCachedServiceTTLs(before)
 	tx.noteCachedCanaryTTLs(before)
 	for _, name := range tx.SigningPolicies.Touched(before.SigningPolicies) {
@@ -31,6 +33,7 @@ func (tx *txn) followSigning(before *policy.State) error {
 			return err
 		}
 	}
+
 	if err := tx.checkDelegations(before); err != nil {
 		return err
 	}
@@ -50,15 +53,18 @@ func (tx *txn) checkDelegations(before *policy.State) error {
 			zones = append(zones, rollover.ZonesUnder(tx.State, dnszone.NameOfKey(key))...)
 		}
 	}
+
 	for _, name := range tx.SigningPolicies.Touched(before.SigningPolicies) {
 		zones = append(zones, rollover.ZonesUnder(tx.State, dnszone.MustName(name))...)
 	}
+
 	broken := rollover.BrokenDelegations(tx.State, zones)
 	slices.Sort(broken)
 	tx.outcome.Warnings = append(tx.outcome.Warnings, slices.Compact(broken)...)
 	if !guards {
 		return nil
 	}
+
 	slices.SortFunc(zones, func(a, b *dnszone.Zone) int { return cmp.Compare(a.Name, b.Name) })
 	for _, z := range zones {
 		if err := rollover.CheckDelegation(before, tx.State, z.Name); err != nil {
@@ -81,9 +87,11 @@ func (tx *txn) followSignedZone(before *policy.State, key string) error {
 		tx.dropSigning(key)
 		return rollover.CheckDelete(s, tx.Clock)
 	}
+
 	if was == nil {
 		return nil
 	}
+
 	tx.noteCachedTTL(key, time.Duration(rollover.LoweredTTL(was, is))*time.Second)
 	if !tx.Fetched.Has(key) {
 		return tx.checkChildDS(was, is)
@@ -102,6 +110,7 @@ func (tx *txn) checkChildDS(was, is *dnszone.Zone) error {
 		if tx.Feature >= feature.Moves && len(set) == 0 && rollover.ReliesOnDS(tx.State, child.Name, rollover.DSIn(was, child.Name).Data) {
 			tx.warnSigning(child.Name, "this zone is signed, but its DS records were removed from the parent zone, so resolvers no longer validate it; to add them again, see meridian zone ds")
 		}
+
 		err := rollover.CheckChild(tx.State, child, set)
 		if err != nil && tx.isRestore {
 			is = is.Copy()
@@ -109,10 +118,12 @@ func (tx *txn) checkChildDS(was, is *dnszone.Zone) error {
 			tx.Zones.Set(is.Name.Key(), is)
 			tx.warnSigning(child.Name, "its DS records were kept, because those in the backup are for other keys")
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -124,10 +135,12 @@ func (tx *txn) noteCachedServiceTTLs(before *policy.State) {
 		if was == nil {
 			continue
 		}
+
 		ttl := was.Spec.TTLRange().Max
 		if is != nil && is.Spec.TTLRange().Max >= ttl && slices.Equal(was.Spec.Names, is.Spec.Names) {
 			continue
 		}
+
 		for _, name := range was.Spec.Owners() {
 			if z := tx.ZoneFor(name); z != nil {
 				tx.noteCachedTTL(z.Name.Key(), time.Duration(ttl)*time.Second)
@@ -164,12 +177,14 @@ func (tx *txn) followSigningPolicy(zone dnszone.Name) error {
 		if s.Leaving != "" {
 			tx.warnSigning(zone, "unsigning continues, and this policy then signs it with new keys; to keep the current keys, run meridian zone sign")
 		}
+
 		if policy.OwnerName(s.Policy.Owner) != policy.OwnerName(p.Spec.Owner) { // no setting, so it must not restart a wait
 			renamed := *s
 			renamed.Policy.Owner = p.Spec.Owner
 			s = &renamed
 			tx.putSigning(s)
 		}
+
 		if !sameJSON(s.Policy, p.Spec) {
 			s = rollover.Configure(s, z, p.Spec, tx.signingNow())
 			tx.putSigning(s)
@@ -179,5 +194,6 @@ func (tx *txn) followSigningPolicy(zone dnszone.Name) error {
 			return rollover.CheckPolicy(s, p.Spec)
 		}
 	}
+
 	return nil
 }

@@ -112,6 +112,7 @@ func TestSigningRejectsNSEC3ForLongZoneName(t *testing.T) {
 		b.Policy.Denial = zonesign.DenialNSEC3
 		return b
 	}
+
 	cl := startCluster(t).withLevel(feature.Zones)
 	fits, long := withLength(222), withLength(223)
 	cl.accept(PutZone{zone(t, fits.Policy.Name.String())})

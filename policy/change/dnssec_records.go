@@ -18,16 +18,19 @@ func (tx *txn) adaptReplacement(old, z *dnszone.Zone) error {
 	if tx.Feature < feature.Moves || old == nil || tx.Fetched.Has(z.Name.Key()) {
 		return nil
 	}
+
 	if tx.ownsAndSigns(z.Name.Key()) {
 		if err := dropSignatures(z); err != nil {
 			return err
 		}
 	}
+
 	for child, set := range old.SetsOf(dnszone.TypeDS) {
 		owner := z.Owner(child)
 		if child == z.Name || owner == nil || owner.Find(dnszone.TypeNS) == nil || owner.Find(dnszone.TypeDS) != nil {
 			continue
 		}
+
 		switch {
 		case rollover.ReliesOnDS(tx.State, child, set.Data):
 			if err := z.Set(child, set); err != nil {
@@ -38,6 +41,7 @@ func (tx *txn) adaptReplacement(old, z *dnszone.Zone) error {
 			tx.warnSigning(child, "its DS records in "+z.Name.String()+" were removed, so resolvers no longer validate it; if you did not mean that, add them again with meridian zone set")
 		}
 	}
+
 	return nil
 }
 
@@ -47,15 +51,18 @@ func (tx *txn) dropCopiedSignatures(before *policy.State) error {
 	if tx.Feature < feature.Moves {
 		return nil
 	}
+
 	for _, key := range slices.Concat(tx.Signings.Touched(before.Signings), tx.Fetched.Touched(before.Fetched), tx.Zones.Touched(before.Zones)) {
 		old, ok := tx.Zones.Get(key)
 		if !ok || !tx.ownsAndSigns(key) {
 			continue
 		}
+
 		// Reading the whole zone is worth it when signing starts, or when the apex shows that there is something to find.
 		if before.Signings.Has(key) && !before.Fetched.Has(key) && !old.Signed() {
 			continue
 		}
+
 		z := old.Copy()
 		if err := dropSignatures(z); err != nil {
 			return err
@@ -68,6 +75,7 @@ func (tx *txn) dropCopiedSignatures(before *policy.State) error {
 		}
 		tx.Zones.Set(key, z)
 	}
+
 	return nil
 }
 

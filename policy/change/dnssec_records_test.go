@@ -52,6 +52,7 @@ func TestReplacingAParentKeepsTheDSOfASignedChild(t *testing.T) {
 		}
 		return PutZone{z}
 	}
+
 	for what, c := range map[string]struct {
 		level     int
 		unsigning bool
@@ -74,6 +75,7 @@ func TestReplacingAParentKeepsTheDSOfASignedChild(t *testing.T) {
 		if c.unsigning {
 			cl.accept(UnsignZone{Zone: name(child)})
 		}
+
 		warnings := strings.Join(cl.accept(c.change(before)).Warnings, "\n")
 		mustEqual(t, what+": DS kept", len(rollover.DSIn(zoneNamed(cl.s, "example.com"), name(child)).Data) == 1, c.kept)
 		if !strings.Contains(warnings, c.warning) || (c.warning == "" && warnings != "") {

@@ -151,6 +151,7 @@ func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
 	signedAt := cl.s.Revision
 	cl.accept(RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)})
 	cl.advanceSigningTo(rollover.Secure, "example.org", 2)
+
 	want := string(mustJSON(cl.signing("example.org")))
 	for _, b := range []Body{
 		PutZone{signedElsewhere(t, "example.org", keyRecord(1))}, PutConfig{Config: config("us", "eu", "ap")},
@@ -159,10 +160,12 @@ func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
 		cl.accept(b)
 		mustEqual(t, KindOf(b), string(mustJSON(cl.signing("example.org"))), want)
 	}
+
 	cl.reject(apierr.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
 	old := signWith("example.org", 1)
 	old.Imported = true
 	cl.reject(apierr.Unsafe, "already signed", old)
+
 	sealed := []byte(base64.StdEncoding.EncodeToString(old.Keys[0].Sealed))
 	for _, r := range cl.s.Audit.All {
 		if e, err := r.Decode(); err != nil || bytes.Contains(mustJSON(e), sealed) {

@@ -81,6 +81,7 @@ func (b PutDraft) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	title := strings.TrimSpace(b.Title)
 	if title == "" || len(title) > policy.MaxComment || strings.ContainsAny(title, "\r\n") {
 		return apierr.Errorf(apierr.Invalid, "a draft needs a one-line title of at most %d bytes", policy.MaxComment)
@@ -88,6 +89,7 @@ func (b PutDraft) apply(tx *txn) error {
 	if len(b.Body) > policy.MaxDraftSize {
 		return apierr.Errorf(apierr.Invalid, "the draft has %d bytes, but the limit is %d; split the change, or apply it directly", len(b.Body), policy.MaxDraftSize)
 	}
+
 	v := policy.Draft{ID: b.ID}
 	if b.ID != "" {
 		old, err := tx.openDraft(b.ID)
@@ -103,6 +105,7 @@ func (b PutDraft) apply(tx *txn) error {
 	} else {
 		v.ID = fmt.Sprintf("d%d", tx.Index)
 	}
+
 	open, size := 0, len(b.Body)
 	for id, other := range tx.Drafts.All {
 		if other.Closed == "" && id != v.ID {
@@ -110,9 +113,11 @@ func (b PutDraft) apply(tx *txn) error {
 			size += len(other.Body)
 		}
 	}
+
 	if open >= policy.MaxDrafts || size > policy.MaxDraftsSize {
 		return apierr.Errorf(apierr.Conflict, "there are %d drafts totaling %d bytes; the limits are %d drafts and %d bytes, so publish or withdraw some", open, size, policy.MaxDrafts, policy.MaxDraftsSize)
 	}
+
 	body, err := decodeDraft(b.Body)
 	if err == nil {
 		_, err = tx.dryRun(body)
@@ -120,9 +125,11 @@ func (b PutDraft) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+
 	for _, rule := range tx.change.Override { // only for the dry run; the publisher must name them again
 		tx.usedOverrides[rule] = true
 	}
+
 	v.Title, v.Author, v.CreatedAt, v.Base, v.Version, v.Body = title, tx.change.Actor, tx.Clock, tx.base.Revision, tx.Index, b.Body
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Made, tx.outcome.Revision = v.ID, tx.Revision
@@ -147,6 +154,7 @@ func (b ReviewDraft) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
@@ -154,6 +162,7 @@ func (b ReviewDraft) apply(tx *txn) error {
 	if err := tx.checkDraftIfMatch(v); err != nil {
 		return err
 	}
+
 	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return r.Actor == tx.change.Actor })
 	switch {
 	case len(b.Comment) > policy.MaxComment:
@@ -165,6 +174,7 @@ func (b ReviewDraft) apply(tx *txn) error {
 	case b.Approve && len(others) >= policy.MaxReviews:
 		return apierr.Errorf(apierr.Conflict, "draft %s has reached the limit of %d reviews", v.ID, policy.MaxReviews)
 	}
+
 	v.Reviews = append(others, policy.Review{Actor: tx.change.Actor, At: tx.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Revision = tx.Revision
@@ -175,16 +185,19 @@ func (b PublishDraft) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v, body, _, err := tx.publishableDraft(b.ID)
 	if err != nil {
 		return err
 	}
+
 	if tx.change.Reason == "" {
 		tx.change.Reason = v.Title
 		if tx.change.Actor != v.Author {
 			tx.change.Reason += " (by " + v.Author + ")"
 		}
 	}
+
 	c := *tx.change
 	c.IfMatch = nil
 	part := *tx
@@ -192,6 +205,7 @@ func (b PublishDraft) apply(tx *txn) error {
 	if err := part.applyScoped(body); err != nil {
 		return draftError(v, err)
 	}
+
 	tx.approvedDraft = &v
 	v.Body, v.Closed, v.ClosedAt, v.Revision = nil, policy.DraftPublished, tx.Clock, tx.outcome.Revision
 	tx.closeDraft(v)
@@ -218,6 +232,7 @@ func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *po
 		err = draftError(v, err)
 		return
 	}
+
 	err = tx.checkDraftConflicts(v, after)
 	return
 }
@@ -236,17 +251,21 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	if v.Base == tx.base.Revision {
 		return nil
 	}
+
 	changedByDraft := map[string]bool{}
 	list, omitted := auditEdits(tx.base, after)
 	if omitted > 0 {
 		return apierr.Errorf(apierr.Stale, "draft %[1]s is based on revision %[3]d, but the configuration is now at revision %[4]d, and the draft changes too many objects (%[2]d) to check for conflicts; submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
+
 	for _, e := range list {
 		changedByDraft[e.ID()] = true
 	}
+
 	if tx.base.AuditHead == nil || tx.base.AuditHead.Since > v.Base {
 		return apierr.Errorf(apierr.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
 	}
+
 	return walkAuditBackward(tx.base, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= v.Base {
 			return e.Revision == 0, nil
@@ -264,10 +283,12 @@ func (b CloseDraft) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
 	}
+
 	v.Body, v.Closed, v.ClosedAt = nil, policy.DraftWithdrawn, tx.Clock
 	tx.closeDraft(v)
 	tx.outcome.Revision = tx.Revision
@@ -285,6 +306,7 @@ func (tx *txn) closeDraft(v policy.Draft) {
 		}
 		v.Canary = &c
 	}
+
 	tx.Drafts.Set(v.ID, v)
 	var closed []policy.Draft
 	for _, other := range tx.Drafts.All {
@@ -292,6 +314,7 @@ func (tx *txn) closeDraft(v policy.Draft) {
 			closed = append(closed, other)
 		}
 	}
+
 	slices.SortFunc(closed, func(a, b policy.Draft) int {
 		return cmp.Or(cmp.Compare(a.ClosedAt, b.ClosedAt), strings.Compare(a.ID, b.ID))
 	})

@@ -45,18 +45,22 @@ func TestDraftIsPublishedAtomically(t *testing.T) {
 	if configText(t, cl.s) != before {
 		t.Fatal("a draft has changed something")
 	}
+
 	o := cl.acceptChange(Change{Actor: "anna", Body: PublishDraft{id}})
 	v, _ := cl.s.Drafts.Get(id)
 	if v.Closed != policy.DraftPublished || v.Revision != o.Revision || v.Body != nil || !cl.s.Regions.Has("sa") {
 		t.Fatalf("%+v", v)
 	}
+
 	cl.reject(apierr.Conflict, "was published", PublishDraft{id})
 	cl.reject(apierr.NotFound, "no draft", CloseDraft{"d999"})
+
 	// A change that cannot apply is rejected when the draft is created.
 	cl.reject(apierr.NotFound, "no zone other.example", PutDraft{Title: "x", Body: mustEncodeBody(t, Batch{[]Part{{Body: DeleteZone{name("other.example")}}}})})
 	cl.reject(apierr.Invalid, "draft's content", PutDraft{Title: "x", Body: []byte("x")})
 	cl.reject(apierr.Invalid, "draft's content", PutDraft{Title: "x", Body: mustEncodeBody(t, DeleteToken{"t"})})
 	cl.reject(apierr.Invalid, "needs a one-line title", PutDraft{Body: mustEncodeBody(t, Batch{})})
+
 	// A rollback can be a draft.
 	back := cl.acceptChange(Change{Actor: "anna", Body: PutDraft{Title: "back", Body: mustEncodeBody(t, Rollback{Revision: o.Revision - 1})}}).Made
 	cl.accept(PublishDraft{back})
@@ -143,6 +147,7 @@ func TestCanary(t *testing.T) {
 	cl.reject(apierr.Invalid, "", StartCanary{ID: id, Nodes: []string{"ns1"}, For: minute, AbortWhen: []string{"rain"}})
 	start := StartCanary{ID: id, Nodes: []string{"ns1"}, For: minute, AbortWhen: []string{"down:pool/us", "signal:slo"}}
 	cl.accept(start)
+
 	at := func(node string) *policy.State {
 		t.Helper()
 		s, err := new(CanaryCache).ServedState(cl.s, node, cl.s.Clock)
@@ -154,23 +159,30 @@ func TestCanary(t *testing.T) {
 	if !at("ns1").Regions.Has("sa") || at("ns2").Regions.Has("sa") || cl.s.Regions.Has("sa") || at("ns1").Index != cl.s.Index {
 		t.Fatal("the draft is not in use at ns1 alone")
 	}
-	v := func() policy.Draft { v, _ := cl.s.Drafts.Get(id); return v }
+
+	v := func() policy.Draft {
+		v, _ := cl.s.Drafts.Get(id)
+		return v
+	}
 	if b := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock+int64(minute)-1); b != nil {
 		t.Fatalf("%+v before its time is over", b)
 	}
 	if b, ok := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock+int64(minute)).(PublishDraft); !ok {
 		t.Fatalf("%+v when its time is over", b)
 	}
+
 	// Each abort condition ends the canary, and the node stops serving the draft.
 	cl.accept(PutSignal{Name: "slo", Status: policy.Down, MaxAge: units.Duration(time.Hour)})
 	end, ok := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock).(EndCanary)
 	if !ok || !strings.Contains(end.Problem, "the signal slo is down") {
 		t.Fatalf("%+v", end)
 	}
+
 	cl.accept(end)
 	if at("ns1").Regions.Has("sa") || v().Canary.State != policy.CanaryAborted || v().Closed != "" {
 		t.Fatalf("%+v", v())
 	}
+
 	cl.reject(apierr.Invalid, "", start) // the signal is down already
 	cl.accept(PutSignal{Name: "slo", Status: policy.Up, MaxAge: minute})
 	start.Hold = true
@@ -178,10 +190,12 @@ func TestCanary(t *testing.T) {
 	if end, ok := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock+int64(minute)).(EndCanary); !ok || !strings.Contains(end.Problem, "stale") {
 		t.Fatalf("%+v when the signal is stale", end)
 	}
+
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "us/b@web", Status: policy.Down}}}})
 	if end, ok := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock).(EndCanary); !ok || !strings.Contains(end.Problem, "of pool/us are down") {
 		t.Fatalf("%+v when the pool is down", end)
 	}
+
 	over := cl.s.Clone()
 	over.Tokens.Delete("anna")
 	if end, ok := new(CanaryCache).NextCanaryChange(over, v(), cl.s.Clock).(EndCanary); !ok {
@@ -190,6 +204,7 @@ func TestCanary(t *testing.T) {
 	if s, err := new(CanaryCache).ServedState(cl.s, "ns1", v().Canary.EndsAt+int64(CanaryGrace)); err != nil || s != cl.s {
 		t.Fatal("a node that does not hear of the end goes on")
 	}
+
 	cl.accept(EndCanary{ID: id, Passed: true})
 	cl.accept(PublishDraft{id})
 }

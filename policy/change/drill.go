@@ -79,10 +79,12 @@ func (b StartDrill) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	o, ok := tx.DrillPlans.Get(b.Plan)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no drill plan %q", b.Plan)
 	}
+
 	r := policy.Drill{
 		ID: fmt.Sprintf("d%d", tx.Index), Plan: o.Spec, Actor: tx.change.Actor, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || o.Spec.Practice,
 		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: o.Spec.Compile(),
@@ -90,6 +92,7 @@ func (b StartDrill) apply(tx *txn) error {
 	if tx.Drills.Has(r.ID) {
 		return apierr.Errorf(apierr.Conflict, "a change can start only one drill; start each drill in a request of its own")
 	}
+
 	if r.Practice {
 		for i := range r.Steps {
 			if r.Steps[i].Kind == policy.StepApproval {
@@ -97,6 +100,7 @@ func (b StartDrill) apply(tx *txn) error {
 			}
 		}
 	}
+
 	busy := drill.BusyText(tx.State, "")
 	if b.Due == 0 && !busy.Empty() && !r.Practice {
 		return apierr.Errorf(apierr.Conflict, "%s; wait for it to finish, or abort it", busy)
@@ -104,11 +108,13 @@ func (b StartDrill) apply(tx *txn) error {
 	if b.Due == 0 && tx.unfinishedDrills() >= policy.MaxDrillPlans {
 		return apierr.Errorf(apierr.Conflict, "the limit of %d waiting drills is reached; abort some", policy.MaxDrillPlans)
 	}
+
 	if b.Due != 0 {
 		from, known := tx.Schedules.Get(b.Plan)
 		if !known || b.Due <= from || b.Due > tx.Clock {
 			return apierr.Errorf(apierr.Conflict, "this scheduled run of %s was already handled, or is not due", b.Plan)
 		}
+
 		tx.Schedules.Set(b.Plan, b.Due)
 		code, problem := drill.WindowsText(&r.Plan, tx.Clock)
 		switch {
@@ -117,11 +123,13 @@ func (b StartDrill) apply(tx *txn) error {
 		case code == "" && !busy.Empty():
 			code, problem = drill.CodeBusy, busy
 		}
+
 		if code != "" {
 			tx.Drills.Set(r.ID, r)
 			r = drill.SkipWithMessage(tx.State, r, tx.Clock, code, problem)
 		}
 	}
+
 	tx.Drills.Set(r.ID, r)
 	tx.pruneDrills()
 	tx.outcome.Made = r.ID
@@ -142,6 +150,7 @@ func (b StepDrill) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
@@ -149,6 +158,7 @@ func (b StepDrill) apply(tx *txn) error {
 	if r.Seq != b.Seq {
 		return apierr.Errorf(apierr.Stale, "drill %s has already advanced to step %d (expected %d), so this request to advance it is out of date", b.ID, r.Seq, b.Seq)
 	}
+
 	move, ok := drill.Next(tx.State, r, tx.Clock)
 	if !ok {
 		return apierr.Errorf(apierr.Conflict, "drill %s is not ready for its next step yet, so the request to advance it was refused", b.ID)
@@ -175,9 +185,11 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 	if label, ok := strings.CutPrefix(tx.change.Actor, "node/"); ok {
 		m.SetLeader(label, was.Led, tx.Clock)
 	}
+
 	for _, id := range m.Lift {
 		tx.Controls.Delete(id)
 	}
+
 	for n, put := range m.Put {
 		c := put.Control
 		c.ID = fmt.Sprintf("c%d-%d", tx.Index, n+1)
@@ -186,6 +198,7 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 				c.LoweredAt = ahead.LoweredAt
 			}
 		}
+
 		if c.Phase != policy.InForce {
 			tx.markTTLLowered(&c)
 			tx.Controls.Set(c.ID, c)
@@ -193,9 +206,11 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 			*tx.State = *before
 			return tx.applyDrillTransition(was, drill.RejectStep(tx.State, was, tx.Clock, put.Step, message.Of(err)))
 		}
+
 		st := &m.Run.Steps[put.Step]
 		st.Controls = append(slices.Clip(st.Controls), c.ID)
 	}
+
 	for _, back := range m.Back {
 		if c, ok := tx.Controls.Get(back.Control); ok {
 			if err := tx.liftGradually(c, back.Over); err != nil { // lift it at once: a drill's control must never stay behind
@@ -203,9 +218,11 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 			}
 		}
 	}
+
 	if len(m.Lift)+len(m.Put)+len(m.Back) > 0 {
 		tx.bumpRevision()
 	}
+
 	tx.Drills.Set(m.Run.ID, m.Run)
 	tx.outcome.Made = m.Run.ID
 	if m.Run.Ended() {
@@ -222,6 +239,7 @@ func (tx *txn) pruneDrills() {
 			over = append(over, r)
 		}
 	}
+
 	slices.SortFunc(over, func(a, b policy.Drill) int {
 		return cmp.Or(cmp.Compare(a.EndedAt, b.EndedAt), strings.Compare(a.ID, b.ID))
 	})
@@ -234,10 +252,12 @@ func (b SettleDrill) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
+
 	m, ok := drill.RecordResult(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
 	if !ok {
 		return apierr.Errorf(apierr.Conflict, "a check result for step %d of drill %s was ignored, because the drill is no longer waiting for that step's result", b.Step, b.ID)
@@ -249,10 +269,12 @@ func (b ApproveDrill) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
+
 	m, err := drill.Approve(tx.State, r, tx.Clock, tx.change.Actor)
 	if err != nil {
 		return err
@@ -264,10 +286,12 @@ func (b AbortDrill) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
+
 	problem := message.Coded(drill.CodeOperator, "aborted by %s", tx.change.Actor)
 	if why := strings.TrimSpace(tx.change.Reason); why != "" {
 		problem = message.Coded(drill.CodeOperator, "aborted by %s: %s", tx.change.Actor, why)
@@ -279,17 +303,20 @@ func (b NoteSchedules) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	for _, name := range b.Plans {
 		if o, ok := tx.DrillPlans.Get(name); ok && o.Spec.Schedule != nil && !tx.Schedules.Has(name) {
 			tx.Schedules.Set(name, tx.Clock)
 		}
 	}
+
 	var gone []string
 	for name := range tx.Schedules.All {
 		if o, ok := tx.DrillPlans.Get(name); !ok || o.Spec.Schedule == nil {
 			gone = append(gone, name)
 		}
 	}
+
 	for _, name := range gone {
 		tx.Schedules.Delete(name)
 	}
@@ -300,6 +327,7 @@ func (b PutReport) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v := b.Report
 	if v.ID == "" || tx.Reports.Has(v.ID) {
 		return apierr.Errorf(apierr.Conflict, "cannot store the drill or failover report: its ID is empty, or there is a report %q already", v.ID)
@@ -307,6 +335,7 @@ func (b PutReport) apply(tx *txn) error {
 	if text, err := json.Marshal(v); err != nil || len(text) > policy.MaxReportSize {
 		return apierr.Errorf(apierr.Invalid, "the report has %d bytes; the limit is %d", len(text), policy.MaxReportSize)
 	}
+
 	if v.Drill != "" {
 		r, ok := tx.Drills.Get(v.Drill)
 		if !ok || !r.Ended() {
@@ -315,17 +344,20 @@ func (b PutReport) apply(tx *txn) error {
 		r.Reported = true
 		tx.Drills.Set(r.ID, r)
 	}
+
 	tx.Reports.Set(v.ID, v)
 	var all []policy.EvacuationReport
 	for _, o := range tx.Reports.All {
 		all = append(all, o)
 	}
+
 	slices.SortFunc(all, func(a, b policy.EvacuationReport) int {
 		return cmp.Or(cmp.Compare(a.At.Ended, b.At.Ended), strings.Compare(a.ID, b.ID))
 	})
 	for i := 0; i < len(all)-policy.MaxReports; i++ {
 		tx.Reports.Delete(all[i].ID)
 	}
+
 	tx.outcome.Made = v.ID
 	return nil
 }
@@ -339,9 +371,11 @@ func WithoutExpiredDrills(s *policy.State, now int64) *policy.State {
 			late = append(late, id)
 		}
 	}
+
 	if len(late) == 0 {
 		return s
 	}
+
 	next := s.Clone()
 	for _, id := range late {
 		next.Controls.Delete(id)

@@ -18,12 +18,14 @@ func TestFinishedDrillKeepsControlIDs(t *testing.T) {
 			dc := newDrillCluster(t, evacuateUS)
 			id := dc.start("away")
 			dc.advance(45 * time.Second)
+
 			var left policy.Departures
 			for c := range dc.s.Controls.All {
 				left.Items = append(left.Items, policy.Departure{
 					Endpoint: "endpoint/us/a", By: "control/" + c, Nodes: []policy.NodeDeparture{{Node: "ns1", PublishedAt: time.Unix(0, dc.now)}},
 				})
 			}
+
 			end(dc, id)
 			r := dc.run(id)
 			if v := drill.AddNodeReports(drill.Report(&r), &r, left); r.Phase != name || dc.s.Controls.Len() != 0 || len(v.Nodes) != 1 || v.At.Published == 0 {

@@ -66,18 +66,22 @@ func (dc *drillCluster) leaderRound() {
 		if o.Spec.Schedule == nil {
 			continue
 		}
+
 		from, known := dc.s.Schedules.Get(name)
 		if !known {
 			fresh = append(fresh, name)
 			continue
 		}
+
 		for _, at := range drill.DueTimes(&o.Spec, from, dc.now) {
 			dc.acceptChange(Change{Actor: "node/ns1", Clock: dc.now, Body: StartDrill{Plan: name, Due: at}})
 		}
 	}
+
 	if len(fresh) > 0 {
 		dc.applyNow(NoteSchedules{fresh})
 	}
+
 	for _, id := range keys(dc.s.Drills) {
 		for range 100 {
 			r, ok := dc.s.Drills.Get(id)
@@ -88,6 +92,7 @@ func (dc *drillCluster) leaderRound() {
 				dc.acceptChange(Change{Actor: "node/ns1", Clock: dc.now, Body: StepDrill{ID: id, Seq: r.Seq}})
 				continue
 			}
+
 			asks := drill.PendingSteps(&r)
 			if len(asks) == 0 || !dc.answerStep(r, asks[0]) {
 				break
@@ -107,9 +112,11 @@ func (dc *drillCluster) answerStep(r policy.Drill, a drill.PendingStep) bool {
 			return false
 		}
 	}
+
 	if a.Kind == policy.StepWebhook {
 		dc.calls[drill.Webhook(&r, a.Step).Key]++
 	}
+
 	dc.acceptChange(Change{Actor: "node/ns1", Clock: dc.now, Body: out})
 	return true
 }
@@ -122,6 +129,7 @@ func (dc *drillCluster) checkInvariants() {
 			dc.t.Fatalf("the control %s is left of the drill %s, which is %s", id, c.Drill, r.Phase)
 		}
 	}
+
 	var acting []string
 	for id, r := range dc.s.Drills.All {
 		if r.Active() {
@@ -131,6 +139,7 @@ func (dc *drillCluster) checkInvariants() {
 			dc.t.Fatalf("the drill %s is over and silences %v and %v", id, r.Vantages, r.Silent)
 		}
 	}
+
 	if len(acting) > 1 {
 		dc.t.Fatalf("%v do something at once", acting)
 	}
@@ -188,12 +197,14 @@ func TestDrillRuns(t *testing.T) {
 		}
 		dc.now += int64(time.Second)
 	}
+
 	if want := []string{"window", "holding", "recovering", "done"}; !slices.Equal(phases, want) {
 		t.Errorf("the phases are %v, not %v", phases, want)
 	}
 	if drained != 91 { // 31 s of the window and a minute
 		t.Errorf("it was drained for %d s", drained)
 	}
+
 	r := dc.wantEnded(id, policy.DrillDone, "")
 	for i := range r.Steps {
 		if st := &r.Steps[i]; st.State != policy.StepDone || st.StartedAt == 0 || st.EndedAt < st.StartedAt {
@@ -297,6 +308,7 @@ func TestGradualDrill(t *testing.T) {
 		if len(phases) == 0 || phases[len(phases)-1] != r.Phase {
 			phases = append(phases, r.Phase)
 		}
+
 		f := dc.s.ActiveControls("").EffectOn(&us.Spec, &us.Spec.Endpoints[0])
 		k := f.Share
 		if f.Drained != "" {
@@ -305,6 +317,7 @@ func TestGradualDrill(t *testing.T) {
 		if len(kept) == 0 || kept[len(kept)-1] != k {
 			kept = append(kept, k)
 		}
+
 		switch n {
 		case 12:
 			dc.applyNow(PutSignal{Name: "slo", Status: policy.Down, MaxAge: units.Duration(time.Hour)})
@@ -313,6 +326,7 @@ func TestGradualDrill(t *testing.T) {
 		}
 		dc.now += int64(time.Second)
 	}
+
 	r := dc.wantEnded(id, policy.DrillDone, "")
 	if want := []string{"draining", "window", "holding", "restoring", "recovering", "done"}; !slices.Equal(phases, want) {
 		t.Errorf("the phases are %v, not %v", phases, want)
@@ -320,12 +334,14 @@ func TestGradualDrill(t *testing.T) {
 	if want := []int{60, 20, 0, 10, 20, 30, 40, 50, 60, 70, 80, 90, 100}; !slices.Equal(kept, want) {
 		t.Errorf("it kept %v, not %v", kept, want)
 	}
+
 	text := fmt.Sprint(r.Timeline)
 	for _, want := range []string{"go in steps", "is held at 20 %: the signal slo is down", "drain goes on", "drained region/us", "goes back in steps", "restored all"} {
 		if strings.Count(text, want) != 1 {
 			t.Errorf("%q is not once in %s", want, text)
 		}
 	}
+
 	v := drill.Report(&r)
 	if v.At.Restored <= v.At.Closed || v.At.Recovered <= v.At.Restored || v.At.Closed-v.At.Decided < int64(20*time.Second) {
 		t.Errorf("it was %+v", v.At)
@@ -342,13 +358,16 @@ func TestGradualDrillAborts(t *testing.T) {
 			dc := newDrillCluster(t, gradualDrill)
 			dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 			id := dc.start("slowly")
+
 			for range tc.after {
 				dc.advanceRamps()
 				dc.advance(time.Second)
 			}
+
 			if r := dc.run(id); r.Phase != tc.phase || dc.s.Controls.Len() != 1 {
 				t.Fatalf("it is %s with %d controls", r.Phase, dc.s.Controls.Len())
 			}
+
 			dc.markDown("eu")
 			dc.leaderRound()
 			r := dc.wantEnded(id, policy.DrillAborted, drill.CodeFailure)
@@ -385,9 +404,11 @@ func TestDrillApproval(t *testing.T) {
 	dc.acceptChange(Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.rejectChange(apierr.Conflict, "already", Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.advance(10 * time.Minute)
+
 	if r := dc.run(id); r.Phase != policy.DrillApproval || r.StartedAt != 0 {
 		t.Fatalf("it is %s with one approval of two", r.Phase)
 	}
+
 	dc.acceptChange(Change{Actor: "ben", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.advance(5 * time.Minute)
 	dc.wantEnded(id, policy.DrillDone, "")
@@ -400,10 +421,12 @@ func TestDrillPractice(t *testing.T) {
 	controls, revision := dc.s.Controls.Sum(), dc.s.Revision
 	id := dc.applyNow(StartDrill{Plan: "away", Practice: true}).Made
 	dc.advance(3 * time.Second)
+
 	r := dc.wantEnded(id, policy.DrillDone, "")
 	if dc.s.Controls.Sum() != controls || dc.s.Revision != revision || r.Acted() {
 		t.Error("a practice has changed something")
 	}
+
 	last := r.Steps[len(r.Steps)-1]
 	if took := time.Duration(last.EndedAt - r.StartedAt); last.State != policy.StepPracticed || took < 2*time.Minute || took > 3*time.Minute {
 		t.Errorf("it says that the last step would end after %v: %+v", took, last)
@@ -420,12 +443,14 @@ func TestPreflightWarnsOfShortRTO(t *testing.T) {
 			p.RTO = units.Duration(rto)
 			dc := newDrillCluster(t, p)
 			dc.withLevel(feature.Restore)
+
 			if i == 1 {
 				p.LowerTTL = &never
 				o, _ := dc.s.Services.Get("www.example.com")
 				o.Spec.TTL = &policy.TTL{Max: 60, Min: 5}
 				dc.applyNow(PutObject{Config: policy.Config{Services: []policy.Service{o.Spec}}})
 			}
+
 			warned := slices.ContainsFunc(drill.Preflight(dc.s, &p, "", dc.now), func(c policy.DrillCheck) bool { return c.Name == drill.CheckRTO })
 			if warned != warns[i] {
 				t.Errorf("an expected recovery in %v, plan %d: warned %v, want %v", rto, i, warned, warns[i])
@@ -460,6 +485,7 @@ func TestDrillRunbook(t *testing.T) {
 		{Name: "maybe", Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/maybe"}, OnFailure: "continue"},
 		{Name: "back", Restore: "out"},
 	}}
+
 	dc := newDrillCluster(t, p)
 	dc.stepResult = func(r policy.Drill, a drill.PendingStep) (SettleDrill, bool) {
 		out := SettleDrill{ID: r.ID, Step: a.Step, Until: dc.now + int64(31*time.Second), Code: 200}
@@ -468,11 +494,13 @@ func TestDrillRunbook(t *testing.T) {
 		}
 		return out, true
 	}
+
 	id := dc.start("failover")
 	dc.advance(time.Minute)
 	if r := dc.run(id); r.Steps[4].State != policy.StepDone || r.Steps[5].State != policy.StepRunning || r.Steps[6].State != "" {
 		t.Fatalf("%+v", r.Steps)
 	}
+
 	dc.acceptChange(Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.advance(time.Minute)
 	r := dc.wantEnded(id, policy.DrillDone, "")
@@ -495,6 +523,7 @@ func TestDrillRefusedStep(t *testing.T) {
 	c.DrillPlans = []policy.DrillPlan{p}
 	dc.applyNow(PutConfig{Config: c})
 	dc.advance(2 * time.Minute)
+
 	r := dc.wantEnded(id, policy.DrillFailed, drill.CodeNotAllowed)
 	if !strings.Contains(r.Problem, `safety rule "two"`) {
 		t.Errorf("%s", r.Problem)
@@ -509,6 +538,7 @@ func TestDrillYear(t *testing.T) {
 		Schedule: &schedule.Drill{Cron: "0 9 * * 2", Jitter: units.Duration(30 * time.Minute)},
 		Blocked:  []schedule.Window{{From: "2026-03-30T00:00:00Z", To: "2026-04-08T00:00:00Z"}, {From: "2026-12-14T00:00:00Z", To: "2027-01-05T00:00:00Z"}},
 	}
+
 	dc := newDrillCluster(t, p)
 	end := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 	want := map[string]string{} // by due date
@@ -545,6 +575,7 @@ func TestDrillYear(t *testing.T) {
 				want[day] = policy.DrillDone + " "
 			}
 		}
+
 		if at.Hour() == 14 && failed {
 			dc.markUp("eu", "ap")
 			failed = false
@@ -552,12 +583,14 @@ func TestDrillYear(t *testing.T) {
 		if !leaderless {
 			dc.leaderRound()
 		}
+
 		if busy {
 			dc.now += int64(time.Minute)
 		} else {
 			dc.now += int64(time.Hour)
 		}
 	}
+
 	got := map[string]string{}
 	for _, r := range dc.s.Drills.All {
 		day := time.Unix(0, r.Due).UTC().Format(time.DateOnly)
@@ -566,9 +599,11 @@ func TestDrillYear(t *testing.T) {
 		}
 		got[day] = r.Phase + " " + r.Code
 	}
+
 	if len(want) != 52 {
 		t.Fatalf("the year has %d Tuesdays", len(want))
 	}
+
 	count := map[string]int{}
 	for day, w := range want {
 		count[w]++
@@ -576,6 +611,7 @@ func TestDrillYear(t *testing.T) {
 			t.Errorf("on %s it is %q, not %q", day, got[day], w)
 		}
 	}
+
 	if len(got) != len(want) || len(count) != 5 || dc.s.Controls.Len() != 0 {
 		t.Errorf("%d runs of %d; %v; %d controls are left", len(got), len(want), count, dc.s.Controls.Len())
 	}
@@ -589,6 +625,7 @@ func TestDrillAlwaysEnds(t *testing.T) {
 			{Name: "two", Parallel: []policy.DrillStep{{Name: "deaf", IgnoreVantage: "ns1"}, {Name: "mute", SilenceNode: "ns1"}, {Name: "more", Drain: []string{"pool/eu"}}}},
 			{Name: "ok", ApprovalsNeeded: 1}, {Name: "eu", WaitFor: "up:pool/ap"}, {Name: "back", Restore: "deaf"}, {Name: "rest", Wait: units.Duration(time.Minute)},
 		}}
+
 		dc := newDrillCluster(t, evacuateUS, steps, gradualDrill)
 		dc.applyNow(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 		answers := rapid.SampledFrom([]string{"well", "well", "badly", "never"})
@@ -600,15 +637,18 @@ func TestDrillAlwaysEnds(t *testing.T) {
 			}
 			return out, how != "never"
 		}
+
 		try := func(b Body) {
 			dc.apply(Change{Actor: rapid.SampledFrom([]string{"op", "anna"}).Draw(t, "actor"), Reason: "x", Clock: dc.now, Body: b})
 		}
+
 		some := func() string {
 			if ids := keys(dc.s.Drills); len(ids) > 0 {
 				return rapid.SampledFrom(ids).Draw(t, "drill")
 			}
 			return "d0"
 		}
+
 		act := map[string]func(){
 			"start": func() {
 				try(StartDrill{Plan: rapid.SampledFrom([]string{"away", "steps", "slowly"}).Draw(t, "plan"), Practice: rapid.IntRange(0, 4).Draw(t, "practice") == 0})
@@ -628,10 +668,12 @@ func TestDrillAlwaysEnds(t *testing.T) {
 			"down":   func() { dc.markDown(rapid.SampledFrom([]string{"us", "eu", "ap"}).Draw(t, "pool")) },
 			"up":     func() { dc.markUp("us", "eu", "ap") },
 		}
+
 		var names []string
 		for n := range act {
 			names = append(names, n)
 		}
+
 		slices.Sort(names)
 		for range rapid.IntRange(1, 40).Draw(t, "acts") {
 			act[rapid.SampledFrom(names).Draw(t, "act")]()
@@ -642,6 +684,7 @@ func TestDrillAlwaysEnds(t *testing.T) {
 				}
 			}
 		}
+
 		dc.now += int64(policy.MaxDrillDuration) + int64(time.Second)
 		alone := WithoutExpiredDrills(dc.s, dc.now+int64(policy.DrillGrace))
 		for id, c := range alone.Controls.All {
@@ -649,9 +692,11 @@ func TestDrillAlwaysEnds(t *testing.T) {
 				t.Fatalf("a node that hears nothing goes on with the control %s", id)
 			}
 		}
+
 		if s := dc.s; s.Silenced("ns1", dc.now+int64(policy.DrillGrace)) || len(s.IgnoredVantages(dc.now+int64(policy.DrillGrace))) > 0 {
 			t.Fatalf("a node that hears nothing goes on with a drill")
 		}
+
 		dc.leaderRound()
 		for id, r := range dc.s.Drills.All {
 			if !r.Ended() {
@@ -674,6 +719,7 @@ func TestOldDrillsArePruned(t *testing.T) {
 		dc.leaderRound()
 		dc.now += int64(time.Second)
 	}
+
 	if n := dc.s.Drills.Len(); n > policy.MaxDrillRuns+1 || dc.s.Drills.Has(first) {
 		t.Errorf("%d runs are kept", n)
 	}
@@ -686,14 +732,17 @@ func TestReportsAreKept(t *testing.T) {
 	dc.rejectChange(apierr.Conflict, "is still running or does not exist", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: id, Drill: id}}})
 	dc.applyNow(AbortDrill{id})
 	dc.applyNow(PutReport{policy.EvacuationReport{ID: id, Drill: id}})
+
 	if !dc.run(id).Reported {
 		t.Error("the run does not know of its report")
 	}
+
 	dc.rejectChange(apierr.Conflict, "already", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: id}}})
 	dc.rejectChange(apierr.Invalid, "bytes; the limit is", Change{Clock: dc.now, Body: PutReport{policy.EvacuationReport{ID: "f1", Title: strings.Repeat("x", policy.MaxReportSize)}}})
 	for i := range policy.MaxReports + 3 {
 		dc.applyNow(PutReport{policy.EvacuationReport{ID: fmt.Sprintf("f%d", i), At: policy.EvacuationTimes{Ended: int64(i)}}})
 	}
+
 	if dc.s.Reports.Len() != policy.MaxReports || dc.s.Reports.Has("f0") {
 		t.Errorf("%d reports are kept", dc.s.Reports.Len())
 	}

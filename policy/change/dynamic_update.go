@@ -70,6 +70,7 @@ func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 	if o.Refused == nil {
 		return policy.UpdateAnswer{Index: o.Index}
 	}
+
 	a := policy.UpdateAnswer{Index: o.Index, Rcode: int(refused), Reason: o.Refused.Error()}
 	code := slices.Index(rcodeNames, o.Refused.Code)
 	if o.Unhashed {
@@ -77,9 +78,11 @@ func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 	} else if o.Refused.Code == "" {
 		code = message.LegacyRcode(a.Reason, rcodeNames)
 	}
+
 	if code > 0 {
 		a.Rcode, a.Reason = code, strings.TrimPrefix(a.Reason, rcodeNames[code]+": ")
 	}
+
 	a.Reason = fmt.Sprintf("%.300s", a.Reason)
 	return a
 }
@@ -105,6 +108,7 @@ func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 	if !ok || s.Updates.Has(b.ID) {
 		return
 	}
+
 	var old []string
 	oldest := fmt.Sprintf("%012x", b.Received-replayMargin)
 	for id := range s.Updates.All {
@@ -113,6 +117,7 @@ func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 		}
 		old = append(old, id)
 	}
+
 	for _, id := range old {
 		s.Updates.Delete(id)
 	}
@@ -132,24 +137,30 @@ func (b UpdateZone) apply(tx *txn) error {
 		}
 		return rcode(first.Rcode).errorf("%s", first.Reason)
 	}
+
 	if err := b.CheckGrant(tx.State); err != nil {
 		return err
 	}
+
 	key := tx.TSIGKeys.Ref(b.Key.Key())
 	z, _ := tx.Zones.Get(b.Zone.Key())
 	tx.skipReview = key.SkipReview
+
 	u := tx.newZoneUpdater(z, slices.Concat(b.Prerequisites, b.Updates))
 	for _, r := range b.Updates {
 		if err := u.authorize(key, r); err != nil {
 			return err
 		}
 	}
+
 	if err := u.checkPrerequisites(b.Prerequisites); err != nil {
 		return err
 	}
+
 	for _, r := range b.Updates {
 		u.edit(r)
 	}
+
 	if err := u.commit(); err != nil {
 		return err
 	}
@@ -204,6 +215,7 @@ func (u *zoneUpdater) authorize(key *tsigkey.Key, r UpdateRecord) error {
 	if !r.wellFormed() {
 		return formErr.errorf("the update of %s is malformed", r)
 	}
+
 	steered := u.steered[r.Name]
 	switch {
 	case !key.Allows(r.Name, r.Type):
@@ -219,6 +231,7 @@ func (u *zoneUpdater) authorize(key *tsigkey.Key, r UpdateRecord) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -243,6 +256,7 @@ func (u *zoneUpdater) checkPrerequisites(prerequisites []UpdateRecord) error {
 			}
 		}
 	}
+
 	for _, r := range sets {
 		have, want := u.owner(r.Name)[r.Type].data(), wanted[r.String()]
 		if len(subtractRecords(r.Type, have, want))+len(subtractRecords(r.Type, want, have)) > 0 {
@@ -258,6 +272,7 @@ func (u *zoneUpdater) checkExistence(r UpdateRecord) error {
 	if r.Type == dnszone.TypeANY {
 		exists, missing, present = len(u.owner(r.Name))+len(u.steered[r.Name]) > 0, nxDomain, yxDomain
 	}
+
 	switch {
 	case len(r.Data) > 0 || (r.Class != classAny && r.Class != classNone):
 		return formErr.errorf("the prerequisite for %s is malformed", r)

@@ -37,6 +37,7 @@ func (cl *testCluster) dynamicUpdate(script string) UpdateZone {
 		if words[2] != "ANY" {
 			r.Type, _ = zonefile.ParseType(words[2])
 		}
+
 		switch words[0] {
 		case "add":
 			r.Class, r.Data = classIN, []byte("\x02ab\x00") // a valid A, TXT or CNAME
@@ -50,6 +51,7 @@ func (cl *testCluster) dynamicUpdate(script string) UpdateZone {
 			b.Prerequisites = append(b.Prerequisites, r)
 		}
 	}
+
 	return b
 }
 
@@ -123,10 +125,12 @@ func TestUpdateGuards(t *testing.T) {
 			t.Errorf("got %+v, want REFUSED with %q", got, reason)
 		}
 	}
+
 	large := cl.dynamicUpdate(strings.Repeat("add a A;", 4000) + "add a A")
 	for i, r := range large.Updates {
 		binary.BigEndian.PutUint32(r.Data, uint32(i))
 	}
+
 	want("limit", large)
 	cl.s.ReviewRules.Set("two", policy.Object[policy.ReviewRule]{Spec: policy.ReviewRule{Name: "two", Kinds: []string{"zone"}}})
 	want("review rule", cl.dynamicUpdate("add a A"))

@@ -69,17 +69,24 @@ func sampleChanges(t testingT) []Change {
 	conf.Pools[1].MinAvailable, conf.Pools[1].PanicThreshold = units.Amount{Share: 50}, 34
 	conf.Templates = []policy.Template{{Name: "near", Steer: policy.Steering{Latency: []policy.Branch{branch("us"), branch("eu")}, LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}}}
 	conf.Places = []location.Override{{CIDR: netip.MustParsePrefix("2001:db8::/32"), Country: "DE", Subdivision: "BY", City: "Munich", Continent: "EU"}, {ASN: 64500, Place: &location.Place{IATA: "SIN"}}}
+
 	conf.Services = append(conf.Services, policy.Service{Name: name("geo.example.com"), TTL: &policy.TTL{Max: 300, Min: 5}, Sticky: &policy.Sticky{IPv4: 20},
 		LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "eu"}},
 		Steer: policy.Steering{Fence: true, Default: &policy.Steering{Template: "near"}, Geo: []policy.Branch{{Steering: policy.Steering{Pool: "eu"}, Match: &policy.Match{
 			CIDRs: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, ASNs: []uint32{4294967295}, Subdivisions: []string{"US-CA"}, Countries: []string{"DE"}, Continents: []string{"EU"}}}}}},
 		policy.Service{Name: name("many.example.com"), Sticky: nil, Answers: 3, Steer: policy.Steering{Pool: "eu"}})
+
 	conf.SafetyRules = []policy.SafetyRule{{Name: "keep", Service: name("www.example.com"), AtLeast: &policy.AtLeast{Regions: 1}, AppliesTo: []string{"operator", "drill"}}}
 	member := policy.Member{ID: "6f1c", Node: "ns1", Region: "us", Cluster: "192.0.2.1:7300", API: "192.0.2.1:8080", DNS: []string{"192.0.2.1:53", "[2001:db8::1]:53"}, Feature: 1, Voter: true}
 	edge := policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: 123456789, Revision: 18446744073709551615,
 		Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "refused"}, {Vantage: "ns2", Absent: "silent"}}, Penalty: units.Duration(time.Minute), PenaltyAt: 5, Ramp: 40}}
 	envelope := Change{Request: "r-1", Actor: "alice", Clock: 1_750_000_000_000_000_000, IfMatch: ptr(uint64(7)), Reason: "because \"we\" said <so>"}
-	with := func(b Body) Change { c := envelope; c.Body = b; return c }
+	with := func(b Body) Change {
+		c := envelope
+		c.Body = b
+		return c
+	}
+
 	return []Change{
 		with(&InitCluster{policy.Cluster{ID: "c1", CA: []byte{1, 2}, CAKey: []byte{3}, JoinKeys: map[string][]byte{"b": {4}, "a": {5}}}, member, policy.Token{ID: "t", Hash: []byte{6}, Role: "admin"}, 1}),
 		with(&RaiseFeature{1}),
@@ -151,7 +158,11 @@ func sampleChanges(t testingT) []Change {
 		with(&CloseDraft{"d17"}),
 		with(&StartCanary{"d17", []string{"ns1"}, units.Duration(time.Minute), true, []string{"signal:slo"}}),
 		with(&EndCanary{"d17", "why", true}),
-		func() Change { c := with(&PutSwitch{"window", true}); c.Override = []string{"keep"}; return c }(),
+		func() Change {
+			c := with(&PutSwitch{"window", true})
+			c.Override = []string{"keep"}
+			return c
+		}(),
 		with(&DeleteSwitch{"window"}),
 		with(&StartDrill{"weekly", true, 1_750_000_000_000_000_000}),
 		with(&StepDrill{"d17", 3}),
@@ -184,6 +195,7 @@ func checkGolden(t *testing.T, file string, got []byte) {
 	for b := range chunks(got, 32) {
 		lines.WriteString(hex.EncodeToString(b) + "\n")
 	}
+
 	if *update {
 		if err := os.MkdirAll("testdata", 0o755); err != nil {
 			t.Fatal(err)
@@ -193,6 +205,7 @@ func checkGolden(t *testing.T, file string, got []byte) {
 		}
 		return
 	}
+
 	want, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -224,11 +237,13 @@ func TestGolden(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", kind, err)
 		}
+
 		checkGolden(t, kind, b)
 		back, err := Decode(b)
 		if err != nil {
 			t.Fatalf("%s: %v", kind, err)
 		}
+
 		if z, ok := back.Body.(*PutZone); ok { // a tree is compared by content
 			want := c.Body.(*PutZone).Zone
 			if z.Zone.Owners.Sum() != want.Owners.Sum() || z.Zone.Name != want.Name || z.Zone.Records != want.Records {
@@ -236,9 +251,11 @@ func TestGolden(t *testing.T) {
 			}
 			back.Body, c.Body = nil, nil
 		}
+
 		if !reflect.DeepEqual(back, c) {
 			t.Errorf("%s came back as\n%+v, not\n%+v", kind, back, c)
 		}
+
 		// A body given as a value has the same bytes.
 		if c.Body != nil {
 			value := reflect.ValueOf(c.Body).Elem().Interface().(Body)
@@ -248,15 +265,18 @@ func TestGolden(t *testing.T) {
 			}
 		}
 	}
+
 	for _, k := range kinds {
 		if !seen[k.name] {
 			t.Errorf("%s has no golden bytes", k.name)
 		}
 	}
+
 	entries, err := filepath.Glob("testdata/*.golden")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, e := range entries {
 		if k := strings.TrimSuffix(filepath.Base(e), ".golden"); !seen[k] && k != "state" && !strings.HasPrefix(k, "state-") {
 			t.Errorf("%s is of a kind that is gone; logs may still hold it", e)
@@ -278,15 +298,18 @@ func fullState(t testingT) *policy.State {
 			cl.apply(c)
 		}
 	}
+
 	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
 	cl.accept(DeleteMember{"m3"})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)})
 	cl.accept(StageChunk{"s-1", 0, []byte("abc")})
+
 	for _, c := range sampleChanges(t) {
 		if p, ok := c.Body.(*PutConfig); ok {
 			cl.accept(PutConfig{Config: p.Config, Merge: true, Force: true})
 		}
 	}
+
 	cl.apply(Change{Request: "refused", Body: DeleteZone{name("gone.example")}})
 	cl.withSteeringLevel()
 	for _, c := range sampleChanges(t) {
@@ -295,12 +318,14 @@ func fullState(t testingT) *policy.State {
 			cl.accept(c.Body)
 		}
 	}
+
 	cl.withLevel(feature.Health)
 	for _, c := range sampleChanges(t) {
 		if _, ok := c.Body.(*PutSignal); ok {
 			cl.accept(c.Body)
 		}
 	}
+
 	cl.withLevel(feature.Review)
 	cl.withEditors().accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}, Approvals: 2}}}})
 	cl.createDraft("anna", putRegion("draft", 1))
@@ -362,6 +387,7 @@ func TestStateGolden(t *testing.T) {
 		for _, s := range states {
 			table.Each(s, func(string, any) { empty = false })
 		}
+
 		if empty {
 			t.Errorf("table %q is empty in the sample state, so that its bytes are not checked", table.Tag())
 		}
@@ -370,6 +396,7 @@ func TestStateGolden(t *testing.T) {
 		}
 		seen[table.Tag()] = true
 	}
+
 	for name, s := range states {
 		var b bytes.Buffer
 		if err := WriteState(&b, s); err != nil {

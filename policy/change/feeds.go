@@ -68,6 +68,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 	if b.MaxAge != 0 {
 		checkAge(&p, "/maxAge", b.MaxAge, feed.MaxLatencyAge)
 	}
+
 	type place struct{ subject, region string }
 	seen := make(map[place]int, len(b.Measurements))
 	for i, m := range b.Measurements {
@@ -79,6 +80,7 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 		case err != nil:
 			p.Add(at, "%v", err)
 		}
+
 		before := len(p)
 		key := subject.String()
 		gone := m.Region == "" && m.Ms == 0 && m.Samples == 0
@@ -92,15 +94,18 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 			p.Add(at, "this request has two latency measurements for clients %s and region %q; the first is at /measurements/%d; send only one for each client group and region", key, m.Region, j)
 			continue
 		}
+
 		seen[place{key, m.Region}] = i
 		if gone {
 			tx.Latencies.Delete(key)
 			continue
 		}
+
 		l, _ := tx.Latencies.Get(key)
 		if old, ok := l.Region(m.Region); ok && beacon && !old.FromBeacons() {
 			continue
 		}
+
 		l.Subject = key
 		l = l.With(feed.RTT{Region: m.Region, Ms: m.Ms, At: tx.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge, Beacon: beacon})
 		if len(l.Regions) > feed.MaxLatencyRegions {
@@ -109,9 +114,11 @@ func (b PutLatency) store(tx *txn, beacon bool) error {
 		}
 		tx.Latencies.Set(key, l)
 	}
+
 	if n := tx.Latencies.Len(); n > feed.MaxLatencies && n > tx.base.Latencies.Len() {
 		p.Add("/measurements", "there would be latencies for %d client groups, but the limit is %d; measure wider networks, or delete some", n, feed.MaxLatencies)
 	}
+
 	tx.outcome.Revision = tx.Revision
 	return p.Err("the latencies are not valid; nothing was changed")
 }
@@ -138,6 +145,7 @@ func NoRegion(s *policy.State, name string) string {
 			break
 		}
 	}
+
 	if len(known) == 0 {
 		return fmt.Sprintf("there is no region %q; the configuration has none yet", name)
 	}
@@ -161,6 +169,7 @@ func (b PutLoad) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	var p apierr.Problems
 	checkCount(&p, "/loads", len(b.Loads))
 	seen := make(map[string]int, len(b.Loads))
@@ -173,24 +182,30 @@ func (b PutLoad) apply(tx *txn) error {
 		} else if j, ok := seen[target]; ok {
 			p.Add(at+"/target", "this request has two load values for %s; the first is at /loads/%d; send only one for each target", target, j)
 		}
+
 		if l.Value == nil {
 			p.Add(at+"/value", `the value is missing; set the field "value" to the target's current load`)
 		} else if err := feed.CheckLoad(*l.Value); err != nil {
 			p.Add(at+"/value", "%v", err)
 		}
+
 		if l.MaxAge == 0 {
 			l.MaxAge = feed.DefaultLoadAge
 		}
+
 		checkAge(&p, at+"/maxAge", l.MaxAge, feed.MaxLoadAge)
 		if len(p) > before {
 			continue
 		}
+
 		seen[target] = i
 		tx.Loads.Set(target, feed.Load{Target: target, Value: *l.Value, At: tx.Clock, MaxAge: l.MaxAge})
 	}
+
 	if n := tx.Loads.Len(); n > feed.MaxLoads && n > tx.base.Loads.Len() {
 		p.Add("/loads", "the cluster would have to store the reported loads of %d targets; the limit is %d, so report the load of fewer targets", n, feed.MaxLoads)
 	}
+
 	tx.outcome.Revision = tx.Revision
 	return p.Err("the loads are not valid; nothing was changed")
 }
@@ -201,11 +216,13 @@ func (tx *txn) loadTarget(id string) (string, error) {
 	if err := feed.CheckLoadTarget(id); err != nil {
 		return "", err
 	}
+
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
 		if n, err := dnszone.ParseName(name); err == nil {
 			id = "service/" + n.String()
 		}
 	}
+
 	if !tx.IDs.Has(id) {
 		kind, _, _ := strings.Cut(id, "/")
 		return "", message.Errorf("there is no %s; list them with meridian get %ss", id, strings.Replace(kind, "endpoint", "pool", 1))
@@ -238,15 +255,18 @@ func (b ExpireMeasured) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	var old []string
 	for target, l := range tx.Loads.All {
 		if l.ExpiresAt() <= tx.Clock {
 			old = append(old, target)
 		}
 	}
+
 	for _, target := range old { // there are never more than MaxLoads
 		tx.Loads.Delete(target)
 	}
+
 	tx.markStaleSignals()
 	tx.filterRTTs(maxExpired, func(r feed.RTT) bool { return r.ExpiresAt() > tx.Clock })
 	return nil
@@ -259,11 +279,13 @@ func MeasurementsExpired(s *policy.State, now int64) bool {
 			return true
 		}
 	}
+
 	for _, l := range s.Loads.All {
 		if l.ExpiresAt() <= now {
 			return true
 		}
 	}
+
 	for _, l := range s.Latencies.All {
 		for i := range l.Regions {
 			if l.Regions[i].ExpiresAt() <= now {
@@ -287,6 +309,7 @@ func (tx *txn) filterRTTs(limit int, keep func(feed.RTT) bool) {
 			break
 		}
 	}
+
 	for _, l := range touched {
 		if len(l.Regions) == 0 {
 			tx.Latencies.Delete(l.Subject)
@@ -305,15 +328,18 @@ func (tx *txn) dropOrphanMeasured(before *policy.State) {
 			gone = append(gone, target)
 		}
 	}
+
 	for _, target := range gone {
 		tx.Loads.Delete(target)
 	}
+
 	gone = nil
 	for name := range before.Regions.All {
 		if !tx.Regions.Has(name) {
 			gone = append(gone, name)
 		}
 	}
+
 	if len(gone) > 0 {
 		tx.filterRTTs(feed.MaxLatencies, func(r feed.RTT) bool { return !slices.Contains(gone, r.Region) })
 	}

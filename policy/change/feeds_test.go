@@ -41,6 +41,7 @@ func TestPutLatency(t *testing.T) {
 	at(100, latency(Measurement{"192.0.2.9/24", "us", 12.5, 0}, Measurement{"192.0.2.0/24", "ap", 200, 0}, Measurement{"country/de", "eu", 0.5, 40}))
 	at(200, PutLatency{[]Measurement{{"192.0.2.0/24", "us", 13, 3}, {"192.0.2.0/24", "eu", 90, 0}}, units.Duration(time.Hour)})
 	l, ok := cl.s.Latencies.Get("192.0.2.0/24")
+
 	want := feed.Latency{Subject: "192.0.2.0/24", Regions: []feed.RTT{
 		{Region: "ap", Ms: 200, At: 100e9, Samples: 1},
 		{Region: "eu", Ms: 90, At: 200e9, Samples: 1, MaxAge: units.Duration(time.Hour)},
@@ -49,6 +50,7 @@ func TestPutLatency(t *testing.T) {
 	if !ok || fmt.Sprint(l) != fmt.Sprint(want) {
 		t.Fatalf("it is %+v, want %+v", l, want)
 	}
+
 	mustList(t, "the subjects", keys(cl.s.Latencies), "192.0.2.0/24", "country/DE")
 	cl.s = roundTrip(t, cl.s)
 	at(300, latency(Measurement{Subject: "192.0.2.0/24"}, Measurement{Subject: "asn/1"}, Measurement{"asn/2", "us", 1, 0}))
@@ -69,6 +71,7 @@ func TestPutLatencyRefused(t *testing.T) {
 		{"asn/0", "", 0, 0},
 		{"asn/1", "", 5, 0},
 	}, units.Duration(time.Millisecond)})
+
 	checkPointers(t, o, "/maxAge", "/measurements/1", "/measurements/1/region", "/measurements/1/ms", "/measurements/1/samples",
 		"/measurements/2/region", "/measurements/2/ms", "/measurements/2/samples", "/measurements/3", "/measurements/4", "/measurements/5/region")
 	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/9")
@@ -153,10 +156,12 @@ func TestExpireMeasured(t *testing.T) {
 	mustEqual(t, "what is outdated a moment before its time", MeasurementsExpired(cl.s, 101e9-1), false)
 	mustEqual(t, "what is outdated on time", MeasurementsExpired(cl.s, 101e9), true)
 	at(101, ExpireMeasured{})
+
 	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
 		t.Fatalf("%+v", l)
 	}
+
 	mustEqual(t, "what is outdated then", MeasurementsExpired(cl.s, 102e9-1), false)
 	mustEqual(t, "a load on time", MeasurementsExpired(cl.s, 102e9), true)
 	at(102, ExpireMeasured{})
@@ -180,6 +185,7 @@ func TestExpireMeasuredInParts(t *testing.T) {
 		key := fmt.Sprintf("asn/%d", i+1)
 		s.Latencies.Set(key, feed.Latency{Subject: key, Regions: []feed.RTT{{Region: "us", Ms: 1}}})
 	}
+
 	cl.s = s
 	now := int64(feed.DefaultLatencyAge)
 	cl.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
@@ -199,6 +205,7 @@ func TestMeasurementsAreDeletedWithTarget(t *testing.T) {
 	cl.accept(PutConfig{Config: c})
 	mustList(t, "the targets", keys(cl.s.Loads), "pool/us")
 	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/1")
+
 	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
 		t.Errorf("%+v", l)
@@ -217,6 +224,7 @@ func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 		cl.accept(RaiseFeature{feature.Steering})
 		cl.accept(b)
 	}
+
 	if err := CheckFeatureLevel(policy.NewState(), PutSecret{}); err != nil {
 		t.Errorf("what needs no level is refused: %v", err)
 	}
@@ -233,9 +241,11 @@ func TestMeasuredOrder(t *testing.T) {
 				all = append(all, Measurement{subject, r, float64(1 + i*3 + j), 1 + j})
 			}
 		}
+
 		for i, target := range strings.Fields("pool/us pool/eu region/ap endpoint/us/a service/www.example.com") {
 			loads = append(loads, load(target, float64(i)))
 		}
+
 		hash := func(perm []Measurement, loads []TargetLoad, cut int) uint64 {
 			cl := &testCluster{t: t, s: start.s, index: start.index}
 			for _, b := range []Body{latency(perm[:cut]...), PutLoad{loads}, latency(perm[cut:]...), ExpireMeasured{}} {
@@ -243,12 +253,14 @@ func TestMeasuredOrder(t *testing.T) {
 			}
 			return cl.s.Hash()
 		}
+
 		other := rapid.Permutation(all).Draw(t, "order")
 		others := rapid.Permutation(loads).Draw(t, "order of loads")
 		cut := rapid.IntRange(1, len(all)-1).Draw(t, "cut")
 		if a, b := hash(all, loads, 6), hash(other, others, cut); a != b {
 			t.Fatalf("the hashes are %x and %x", a, b)
 		}
+
 		// A different value still gives a different hash.
 		again := slices.Clone(other)
 		again[0].Ms++

@@ -31,6 +31,7 @@ func (tx *txn) checkFlattened() error {
 	if len(hosts) == 0 {
 		return nil
 	}
+
 	steered, outside := tx.SteeredBy(hosts...), map[dnszone.Name]bool{}
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, at func() string) {
 		if s := steered[e.Hostname]; s != "" {
@@ -72,6 +73,7 @@ func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 			p.Add("", "%s flattens %s (answers with its addresses), but after this change %v; keep the records of that hostname, or change the endpoint first", id, e.Hostname, err)
 		}
 	})
+
 	if len(p) == 0 {
 		return nil
 	}

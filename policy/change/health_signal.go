@@ -20,12 +20,14 @@ func (b PutSignal) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	v := policy.Signal{
 		Name: b.Name, Status: b.Status, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock, MaxAge: b.MaxAge,
 	}
 	if v.MaxAge == 0 {
 		v.MaxAge = policy.DefaultSignalAge
 	}
+
 	var p apierr.Problems
 	v.Validate(&p)
 	if err := p.Err("the signal is not valid"); err != nil {
@@ -34,6 +36,7 @@ func (b PutSignal) apply(tx *txn) error {
 	if !tx.Signals.Has(v.Name) && tx.Signals.Len() >= policy.MaxSignals {
 		return apierr.Errorf(apierr.Invalid, "the limit of %d signals is reached; delete some", policy.MaxSignals)
 	}
+
 	tx.Signals.Set(v.Name, v)
 	tx.outcome.Revision = tx.Revision
 	if !tx.signalIsUsed(v.Name) {
@@ -78,6 +81,7 @@ func (tx *txn) markStaleSignals() {
 			old = append(old, v)
 		}
 	}
+
 	for _, v := range old {
 		tx.Signals.Set(v.Name, v)
 	}

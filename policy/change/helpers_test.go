@@ -47,10 +47,12 @@ func (cl *testCluster) apply(c Change) policy.Outcome {
 	if err != nil {
 		cl.t.Fatalf("Encode: %v", err)
 	}
+
 	d, err := Decode(b)
 	if err != nil {
 		cl.t.Fatalf("Decode: %v", err)
 	}
+
 	before := cl.s.Hash()
 	cl.index++
 	next, o, err := cl.validated.Apply(cl.s, cl.index, d)
@@ -66,6 +68,7 @@ func (cl *testCluster) apply(c Change) policy.Outcome {
 	if o.Index != cl.index && !o.Replayed {
 		cl.t.Fatalf("the outcome is of index %d, not %d", o.Index, cl.index)
 	}
+
 	cl.s = next
 	return o
 }
@@ -117,6 +120,7 @@ func (cl *testCluster) checkUnchanged(before *policy.State, b Body) {
 			s.Staged = policy.NewState().Staged
 		}
 	}
+
 	if a.Hash() != z.Hash() {
 		cl.t.Fatalf("a refused %s changed the state", KindOf(b))
 	}
@@ -129,6 +133,7 @@ func roundTrip(t testingT, s *policy.State) *policy.State {
 	if err := WriteState(&b, s); err != nil {
 		t.Fatalf("WriteState: %v", err)
 	}
+
 	back, err := ReadState(&b)
 	if err != nil {
 		t.Fatalf("ReadState: %v", err)
@@ -150,15 +155,18 @@ func zone(t testingT, apex string, records ...string) *dnszone.Zone {
 			t.Fatalf("%v", err)
 		}
 	}
+
 	soa := append([]byte("\x02ns\x00\x05admin\x00"), make([]byte, 20)...)
 	binary.BigEndian.PutUint32(soa[len(soa)-4:], 60)
 	put(apex, dnszone.TypeSOA, soa...)
 	put(apex, dnszone.TypeNS, []byte("\x02ns\x07example\x00")...)
+
 	for _, r := range records {
 		var owner, typ string
 		if n, _ := fmt.Sscan(r, &owner, &typ); n != 2 {
 			t.Fatalf("not a record: %q", r)
 		}
+
 		switch typ {
 		case "A":
 			put(owner, dnszone.TypeA, 192, 0, 2, 99)
@@ -174,6 +182,7 @@ func zone(t testingT, apex string, records ...string) *dnszone.Zone {
 			t.Fatalf("not a type: %q", typ)
 		}
 	}
+
 	return z
 }
 
@@ -196,6 +205,7 @@ func config(pools ...string) policy.Config {
 		c.Pools = append(c.Pools, pool(p, p))
 		s.Steer.Nearest = append(s.Steer.Nearest, branch(p))
 	}
+
 	if len(pools) > 0 {
 		c.Services = []policy.Service{s}
 	}

@@ -21,6 +21,7 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 	if tx.Feature < feature.Grants || tx.isTransfer {
 		return nil
 	}
+
 	list := impact.Overrides(before, tx.State)
 	update := len(list) > 0 && KindOf(*tx.effectiveBody) == "zone.update"
 	for _, o := range list {
@@ -33,12 +34,14 @@ func (tx *txn) checkRecordOverrides(before *policy.State) error {
 			return apierr.Errorf(apierr.Forbidden, "this needs the scope %s, because after this change %s; ask an admin to grant the scope or to make the change", scope, o)
 		}
 	}
+
 	diversions := impact.Diversions(before, tx.State)
 	for _, d := range diversions {
 		if err := tx.checkDiversion(before, d); err != nil {
 			return err
 		}
 	}
+
 	tx.outcome.Warnings = slices.Concat(tx.outcome.Warnings, overrideWarnings(before, tx.State, list), diversionWarnings(diversions))
 	return nil
 }
@@ -57,6 +60,7 @@ func (tx *txn) checkDiversion(before *policy.State, d impact.Diversion) error {
 		}
 		return nil
 	}
+
 	scopes := tx.change.Scopes
 	i := slices.IndexFunc(d.Steered, func(n dnszone.Name) bool { return !scopes.Allow(before, "service/"+n.String()) })
 	if i < 0 || scopes.Allow(before, d.Scope()) {
@@ -97,6 +101,7 @@ func overrideWarnings(before, after *policy.State, list []impact.Override) []str
 	for _, o := range list {
 		listed[o.Name] = true
 	}
+
 	for _, id := range after.Services.Touched(before.Services) {
 		service, _ := after.Services.Get(id)
 		for _, name := range service.Spec.Owners() {
@@ -105,6 +110,7 @@ func overrideWarnings(before, after *policy.State, list []impact.Override) []str
 			}
 		}
 	}
+
 	warnings := impact.Warnings(list)
 	steered := (&txn{State: after, base: before}).steeredNameLookup()
 	for _, key := range after.Fetched.Touched(before.Fetched) {
@@ -116,5 +122,6 @@ func overrideWarnings(before, after *policy.State, list []impact.Override) []str
 			warnings = append(warnings, fmt.Sprintf("the steered name %s is now in secondary zone %s, whose primary can hide it with NS or DNAME records", name, zone))
 		}
 	}
+
 	return slices.Compact(warnings)
 }

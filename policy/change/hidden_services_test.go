@@ -25,6 +25,7 @@ func TestZoneScopeDoesNotCoverNamesThatServicesDependOn(t *testing.T) {
 		cl.accept(replaceRRset("_acme-challenge.secure.example.com", dnszone.TypeTXT, text))
 		return cl
 	}
+
 	cl, old := start(feature.Grants), start(feature.Guards)
 	for _, test := range []struct {
 		body           Body
@@ -49,6 +50,7 @@ func TestZoneScopeDoesNotCoverNamesThatServicesDependOn(t *testing.T) {
 			cl.fork().acceptChange(scopedChange(test.body, "zone/*"))
 			continue
 		}
+
 		cl.rejectChange(apierr.Forbidden, "needs the scope service/"+test.service, scopedChange(test.body, "zone/*"))
 		warnings := cl.fork().acceptChange(scopedChange(test.body, "zone/*", "service/"+test.service)).Warnings
 		if !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "service "+test.service) }) {
@@ -79,10 +81,12 @@ func TestUpdatesThatChangeAServiceNeedANarrowGrant(t *testing.T) {
 		cl.accept(mergeYAML(t, `
 pools: [{name: v4, endpoints: [{name: a, address: 192.0.2.1}]}]
 services: [{name: v4.example.com, names: ["*.example.com"], steer: {pool: v4}}]`))
+
 		update := cl.dynamicUpdate(test.script)
 		if r := &update.Updates[0]; r.Type == dnszone.TypeAAAA {
 			r.Data = make([]byte, 16)
 		}
+
 		cl.fork().accept(update)
 		mustEqual(t, test.grant+": "+test.script, rcode(AnswerTo(cl.withLevel(feature.Grants).apply(Change{Body: update})).Rcode), test.rcode)
 	}

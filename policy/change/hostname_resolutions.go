@@ -26,12 +26,14 @@ func (b RecordResolutions) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	for _, r := range b.Resolutions {
 		if tx.Resolutions.Has(r.Name.Key()) || tx.Resolutions.Len() < maxResolutions {
 			r.At, r.Failing = min(r.At, tx.Clock), min(r.Failing, tx.Clock)
 			tx.Resolutions.Set(r.Name.Key(), r)
 		}
 	}
+
 	for _, key := range UnusedResolutions(tx.State) {
 		tx.Resolutions.Delete(key)
 	}
@@ -43,6 +45,7 @@ func UnusedResolutions(s *policy.State) (keys []string) {
 	if s.Resolutions.Len() == 0 {
 		return nil
 	}
+
 	used := ExternalHostnames(s)
 	for key, r := range s.Resolutions.All {
 		if _, ok := slices.BinarySearch(used, r.Name); !ok && s.Clock-max(r.At, r.Failing) > int64(keepResolution) {
@@ -73,6 +76,7 @@ func Unresolved(s *policy.State, c Change) (names []dnszone.Name, must bool) {
 	if s.Feature < feature.Roles || (c.Request != "" && s.Requests.Has(c.Request)) {
 		return nil, false
 	}
+
 	inputs := hostnameInputsOf(s, c.Body)
 	switch b := bodyValue(c.Body).(type) {
 	case Rollback, Restore:
@@ -84,6 +88,7 @@ func Unresolved(s *policy.State, c Change) (names []dnszone.Name, must bool) {
 	default:
 		must = true
 	}
+
 	if names = inputs.externalNames(s); len(names) > 0 {
 		known := s.ExternalNames()
 		names = slices.DeleteFunc(names, func(n dnszone.Name) bool {
@@ -136,6 +141,7 @@ func hostnameInputsOf(s *policy.State, b Body) (all hostnameInputs) {
 	case StartCanary:
 		draft = b.ID
 	}
+
 	if v, ok := s.Drafts.Get(draft); ok && draft != "" {
 		if b, err := decodeDraft(v.Body); err == nil { // Apply reports the error
 			return hostnameInputsOf(s, b)
@@ -166,6 +172,7 @@ func (in hostnameInputs) externalNames(s *policy.State) (names []dnszone.Name) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }

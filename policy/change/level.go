@@ -33,6 +33,7 @@ func objectLevel(s *policy.State, b Body) (level int) {
 	default:
 		return 0
 	}
+
 	if body, err := decodeDraft(draft.Body); err == nil { // Apply reports the error
 		return objectLevel(s, body)
 	}
@@ -48,6 +49,7 @@ func CheckFeatureLevel(s *policy.State, b Body) error {
 	if s.Feature >= level {
 		return nil
 	}
+
 	for _, m := range s.Members.All {
 		if m.Feature < level {
 			return apierr.Errorf(apierr.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it, because its Meridian version is too old for this feature", KindOf(b), level, m.Node, m.Feature)
@@ -72,11 +74,13 @@ func CheckProposal(s *policy.State, b Body) error {
 	if s.Feature < feature.Failover && objectLevel(s, b) >= feature.Failover {
 		level = feature.Failover
 	}
+
 	if d, ok := b.(PutDraft); ok && s.Feature < feature.Failover { // an older node could not read its keys
 		if c, err := decodeKinds(d.Body, draftable); err == nil {
 			level = max(level, requiredLevel(bodyValue(c.Body)))
 		}
 	}
+
 	if s.Feature >= level {
 		return nil
 	}
@@ -168,5 +172,6 @@ func requiredLevel(b Body) (level int) {
 			level = max(level, requiredLevel(b.Parts[i].Body))
 		}
 	}
+
 	return level
 }

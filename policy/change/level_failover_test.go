@@ -29,6 +29,7 @@ func TestUnconfirmedNeedsLevel12(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, b := range []Body{PutConfig{Config: c}, PutObject{Config: c}, PutDraft{Body: batch}} {
 		if CheckProposal(s, b) == nil {
 			t.Errorf("%s is proposable at level %d", KindOf(b), s.Feature)

@@ -15,21 +15,26 @@ func TestNewerMonitorKindsNeedLevelAndSecrets(t *testing.T) {
 	cl := startCluster(t)
 	c := policy.Config{Monitors: []monitor.Monitor{{Name: "db", Postgres: &monitor.DatabaseCheck{User: "m", Password: &secrets.Ref{Secret: "db"}}}}}
 	put := PutConfig{Config: c, Merge: true}
+
 	for _, v := range cl.s.Members.All {
 		v.Feature = feature.Health - 1
 		cl.accept(PutMember{v})
 	}
+
 	if err := CheckFeatureLevel(cl.s, put); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("below the level: %v", err)
 	}
+
 	for _, v := range cl.s.Members.All {
 		v.Feature = feature.Health
 		cl.accept(PutMember{v})
 	}
+
 	cl.accept(RaiseFeature{feature.Health})
 	if err := CheckFeatureLevel(cl.s, put); err != nil {
 		t.Error(err)
 	}
+
 	cl.reject(apierr.Invalid, `/monitors/0/postgres/password/secret: there is no secret "db"`, put)
 	cl.accept(PutSecret{secrets.Secret{Name: "db", Sealed: []byte{1}}})
 	cl.accept(put)

@@ -39,10 +39,12 @@ func NewEntry(c Change) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
+
 	body, err := marshalBody(c.Body)
 	if err != nil {
 		return Entry{}, err
 	}
+
 	if _, ok := k.empty().(binaryBody); !ok { // an unreadable entry would stop every node that finds it in its log
 		if err := unmarshalBody(body, k.empty()); err != nil {
 			return Entry{}, apierr.Errorf(apierr.Invalid, "%s cannot be encoded: %v", k.name, err)
@@ -134,6 +136,7 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 	if len(b) == 0 || b[0] != entryFormat {
 		return e, apierr.Errorf(apierr.Unsupported, "the Raft log has a change in a format this version does not know; upgrade this node")
 	}
+
 	n, used := binary.Uvarint(b[1:])
 	if used <= 0 || n > uint64(len(b)-1-used) {
 		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a configuration change with a broken header: the header's length is not valid")
@@ -141,6 +144,7 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 	if err := json.Unmarshal(b[1+used:1+used+int(n)], &e.head); err != nil {
 		return e, apierr.Errorf(apierr.Unsupported, "cannot decode a configuration change with a broken header, so its data may be damaged: %v", err)
 	}
+
 	e.body = b[1+used+int(n):]
 	return e, nil
 }
@@ -152,6 +156,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 	if only != nil && !only[h.Kind] {
 		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft; send it in a request of its own", h.Kind)
 	}
+
 	for _, k := range kinds {
 		if k.name != h.Kind {
 			continue
@@ -159,6 +164,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 		if h.Version != k.version {
 			return c, apierr.Errorf(apierr.Unsupported, "the Raft log has a change of kind %s in version %d, but this node knows version %d of that kind; upgrade this node", h.Kind, h.Version, k.version)
 		}
+
 		c.Body = k.empty()
 		var err error
 		if u, ok := c.Body.(binaryBody); ok {
@@ -166,10 +172,12 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 		} else {
 			err = unmarshalBody(e.body, c.Body)
 		}
+
 		if err != nil {
 			return c, apierr.Errorf(apierr.Unsupported, "cannot decode a change: %s has a broken body: %v", h.Kind, err)
 		}
 		return c, nil
 	}
+
 	return c, apierr.Errorf(apierr.Unsupported, "change %q is not known to this version; upgrade this node", h.Kind)
 }

@@ -25,6 +25,7 @@ func (*countingBody) UnmarshalJSON([]byte) error {
 // A body is encoded once on its way to the log, however many nodes handle it.
 func TestEntryIsEncodedOnce(t *testing.T) {
 	defer func(was []kind) { kinds = was }(kinds)
+
 	kinds = append(kinds[:len(kinds):len(kinds)], kind{"counting", 1, func() Body { return new(countingBody) }})
 	timesEncoded, timesDecoded = 0, 0
 	e, err := NewEntry(Change{Request: "r", Actor: "a", Body: countingBody{}})
@@ -34,15 +35,18 @@ func TestEntryIsEncodedOnce(t *testing.T) {
 	if timesEncoded != 1 || timesDecoded != 1 { // decoded once, to check that Decode accepts it
 		t.Errorf("a new entry encodes its body %d times and decodes it %d times", timesEncoded, timesDecoded)
 	}
+
 	e.Bytes()
 	there, err := ParseEntry(e.Bytes()) // at the leader
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data := there.Stamped(7)
 	if timesEncoded != 1 || timesDecoded != 2 {
 		t.Errorf("on its way the body is encoded %d times and decoded %d times", timesEncoded, timesDecoded)
 	}
+
 	c, err := Decode(data)
 	if err != nil || c.Request != "r" || c.Actor != "a" || c.Clock != 7 {
 		t.Errorf("%+v, %v", c, err)
@@ -56,12 +60,14 @@ func TestEntriesAreEncodedChanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		clock := c.Clock
 		c.Clock = 1
 		e, err := NewEntry(c)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		sent, err := ParseEntry(e.Bytes())
 		if err != nil {
 			t.Fatal(err)

@@ -17,6 +17,7 @@ func (b PutSession) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	s := b.Session
 	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
 	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
@@ -25,6 +26,7 @@ func (b PutSession) apply(tx *txn) error {
 	if err := tx.CheckSession(s); err != nil {
 		return err
 	}
+
 	tx.endSessions(func(s policy.Session) bool { return s.ExpiresAt(0) <= tx.Clock })
 	var mine []policy.Session
 	for _, o := range tx.Sessions.All {
@@ -32,14 +34,17 @@ func (b PutSession) apply(tx *txn) error {
 			mine = append(mine, o)
 		}
 	}
+
 	slices.SortFunc(mine, func(a, b policy.Session) int { return cmp.Or(cmp.Compare(a.SeenAt, b.SeenAt), cmp.Compare(a.ID, b.ID)) })
 	for len(mine) >= policy.MaxSessionsEach {
 		tx.Sessions.Delete(mine[0].ID)
 		mine = mine[1:]
 	}
+
 	if tx.Sessions.Len() >= policy.MaxSessions {
 		return apierr.Errorf(apierr.TooMany, "the limit of %d sessions is reached; some will expire within %v", policy.MaxSessions, policy.SessionIdle)
 	}
+
 	tx.Sessions.Set(s.ID, s)
 	return nil
 }
@@ -66,6 +71,7 @@ func (b TouchSessions) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	for _, id := range b.IDs {
 		if s, ok := tx.Sessions.Get(id); ok {
 			s.SeenAt = tx.Clock

@@ -21,11 +21,13 @@ func (b PutNotified) apply(tx *txn) error {
 	if len(b.Upto) > notification.MaxReceivers {
 		return apierr.Errorf(apierr.Invalid, "cannot record the delivery progress of notifications: there are %d receivers; the limit is %d", len(b.Upto), notification.MaxReceivers)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(b.Upto)) {
 		if was, _ := tx.Notified.Get(name); tx.Receivers.Has(name) && b.Upto[name] > was {
 			tx.Notified.Set(name, b.Upto[name])
 		}
 	}
+
 	tx.outcome.Revision = tx.Revision
 	return nil
 }
@@ -39,6 +41,7 @@ func (tx *txn) dropOrphanNotified() {
 	for name := range tx.Incidents.All {
 		gone[name] = !tx.Receivers.Has(name)
 	}
+
 	for name, deleted := range gone {
 		if deleted {
 			tx.Notified.Delete(name)
@@ -61,6 +64,7 @@ func (b PutIncidents) apply(tx *txn) error {
 	if len(b.Keys) > notification.MaxIncidents {
 		return apierr.Errorf(apierr.Invalid, "cannot record the open incidents of a notification receiver: there are %d incidents; the limit is %d", len(b.Keys), notification.MaxIncidents)
 	}
+
 	switch {
 	case len(b.Keys) == 0:
 		tx.Incidents.Delete(b.Receiver)
@@ -69,6 +73,7 @@ func (b PutIncidents) apply(tx *txn) error {
 		slices.Sort(keys)
 		tx.Incidents.Set(b.Receiver, slices.Compact(keys))
 	}
+
 	tx.outcome.Revision = tx.Revision
 	return nil
 }

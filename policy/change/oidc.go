@@ -20,6 +20,7 @@ func (b PutOIDC) apply(tx *txn) error {
 	if b.OIDC == nil && tx.Cluster.OIDC == nil {
 		return apierr.Errorf(apierr.NotFound, "OIDC login is not configured")
 	}
+
 	if b.OIDC != nil {
 		if err := tx.dropSyntaxProblems(b.OIDC.CheckAt(tx.Feature)); err != nil {
 			return err
@@ -28,6 +29,7 @@ func (b PutOIDC) apply(tx *txn) error {
 			return apierr.Errorf(apierr.Invalid, "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
 		}
 	}
+
 	tx.bumpRevision()
 	tx.Cluster.OIDC = b.OIDC
 	tx.endSessions(func(s policy.Session) bool { return s.Subject != "" })

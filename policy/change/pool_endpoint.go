@@ -50,6 +50,7 @@ func (b PutEndpoint) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+
 	next := stored.Spec.WithEndpoint(b.Endpoint)
 	changed := !sameJSON(&stored.Spec, next)
 	if i := stored.Spec.EndpointIndex(b.Endpoint.Name); i >= 0 {
@@ -59,6 +60,7 @@ func (b PutEndpoint) apply(tx *txn) error {
 		tx.outcome.Revision = stored.Rev
 		return nil
 	}
+
 	i := next.EndpointIndex(b.Endpoint.Name)
 	if next.Owner != nil && next.Endpoints[i].Owner == nil {
 		tx.warnOfOwner("pool "+b.Pool, next.Owner, nil, true)
@@ -71,6 +73,7 @@ func (b DeleteEndpoint) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+
 	next := stored.Spec
 	i := next.EndpointIndex(b.Name)
 	switch {
@@ -79,6 +82,7 @@ func (b DeleteEndpoint) apply(tx *txn) error {
 	case len(next.Endpoints) == 1 && next.Owner == nil:
 		return apierr.Errorf(apierr.Conflict, `cannot delete %s, the last endpoint of pool %s; delete the whole pool instead, or first set the pool's "owner" field to the tool that manages it, because only a pool with an owner may be empty`, b.Name, b.Pool)
 	}
+
 	next.Endpoints = slices.Delete(slices.Clone(next.Endpoints), i, i+1)
 	return tx.replacePool(&next, "")
 }
@@ -88,10 +92,12 @@ func (tx *txn) poolOfEndpoint(b Body, pool, endpoint string) (stored policy.Obje
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return stored, err
 	}
+
 	stored, ok := tx.Pools.Get(pool)
 	if !ok {
 		return stored, apierr.Errorf(apierr.NotFound, "there is no pool %q", pool)
 	}
+
 	var rev uint64
 	if was := tx.base.Pools.Ref(pool); was != nil && was.Spec.EndpointIndex(endpoint) >= 0 {
 		rev = was.Rev
@@ -102,6 +108,7 @@ func (tx *txn) poolOfEndpoint(b Body, pool, endpoint string) (stored policy.Obje
 	if err := tx.checkIfMatch(fmt.Sprintf("endpoint %q of pool %q", endpoint, pool), rev); err != nil {
 		return stored, err
 	}
+
 	return stored, tx.useRecordOptions(b)
 }
 
@@ -111,6 +118,7 @@ func (tx *txn) replacePool(pool *policy.Pool, at string) error {
 	kind, _ := policy.FindObjectKind("pool")
 	before := tx.Clone()
 	kind.Set(tx.State, pool.Name, pool, tx.nextRevision())
+
 	err := tx.relativizeProblems(kind, pool.Name, tx.finishConfig(before, 1, false))
 	if refusal, ok := errors.AsType[*apierr.Error](err); ok { // relativizeProblems has copied it
 		for i := range refusal.Problems {
@@ -123,5 +131,6 @@ func (tx *txn) replacePool(pool *policy.Pool, at string) error {
 			}
 		}
 	}
+
 	return err
 }

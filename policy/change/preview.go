@@ -25,5 +25,6 @@ func (cache *ValidationCache) Preview(s *policy.State, c Change) (*policy.State,
 	if err := tx.updateSerials(s); err != nil {
 		return nil, out, err
 	}
+
 	return tx.State, out, nil
 }

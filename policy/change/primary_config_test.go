@@ -35,6 +35,7 @@ func TestPrimaryAfterRolesAreBack(t *testing.T) {
 	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{plain}}})
 	mustEqual(t, "primaries without roles", cl.s.Primaries.Len(), 0)
 	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{o.Spec}}})
+
 	if v, _ := cl.s.Verdicts.Get("db/a@db"); v.Standing != nil {
 		t.Error("no evaluation changes the verdict, and the primary stays unknown")
 	}
@@ -50,6 +51,7 @@ func TestPrimaryUnderAnotherMonitor(t *testing.T) {
 	p, _ := cl.s.Pools.Get("db")
 	p.Spec.Monitor = "other"
 	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{p.Spec}}})
+
 	for _, endpoint := range []string{"b", "a"} {
 		is, _ := cl.s.Primaries.Get("db")
 		if is.Endpoint != "a" || is.Lost != 0 {
@@ -59,6 +61,7 @@ func TestPrimaryUnderAnotherMonitor(t *testing.T) {
 		e.Check = "db/" + endpoint + "@other"
 		cl.accept(RecordVerdicts{[]policy.VerdictChange{e}})
 	}
+
 	is, _ := cl.s.Primaries.Get("db")
 	mustEqual(t, "the primary in the end", is.Endpoint, "a")
 }

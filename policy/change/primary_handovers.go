@@ -35,6 +35,7 @@ func (tx *txn) advanceHandovers(pools []string, call string) {
 		if !ok {
 			continue
 		}
+
 		switch next, changed := handover(&o.Spec); {
 		case !changed:
 		case next == nil:
@@ -82,6 +83,7 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 	if tx.Feature < feature.Roles || before.Controls.Sum() == tx.Controls.Sum() {
 		return nil
 	}
+
 	was, now := before.ActiveControls(""), tx.ActiveControls("")
 	var p apierr.Problems
 	for name, primary := range tx.Primaries.All {
@@ -90,12 +92,14 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 			was.DrainedBy(&o.Spec, primary.Endpoint) != "" || now.DrainedBy(&o.Spec, primary.Endpoint) == "" {
 			continue
 		}
+
 		if o.Spec.OnDrain == policy.DrainRefuse {
 			p.Add("", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, name)
 		} else if to, why := tx.Successor(&o.Spec, nil); to == "" {
 			p.Add("", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, name, strings.Join(why, ", "))
 		}
 	}
+
 	if len(p) == 0 {
 		return nil
 	}
@@ -107,6 +111,7 @@ func (tx *txn) updatePrimaries(pools []string) {
 	if tx.Feature < feature.Roles {
 		return
 	}
+
 	for _, name := range pools {
 		if o, ok := tx.Pools.Get(name); ok {
 			if tx.HasRouters(&o.Spec) {
@@ -131,6 +136,7 @@ func (tx *txn) dropOrphanPrimaries() {
 			gone = append(gone, name)
 		}
 	}
+
 	for _, name := range gone {
 		tx.Primaries.Delete(name)
 		tx.Handovers.Delete(name)

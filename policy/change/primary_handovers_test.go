@@ -21,6 +21,7 @@ func databaseCluster(t *testing.T, onDrain string) *testCluster {
 	if onDrain == policy.DrainSwitchover {
 		pool.Switchover = &policy.Switchover{Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote"}}
 	}
+
 	cl.accept(PutObject{Config: policy.Config{Monitors: []monitor.Monitor{{Name: "db", Postgres: &monitor.DatabaseCheck{User: "u", Role: monitor.RoleObserve}}}}})
 	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
 	cl.accept(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: monitor.RolePrimary}}}}})
@@ -41,6 +42,7 @@ func (cl *testCluster) stepPrimaries(t *testing.T, after time.Duration, call str
 		}
 		cl.acceptChange(Change{Clock: now, Body: StepPrimaries{pools, call}})
 	}
+
 	t.Fatalf("the leader never comes to an end: %v", cl.s.PoolsDueForUpdate(now))
 	return h
 }
@@ -99,10 +101,12 @@ func TestSwitchoverThatFails(t *testing.T) {
 	cl.accept(FailSwitchover{"db", "one", "status 503"})
 	h := cl.stepPrimaries(t, time.Minute, "two")
 	mustEqual(t, "what becomes of it", h.Phase+": "+h.Problem, "waiting: status 503")
+
 	h = cl.stepPrimaries(t, 5*time.Minute, "two")
 	if !h.Told {
 		t.Error("no alarm is raised for the wait")
 	}
+
 	cl.accept(DeleteControl{ID: h.Control})
 	mustEqual(t, "handovers after the drain", cl.s.Handovers.Len(), 0)
 }
@@ -137,6 +141,7 @@ func TestAlarmOfTwoPrimaries(t *testing.T) {
 				got = "after 30 s"
 			}
 		}
+
 		if got != want || !strings.Contains("ab", is.Endpoint) {
 			t.Errorf("a rival of term %d gives %s, want %s", term, got, want)
 		}
@@ -153,6 +158,7 @@ func TestDrillWithoutSwitchover(t *testing.T) {
 		return SettleDrill{ID: r.ID, Step: a.Step}, a.Kind == policy.StepPreflight
 	}
 	id := dc.start("away")
+
 	for range 200 {
 		if pools := dc.s.PoolsDueForUpdate(dc.now); len(pools) > 0 {
 			dc.applyNow(StepPrimaries{pools, "one"})
@@ -160,6 +166,7 @@ func TestDrillWithoutSwitchover(t *testing.T) {
 		dc.leaderRound()
 		dc.now += int64(time.Second)
 	}
+
 	r := dc.wantEnded(id, policy.DrillFailed, drill.CodeStep)
 	if !strings.Contains(r.Problem, "no other primary was seen within 1m0s") {
 		t.Errorf("it failed because of %q", r.Problem)

@@ -13,11 +13,13 @@ func (tx *txn) renamePrimaries() {
 	if tx.Feature < feature.Roles {
 		return
 	}
+
 	for _, name := range tx.Pools.Touched(tx.base.Pools) {
 		o, ok := tx.Pools.Get(name)
 		if !ok || !tx.ObservesRoles(&o.Spec) {
 			continue
 		}
+
 		primary, known := tx.Primaries.Get(name)
 		if known {
 			if !slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == primary.Endpoint }) {
@@ -28,6 +30,7 @@ func (tx *txn) renamePrimaries() {
 			}
 			continue
 		}
+
 		for oldPool, primary := range tx.base.Primaries.All {
 			if tx.Pools.Has(oldPool) {
 				continue
@@ -49,10 +52,12 @@ func (tx *txn) renamedPrimary(oldPool string, pool *policy.Pool) string {
 	if !ok {
 		return ""
 	}
+
 	at := slices.IndexFunc(before.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == primary.Endpoint })
 	if at < 0 {
 		return ""
 	}
+
 	old := &before.Spec.Endpoints[at]
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; e.Hostname == old.Hostname && slices.Equal(e.Addrs(), old.Addrs()) {

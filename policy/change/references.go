@@ -28,10 +28,12 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 	if !ok || !slices.ContainsFunc(refusal.Problems, func(p apierr.Problem) bool { return p.Missing() != "" }) {
 		return err
 	}
+
 	problems, incomplete := refusal.Problems, apierr.Problems(refusal.Problems).Incomplete()
 	if incomplete {
 		problems = problems[:len(problems)-1]
 	}
+
 	var deleted []string
 	var others []apierr.Problem
 	users, first := map[string][]string{}, map[string]string{}
@@ -42,6 +44,7 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 			pool, _, _ := strings.Cut(rest, "/")
 			missing = "pool/" + pool
 		}
+
 		object := owners[missing]
 		if object == "" {
 			others = append(others, p)
@@ -54,9 +57,11 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 			users[object] = append(users[object], user)
 		}
 	}
+
 	if len(deleted) == 0 {
 		return err
 	}
+
 	var list apierr.Problems
 	for _, object := range deleted[:min(len(deleted), maxObjectsListed)] {
 		text := listUsers(users[object])
@@ -65,9 +70,11 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 		}
 		list.AddCoded(message.InUse, first[object], "%s is in use by %s; remove those references first", object, text)
 	}
+
 	if n := len(deleted) - maxObjectsListed; n > 0 {
 		list.AddCoded(message.InUse, "", "%d more objects are also still in use, so they cannot be deleted either", n)
 	}
+
 	list = append(list, others[:min(len(others), maxObjectsListed)]...)
 	if len(others) > maxObjectsListed {
 		list.Add("", "more errors are not shown; fix the listed ones first, because they may be causing the rest")
@@ -84,10 +91,12 @@ func deletedObjects(before *policy.State, c *policy.Config) map[string]string {
 		for name := range k.In(c) {
 			kept[name] = true
 		}
+
 		for name := range k.Keys(before) {
 			if kept[name] {
 				continue
 			}
+
 			id := k.ID + "/" + name
 			owners[id] = id
 			if k.ID == "service" {
@@ -97,6 +106,7 @@ func deletedObjects(before *policy.State, c *policy.Config) map[string]string {
 			}
 		}
 	}
+
 	return owners
 }
 
@@ -108,6 +118,7 @@ func objectLocator(c *policy.Config) func(pointer string) string {
 			ids[fmt.Sprintf("%s/%d", k.List, i)] = k.ID + "/" + name
 		}
 	}
+
 	return func(pointer string) string {
 		if parts := strings.SplitN(pointer, "/", 4); len(parts) >= 3 && ids[parts[1]+"/"+parts[2]] != "" {
 			return ids[parts[1]+"/"+parts[2]]

@@ -50,6 +50,7 @@ func recordOptionsOf(b Body) RecordOptions {
 	case DeleteObject:
 		return b.RecordOptions
 	}
+
 	return RecordOptions{}
 }
 
@@ -70,6 +71,7 @@ func (tx *txn) replaceableTypes(s *policy.Service, n dnszone.Name, z *dnszone.Zo
 	if o.Find(dnszone.TypeCNAME) != nil {
 		types = append(types, dnszone.TypeCNAME)
 	}
+
 	for k := range policy.AnswerKinds {
 		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
 			types = append(types, k.Type())
@@ -104,6 +106,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 	if !tx.records.ReplaceRecords {
 		return nil
 	}
+
 	updates := map[dnszone.Name][]Update{}
 	for i := range services {
 		for _, n := range services[i].Owners() {
@@ -111,6 +114,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			if z == nil {
 				continue
 			}
+
 			types := tx.replaceableTypes(&services[i], n, z)
 			for _, typ := range types {
 				if services[i].Inside != nil && !tx.answersOutside(&services[i], typ) {
@@ -118,6 +122,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 				}
 				updates[z.Name] = append(updates[z.Name], Update{Op: DeleteRRset, Name: n, Type: typ})
 			}
+
 			for k := policy.IPv4; k <= policy.IPv6 && len(types) > 0; k++ {
 				if z.Owner(n).Find(k.Type()) != nil && !slices.Contains(types, k.Type()) {
 					tx.warnLimited(fmt.Sprintf("service %s has no %s endpoint, so the %s records of %s stay, and their clients never fail over; give its endpoints %[2]s addresses, or delete the records", services[i].ID(), k, k.TypeName(), n))
@@ -125,6 +130,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 			}
 		}
 	}
+
 	return tx.updateZones(updates)
 }
 
@@ -133,12 +139,14 @@ func (tx *txn) keepRecords(before *policy.State) error {
 	if !tx.records.KeepRecords {
 		return nil
 	}
+
 	var names []dnszone.Name
 	for _, id := range tx.Services.Touched(before.Services) {
 		if o := before.Services.Ref(id); o != nil {
 			names = append(names, o.Spec.Owners()...)
 		}
 	}
+
 	was, is := before.SteeredBy(names...), tx.SteeredBy(names...)
 	answers, updates := edition.CurrentRRsets(before), map[dnszone.Name][]Update{}
 	copyNames := map[dnszone.Name]func(dnszone.Name) []dnszone.Name{} // by zone
@@ -146,14 +154,17 @@ func (tx *txn) keepRecords(before *policy.State) error {
 		if is[n] != "" {
 			continue
 		}
+
 		z := tx.ZoneFor(n)
 		if z == nil || tx.isSecondary(z.Name) {
 			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records after its service is deleted, because another server is its zone's primary; add the records on that server, then delete the service without --keep-records", n)
 		}
+
 		sets := answers(&before.Services.Ref(was[n]).Spec)
 		if len(sets) == 0 {
 			return apierr.Errorf(apierr.Conflict, "cannot replace the service at %s with static records: the service has no answer for a client without a location, so there is nothing to copy; give it a default answer first, or do not ask to keep the records", n)
 		}
+
 		owners := []dnszone.Name{n}
 		if n.Wildcard() { // a wildcard record does not answer the names that attribute leaves take from it
 			if copyNames[z.Name] == nil {
@@ -163,12 +174,14 @@ func (tx *txn) keepRecords(before *policy.State) error {
 			steered := tx.SteeredBy(copies...)
 			owners = append(owners, slices.DeleteFunc(copies, func(c dnszone.Name) bool { return steered[c] != "" })...)
 		}
+
 		for _, owner := range owners {
 			for _, set := range sets {
 				updates[z.Name] = append(updates[z.Name], Update{Op: Replace, Name: owner, Type: set.Type, TTL: set.TTL, Data: set.Data})
 			}
 		}
 	}
+
 	return tx.updateZones(updates)
 }
 
@@ -182,14 +195,17 @@ func (tx *txn) updateZones(updates map[dnszone.Name][]Update) error {
 				return err
 			}
 		}
+
 		for _, u := range updates[name] {
 			if mistakes := zonefile.NameErrorTexts(z, u.Name); u.Op == Replace && len(mistakes) > 0 {
 				return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records (static copies of what its service answers), because the zone would not be valid: %s", u.Name, mistakes[0])
 			}
 		}
+
 		if err := tx.putZone(z); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

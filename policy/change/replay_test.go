@@ -44,10 +44,12 @@ func readRecorded(t testing.TB, release string) (lines []recordedLine) {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	z, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for d := json.NewDecoder(z); d.More(); {
 		var r recordedLine
 		if err := d.Decode(&r); err != nil {
@@ -100,11 +102,13 @@ func TestReplayReleasedLogs(t *testing.T) {
 				if r.State == nil && states[r.After] == nil {
 					continue // an earlier entry has failed
 				}
+
 				s, o, err := r.apply(&cache, states[r.After])
 				if err != nil {
 					t.Errorf("line %d (%s): %v", i+1, r.Test, err)
 					continue
 				}
+
 				hash, head := fmt.Sprintf("%016x", s.Hash()), ""
 				if s.AuditHead != nil && r.State == nil {
 					head = s.AuditHead.Hash[:16]
@@ -112,6 +116,7 @@ func TestReplayReleasedLogs(t *testing.T) {
 				if release == "9042cd6" && hash == drifted[i+1] {
 					continue
 				}
+
 				if hash != r.Hash || head != r.Audit {
 					t.Errorf("line %d (%s, level %d): hash %s and audit head %s, want %s and %s\nchange: %.400q\n   got: %s\n  want: %s",
 						i+1, r.Test, s.Feature, hash, head, r.Hash, r.Audit, r.Change, outcomeText(o), r.Text)

@@ -59,28 +59,34 @@ func (b Restore) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	from, _, err := readBackup(bytes.NewReader(b.Data), tx.Feature, nil, tx.proposerSyntax() != SyntaxValid)
 	if err != nil { // no details: all versions must agree on the text, and the proposer has already read it
 		return apierr.Errorf(apierr.Invalid, "the backup cannot be read")
 	}
+
 	ShareZoneStructure(from, tx.State)
 	if from.Feature < feature.Grants && tx.Feature >= feature.Grants {
 		grantUsedSecrets(from)
 	}
+
 	fresh := NeverConfigured(tx.base)
 	tx.isRestore = true
 	for _, rule := range tx.change.Override {
 		tx.usedOverrides[rule] = tx.usedOverrides[rule] || tx.base.ReviewRules.Has(rule)
 	}
+
 	if from.Revision > tx.base.Revision { // never reuse one of the backup's revision numbers for other content
 		base := tx.base.Clone()
 		base.Revision = from.Revision
 		tx.base = base
 	}
+
 	before := tx.Clone()
 	if fresh && from.AuditHead != nil {
 		tx.restoreHistory(from)
 	}
+
 	for name, v := range from.Secrets.All {
 		old, ok := tx.Secrets.Get(name)
 		if old.Binding != nil { // a restore never widens a binding
@@ -90,20 +96,24 @@ func (b Restore) apply(tx *txn) error {
 			tx.Secrets.Set(name, v)
 		}
 	}
+
 	if fresh || b.Access {
 		if err := tx.restoreAccess(from); err != nil {
 			return err
 		}
 	}
+
 	tx.restoreSecondaryZones(from)
 	tx.restoreKeys(from, fresh || b.Access)
 	if err := tx.restoreConfigAndZones(from, b.Force); err != nil {
 		return err
 	}
+
 	tx.mergeSerials(from, from.Cluster.ID != tx.Cluster.ID)
 	if err := tx.checkSafety(before); err != nil {
 		return err
 	}
+
 	tx.checkPerControl = true
 	if fresh || b.Controls {
 		tx.restoreControls(from, fresh)
@@ -112,6 +122,7 @@ func (b Restore) apply(tx *txn) error {
 		tx.bumpRevision()
 		return nil
 	}
+
 	tx.outcome.Revision = tx.Revision
 	tx.warnf("the cluster already matches the backup")
 	return nil
@@ -126,6 +137,7 @@ func ShareZoneStructure(from, live *policy.State) {
 		if !ok {
 			continue
 		}
+
 		z, applied := was.Copy(), true
 		ZoneDiff(was, is, func(name dnszone.Name, old, now *dnszone.RRset) {
 			if now == nil {
@@ -133,6 +145,7 @@ func ShareZoneStructure(from, live *policy.State) {
 			}
 			applied = z.Set(name, *now) == nil && applied
 		})
+
 		if applied && z.Owners.Sum() == is.Owners.Sum() {
 			related := *is
 			related.Owners = z.Owners
@@ -155,15 +168,18 @@ func (tx *txn) restoreConfigAndZones(from *policy.State, force bool) error {
 			tx.Verdicts.Set(check, v)
 		}
 	}
+
 	for pool, v := range from.Primaries.All { // likewise, writers keep their primary
 		if tx.Feature >= feature.Roles && !tx.Primaries.Has(pool) {
 			tx.Primaries.Set(pool, v)
 		}
 	}
+
 	objects, err := tx.copyObjects(from, force, rev)
 	if err != nil {
 		return err
 	}
+
 	zones, err := tx.copyZones(from, force, rev)
 	if err != nil {
 		return err
@@ -175,6 +191,7 @@ func (tx *txn) restoreConfigAndZones(from *policy.State, force bool) error {
 	if !objects && !zones {
 		return nil
 	}
+
 	tx.bumpRevision()
 	return tx.validateConfig(before, objects, force)
 }
@@ -199,6 +216,7 @@ func (tx *txn) restoreAccess(from *policy.State) error {
 			}
 		}
 	}
+
 	for name, u := range from.Users.All {
 		if old, ok := tx.Users.Get(name); "user/"+name == tx.change.Actor || (ok && sameJSON(old, u)) {
 			continue
@@ -206,6 +224,7 @@ func (tx *txn) restoreAccess(from *policy.State) error {
 		tx.Users.Set(name, u)
 		tx.endSessions(func(s policy.Session) bool { return s.User == name })
 	}
+
 	if o := from.Cluster.OIDC; o != nil && !sameJSON(o, tx.Cluster.OIDC) {
 		tx.Cluster.OIDC = o
 		tx.endSessions(func(s policy.Session) bool { return s.Subject != "" && s.Actor() != tx.change.Actor })
@@ -224,10 +243,12 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 		if !ok || tx.hasEquivalentControl(c) {
 			continue
 		}
+
 		c.ID, c.Moved = tx.newControlID(), tx.Index
 		what := fmt.Sprintf("the %s of %s (%s: %s)", c.Action, c.Target, c.Actor, c.Reason)
 		before := tx.Clone()
 		tx.Controls.Set(c.ID, c)
+
 		if err := safety.Evaluate(before, tx.State, safety.Options{Actor: c.Actor, Alone: true}).Err(safety.Options{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
 			tx.Controls = before.Controls
 			tx.warnf("%s is not restored from the backup: %v", what, err)

@@ -25,10 +25,12 @@ func restoreOf(t *testing.T, s *policy.State, b Backup) Restore {
 	if _, err := b.Write(&file, s); err != nil {
 		t.Fatal(err)
 	}
+
 	from, h, err := ReadBackup(&file, feature.Latest)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := NewRestore(from, h)
 	if err != nil {
 		t.Fatal(err)
@@ -150,6 +152,7 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 	cl.accept(PutZone{zone(t, "example.com", "www2.example.com A")})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
 	cl.recordVerdict("us/a@web", policy.Down)
+
 	old := cl.s
 	for _, history := range []bool{true, false} {
 		n := freshCluster(t)
@@ -169,6 +172,7 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 		if _, records := auditEntries(t, n.s); verifyAuditChain(records) != nil || len(records) < 4 {
 			t.Errorf("of %d entries: %v", len(records), verifyAuditChain(records))
 		}
+
 		for _, rev := range []uint64{old.Revision, old.Revision - 2} {
 			then, err := AtRevision(old, rev)
 			if err != nil {
@@ -180,12 +184,14 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 			}
 		}
 	}
+
 	// A cluster that was once configured is not fresh, even if it is empty now.
 	n := freshCluster(t)
 	n.accept(putRegion("sa", 1))
 	n.accept(DeleteObject{Object: "region/sa"})
 	head := n.s.AuditHead.Seq
 	n.accept(restoreOf(t, old, Backup{History: true}))
+
 	if n.s.Tokens.Has("anna") || n.s.AuditHead.Seq != head+1 {
 		t.Errorf("the audit ends at %d after %d, and there are the tokens %v", n.s.AuditHead.Seq, head, keys(n.s.Tokens))
 	}
@@ -290,16 +296,19 @@ func TestBackupUnderAPassphrase(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest)
 	cl.accept(PutSecret{secrets.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
 	var file bytes.Buffer
+
 	h, err := Backup{Passphrase: "correct horse", Salt: make([]byte, backup.SaltSize), Open: func(name string, sealed []byte) ([]byte, error) {
 		return bytes.TrimPrefix(sealed, []byte("sealed:"+name+":")), nil
 	}}.Write(&file, cl.s)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	from, _, err := ReadBackup(&file, feature.Latest)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	all := Credentials(from)
 	mustEqual(t, "how many credentials there are", len(all), 2) // the secret, and the first token's join key
 	for pass, want := range map[string]bool{"correct horse": true, "correct house": false} {
@@ -321,6 +330,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 		r.Phase = policy.DrillAborted // running drills are not backed up
 		full.Drills.Set(id, r)
 	}
+
 	zones := zonesState(t)
 	zones.Sheds, zones.Weights = sheddingState().Sheds, weightsState().Weights
 	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
@@ -329,9 +339,11 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {
 			continue
 		}
+
 		size := func(s *policy.State) int64 {
 			return reflect.ValueOf(s).Elem().FieldByIndex(f.Index).MethodByName("Len").Call(nil)[0].Int()
 		}
+
 		was, n := size(full)+size(zones), size(backupState(full, true))+size(backupState(zones, true))
 		if was == 0 || (n == 0) != slices.Contains(leave, f.Name) {
 			t.Errorf("%s has %d entries, and %d in a backup: put the table into backupState, or here", f.Name, was, n)

@@ -31,6 +31,7 @@ func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error)
 				}
 				whole = whole && k.Sealed != nil
 			}
+
 			if table.Set(key, signing); !whole {
 				table.Delete(key)
 				s.SigningPolicies.Delete(signing.Zone.String()) // new keys would be in the way of importing the old ones
@@ -39,6 +40,7 @@ func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error)
 			}
 		}
 	}
+
 	for key, k := range s.TSIGKeys.Copy().All {
 		if k.Sealed, err = reseal(k.SealName(), k.Sealed); err == nil && k.Previous != nil {
 			k.Previous, err = reseal(k.SealName(), k.Previous)
@@ -51,6 +53,7 @@ func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error)
 			warnings = append(warnings, fmt.Sprintf("TSIG key %s cannot be decrypted; add it again with meridian tsig import", k.Name))
 		}
 	}
+
 	return warnings, nil
 }
 
@@ -64,6 +67,7 @@ func DropOldKeys(from, live *policy.State, access bool) {
 			}
 		}
 	}
+
 	for key := range from.TSIGKeys.Copy().Refs {
 		if !access || live.TSIGKeys.Has(key) {
 			from.TSIGKeys.Delete(key)
@@ -79,10 +83,12 @@ func (tx *txn) restoreKeys(from *policy.State, access bool) {
 		tx.bumpRevision()
 		tx.warnSigning(signing.Zone, "it is signed with the backup's keys; check with meridian zone status that the parent's DS record still matches")
 	}
+
 	for key, k := range from.TSIGKeys.All {
 		tx.TSIGKeys.Set(key, k)
 		tx.bumpRevision()
 	}
+
 	users := TSIGUsers(from)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		if !tx.TSIGKeys.Has(name.Key()) {
@@ -109,6 +115,7 @@ func (tx *txn) restoreSecondaryZones(from *policy.State) {
 			tx.requestRefresh(catalog)
 		}
 	}
+
 	for key, f := range tx.base.Fetched.All {
 		if z, ok := tx.Zones.Get(key); ok && followed(f) {
 			from.Zones.Set(key, z)

@@ -24,31 +24,37 @@ func (b ResumeEndpoint) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	pool, e, err := tx.findEndpoint(b.Endpoint)
 	if err != nil {
 		return err
 	}
+
 	manual, down := 0, 0
 	names, _ := pool.MonitorsOf(e).Names()
 	for _, name := range names {
 		if m, ok := tx.Monitors.Get(name); !ok || m.Spec.Resume != monitor.ResumeManual {
 			continue
 		}
+
 		manual++
 		v, _ := tx.Verdicts.Get(policy.CheckID(pool, e, name))
 		if v.Status != policy.Down {
 			continue
 		}
+
 		down++
 		v.Resumed = true
 		tx.Verdicts.Set(v.Check, v)
 	}
+
 	switch {
 	case manual == 0:
 		return apierr.Errorf(apierr.Conflict, "%s recovers automatically, because none of its monitors has resume: manual, so there is nothing to resume; if it is drained, use meridian undrain", b.Endpoint)
 	case down == 0:
 		return apierr.Errorf(apierr.Conflict, "%s is not held down by a monitor with resume: manual, so there is nothing to resume; an endpoint waits for an operator to resume it only after such a monitor marks it down", b.Endpoint)
 	}
+
 	tx.bumpRevision()
 	return nil
 }
@@ -59,10 +65,12 @@ func (tx *txn) findEndpoint(id string) (*policy.Pool, *policy.Endpoint, error) {
 	if err != nil || t.Kind != "endpoint" {
 		return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an endpoint; write endpoint/POOL/NAME", id)
 	}
+
 	o, ok := tx.Pools.Get(t.Name)
 	if !ok {
 		return nil, nil, tx.checkTargetExists(id)
 	}
+
 	var known []string
 	for i := range o.Spec.Endpoints {
 		e := &o.Spec.Endpoints[i]
@@ -71,6 +79,7 @@ func (tx *txn) findEndpoint(id string) (*policy.Pool, *policy.Endpoint, error) {
 		}
 		known = append(known, policy.EndpointID(t.Name, e.Name))
 	}
+
 	if len(known) > 8 {
 		known = append(known[:8], "…")
 	}

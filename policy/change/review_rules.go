@@ -37,6 +37,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 	if tx.base.ReviewRules.Len() == 0 {
 		return nil
 	}
+
 	list, omitted := auditEdits(tx.base, after)
 	kinds := map[string]string{} // one changed object of each kind
 	rules := map[string]bool{}
@@ -46,16 +47,19 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		if kind == "signing-policy" || (kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)]) {
 			kinds[policy.KeyRollover] = cmp.Or(kinds[policy.KeyRollover], e.Object)
 		}
+
 		switch kind {
 		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
 			kind = "zone"
 		case "review-rule":
 			rules[name] = true
 		}
+
 		if kinds[kind] == "" {
 			kinds[kind] = e.Object
 		}
 	}
+
 	var overridable apierr.Problems
 	for name, o := range tx.base.ReviewRules.All {
 		covered := ""
@@ -64,6 +68,7 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 				covered = kinds[k]
 			}
 		}
+
 		if rules[name] {
 			covered = "review-rule/" + name
 		}
@@ -73,10 +78,12 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		if covered == "" {
 			covered = fmt.Sprintf("%d objects", omitted) // too many to list, so some may be of the rule's kinds
 		}
+
 		var have []string
 		if approved != nil {
 			have, _ = tx.State.Approvers(*approved)
 		}
+
 		if need := o.Spec.Needed(); len(have) < need {
 			if tx.isRestore {
 				if !slices.Contains(tx.change.Override, name) {
@@ -84,12 +91,14 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 				}
 				continue
 			}
+
 			if approved != nil {
 				return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
 			}
 			return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, otherPeople(need), covered).WithCode(message.NeedsReview)
 		}
 	}
+
 	if len(overridable) > 0 {
 		return &apierr.Error{Kind: apierr.Unsafe, Message: "the restore is refused", Problems: overridable}
 	}

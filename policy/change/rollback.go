@@ -31,11 +31,13 @@ func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 	case revision < s.AuditHead.Since:
 		return nil, apierr.Errorf(apierr.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
 	}
+
 	at, fetched := s.Clone(), transferredZones{}
 	err := walkAuditBackward(s, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= revision {
 			return e.Revision == 0, nil
 		}
+
 		for _, edit := range slices.Backward(e.Edits) {
 			if fetched.covers(s, edit) {
 				continue
@@ -56,6 +58,7 @@ func undoEdit(s *policy.State, edit auditlog.Edit, rev uint64) error {
 		if err != nil {
 			return err
 		}
+
 		if edit.Before == nil {
 			s.Zones.Delete(name.Key())
 		} else {
@@ -65,23 +68,28 @@ func undoEdit(s *policy.State, edit auditlog.Edit, rev uint64) error {
 		}
 		return nil
 	}
+
 	if name, typ, ok := ParseRRsetID(edit.Object); ok {
 		z := zoneNamed(s, edit.Zone)
 		if z == nil {
 			return apierr.Errorf(apierr.Conflict, "there is no zone %s", edit.Zone)
 		}
+
 		set, err := ParseRRsetValue(typ, edit.Before)
 		if err != nil {
 			return err
 		}
+
 		z = z.Copy()
 		if err := z.Set(name, set); err != nil {
 			return err
 		}
+
 		z.Rev = rev
 		s.Zones.Set(z.Name.Key(), z)
 		return nil
 	}
+
 	for _, t := range auditTables {
 		if key, ok := strings.CutPrefix(edit.Object, t.prefix); ok && t.set != nil {
 			return t.set(s, key, edit.Before, rev)
@@ -97,24 +105,29 @@ func (b Rollback) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	at, err := AtRevision(tx.base, b.Revision)
 	if err != nil {
 		return err
 	}
+
 	before, next := tx.Clone(), tx.nextRevision()
 	configured, err := tx.copyObjects(at, b.Force, next)
 	if err != nil {
 		return err
 	}
+
 	zones, err := tx.copyZones(at, b.Force, next)
 	if err != nil {
 		return err
 	}
+
 	if !configured && !zones {
 		tx.outcome.Revision = tx.Revision
 		tx.warnf("the configuration and zones already match that revision")
 		return nil
 	}
+
 	tx.bumpRevision()
 	return tx.validateConfig(before, configured, b.Force)
 }
@@ -126,12 +139,14 @@ func (tx *txn) copyObjects(at *policy.State, force bool, rev uint64) (bool, erro
 		if t.set == nil {
 			continue
 		}
+
 		var gone, kept int
 		for _, key := range t.touched(tx.base, at) {
 			was, is := t.value(tx.State, key), t.value(at, key)
 			if string(was) == string(is) {
 				continue
 			}
+
 			differ = true
 			if err := t.set(tx.State, key, is, rev); err != nil {
 				return false, apierr.Errorf(apierr.Conflict, "%s%s cannot be brought back to its earlier state: %v", t.prefix, key, err)
@@ -141,14 +156,17 @@ func (tx *txn) copyObjects(at *policy.State, force bool, rev uint64) (bool, erro
 				tx.IDs.Delete(t.prefix + key)
 			}
 		}
+
 		if gone == 0 {
 			continue
 		}
+
 		kept = t.count(tx.base)
 		if err := checkDeleteLimit(gone, kept, strings.TrimSuffix(t.prefix, "/"), force); err != nil {
 			return false, err
 		}
 	}
+
 	return differ, nil
 }
 
@@ -178,5 +196,6 @@ func (tx *txn) copyZones(at *policy.State, force bool, rev uint64) (bool, error)
 		}
 		differ = true
 	}
+
 	return differ, checkDeleteLimit(gone, tx.base.Zones.Len(), "zone", force)
 }

@@ -18,6 +18,7 @@ func (tx *txn) checkSafety(before *policy.State) error {
 	if tx.inBatch || tx.checkPerControl {
 		return nil
 	}
+
 	over := tx.change.Override
 	if len(over) == 0 && safetyKey(before) == safetyKey(tx.State) {
 		return nil
@@ -25,15 +26,18 @@ func (tx *txn) checkSafety(before *policy.State) error {
 	if err := tx.checkPrimaryDrains(before); err != nil {
 		return err
 	}
+
 	by := safety.Options{Actor: tx.change.Actor, Override: slices.Clone(over), Spent: tx.usedOverrides, Served: tx.emptyChecked == emptyCheckKey(before, tx.State)}
 	for _, rule := range slices.Sorted(maps.Keys(tx.usedOverrides)) {
 		if !slices.Contains(over, rule) { // an override that a planned control carried
 			by.Override = append(by.Override, rule)
 		}
 	}
+
 	if err := safety.Check(before, tx.State, by); err != nil {
 		return err
 	}
+
 	tx.syncHandovers(before)
 	return nil
 }
@@ -81,6 +85,7 @@ func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, starts
 	if startsIn > 0 {
 		by.Planned = tx.Clock + int64(startsIn)
 	}
+
 	found := safety.Evaluate(before, tx.State, by)
 	if len(c.Override) > 0 && tx.State.MayOverride(c.Actor) {
 		by.Override, by.Spent = c.Override, map[string]bool{}
@@ -88,9 +93,11 @@ func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, starts
 			by.Spent[rule] = true
 		}
 	}
+
 	if err := found.Err(by); err != nil {
 		return err
 	}
+
 	tx.emptyChecked = emptyCheckKey(before, tx.State)
 	for _, b := range found.Breaches {
 		tx.usedOverrides[b.Rule] = true
@@ -104,6 +111,7 @@ func (tx *txn) recordPacedRules(before *policy.State) {
 	for _, rule := range safety.PacedRules(before, tx.State) {
 		tx.Paces.Set(rule, tx.Clock)
 	}
+
 	if before.SafetyRules.Sum() != tx.SafetyRules.Sum() {
 		var gone []string
 		for rule := range tx.Paces.All {

@@ -24,6 +24,7 @@ func clusterWithRules(t *testing.T, rules ...policy.SafetyRule) *testCluster {
 		}
 		cl.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: role}, 0, join})
 	}
+
 	c := config("us", "eu", "ap")
 	c.Regions[2].Provider = "gcp"
 	c.SafetyRules = rules
@@ -45,6 +46,7 @@ func TestOverrideMustNameBrokenRules(t *testing.T) {
 	if len(o.Refused.Problems) != 2 || o.Refused.Problems[0].Rule != "keep-two" || o.Refused.Problems[1].Rule != "one-out" {
 		t.Fatalf("a problem for each broken rule, not %+v", o.Refused.Problems)
 	}
+
 	cl.rejectChange(apierr.Unsafe, `safety rule "one-out" allows at most 1 region(s) to be drained at once; 2 would be drained (region/eu, region/us)`, changeBy("root", noon, drain("region/eu"), "keep-two"))
 	cl.rejectChange(apierr.Forbidden, "this requires the admin", changeBy("ann", noon, drain("region/eu"), "keep-two", "one-out"))
 	cl.rejectChange(apierr.Invalid, `/override/0: this change does not break safety rule "keep-two"`, changeBy("root", noon, drain("endpoint/us/a"), "keep-two"))
@@ -52,12 +54,15 @@ func TestOverrideMustNameBrokenRules(t *testing.T) {
 	made := cl.acceptChange(changeBy("root", noon, drain("region/eu"), "keep-two", "one-out")).Made
 	c, _ := cl.s.Controls.Get(made)
 	mustList(t, "the control's overrides", c.Override, "keep-two", "one-out")
+
 	r, _ := cl.s.Audit.Get(auditlog.Key(cl.s.AuditHead.Seq))
 	if e, err := r.Decode(); err != nil || len(e.Override) != 2 {
 		t.Fatalf("the audit has %+v (%v)", e, err)
 	}
+
 	// No override allows draining the last region.
 	cl.rejectChange(apierr.Unsafe, "no undrained IPv4 endpoint left", changeBy("root", noon, drain("region/ap"), "keep-two", "one-out"))
+
 	// A revoked admin cannot override, even if the API accepted the call.
 	cl.accept(DeleteToken{"root"})
 	cl.rejectChange(apierr.Forbidden, "this requires the admin", changeBy("root", noon, drain("endpoint/ap/a"), "keep-two"))
@@ -68,6 +73,7 @@ func TestBatchSafetyUsesCombinedResult(t *testing.T) {
 	first := cl.accept(drain("region/us")).Made
 	cl.reject(apierr.Unsafe, "/changes/0: safety rule", Batch{[]Part{{Body: drain("region/eu")}}})
 	cl.accept(Batch{[]Part{{Body: drain("region/eu")}, {Body: DeleteControl{ID: first}}}})
+
 	// With a configuration among the parts, the combined result still decides.
 	without := config("us", "eu", "ap")
 	without.Services[0].Steer.Nearest = without.Services[0].Steer.Nearest[1:]
@@ -82,6 +88,7 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 	c := config("us", "eu", "ap")
 	c.Services[0].Steer.Nearest = c.Services[0].Steer.Nearest[:1]
 	cl.reject(apierr.Unsafe, "no undrained IPv4 endpoint left", PutConfig{Config: c})
+
 	// The service stays the same while its pools move to a drained region. One pool may move, but not the last.
 	pools := config("us", "eu", "ap").Pools
 	moved := func(i int) PutObject {
@@ -89,6 +96,7 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 		p.Region = "us"
 		return PutObject{Config: policy.Config{Pools: []policy.Pool{p}}}
 	}
+
 	cl.accept(moved(1))
 	cl.reject(apierr.Unsafe, "no undrained IPv4 endpoint left", moved(2))
 }
@@ -105,6 +113,7 @@ func TestGate(t *testing.T) {
 	cl.rejectChange(apierr.Conflict, "safety-rule/gated", changeBy("bob", noon, DeleteSwitch{"window"}))
 	cl.rejectChange(apierr.Invalid, "needs a reason", Change{Actor: "bob", Body: PutSwitch{"window", true}})
 	cl.acceptChange(changeBy("root", noon, DeleteControl{ID: made}, "gated"))
+
 	// A control expires whatever the switch's position.
 	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
 	cl.acceptChange(changeBy("bob", noon, PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(time.Minute), StartsIn: 0}))
@@ -144,10 +153,12 @@ func TestNeverTogetherAndProviders(t *testing.T) {
 	cl.reject(apierr.Unsafe, `safety rule "apart" does not allow region/us and region/eu to be drained together; region/eu and region/us would be`, drain("region/eu"))
 	cl.reject(apierr.Unsafe, "requires 2 undrained providers for service www.example.com; 1 would be left (aws)", drain("region/ap"))
 	cl.reject(apierr.Unsafe, "requires 50% of the capacity of service www.example.com to stay undrained; 33.33% would be left, measured by endpoint weights, because some", drain("region/ap"))
+
 	c := cl.s.Config()
 	for i := range c.Pools {
 		c.Pools[i].Capacity = &policy.Capacity{Limit: []float64{800, 100, 100}[i]} // ap, eu, us
 	}
+
 	c.SafetyRules = c.SafetyRules[2:]
 	cl.accept(PutConfig{Config: *c})
 	cl.accept(drain("region/eu"))
@@ -188,6 +199,7 @@ func TestAFreezeHoldsRamps(t *testing.T) {
 	if c, _ := cl.s.Controls.Get(id); c.Phase != policy.Paused || c.KeptPercent() != 60 || !strings.Contains(c.Problem, "blocks taking anything out") {
 		t.Errorf("within the freeze it is %+v", c)
 	}
+
 	cl.acceptChange(changeBy("node/ns1", noon.Add(2*time.Hour), ExpireControls{}))
 	if c, _ := cl.s.Controls.Get(id); c.KeptPercent() != 0 {
 		t.Errorf("after it, it is %+v", c)
@@ -211,10 +223,12 @@ func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 	}
 	cl := clusterWithRules(t, rules...)
 	cl.accept(drain("region/us"))
+
 	o := cl.reject(apierr.Unsafe, `safety rule "one-out"`, drain("region/eu"))
 	if len(o.Refused.Problems) != 2 {
 		t.Errorf("it is refused for %+v", o.Refused.Problems)
 	}
+
 	renamed := config("us", "eu", "ap")
 	renamed.SafetyRules = rules
 	s := &renamed.Services[0]

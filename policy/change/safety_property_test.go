@@ -44,6 +44,7 @@ func addressesInTarget(target string, seen map[netip.Addr]bool) map[netip.Addr]b
 			}
 		}
 	}
+
 	return in
 }
 
@@ -53,6 +54,7 @@ func drawWorld(t *rapid.T) policy.Config {
 	for _, r := range []struct{ name, provider string }{{"us", "p1"}, {"eu", "p1"}, {"ap", "p2"}} {
 		c.Regions = append(c.Regions, policy.Region{Name: r.name, Provider: r.provider})
 	}
+
 	declared := rapid.Bool().Draw(t, "capacity is declared")
 	all, www := policy.Service{Name: name("all.example.com")}, policy.Service{Name: name("www.example.com"), LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}
 	for i, w := range worldPools {
@@ -60,15 +62,18 @@ func drawWorld(t *rapid.T) policy.Config {
 		for j := range rapid.IntRange(1, 3).Draw(t, "endpoints") {
 			p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: string(rune('a' + j)), Address: worldAddress(i, j), Weight: ptr(rapid.IntRange(1, 3).Draw(t, "weight"))})
 		}
+
 		if declared {
 			p.Capacity = &policy.Capacity{Limit: float64(rapid.IntRange(1, 4).Draw(t, "limit")) * 100}
 		}
+
 		c.Pools = append(c.Pools, p)
 		all.Steer.Weighted = append(all.Steer.Weighted, branch(w.name))
 		if i == 0 || rapid.IntRange(0, 3).Draw(t, "in www") > 0 {
 			www.Steer.Weighted = append(www.Steer.Weighted, branch(w.name))
 		}
 	}
+
 	c.Services = []policy.Service{all, www}
 	target := rapid.SampledFrom(worldTargets)
 	c.DrillPlans = []policy.DrillPlan{
@@ -79,6 +84,7 @@ func drawWorld(t *rapid.T) policy.Config {
 			{Name: "back", Restore: "one"}, {Name: "three", Drain: []string{target.Draw(t, "last")}}, {Name: "rest", Wait: units.Duration(time.Minute)},
 		}},
 	}
+
 	for i := range rapid.IntRange(0, 3).Draw(t, "rules") {
 		c.SafetyRules = append(c.SafetyRules, drawRule(t, fmt.Sprintf("r%d", i)))
 	}
@@ -107,6 +113,7 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 	default:
 		r.Freeze = []policy.Freeze{{From: "22:00", To: "06:00"}}
 	}
+
 	if (r.AtMost != nil || r.NeverTogether != nil) && rapid.Bool().Draw(t, "of one service") {
 		r.Service = name("www.example.com")
 	}
@@ -129,6 +136,7 @@ func servedAddresses(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	all := map[string]map[netip.Addr]bool{}
 	for i, svc := range snap.Services.All() {
 		all[svc.ID] = map[netip.Addr]bool{}
@@ -143,6 +151,7 @@ func servedAddresses(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool
 			}
 		}
 	}
+
 	return all
 }
 
@@ -156,6 +165,7 @@ func declaredCapacity(s *policy.State, service string) map[netip.Addr]float64 {
 		for _, e := range p.Spec.Endpoints {
 			sum += float64(*e.Weight)
 		}
+
 		for _, e := range p.Spec.Endpoints {
 			parts[e.Address] = float64(*e.Weight)
 			if p.Spec.Capacity != nil {
@@ -163,6 +173,7 @@ func declaredCapacity(s *policy.State, service string) map[netip.Addr]float64 {
 			}
 		}
 	}
+
 	return parts
 }
 
@@ -176,6 +187,7 @@ func drainedAddresses(s *policy.State, everything map[netip.Addr]bool) map[netip
 		}
 		return cmp.Or(cmp.Compare(b.CreatedAt, a.CreatedAt), cmp.Compare(len(b.ID), len(a.ID)), cmp.Compare(b.ID, a.ID))
 	})
+
 	out := map[netip.Addr]bool{}
 	for a := range everything {
 		shared := false
@@ -184,6 +196,7 @@ func drainedAddresses(s *policy.State, everything map[netip.Addr]bool) map[netip
 			if !addressesInTarget(c.Target, everything)[a] {
 				continue
 			}
+
 			switch {
 			case c.Action == policy.ForceUp:
 				break controls
@@ -197,6 +210,7 @@ func drainedAddresses(s *policy.State, everything map[netip.Addr]bool) map[netip
 			}
 		}
 	}
+
 	return out
 }
 
@@ -207,6 +221,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 	for a := range declaredCapacity(s, "all.example.com") {
 		everything[a] = true
 	}
+
 	drained := drainedAddresses(s, everything)
 	for id, in := range served { // a fully drained service still answers, but counts as empty
 		whole := true
@@ -217,11 +232,13 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 			served[id] = map[netip.Addr]bool{}
 		}
 	}
+
 	if r.AtLeast != nil {
 		for _, id := range []string{"all.example.com", "www.example.com"} {
 			if (r.Overall && id != "all.example.com") || (r.Service != "" && r.Service.String() != id) {
 				continue
 			}
+
 			regions, providers := map[string]bool{}, map[string]bool{}
 			for i, p := range worldPools {
 				for j := range 3 {
@@ -230,17 +247,20 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 					}
 				}
 			}
+
 			had, all := 0.0, 0.0
 			for a, part := range declaredCapacity(s, id) {
 				if all += part; served[id][a] {
 					had += part
 				}
 			}
+
 			short["regions "+id] = float64(max(0, r.AtLeast.Regions-len(regions)))
 			short["providers "+id] = float64(max(0, r.AtLeast.Providers-len(providers)))
 			short["capacity "+id] = max(0, float64(r.AtLeast.Capacity)-100*had/all-1e-3)
 		}
 	}
+
 	whose, of := "all.example.com", everything
 	if r.Service != "" {
 		whose, of = r.Service.String(), map[netip.Addr]bool{}
@@ -248,6 +268,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 			of[a] = true
 		}
 	}
+
 	gone := func(target string) bool {
 		in := addressesInTarget(target, of)
 		for a := range in {
@@ -257,6 +278,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 		}
 		return len(in) > 0
 	}
+
 	count := func(targets ...string) (n int) {
 		for _, target := range targets {
 			if gone(target) {
@@ -265,6 +287,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 		}
 		return n
 	}
+
 	if a := r.AtMost; a != nil {
 		units := map[string][]string{"": worldTargets[:3], "provider": worldTargets[3:5], "pool": worldTargets[5:9]}[a.Of]
 		short["drained"] = float64(max(0, count(units...)-a.Drained))
@@ -289,9 +312,11 @@ func TestNoRuleIsEverBroken(t *testing.T) {
 		}})
 		cl.withLevel(feature.Latest)
 		cl.accept(PutZone{zone(t, "example.com")})
+
 		for _, who := range []string{"ann", "bob"} {
 			cl.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: policy.RoleEditor}, 0, nil})
 		}
+
 		cl.accept(PutConfig{Config: drawWorld(t), Force: true})
 		paced := map[string]int64{}
 		for range rapid.IntRange(5, 30).Draw(t, "steps") {
@@ -300,11 +325,13 @@ func TestNoRuleIsEverBroken(t *testing.T) {
 			if c.Body == nil {
 				continue
 			}
+
 			for name := range cl.s.SafetyRules.All {
 				if rapid.IntRange(0, 5).Draw(t, "override "+name) == 0 {
 					c.Override = append(c.Override, name)
 				}
 			}
+
 			before := cl.s
 			o := cl.apply(c)
 			t.Logf("at %d %s %+v: %v DRAINS %v RULES %v", c.Clock/1e9, KindOf(c.Body), c.Body, o.Refused, maps.Collect(cl.s.Controls.All), maps.Collect(cl.s.SafetyRules.All))
@@ -330,12 +357,14 @@ func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 		}
 		return c
 	}
+
 	lift := func() Body {
 		if ids := keys(s.Controls); len(ids) > 0 {
 			return DeleteControl{ID: rapid.SampledFrom(ids).Draw(t, "lifts")}
 		}
 		return control()
 	}
+
 	switch rapid.IntRange(0, 13).Draw(t, "kind of change") {
 	case 10:
 		return force()
@@ -361,6 +390,7 @@ func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 		}
 		return ExpireControls{}
 	}
+
 	b := RecordVerdicts{}
 	for _, check := range s.Checks() {
 		if rapid.IntRange(0, 2).Draw(t, "flips") == 0 {
@@ -384,6 +414,7 @@ func drawDrill(t *rapid.T, s *policy.State) Body {
 		}
 		return StepDrill{ID: id, Seq: r.Seq}
 	}
+
 	return StartDrill{Plan: rapid.SampledFrom([]string{"away", "feigned", "steps"}).Draw(t, "plan")}
 }
 
@@ -405,6 +436,7 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 	if len(c.Override) > 0 && c.Actor != "root" {
 		t.Fatalf("%s overrode %v", c.Actor, c.Override)
 	}
+
 	was, is := controlsInForce(before), controlsInForce(after)
 	var began, lifted []policy.Control
 	everything := map[netip.Addr]bool{}
@@ -413,16 +445,19 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 			everything[a] = true
 		}
 	}
+
 	for id, v := range is {
 		if _, ok := was[id]; !ok {
 			began = append(began, v)
 		}
 	}
+
 	for id, v := range was {
 		if _, ok := is[id]; !ok {
 			lifted = append(lifted, v)
 		}
 	}
+
 	used := map[string]bool{}
 	for id, o := range after.SafetyRules.All {
 		r := &o.Spec
@@ -433,16 +468,19 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 				t.Fatalf("%s of %+v breaks %s: %s", KindOf(c.Body), c.Body, id, fmt.Sprintf(format, args...))
 			}
 		}
+
 		old := shortfalls(t, before, r)
 		for what, n := range shortfalls(t, after, r) {
 			if n > old[what]+1e-6 {
 				broken("%s is short by %v, and was by %v", what, n, old[what])
 			}
 		}
+
 		touches := func(v policy.Control) bool {
 			if len(r.Targets) == 0 {
 				return true
 			}
+
 			for _, target := range r.Targets {
 				for a := range addressesInTarget(target, everything) {
 					if addressesInTarget(v.Target, everything)[a] {
@@ -452,11 +490,13 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 			}
 			return false
 		}
+
 		moved := false
 		for _, v := range began {
 			if !touches(v) {
 				continue
 			}
+
 			moved = true
 			if sw, _ := after.Switches.Get("g"); r.Gate != "" && (!sw.On || (r.TwoPeople && sw.Actor == v.Actor)) {
 				broken("%s began while the switch was %+v", v.Target, sw)
@@ -465,6 +505,7 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 				broken("%s began at %d o'clock", v.Target, hour)
 			}
 		}
+
 		over := 0
 		for _, v := range lifted {
 			if !touches(v) {
@@ -474,11 +515,13 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 				over++
 				continue
 			}
+
 			moved = true
 			if sw, _ := after.Switches.Get("g"); r.Gate != "" && (!sw.On || (r.TwoPeople && sw.Actor == c.Actor)) {
 				broken("%s was lifted while the switch was %+v", v.Target, sw)
 			}
 		}
+
 		if r.MinBetween == 0 {
 			delete(paced, id)
 		} else if moved || over > 0 {
@@ -488,11 +531,13 @@ func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map
 			paced[id] = after.Clock
 		}
 	}
+
 	for id := range paced {
 		if !after.SafetyRules.Has(id) {
 			delete(paced, id)
 		}
 	}
+
 	for _, id := range c.Override {
 		planned := slices.ContainsFunc(keys(after.Controls), func(k string) bool {
 			v, _ := after.Controls.Get(k)

@@ -26,6 +26,7 @@ func (b PutSwitch) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	old, ok := tx.Switches.Get(b.Name)
 	if !ok && tx.Switches.Len() >= policy.MaxSwitches {
 		return apierr.Errorf(apierr.Invalid, "the limit of %d switches is reached; delete some", policy.MaxSwitches)
@@ -34,6 +35,7 @@ func (b PutSwitch) apply(tx *txn) error {
 		tx.outcome.Revision = tx.Revision
 		return nil
 	}
+
 	tx.bumpRevision()
 	tx.Switches.Set(b.Name, policy.Switch{Name: b.Name, On: b.On, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock})
 	if len(tx.RulesGatedBy(b.Name)) == 0 {
@@ -57,6 +59,7 @@ func (b DeleteSwitch) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	if rules := tx.RulesGatedBy(b.Name); len(rules) > 0 {
 		var users []string
 		for _, rule := range rules {
@@ -67,6 +70,7 @@ func (b DeleteSwitch) apply(tx *txn) error {
 		}
 		return apierr.Errorf(apierr.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/"))
 	}
+
 	tx.bumpRevision()
 	tx.Switches.Delete(b.Name)
 	return nil

@@ -24,6 +24,7 @@ func TestARestartedNodeAgreesAfterAPromotion(t *testing.T) {
 	if err := z.Set(name("www.example.com"), dnszone.RRset{Type: dnszone.TypeNS, Data: [][]byte{[]byte(name("www.example.com"))}}); err != nil {
 		t.Fatal(err)
 	}
+
 	cl.transferIn(z)
 	cl.accept(DeleteObject{Object: "secondary-zone/example.com"})
 	next := func() uint64 {
@@ -33,6 +34,7 @@ func TestARestartedNodeAgreesAfterAPromotion(t *testing.T) {
 		}
 		return s.Hash()
 	}
+
 	running := next()
 	cl.validated = nil
 	mustEqual(t, "hash after a restart", next(), running)
@@ -61,10 +63,12 @@ func TestRestoreWarnsOfServicesInAZoneThatNowArrivesSigned(t *testing.T) {
 	cl.accept(serviceAt("www.example.org"))
 	backup := restoreOf(t, cl.s, Backup{})
 	cl.accept(DeleteObject{Object: "service/www.example.org"})
+
 	signed := zone(t, "example.org")
 	if err := signed.Set(signed.Name, dnszone.RRset{Type: dnszone.TypeRRSIG, Data: [][]byte{make([]byte, 20)}}); err != nil {
 		t.Fatal(err)
 	}
+
 	cl.transferIn(signed)
 	if warnings := strings.Join(cl.accept(backup).Warnings, "\n"); !strings.Contains(warnings, "signed by its primary") {
 		t.Errorf("the warnings are %q", warnings)
@@ -77,6 +81,7 @@ func TestEveryEditOfAPromotedZoneChangesItsRevision(t *testing.T) {
 	for _, host := range []string{"a", "b", "c"} {
 		cl.transferIn(zone(t, "example.org", host+".example.org A"))
 	}
+
 	cl.accept(DeleteObject{Object: "secondary-zone/example.org"})
 	read := cl.s.ZoneFor(name("example.org")).Rev
 	if written := cl.accept(PutZone{zone(t, "example.org")}).Revision; written <= read {

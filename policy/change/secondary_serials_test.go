@@ -62,6 +62,7 @@ func TestLargeRRsetsAtSecondaries(t *testing.T) {
 	for i := range byte(101) {
 		endpoints, add.Data = append(endpoints, fmt.Sprintf("{name: e%d, address: 192.0.2.%[1]d}", i+1)), append(add.Data, []byte{192, 0, 2, i})
 	}
+
 	cl := startCluster(t).withLevel(feature.Latest)
 	edit, alone := EditZone{Zone: name("example.com"), Updates: []Update{add}}, cl.fork()
 	mustList(t, "warnings without secondaries", alone.accept(edit).Warnings)
@@ -142,6 +143,7 @@ func TestStrayDS(t *testing.T) {
 			t.Errorf("%x: %q", test.ds, got)
 		}
 	}
+
 	s.Parent.Servers, s.Foreign = []zonesign.ParentAnswer{{DS: [][]byte{own, other}}}, foreignKey(2)
 	mustList(t, "with another signer", rollover.StrayDS(&s))
 }

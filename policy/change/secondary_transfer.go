@@ -67,12 +67,14 @@ func (b *RecordFetches) UnmarshalBinary(in []byte) error {
 			}
 			parts[i], in = in[used:used+int(n)], in[used+int(n):]
 		}
+
 		f := Fetch{Sets: parts[1]}
 		if err := json.Unmarshal(parts[0], &f); err != nil {
 			return err
 		}
 		b.Fetches = append(b.Fetches, f)
 	}
+
 	return nil
 }
 
@@ -85,6 +87,7 @@ func (b RecordFetches) apply(tx *txn) error {
 		if !ok || f.Asked != step.Asked {
 			continue
 		}
+
 		if step.Done {
 			tx.finishFetch(&f, step, steered)
 			tx.Arrivals.Delete(key)
@@ -93,9 +96,11 @@ func (b RecordFetches) apply(tx *txn) error {
 				tx.Arrivals.Set(key, policy.PendingTransfer{Zone: z})
 			}
 		}
+
 		f.Expired = tx.SecondaryZoneExpired(&f, tx.Clock)
 		tx.Fetched.Set(key, f)
 	}
+
 	return nil
 }
 
@@ -108,9 +113,11 @@ func (tx *txn) assembleZone(step Fetch) *dnszone.Zone {
 	} else if step.Whole {
 		z = dnszone.New(step.Zone)
 	}
+
 	if z == nil {
 		return nil
 	}
+
 	z = z.Copy()
 	add := z.Patch
 	if step.Whole {
@@ -131,6 +138,7 @@ func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered ste
 	case !step.Blocked: // else it is still blocked for the same reason
 		f.Why = &policy.Reason{Code: "refresh-failed"}
 	}
+
 	f.Full = f.Full && f.Catalog != "" && step.Problem != "" // a catalog asks for a reset only once
 	switch {
 	case step.Version == nil:
@@ -139,6 +147,7 @@ func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered ste
 	default:
 		tx.finishTransfer(f, step, steered)
 	}
+
 	if f.Problem == "" || f.Blocked { // the primary is alive, so the zone must not expire
 		f.Refreshed = tx.Clock
 	}
@@ -158,22 +167,26 @@ func (tx *txn) finishTransfer(f *policy.SecondaryZoneState, step Fetch, steered 
 		f.Problem, f.Why = tx.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while the zone was being replicated to the cluster's nodes; it will be repeated"))
 		return
 	}
+
 	old, existed := tx.Zones.Get(f.Zone.Key())
 	if existed && old.Owners.Sum() == z.Owners.Sum() {
 		return
 	}
+
 	if tx.Presigned(z) && !(existed && old.Signed()) {
 		if name := steered(f.Zone); name != "" {
 			f.Blocked = true
 			f.Problem, f.Why = tx.Explain(blockedText(z.Serial(), name))
 			return
 		}
+
 		if text, falls := fallingSerialText(tx.State, f.Zone, z.Serial()); falls {
 			f.Blocked = true
 			f.Problem, f.Why = tx.Explain(text)
 			return
 		}
 	}
+
 	if z.ID, z.Rev = tx.assignID("zone/"+z.Name.String()), tx.Revision; existed {
 		z.Rev = max(z.Rev, old.Rev+1)
 	}
@@ -186,6 +199,7 @@ func StillBlocked(s *policy.State, f *policy.SecondaryZoneState, serial uint32) 
 	if s.Feature < feature.Guards || !f.Blocked || f.Pending || s.Signings.Has(f.Zone.Key()) {
 		return false
 	}
+
 	name := (&txn{State: s, base: s}).steeredNameLookup()(f.Zone)
 	if name == "" {
 		text, falls := fallingSerialText(s, f.Zone, serial)
@@ -224,6 +238,7 @@ func (tx *txn) steeredNameLookup() steeredNameFunc {
 		if found != nil {
 			return found[zone]
 		}
+
 		found = map[dnszone.Name]dnszone.Name{}
 		for _, o := range tx.Services.Refs {
 			for _, name := range o.Spec.Owners() {
@@ -234,6 +249,7 @@ func (tx *txn) steeredNameLookup() steeredNameFunc {
 				}
 			}
 		}
+
 		return found[zone]
 	}
 }

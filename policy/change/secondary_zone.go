@@ -41,6 +41,7 @@ func (b RefreshZone) apply(tx *txn) error {
 		f.Full = true
 		tx.bumpRevision() // it can take the zone back in time, so it belongs in the audit log
 	}
+
 	tx.requestRefresh(f)
 	return nil
 }
@@ -74,6 +75,7 @@ func (b RemoveSecondary) apply(tx *txn) error {
 	if err := tx.dropUnused(append(tx.catalogMembers(b.Zone), f), "meridian zone secondary promote"); err != nil {
 		return err
 	}
+
 	return DeleteObject{Object: b.subject()}.apply(tx)
 }
 
@@ -83,27 +85,32 @@ func (tx *txn) syncSecondaries(before *policy.State) error {
 	if tx.isTransfer || tx.SecondaryZones.Len()+before.SecondaryZones.Len()+tx.Released.Len() == 0 {
 		return nil
 	}
+
 	edited := tx.Zones.Touched(before.Zones)
 	for _, key := range edited {
 		if before.Released.Has(key) {
 			tx.Released.Delete(key)
 		}
 	}
+
 	configured := tx.SecondaryZones.Touched(before.SecondaryZones)
 	if err := tx.followSecondaries(before, configured); err != nil {
 		return err
 	}
+
 	for _, key := range edited {
 		if f := tx.Fetched.Ref(key); f != nil && !tx.isRestore && (before.Fetched.Has(key) || tx.IsCatalog(f.Zone)) {
 			return apierr.Errorf(apierr.Conflict, "zone %s is a secondary zone, so its records are read-only; change them on the primary, "+
 				"or see meridian zone secondary promote and meridian zone secondary remove", f.Zone)
 		}
 	}
+
 	services := slices.Values(tx.Services.Touched(before.Services))
 	if len(configured) > 0 || anyDeleted(before.Zones, tx.Zones) || anyDeleted(before.Signings, tx.Signings) {
 		kind, _ := policy.FindObjectKind("service")
 		services = kind.Keys(tx.State)
 	}
+
 	for id := range services {
 		if err := tx.checkUnsigned(id); err != nil && tx.isRestore {
 			tx.warnLimited(err.Error())
@@ -141,6 +148,7 @@ func (tx *txn) followSecondaries(before *policy.State, ids []string) error {
 			}
 		}
 	}
+
 	for _, id := range ids {
 		was, is := before.SecondaryZones.Ref(id), tx.SecondaryZones.Ref(id)
 		if was == nil {
@@ -153,6 +161,7 @@ func (tx *txn) followSecondaries(before *policy.State, ids []string) error {
 			ended = append(ended, tx.catalogMembers(was.Spec.Name)...)
 		}
 	}
+
 	return tx.promoteZones(ended)
 }
 
@@ -164,10 +173,12 @@ func (tx *txn) startSecondary(before *policy.State, spec *policy.SecondaryZone) 
 	if spec.Catalog && tx.Zones.Has(spec.Name.Key()) {
 		return apierr.Errorf(apierr.Conflict, "%s is served as a zone, so it cannot be a catalog; remove the zone first", spec.Name)
 	}
+
 	f, _ := tx.Fetched.Get(spec.Name.Key())
 	if before.IsCatalog(spec.Name) && !spec.Catalog {
 		f = policy.SecondaryZoneState{}
 	}
+
 	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = spec.Name, "", "", "", false
 	tx.requestRefresh(f)
 	if spec.Catalog {
@@ -184,6 +195,7 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 	if len(zones) == 0 {
 		return nil
 	}
+
 	hidden, kept := tx.HiddenRRsets(), []dnszone.Name(nil)
 	for _, f := range zones {
 		key := f.Zone.Key()
@@ -194,15 +206,18 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 			if kept = append(kept, f.Zone); f.Catalog != "" && !f.Held {
 				tx.Released.Set(key, f.Catalog)
 			}
+
 			if z.Rev > tx.nextRevision() { // transfers have counted ahead, and an edit must not arrive at the same revision
 				z = z.Copy()
 				z.Rev = tx.bumpRevision()
 				tx.Zones.Set(key, z)
 			}
 		}
+
 		tx.Fetched.Delete(key)
 		tx.Arrivals.Delete(key)
 	}
+
 	for _, h := range hidden {
 		if z, _ := tx.Zones.Get(h.Zone.Key()); !tx.Fetched.Has(h.Zone.Key()) {
 			z = z.Copy()
@@ -213,6 +228,7 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 			tx.Zones.Set(h.Zone.Key(), z)
 		}
 	}
+
 	if len(kept) > 0 {
 		which := "zone " + kept[0].String()
 		if len(kept) > 1 {
@@ -249,6 +265,7 @@ func (t transferredZones) covers(s *policy.State, edit auditlog.Edit) bool {
 	if zone, ok := strings.CutPrefix(edit.Object, secondaryPrefix); ok {
 		t[zone] = true
 	}
+
 	zone, ok := strings.CutPrefix(edit.Object, "zone/")
 	if !ok {
 		zone = edit.Zone
@@ -256,6 +273,7 @@ func (t transferredZones) covers(s *policy.State, edit auditlog.Edit) bool {
 	if zone == "" || len(t)+s.Fetched.Len() == 0 {
 		return false
 	}
+
 	name, err := dnszone.ParseName(zone)
 	return t[zone] || (err == nil && s.Fetched.Has(name.Key()))
 }

@@ -37,6 +37,7 @@ func (cl *testCluster) transferIn(z *dnszone.Zone) {
 		cl.accept(RecordFetches{[]Fetch{step}})
 		cl.s, last.Continues = roundTrip(cl.t, cl.s), true
 	}
+
 	last.Whole, last.Sum = true, z.Owners.Sum()
 	cl.accept(RecordFetches{[]Fetch{last}})
 }
@@ -131,12 +132,14 @@ func TestCatalogTakesAZoneThatAnotherDrops(t *testing.T) {
 	cl.accept(secondaryOf("catalog.example", true))
 	cl.accept(secondaryOf("other.example", true))
 	cl.catalogChange([]string{"a.example", "b.example", "c.example", "d.example", "e.example"})
+
 	move := func(zone string) {
 		step := cl.lastStep("other.example")
 		step.Listed = []CatalogMember{{Zone: name(zone), ID: zone}}
 		cl.accept(RecordFetches{[]Fetch{step}})
 		cl.catalogChange(nil, zone)
 	}
+
 	move("a.example")
 	mustEqual(t, "reread after a drop", cl.fetchedZone("other.example").Pending, true)
 	move("b.example")

@@ -20,10 +20,12 @@ func (b PutSecret) apply(tx *txn) error {
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
+
 	var err error
 	if b.Binding, err = tx.bindingFor(b.Secret); err != nil {
 		return err
 	}
+
 	tx.bumpRevision()
 	tx.Secrets.Set(b.Name, b.Secret)
 	return nil
@@ -44,6 +46,7 @@ func (b DeleteSecret) apply(tx *txn) error {
 	if err := tx.checkUsers("secret "+b.Name, secretUsers(tx.State, b.Name)); err != nil {
 		return err
 	}
+
 	for _, m := range tx.Monitors.All {
 		for _, ref := range m.Spec.Secrets() {
 			if ref.Secret == b.Name {
@@ -51,9 +54,11 @@ func (b DeleteSecret) apply(tx *txn) error {
 			}
 		}
 	}
+
 	if o := tx.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
 		return apierr.Errorf(apierr.Conflict, "OIDC login uses the secret %q, so the secret cannot be deleted; change the OIDC settings first", b.Name)
 	}
+
 	for _, r := range tx.Receivers.All {
 		for _, ref := range r.Spec.Secrets() {
 			if ref.Secret == b.Name {
@@ -61,9 +66,11 @@ func (b DeleteSecret) apply(tx *txn) error {
 			}
 		}
 	}
+
 	if err := tx.checkSecretUnused(b.Name); err != nil {
 		return err
 	}
+
 	tx.bumpRevision()
 	tx.Secrets.Delete(b.Name)
 	return nil

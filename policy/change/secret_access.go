@@ -27,6 +27,7 @@ func (b BindSecret) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	secret, ok := tx.Secrets.Get(b.Name)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no secret %q", b.Name)
@@ -37,6 +38,7 @@ func (b BindSecret) apply(tx *txn) error {
 	if err := tx.checkBinding(b.Name, b.Binding); err != nil {
 		return err
 	}
+
 	if tx.outcome.Revision = tx.Revision; !sameJSON(secret.Binding, b.Binding) {
 		tx.bumpRevision()
 		secret.Binding = b.Binding
@@ -53,15 +55,18 @@ func (tx *txn) checkBinding(secret string, b *secrets.Binding) error {
 	if err := tx.dropSyntaxProblems(impact.CheckBinding(b)); err != nil {
 		return err
 	}
+
 	var p apierr.Problems
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret && !impact.Allows(b, u) && len(p) < maxProblems {
 			p.Add("", "the secret is used by %s, which the new binding does not allow; add that use to the binding (the list of the secret's allowed uses), or stop using the secret there", u)
 		}
 	}
+
 	if len(p) == 0 {
 		return nil
 	}
+
 	refusal := apierr.Errorf(apierr.Conflict, "the new binding, which lists where secret %s may be used, leaves out places that use the secret now; add those places to the binding, or stop using the secret there first", secret)
 	refusal.Problems = p
 	return refusal
@@ -95,6 +100,7 @@ func (tx *txn) checkSecretUses(before *policy.State) error {
 	if tx.Feature < feature.Grants || !tx.mayMisuseSecrets(before) {
 		return nil
 	}
+
 	for _, u := range impact.AddedUses(before, tx.State) {
 		if err := tx.checkSecretUse(u); err != nil && tx.isRestore {
 			tx.warnLimited("the backup brings back a use that would be refused as a change: " + u.String() + " uses secret " + u.Secret)
@@ -118,6 +124,7 @@ func (tx *txn) mayMisuseSecrets(before *policy.State) bool {
 	case len(tx.change.Scopes) > 0 || (oidc != "" && configured):
 		return true
 	}
+
 	for _, secret := range tx.Secrets.Refs {
 		if secret.Binding != nil {
 			return true
@@ -143,6 +150,7 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 		return apierr.Errorf(apierr.Forbidden, "this would use secret %s in %s, which needs the scope %s; ask an admin to grant it or to make the change",
 			u.Secret, u, impact.Scope(u.Secret))
 	}
+
 	if !impact.Allows(secret.Binding, u) {
 		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; the binding lists where the secret may be used, and an admin can replace it with meridian secret bind %s", u.Secret, u, u.Secret)
 	}
@@ -158,36 +166,43 @@ func grantUsedSecrets(s *policy.State) (changed bool) {
 			secrets[u.Object] = append(secrets[u.Object], impact.Scope(u.Secret))
 		}
 	}
+
 	extend := func(role string, scopes *policy.Scopes) bool {
 		if role != policy.RoleEditor || len(*scopes) == 0 {
 			return false
 		}
+
 		var more []string
 		for pool, used := range secrets {
 			if scopes.Allow(s, pool) {
 				more = append(more, used...)
 			}
 		}
+
 		slices.Sort(more)
 		*scopes = slices.Concat(*scopes, slices.Compact(more))
 		changed = changed || len(more) > 0
 		return len(more) > 0
 	}
+
 	for id, t := range s.Tokens.Copy().All {
 		if extend(t.Role, &t.Scopes) {
 			s.Tokens.Set(id, t)
 		}
 	}
+
 	for name, u := range s.Users.Copy().All {
 		if extend(u.Role, &u.Scopes) {
 			s.Users.Set(name, u)
 		}
 	}
+
 	for id, session := range s.Sessions.Copy().All { // only OIDC sessions have a role
 		if extend(session.Role, &session.Scopes) {
 			s.Sessions.Set(id, session)
 		}
 	}
+
 	if s.Cluster.OIDC != nil {
 		o := *s.Cluster.OIDC
 		o.Roles = slices.Clone(o.Roles)
@@ -238,6 +253,7 @@ func needsGrants(b Body) string {
 			}
 		}
 	}
+
 	if i := slices.IndexFunc(scopes, policy.IsSecretScope); i >= 0 {
 		return "the scope " + scopes[i]
 	}

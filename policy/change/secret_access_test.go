@@ -33,6 +33,7 @@ func withSecrets(t *testing.T, level int) *testCluster {
 	for _, secret := range []string{"db", "hook", "ca", "key", "oidc"} {
 		cl.accept(PutSecret{secrets.Secret{Name: secret, Sealed: []byte{1}}})
 	}
+
 	cl.accept(mergeYAML(t, `
 monitors:
   - {name: login, http: {port: 8008, authorization: {secret: db}, roles: {primary: /p, replica: /r}}}
@@ -245,6 +246,7 @@ func TestRestoreKeepsBindings(t *testing.T) {
 	fresh := freshCluster(t)
 	fresh.accept(restoreOf(t, resealed, Backup{}))
 	cl.accept(unbound)
+
 	if fresh.s.Secrets.Ref("hook").Binding == nil || cl.s.Secrets.Ref("hook").Binding == nil {
 		t.Error("a restore lost the binding")
 	}
@@ -264,6 +266,7 @@ func TestReviewRulesCoverEveryKind(t *testing.T) {
 	for _, k := range policy.ObjectKinds {
 		signed.fork().accept(rule(k.ID))
 	}
+
 	for _, test := range []struct {
 		kind string
 		body Body
@@ -284,6 +287,7 @@ func TestReviewRulesCoverEveryKind(t *testing.T) {
 		if batchable[KindOf(test.body)] {
 			test.body = Batch{[]Part{{Body: test.body}}}
 		}
+
 		id := cl.acceptChange(Change{Actor: "anna", Body: PutDraft{Title: "a change", Body: mustEncodeBody(t, test.body)}}).Made
 		cl.acceptChange(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
 		cl.accept(PublishDraft{id})

@@ -20,9 +20,11 @@ func (b StepShedding) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	for _, target := range b.Released {
 		tx.Sheds.Delete(target)
 	}
+
 	for _, e := range b.Set {
 		if !(e.Share >= 0 && e.Share <= policy.MaxShedShare) {
 			return apierr.Errorf(apierr.Invalid, "%s cannot shed a share of %v (the fraction of its clients that is sent elsewhere to reduce its load); the range is 0 to %v", e.Target, e.Share, policy.MaxShedShare)

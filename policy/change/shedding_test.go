@@ -29,6 +29,7 @@ func TestStepShedding(t *testing.T) {
 	if got, _ := cl.s.Sheds.Get("pool/us"); !reflect.DeepEqual(got, sampleShedding) || cl.s.Sheds.Len() != 1 {
 		t.Errorf("%d entries; pool/us has %+v", cl.s.Sheds.Len(), got)
 	}
+
 	roundTrip(t, cl.s)
 	cl.reject(apierr.Invalid, "pool/eu cannot shed a share of 1", StepShedding{Set: []policy.Shedding{{Target: "pool/eu", Share: 1}}})
 	cl.accept(StepShedding{Released: []string{"pool/us"}})
@@ -44,6 +45,7 @@ func TestRecordBeaconsKeepsOperatorTimes(t *testing.T) {
 	cl.reject(apierr.Conflict, "beacons.record needs feature level 12", beacons)
 	cl.withLevel(feature.Beacons).accept(PutLatency{Measurements: []Measurement{{network, "eu", 9, 1}}})
 	cl.accept(beacons)
+
 	l, _ := cl.s.Latencies.Get(network)
 	if eu, us := l.Regions[0], l.Regions[1]; eu.Ms != 9 || eu.FromBeacons() || us.Ms != 140 || !us.FromBeacons() {
 		t.Errorf("got %+v", l.Regions)

@@ -39,10 +39,12 @@ func (b *StageChunk) UnmarshalBinary(in []byte) error {
 	if n <= 0 || seq > 1<<30 {
 		return fmt.Errorf("no sequence number")
 	}
+
 	size, m := binary.Uvarint(in[n:])
 	if m <= 0 || size > uint64(len(in)-n-m) {
 		return fmt.Errorf("no id")
 	}
+
 	rest := in[n+m:]
 	*b = StageChunk{ID: string(rest[:size]), Seq: int(seq), Data: bytes.Clone(rest[size:])}
 	return nil
@@ -52,6 +54,7 @@ func (b StageChunk) apply(tx *txn) error {
 	if !utf8.ValidString(b.ID) { // no node makes such an ID, and the state could not be read back with it
 		return apierr.Errorf(apierr.Invalid, "the ID %q of a staged write (a large change that is replicated in chunks) is not UTF-8 text", b.ID)
 	}
+
 	total, stale := 0, ""
 	for id, s := range tx.Staged.All {
 		switch {
@@ -62,12 +65,14 @@ func (b StageChunk) apply(tx *txn) error {
 			total += s.Size
 		}
 	}
+
 	if stale != "" {
 		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
 		return apierr.Errorf(apierr.Invalid, "too much data is being replicated at once: unfinished large changes (%d bytes) and the next part of this change (%d bytes) together are over the limit of %d; try again when the other changes have finished", total, len(b.Data), MaxStaged)
 	}
+
 	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {
 		s, ok = policy.StagedWrite{ID: b.ID}, true
@@ -75,6 +80,7 @@ func (b StageChunk) apply(tx *txn) error {
 	if !ok || b.Seq != len(s.Chunks) {
 		return apierr.Errorf(apierr.Conflict, "chunk %d of the staged write %q (a large change that is replicated in chunks) arrived out of order, after %d chunks; start the write again", b.Seq, b.ID, len(s.Chunks))
 	}
+
 	tx.Staged.Set(b.ID, s.Append(b.Data, tx.Clock))
 	return nil
 }
@@ -91,10 +97,12 @@ func (b CommitStaged) apply(tx *txn) error {
 	if !ok || len(s.Chunks) != b.Chunks {
 		return apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
 	}
+
 	data := bytes.Join(s.Chunks, nil)
 	if sum := sha256.Sum256(data); !bytes.Equal(sum[:], b.SHA256) {
 		return apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) does not have the checksum it was sent with; start the write again", b.ID)
 	}
+
 	c, err := Decode(data)
 	if err != nil {
 		return err
@@ -102,6 +110,7 @@ func (b CommitStaged) apply(tx *txn) error {
 	if _, nested := c.Body.(*CommitStaged); nested {
 		return apierr.Errorf(apierr.Invalid, "a staged write (a large change that is replicated in chunks) cannot contain the command that commits another staged write")
 	}
+
 	tx.Staged.Delete(b.ID)
 	*tx.effectiveBody = c.Body
 	return tx.applyScoped(c.Body)

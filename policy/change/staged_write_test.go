@@ -18,11 +18,13 @@ func stage(cl *testCluster, id string, b Body, n int) CommitStaged {
 	if err != nil {
 		cl.t.Fatalf("%v", err)
 	}
+
 	seq := 0
 	for c := range chunks(data, n) {
 		cl.accept(StageChunk{id, seq, c})
 		seq++
 	}
+
 	sum := sha256.Sum256(data)
 	return CommitStaged{id, sum[:], seq}
 }
@@ -33,6 +35,7 @@ func TestStagedWrite(t *testing.T) {
 	for i := range 200 {
 		records = append(records, fmt.Sprintf("h%d.example.com A", i))
 	}
+
 	z := zone(t, "example.com", records...)
 	commit := stage(cl, "s", PutZone{z}, 100)
 	hash := cl.s.Zones.Sum()
@@ -44,7 +47,9 @@ func TestStagedWrite(t *testing.T) {
 	if got.Owners.Sum() != z.Owners.Sum() || got.Rev != rev+1 || o.Revision != rev+1 {
 		t.Fatal("another zone arrived")
 	}
+
 	mustEqual(t, "what is staged after the commit", cl.s.Staged.Len(), 0)
+
 	// A retry of the whole write gets the stored outcome, and frees its chunks.
 	commit = stage(cl, "s2", PutZone{z}, 100)
 	if o := cl.apply(Change{Request: "r", Body: commit}); !o.Replayed {
@@ -61,6 +66,7 @@ func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")
 	}
+
 	// The staged change uses the commit's reason and actor.
 	cl.rejectChange(apierr.Invalid, "a drain needs a reason", Change{Body: stage(cl, "s", drain("region/us"), 64)})
 	made := cl.acceptChange(Change{Actor: "alice", Reason: "why", Body: stage(cl, "s", drain("region/us"), 64)}).Made
@@ -84,15 +90,18 @@ func TestStagingRefuses(t *testing.T) {
 	cl.accept(chunk(0, "a"))
 	cl.accept(chunk(0, "x")) // restarts the write
 	cl.reject(apierr.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
+
 	// A staged write cannot hold a commit.
 	inner := stage(cl, "inner", drain("region/us"), 64)
 	cl.rejectChange(apierr.Invalid, "cannot contain the command that commits another staged write", Change{Reason: "x", Body: stage(cl, "outer", inner, 64)})
+
 	// A staged body that this version cannot decode stops the node, as it would unstaged.
 	cl.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
 	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); apierr.KindOf(err) != apierr.Unsupported || next != cl.s {
 		t.Fatalf("%v", err)
 	}
+
 	// A commit given as a value frees its space like one from the log.
 	next, o, err := Apply(cl.s, cl.index+1, Change{Body: CommitStaged{"s", nil, 1}})
 	if err != nil || o.Refused == nil || next.Staged.Has("s") {
@@ -139,6 +148,7 @@ func TestStageChunkBytes(t *testing.T) {
 		if err != nil || back.UnmarshalBinary(b) != nil || back.ID != c.ID || back.Seq != c.Seq || !bytes.Equal(back.Data, c.Data) {
 			t.Errorf("%v came back as %v: %v", c, back, err)
 		}
+
 		if len(b) > 10 {
 			b[len(b)-1] ^= 1
 			if back.Data[len(back.Data)-1] != c.Data[len(c.Data)-1] {

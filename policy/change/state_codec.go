@@ -52,6 +52,7 @@ var tables = func() []policy.Table {
 		}
 		return len(first)
 	}
+
 	list := slices.Clone(policy.Tables)
 	slices.SortStableFunc(list, func(a, b policy.Table) int { return cmp.Compare(place(a), place(b)) })
 	return list
@@ -65,6 +66,7 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	if err := t.Read(s, key, value); err != nil {
 		return err
 	}
+
 	switch t.Tag() {
 	case stagedTag:
 		return checkStaged(s, key)
@@ -107,15 +109,18 @@ func WriteState(out io.Writer, s *policy.State) error {
 	for _, t := range tables {
 		t.Each(s, func(key string, v any) { w.json(t.Tag(), key, v) })
 	}
+
 	for _, z := range s.Zones.All {
 		w.json('Z', z.Name.Key(), zoneHeader{z.Name, z.ID, z.Rev})
 		for name, set := range z.Sets {
 			w.frame('R', string(name), dnszone.AppendRRset(nil, set))
 		}
 	}
+
 	if s.Feature >= feature.Codes {
 		w.json(checksumTag, "checksum", w.crc)
 	}
+
 	w.json('E', "end", s.Hash())
 	if w.err != nil {
 		return w.err
@@ -166,6 +171,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != stateMagic {
 		return nil, apierr.Errorf(apierr.Unsupported, "this data is not a saved Meridian cluster state, or a later version of Meridian wrote it in a format that this version cannot read")
 	}
+
 	s := policy.NewState()
 	var zone *dnszone.Zone
 	var fill *dnszone.Filler
@@ -176,6 +182,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			zone = nil
 		}
 	}
+
 	var crc uint32
 	summed := false
 	for {
@@ -183,6 +190,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the state is cut off or damaged: %w", err)
 		}
+
 		before := crc
 		crc = checksum(crc, tag, key, value)
 		switch tag {
@@ -228,6 +236,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			}
 			err = readRow(s, tables[i], key, value)
 		}
+
 		if err != nil {
 			return nil, fmt.Errorf("the state is damaged at %q: %w", key, err)
 		}
@@ -239,6 +248,7 @@ func readFrame(r *bufio.Reader) (tag byte, key string, value []byte, err error) 
 	if tag, err = r.ReadByte(); err != nil {
 		return
 	}
+
 	var parts [2][]byte
 	for i := range parts {
 		n, err := binary.ReadUvarint(r)
@@ -248,6 +258,7 @@ func readFrame(r *bufio.Reader) (tag byte, key string, value []byte, err error) 
 		if n > maxFrame {
 			return tag, "", nil, fmt.Errorf("a frame of %d octets", n)
 		}
+
 		if n <= 1<<20 {
 			parts[i] = make([]byte, n)
 			_, err = io.ReadFull(r, parts[i])
@@ -257,9 +268,11 @@ func readFrame(r *bufio.Reader) (tag byte, key string, value []byte, err error) 
 				err = io.ErrUnexpectedEOF
 			}
 		}
+
 		if err != nil {
 			return tag, "", nil, err
 		}
 	}
+
 	return tag, string(parts[0]), parts[1], nil
 }

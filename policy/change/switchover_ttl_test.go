@@ -20,11 +20,13 @@ func TestDrillWaitsOutTTLOnce(t *testing.T) {
 		cl := databaseCluster(t, policy.DrainSwitchover).withLevel(level)
 		cl.accept(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{{Name: "p", Evacuate: []string{"endpoint/db/a"}}}}})
 		cl.accept(StartDrill{Plan: "p"})
+
 		for now, n := cl.s.Clock, 0; cl.s.Handovers.Len() == 0; n++ {
 			for id, r := range cl.s.Drills.All {
 				if r.Ended() || n > 100 {
 					t.Fatalf("the drill did not drain: %+v", r)
 				}
+
 				if _, due := drill.Next(cl.s, r, now); due {
 					cl.acceptChange(Change{Clock: now, Body: StepDrill{ID: id, Seq: r.Seq}})
 				} else if asks := drill.PendingSteps(&r); len(asks) > 0 {
@@ -34,6 +36,7 @@ func TestDrillWaitsOutTTLOnce(t *testing.T) {
 				}
 			}
 		}
+
 		h, _ := cl.s.Handovers.Get("db")
 		mustEqual(t, "wait before the switchover", time.Duration(h.Until-h.At), want)
 	}

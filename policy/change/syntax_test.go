@@ -21,6 +21,7 @@ func TestTheProposerDecidesBindings(t *testing.T) {
 		cl.reject(apierr.Invalid, "is not a destination", b)
 		cl.acceptChange(Change{Syntax: SyntaxValid, Body: b})
 	}
+
 	receiver := func(url string) Change {
 		return Change{Syntax: SyntaxValid, Body: mergeYAML(t, "notifications: [{name: n, webhook: {url: '"+url+"', secret: {secret: hook}}}]")}
 	}
@@ -35,10 +36,12 @@ func TestTheProposerDecidesTheURLsOfABackup(t *testing.T) {
 	put := oidcWith("oidc")
 	put.OIDC.Issuer = rejectedURL
 	cl.acceptChange(Change{Syntax: SyntaxValid, Body: put})
+
 	restore, err := NewRestore(cl.s, backup.Header{Cluster: "c", Feature: cl.s.Feature})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cl.reject(apierr.Invalid, "cannot be read", restore)
 	cl.acceptChange(Change{Syntax: SyntaxValid, Body: restore})
 }

@@ -39,6 +39,7 @@ func (b PutToken) apply(tx *txn) error {
 	if b.Token.AllowsJoin() != (len(b.JoinKey) > 0) {
 		return apierr.Errorf(apierr.Invalid, "cannot create the token: the request must have a join key, for adding nodes to the cluster, if the token's role is %s or %s, and must not have one otherwise; use meridian token create, which does this for you", policy.RoleAdmin, policy.RoleNode)
 	}
+
 	for id, t := range tx.Tokens.All {
 		if id == b.ID {
 			return apierr.Errorf(apierr.Conflict, "token %s already exists; create another one", b.ID)
@@ -47,15 +48,18 @@ func (b PutToken) apply(tx *txn) error {
 			return apierr.Errorf(apierr.Conflict, "a token named %q already exists (%s); revoke it first, or choose another name", t.Name, t.ID)
 		}
 	}
+
 	tx.pruneTokens()
 	if tx.Tokens.Len() >= policy.MaxTokens {
 		return apierr.Errorf(apierr.Conflict, "the limit of %d tokens is reached; revoke some", policy.MaxTokens)
 	}
+
 	t := b.Token
 	t.CreatedAt, t.ExpiresAt = tx.Clock, 0
 	if b.ExpiresIn > 0 {
 		t.ExpiresAt = tx.Clock + int64(b.ExpiresIn)
 	}
+
 	tx.bumpRevision()
 	tx.Tokens.Set(t.ID, t)
 	tx.setJoinKey(t.ID, b.JoinKey)
@@ -70,6 +74,7 @@ func (tx *txn) pruneTokens() {
 			gone = append(gone, id)
 		}
 	}
+
 	for _, id := range gone {
 		tx.Tokens.Delete(id)
 		tx.setJoinKey(id, nil)
@@ -81,12 +86,14 @@ func (tx *txn) setJoinKey(id string, key []byte) {
 	if _, ok := tx.Cluster.JoinKeys[id]; !ok && key == nil {
 		return
 	}
+
 	keys := map[string][]byte{}
 	for k, v := range tx.Cluster.JoinKeys {
 		if k != id {
 			keys[k] = v
 		}
 	}
+
 	if key != nil {
 		keys[id] = key
 	}
@@ -105,13 +112,16 @@ func (b DeleteToken) apply(tx *txn) error {
 	if !tx.Tokens.Has(b.ID) {
 		return apierr.Errorf(apierr.NotFound, "there is no token %q", b.ID)
 	}
+
 	left := false
 	for id, t := range tx.Tokens.All {
 		left = left || (id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0)
 	}
+
 	if !left {
 		return apierr.Errorf(apierr.Unsafe, "this is the last admin token that never expires; create another one first")
 	}
+
 	tx.bumpRevision()
 	tx.Tokens.Delete(b.ID)
 	tx.setJoinKey(b.ID, nil)

@@ -26,6 +26,7 @@ func (b PutTSIGKey) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	k := b.Key
 	switch {
 	case tx.TSIGKeys.Has(k.Name.Key()):
@@ -33,6 +34,7 @@ func (b PutTSIGKey) apply(tx *txn) error {
 	case tx.TSIGKeys.Len() >= tsigkey.MaxKeys:
 		return apierr.Errorf(apierr.Conflict, "the limit of %d TSIG keys is reached; delete some", tsigkey.MaxKeys)
 	}
+
 	k.CreatedAt = tx.Clock
 	return tx.putTSIGKey(k)
 }
@@ -70,6 +72,7 @@ func (b EditTSIGKey) apply(tx *txn) error {
 	if b.Retire {
 		k.Previous = nil
 	}
+
 	if len(b.Roll) > 0 {
 		if len(k.Previous) > 0 {
 			return apierr.Errorf(apierr.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name)
@@ -94,12 +97,14 @@ func (b DeleteTSIGKey) apply(tx *txn) error {
 	if _, err := FindTSIGKey(tx.State, b.Name); err != nil {
 		return err
 	}
+
 	if users := TSIGUsers(tx.State)[b.Name]; len(users) > 0 {
 		if len(users) > maxListed {
 			users = append(users[:maxListed], "and others")
 		}
 		return apierr.Errorf(apierr.Conflict, "TSIG key %s is used by %s, so it cannot be deleted; remove the references to the key there first", b.Name, strings.Join(users, ", "))
 	}
+
 	tx.bumpRevision()
 	tx.TSIGKeys.Delete(b.Name.Key())
 	return nil
@@ -135,6 +140,7 @@ func (tx *txn) putTSIGKey(k tsigkey.Key) error {
 	if err := p.Err("the TSIG key is not valid"); err != nil {
 		return err
 	}
+
 	tx.warnOfGrants(&k)
 	before := tx.TSIGKeys.Sum()
 	if tx.TSIGKeys.Set(k.Name.Key(), k); tx.TSIGKeys.Sum() != before {
@@ -154,6 +160,7 @@ func TSIGUsers(s *policy.State) map[dnszone.Name][]string {
 			users[key] = append(users[key], secondaryPrefix+id)
 		}
 	}
+
 	for name, o := range s.ZoneTransfers.Refs {
 		if key := o.Spec.Key; key != "" {
 			users[key] = append(users[key], "zone-transfer/"+name)

@@ -33,10 +33,12 @@ func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bo
 	if err != nil {
 		return Batch{}, err
 	}
+
 	config, zones := configParts(s, target, force), zonePartsOf(s, target)
 	if err := checkDeleteLimit(len(zones.deleted), s.Zones.Len(), "zone", force); err != nil {
 		return Batch{}, err
 	}
+
 	// Each part must be valid on its own, and a name cannot have both records and a service. So the order
 	// depends on whether names go from records to services, from services to records, or both.
 	var first error
@@ -60,6 +62,7 @@ func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bo
 			break
 		}
 	}
+
 	return Batch{}, first
 }
 
@@ -75,6 +78,7 @@ func dependencyError(revision uint64, target *policy.State, refusal *apierr.Erro
 		}
 		e.Problems = append(e.Problems, apierr.Problem{Message: p.Message})
 	}
+
 	return e
 }
 
@@ -84,16 +88,19 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 	if err != nil {
 		return nil, err
 	}
+
 	edits, lastChange, err := editsOfRevision(s, revision)
 	if err != nil {
 		return nil, err
 	}
+
 	edits = slices.DeleteFunc(edits, func(e auditlog.Edit) bool { // a later serial stays
 		return onlySerial(e, AuditedValue(after, e)) && changedSince(after, s, e)
 	})
 	if !slices.ContainsFunc(edits, func(e auditlog.Edit) bool { return !bytes.Equal(AuditedValue(s, e), e.Before) }) {
 		return nil, apierr.Errorf(apierr.Conflict, "revision %d is already undone", revision)
 	}
+
 	target := s.Clone()
 	for _, edit := range slices.Backward(edits) {
 		if changedSince(after, s, edit) {
@@ -105,6 +112,7 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 			return nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: %v", revision, err)
 		}
 	}
+
 	return target, nil
 }
 
@@ -117,6 +125,7 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, l
 			entry = &e
 			return false, nil
 		}
+
 		for _, edit := range e.Edits {
 			for _, id := range []string{edit.ID(), "zone/" + edit.Zone} {
 				lastChange[id] = max(lastChange[id], e.Revision)
@@ -124,6 +133,7 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, l
 		}
 		return true, nil
 	})
+
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -132,6 +142,7 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, l
 	case entry.Omitted > 0:
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: it was too large to keep in the history; restore a backup instead", revision)
 	}
+
 	edits = slices.DeleteFunc(entry.Edits, func(e auditlog.Edit) bool { return !Undoable(e) })
 	if len(edits) == 0 {
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): that revision changed neither the configuration nor a zone, and undo covers only the configuration and zones", revision, entry.Kind)
@@ -154,6 +165,7 @@ func onlySerial(edit auditlog.Edit, after []byte) bool {
 	if _, typ, ok := ParseRRsetID(edit.Object); !ok || typ != dnszone.TypeSOA {
 		return false
 	}
+
 	a, errA := ParseRRsetValue(dnszone.TypeSOA, edit.Before)
 	b, errB := ParseRRsetValue(dnszone.TypeSOA, after)
 	for _, soa := range slices.Concat(a.Data, b.Data) {
@@ -190,10 +202,12 @@ func configParts(s, target *policy.State, force bool) []Part {
 			default:
 				continue
 			}
+
 			count, rev = count+1, at
 			exact = exact || (exists && len(kind.OwnersIn(now)) > 0)
 		}
 	}
+
 	switch configRev := s.ConfigRevision; {
 	case count == 0:
 		return nil
@@ -228,6 +242,7 @@ func zonePartsOf(s, target *policy.State) (parts zoneParts) {
 			parts.deleted = append(parts.deleted, Part{IfMatch: &now.Rev, Body: DeleteZone{Name: now.Name}})
 		}
 	}
+
 	return parts
 }
 
@@ -241,6 +256,7 @@ func (p *zoneParts) addEdits(now, wanted *dnszone.Zone) {
 			puts = append(puts, Update{Op: Replace, Name: name, Type: set.Type, TTL: set.TTL, Data: set.Data})
 		}
 	})
+
 	if all := slices.Concat(deletes, puts); len(all) > 0 {
 		p.cleared = append(p.cleared, Part{IfMatch: &now.Rev, Body: EditZone{Zone: now.Name, Updates: deletes}})
 		p.edited = append(p.edited, Part{IfMatch: &now.Rev, Body: EditZone{Zone: now.Name, Updates: all}})

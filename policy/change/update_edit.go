@@ -45,10 +45,12 @@ func (tx *txn) newZoneUpdater(z *dnszone.Zone, records []UpdateRecord) *zoneUpda
 		tx: tx, zone: z, steered: map[dnszone.Name][]uint16{},
 		owners: map[dnszone.Name]map[uint16]*mutableRRset{}, edited: map[dnszone.Name]int{},
 	}
+
 	names := make([]dnszone.Name, len(records))
 	for i, r := range records {
 		names[i] = r.Name
 	}
+
 	for name, id := range tx.SteeredBy(names...) {
 		if tx.ZoneFor(name) == z {
 			u.steered[name] = tx.steeredTypes(&tx.Services.Ref(id).Spec)
@@ -93,6 +95,7 @@ func (u *zoneUpdater) owner(name dnszone.Name) map[uint16]*mutableRRset {
 			u.owners[name][set.Type] = loose
 		}
 	}
+
 	return u.owners[name]
 }
 
@@ -137,6 +140,7 @@ func (u *zoneUpdater) edit(r UpdateRecord) {
 		if set == nil || r.Type == dnszone.TypeSOA || r.Type == dnszone.TypeCNAME || r.Type == dnszone.TypeDNAME {
 			set = &mutableRRset{records: map[string][]byte{}}
 		}
+
 		sets[r.Type], set.ttl, set.records[key] = set, r.TTL, r.Data
 		if r.TTL > dnszone.MaxTTL { // RFC 2181 section 8
 			set.ttl = 0
@@ -170,6 +174,7 @@ func (u *zoneUpdater) ignoresAdd(r UpdateRecord) bool {
 	case r.Type == dnszone.TypeDS && r.Name == u.zone.Name, r.Name.Wildcard() && (r.Type == dnszone.TypeNS || r.Type == dnszone.TypeDNAME):
 		return true
 	}
+
 	return sets[dnszone.TypeCNAME] != nil && !allowedWithCNAME(r.Type)
 }
 
@@ -202,12 +207,14 @@ func (u *zoneUpdater) commit() error {
 			return err
 		}
 	}
+
 	if z.Owners.Sum() == u.zone.Owners.Sum() {
 		return nil
 	}
 	if refusal, ok := u.tx.validateEditedZone(u.zone, z, u.edited).(*apierr.Error); ok {
 		return refused.errorf("%s", refusal.Problems[0].Text())
 	}
+
 	for _, server := range u.tx.unreachableServers(z) {
 		if !slices.Contains(u.tx.unreachableServers(u.zone), server) {
 			return refused.errorf("the name server %s would have no address in the zone", server)
@@ -222,9 +229,11 @@ func (u *zoneUpdater) store(z *dnszone.Zone, name dnszone.Name) error {
 	if sets[dnszone.TypeNS] == nil && (was.Find(dnszone.TypeNS) != nil || was.Find(dnszone.TypeDS) == nil) {
 		delete(sets, dnszone.TypeDS) // a DS is deleted with its delegation, and not added without one
 	}
+
 	for typ, set := range sets {
 		is.RRsets = append(is.RRsets, dnszone.RRset{Type: typ, TTL: set.ttl, Data: set.data()})
 	}
+
 	for _, typ := range unionOfTypes(was, is) {
 		old, set := was.Find(typ), is.Find(typ)
 		switch {
@@ -235,10 +244,12 @@ func (u *zoneUpdater) store(z *dnszone.Zone, name dnszone.Name) error {
 		case zonefile.AnswerSize(z.Name, name, *set) > maxUpdatedSet && (old == nil || len(set.Data) >= len(old.Data)):
 			return refused.errorf("%s %s would exceed the limit of %d bytes", name, zonefile.TypeString(typ), maxUpdatedSet)
 		}
+
 		if err := z.Set(name, *set); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -248,6 +259,7 @@ func (tx *txn) unreachableServers(z *dnszone.Zone) (names []dnszone.Name) {
 	if servers == nil {
 		return nil
 	}
+
 	for _, data := range servers.Data {
 		name := dnszone.Name(zonefile.Canonical(dnszone.TypeNS, data))
 		if name.Valid() && name.Under(z.Name) && !addressable(z, name) && len(tx.SteeredBy(name)) == 0 {
@@ -263,14 +275,17 @@ func addressable(z *dnszone.Zone, name dnszone.Name) bool {
 	for z.Owner(encloser) == nil {
 		encloser = encloser.Parent()
 	}
+
 	for n := encloser; n != z.Name; n = n.Parent() {
 		if z.Owner(n).Find(dnszone.TypeNS) != nil {
 			return true
 		}
 	}
+
 	if encloser != name {
 		name = "\x01*" + encloser
 	}
+
 	o := z.Owner(name)
 	return o != nil && (o.Find(dnszone.TypeA) != nil || o.Find(dnszone.TypeAAAA) != nil)
 }

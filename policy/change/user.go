@@ -29,6 +29,7 @@ func (b PutUser) apply(tx *txn) error {
 	if tx.Users.Len() >= policy.MaxUsers {
 		return apierr.Errorf(apierr.Conflict, "the limit of %d users is reached; delete some", policy.MaxUsers)
 	}
+
 	u := b.User
 	u.CreatedAt, u.PasswordAt, u.CreatedBy = tx.Clock, tx.Clock, tx.change.Actor
 	tx.bumpRevision()
@@ -69,10 +70,12 @@ func (b UpdateUser) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
+
 	u, ok := tx.Users.Get(b.Name)
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no user %q", b.Name)
 	}
+
 	if b.Role != "" {
 		if err := checkUserRole(tx.Feature, b.Role, b.Scopes); err != nil {
 			return err
@@ -81,15 +84,18 @@ func (b UpdateUser) apply(tx *txn) error {
 	} else if len(b.Scopes) > 0 {
 		return apierr.Errorf(apierr.Invalid, "scopes require a role in the same request: to change the scopes that limit what this user may do, send the user's role too, even if it stays the same")
 	}
+
 	if b.Disabled != nil {
 		u.Disabled = *b.Disabled
 	}
+
 	if b.Password != nil {
 		if err := checkSealedPassword(b.Password); err != nil {
 			return err
 		}
 		u.Password, u.PasswordAt = b.Password, tx.Clock
 	}
+
 	tx.bumpRevision()
 	tx.Users.Set(u.Name, u)
 	if u.Disabled || b.Password != nil {

@@ -41,8 +41,10 @@ func (cache *ValidationCache) has(s *policy.State) bool {
 	if cache == nil {
 		return false
 	}
+
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
+
 	sum := validationKey(s)
 	i := slices.Index(cache.recent, sum)
 	if i >= 0 {
@@ -87,6 +89,7 @@ func (tx *txn) finishIncremental(before *policy.State, part *policy.Config) {
 			addChecks(has, &part.Pools[i])
 		}
 	}
+
 	for check := range had {
 		if !has[check] {
 			tx.Verdicts.Delete(check)

@@ -38,21 +38,25 @@ func TestIncrementalValidationOfOneService(t *testing.T) {
 		edit(&spec)
 		body := PutObject{Config: policy.Config{Services: []policy.Service{spec}}}
 		c := Change{Request: "r", Actor: "a", Reason: "b", Clock: base.Clock + 1, Body: body}
+
 		whole, want, err := Apply(base, base.Index+1, c)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		cache := new(ValidationCache)
 		cache.add(base)
 		tx := &txn{State: whole, base: base, validated: cache}
 		if _, ok := tx.validateIncrementally(base); ok && want.Refused == nil {
 			taken++
 		}
+
 		one, got, err := cache.Apply(base, base.Index+1, c)
 		if err != nil || !reflect.DeepEqual(got, want) || one.Hash() != whole.Hash() {
 			t.Errorf("%s: %+v %v, and the whole gives %+v", name, got, err, want)
 		}
 	}
+
 	if taken < 4 {
 		t.Errorf("only %d changes took the short way", taken)
 	}

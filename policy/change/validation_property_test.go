@@ -27,17 +27,20 @@ func TestIncrementalValidationMatchesFull(t *testing.T) {
 			for _, check := range s.Checks() {
 				s.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up, Ramp: 100})
 			}
+
 			c := Change{Actor: "a", Clock: s.Clock + 1, Body: randomPoolOrServiceChange(r, s)}
 			whole, want, err := Apply(s, s.Index+1, c)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			cache := new(ValidationCache)
 			cache.add(s)
 			part, got, err := cache.Apply(s, s.Index+1, c)
 			if err != nil || !reflect.DeepEqual(got, want) || part.Hash() != whole.Hash() {
 				t.Fatalf("seed %d, step %d: %s is refused with %v (%v), and as a whole with %v", seed, step, mustJSON(c.Body), got.Refused, err, want.Refused)
 			}
+
 			if want.Refused != nil {
 				refused++
 			} else if _, ok := (&txn{State: whole, base: s, validated: cache}).validateIncrementally(s); ok {
@@ -46,6 +49,7 @@ func TestIncrementalValidationMatchesFull(t *testing.T) {
 			s = whole
 		}
 	}
+
 	if short < 700 || refused < 700 {
 		t.Errorf("only %d changes took the short way, and %d were refused", short, refused)
 	}
@@ -69,6 +73,7 @@ func interdependentState(t *testing.T, variant uint64) *policy.State {
 	}[variant%3]), &c); err != nil {
 		t.Fatal(err)
 	}
+
 	fast := units.Duration(200 * time.Millisecond)
 	c.Monitors = append(c.Monitors, monitor.Monitor{Name: "fast", TCP: &monitor.TCPCheck{Port: 1}, Interval: fast, Timeout: fast})
 	busy := policy.Pool{Name: "busy", Monitor: "fast"}
@@ -78,6 +83,7 @@ func interdependentState(t *testing.T, variant uint64) *policy.State {
 			Probe: &monitor.ProbeTarget{Address: netip.MustParseAddr("198.51.100.1"), Port: 100 + i},
 		})
 	}
+
 	c.Pools = append(c.Pools, busy)
 	cl.accept(PutConfig{Config: c, Merge: true})
 	return cl.s
@@ -95,6 +101,7 @@ func randomPoolOrServiceChange(r *rand.Rand, s *policy.State) Body {
 	case 2:
 		e.Records = map[string][]string{"TXT": {`"x"`}}
 	}
+
 	p := policy.Pool{Name: of(poolName(), poolName(), poolName(), of("busy", "bad name")), Endpoints: []policy.Endpoint{e}}
 	if o := s.Pools.Ref(p.Name); o != nil {
 		switch p = o.Spec; r.IntN(4) {
@@ -108,6 +115,7 @@ func randomPoolOrServiceChange(r *rand.Rand, s *policy.State) Body {
 			p.Endpoints = []policy.Endpoint{e}
 		}
 	}
+
 	svc := policy.Service{Name: name(owner()), Answers: r.IntN(3), Steer: policy.Steering{Failover: []policy.Branch{branch(poolName()), branch(poolName())}}}
 	svc.Steer.Failover[0].Role = of("", "", "", monitor.RolePrimary)
 	switch r.IntN(10) {
@@ -122,6 +130,7 @@ func randomPoolOrServiceChange(r *rand.Rand, s *policy.State) Body {
 	case 5:
 		return Rollback{Revision: s.Revision - 1}
 	}
+
 	return PutObject{Config: policy.Config{Pools: []policy.Pool{p}}}
 }
 
@@ -131,6 +140,7 @@ func TestUnmarshalBodyMatchesJSON(t *testing.T) {
 		long := slices.Repeat([]policy.Branch{branch(fmt.Sprint("p", i%2))}, 20)
 		c.Services = append(c.Services, policy.Service{Name: name(fmt.Sprint("long", i)), Steer: policy.Steering{Nearest: long}})
 	}
+
 	for _, text := range []string{
 		string(mustJSON(PutConfig{Config: *c, Merge: true, Force: true})), `{"config":{}}`, `{"config":{"pools":[null],"services":[]}}`,
 		`{"config":{"services":[{}]}}`, `{"config":{"services":[{"steer":{"pool":1}}]}}`, `{`,

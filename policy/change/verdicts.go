@@ -22,6 +22,7 @@ func (b RecordVerdicts) apply(tx *txn) error {
 				addChecks(live, &o.Spec)
 			}
 		}
+
 		if !live[e.Check] { // the check may have been deleted since the leader decided
 			continue
 		}
@@ -30,6 +31,7 @@ func (b RecordVerdicts) apply(tx *txn) error {
 		}
 		tx.Verdicts.Set(e.Check, e.Verdict)
 	}
+
 	tx.updatePrimaries(pools)
 	return nil
 }

@@ -20,10 +20,12 @@ func NegativeTTLWarning(s *policy.State, zone dnszone.Name) string {
 	if !ok || !s.Signings.Has(zone.Key()) || z.SOA() == nil {
 		return ""
 	}
+
 	minimum := soaField(z.SOA().Data[0], soaMinimum)
 	if minimum <= maxNegativeTTL {
 		return ""
 	}
+
 	return fmt.Sprintf("zone %s is signed and its SOA minimum is %d s, so resolvers may deny new names such as "+
 		"_acme-challenge for that long; lower it to %d or less", zone, minimum, maxNegativeTTL)
 }
@@ -34,6 +36,7 @@ func (tx *txn) warnOfNegativeTTL() {
 	if tx.Signings.Len() == 0 {
 		return
 	}
+
 	keys := slices.Concat(tx.Signings.Touched(tx.base.Signings), tx.Zones.Touched(tx.base.Zones))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
@@ -51,18 +54,21 @@ func (tx *txn) warnOfGrants(k *tsigkey.Key) {
 			tx.warnLimited(fmt.Sprintf("review rule %s refuses this key's updates; to exempt them, run: meridian tsig set %s --skip-review", name, k.Name))
 		}
 	}
+
 	for i, text := range zonefile.FormatGrants(k.Grants) {
 		name, below := k.Grants[i].Name, false
 		tx.Zones.Ascend(name.Key(), func(_ string, z *dnszone.Zone) bool {
 			below = z.Name.Under(name)
 			return false
 		})
+
 		if z := tx.ZoneFor(name); z == nil && !below {
 			tx.warnLimited(fmt.Sprintf("no zone here holds the grant %q; grants take full names, such as www.example.com", text))
 		} else if z != nil && tx.Fetched.Has(z.Name.Key()) {
 			tx.warnLimited(fmt.Sprintf("the grant %q is in the secondary zone %s, which refuses updates", text, z.Name))
 		}
 	}
+
 	for _, signing := range tx.Signings.Refs {
 		if grantsIn(k, signing.Zone) {
 			tx.warnLimited(NegativeTTLWarning(tx.State, signing.Zone))

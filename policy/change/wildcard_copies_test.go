@@ -33,6 +33,7 @@ func TestWildcardCopiesInIncrementalTransfers(t *testing.T) {
 		mustEqual(t, "the copy is compared after "+what, slices.Contains(changed, name("*.shop.app.example.com").Key()), want)
 		last = v
 	}
+
 	cl.withLevel(feature.Wildcards)
 	check("the upgrade", true)
 	cl.accept(addTXT("other.example.com"))
@@ -60,6 +61,7 @@ func TestPreviewWarnsOfHarmToSecondaries(t *testing.T) {
 	for i := range byte(101) {
 		add.Data = append(add.Data, []byte{192, 0, 2, i})
 	}
+
 	cl := startCluster(t).withLevel(feature.Latest).withSecondary(policy.ZoneTransfer{})
 	_, out, err := Preview(cl.s, Change{Body: EditZone{Zone: name("example.com"), Updates: []Update{add}}})
 	if err != nil {

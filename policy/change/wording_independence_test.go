@@ -31,6 +31,7 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 			}
 		}
 	}
+
 	other := s.Clone()
 	for _, table := range policy.Tables {
 		table.Each(s, func(key string, value any) {
@@ -43,18 +44,21 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 			default:
 				return
 			}
+
 			var v any
 			d := json.NewDecoder(bytes.NewReader(mustJSON(value)))
 			d.UseNumber()
 			if err := d.Decode(&v); err != nil {
 				t.Fatal(err)
 			}
+
 			walk(v)
 			if err := table.Read(other, key, mustJSON(v)); err != nil {
 				t.Fatal(err)
 			}
 		})
 	}
+
 	return other, n
 }
 
@@ -68,12 +72,14 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 		if err != nil {
 			t.Fatalf("line %d: %v", i+1, err)
 		}
+
 		if r.State == nil && before.Feature == feature.Codes {
 			other, n := reworded(t, before)
 			differed += n
 			if other, _, _ = r.apply(nil, other); other.Hash() != s.Hash() {
 				t.Errorf("line %d (%s): the hash depends on wording: %.300q", i+1, r.Test, r.Change)
 			}
+
 			if o.Refused != nil && s.AuditHead != before.AuditHead {
 				record, _ := s.Audit.Get(auditlog.Key(s.AuditHead.Seq))
 				if e, _ := record.Decode(); !strings.HasPrefix(e.Refused+" ", string(o.Refused.Kind)+" ") || strings.Contains(e.Refused, o.Refused.Message) || e.Note == "" {
@@ -81,11 +87,13 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 				}
 			}
 		}
+
 		if s.Feature >= feature.Drill {
 			s.Feature = feature.Codes
 		}
 		states[i+1] = s
 	}
+
 	if differed == 0 {
 		t.Error("no explanation was reworded")
 	}
@@ -120,6 +128,7 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 		if states[i+1] = s; err != nil || r.State != nil || o.Replayed {
 			continue
 		}
+
 		c, _ := Decode(r.Change)
 		switch got := CheckSyntax(c.Body); {
 		case o.Refused == nil && got == SyntaxInvalid, o.Refused != nil && got == SyntaxValid && len(apierr.SyntaxProblems(o.Refused)) > 0:
@@ -128,6 +137,7 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 			invalid++
 		}
 	}
+
 	if invalid == 0 {
 		t.Error("no syntax was invalid")
 	}

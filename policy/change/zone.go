@@ -35,11 +35,13 @@ func (b PutZone) apply(tx *txn) error {
 	if b.Zone == nil {
 		return apierr.Errorf(apierr.Invalid, "the change contains no zone")
 	}
+
 	z := b.Zone.Copy()
 	old, existed := tx.Zones.Get(z.Name.Key())
 	if err := tx.checkZoneIfMatch(z.Name); err != nil {
 		return err
 	}
+
 	soa := z.SOA()
 	if soa == nil || len(soa.Data) != 1 {
 		return apierr.Errorf(apierr.Invalid, "zone %s needs exactly one SOA record at its apex", z.Name)
@@ -54,6 +56,7 @@ func (b PutZone) apply(tx *txn) error {
 	if _, err := tx.findServiceConflict(z, nil); err != nil {
 		return err
 	}
+
 	return tx.putZone(z)
 }
 
@@ -83,6 +86,7 @@ func (tx *txn) findServiceConflict(z *dnszone.Zone, only map[dnszone.Name]int) (
 			}
 		}
 	}
+
 	for _, o := range services {
 		for _, n := range o.Spec.Owners() {
 			if _, ok := only[n]; (only != nil && !ok) || !n.Under(z.Name) || tx.enclosingZone(n, z) != z {
@@ -93,6 +97,7 @@ func (tx *txn) findServiceConflict(z *dnszone.Zone, only map[dnszone.Name]int) (
 			}
 		}
 	}
+
 	return "", nil
 }
 
@@ -125,11 +130,13 @@ func (tx *txn) checkServiceConflict(s *policy.Service, n dnszone.Name, z *dnszon
 	if o.Find(dnszone.TypeCNAME) != nil {
 		return apierr.Errorf(apierr.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1)", n, z.Name, s.ID())
 	}
+
 	for k := range policy.AnswerKinds {
 		if o.Find(k.Type()) != nil && tx.answersKind(s, k) {
 			return apierr.Errorf(apierr.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; only one of the two can answer for that name and record type", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
+
 	switch {
 	case !tx.AnyEndpoint(s, (*policy.Endpoint).IsCNAME):
 	case n == z.Name:
@@ -155,16 +162,19 @@ func (b DeleteZone) apply(tx *txn) error {
 	if err := tx.checkKeepsFlattened(func(after *policy.State) { after.Zones.Delete(b.Name.Key()) }); err != nil {
 		return err
 	}
+
 	tx.Zones.Delete(b.Name.Key())
 	orphaned := func(n dnszone.Name) bool { return n.Under(b.Name) && tx.ZoneFor(n) == nil }
 	if err := tx.checkUsers("zone "+b.Name.String(), servicesSteering(tx.State, orphaned)); err != nil {
 		return err
 	}
+
 	for _, o := range tx.Services.All {
 		for _, n := range o.Spec.Owners() {
 			if !n.Under(b.Name) {
 				continue
 			}
+
 			parent := tx.ZoneFor(n)
 			if parent == nil {
 				return apierr.Errorf(apierr.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name)
@@ -174,6 +184,7 @@ func (b DeleteZone) apply(tx *txn) error {
 			}
 		}
 	}
+
 	tx.bumpRevision()
 	tx.IDs.Delete("zone/" + b.Name.String())
 	return nil
@@ -197,5 +208,6 @@ func (tx *txn) checkServices(services []policy.Service) error {
 			}
 		}
 	}
+
 	return p.Err("the configuration conflicts with the zones")
 }

@@ -87,6 +87,7 @@ func (b EditZone) Check() apierr.Problems {
 			p.Add(at+"/require", `unknown prerequisite %q in the zone edit; set "require" to %s, %s, %s, %s or %s`, q.Require, RRsetExists, RRsetEquals, RRsetAbsent, NameInUse, NameNotInUse)
 		}
 	}
+
 	for i, u := range b.Updates {
 		at := fmt.Sprintf("/updates/%d", i)
 		switch u.Op {
@@ -100,10 +101,12 @@ func (b EditZone) Check() apierr.Problems {
 		default:
 			p.Add(at+"/op", `unknown update %q in the zone edit; set "op" to %s, %s, %s, %s or %s`, u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
 		}
+
 		if u.TTL > dnszone.MaxTTL {
 			p.Add(at+"/ttl", "TTL %d exceeds the maximum of %d (RFC 2181 section 8)", u.TTL, dnszone.MaxTTL)
 		}
 	}
+
 	return p
 }
 
@@ -113,17 +116,20 @@ func (b EditZone) checkFields(p *apierr.Problems, at string, name dnszone.Name, 
 	if !name.Valid() || !name.Under(b.Zone) {
 		p.Add(at+"/name", "%s is not in the zone %s", name, b.Zone)
 	}
+
 	if typ != nil {
 		if err := zonefile.CheckStorable(*typ); err != nil {
 			p.Add(at+"/type", "%v", err)
 		}
 	}
+
 	switch {
 	case wantData && len(data) == 0:
 		p.Add(at+"/records", `there are no records in the field "records", but this operation needs at least one`)
 	case !wantData && len(data) > 0:
 		p.Add(at+"/records", `records are not allowed here, because this operation takes no record data; remove the field "records"`)
 	}
+
 	for j, d := range data {
 		if len(d) > dnszone.MaxRDataLength {
 			p.Add(fmt.Sprintf("%s/records/%d", at, j), "the record's data has %d bytes; the limit is %d", len(d), dnszone.MaxRDataLength)
@@ -150,15 +156,18 @@ func (b EditZone) apply(tx *txn) error {
 	if err := b.Check().Err("the edit of zone " + b.Zone.String() + " is not valid"); err != nil {
 		return err
 	}
+
 	var failed apierr.Problems
 	for i, q := range b.Prerequisites {
 		if why := q.failure(old); why != "" {
 			failed.Add(fmt.Sprintf("/prerequisites/%d", i), "%s", why)
 		}
 	}
+
 	if len(failed) > 0 {
 		return apierr.New(apierr.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed, because this edit applies only if the existing records meet its conditions", b.Zone), failed...)
 	}
+
 	z := old.Copy()
 	last := map[dnszone.Name]int{} // index of the last update of each name
 	for i, u := range b.Updates {
@@ -168,6 +177,7 @@ func (b EditZone) apply(tx *txn) error {
 			return failed.Err("the edit of zone " + b.Zone.String() + " is not valid")
 		}
 	}
+
 	if z.Owners.Sum() == old.Owners.Sum() {
 		tx.outcome.Revision = old.Rev // the same content: nothing to do
 		return nil
@@ -190,6 +200,7 @@ func (tx *txn) validateEditedZone(old, z *dnszone.Zone, last map[dnszone.Name]in
 			add(name, mistake)
 		}
 	}
+
 	if z.Records > zonefile.DefaultRecords && z.Records > old.Records {
 		refusal.Problems = append(refusal.Problems, apierr.Problem{}.WithText(message.Sprintf("the zone would have %d records; the limit is %d", z.Records, zonefile.DefaultRecords)))
 	}

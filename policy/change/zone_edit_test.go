@@ -40,10 +40,12 @@ alias CNAME mail
 deep.ent TXT x
 d DNAME example.net.
 `
+
 	z, _, err := zonefile.Parse(strings.NewReader(text), name("example.com"), "z", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cl.accept(PutZone{z})
 	return cl
 }
@@ -60,10 +62,12 @@ func (cl *testCluster) records(owner string, typ uint16) string {
 	if o == nil {
 		return "no name"
 	}
+
 	set := o.Find(typ)
 	if set == nil {
 		return "none"
 	}
+
 	var list []string
 	for _, d := range set.Data {
 		text, err := zonefile.FormatRData(typ, d)
@@ -111,10 +115,12 @@ func TestUpdates(t *testing.T) {
 			if c.typ != dnszone.TypeSOA {
 				mustEqual(t, "the SOA, which is the operator's,", cl.records("example.com", dnszone.TypeSOA), soa)
 			}
+
 			n := 0
 			for _, set := range cl.zone().Sets {
 				n += len(set.Data)
 			}
+
 			mustEqual(t, "the count of records", cl.zone().Records, n)
 			roundTrip(t, cl.s)
 		})
@@ -147,11 +153,13 @@ func TestPrerequisites(t *testing.T) {
 			mustEqual(t, "the alias", cl.records("alias.example.com", dnszone.TypeCNAME), "no name")
 			continue
 		}
+
 		o := cl.reject(apierr.Conflict, "zone example.com does not meet the prerequisites; nothing was changed", e)
 		if len(o.Refused.Problems) != 1 || o.Refused.Problems[0].Pointer != "/prerequisites/1" || o.Refused.Problems[0].Message != c.want {
 			t.Errorf("%+v: %+v, want %s", c.q, o.Refused.Problems, c.want)
 		}
 	}
+
 	// Every failed prerequisite is reported.
 	cl := withRecords(t)
 	o := cl.reject(apierr.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
@@ -200,9 +208,11 @@ func TestEditIsValidatedLikeAWholeZone(t *testing.T) {
 			}
 		})
 	}
+
 	cl := withRecords(t)
 	cl.reject(apierr.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
 	cl.reject(apierr.Invalid, `"whenever" in the zone edit; set`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
+
 	// Other types beside a steered name, and addresses at one that is delegated away, are fine.
 	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), dnszone.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
 }
@@ -245,6 +255,7 @@ func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 			_ = next.Hash()
 		})
 	}
+
 	few, many := cost(1000), cost(100_000)
 	if many > 3*few {
 		t.Errorf("an edit in a zone of 100,000 records allocates %.0f times, in one of 1,000 records %.0f times", many, few)
@@ -276,6 +287,7 @@ func BenchmarkEdit(b *testing.B) {
 			if err != nil || o.Refused != nil {
 				b.Fatal(err, o.Refused)
 			}
+
 			b.ReportAllocs()
 			b.ResetTimer()
 			for i := range b.N {

@@ -15,10 +15,12 @@ func (q Prerequisite) failure(z *dnszone.Zone) string {
 	if o == nil {
 		o = &dnszone.Owner{}
 	}
+
 	set := o.Find(q.Type)
 	if set == nil {
 		set = &dnszone.RRset{Type: q.Type}
 	}
+
 	n, typ := len(set.Data), zonefile.TypeString(q.Type)
 	switch q.Require {
 	case NameInUse:
@@ -50,6 +52,7 @@ func (q Prerequisite) failure(z *dnszone.Zone) string {
 			return fmt.Sprintf("%s %s %s", q.Name, typ, strings.Join(parts, " and "))
 		}
 	}
+
 	return ""
 }
 
@@ -59,6 +62,7 @@ func (u Update) applyTo(z *dnszone.Zone) error {
 	if o == nil {
 		o = &dnszone.Owner{}
 	}
+
 	set := dnszone.RRset{Type: u.Type, TTL: u.TTL, Data: distinctRecords(u.Type, u.Data)}
 	had := o.Find(u.Type)
 	switch u.Op {
@@ -83,6 +87,7 @@ func (u Update) applyTo(z *dnszone.Zone) error {
 		}
 		return nil
 	}
+
 	return z.Set(u.Name, set)
 }
 
@@ -105,6 +110,7 @@ func subtractRecords(typ uint16, list, other [][]byte) [][]byte {
 	for _, d := range other {
 		exclude[string(zonefile.Canonical(typ, d))] = true
 	}
+
 	var out [][]byte
 	for _, d := range list {
 		if !exclude[string(zonefile.Canonical(typ, d))] {
@@ -127,6 +133,7 @@ func formatRecords(typ uint16, data [][]byte) string {
 		}
 		list = append(list, text)
 	}
+
 	if more := len(data) - maxListed; more > 0 {
 		list = append(list, fmt.Sprintf("and %d more", more))
 	}

@@ -41,6 +41,7 @@ func (tx *txn) updateSerials(was *policy.State) error {
 	if tx.Epoch != was.Epoch { // the lost nodes may have served later serials
 		tx.mergeSerials(was, true)
 	}
+
 	edition.UpdateSerials(was, tx.State)
 	if tx.Feature >= feature.Secondaries && tx.Editions.Len() > 0 && !tx.isTransfer && KindOf(*tx.effectiveBody) != "serials.raise" { // nobody reads the leader's warnings
 		tx.outcome.Warnings = append(tx.outcome.Warnings, edition.Warnings(was, tx.State)...)
@@ -68,6 +69,7 @@ func (tx *txn) checkTransfers(was *policy.State) error {
 	if tx.ZoneTransfers.Len() == 0 {
 		return nil
 	}
+
 	for _, name := range tx.ZoneTransfers.Touched(was.ZoneTransfers) {
 		if o := tx.ZoneTransfers.Ref(name); o != nil {
 			if err := tx.checkTransfer(&o.Spec); err != nil {
@@ -75,6 +77,7 @@ func (tx *txn) checkTransfers(was *policy.State) error {
 			}
 		}
 	}
+
 	for _, key := range tx.Zones.Touched(was.Zones) {
 		if e := tx.Editions.Ref(key); e != nil && e.Catalog && tx.Zones.Has(key) && edition.Catalogs(tx.State)[e.Zone] != nil {
 			return apierr.Errorf(apierr.Conflict, "a zone cannot be named %s: that name already belongs to the catalog zone of zone-transfer/%s; rename that catalog zone first", e.Zone, e.Transfers[0])
@@ -88,11 +91,13 @@ func (tx *txn) checkTransfer(t *policy.ZoneTransfer) error {
 	if t.Key != "" && !tx.TSIGKeys.Has(t.Key.Key()) && !tx.isRestore {
 		return apierr.Errorf(apierr.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key)
 	}
+
 	if t.Catalog != "" {
 		if z := tx.ZoneFor(t.Catalog); z != nil && (z.Owner(t.Catalog) != nil || len(tx.SteeredBy(t.Catalog)) > 0) {
 			return apierr.Errorf(apierr.Conflict, "the catalog zone cannot be named %s: zone %s already has records or a service at that name, and the catalog would hide them; choose an unused name, such as catalog.invalid", t.Catalog, z.Name)
 		}
 	}
+
 	for _, zone := range t.Zones {
 		if !zone.Wildcard() && !tx.Zones.Has(zone.Key()) {
 			tx.outcome.Warnings = append(tx.outcome.Warnings, "zone-transfer/"+t.Name+" lists "+zone.String()+", which is not a zone here yet")

@@ -57,6 +57,7 @@ func (cl *testCluster) transferredAnswer() string {
 			}
 		}
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -74,6 +75,7 @@ services: [{name: www.example.com, ttl: {max: 90, min: 5}, `+service+`}]`), "tes
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
+
 	return PutConfig{Config: *c, Merge: true}
 }
 
@@ -104,9 +106,11 @@ func TestSteeredRecordsInTransfers(t *testing.T) {
 		cl.raiseSerials(nil)
 		serial, checked := cl.managedSerial("example.com"), cl.s
 		cl.accept(verdictsOf(policy.Down, "us/a"))
+
 		if got := cl.transferredAnswer(); got != c.healthy || cl.managedSerial("example.com") != serial {
 			t.Errorf("%s: %q before the tick, want %q under the old serial", c.service, got, c.healthy)
 		}
+
 		cl.raiseSerials(checked)
 		if got, raised := cl.transferredAnswer(), cl.managedSerial("example.com") != serial; got != c.withoutUS || raised != (got != c.healthy) {
 			t.Errorf("%s: %q after the tick, want %q; serial raised: %v", c.service, got, c.withoutUS, raised)
@@ -170,6 +174,7 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 				EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("static.example.com"), dnszone.TypeA, 60, [][]byte{{192, 0, 2, byte(n)}}}}},
 				transferOfAll(policy.ZoneTransfer{FollowHealth: n > 8, Catalog: name("catalog.invalid")}), DeleteObject{Object: "zone-transfer/all"},
 			}
+
 			cl.apply(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
 			if before := cl.s; rapid.Bool().Draw(t, "tick") {
 				cl.raiseSerials(checked)
@@ -177,6 +182,7 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 					t.Fatalf("the tick missed a service")
 				}
 			}
+
 			for _, e := range cl.s.Editions.All {
 				v, ok := edition.VersionOf(cl.s, e.Zone)
 				if !ok {
@@ -189,6 +195,7 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 				serials[e.Zone], sums[e.Zone] = e.Serial, sum
 			}
 		}
+
 		if !slices.Equal(edition.StaleServices(nil, roundTrip(t, cl.s)), edition.StaleServices(nil, cl.s)) {
 			t.Fatalf("a restarted node finds other services stale")
 		}

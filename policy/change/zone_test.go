@@ -35,12 +35,14 @@ func TestZoneLifeCycle(t *testing.T) {
 	if !ok || z.Rev != o.Revision || z.ID == 0 {
 		t.Fatalf("%+v", z)
 	}
+
 	id := z.ID
 	cl.accept(PutZone{zone(t, "example.com", "b.example.com A")})
 	z, _ = cl.s.Zones.Get(name("example.com").Key())
 	if z.ID != id || z.Owner(name("a.example.com")) != nil || z.Owner(name("b.example.com")) == nil {
 		t.Fatal("a zone that is put again is replaced, and keeps its id")
 	}
+
 	cl.reject(apierr.NotFound, "no zone example.org", DeleteZone{name("example.org")})
 	cl.accept(DeleteZone{name("example.com")})
 	cl.accept(PutZone{zone(t, "example.com")})
@@ -85,14 +87,17 @@ func TestRecordAndServiceConflicts(t *testing.T) {
 			z := zone(t, "example.com", c.records...)
 			cl := newTestCluster(t)
 			cl.accept(PutZone{z})
+
 			if c.fragment == "" {
 				cl.accept(PutConfig{Config: serviceConfig(c.p, c.owner)})
 			} else {
 				cl.reject(apierr.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
 			}
+
 			if c.owner == "example.com" && c.fragment != "" {
 				return // the conflict at the apex does not depend on the records
 			}
+
 			cl = withService(t, zone(t, "example.com"), c.p, c.owner)
 			if c.fragment == "" {
 				cl.accept(PutZone{z})
@@ -129,6 +134,7 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 	} {
 		cl.reject(apierr.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}
+
 	cl.accept(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
 	cl.reject(apierr.Conflict, "endpoint/p/lb flattens lb.example.com (answers with its addresses), but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
 	cl.reject(apierr.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})

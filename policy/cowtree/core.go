@@ -200,5 +200,6 @@ func (c *core) diffKeys(other *core) (keys []string) {
 			inA, inB = a.Next(), b.Next()
 		}
 	}
+
 	return keys
 }

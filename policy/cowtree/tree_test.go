@@ -22,6 +22,7 @@ func TestTreeAgainstMap(t *testing.T) {
 		tree *Tree[int]
 		want map[string]int
 	}
+
 	rapid.Check(t, func(t *rapid.T) {
 		key := rapid.Custom(func(t *rapid.T) string { return fmt.Sprintf("k%03d", rapid.IntRange(0, 300).Draw(t, "key")) })
 		versions := []version{{New(statehash.JSON[int]), map[string]int{}}}
@@ -52,19 +53,25 @@ func TestTreeAgainstMap(t *testing.T) {
 					if got := contents(v.tree); !maps.Equal(got, v.want) || v.tree.Len() != len(v.want) {
 						t.Fatalf("version %d of %d holds %v, want %v", i, len(versions), got, v.want)
 					}
+
 					fresh := New(statehash.JSON[int])
 					for _, k := range slices.Backward(slices.Sorted(maps.Keys(v.want))) {
 						fresh.Set(k, v.want[k])
 					}
+
 					if fresh.Sum() != v.tree.Sum() {
 						t.Fatalf("version %d: the sum depends on how its content came about", i)
 					}
 				}
 			},
 		})
+
 		var keys []string
 		start := key.Draw(t, "start")
-		now().tree.Ascend(start, func(k string, _ int) bool { keys = append(keys, k); return len(keys) < 5 })
+		now().tree.Ascend(start, func(k string, _ int) bool {
+			keys = append(keys, k)
+			return len(keys) < 5
+		})
 		want := slices.Sorted(maps.Keys(now().want))
 		at, _ := slices.BinarySearch(want, start)
 		if want = want[at:min(at+5, len(want))]; !slices.Equal(keys, want) {
@@ -94,6 +101,7 @@ func TestTreeCopyConcurrent(t *testing.T) {
 	for i := range 2000 {
 		frozen.Set(fmt.Sprintf("k%05d", i), i)
 	}
+
 	sum := frozen.Sum()
 	var wg sync.WaitGroup
 	for g := range 4 {
@@ -111,6 +119,7 @@ func TestTreeCopyConcurrent(t *testing.T) {
 				}
 			}
 		})
+
 		wg.Go(func() {
 			for range 200 {
 				n := 0
@@ -123,12 +132,14 @@ func TestTreeCopyConcurrent(t *testing.T) {
 						break
 					}
 				}
+
 				if _, ok := frozen.Get("k01999"); !ok {
 					t.Error("a reader of the frozen tree missed an entry")
 				}
 			}
 		})
 	}
+
 	wg.Wait()
 	if len(contents(frozen)) != 2000 || frozen.Sum() != sum {
 		t.Error("the frozen tree changed")
@@ -144,15 +155,18 @@ func TestTreeSince(t *testing.T) {
 		for k := range maxLogLength {
 			after.Set(strconv.Itoa(k), k)
 		}
+
 		keys, ok := after.Since(before)
 		if !ok || len(keys) != maxLogLength || keys[0] != strconv.Itoa(maxLogLength-1) || keys[maxLogLength-1] != "0" {
 			t.Fatalf("%d: %d keys, %v", i, len(keys), ok)
 		}
+
 		tree = after
 		for k := range 501 { // moves the cut in the change log
 			tree.Set("x", k)
 		}
 	}
+
 	if _, ok := tree.Since(New(statehash.JSON[int])); ok {
 		t.Error("a tree that is no relation")
 	}

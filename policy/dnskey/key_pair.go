@@ -78,6 +78,7 @@ func (p Pair) Signer() (crypto.Signer, error) {
 	if len(p.DNSKEY) < headerSize {
 		return nil, errors.New("the DNSKEY record is too short")
 	}
+
 	key, record, err := parsePrivateKey(p.PKCS8, p.Flags())
 	if err != nil {
 		return nil, err
@@ -94,6 +95,7 @@ func parsePrivateKey(pkcs8 []byte, flags uint16) (key crypto.Signer, record []by
 	if err != nil {
 		return nil, nil, fmt.Errorf("invalid private key: %w", err)
 	}
+
 	header := func(algorithm byte) []byte { return []byte{byte(flags >> 8), byte(flags), protocol, algorithm} }
 	switch key := parsed.(type) {
 	case *ecdsa.PrivateKey: // RFC 6605 section 4
@@ -109,6 +111,7 @@ func parsePrivateKey(pkcs8 []byte, flags uint16) (key crypto.Signer, record []by
 		exponent := big.NewInt(int64(key.E)).Bytes()
 		return key, slices.Concat(header(RSASHA256), []byte{byte(len(exponent))}, exponent, key.N.Bytes()), nil
 	}
+
 	return nil, nil, ErrAlgorithm
 }
 

@@ -24,6 +24,7 @@ func CheckPublic(record []byte) (err error) {
 	if len(record) <= headerSize {
 		return errors.New("a DNSKEY record has no key; check that it was copied whole")
 	}
+
 	algorithm, key := record[3], record[headerSize:]
 	switch algorithm {
 	case RSASHA256, rsaSHA1, rsaSHA1NSEC3, rsaSHA512:
@@ -35,6 +36,7 @@ func CheckPublic(record []byte) (err error) {
 	case Ed25519:
 		err = checkEd25519(key)
 	}
+
 	if err != nil {
 		return fmt.Errorf("key %d is not a valid key of algorithm %d (%w); check that it was copied whole and unchanged", Tag(record), algorithm, err)
 	}
@@ -57,6 +59,7 @@ func checkEd25519(key []byte) error {
 	if len(key) != ed25519.PublicKeySize {
 		return errNotOnCurve
 	}
+
 	key = slices.Clone(key)
 	slices.Reverse(key)
 	key[0] &= 0x7f // the sign of x
@@ -65,6 +68,7 @@ func checkEd25519(key []byte) error {
 	d := new(big.Int).ModInverse(big.NewInt(121666), p)
 	d.Mul(d, big.NewInt(-121665))
 	y.Mul(y, y)
+
 	u, v := new(big.Int).Sub(y, one), d.Add(d.Mul(d, y), one)
 	if big.Jacobi(u.Mod(u.Mul(u, v), p), p) < 0 {
 		return errNotOnCurve
@@ -81,10 +85,12 @@ func checkRSA(key []byte) error {
 	if key[0] == 0 && len(key) >= 3 {
 		start = 3 + int(key[1])<<8 + int(key[2])
 	}
+
 	modulus := new(big.Int).SetBytes(key[min(start, len(key)):])
 	if bits := modulus.BitLen(); bits < minRSABits || bits > maxRSABits {
 		return fmt.Errorf("it has %d bits, and needs %d to %d", bits, minRSABits, maxRSABits)
 	}
+
 	var factor, rest big.Int
 	for n := int64(2); n < maxTrialFactor; n++ {
 		if rest.Rem(modulus, factor.SetInt64(n)).Sign() == 0 {

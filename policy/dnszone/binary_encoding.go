@@ -31,6 +31,7 @@ func (z *Zone) AppendBinary(b []byte) ([]byte, error) {
 			size += len(key) + 1 + len(scratch)
 		}
 	}
+
 	b = append(slices.Grow(b, size), z.Name...)
 	for name, set := range z.Sets {
 		b = append(b, name...)
@@ -57,6 +58,7 @@ func Parse(b []byte) (*Zone, error) {
 			return nil, err
 		}
 	}
+
 	fill.Finish()
 	if r.err != nil {
 		return nil, r.err
@@ -93,6 +95,7 @@ func (r *zoneReader) name() Name {
 			break
 		}
 	}
+
 	if r.err == nil {
 		r.err = fmt.Errorf("zone data holds a malformed name")
 	}

@@ -47,20 +47,24 @@ func (f *Filler) Put(name Name, set RRset) error {
 	if len(set.Data) == 0 {
 		return nil
 	}
+
 	sameName := name == f.name && f.owner != nil
 	key := f.key
 	if !sameName {
 		key = name.Key()
 	}
+
 	ordered := f.key == "" || key > f.key
 	if sameName {
 		ordered = f.owner.RRsets[len(f.owner.RRsets)-1].Type < set.Type
 	}
+
 	if !ordered {
 		f.flushHash()
 		f.unordered = true
 		return f.zone.Set(name, set)
 	}
+
 	for i := range set.Data[1:] {
 		if bytes.Compare(set.Data[i], set.Data[i+1]) >= 0 {
 			set.Data = slices.Clone(set.Data)
@@ -69,11 +73,13 @@ func (f *Filler) Put(name Name, set RRset) error {
 			break
 		}
 	}
+
 	f.zone.Records += len(set.Data)
 	if sameName {
 		f.owner.RRsets = append(f.owner.RRsets, set)
 		return nil
 	}
+
 	f.flushHash()
 	f.countChild(name)
 	o := new(singleRecordOwner)
@@ -81,6 +87,7 @@ func (f *Filler) Put(name Name, set RRset) error {
 		o.data[0] = set.Data[0]
 		set.Data = o.data[:]
 	}
+
 	o.set[0] = set
 	o.RRsets, o.self = o.set[:], &o.Owner
 	f.name, f.key, f.owner = name, key, &o.Owner
@@ -109,6 +116,7 @@ func (f *Filler) ensureOwner(name Name) *Owner {
 	if name != f.zone.Name {
 		f.ensureOwner(name.Parent()).Children++
 	}
+
 	o := new(Owner)
 	f.zone.Owners.Load(key, &o)
 	return o

@@ -18,26 +18,32 @@ func TestFillerMatchesSet(t *testing.T) {
 			for range r.IntN(5) {
 				name = labels[r.IntN(len(labels))] + "." + name
 			}
+
 			set := RRset{Type: uint16(1 + r.IntN(3)), TTL: 5}
 			for range 1 + r.IntN(3) {
 				set.Data = append(set.Data, []byte{byte(r.IntN(4))})
 			}
+
 			if err := one.Set(MustName(name), set); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		type item struct {
 			name Name
 			set  RRset
 		}
+
 		var items []item
 		for name, set := range one.Sets {
 			items = append(items, item{name, set})
 		}
+
 		if seed%3 == 0 && len(items) > 1 {
 			i, j := r.IntN(len(items)), r.IntN(len(items))
 			items[i], items[j] = items[j], items[i]
 		}
+
 		other := New(apex)
 		fill := other.Fill()
 		for _, i := range items {
@@ -45,10 +51,12 @@ func TestFillerMatchesSet(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		fill.Finish()
 		if other.Records != one.Records || other.Owners.Sum() != one.Owners.Sum() || other.Owners.Len() != one.Owners.Len() {
 			t.Fatalf("seed %d: %d records, %d owners, sum %x, and Set makes %d, %d, %x", seed, other.Records, other.Owners.Len(), other.Owners.Sum(), one.Records, one.Owners.Len(), one.Owners.Sum())
 		}
+
 		for key, want := range one.Owners.All {
 			if got, _ := other.Owners.Get(key); !reflect.DeepEqual(got, want) {
 				t.Fatalf("seed %d: %q is %+v, and Set makes %+v", seed, key, got, want)

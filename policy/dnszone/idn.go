@@ -23,12 +23,14 @@ func ASCIIName(text string) (string, error) {
 	for i := range len(text) {
 		ascii = ascii && text[i] < utf8.RuneSelf
 	}
+
 	if ascii {
 		return text, nil
 	}
 	if !utf8.ValidString(text) {
 		return "", fmt.Errorf("name %q is not UTF-8 text; write it with its A-labels (xn--...)", text)
 	}
+
 	labels := strings.Split(dotReplacer.Replace(text), ".")
 	for i, l := range labels {
 		if strings.IndexFunc(l, func(r rune) bool { return r >= utf8.RuneSelf }) < 0 {
@@ -40,6 +42,7 @@ func ASCIIName(text string) (string, error) {
 		}
 		labels[i] = a
 	}
+
 	return strings.Join(labels, "."), nil
 }
 
@@ -49,12 +52,14 @@ func (n Name) Unicode() string {
 	if !strings.Contains(text, "xn--") {
 		return ""
 	}
+
 	labels := strings.Split(text, ".")
 	for i, l := range labels {
 		if u, err := idna.Display.ToUnicode(l); err == nil && u != "" && strings.HasPrefix(l, "xn--") {
 			labels[i] = u
 		}
 	}
+
 	if u := strings.Join(labels, "."); u != text {
 		return u
 	}

@@ -29,6 +29,7 @@ func TestInternationalNames(t *testing.T) {
 			t.Errorf("%s: %s, want %s", in, got, want)
 		}
 	}
+
 	for in, want := range map[string]string{"*.xn--bcher-kva.example": "*.bücher.example", "www.example": "", "xn--.example": "", "xn--a-.example": ""} {
 		if got := MustName(in).Unicode(); got != want {
 			t.Errorf("%s is shown as %q, want %q", in, got, want)

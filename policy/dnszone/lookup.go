@@ -11,12 +11,14 @@ func Lookup(owners *cowtree.Tree[*Owner], apex, n Name) (o *Owner, at Name, hidd
 	if !n.Under(apex) {
 		return nil, "", false
 	}
+
 	at = n
 	for skip := n.Labels() - apex.Labels(); skip >= 0; skip-- {
 		at = n
 		for range skip {
 			at = at.Parent()
 		}
+
 		next, ok := owners.Get(at.Key())
 		if !ok {
 			if len(at.Parent())+2 > MaxNameLength {
@@ -26,10 +28,12 @@ func Lookup(owners *cowtree.Tree[*Owner], apex, n Name) (o *Owner, at Name, hidd
 			o, _ = owners.Get(at.Key())
 			return o, at, false
 		}
+
 		o = next
 		if (at != apex && o.Find(TypeNS) != nil) || (at != n && o.Find(TypeDNAME) != nil) {
 			return o, at, true
 		}
 	}
+
 	return o, at, false
 }

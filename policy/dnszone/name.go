@@ -31,6 +31,7 @@ func ParseName(text string) (Name, error) {
 	if text == "." {
 		return Root, nil
 	}
+
 	wire := make([]byte, 1, len(text)+2)
 	start := 0
 	end := func() error {
@@ -41,11 +42,13 @@ func ParseName(text string) (Name, error) {
 		if n > 63 {
 			return message.Errorf("name %q has a label of %d bytes; the limit is 63", text, n)
 		}
+
 		wire[start] = byte(n)
 		start = len(wire)
 		wire = append(wire, 0)
 		return nil
 	}
+
 	for i := 0; i < len(text); i++ {
 		c := text[i]
 		switch {
@@ -72,11 +75,13 @@ func ParseName(text string) (Name, error) {
 		}
 		wire = append(wire, toLower(c))
 	}
+
 	if len(wire)-start > 1 {
 		if err := end(); err != nil {
 			return "", err
 		}
 	}
+
 	if len(wire) > MaxNameLength {
 		return "", message.Errorf("name %q is %d bytes long; the limit is %d", text, len(wire), MaxNameLength)
 	}
@@ -113,6 +118,7 @@ func (n Name) Valid() bool {
 	if len(n) == 0 || len(n) > MaxNameLength {
 		return false
 	}
+
 	for i := 0; ; {
 		l := int(n[i])
 		if l == 0 {
@@ -121,6 +127,7 @@ func (n Name) Valid() bool {
 		if l > 63 || i+1+l >= len(n) {
 			return false
 		}
+
 		for _, c := range []byte(n[i+1 : i+1+l]) {
 			if toLower(c) != c {
 				return false
@@ -138,6 +145,7 @@ func (n Name) String() string {
 	if n == Root {
 		return "."
 	}
+
 	var b strings.Builder
 	b.Grow(len(n) - 1)
 	for i := 0; i < len(n) && n[i] != 0; {
@@ -145,6 +153,7 @@ func (n Name) String() string {
 		if i > 0 {
 			b.WriteByte('.')
 		}
+
 		for _, c := range []byte(n[i+1 : i+1+l]) {
 			switch {
 			case c == '.' || c == '\\' || c == '"' || c == ';' || c == '(' || c == ')' || c == '@' || c == '$':
@@ -158,6 +167,7 @@ func (n Name) String() string {
 		}
 		i += 1 + l
 	}
+
 	return b.String()
 }
 
@@ -225,6 +235,7 @@ func AppendKey(dst, wire []byte) []byte {
 		starts[k] = uint8(i)
 		k++
 	}
+
 	for k--; k >= 0; k-- {
 		i := int(starts[k])
 		for _, c := range wire[i+1 : i+1+int(wire[i])] {
@@ -239,6 +250,7 @@ func AppendKey(dst, wire []byte) []byte {
 		}
 		dst = append(dst, 0)
 	}
+
 	return dst
 }
 
@@ -265,12 +277,14 @@ func NameOfKey(key string) Name {
 			label[n] = c
 			n++
 		}
+
 		key = key[i+1:]
 		at -= n
 		copy(wire[at:], label[:n])
 		at--
 		wire[at] = byte(n)
 	}
+
 	return Name(wire[at:])
 }
 

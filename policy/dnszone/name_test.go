@@ -23,6 +23,7 @@ func anyName(t *rapid.T) Name {
 			wire = append(wire, toLower(c))
 		}
 	}
+
 	return Name(append(wire, 0))
 }
 
@@ -32,6 +33,7 @@ func TestNameRoundTrip(t *testing.T) {
 		if !n.Valid() {
 			t.Fatalf("% x is not valid", string(n))
 		}
+
 		for _, text := range []string{n.String(), n.FQDN()} {
 			back, err := ParseName(text)
 			if err != nil || back != n {
@@ -43,10 +45,12 @@ func TestNameRoundTrip(t *testing.T) {
 				}
 			}
 		}
+
 		b, err := json.Marshal(n)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var back Name
 		if err := json.Unmarshal(b, &back); err != nil || back != n {
 			t.Fatalf("JSON %s came back as %q: %v", b, back, err)
@@ -78,6 +82,7 @@ func TestParseNameForms(t *testing.T) {
 			t.Errorf("ParseName(%q) = % x, %v; want % x", c.in, string(n), err, c.wire)
 		}
 	}
+
 	label := strings.Repeat("a", 63)
 	long := strings.Repeat(label+".", 3) // 192 bytes in wire form
 	for in, want := range map[string]string{
@@ -98,6 +103,7 @@ func TestParseNameForms(t *testing.T) {
 			t.Errorf("ParseName(%q) = %q, %v; want an error with %q", in, n, err, want)
 		}
 	}
+
 	for _, in := range []string{long + strings.Repeat("b", 61), strings.Repeat("a.", 127)} {
 		n, err := ParseName(in)
 		if err != nil || len(n) != MaxNameLength {
@@ -115,6 +121,7 @@ func TestNameValid(t *testing.T) {
 			t.Errorf("Valid(% x) = %v", wire, got)
 		}
 	}
+
 	rapid.Check(t, func(t *rapid.T) { // Valid never panics, and accepts only complete names
 		n := Name(rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "wire"))
 		if n.Valid() && NameOfKey(n.Key()) != n {
@@ -148,6 +155,7 @@ func TestKeyIsCanonicalOrder(t *testing.T) {
 			t.Errorf("%s does not come before %s", a, b)
 		}
 	}
+
 	short := rapid.Custom(func(t *rapid.T) Name { // few distinct bytes, so that names share labels and hit edge cases
 		var wire []byte
 		for range rapid.IntRange(0, 4).Draw(t, "labels") {
@@ -156,6 +164,7 @@ func TestKeyIsCanonicalOrder(t *testing.T) {
 		}
 		return Name(append(wire, 0))
 	})
+
 	names := rapid.OneOf(short, rapid.Custom(anyName))
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := names.Draw(t, "a"), names.Draw(t, "b")
@@ -169,6 +178,7 @@ func TestKeyIsCanonicalOrder(t *testing.T) {
 			t.Fatalf("AppendKey of %s is another key", a)
 		}
 	})
+
 	mixed := []byte("\x03WwW\x07ExAmple\x00")
 	if got := string(AppendKey(nil, mixed)); got != MustName("www.example").Key() {
 		t.Errorf("AppendKey does not fold case: %q", got)
@@ -183,19 +193,23 @@ func TestNameRelations(t *testing.T) {
 	if n.Parent() != MustName("b.example.com") || MustName("com").Parent() != Root || Root.Parent() != "" || Name("").Parent() != "" {
 		t.Error("Parent")
 	}
+
 	for zone, want := range map[string]bool{"a.b.example.com": true, "example.com": true, ".": true, "ample.com": false, "x.a.b.example.com": false, "b.example.org": false} {
 		if n.Under(MustName(zone)) != want {
 			t.Errorf("Under(%s) is not %v", zone, want)
 		}
 	}
+
 	if n.Under("") || Name("").Under(Root) {
 		t.Error("no name is under anything")
 	}
+
 	for text, want := range map[string]bool{"*.example": true, "*": true, "**.example": false, "a.*.example": false, `\*.example`: true, ".": false} {
 		if MustName(text).Wildcard() != want {
 			t.Errorf("Wildcard(%s) is not %v", text, want)
 		}
 	}
+
 	if Root.String() != "." || Root.FQDN() != "." || n.FQDN() != "a.b.example.com." || Name("").String() != "" {
 		t.Error("String and FQDN")
 	}
@@ -205,6 +219,7 @@ func FuzzParseName(f *testing.F) {
 	for _, s := range []string{"", ".", "a.b", `\000.x`, `a\`, "..", strings.Repeat("a.", 200)} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, s string) {
 		n, err := ParseName(s)
 		if err != nil {

@@ -31,5 +31,6 @@ func SVCBParam(params []byte, key uint16) ([]byte, bool) {
 		}
 		params = params[4+n:]
 	}
+
 	return nil, false
 }

@@ -102,6 +102,7 @@ func (z *Zone) validateRRset(name Name, set RRset) error {
 	if set.TTL > MaxTTL {
 		return message.Errorf("%s has a TTL of %d; the limit is %d (RFC 2181 section 8)", name, set.TTL, MaxTTL)
 	}
+
 	for _, d := range set.Data {
 		if len(d) > MaxRDataLength {
 			return message.Errorf("%s has a record of %d bytes; the limit is %d", name, len(d), MaxRDataLength)
@@ -116,6 +117,7 @@ func (z *Zone) Set(name Name, set RRset) error {
 	if err := z.validateRRset(name, set); err != nil {
 		return err
 	}
+
 	set.Data = slices.Clone(set.Data)
 	slices.SortFunc(set.Data, bytes.Compare)
 	set.Data = slices.CompactFunc(set.Data, bytes.Equal)
@@ -132,11 +134,13 @@ func (z *Zone) Set(name Name, set RRset) error {
 			}
 		}
 	}
+
 	if len(set.Data) > 0 {
 		next.RRsets = append(next.RRsets, set)
 		z.Records += len(set.Data)
 		slices.SortFunc(next.RRsets, func(a, b RRset) int { return int(a.Type) - int(b.Type) })
 	}
+
 	if len(next.RRsets) > 0 || next.Children > 0 {
 		z.Owners.Set(key, next)
 		if old == nil {
@@ -160,6 +164,7 @@ func LinkOwner(owners *cowtree.Tree[*Owner], apex, name Name) {
 			*next = *old
 			next.Children++
 		}
+
 		owners.Set(key, next)
 		if ok {
 			return
@@ -177,6 +182,7 @@ func UnlinkOwner(owners *cowtree.Tree[*Owner], apex, name Name) {
 		if !ok {
 			return
 		}
+
 		next := *old
 		next.Children--
 		if next.Children > 0 || len(next.RRsets) > 0 || next.Service > 0 {

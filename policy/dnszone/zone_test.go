@@ -25,12 +25,14 @@ func (o zoneOracle) set(n Name, s RRset) {
 	if o.sets[n] == nil {
 		o.sets[n] = map[uint16]RRset{}
 	}
+
 	delete(o.sets[n], s.Type)
 	if len(s.Data) > 0 {
 		var data []string
 		for _, d := range s.Data {
 			data = append(data, string(d))
 		}
+
 		slices.Sort(data)
 		s.Data = nil
 		for _, d := range slices.Compact(data) {
@@ -38,6 +40,7 @@ func (o zoneOracle) set(n Name, s RRset) {
 		}
 		o.sets[n][s.Type] = s
 	}
+
 	if len(o.sets[n]) == 0 {
 		delete(o.sets, n)
 	}
@@ -62,24 +65,28 @@ func (o zoneOracle) check(t *rapid.T, z *Zone) {
 	if z.Owners.Len() != len(want) {
 		t.Fatalf("%d owners, want %d: %v", z.Owners.Len(), len(want), slices.Collect(maps.Keys(want)))
 	}
+
 	records := 0
 	for n := range want {
 		got := z.Owner(n)
 		if got == nil {
 			t.Fatalf("no owner %s", n)
 		}
+
 		children := 0
 		for m := range want {
 			if m != o.apex && m.Parent() == n {
 				children++
 			}
 		}
+
 		if int(got.Children) != children {
 			t.Fatalf("%s has %d children, want %d", n, got.Children, children)
 		}
 		if len(got.RRsets) != len(o.sets[n]) {
 			t.Fatalf("%s has %d RRsets, want %d", n, len(got.RRsets), len(o.sets[n]))
 		}
+
 		for typ, s := range o.sets[n] {
 			g := got.Find(typ)
 			if g == nil || g.TTL != s.TTL || !slices.EqualFunc(g.Data, s.Data, bytes.Equal) {
@@ -88,6 +95,7 @@ func (o zoneOracle) check(t *rapid.T, z *Zone) {
 			records += len(s.Data)
 		}
 	}
+
 	if z.Records != records {
 		t.Fatalf("%d records, want %d", z.Records, records)
 	}
@@ -100,16 +108,19 @@ func (o zoneOracle) rebuild(t *rapid.T, seed uint64) *Zone {
 		n Name
 		s RRset
 	}
+
 	var all []one
 	for n, sets := range o.sets {
 		for _, s := range sets {
 			all = append(all, one{n, s})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b one) int {
 		return strings.Compare(a.n.Key()+fmt.Sprint(a.s.Type), b.n.Key()+fmt.Sprint(b.s.Type))
 	})
 	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+
 	for _, x := range all {
 		if err := z.Set(x.n, x.s); err != nil {
 			t.Fatal(err)
@@ -129,6 +140,7 @@ func TestZoneAgainstMap(t *testing.T) {
 			o zoneOracle
 		}
 		var old []frozen
+
 		name := rapid.Custom(func(t *rapid.T) Name {
 			text := apex.FQDN()
 			for range rapid.IntRange(0, 4).Draw(t, "depth") {
@@ -136,6 +148,7 @@ func TestZoneAgainstMap(t *testing.T) {
 			}
 			return MustName(text)
 		})
+
 		t.Repeat(map[string]func(*rapid.T){
 			"set": func(t *rapid.T) {
 				n := name.Draw(t, "name")
@@ -143,6 +156,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				for range rapid.IntRange(0, 3).Draw(t, "records") {
 					s.Data = append(s.Data, rapid.SliceOfN(rapid.Byte(), 0, 3).Draw(t, "data"))
 				}
+
 				given := slices.Clone(s.Data)
 				if err := z.Set(n, s); err != nil {
 					t.Fatal(err)
@@ -157,6 +171,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				if len(names) == 0 {
 					t.Skip("nothing to remove")
 				}
+
 				n := rapid.SampledFrom(names).Draw(t, "name")
 				typ := rapid.SampledFrom(slices.Sorted(maps.Keys(o.sets[n]))).Draw(t, "type")
 				if err := z.Set(n, RRset{Type: typ}); err != nil {
@@ -182,19 +197,23 @@ func TestZoneAgainstMap(t *testing.T) {
 				}
 			},
 		})
+
 		// Encode and decode the zone.
 		b, err := z.MarshalBinary()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		back, err := Parse(b)
 		if err != nil {
 			t.Fatalf("ParseZone: %v", err)
 		}
+
 		o.check(t, back)
 		if back.Name != z.Name || back.Owners.Sum() != z.Owners.Sum() {
 			t.Fatal("another zone came back")
 		}
+
 		last := ""
 		for n, s := range back.Sets {
 			at := n.Key() + string(binary.BigEndian.AppendUint16(nil, s.Type))
@@ -207,6 +226,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				t.Fatalf("the RRset %v came back as %v: %v", s, one, err)
 			}
 		}
+
 		// Calling Adopt directly, as snapshots do, gives the same owners.
 		owners := cowtree.New(hashOwner)
 		for n := range o.sets {
@@ -218,6 +238,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				owners.Set(n.Key(), &Owner{RRsets: []RRset{{Type: TypeA}}, Children: was.Children})
 			}
 		}
+
 		for n := range o.owners() {
 			got, ok := owners.Get(n.Key())
 			if !ok || got.Children != z.Owner(n).Children {
@@ -241,6 +262,7 @@ func TestZoneSetRefuses(t *testing.T) {
 			t.Errorf("Set: %v, want an error with %q", err, want)
 		}
 	}
+
 	if z.Owners.Len() != 0 || z.Records != 0 {
 		t.Error("a refused Set left something behind")
 	}
@@ -258,6 +280,7 @@ func TestZoneEmptyNonTerminals(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	ip := []byte{192, 0, 2, 1}
 	a("a.b.c.example", ip)
 	for name, children := range map[string]int32{"example": 1, "c.example": 1, "b.c.example": 1, "a.b.c.example": 0} {
@@ -265,6 +288,7 @@ func TestZoneEmptyNonTerminals(t *testing.T) {
 			t.Fatalf("%s is %+v, want %d children", name, o, children)
 		}
 	}
+
 	a("c.example", ip) // the non-terminal gets records and loses them
 	a("c.example")
 	a("x.c.example", ip)
@@ -272,6 +296,7 @@ func TestZoneEmptyNonTerminals(t *testing.T) {
 	if z.Owner(MustName("b.c.example")) != nil || z.Owner(MustName("c.example")) == nil {
 		t.Fatal("the non-terminals that nothing needs did not go, or those that something needs did")
 	}
+
 	a("x.c.example")
 	if z.Owners.Len() != 0 || z.Owners.Sum() != 0 {
 		t.Fatalf("%d owners are left in an empty zone", z.Owners.Len())
@@ -282,24 +307,29 @@ func FuzzParseZone(f *testing.F) {
 	z := New(MustName("example"))
 	_ = z.Set(MustName("a.b.example"), RRset{Type: TypeTXT, TTL: 5, Data: [][]byte{[]byte("\x01x"), []byte("\x01y")}})
 	_ = z.Set(z.Name, RRset{Type: TypeSOA, TTL: 5, Data: [][]byte{[]byte("\x00\x00aaaabbbbccccddddeeee")}})
+
 	b, err := z.MarshalBinary()
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(b)
 	f.Add(b[:len(b)-1])
 	f.Add([]byte("\x00"))
 	f.Add([]byte("\x00\x00\x00\x01\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"))
+
 	f.Fuzz(func(t *testing.T, in []byte) {
 		_, _ = ParseRRset(in)
 		z, err := Parse(in)
 		if err != nil {
 			return
 		}
+
 		out, err := z.MarshalBinary()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		again, err := Parse(out)
 		if err != nil || again.Owners.Sum() != z.Owners.Sum() || again.Records != z.Records || again.Owners.Len() != z.Owners.Len() {
 			t.Fatalf("what ParseZone read does not come back: %v", err)

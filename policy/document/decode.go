@@ -98,6 +98,7 @@ func (d *decoder) addProblem(n *yaml.Node, at, format string, args ...any) {
 		}
 		return
 	}
+
 	p := apierr.Problem{Pointer: at, File: d.file, Message: fmt.Sprintf("%.4096s", fmt.Sprintf(format, args...))}
 	if n != nil {
 		p.Line, p.Column = n.Line, n.Column
@@ -110,17 +111,20 @@ func (d *decoder) decodeValue(n, key *yaml.Node, at string, v reflect.Value, dep
 	if d.json.err != nil || !d.checkPlain(n, at, depth) {
 		return
 	}
+
 	if n.Kind != yaml.ScalarNode {
 		if where, closed := d.json.unparsed[n]; closed {
 			d.decodeUnparsed(n, key, at, v, where)
 			return
 		}
 	}
+
 	traits := d.traitsOf(v.Type())
 	if isNull(n) {
 		d.decodeNull(n, key, at, v, traits.text)
 		return
 	}
+
 	switch {
 	case traits.text && (n.Kind != yaml.MappingNode || !d.hasMappingForm(v.Type())):
 		d.decodeText(n, at, v)
@@ -135,6 +139,7 @@ func (d *decoder) decodeValue(n, key *yaml.Node, at string, v reflect.Value, dep
 		d.decodeKeyed(n, at, v.Addr().Interface().(Keyed), depth)
 		return
 	}
+
 	switch v.Kind() {
 	case reflect.Pointer:
 		if v.IsNil() {
@@ -165,6 +170,7 @@ func (d *decoder) decodeUnparsed(n, key *yaml.Node, at string, v reflect.Value, 
 			return
 		}
 	}
+
 	d.json.expand(n, where)
 	d.decodeValue(n, key, at, v, where.depth)
 	d.json.release(n)
@@ -210,6 +216,7 @@ func (d *decoder) decodeStruct(n *yaml.Node, at string, v reflect.Value, depth i
 	if v.Type() == jsonCheckType {
 		n = withLiteralAsText(n, "equals")
 	}
+
 	fields := d.fields(v.Type())
 	d.decodeFields(n, at, fields, depth, func(i int) reflect.Value { return fields[i].in(v) })
 	if v.Type() == branchType {
@@ -239,6 +246,7 @@ func (d *decoder) decodeFields(n *yaml.Node, at string, fields []field, depth in
 		d.addProblem(n, at, "expected a mapping (with keys %s), not %s", fieldNames(fields), describeNode(n))
 		return
 	}
+
 	d.forEachMember(n, at, func(key, value *yaml.Node) {
 		at := at + "/" + escapePointerToken(key.Value)
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value })
@@ -258,18 +266,21 @@ func (d *decoder) inlineTo(b *policy.Branch, n *yaml.Node, at string) {
 	if b.To == nil {
 		return
 	}
+
 	given := map[string]*yaml.Node{}
 	new(decoder).forEachMember(n, at, func(key, _ *yaml.Node) { given[key.Value] = key }) // its problems are already recorded
 	to := given["to"]
 	if to == nil {
 		return
 	}
+
 	var both []string
 	for _, f := range d.fields(reflect.TypeFor[policy.Steering]()) {
 		if given[f.name] != nil {
 			both = append(both, fmt.Sprintf("%q", f.name))
 		}
 	}
+
 	if both != nil {
 		d.addProblem(to, at+"/to", `this steering branch gives its destination twice: under "to", and with %s next to "to"; keep only one of the two`, strings.Join(both, ", "))
 		return
@@ -286,9 +297,11 @@ func (d *decoder) decodeList(n *yaml.Node, at string, v reflect.Value, depth int
 		d.addProblem(n, at, "expected a list, not %s%s", describeNode(n), hint)
 		return
 	}
+
 	if !d.json.reserveItems(len(n.Content), v.Type().Elem()) {
 		return
 	}
+
 	list := reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content))
 	for i, item := range n.Content {
 		if d.decodeValue(item, nil, at+"/"+strconv.Itoa(i), list.Index(i), depth+1); d.json.err != nil {
@@ -311,6 +324,7 @@ func (d *decoder) decodeMap(n *yaml.Node, at string, v reflect.Value, depth int)
 	if !d.json.reserveItems(len(n.Content)/2+mapSlots, t.Elem()) {
 		return
 	}
+
 	m := reflect.MakeMapWithSize(t, len(n.Content)/2)
 	d.forEachMember(n, at, func(key, value *yaml.Node) {
 		e := reflect.New(t.Elem()).Elem()
@@ -336,10 +350,12 @@ func (d *decoder) forEachMember(n *yaml.Node, at string, each func(key, value *y
 			d.addProblem(key, at, "a key must be text, not %s; put it in quotes", describeNode(key))
 			continue
 		}
+
 		if line, ok := seen[key.Value]; ok {
 			d.addProblem(key, at+"/"+escapePointerToken(key.Value), "duplicate key %q; the first is on line %d", key.Value, line)
 			continue
 		}
+
 		seen[key.Value] = key.Line
 		each(key, value)
 	}

@@ -30,6 +30,7 @@ func problemLines(t *testing.T, err error) []string {
 	if e.Kind != apierr.Invalid {
 		t.Errorf("kind %q, want %q", e.Kind, apierr.Invalid)
 	}
+
 	var lines []string
 	for _, p := range e.Problems {
 		lines = append(lines, p.String())
@@ -81,6 +82,7 @@ func TestDecodeExampleDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c, err := Decode(data, "design.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -226,6 +228,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			if c != nil {
 				t.Errorf("a configuration came with the error: %+v", c)
 			}
+
 			got := problemLines(t, err)
 			for i := range max(len(got), len(tc.want)) {
 				switch {
@@ -247,14 +250,17 @@ func TestDecodeRefusesDeepNesting(t *testing.T) {
 		_, err := Decode([]byte(text), "f")
 		return err
 	}
+
 	// The document, its list of services, the service and the pool are four levels; each branch is two.
 	if err := deep((MaxDepth - 5) / 2); err != nil {
 		t.Errorf("within the bound: %v", err)
 	}
+
 	got := problemLines(t, deep(MaxDepth))
 	if len(got) != 1 || !strings.HasSuffix(got[0], "the document is nested more than 64 deep") {
 		t.Errorf("got %q", got)
 	}
+
 	for _, bomb := range []string{strings.Repeat("[", MaxSize), strings.Repeat("- ", MaxSize/2), strings.Repeat("{a: ", MaxSize/4), strings.Repeat(`{"a":[`, 4000) + strings.Repeat("]}", 4000)} {
 		if _, err := Decode([]byte(bomb), "f"); err == nil {
 			t.Errorf("%.10q... was read", bomb)
@@ -354,6 +360,7 @@ func TestDecodeIntoAnyStruct(t *testing.T) {
 	if len(n.DNS.Listen) != 2 || n.Extra == nil || n.Note != "hello" || n.Level != 255 || string(n.Secret) != "\x01\x02" || n.Status != policy.Down || *n.Weights["a"] != 0 {
 		t.Errorf("got %+v", n)
 	}
+
 	err = DecodeInto([]byte("burst: 1\nlevel: 256\nsecret: \"?\"\nstatus: sideways\nHidden: x\nweights: {a: }\n"), "node.yaml", &n)
 	want := []string{
 		`node.yaml:2:8: /level: the number 256 is out of range`,

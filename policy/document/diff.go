@@ -47,6 +47,7 @@ func Diff(old, new *policy.Config) []Edit {
 			d.compare("", was[name], is[name])
 		}
 	}
+
 	return d.edits
 }
 
@@ -125,10 +126,12 @@ func (d *differ) compareMembers(old, new []member, path func(string) string) {
 	for _, m := range new {
 		is[m.key] = m.value
 	}
+
 	for _, m := range old {
 		d.compare(path(m.key), m.value, is[m.key])
 		delete(is, m.key)
 	}
+
 	for _, m := range new {
 		if _, added := is[m.key]; added {
 			d.compare(path(m.key), nil, m.value)
@@ -151,6 +154,7 @@ func commonKeys(list, other []member) []string {
 	for _, m := range other {
 		has[m.key] = true
 	}
+
 	var keys []string
 	for _, m := range list {
 		if has[m.key] {
@@ -165,6 +169,7 @@ func objectMembers(raw json.RawMessage) []member {
 	dec := json.NewDecoder(bytes.NewReader(raw))
 	var list []member
 	dec.Token()
+
 	for dec.More() {
 		key, _ := dec.Token() // valid, because this package encoded it
 		var v json.RawMessage
@@ -182,6 +187,7 @@ func listMembers(raw json.RawMessage) (list []member, ok bool) {
 	if json.Unmarshal(raw, &items) != nil {
 		return nil, false
 	}
+
 	taken := map[string]int{}
 	for _, item := range items {
 		key := nameOf(item)
@@ -194,6 +200,7 @@ func listMembers(raw json.RawMessage) (list []member, ok bool) {
 		}
 		list = append(list, member{key, item})
 	}
+
 	return list, true
 }
 
@@ -202,6 +209,7 @@ func nameOf(item json.RawMessage) string {
 	if item[0] != '{' {
 		return ""
 	}
+
 	members := objectMembers(item)
 	for _, key := range []string{"name", "pool", "template"} {
 		for _, m := range members {
@@ -211,6 +219,7 @@ func nameOf(item json.RawMessage) string {
 			}
 		}
 	}
+
 	for _, m := range members {
 		if m.value[0] == '[' {
 			return m.key

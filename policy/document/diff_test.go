@@ -31,6 +31,7 @@ func TestDiffMatchesByName(t *testing.T) {
 	if got := Diff(old, new); len(got) != 0 {
 		t.Errorf("objects in another order differ: %q", editLines(got))
 	}
+
 	new.Regions = append(new.Regions[1:], policy.Region{Name: "ap<1>"}) // without eu-central
 	new.Monitors[0].Fall = 4
 	new.Monitors[0].HTTP.Status = monitor.HTTPStatuses(200, 204)
@@ -43,6 +44,7 @@ func TestDiffMatchesByName(t *testing.T) {
 	s.Steer.Nearest[0].Bias = -5
 	s.Steer.Nearest[1].Failover = append(s.Steer.Nearest[1].Failover, policy.Branch{Steering: policy.Steering{Pool: "web-eu"}, Weight: ptr(3)})
 	new.SafetyRules = nil
+
 	want := []string{
 		`add region/ap<1> :  -> {"name":"ap<1>"}`,
 		`remove region/eu-central : {"name":"eu-central","place":{"lat":50.11,"lon":8.68},"provider":"gcp"} -> `,
@@ -71,6 +73,7 @@ func TestDiffReportsReorderedBranches(t *testing.T) {
 		}
 		return &policy.Config{Services: []policy.Service{{Name: dnszone.MustName("a.example"), Steer: s}}}
 	}
+
 	got := editLines(Diff(steer("x", "y", "z"), steer("z", "w", "x")))
 	want := []string{
 		`remove service/a.example steer.failover[y]: {"pool":"y"} -> `,
@@ -118,15 +121,18 @@ func TestDiffIsEmptyExactlyForTheSameConfiguration(t *testing.T) {
 			near.Pools = b.Pools
 			b = &near
 		}
+
 		same := mustEncode(t, Merge(nil, a)) == mustEncode(t, Merge(nil, b)) // sorted by name
 		edits := Diff(a, b)
 		if same != (len(edits) == 0) {
 			t.Fatalf("same %v, edits %q", same, editLines(edits))
 		}
+
 		back := Diff(b, a)
 		if len(back) != len(edits) {
 			t.Fatalf("%d edits forth, %d back:\n%q\n%q", len(edits), len(back), editLines(edits), editLines(back))
 		}
+
 		undo := map[string]string{Add: Remove, Remove: Add, Change: Change}
 		for _, e := range edits {
 			if !slices.Contains(back, Edit{undo[e.Op], e.Object, e.Field, e.New, e.Old}) {
@@ -148,6 +154,7 @@ func TestMergeReplacesByName(t *testing.T) {
 	slices.Reverse(want.Monitors)
 	slices.Reverse(want.Pools)
 	want.Services = over.Services
+
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
@@ -169,23 +176,27 @@ func TestMergeIsAMapUpdate(t *testing.T) {
 				want[e.Object] = e.New
 			}
 		}
+
 		merged := Merge(base, over)
 		got := map[string]string{}
 		for _, e := range Diff(nil, merged) {
 			got[e.Object] = e.New
 		}
+
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %v\nwant %v", got, want)
 		}
 		if again := Merge(merged, over); mustEncode(t, again) != mustEncode(t, merged) {
 			t.Fatal("merging a second time changes something")
 		}
+
 		shuffled := *base
 		shuffled.Pools = slices.Clone(base.Pools)
 		d := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 		d.Shuffle(len(shuffled.Pools), func(i, j int) {
 			shuffled.Pools[i], shuffled.Pools[j] = shuffled.Pools[j], shuffled.Pools[i]
 		})
+
 		if mustEncode(t, Merge(&shuffled, over)) != mustEncode(t, merged) {
 			t.Fatal("the order of base shows")
 		}

@@ -58,6 +58,7 @@ func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*po
 	default:
 		d.decodeValue(root, nil, "", reflect.ValueOf(c).Elem(), 1)
 	}
+
 	if err := d.err(); err != nil {
 		return nil, err
 	}
@@ -83,29 +84,34 @@ func checkObjects(c *policy.Config, p *apierr.Problems) {
 			p.Add(fmt.Sprintf("/regions/%d/azs", i), "there are %d availability zones; the limit is %d", len(region.AZs), maxAZs)
 		}
 	}
+
 	for i := range c.Pools {
 		for j := range c.Pools[i].Endpoints {
 			e := &c.Pools[i].Endpoints[j]
 			if len(e.Records) == 0 {
 				continue
 			}
+
 			few := *e
 			few.Records = make(map[string][]string, len(e.Records))
 			for typ, texts := range e.Records {
 				few.Records[typ] = texts[:min(len(texts), policy.MaxRecords+1)] // Validate rejects more
 				zonefile.NormalizeValues(typ, few.Records[typ])
 			}
+
 			_, problems := zonefile.Records(&few)
 			for _, found := range problems {
 				p.Add(fmt.Sprintf("/pools/%d/endpoints/%d%s", i, j, found.Pointer), "%s", found.Message)
 			}
 		}
 	}
+
 	for i := range c.Monitors {
 		if q := c.Monitors[i].DNS; q != nil {
 			zonefile.NormalizeValues(q.Type, q.Answers)
 		}
 	}
+
 	for i := range c.Notifications {
 		where, text := c.Notifications[i].URL()
 		if where == "" {
@@ -132,6 +138,7 @@ func DecodeIntoWithin(data []byte, file string, into any, charge func(bytes int6
 	if v.Kind() != reflect.Pointer || v.IsNil() {
 		return fmt.Errorf("document: DecodeInto needs a pointer to read into, not %T; this is a bug in the calling program, not in your document", into)
 	}
+
 	d := newDecoder(file)
 	d.json.charge = charge
 	root, ok := d.parse(data)
@@ -142,6 +149,7 @@ func DecodeIntoWithin(data []byte, file string, into any, charge func(bytes int6
 	default:
 		d.decodeValue(root, nil, "", v.Elem(), 1)
 	}
+
 	return d.err()
 }
 

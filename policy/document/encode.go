@@ -44,12 +44,14 @@ func EncodeValue(v any, f Format) ([]byte, error) {
 	if f == JSON {
 		return b.Bytes(), nil
 	}
+
 	root := parseJSON(b.Bytes())
 	chooseStyle(root, 0, 0)
 	root.Style &^= yaml.FlowStyle
 	b.Reset()
 	y := yaml.NewEncoder(&b)
 	y.SetIndent(2)
+
 	if err := y.Encode(root); err != nil {
 		return nil, fmt.Errorf("writing the document: %w", err)
 	}
@@ -65,6 +67,7 @@ func canonical(c *policy.Config) *policy.Config {
 	if c == nil {
 		return new(policy.Config)
 	}
+
 	d := *c
 	d.Pools = slices.Clone(c.Pools)
 	for i := range d.Pools {
@@ -72,10 +75,12 @@ func canonical(c *policy.Config) *policy.Config {
 			d.Pools[i].Endpoints = []policy.Endpoint{}
 		}
 	}
+
 	d.Templates = slices.Clone(c.Templates)
 	for i := range d.Templates {
 		d.Templates[i].Steer = canonicalSteering(d.Templates[i].Steer)
 	}
+
 	d.Services = slices.Clone(c.Services)
 	for i := range d.Services {
 		d.Services[i].Steer = canonicalSteering(d.Services[i].Steer)
@@ -99,10 +104,12 @@ func canonicalSteering(s policy.Steering) policy.Steering {
 			b.Steering = canonicalSteering(b.Steering)
 		}
 	}
+
 	if s.Default != nil {
 		d := canonicalSteering(*s.Default)
 		s.Default = &d
 	}
+
 	s.LastResort = canonicalResort(s.LastResort)
 	return s
 }
@@ -127,11 +134,13 @@ func chooseStyle(n *yaml.Node, column, indent int) {
 		}
 		return
 	}
+
 	if length, ok := flowWidth(n); ok && column+length <= maxLineWidth {
 		n.Style = yaml.FlowStyle
 	} else {
 		n.Style = 0
 	}
+
 	for i, c := range n.Content {
 		at := indent + 2
 		if n.Kind == yaml.MappingNode && i%2 == 1 {
@@ -151,6 +160,7 @@ func flowWidth(n *yaml.Node) (length int, ok bool) {
 		}
 		return length, true
 	}
+
 	for _, c := range n.Content {
 		if n.Kind == yaml.SequenceNode && c.Kind != yaml.ScalarNode {
 			return 0, false
@@ -161,6 +171,7 @@ func flowWidth(n *yaml.Node) (length int, ok bool) {
 		}
 		length += l + len(", ")
 	}
+
 	return max(length, len("{}")), true
 }
 

@@ -63,6 +63,7 @@ services:
 safetyRules:
   - {name: keep-one, service: www.example.com, atLeast: {regions: 1}, appliesTo: [operator, drill]}
 `
+
 	got, err := Encode(designConfig(), YAML)
 	if err != nil {
 		t.Fatal(err)
@@ -180,6 +181,7 @@ var genEndpoint = rapid.Custom(func(t *rapid.T) policy.Endpoint {
 	if len(e.Labels) == 0 {
 		e.Labels = nil
 	}
+
 	if rapid.Bool().Draw(t, "host") {
 		e.Hostname = genName().Draw(t, "hostname")
 		e.Resolve = rapid.SampledFrom([]string{"", "flatten"}).Draw(t, "resolve")
@@ -197,16 +199,19 @@ func genSteering(depth int) *rapid.Generator[policy.Steering] {
 		if depth > 0 {
 			kind = rapid.IntRange(0, 3).Draw(t, "kind")
 		}
+
 		s := policy.Steering{MinAvailable: rapid.IntRange(0, 3).Draw(t, "min")}
 		if kind == 0 {
 			s.Pool = genText().Filter(func(s string) bool { return s != "" }).Draw(t, "pool")
 			return s
 		}
+
 		children := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) policy.Branch {
 			b := policy.Branch{Steering: genSteering(depth-1).Draw(t, "child"), Weight: genPtr(rapid.Int()).Draw(t, "weight"),
 				Bias: rapid.Int().Draw(t, "bias"), Place: genPtr(genPlace).Draw(t, "place")}
 			return b
 		}), 1, 3).Draw(t, "children")
+
 		*[]*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest}[kind-1] = children
 		return s
 	})
@@ -274,6 +279,7 @@ func TestEncodeDecodeRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			back, err := Decode(text, "f")
 			if err != nil {
 				t.Fatalf("%v\n%s", err, text)
@@ -295,16 +301,19 @@ func FuzzDecode(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(design)
 	js, err := Encode(designConfig(), JSON)
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(js)
 	for _, s := range []string{"{}", "regions: [&a {name: x}, *a]", "a: |\n  b\n", "? - a\n", "--- !x\n...\n", "regions:\n\t- a", "\ufeffregions: []", "services: [{names: [a, \"*\\032.\"], steer: {to: {}, failover: [{to: {pool: p}}]}}]",
 		"pools: [{name: \"\\0\", endpoints: [{address: \"fe80::1%e\\n\", labels: {\"\": \"\\N\"}}]}]", "monitors: [{interval: -1.5h, tcp: {port: -0}}]", "regions: [{place: {lat: -0, lon: 5e-324}}]"} {
 		f.Add([]byte(s))
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := Decode(data, "f")
 		if err != nil {
@@ -318,18 +327,22 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
+
 		if verr := c.Validate(); verr != nil {
 			Locate(data, "f", verr)
 		}
+
 		want, err := Encode(c, JSON)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, format := range []Format{YAML, JSON} {
 			text, err := Encode(c, format)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			back, err := Decode(text, "f")
 			if err != nil {
 				t.Fatalf("%v\n%s", err, text)

@@ -20,10 +20,12 @@ func CheckNewRecords(c *policy.Config, stored *policy.State) error {
 				if len(e.Records) == 0 || hasTooManyRecords(e) {
 					continue
 				}
+
 				problems := zonefile.CheckEndpointRecords(e)
 				if len(problems) == 0 || hasStoredRecords(stored, c.Pools[i].Name, e) {
 					continue
 				}
+
 				for _, found := range problems {
 					p.Add(fmt.Sprintf("/pools/%d/endpoints/%d%s", i, j, found.Pointer), "%s", found.Message)
 				}
@@ -47,11 +49,13 @@ func hasStoredRecords(s *policy.State, pool string, e *policy.Endpoint) bool {
 	if s == nil || !s.Pools.Has(pool) {
 		return false
 	}
+
 	endpoints := s.Pools.Ref(pool).Spec.Endpoints
 	i := slices.IndexFunc(endpoints, func(old policy.Endpoint) bool { return old.Name == e.Name })
 	if i < 0 {
 		return false
 	}
+
 	was, _ := zonefile.Records(&endpoints[i])
 	is, _ := zonefile.Records(e)
 	return reflect.DeepEqual(was, is)

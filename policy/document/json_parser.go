@@ -98,14 +98,17 @@ func (p *jsonParser) next(depth int) *yaml.Node {
 	if p.err != nil {
 		return nil
 	}
+
 	for strings.IndexByte(" \t\r\n,:", p.data[p.at]) >= 0 {
 		p.advance(1)
 	}
+
 	first := p.data[p.at]
 	if first == '}' || first == ']' {
 		p.advance(1)
 		return nil
 	}
+
 	n := p.newNode()
 	switch first {
 	case '{', '[':
@@ -113,6 +116,7 @@ func (p *jsonParser) next(depth int) *yaml.Node {
 		if first == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
+
 		if from := p.at; p.unparsed != nil && depth > 1 && depth <= lazyDepth {
 			p.skip()
 			p.unparsed[n] = span{from, p.at, depth}
@@ -131,6 +135,7 @@ func (p *jsonParser) next(depth int) *yaml.Node {
 			n.Tag = "!!float"
 		}
 	}
+
 	return n
 }
 
@@ -142,10 +147,12 @@ func (p *jsonParser) newNode() *yaml.Node {
 		*n = yaml.Node{Kind: yaml.ScalarNode, Line: p.line, Column: p.column, Content: n.Content}
 		return n
 	}
+
 	if len(p.spare) == 0 {
 		p.spare = make([]yaml.Node, min(256, 1+len(p.data)/8))
 		p.reserve(int64(len(p.spare)) * nodeCost)
 	}
+
 	n := &p.spare[0]
 	p.spare = p.spare[1:]
 	n.Kind, n.Line, n.Column = yaml.ScalarNode, p.line, p.column
@@ -169,10 +176,12 @@ func (p *jsonParser) readString() string {
 			n, escaped = n+1, true
 		}
 	}
+
 	quoted := p.advance(n + 1)
 	if !escaped {
 		return string(quoted[1:n])
 	}
+
 	var s string
 	_ = json.Unmarshal(quoted, &s) // it is valid
 	return s

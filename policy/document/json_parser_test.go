@@ -19,19 +19,23 @@ func FuzzJSONTree(f *testing.F) {
 		}
 		f.Add([]byte(seed))
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if !json.Valid(data) || !utf8.Valid(data) {
 			return // parseWith passes only valid JSON
 		}
+
 		var want []string
 		dec := json.NewDecoder(bytes.NewReader(data))
 		dec.UseNumber()
+
 		for token, err := dec.Token(); err == nil; token, err = dec.Token() {
 			if token == nil {
 				token = "null"
 			}
 			want = append(want, fmt.Sprint(token))
 		}
+
 		if got := tokensOf(parseJSON(data)); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}

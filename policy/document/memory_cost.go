@@ -74,5 +74,6 @@ func countYAML(text []byte) (n int64) {
 			n++
 		}
 	}
+
 	return n
 }

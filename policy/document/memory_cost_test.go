@@ -24,12 +24,14 @@ func TestReadingStopsAtTheBudget(t *testing.T) {
 		var before, after runtime.MemStats
 		var charged int64
 		runtime.ReadMemStats(&before)
+
 		_, err := DecodeWithin([]byte(text), "f", func(n int64) error {
 			if charged += n; charged > budget {
 				return errors.New("no memory")
 			}
 			return nil
 		})
+
 		runtime.ReadMemStats(&after)
 		if got := problemLines(t, err); got[len(got)-1] != "f: no memory" {
 			t.Errorf("%s: %.200q", name, got)
@@ -80,9 +82,11 @@ func FuzzCountYAML(f *testing.F) {
 		f.Add("[" + strings.Repeat(item, 20) + "]")
 		f.Add("{" + strings.Repeat(item, 20) + "}")
 	}
+
 	for _, line := range []string{"-\n", "a:\n", "?\n", "- - a:\n", "-\u2028", "a:\t\r"} {
 		f.Add(strings.Repeat(line, 20))
 	}
+
 	var count func(n *yaml.Node) int64
 	count = func(n *yaml.Node) (nodes int64) {
 		for _, child := range n.Content {
@@ -90,6 +94,7 @@ func FuzzCountYAML(f *testing.F) {
 		}
 		return nodes + 1
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if checkText([]byte(text)) != nil {
 			return

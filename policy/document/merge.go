@@ -13,15 +13,18 @@ func Merge(base, over *policy.Config) *policy.Config {
 		for name := range k.In(over) {
 			replaced[name] = true
 		}
+
 		for name, o := range k.In(base) {
 			if !replaced[name] {
 				k.Add(merged, o)
 			}
 		}
+
 		for _, o := range k.In(over) {
 			k.Add(merged, o)
 		}
 		k.Sort(merged)
 	}
+
 	return merged
 }

@@ -22,6 +22,7 @@ func Locate(data []byte, file string, err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
+
 	found := *e
 	found.Problems = slices.Clone(e.Problems)
 	var wanted []lookup
@@ -34,6 +35,7 @@ func Locate(data []byte, file string, err error) error {
 			wanted = append(wanted, lookup{p, strings.Split(strings.TrimPrefix(p.Pointer, "/"), "/")})
 		}
 	}
+
 	if len(wanted) > 0 {
 		tree := &jsonParser{joins: true, unparsed: map[*yaml.Node]span{}}
 		if root, _ := parseWith(data, tree); root != nil {
@@ -61,19 +63,23 @@ func (p *jsonParser) locate(n *yaml.Node, wanted []lookup) {
 			byToken[w.tokens[0]] = append(byToken[w.tokens[0]], lookup{w.problem, w.tokens[1:]})
 		}
 	}
+
 	if where, closed := p.unparsed[n]; closed && len(byToken) > 0 && len(n.Content) == 0 {
 		p.expand(n, where)
 		defer p.release(n)
 	}
+
 	for token, below := range byToken {
 		key, value := p.child(n, unescape.Replace(token))
 		if value == nil {
 			continue
 		}
+
 		shown := value
 		if key != nil && (value.Kind != yaml.ScalarNode || isNull(value)) {
 			shown = key
 		}
+
 		for _, w := range below {
 			w.problem.Line, w.problem.Column = shown.Line, shown.Column
 		}
@@ -99,6 +105,7 @@ func (p *jsonParser) child(n *yaml.Node, token string) (key, value *yaml.Node) {
 				to = n.Content[i+1]
 			}
 		}
+
 		if to != nil && to.Kind == yaml.MappingNode {
 			if where, closed := p.unparsed[to]; closed && len(to.Content) == 0 {
 				p.expand(to, where) // it is released with its parent
@@ -106,5 +113,6 @@ func (p *jsonParser) child(n *yaml.Node, token string) (key, value *yaml.Node) {
 			return p.child(to, token)
 		}
 	}
+
 	return nil, nil
 }

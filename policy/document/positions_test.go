@@ -24,10 +24,12 @@ services:
     lastResort: {pool: away}
     "x~/y": 1
 `
+
 	c, err := Decode([]byte(strings.Replace(text, "    \"x~/y\": 1\n", "", 1)), "f")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	got := problemLines(t, Locate([]byte(text), "f", c.Validate()))
 	for _, want := range []string{
 		`f:2:5: /pools/0/name: `, // absent, so the position of the pool
@@ -46,6 +48,7 @@ services:
 			t.Errorf("missing %s", want)
 		}
 	}
+
 	if t.Failed() {
 		t.Log(strings.Join(got, "\n"))
 	}
@@ -65,6 +68,7 @@ func TestLocatePointers(t *testing.T) {
 		if !errors.As(Locate([]byte(text), "f", fmt.Errorf("wrapped: %w", in)), &out) {
 			t.Fatal("no *policy.Error")
 		}
+
 		want := apierr.Problem{Pointer: tc.pointer, File: "f", Line: tc.line, Column: tc.column}
 		if out.Problems[0] != want || out.Kind != apierr.Conflict || out.Message != "m" {
 			t.Errorf("%q: got %+v", tc.pointer, out)
@@ -73,6 +77,7 @@ func TestLocatePointers(t *testing.T) {
 			t.Error("the error that was given has changed")
 		}
 	}
+
 	kept := &apierr.Error{Problems: []apierr.Problem{{Pointer: "/a", File: "other", Line: 7, Column: 7}}}
 	if got := problemsOf(Locate([]byte(text), "f", kept)); got[0] != kept.Problems[0] {
 		t.Errorf("got %+v", got)
@@ -80,6 +85,7 @@ func TestLocatePointers(t *testing.T) {
 	if err := Locate(nil, "f", nil); err != nil {
 		t.Error(err)
 	}
+
 	other := errors.New("x")
 	if err := Locate(nil, "f", other); err != other {
 		t.Error(err)

@@ -38,6 +38,7 @@ func (d *decoder) decodeText(n *yaml.Node, at string, v reflect.Value) {
 		d.addProblem(n, at, "the text is empty; give a value or remove the key")
 		return
 	}
+
 	if err := v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(n.Value)); err != nil {
 		if v.Type() != reflect.TypeFor[netip.Addr]() {
 			d.addProblem(n, at, "%v", err)
@@ -82,11 +83,13 @@ func withLiteralAsText(n *yaml.Node, key string) *yaml.Node {
 		case !isNumber(&value) || !jsonNumber.MatchString(value.Value):
 			continue
 		}
+
 		mapping := *n // an alias may share n
 		mapping.Content = slices.Clone(n.Content)
 		value.Tag, mapping.Content[i+1] = "!!str", &value
 		return &mapping
 	}
+
 	return n
 }
 
@@ -149,6 +152,7 @@ func (d *decoder) decodeFloat(n *yaml.Node, at string, v reflect.Value) {
 		d.addProblem(n, at, "expected a decimal number (such as 50.11), not %s%s", describeNode(n), unquoteAdvice(n, jsonNumber.MatchString(n.Value)))
 		return
 	}
+
 	f, err := strconv.ParseFloat(n.Value, v.Type().Bits())
 	if err != nil {
 		d.addProblem(n, at, "the number %s is out of range", clip(n.Value))
@@ -179,6 +183,7 @@ func describeNode(n *yaml.Node) string {
 	case isNumber(n):
 		return "the number " + clip(n.Value)
 	}
+
 	return fmt.Sprintf("the text %q", clip(n.Value))
 }
 

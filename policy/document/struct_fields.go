@@ -32,6 +32,7 @@ func (d *decoder) fields(t reflect.Type) []field {
 	if fs, ok := d.types[t]; ok {
 		return fs
 	}
+
 	var fs, inner []field
 	own := map[string]bool{}
 	for i := range t.NumField() {
@@ -40,10 +41,12 @@ func (d *decoder) fields(t reflect.Type) []field {
 		if name == "-" {
 			continue
 		}
+
 		e := f.Type
 		if e.Kind() == reflect.Pointer {
 			e = e.Elem()
 		}
+
 		if f.Anonymous && name == "" && e.Kind() == reflect.Struct {
 			if f.IsExported() || f.Type.Kind() == reflect.Struct {
 				for _, in := range d.fields(e) {
@@ -53,20 +56,24 @@ func (d *decoder) fields(t reflect.Type) []field {
 			}
 			continue
 		}
+
 		if !f.IsExported() {
 			continue
 		}
 		if name == "" {
 			name = f.Name
 		}
+
 		own[name] = true
 		fs = append(fs, field{name, []int{i}})
 	}
+
 	for _, in := range inner {
 		if !own[in.name] {
 			fs = append(fs, in)
 		}
 	}
+
 	d.types[t] = fs
 	return fs
 }
@@ -88,6 +95,7 @@ func suggestKey(key string, fields []field) string {
 			best, least = f.name, d
 		}
 	}
+
 	if best != "" {
 		return fmt.Sprintf("did you mean %q?", best)
 	}
@@ -110,6 +118,7 @@ func editDistance(a, b string) int {
 	for j := range last {
 		last[j] = j
 	}
+
 	for i := 1; i <= len(a); i++ {
 		row := make([]int, len(b)+1)
 		row[0] = i
@@ -125,5 +134,6 @@ func editDistance(a, b string) int {
 		}
 		before, last = last, row
 	}
+
 	return last[len(b)]
 }

@@ -31,6 +31,7 @@ func expandAliases(docs []*yaml.Node, m *meter) *apierr.Problem {
 			return p
 		}
 	}
+
 	if !m.reserve(x.added.nodes*nodeCost + x.added.bytes*aliasTextCopies) {
 		return &apierr.Problem{Message: m.err.Error()}
 	}
@@ -48,6 +49,7 @@ func (x *expander) expand(slot **yaml.Node) (size extent, p *apierr.Problem) {
 		*slot = n.Alias
 		return size, x.count(n, size)
 	}
+
 	size = extent{1, int64(len(n.Value))}
 	for i := range n.Content {
 		child, p := x.expand(&n.Content[i])
@@ -56,6 +58,7 @@ func (x *expander) expand(slot **yaml.Node) (size extent, p *apierr.Problem) {
 		}
 		size.add(child)
 	}
+
 	if n.Kind == yaml.MappingNode {
 		p = x.merge(n)
 	}
@@ -84,13 +87,16 @@ func (x *expander) merge(n *yaml.Node) *apierr.Problem {
 			at = i
 		}
 	}
+
 	if at < 0 {
 		return nil
 	}
+
 	key, sources := n.Content[at], n.Content[at+1:at+2]
 	if sources[0].Kind == yaml.SequenceNode {
 		sources = sources[0].Content
 	}
+
 	members := append(n.Content[:at:at], n.Content[at+2:]...)
 	taken, noted := map[string]bool{}, 0
 	for _, source := range sources {
@@ -100,15 +106,18 @@ func (x *expander) merge(n *yaml.Node) *apierr.Problem {
 		if p := x.count(key, extent{nodes: int64(len(source.Content) / 2)}); p != nil {
 			return p
 		}
+
 		for ; noted < len(members); noted += 2 { // not while copying, so that a source's duplicate keys are reported
 			taken[members[noted].Value] = true
 		}
+
 		for i := 0; i < len(source.Content); i += 2 {
 			if !taken[source.Content[i].Value] {
 				members = append(members, source.Content[i], source.Content[i+1])
 			}
 		}
 	}
+
 	n.Content = members
 	return nil
 }

@@ -17,6 +17,7 @@ func joinDocuments(docs []*yaml.Node) (*yaml.Node, *apierr.Problem) {
 	if len(docs) == 1 && docs[0].Kind != yaml.MappingNode {
 		return docs[0], nil // the decoder says what it expects
 	}
+
 	root := *docs[0]
 	root.Content = nil
 	type origin struct{ doc, at int } // the last document that had the key, and its value's index in root.Content
@@ -26,12 +27,14 @@ func joinDocuments(docs []*yaml.Node) (*yaml.Node, *apierr.Problem) {
 		if doc.Kind != yaml.MappingNode {
 			return nil, problemAt(doc, `expected a mapping of lists (with top-level keys such as "pools") as the YAML document, not %s`, describeNode(doc))
 		}
+
 		members += len(doc.Content)
 		for i := 0; i < len(doc.Content); i += 2 {
 			key, value := doc.Content[i], doc.Content[i+1]
 			if strings.HasPrefix(key.Value, extensionPrefix) {
 				continue
 			}
+
 			if isNull(value) || (value.Kind == yaml.SequenceNode && value.Style&yaml.TaggedStyle == 0) {
 				if earlier, ok := lists[key.Value]; ok && earlier.doc != d {
 					appendList(root.Content[earlier.at], value)
@@ -45,6 +48,7 @@ func joinDocuments(docs []*yaml.Node) (*yaml.Node, *apierr.Problem) {
 			root.Content = append(root.Content, key, value)
 		}
 	}
+
 	if len(root.Content) == 0 && (members > 0 || len(docs) > 1) {
 		return nil, nil // only an explicit {} is an empty configuration
 	}

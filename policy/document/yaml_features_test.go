@@ -55,6 +55,7 @@ func TestDecodeExplainsMisusedYAML(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
+
 	var settings struct{ A, B int }
 	if err := DecodeInto([]byte("A: 1\n---\nB: 2"), "f", &settings); err == nil || !strings.Contains(err.Error(), "a second document") {
 		t.Errorf("two documents of settings: %v", err)
@@ -80,16 +81,19 @@ func TestAliasExpansionIsBounded(t *testing.T) {
 		}
 		return []byte(text + "regions: []")
 	}
+
 	for _, text := range [][]byte{bomb("a", 30), bomb(strings.Repeat("a", 50_000), 3)} {
 		if _, err := Decode(text, "f"); err == nil || !strings.Contains(err.Error(), "aliases expand to more than") {
 			t.Errorf("%.40s: %v", text, err)
 		}
 	}
+
 	// Within the limits, the expansion counts against the caller's budget.
 	for _, text := range [][]byte{bomb("a", 5), bomb(strings.Repeat("a", 50_000), 2)} {
 		if _, err := Decode(text, "f"); err != nil {
 			t.Fatal(err)
 		}
+
 		left := int64(4 << 20)
 		_, err := DecodeWithin(text, "f", func(n int64) error {
 			if left -= n; left < 0 {

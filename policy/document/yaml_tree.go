@@ -24,6 +24,7 @@ func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 	if len(data) > MaxSize {
 		return nil, &apierr.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
 	}
+
 	data = textfile.Normalize(data)
 	if json.Valid(data) && utf8.Valid(data) {
 		if root := tree.parse(data); tree.err == nil {
@@ -34,6 +35,7 @@ func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *apierr.Problem) {
 	} else if tree.reserveYAML(data) {
 		return tree.readYAML(data)
 	}
+
 	return nil, &apierr.Problem{Message: tree.err.Error()}
 }
 
@@ -43,6 +45,7 @@ func (p *jsonParser) readYAML(data []byte) (*yaml.Node, *apierr.Problem) {
 	if problem == nil && !p.keepAliases {
 		problem = expandAliases(docs, &p.meter)
 	}
+
 	switch {
 	case problem != nil || len(docs) == 0:
 		return nil, problem
@@ -63,18 +66,21 @@ func checkText(data []byte) *apierr.Problem {
 		if c >= utf8.RuneSelf {
 			c, size = utf8.DecodeRune(data[i:])
 		}
+
 		switch {
 		case c == utf8.RuneError && size == 1:
 			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("byte 0x%02x is not UTF-8 text", data[i])}
 		case c < ' ' && c != '\t' && c != '\n' && c != '\r', c >= 0x7f && c < 0xa0 && c != 0x85, c == 0xfffe, c == 0xffff:
 			return &apierr.Problem{Line: line, Column: column, Message: fmt.Sprintf("control character %U; write it as an escape in double quotes", c)}
 		}
+
 		i += size
 		column++
 		if c == '\n' {
 			line, column = line+1, 1
 		}
 	}
+
 	return nil
 }
 
@@ -107,6 +113,7 @@ func parseYAML(data []byte) ([]*yaml.Node, *apierr.Problem) {
 	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreakSpace)) {
 		return docs, p
 	}
+
 	i := -1
 	for line := range bytes.Lines(data) {
 		i++
@@ -146,11 +153,14 @@ func (d *lineReader) Read(p []byte) (int, error) {
 	if len(d.rest) == 0 {
 		return 0, io.EOF
 	}
+
 	line := d.rest
 	if i := bytes.IndexByte(line, '\n'); i >= 0 {
 		line = line[:i+1]
 	}
+
 	n := copy(p, line)
+
 	// The library reads YAML 1.2 but rejects its directive.
 	const directive = "%YAML 1.2"
 	switch text := bytes.TrimSpace(p[:n]); {
@@ -159,9 +169,11 @@ func (d *lineReader) Read(p []byte) (int, error) {
 	case len(text) > 0 && text[0] != '#' && text[0] != '%':
 		d.inDocument = !bytes.HasPrefix(line, []byte("..."))
 	}
+
 	if n == len(line) {
 		d.linesRead++
 	}
+
 	d.rest = d.rest[n:]
 	return n, nil
 }
@@ -178,6 +190,7 @@ func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 	if m == nil {
 		return &apierr.Problem{Message: err.Error()}
 	}
+
 	line, _ := strconv.Atoi(m[1]) // absent on the first line
 	msg := m[2]
 	if a := unknownAnchor.FindStringSubmatch(msg); a != nil {
@@ -188,6 +201,7 @@ func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 		}
 		return p
 	}
+
 	// The library counts the lines of its parser from 0, those of its scanner from 1.
 	// At the end of the text both see one line more.
 	reached = max(reached, 1)
@@ -195,6 +209,7 @@ func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 	if strings.HasPrefix(msg, "did not find expected") && line > 0 {
 		begun = min(line+1, reached)
 	}
+
 	switch {
 	case strings.Contains(msg, "',' or"):
 		return &apierr.Problem{Line: begun, Message: "a bracket that opens here is not closed, or a comma is missing in it: " + msg + " by line " + strconv.Itoa(reached)}
@@ -209,5 +224,6 @@ func syntaxProblem(err error, reached int, data []byte) *apierr.Problem {
 	case strings.HasPrefix(msg, "found unexpected end of stream"):
 		return &apierr.Problem{Line: begun, Message: msg + ": a closing quote is missing"}
 	}
+
 	return &apierr.Problem{Line: begun, Message: msg}
 }

@@ -27,15 +27,18 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	for _, n := range v.Nodes {
 		end = max(end, n.Closes)
 	}
+
 	if at.Restored != 0 && at.Restored < end {
 		end, o.Recovered = at.Restored, true
 	}
+
 	between := func(from, to int64) *time.Duration {
 		if from == 0 || to == 0 {
 			return nil
 		}
 		return new(time.Duration(max(0, to-from)))
 	}
+
 	published := min(at.Published, end)
 	o.Total, o.AtLeast = between(cmp.Or(at.First, at.Decided), end), at.First == 0 || (len(v.Missing) > 0 && !o.Recovered)
 	o.Detection, o.Publication, o.Caches = between(at.First, at.Decided), between(at.Decided, published), between(published, end)
@@ -50,6 +53,7 @@ func (o Outage) summaryRows() [][2]string {
 		}
 		return d.Round(time.Millisecond).String()
 	}
+
 	total := text(o.Total)
 	if o.Total != nil && o.AtLeast {
 		total = "at least " + total
@@ -57,6 +61,7 @@ func (o Outage) summaryRows() [][2]string {
 	if o.Recovered {
 		total = fmt.Sprintf("%s (until the targets recovered, which was before the window closed)", total)
 	}
+
 	return [][2]string{
 		{"First failure to closed window", total}, {"Detection", text(o.Detection)}, {"Publication", text(o.Publication)}, {"Caches", text(o.Caches)},
 	}

@@ -61,6 +61,7 @@ func (v endpoint) countVerdicts(s *policy.State) (up, down, all int) {
 			}
 		}
 	}
+
 	return up, down, all
 }
 
@@ -148,10 +149,12 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 		if affected[v.id()] {
 			continue
 		}
+
 		groups := []string{"pool/" + v.pool.Name}
 		if region != nil {
 			groups = append(groups, "region/"+region.Name)
 		}
+
 		for _, g := range groups {
 			n := count[g]
 			n[0]++
@@ -161,6 +164,7 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 			count[g] = n
 		}
 	}
+
 	var groups, down []string
 	for g, n := range count {
 		if 2*n[1] > n[0] {
@@ -168,9 +172,11 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 			down = append(down, fmt.Sprintf("%s (%d of %d endpoints)", g, n[1], n[0]))
 		}
 	}
+
 	if len(down) == 0 {
 		return message.Text{}
 	}
+
 	slices.Sort(groups)
 	slices.Sort(down)
 	return message.Sprintf("there is a real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
@@ -184,6 +190,7 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 		if c.Source != policy.ByOperator || c.Phase == policy.Refused {
 			continue
 		}
+
 		if t, err := policy.ParseTarget(c.Target); err == nil {
 			for pool, e := range s.CoveredEndpoints(t) { // for a service, the endpoints that it uses
 				if affected[policy.EndpointID(pool.Name, e.Name)] {
@@ -192,6 +199,7 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 			}
 		}
 	}
+
 	return message.Text{}
 }
 
@@ -214,27 +222,33 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 			add(name, policy.CheckFail, problem)
 		}
 	}
+
 	code, problem := WindowsText(p, now)
 	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill: its plan allows it to start at this time"))
 	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
 	check(CheckTargets, missingTargets(s, p), message.Sprintf("all targets exist"))
 	check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
 	check(CheckControl, operatorConflict(s, p), message.Sprintf("no operator has a control (a manual override, such as a drain) on the drill's targets"))
+
 	for _, text := range p.AbortWhen {
 		check(CheckAbort, s.Violation(text, now), message.Sprintf("abort condition %s is not met", text))
 	}
+
 	var unsafe message.Text
 	if err := safety.Check(s, Evacuated(s, p), safety.Options{}); err != nil {
 		unsafe = message.Of(err)
 	}
+
 	check(CheckSafety, unsafe, message.Sprintf("no safety rule blocks the drill"))
 	check(CheckLast, strandedServices(s, p), message.Sprintf("each service keeps an endpoint that is up"))
 	checkPrimaries(s, p, add)
+
 	if longest, of := longestFixedTTL(s, p); longest > longTTL {
 		add(CheckTTL, policy.CheckWarn, message.Coded("fixed-ttl", "%s has a fixed TTL of %ds, so its clients can take that long to move", of, longest))
 	} else {
 		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds of a change in the DNS answers", max(longest, units.Seconds(ttlLeadTime(s, p)/units.Duration(time.Second)))))
 	}
+
 	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= feature.Failover {
 		add(CheckDetection, policy.CheckOK, message.Coded("detection", "recovery from a real failure would take up to %s longer than in this drill, because monitor %s must first detect the failure", longest.Brief(), monitor))
 	}
@@ -253,6 +267,7 @@ func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.T
 			return CodeBlocked, message.Coded(CodeBlocked, "the drill's start falls in a blocked window, a time when its plan forbids it to start: %s", message.Raw(w.String()))
 		}
 	}
+
 	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w schedule.Window) bool { return w.Contains(at) }) {
 		return CodeOutside, message.Coded(CodeOutside, "the drill's start time is outside all allowed windows of its plan; the first of those windows is %s", message.Raw(p.Allowed[0].String()))
 	}
@@ -283,19 +298,23 @@ func missingTargets(s *policy.State, p *policy.DrillPlan) message.Text {
 		if err != nil {
 			return message.Of(err)
 		}
+
 		found := false
 		for range targetEndpoints(s, t) {
 			found = true
 			break
 		}
+
 		if !found {
 			return message.Coded("no-endpoints", "%s no longer has any endpoints", id)
 		}
 	}
+
 	nodes := p.Nodes()
 	for _, m := range s.Members.All {
 		nodes = without(nodes, m.Node)
 	}
+
 	if len(nodes) > 0 {
 		return message.Coded("no-node", "there is no node %s", strings.Join(nodes, ", "))
 	}
@@ -326,6 +345,7 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 				if !ok {
 					continue
 				}
+
 				for i := range pool.Spec.Endpoints {
 					v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
 					if f := forces.EffectOn(v.pool, v.e); !v.up(s) || f.Drained != "" || f.Down != "" {
@@ -337,12 +357,14 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 					}
 				}
 			}
+
 			if before > 0 && after == 0 {
 				bad = append(bad, id)
 				break
 			}
 		}
 	}
+
 	if len(bad) == 0 {
 		return message.Text{}
 	}
@@ -364,6 +386,7 @@ func minRecoveryTime(s *policy.State, p *policy.DrillPlan) units.Duration {
 			longest = max(longest, ttl.Max)
 		}
 	}
+
 	return units.Duration(longest) * units.Duration(time.Second)
 }
 

@@ -16,6 +16,7 @@ func detectionTime(s *policy.State, p *policy.DrillPlan) (monitor string, longes
 		if !affected[v.id()] {
 			continue
 		}
+
 		names, _ := v.pool.MonitorsOf(v.e).Names()
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
@@ -25,5 +26,6 @@ func detectionTime(s *policy.State, p *policy.DrillPlan) (monitor string, longes
 			}
 		}
 	}
+
 	return monitor, longest
 }

@@ -11,12 +11,14 @@ func forecastRows(v *policy.EvacuationReport) (list [][2]string) {
 	if f == nil {
 		return nil
 	}
+
 	text := func(load *float64, missing string) string {
 		if load == nil {
 			return missing
 		}
 		return capacity.FormatLoad(*load)
 	}
+
 	for _, l := range f.Loads {
 		row := "predicted " + text(l.Predicted, "unknown") + "; highest observed " + text(l.Observed, notMeasured)
 		if l.Limit > 0 {

@@ -52,11 +52,13 @@ func JUnit(v *policy.EvacuationReport) (string, error) {
 		}
 		cases = append(cases, c)
 	}
+
 	began := cmp.Or(v.At.First, v.At.Decided, v.At.Ended)
 	for i := range v.Steps {
 		cases = append(cases, stepCase(&v.Steps[i]))
 		began = min(began, cmp.Or(v.Steps[i].StartedAt, began))
 	}
+
 	suite := junitSuite{
 		Name: displayCopy(v).Title, Tests: len(cases), Cases: cases, Output: Markdown(v),
 		Time: junitSeconds(v.At.Ended - began), Timestamp: time.Unix(0, began).UTC().Format("2006-01-02T15:04:05"),
@@ -69,6 +71,7 @@ func JUnit(v *policy.EvacuationReport) (string, error) {
 			suite.Skipped++
 		}
 	}
+
 	text, err := xml.MarshalIndent(junitSuites{Suite: suite}, "", "  ")
 	return xml.Header + string(text) + "\n", err
 }
@@ -100,6 +103,7 @@ func targetCase(v *policy.EvacuationReport) junitCase {
 	default:
 		c.Failure = newJUnitMessage(strings.TrimSuffix("the recovery time was not measured: "+unconfirmedText(v), ": "))
 	}
+
 	return c
 }
 

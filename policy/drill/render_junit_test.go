@@ -27,21 +27,25 @@ func TestTargetResultAndJUnit(t *testing.T) {
 		r := successfulRun()
 		r.Plan.RTO = units.Duration(time.Minute)
 		c.edit(&r)
+
 		v := Report(&r)
 		if got := TargetResult(&v); got != c.result {
 			t.Errorf("the result is %s, want %s", got, c.result)
 		}
+
 		text, err := JUnit(&v)
 		var file junitSuites
 		if err != nil || xml.Unmarshal([]byte(text), &file) != nil {
 			t.Fatalf("%s: %v\n%s", c.result, err, text)
 		}
+
 		var failed []string
 		for _, one := range file.Suite.Cases {
 			if one.Failure != nil {
 				failed = append(failed, one.Name)
 			}
 		}
+
 		if s := file.Suite; !slices.Equal(failed, c.failed) || s.Failures != len(failed) || s.Tests != 10 || s.Name != r.Plan.Title || s.Time != "140.000" {
 			t.Errorf("%s: want the failures %q in\n%s", c.result, c.failed, text)
 		}

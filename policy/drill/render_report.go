@@ -23,11 +23,13 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	if v.Result == "recovered" {
 		list = append(list, [2]string{"Note", "If a target recovered within its TTL window, the last answers below may date from after its return."})
 	}
+
 	if v.Code != "" {
 		list = append(list, [2]string{"Why", v.Code + ": " + v.Problem})
 	} else if v.Problem != "" {
 		list = append(list, [2]string{"Why", v.Problem})
 	}
+
 	for _, t := range []struct {
 		name string
 		at   int64
@@ -39,16 +41,19 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 			list = append(list, [2]string{t.name, formatTime(t.at)})
 		}
 	}
+
 	if len(v.Missing) > 0 {
 		list = append(list, [2]string{"Incomplete", unconfirmedText(v) + ", which may have served old answers; the publication time and the end of the TTL window are unknown"})
 	}
 	if v.RTO > 0 {
 		list = append(list, [2]string{"Recovery target (RTO)", v.RTO.String()})
 	}
+
 	recovery := "Recovery time"
 	if v.Kind == "failover" {
 		recovery = "Decision to closed window"
 	}
+
 	if v.Reached == 0 && v.At.Decided != 0 && v.Kind == "drill" {
 		list = append(list, [2]string{recovery, notMeasured})
 	} else if v.Reached > 0 {
@@ -58,9 +63,11 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		}
 		list = append(list, [2]string{recovery, reached})
 	}
+
 	if v.WithoutPrimary > 0 {
 		list = append(list, [2]string{"Without a primary", v.WithoutPrimary.Brief()})
 	}
+
 	list = append(list, forecastRows(v)...)
 	list = append(list, tailRows(v)...)
 	if r := ResidualOf(v); r != nil {
@@ -75,6 +82,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	} else if v.At.Closed != 0 {
 		list = append(list, [2]string{"Traffic after the TTL window", notMeasured + ": no logs were sent that cover the targets in this period"})
 	}
+
 	return list
 }
 
@@ -88,6 +96,7 @@ func unconfirmedText(v *policy.EvacuationReport) string {
 			unreachable = append(unreachable, name)
 		}
 	}
+
 	if len(unreachable) > 0 {
 		parts = append(parts, "could not reach "+strings.Join(unreachable, ", "))
 	}
@@ -112,6 +121,7 @@ func escape(text string) string {
 			b.WriteRune(r)
 		}
 	}
+
 	return b.String()
 }
 
@@ -123,27 +133,32 @@ func Markdown(v *policy.EvacuationReport) string {
 	for _, f := range summaryRows(v) {
 		fmt.Fprintf(&b, "| %s | %s |\n", f[0], escape(f[1]))
 	}
+
 	if c := v.Tail; c != nil && len(c.Points) > 1 {
 		fmt.Fprintf(&b, "\n## Traffic at the targets\n\n`0s %s %s`\n", c.Sparkline(60), tailLength(c))
 	}
+
 	if len(v.Checks) > 0 {
 		b.WriteString("\n## Checks\n\n| result | check | |\n|---|---|---|\n")
 		for _, c := range v.Checks {
 			fmt.Fprintf(&b, "| %s | %s | %s |\n", escape(c.Result), escape(c.Name), escape(c.Text))
 		}
 	}
+
 	if len(v.Nodes) > 0 {
 		b.WriteString("\n## Nodes (UTC)\n\n| node | published | largest TTL | window closed | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
 		for _, n := range v.Nodes {
 			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(nodeCells(n), " | "))
 		}
 	}
+
 	if len(v.Timeline) > 0 {
 		b.WriteString("\n## Timeline (UTC)\n\n| at | phase | |\n|---|---|---|\n")
 		for _, n := range v.Timeline {
 			fmt.Fprintf(&b, "| %s | %s | %s |\n", formatTime(n.At), escape(n.Phase), escape(n.Text))
 		}
 	}
+
 	if v.Cut {
 		b.WriteString("\nSome details were omitted to keep this report within its size limit.\n")
 	}
@@ -165,6 +180,7 @@ func nodeCells(n policy.EvacuationNode) []string {
 	if n.Answered > 0 {
 		row[5] = formatTime(n.LastSeen)
 	}
+
 	return row
 }
 
@@ -188,6 +204,7 @@ func chartBars(v *policy.EvacuationReport) (list []chartBar) {
 	if v.Kind == "failover" {
 		steps = failoverSteps(v.At)
 	}
+
 	for i := range steps {
 		st := &steps[i]
 		if st.StartedAt == 0 {
@@ -198,6 +215,7 @@ func chartBars(v *policy.EvacuationReport) (list []chartBar) {
 		}
 		last = max(last, st.StartedAt, st.EndedAt)
 	}
+
 	span := float64(max(last-first, 1))
 	for i := range steps {
 		st := &steps[i]
@@ -210,6 +228,7 @@ func chartBars(v *policy.EvacuationReport) (list []chartBar) {
 			X: labelWidth + float64(st.StartedAt-first)/span*(chartWidth-labelWidth-10), Y: float64(len(list) * rowHeight), Width: max(width, 2),
 		})
 	}
+
 	return list
 }
 

@@ -20,9 +20,11 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 	} else if m != nil && m.Nameserver != "" {
 		v.Targets = append(v.Targets, "nameserver/"+m.Nameserver)
 	}
+
 	if v.Title == "" {
 		v.Title = r.Plan.Name
 	}
+
 	v.At.Ended = r.EndedAt
 	restored := false
 	for i := range r.Steps {
@@ -30,6 +32,7 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 		if st.State != policy.StepDone && !st.Restored { // the start of an interrupted drain still counts
 			continue
 		}
+
 		switch st.Kind {
 		case policy.StepDrain, policy.StepForceDown, policy.StepVantage, policy.StepSilence:
 			if v.At.Decided == 0 {
@@ -50,9 +53,11 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 			}
 		}
 	}
+
 	if v.At.Restored == 0 && v.At.Decided != 0 { // the end of the run restored everything
 		v.At.Restored = r.EndedAt
 	}
+
 	markIncomplete(&v, v.Missing)
 	setRecoveryTime(&v)
 	return shrinkReport(v)
@@ -81,6 +86,7 @@ func shrinkReport(v policy.EvacuationReport) policy.EvacuationReport {
 	for n := len(v.Timeline); size() > policy.MaxReportSize && n > 2; n = len(v.Timeline) {
 		v.Timeline, v.Cut = slices.Concat(v.Timeline[:n/4], v.Timeline[n-n/4:]), true
 	}
+
 	if size() > policy.MaxReportSize {
 		v.Steps, v.Cut = nil, true
 	}

@@ -26,18 +26,21 @@ func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departu
 	for _, id := range Controls(r) {
 		by[id] = true
 	}
+
 	var own []policy.Departure
 	for _, dep := range d.Items {
 		if by[dep.By] {
 			own = append(own, dep)
 		}
 	}
+
 	by["drill/"+r.ID] = true
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool { return !by[o.By] })
 	var unconfirmed []string
 	if len(own)+len(seen) > 0 {
 		unconfirmed = mergeDepartures(&v, own, seen, &d)
 	}
+
 	if len(own) > 0 {
 		if v.At.Closed > v.At.Restored { // the targets were restored before the window closed
 			v.At.Closed = 0
@@ -79,13 +82,16 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 	for _, name := range unconfirmed {
 		nodes[name] = policy.EvacuationNode{Node: name, Reachable: !slices.Contains(d.Missing, name)}
 	}
+
 	if len(list) > 0 {
 		v.At.Committed, v.At.Published, v.At.Closed = 0, 0, 0
 	}
+
 	for _, dep := range list {
 		if at := nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.DepartureIsland && (v.At.Committed == 0 || at < v.At.Committed) {
 			v.At.Committed = at
 		}
+
 		for _, n := range dep.Nodes {
 			e := nodes[n.Node]
 			e.Node, e.Reachable, e.MaxTTL = n.Node, true, max(e.MaxTTL, n.MaxTTL)
@@ -94,15 +100,18 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 			v.At.Published, v.At.Closed = max(v.At.Published, e.Published), max(v.At.Closed, e.Closes)
 		}
 	}
+
 	for _, o := range seen {
 		e := nodes[o.Node]
 		e.Reachable = e.Reachable || e.Node == "" // it may be silenced; d.Missing lists the unreachable nodes
 		e.Node, e.Asked, e.Answered, e.LastSeen = o.Node, e.Asked+o.Asked, e.Answered+o.Answered, max(e.LastSeen, nanos(o.Named))
 		nodes[o.Node] = e
 	}
+
 	if !slices.ContainsFunc(list, func(dep policy.Departure) bool { return dep.Cause == policy.DepartureIsland }) {
 		v.At.Committed = cmp.Or(v.At.Committed, v.At.Decided)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		v.Nodes = append(v.Nodes, nodes[name])
 	}
@@ -118,6 +127,7 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 			all = append(all, other)
 		}
 	}
+
 	for _, node := range d.Asked {
 		reached, removed := uint64(0), map[[2]string]bool{} // keyed by service too: another service may keep the endpoint as its last resort
 		for _, dep := range all {
@@ -129,12 +139,14 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 				}
 			}
 		}
+
 		if slices.ContainsFunc(list, func(dep policy.Departure) bool {
 			return dep.Index > reached && !removed[[2]string{dep.Service, dep.Endpoint}]
 		}) {
 			unconfirmed = append(unconfirmed, node)
 		}
 	}
+
 	slices.Sort(unconfirmed)
 	return all, unconfirmed
 }

@@ -30,6 +30,7 @@ func TestReportCountsOnlyOwnDepartures(t *testing.T) {
 	d := policy.Departures{Missing: []string{"ns3"}, Items: []policy.Departure{
 		departure("endpoint/us/a", "drain", "control/c9", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 50), departure("endpoint/us/b", policy.DepartureVerdict, "", 50, 60),
 	}}
+
 	v := AddNodeReports(Report(&r), &r, d)
 	if v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0 || v.Met != nil { // ns3 may have served the old answers
 		t.Errorf("published at %s and closed at %s, in %v", formatTime(v.At.Published), formatTime(v.At.Closed), v.Reached)
@@ -37,6 +38,7 @@ func TestReportCountsOnlyOwnDepartures(t *testing.T) {
 	if all := AddNodeReports(Report(&r), &r, policy.Departures{Items: d.Items}); all.At.Published != at(2) || all.At.Closed != at(33) || all.Met == nil {
 		t.Errorf("where all could be asked: published at %s and closed at %s", formatTime(all.At.Published), formatTime(all.At.Closed))
 	}
+
 	want := []policy.EvacuationNode{
 		{Node: "ns1", Reachable: true, Published: at(1), MaxTTL: 30, Closes: at(32), LastNamed: at(1)},
 		{Node: "ns2", Reachable: true, Published: at(2), MaxTTL: 30, Closes: at(33), LastNamed: at(2)},
@@ -65,18 +67,22 @@ func TestFailovers(t *testing.T) {
 	}}
 	verdict("a", policy.Down, 1)
 	verdict("b", policy.Down, 9)
+
 	if due, pending := Failovers(s, d, FailureNotes{}, at(50)); len(due) != 0 || !pending {
 		t.Fatalf("it is reported while it lasts: %+v", due)
 	}
+
 	verdict("a", policy.Up, 20)
 	verdict("b", policy.Up, 30)
 	if due, pending := Failovers(s, d, FailureNotes{}, at(40)); len(due) != 0 || !pending {
 		t.Fatalf("it is reported before its window is closed: %+v", due)
 	}
+
 	due, pending := Failovers(s, d, FailureNotes{}, at(45))
 	if len(due) != 1 || pending {
 		t.Fatalf("there are %d reports: %+v", len(due), due)
 	}
+
 	v := due[0]
 	if v.ID != "f40" || v.Result != "recovered" || !slices.Equal(v.Targets, []string{"endpoint/us/a", "endpoint/us/b"}) {
 		t.Errorf("the report is %s, %s of %v", v.ID, v.Result, v.Targets)
@@ -84,15 +90,18 @@ func TestFailovers(t *testing.T) {
 	if want := (policy.EvacuationTimes{Decided: at(1), Committed: at(1), Published: at(10), Restored: at(30), Ended: at(41)}); v.At != want || v.Reached != 0 { // they recovered before the window closed
 		t.Errorf("the times are %+v, not %+v, and it took %v", v.At, want, v.Reached)
 	}
+
 	verdict("b", policy.Up, 42)
 	if late, _ := Failovers(s, d, FailureNotes{}, at(45)); len(late) != 1 || late[0].At.Closed != at(41) || late[0].Reached != units.Duration(40*time.Second) {
 		t.Errorf("what came back later is reported as %+v", late)
 	}
+
 	s.Reports.Set(v.ID, v)
 	d.Items[0].Index, d.Items[1].Index = 43, 42 // the node that reported first has restarted and forgotten its departures
 	if due, pending := Failovers(s, d, FailureNotes{}, at(50)); len(due) != 0 || pending {
 		t.Errorf("it is reported twice: %+v", due)
 	}
+
 	s.Reports.Delete(v.ID)
 	verdict("b", policy.Down, 35)
 	if due, _ := Failovers(s, d, FailureNotes{}, at(41)+recoveryWait); len(due) != 1 || due[0].Result != "ended" || due[0].Problem == "" {
@@ -108,6 +117,7 @@ func TestMassFailureReportIsBounded(t *testing.T) {
 		dep.Service = fmt.Sprintf("service-%04d.with.a.long.name.example.com", i)
 		d.Items = append(d.Items, dep)
 	}
+
 	due, _ := Failovers(policy.NewState(), d, FailureNotes{}, at(100))
 	if len(due) != 1 || !due[0].Cut {
 		t.Fatalf("there are %d reports", len(due))
@@ -132,10 +142,12 @@ func TestReportIncludesObservations(t *testing.T) {
 		saw("ns1", "ns9", policy.DepartureVerdict, decided, 7, at(2)), saw("ns3", "ns9", policy.DepartureVerdict, decided, 8, at(3)),
 		saw("ns1", "ns9", policy.DepartureVerdict, decided+1, 1, at(9)), saw("ns1", "ns9", policy.DepartureSteering, decided, 1, at(9)),
 	}
+
 	due, _ := Failovers(s, d, FailureNotes{First: map[int64]int64{decided: at(0)}, Rules: []string{"the rule keep-two acted"}}, at(100))
 	if len(due) != 1 {
 		t.Fatalf("there are %d reports", len(due))
 	}
+
 	v := AddResidualTraffic(due[0], []policy.ResidualTraffic{{Client: netip.MustParsePrefix("192.0.2.0/24"), To: "endpoint/web/a", Count: 3}, {Client: netip.MustParsePrefix("192.0.2.0/24"), To: "198.51.100.1", Count: 1}})
 	i := slices.IndexFunc(v.Nodes, func(n policy.EvacuationNode) bool { return n.Node == "ns9" })
 	if i < 0 {
@@ -147,15 +159,18 @@ func TestReportIncludesObservations(t *testing.T) {
 	if v.At.First != at(0) || v.Timeline[0].Phase != "failing" {
 		t.Errorf("it began at %v: %+v", v.At.First, v.Timeline)
 	}
+
 	text := Markdown(&v)
 	for _, want := range []string{"| 15 of 20 |", "the rule keep-two acted", "1 client networks connected 4 times; 192.0.2.0/24 3 times to endpoint/web/a", "First failed probe"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}
 	}
+
 	if page, err := HTML(&v); err != nil || !strings.Contains(page, "detection") || !strings.Contains(page, "could not reach ns9") {
 		t.Errorf("the picture of a failover lacks its spans (%v)", err)
 	}
+
 	r := policy.Drill{ID: "d9", Phase: policy.DrillDone}
 	silent := AddNodeReports(policy.EvacuationReport{At: policy.EvacuationTimes{Decided: at(1), Closed: at(2)}}, &r, policy.Departures{Outside: []policy.AnswerObservation{{Observer: "ns1", Node: "ns3", By: "drill/d9", Asked: 5}}})
 	if len(silent.Nodes) != 1 || silent.Nodes[0].Asked != 5 || !silent.Nodes[0].Reachable || silent.At.Closed != at(2) {

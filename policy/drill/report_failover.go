@@ -64,6 +64,7 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 			verdicts = append(verdicts, dep)
 		}
 	}
+
 	slices.SortStableFunc(verdicts, func(a, b policy.Departure) int { return a.DecidedAt.Compare(b.DecidedAt) })
 	for _, period := range d.Leaderless {
 		one, endpoints := incident{elected: nanos(period.To)}, map[string]bool{}
@@ -72,10 +73,12 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 				one.departures, one.decided, endpoints[dep.Endpoint] = append(one.departures, dep), min(cmp.Or(one.decided, at), at), true
 			}
 		}
+
 		if len(one.departures) == 0 || one.elected == 0 {
 			pending = pending || len(one.departures) > 0
 			continue
 		}
+
 		verdicts = slices.DeleteFunc(verdicts, func(dep policy.Departure) bool {
 			at := nanos(dep.DecidedAt)
 			confirms := endpoints[dep.Endpoint] && at >= one.decided && at <= one.elected+confirmationWait
@@ -86,6 +89,7 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 		})
 		all = append(all, one)
 	}
+
 	for len(verdicts) > 0 {
 		first, n := nanos(verdicts[0].DecidedAt), 1
 		for n < len(verdicts) && nanos(verdicts[n].DecidedAt)-first <= incidentSpan {
@@ -103,6 +107,7 @@ func (i *incident) reported(s *policy.State) bool {
 	if i.elected != 0 {
 		early = int64(2 * time.Second) // this time is measured again on each poll, so it varies
 	}
+
 	for _, v := range s.Reports.Refs {
 		if since := i.decided - v.At.Decided; v.Kind == "failover" && v.Result != resultPromoted && since >= -early && since <= incidentSpan {
 			return true
@@ -120,6 +125,7 @@ func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int
 		if one.reported(s) {
 			continue
 		}
+
 		v, over := failoverReport(s, one, &d, noted, now)
 		switch {
 		case !over:
@@ -128,6 +134,7 @@ func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int
 			due = append(due, v)
 		}
 	}
+
 	return due, pending
 }
 
@@ -136,6 +143,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 	endpoints, regions, services, decided := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[int64]bool{}
 	index, back, up := one.departures[0].Index, int64(0), true
 	v.At.Decided = one.decided
+
 	for _, dep := range one.departures {
 		index, services[dep.Service], decided[nanos(dep.DecidedAt)] = min(index, dep.Index), true, true
 		if first := noted.firstFailure(&dep); first != 0 && first <= one.decided {
@@ -144,6 +152,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		if endpoints[dep.Endpoint] {
 			continue
 		}
+
 		endpoints[dep.Endpoint] = true
 		region, since, ok := endpointRecovery(s, dep.Endpoint)
 		regions[cmp.Or(region, dep.Endpoint)] = true
@@ -151,25 +160,31 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 			back = max(back, since)
 		}
 	}
+
 	v.Targets = slices.Sorted(maps.Keys(endpoints))
 	if len(v.Targets) > maxTargets {
 		v.Targets, v.Cut = v.Targets[:maxTargets], true
 	}
+
 	for s.Reports.Has(fmt.Sprintf("f%d", index)) { // a removal in island mode has the index of the state before it
 		index++
 	}
+
 	v.ID, v.Kind, v.Result = fmt.Sprintf("f%d", index), "failover", "recovered"
 	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(services))
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool {
 		return o.Cause != policy.DepartureVerdict || !decided[o.Decided]
 	})
 	unconfirmed := mergeDepartures(&v, one.departures, seen, d)
+
 	for _, text := range noted.Rules {
 		v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckSafety, Result: policy.CheckWarn, Text: text})
 	}
+
 	if len(noted.Rules) == 0 {
 		v.Checks = []policy.DrillCheck{{Name: CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
 	}
+
 	switch {
 	case now < v.At.Closed || (one.elected != 0 && now < one.elected+confirmationWait):
 		return v, false
@@ -181,12 +196,14 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 	default:
 		return v, false
 	}
+
 	if up && back == 0 && one.elected != 0 {
 		v.Code, v.Problem = CodeNoLeader, "the cluster had no leader throughout the failure, so the time of the recovery was not measured"
 	}
 	if back != 0 && back < v.At.Closed { // the endpoints were back before the window could close
 		v.At.Closed = 0
 	}
+
 	markIncomplete(&v, unconfirmed)
 	setRecoveryTime(&v)
 	v.Timeline = failoverTimeline(s, &v, one, summarizeNames(endpoints))
@@ -200,17 +217,20 @@ func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident,
 			list = append(list, policy.DrillNote{At: at, Phase: phase, Text: text})
 		}
 	}
+
 	add(v.At.First, "failing", "the first probe failed")
 	const margin = int64(5 * time.Second) // for vantages that probe at other moments, and for their reports
 	if enough := v.At.First + fallTime(s, v.Targets); v.At.First != 0 && v.At.Decided > enough+margin {
 		add(enough, "waiting", "enough probes had failed, but the endpoints were not yet marked down: the cluster waited for a quorum of its probing locations to agree, or for a leader to be elected")
 	}
+
 	if one.elected != 0 {
 		add(v.At.Decided, "down", targets+" removed in island mode, while the cluster had no leader")
 		add(one.elected, "leader", "the cluster had a leader again")
 	} else {
 		add(v.At.Decided, "down", targets+" marked down")
 	}
+
 	add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
 	add(v.At.Closed, "closed", "the TTL window closed")
 	add(v.At.Restored, "up", "all endpoints recovered")
@@ -225,6 +245,7 @@ func fallTime(s *policy.State, endpoints []string) (longest int64) {
 		if e == nil {
 			continue
 		}
+
 		names, _ := pool.MonitorsOf(e).Names()
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
@@ -233,6 +254,7 @@ func fallTime(s *policy.State, endpoints []string) (longest int64) {
 			}
 		}
 	}
+
 	return longest
 }
 

@@ -77,21 +77,25 @@ func TestFailureWithoutLeader(t *testing.T) {
 	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(100)); len(due) != 0 || pending {
 		t.Errorf("a minority's view is reported: %+v", due)
 	}
+
 	d.Leaderless = []policy.Period{{From: time.Unix(0, at(1)), To: time.Unix(0, at(60))}}
 	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(61)); len(due) != 0 || !pending {
 		t.Errorf("reported before the leader could judge: %+v", due)
 	}
+
 	s := upSince(-100)
 	s.Reports.Set("f30", policy.EvacuationReport{ID: "f30"})
 	due, _ := Failovers(s, d, FailureNotes{Local: map[string]int64{LocalKey(&d.Items[0]): at(2)}}, at(100))
 	if len(due) != 1 || due[0].ID != "f31" || due[0].Code != CodeNoLeader || due[0].At.Restored != 0 || !slices.Equal(due[0].Missing, []string{"ns2"}) {
 		t.Fatalf("got %+v", due)
 	}
+
 	checkMarkdown(t, &due[0], "| at least 49s |", "| Detection | 18s |", "island mode")
 	s.Reports.Set(due[0].ID, due[0])
 	if due, pending := Failovers(s, d, FailureNotes{}, at(101)); len(due) != 0 || pending {
 		t.Errorf("reported twice: %+v", due)
 	}
+
 	d.Items = append(d.Items, departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 62))
 	if due, _ := Failovers(upSince(200), d, FailureNotes{}, at(300)); len(due) != 1 || due[0].Code != "" || due[0].At.Decided != at(20) || len(due[0].Missing) != 0 {
 		t.Errorf("with a verdict afterwards: %+v", due)

@@ -32,6 +32,7 @@ func successfulRun() policy.Drill {
 		Checks:   []policy.DrillCheck{{Name: "quorum", Result: policy.CheckOK, Text: "3 of 3 voters are reachable"}, {Name: "capacity", Result: policy.CheckWarn, Text: "eu gains 40 % of all clients (load or capacity unknown)"}},
 		Timeline: []policy.DrillNote{{At: at(1), Phase: policy.DrillDraining, Text: "drain: drained region/us"}, {At: at(140), Phase: policy.DrillDone, Text: "done"}},
 	}
+
 	r.Steps[1].Restored = true
 	return r
 }
@@ -45,6 +46,7 @@ func TestReport(t *testing.T) {
 	if v.Reached != units.Duration(31*time.Second) || v.Met == nil || *v.Met {
 		t.Errorf("it achieved %v, and it is reported as met: %v", v.Reached, v.Met)
 	}
+
 	page, err := HTML(&v)
 	if err != nil {
 		t.Fatal(err)
@@ -52,6 +54,7 @@ func TestReport(t *testing.T) {
 	if strings.Contains(page, "<script") || !strings.Contains(page, "&lt;script&gt;") || !strings.Contains(page, "<svg") {
 		t.Error("the page does not escape what is in it, or has no picture")
 	}
+
 	for name, text := range map[string]string{"testdata/report.md": Markdown(&v), "testdata/report.html": page} {
 		if *update {
 			if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
@@ -93,15 +96,18 @@ func TestPracticeRunIsMarked(t *testing.T) {
 	r := successfulRun()
 	r.Steps[1].State, r.Checks[0].Text = policy.StepPracticed, stored
 	v := Report(&r)
+
 	page, err := HTML(&v)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, text := range []string{Markdown(&v), page} {
 		if !strings.Contains(text, "Practice run: us") || !strings.Contains(text, stored) {
 			t.Errorf("not marked, or not shown as it was stored:\n%s", text)
 		}
 	}
+
 	if v.Kind != "drill" || v.Checks[0].Text != stored {
 		t.Errorf("rendering changed the stored report: %+v", v)
 	}

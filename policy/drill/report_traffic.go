@@ -66,11 +66,13 @@ func drawTail(c *tail.Curve) *tailChart {
 	if c == nil || len(c.Points) < 2 {
 		return nil
 	}
+
 	const left, width, bottom, height = 50, 740, 140, 130
 	top, length := 1.0, tailLength(c)
 	for _, p := range c.Points {
 		top = max(top, p.Share)
 	}
+
 	var path strings.Builder
 	for i, p := range c.Points {
 		command := "L"

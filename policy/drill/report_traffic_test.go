@@ -15,10 +15,12 @@ func TestUntilBelowWaitsForTheLeader(t *testing.T) {
 	if level := (&policy.Config{DrillPlans: []policy.DrillPlan{plan}}).Feature(); level != feature.Tail {
 		t.Errorf("the plan needs level %d", level)
 	}
+
 	s := policy.NewState()
 	s.Feature = feature.Tail
 	r := policy.Drill{ID: "d1", Plan: plan, Steps: plan.Compile(), StartedAt: 1, ExpiresAt: int64(time.Hour)}
 	r.Steps[0].State = policy.StepDone // preflight
+
 	started, _ := Next(s, r, 1)
 	if _, due := Next(s, started.Run, int64(14*time.Minute)); due || len(PendingSteps(&started.Run)) != 1 {
 		t.Errorf("the step does not wait: %+v", started.Run.Steps[1])
@@ -36,10 +38,12 @@ func TestReportsDrawTheTail(t *testing.T) {
 		Source: tail.Requests, Before: new(200.0), Rate: new(10.0), Gone50: new(int64(1)),
 		Points: []tail.Point{{Share: 1}, {To: 1, Share: 1}, {From: 1, To: 2, Share: 0.5}, {From: 3, To: 4, Share: 0.05}},
 	})
+
 	page, err := HTML(&v)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []string{"`0s █▄?▁ 4s`", "50% gone: after 1s, 90% gone: not reached", `d="M50.0 10.0L235.0 10.0L420.0 75.0M790.0 133.5"`} {
 		if text := Markdown(&v) + page; !strings.Contains(text, want) {
 			t.Errorf("%s is missing from:\n%s", want, text)

@@ -25,6 +25,7 @@ func DueTimes(plan *policy.DrillPlan, from, now int64) (list []int64) {
 			list = append(list, v)
 		}
 	}
+
 	if n := len(list); n > maxMissed {
 		list = list[n-maxMissed:]
 	}

@@ -58,10 +58,12 @@ func (m *Transition) SetLeader(label, before string, now int64) {
 	if r.Led = label; before == "" || before == label || len(r.Timeline) >= policy.MaxDrillNotes {
 		return
 	}
+
 	at := len(r.Timeline) // insert before the notes of this transition
 	for at > 0 && r.Timeline[at-1].At == now {
 		at--
 	}
+
 	note := policy.DrillNote{At: now, Phase: r.Phase}
 	note.Text, note.Why = cmp.Or(m.s, &policy.State{}).Explain(message.Coded("new-leader", "%s took over from %s as leader and continues the drill", label, before))
 	r.Timeline = slices.Insert(slices.Clone(r.Timeline), at, note)
@@ -84,21 +86,25 @@ func Next(s *policy.State, r policy.Drill, now int64) (Transition, bool) {
 	if r.Ended() {
 		return Transition{}, false
 	}
+
 	m := newRunner(s, r, now)
 	if code, problem := m.stopReason(); code != "" {
 		m.end(code, problem)
 		return m.result()
 	}
+
 	group, unfinished := m.currentGroup()
 	if !unfinished {
 		m.end("", message.Text{})
 		return m.result()
 	}
+
 	moved := false
 	for i := range m.Run.Steps {
 		if m.Run.Steps[i].Group != group || m.Run.Ended() {
 			continue
 		}
+
 		switch m.Run.Steps[i].State {
 		case "":
 			m.startStep(i)
@@ -107,6 +113,7 @@ func Next(s *policy.State, r policy.Drill, now int64) (Transition, bool) {
 			moved = m.pollStep(i) || moved
 		}
 	}
+
 	if !moved {
 		return Transition{}, false
 	}
@@ -174,11 +181,13 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 	if r.StartedAt == 0 || r.Practice { // the run has changed nothing yet, and preflight checks the rest
 		return "", problem
 	}
+
 	for _, text := range r.Plan.AbortWhen {
 		if problem := rn.s.Violation(text, rn.now); !problem.Empty() {
 			return CodeCondition, problem
 		}
 	}
+
 	if !r.Active() {
 		return "", problem
 	}
@@ -188,6 +197,7 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 	if problem := operatorConflict(rn.s, &r.Plan); !problem.Empty() {
 		return CodeControl, problem
 	}
+
 	for i := range r.Steps {
 		for _, id := range r.Steps[i].Controls {
 			if r.Steps[i].Restored || r.Steps[i].Returning {
@@ -198,6 +208,7 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 			}
 		}
 	}
+
 	return "", problem
 }
 
@@ -209,6 +220,7 @@ func (rn *runner) lift(match func(*policy.Control) bool) {
 			rn.Lift = append(rn.Lift, id)
 		}
 	}
+
 	for i := range rn.Run.Steps {
 		st := &rn.Run.Steps[i]
 		if !st.Restored && slices.ContainsFunc(st.Controls, func(id string) bool { return slices.Contains(rn.Lift, id) }) {
@@ -239,9 +251,11 @@ func (rn *runner) end(code string, problem message.Text) {
 	default:
 		phase = policy.DrillFailed
 	}
+
 	for i := range r.Steps {
 		r.Steps[i].Restored = r.Steps[i].Restored || len(r.Steps[i].Controls) > 0
 	}
+
 	rn.lift(func(*policy.Control) bool { return true })
 	rn.Put, rn.Back, r.Vantages, r.Silent = nil, nil, nil, nil
 	for i := range r.Steps {
@@ -258,10 +272,12 @@ func (rn *runner) end(code string, problem message.Text) {
 			}
 		}
 	}
+
 	r.Code = code
 	r.Problem, r.Why = explain(rn.s, problem)
 	rn.enterPhase(phase)
 	r.EndedAt = rn.now
+
 	if !problem.Empty() {
 		rn.note("ended", "%s: %s", phase, problem)
 	} else {

@@ -26,11 +26,13 @@ func PendingSteps(r *policy.Drill) (list []PendingStep) {
 	if r.Ended() {
 		return nil
 	}
+
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		if st.State != policy.StepRunning {
 			continue
 		}
+
 		switch st.Kind {
 		case policy.StepPreflight, policy.StepWebhook, policy.StepUntilBelow:
 			list = append(list, PendingStep{i, st.Kind})
@@ -40,6 +42,7 @@ func PendingSteps(r *policy.Drill) (list []PendingStep) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -57,9 +60,11 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(PendingSteps(&r), func(a PendingStep) bool { return a.Step == step }) {
 		return Transition{}, false
 	}
+
 	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
 	st.Code, st.Nodes = res.Code, res.Nodes
+
 	switch {
 	case st.Kind == policy.StepPreflight:
 		m.finishPreflight(step, res)
@@ -77,6 +82,7 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	default:
 		m.finishStep(step, message.Coded("webhook-answered", "the webhook returned %d", res.Code))
 	}
+
 	return m.result()
 }
 
@@ -87,6 +93,7 @@ func (rn *runner) finishPreflight(step int, res Result) {
 		rn.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 		return
 	}
+
 	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, rn.s.Explain), res.Checks...)
 	for _, c := range r.Checks {
 		if c.Result == policy.CheckFail {
@@ -95,12 +102,14 @@ func (rn *runner) finishPreflight(step int, res Result) {
 			return
 		}
 	}
+
 	warned := 0
 	for _, c := range r.Checks {
 		if c.Result == policy.CheckWarn {
 			warned++
 		}
 	}
+
 	rn.finishStep(step, message.Coded("preflight-passed", "passed (%d checks, %d with warnings)", len(r.Checks), warned))
 	if r.Practice {
 		rn.simulateSteps()
@@ -119,6 +128,7 @@ func (rn *runner) simulateSteps() {
 		if st.State != "" {
 			continue
 		}
+
 		takes := int64(st.MinDuration())
 		switch st.Kind {
 		case policy.StepLowerTTL:
@@ -126,6 +136,7 @@ func (rn *runner) simulateSteps() {
 		case policy.StepWindow, policy.StepUntilBelow:
 			takes = int64(Window(rn.s, &r.Plan))
 		}
+
 		st.State, st.StartedAt, st.EndedAt = policy.StepPracticed, at, at+takes
 		longest = max(longest, takes)
 	}
@@ -168,19 +179,23 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transiti
 		if st.State != policy.StepRunning || st.Kind != policy.StepApproval {
 			continue
 		}
+
 		n++
 		if slices.ContainsFunc(st.Approvals, func(a policy.StepApprover) bool { return a.Actor == actor }) {
 			return Transition{}, apierr.Errorf(apierr.Conflict, "%s has already approved step %s; someone else must approve it", actor, st.Name)
 		}
+
 		st.Approvals = append(slices.Clip(st.Approvals), policy.StepApprover{Actor: actor, At: now})
 		m.note("approval", "%s approved %s (%d of %d)", actor, st.Name, len(st.Approvals), st.ApprovalsNeeded)
 	}
+
 	switch {
 	case n == 0:
 		return Transition{}, apierr.Errorf(apierr.Conflict, "drill %s is not waiting for approval; its phase is %s", r.ID, r.Phase)
 	case actor == r.Actor:
 		return Transition{}, apierr.Errorf(apierr.Conflict, "%s started drill %s, so someone else must approve it", actor, r.ID)
 	}
+
 	v, _ := m.result()
 	return v, nil
 }
@@ -201,6 +216,7 @@ func Webhook(r *policy.Drill, step int) notification.WebhookCall {
 			Forecast *policy.LoadForecast `json:"forecast,omitempty"`
 		}{r.ID, r.Plan.Name, st.Name, r.Actor, r.Reason, policy.ForecastOf(r.Checks)})
 	}
+
 	return call
 }
 

@@ -17,10 +17,12 @@ func (rn *runner) startStep(i int) {
 	if rn.Run.StartedAt == 0 && st.Kind != policy.StepApproval {
 		rn.Run.StartedAt, rn.Run.ExpiresAt = rn.now, rn.now+int64(rn.Run.Plan.MaxDuration())
 	}
+
 	st.State, st.StartedAt, st.Index = policy.StepRunning, rn.now, rn.s.Index
 	if d := stepTimeout(st); d > 0 {
 		st.Until = rn.now + int64(d)
 	}
+
 	switch st.Kind {
 	case policy.StepApproval:
 		rn.note("awaiting-approval", "%s waits for %s", st.Name, approvalsText(st.ApprovalsNeeded))
@@ -89,6 +91,7 @@ func stepTimeout(st *policy.DrillStepRun) units.Duration {
 	case st.Kind == policy.StepWebhook, st.Kind == policy.StepWaitFor, st.Kind == policy.StepUntilBelow:
 		return units.Duration(15 * time.Minute)
 	}
+
 	return 0
 }
 
@@ -107,6 +110,7 @@ func (rn *runner) pollStep(i int) bool {
 			rn.failStep(i, CodeStep, problem)
 			return true
 		}
+
 		if due {
 			text := message.Coded("window-closed", "old answers have expired for all clients that respect TTLs")
 			if len(st.Nodes) > 0 {
@@ -130,6 +134,7 @@ func (rn *runner) pollStep(i int) bool {
 			return true
 		}
 	}
+
 	if due {
 		rn.failStep(i, CodeTimeout, message.Coded(CodeTimeout, "timed out after %v", time.Duration(st.Until-st.StartedAt)))
 	}
@@ -151,6 +156,7 @@ func conditionMet(s *policy.State, text string, now int64) bool {
 		}
 		return all > 0 && 2*up > all
 	}
+
 	problem, err := s.Condition(text, now)
 	return err == nil && problem == ""
 }
@@ -182,6 +188,7 @@ func (rn *runner) addControls(i int, targets []string, action policy.Action, pha
 		if phase == policy.InForce { // replaces the control that lowered the TTL
 			rn.lift(func(c *policy.Control) bool { return c.Phase == policy.Imminent && c.Target == t })
 		}
+
 		c := policy.Control{
 			Target: t, Action: action, Reason: truncate(strings.TrimSpace("drill " + r.ID + " (" + r.Plan.Name + ") " + r.Reason)), Actor: r.Actor, CreatedAt: rn.now,
 			ExpiresAt: r.ExpiresAt, Phase: phase, Source: policy.ByDrill, Drill: r.ID,
@@ -208,6 +215,7 @@ func (rn *runner) pollDrain(i int) bool {
 			problem = message.Coded("ramp-paused", "the gradual traffic move for %[1]s is paused, and %[1]s now gets %[2]d %% of its usual traffic: %[3]s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))
 		}
 	}
+
 	switch {
 	case !ramping:
 		st.Problem, st.Why, st.Index = "", nil, rn.s.Index
@@ -220,6 +228,7 @@ func (rn *runner) pollDrain(i int) bool {
 	default:
 		rn.note("step-resumed", "%s resumed", st.Name)
 	}
+
 	st.Problem, st.Why = explain(rn.s, problem)
 	return true
 }
@@ -233,6 +242,7 @@ func (rn *runner) restore(by *policy.DrillStepRun) {
 		if (by.Restore != policy.RestoreAll && st.Name != by.Restore) || st.State == "" {
 			continue
 		}
+
 		r.Vantages = without(r.Vantages, st.IgnoreVantage)
 		r.Silent = without(r.Silent, st.SilenceNode)
 		if by.Over != 0 && st.Kind == policy.StepDrain && len(st.Controls) > 0 && !st.Restored {
@@ -242,6 +252,7 @@ func (rn *runner) restore(by *policy.DrillStepRun) {
 			st.Returning = true
 			continue
 		}
+
 		st.Restored = true
 		rn.lift(func(c *policy.Control) bool { return slices.Contains(st.Controls, c.ID) })
 	}
@@ -261,11 +272,13 @@ func (rn *runner) pollRestore(by int) bool {
 			return false
 		}
 	}
+
 	for i := range r.Steps {
 		if st := &r.Steps[i]; restored(st) {
 			st.Returning, st.Restored = false, true
 		}
 	}
+
 	r.Steps[by].Index = rn.s.Index
 	rn.finishStep(by, message.Coded("restored", "restored %s", r.Steps[by].Restore))
 	return true

@@ -51,6 +51,7 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 			st := s.ReplicationStatusOf(pool, e)
 			readers = readers || (!out(e) && e.Name != to && st != nil && st.Role == monitor.RoleReplica)
 		}
+
 		switch {
 		case primary.Lost != 0:
 			add(policy.CheckFail, "no-primary", "pool %s has no primary now", pool.Name)
@@ -116,35 +117,42 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 			by[id] = append(by[id], dep)
 		}
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(by)) {
 		if s.Reports.Has(id) {
 			continue
 		}
+
 		list := by[id]
 		pool, _ := endpointOf(list[0])
 		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
 		v.At.Decided = list[0].DecidedAt.UnixNano()
 		unconfirmed := mergeDepartures(&v, list, nil, &d)
+
 		if now < v.At.Closed {
 			pending = true
 			continue
 		}
+
 		v.Title = fmt.Sprintf("pool %s: another primary took over from %s", pool, strings.TrimPrefix(list[0].Endpoint, "endpoint/"+pool+"/"))
 		if primary, _ := s.Primaries.Get(pool); primary.Since == v.At.Decided {
 			v.Title = fmt.Sprintf("pool %s: %s took over from %s", pool, primary.Endpoint, primary.Before)
 			v.WithoutPrimary = primary.Gap
 		}
+
 		v.At.Ended = max(v.At.Closed, v.At.Decided)
 		v.Timeline = []policy.DrillNote{
 			{At: v.At.Decided, Phase: "promoted", Text: "a new primary was detected"},
 			{At: v.At.Published, Phase: "published", Text: "all nodes return the new primary"},
 			{At: v.At.Closed, Phase: "closed", Text: "the TTL window closed"},
 		}
+
 		markIncomplete(&v, unconfirmed)
 		setRecoveryTime(&v)
 		v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase != "promoted" && v.At.Closed == 0 })
 		due = append(due, shrinkReport(v))
 	}
+
 	return due, pending
 }
 
@@ -170,6 +178,7 @@ func replacedWhileDrained(s *policy.State, dep policy.Departure) bool {
 	if primary.Before != name || primary.Since != dep.DecidedAt.UnixNano() {
 		return false
 	}
+
 	for _, r := range s.Drills.All {
 		if r.StartedAt != 0 && r.StartedAt <= primary.Since && (!r.Ended() || primary.Since <= r.EndedAt) && affectedEndpoints(s, &r.Plan)[policy.EndpointID(pool, name)] {
 			return false

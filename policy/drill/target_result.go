@@ -34,6 +34,7 @@ func TargetResult(v *policy.EvacuationReport) string {
 	case v.Met == nil:
 		return TargetNotMeasured
 	}
+
 	return TargetMet
 }
 

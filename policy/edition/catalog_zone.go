@@ -44,6 +44,7 @@ func EmptyCatalog(e *policy.ZoneVersion) *dnszone.Zone {
 	for _, n := range []uint32{e.Serial, refresh, retry, expire, minimum} {
 		soa = binary.BigEndian.AppendUint32(soa, n)
 	}
+
 	z := dnszone.New(e.Zone)
 	put(z, e.Zone, dnszone.RRset{Type: dnszone.TypeSOA, Data: [][]byte{soa}})
 	put(z, e.Zone, dnszone.RRset{Type: dnszone.TypeNS, Data: [][]byte{[]byte(catalogNameServer)}})
@@ -55,7 +56,10 @@ func EmptyCatalog(e *policy.ZoneVersion) *dnszone.Zone {
 // member's label never changes, because a new label would make secondaries discard the zone (RFC 9432 section 5.4).
 func catalog(s *policy.State, e *policy.ZoneVersion) *dnszone.Zone {
 	z := EmptyCatalog(e)
-	shared := func(setting string) bool { _, ok := slices.BinarySearch(e.Transfers, setting); return ok }
+	shared := func(setting string) bool {
+		_, ok := slices.BinarySearch(e.Transfers, setting)
+		return ok
+	}
 	for _, member := range s.Editions.Refs {
 		if !member.Catalog && slices.ContainsFunc(member.Transfers, shared) {
 			sum := sha256.Sum256([]byte(member.Zone))
@@ -63,5 +67,6 @@ func catalog(s *policy.State, e *policy.ZoneVersion) *dnszone.Zone {
 			put(z, name, dnszone.RRset{Type: typePTR, Data: [][]byte{[]byte(member.Zone)}})
 		}
 	}
+
 	return z
 }

@@ -22,10 +22,12 @@ func TransferredNames(s *policy.State, q policy.WindowQuery) iter.Seq[Transferre
 		if s.Flats.Len() == 0 || len(q.Endpoints) == 0 {
 			return
 		}
+
 		leaving, more := map[string]bool{}, true
 		for _, id := range q.Endpoints {
 			leaving[id] = true
 		}
+
 		selection{all: len(q.Services) == 0, services: q.Services}.each(s, func(svc *policy.Service) {
 			for _, name := range svc.Owners() {
 				if flat := s.Flats.Ref(name.Key()); flat != nil && more {

@@ -57,10 +57,12 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 	if id := svc.ID(); followHealth && e.controlled["service/"+id] {
 		serviceID = id
 	}
+
 	tree, err := steer.Build(svc, func(name string) *steer.Pool { return e.pool(poolKey{name, serviceID, followHealth}) }, e.state.Template)
 	if err != nil {
 		return nil // validation keeps such services out of the state
 	}
+
 	tree.PerFamily = e.state.Feature < feature.Failover
 	tree.ApplySafetyRules(e.state, svc)
 	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange().Max)
@@ -69,6 +71,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 		if !tree.Serves[kind] && !(kind.IsAddress() && e.state.AnyEndpoint(svc.OutsideService(), (*policy.Endpoint).Flattens)) {
 			continue
 		}
+
 		set := dnszone.RRset{Type: kind.Type()}
 		for _, pick := range tree.Evaluate(kind, class, svc.Families != "independent", nil).Picks {
 			answers := &pick.Pool.Answers[pick.Member]
@@ -78,10 +81,12 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 				alias = answers.CNAME
 			}
 		}
+
 		slices.SortFunc(set.Data, bytes.Compare)
 		set.Data = slices.CompactFunc(set.Data, bytes.Equal)
 		sets = append(sets, set)
 	}
+
 	if alias != "" && !slices.ContainsFunc(sets, hasData) {
 		return []dnszone.RRset{{Type: dnszone.TypeCNAME, TTL: ttl, Data: [][]byte{[]byte(alias)}}} // a CNAME cannot coexist with other records
 	}
@@ -95,14 +100,17 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 	if p := e.pools[key]; p != nil || o == nil {
 		return p
 	}
+
 	answers := make([]steer.Answers, len(o.Spec.Endpoints))
 	for i := range answers {
 		answers[i] = Answers(e.state, &o.Spec.Endpoints[i])
 	}
+
 	inputs := steer.PoolInputs{Service: key.service}
 	if key.followHealth {
 		inputs.Domains = e.domains()
 	}
+
 	p := steer.NewPool(e.state, &o.Spec, answers, inputs)
 	for i := range p.Members {
 		m := &p.Members[i]
@@ -114,6 +122,7 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 			m.Fallback = steer.NoFallback
 		}
 	}
+
 	p.UpdatePanic()
 	e.pools[key] = p
 	return p
@@ -142,11 +151,13 @@ func unlocatedClass(tree *steer.Tree, ignoreFences bool) (class steer.Class) {
 			rest--
 			order = append(order, uint8(rest))
 		}
+
 		for i := 0; i < rest && (!n.Fence || ignoreFences); i++ {
 			order = append(order, uint8(i))
 		}
 		class.Orders = append(class.Orders, order)
 	}
+
 	return class
 }
 
@@ -171,16 +182,19 @@ func Answers(s *policy.State, e *policy.Endpoint) steer.Answers {
 	if e.IsCNAME() {
 		return steer.Answers{CNAME: e.Hostname}
 	}
+
 	var a steer.Answers
 	addresses := [2]dnszone.RRset{e.AddressSet(policy.IPv4), e.AddressSet(policy.IPv6)}
 	if e.Flattens() {
 		addresses, _ = s.Flatten(e.Hostname) // without addresses the endpoint is not a candidate; snapshot warnings give the reason
 	}
+
 	for _, set := range addresses {
 		if len(set.Data) > 0 {
 			a.Sets = append(a.Sets, set)
 		}
 	}
+
 	records, _ := zonefile.Records(e) // validated on input; snapshot warnings report records that this version cannot parse
 	a.Sets = append(a.Sets, records...)
 	return a

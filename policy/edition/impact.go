@@ -23,11 +23,13 @@ func Warnings(before, after *policy.State) (list []string) {
 			keys = append(keys, key)
 		}
 	}
+
 	for _, key := range keys {
 		if z, ok := after.Zones.Get(key); ok && len(list) <= maxWarnings {
 			list = append(list, zoneWarnings(before, after, z)...)
 		}
 	}
+
 	e := newEvaluator(after)
 	var names []dnszone.Name
 	for _, key := range after.Flats.Touched(before.Flats) {
@@ -35,6 +37,7 @@ func Warnings(before, after *policy.State) (list []string) {
 			names = append(names, dnszone.NameOfKey(key))
 		}
 	}
+
 	if len(names) > 0 {
 		steered := after.SteeredBy(names...)
 		for _, name := range names {
@@ -43,6 +46,7 @@ func Warnings(before, after *policy.State) (list []string) {
 			}
 		}
 	}
+
 	if len(list) > maxWarnings {
 		list = append(list[:maxWarnings], "secondaries are affected in more places")
 	}
@@ -59,12 +63,14 @@ func zoneWarnings(before, after *policy.State, z *dnszone.Zone) (list []string) 
 			list = append(list, fmt.Sprintf("%s is no longer a secondary of zone %s, so its copy and any signatures will go stale; remove it from the zone's NS records and delegation, if it is there", old.Address.Addr(), z.Name))
 		}
 	}
+
 	if !is.Transferred() {
 		return list
 	}
 	if was != nil && dnszone.SerialAfter(was.Serial, is.Serial) {
 		list = append(list, fmt.Sprintf("the serial of zone %s falls from %d to its primary's %d, so its secondaries ignore changes; raise the serial at the primary past %[2]d", z.Name, was.Serial, is.Serial))
 	}
+
 	old, existed := before.Zones.Get(key)
 	if !existed || !was.Transferred() {
 		if text := Obstacle(z); text != "" {
@@ -72,6 +78,7 @@ func zoneWarnings(before, after *policy.State, z *dnszone.Zone) (list []string) 
 		}
 		return list
 	}
+
 	for _, owner := range z.Owners.Touched(old.Owners) {
 		if o, ok := z.Owners.Get(owner); ok && len(list) <= maxWarnings {
 			if text := obstacleAt(owner, o); text != "" {
@@ -107,6 +114,7 @@ func obstacleAt(key string, o *dnszone.Owner) string {
 	if len(o.RRsets) > maxTypesPerName {
 		return fmt.Sprintf(rejects+"%s has %d types; keep it to %d, or raise max-types-per-name there", dnszone.NameOfKey(key), len(o.RRsets), maxTypesPerName)
 	}
+
 	for _, set := range o.RRsets {
 		if len(set.Data) > maxRecordsPerType && set.Type != dnszone.TypeRRSIG {
 			return fmt.Sprintf(rejects+"%s has %d %s records; keep it to %d, or raise max-records-per-type there",
@@ -118,6 +126,7 @@ func obstacleAt(key string, o *dnszone.Owner) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -128,6 +137,7 @@ func (e *evaluator) serviceWarnings(svc *policy.Service, name dnszone.Name) (lis
 	if !e.state.Signings.Has(flat.Zone.Key()) && !slices.ContainsFunc(flat.Sets, unusual) {
 		return nil
 	}
+
 	given := &dnszone.Owner{RRsets: flat.Sets}
 	for _, set := range e.rrsets(svc, e.state.Editions.Ref(flat.Zone.Key()).Follows, false) {
 		typ, got := zonefile.TypeString(set.Type), given.Find(set.Type)
@@ -142,5 +152,6 @@ func (e *evaluator) serviceWarnings(svc *policy.Service, name dnszone.Name) (lis
 				"add a default, or move the name to a zone without secondaries", typ, name))
 		}
 	}
+
 	return list
 }

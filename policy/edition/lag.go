@@ -21,6 +21,7 @@ func SecondaryProblems(status policy.TransferStatus, now time.Time) (list []stri
 		if !Lags(p, now) || p.State == policy.PeerCurrent || p.State == policy.PeerNotified {
 			continue
 		}
+
 		text := fmt.Sprintf("secondary %s of zone %s is %s", p.Address, status.Zone, p.State)
 		if p.Serial != nil {
 			text += fmt.Sprintf(", at serial %d instead of %d", *p.Serial, status.Serial)
@@ -30,6 +31,7 @@ func SecondaryProblems(status policy.TransferStatus, now time.Time) (list []stri
 		}
 		list = append(list, text)
 	}
+
 	return list
 }
 

@@ -26,9 +26,11 @@ func (sel selection) each(s *policy.State, visit func(*policy.Service)) {
 			visit(&o.Spec)
 		}
 	}
+
 	if !sel.all && len(sel.pools)+len(sel.zones) == 0 {
 		return
 	}
+
 	for id, o := range s.Services.Refs {
 		if _, listed := slices.BinarySearch(sel.services, id); sel.all || (!listed && sel.matches(s, &o.Spec)) {
 			visit(&o.Spec)
@@ -45,6 +47,7 @@ func (sel selection) matches(s *policy.State, svc *policy.Service) bool {
 			}
 		}
 	}
+
 	for pool := range s.PoolsOf(svc) {
 		if sel.pools[pool] {
 			return true
@@ -62,9 +65,11 @@ func affectedByConfig(oldState, newState *policy.State) selection {
 	for _, pool := range newState.Pools.Touched(oldState.Pools) {
 		c.pools[pool] = true
 	}
+
 	if oldState.Zones.Sum() == newState.Zones.Sum() && oldState.Resolutions.Sum() == newState.Resolutions.Sum() {
 		return c
 	}
+
 	for pool, o := range newState.FlatteningPools {
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; e.Flattens() && !reflect.DeepEqual(Answers(oldState, e), Answers(newState, e)) {
@@ -83,16 +88,19 @@ func affectedByHealth(oldState, newState *policy.State) selection {
 	if oldState == nil || broad(oldState) != broad(newState) {
 		return selection{all: true}
 	}
+
 	// Names that were evaluated between the two states may reflect a drain that has since ended.
 	var names []dnszone.Name
 	for _, key := range newState.Flats.Touched(oldState.Flats) {
 		names = append(names, dnszone.NameOfKey(key))
 	}
+
 	c := selection{services: slices.Compact(slices.Sorted(maps.Values(newState.SteeredBy(names...)))), pools: map[string]bool{}}
 	for _, check := range slices.Concat(newState.Verdicts.Touched(oldState.Verdicts), newState.Primaries.Touched(oldState.Primaries)) {
 		pool, _, _ := strings.Cut(check, "/")
 		c.pools[pool] = true
 	}
+
 	c.all = len(c.pools) > 0 && !maps.Equal(health.DownDomains(oldState, nil), health.DownDomains(newState, nil))
 	return c
 }

@@ -32,19 +32,23 @@ func (e *evaluator) loadable(svc *policy.Service, sets []dnszone.RRset, followHe
 		if !signed || !slices.ContainsFunc(sets, isEmpty) {
 			break
 		}
+
 		wider := &dnszone.Owner{RRsets: e.rrsets(svc, followHealth, true)}
 		if wider.Find(dnszone.TypeCNAME) != nil && !slices.ContainsFunc(sets, hasData) {
 			return wider.RRsets
 		}
+
 		for i, set := range sets {
 			if other := wider.Find(set.Type); other != nil && isEmpty(set) {
 				sets[i] = *other
 			}
 		}
 	}
+
 	for i, set := range sets {
 		sets[i].Data = set.Data[:min(len(set.Data), maxRecordsPerType)]
 	}
+
 	if !slices.ContainsFunc(sets, hasData) {
 		sets = append(sets, dnszone.RRset{Type: typeHINFO, TTL: uint32(svc.TTLRange().Max), Data: [][]byte{[]byte(placeholderData)}})
 	}

@@ -37,11 +37,13 @@ func withSerial(z *dnszone.Zone, serial uint32) *dnszone.Zone {
 	if z.Serial() == serial {
 		return z
 	}
+
 	soa := *z.SOA()
 	data := bytes.Clone(soa.Data[0])
 	if at := len(data) - 20; at >= 0 { // the first of five 32-bit numbers at the end
 		binary.BigEndian.PutUint32(data[at:], serial)
 	}
+
 	soa.Data, z = [][]byte{data}, z.Copy()
 	put(z, z.Name, soa)
 	return z

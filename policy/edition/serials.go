@@ -23,14 +23,17 @@ func UpdateSerials(oldState, newState *policy.State) {
 	if newState.Editions.Len()+newState.ZoneTransfers.Len() == 0 {
 		return
 	}
+
 	s := updater{oldState: oldState, newState: newState, changed: map[string]bool{}, reevaluate: map[dnszone.Name]bool{}}
 	zones := newState.Zones.Touched(oldState.Zones)
 	s.assignSettings(zones)
 	s.updateFlats()
+
 	keys := slices.Concat(zones, newState.Signings.Touched(oldState.Signings), newState.Editions.Touched(oldState.Editions), newState.Fetched.Touched(oldState.Fetched))
 	for key := range s.changed {
 		keys = append(keys, key)
 	}
+
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		if e, ok := newState.Editions.Get(key); ok {
@@ -55,6 +58,7 @@ func (u *updater) assignSettings(touched []string) {
 			u.assignZoneSettings(name)
 		}
 	}
+
 	if u.oldState.ZoneTransfers.Sum() != u.newState.ZoneTransfers.Sum() {
 		for _, z := range u.newState.Zones.All {
 			u.assignZoneSettings(z.Name)
@@ -75,16 +79,19 @@ func (u *updater) assignZoneSettings(name dnszone.Name) {
 	if !managed && !e.Transferred() {
 		return
 	}
+
 	if !managed {
 		if before, ok := u.oldState.Zones.Get(name.Key()); ok {
 			z = before
 		}
 		e.Serial = z.Serial()
 	}
+
 	e.Follows = slices.ContainsFunc(e.Transfers, func(t string) bool { return u.newState.ZoneTransfers.Ref(t).Spec.FollowHealth })
 	if e.Follows != old.Follows || e.Transferred() != old.Transferred() {
 		u.reevaluate[name] = true
 	}
+
 	u.put(e)
 	before, after := catalogsOf(u.oldState, name), catalogsOf(u.newState, name)
 	for _, catalog := range slices.Concat(before, after) {
@@ -104,10 +111,12 @@ func (u *updater) settingsFor(zone dnszone.Name) []string {
 			}
 		}
 	}
+
 	names := slices.Clone(u.byPattern[zone])
 	for above := zone.Parent(); above != ""; above = above.Parent() {
 		names = append(names, u.byPattern["\x01*"+above]...)
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -120,6 +129,7 @@ func (u *updater) updateCatalogs() {
 			u.put(policy.ZoneVersion{Zone: name, Serial: e.Serial})
 		}
 	}
+
 	for name, settings := range catalogs {
 		e, known := u.newState.Editions.Get(name.Key())
 		if !known {
@@ -138,6 +148,7 @@ func (u *updater) updateFlats() {
 	if u.newState.ZoneTransfers.Len()+u.newState.Flats.Len() == 0 {
 		return
 	}
+
 	c := affectedByConfig(u.oldState, u.newState)
 	c.zones = u.reevaluate
 	if u.newState.Feature >= feature.Secondaries {
@@ -148,6 +159,7 @@ func (u *updater) updateFlats() {
 			}
 		}
 	}
+
 	for _, id := range c.services {
 		if o := u.oldState.Services.Ref(id); o != nil {
 			for _, name := range o.Spec.Owners() {
@@ -155,6 +167,7 @@ func (u *updater) updateFlats() {
 			}
 		}
 	}
+
 	c.refresh(u.newState)
 	if u.oldState.Feature < feature.Wildcards && u.newState.Feature >= feature.Wildcards { // wildcardCopies takes effect
 		for key, flat := range u.newState.Flats.Refs {
@@ -163,6 +176,7 @@ func (u *updater) updateFlats() {
 			}
 		}
 	}
+
 	for _, key := range u.newState.Flats.Touched(u.oldState.Flats) {
 		before, after := u.oldState.Flats.Ref(key), u.newState.Flats.Ref(key)
 		for _, flat := range []*policy.TransferRRsets{before, after} {
@@ -180,11 +194,13 @@ func (u *updater) withNextSerial(key string, e policy.ZoneVersion) policy.ZoneVe
 	z, exists := u.newState.Zones.Get(key)
 	signing := u.newState.Signings.Ref(key)
 	rekeyed := !SameSigning(u.oldState.Signings.Ref(key), signing)
+
 	if signing == nil || !exists {
 		e.SignedAt = 0
 	} else if e.SignedAt == 0 {
 		e.SignedAt = u.newState.Clock / int64(time.Second)
 	}
+
 	switch {
 	case e.Catalog && u.changed[key]:
 		e.Serial = AddSerial(e.Serial, 1)
@@ -197,5 +213,6 @@ func (u *updater) withNextSerial(key string, e policy.ZoneVersion) policy.ZoneVe
 	case !existed || u.changed[key] || rekeyed || (managed && old.SignedAt != e.SignedAt) || !sameRecords(before, z):
 		e.Serial = AddSerial(e.Serial, 1)
 	}
+
 	return e
 }

@@ -17,6 +17,7 @@ func wildcardCopies(s *policy.State, flat *dnszone.Zone, steered []dnszone.Name)
 	if s.Feature < feature.Wildcards { // all nodes must transfer the same records
 		return nil
 	}
+
 	copies := map[dnszone.Name][]dnszone.RRset{}
 	leaves := dnszone.NewAttributeLeaves(flat.Owners, flat.Name)
 	for _, wildcard := range steered {
@@ -24,11 +25,13 @@ func wildcardCopies(s *policy.State, flat *dnszone.Zone, steered []dnszone.Name)
 		if !wildcard.Wildcard() || source == nil {
 			continue
 		}
+
 		top := wildcard.Parent().Key()
 		flat.Owners.Ascend(top, func(key string, o *dnszone.Owner) bool {
 			if !strings.HasPrefix(key, top) {
 				return false
 			}
+
 			if len(o.RRsets) == 0 {
 				name := dnszone.NameOfKey(key)
 				if displaced, _ := leaves.DisplacedWildcard(name); displaced == wildcard && flat.Owner(name.WildcardChild()) == nil {
@@ -38,6 +41,7 @@ func wildcardCopies(s *policy.State, flat *dnszone.Zone, steered []dnszone.Name)
 			return true
 		})
 	}
+
 	return copies
 }
 
@@ -63,12 +67,15 @@ func changedCopyKeys(earlier, later Version) (keys []string) {
 				}
 			}
 		}
+
 		newSteered = slices.DeleteFunc(newSteered, func(n dnszone.Name) bool { return !changedBelow[n.Parent()] })
 		oldSteered = newSteered
 	}
+
 	for name := range wildcardCopies(earlier.state, oldFlat, oldSteered) {
 		keys = append(keys, name.Key())
 	}
+
 	for name := range wildcardCopies(later.state, newFlat, newSteered) {
 		keys = append(keys, name.Key())
 	}

@@ -34,6 +34,7 @@ func withSteeredNames(s *policy.State, z *dnszone.Zone) (flat *dnszone.Zone, ste
 		})
 		return flat, steered
 	}
+
 	e := newEvaluator(s)
 	for _, o := range s.Services.Refs {
 		for _, name := range o.Spec.Owners() {
@@ -56,9 +57,11 @@ func overlay(z *dnszone.Zone, name dnszone.Name, steered policy.TransferRRsets) 
 		replaceOwner(z, name, steered.Sets)
 		return
 	}
+
 	for _, set := range steered.Sets {
 		put(z, name, set)
 	}
+
 	if o := z.Owner(name); o != nil && o.Find(dnszone.TypeCNAME) != nil {
 		put(z, name, dnszone.RRset{Type: dnszone.TypeCNAME})
 	}
@@ -135,6 +138,7 @@ func (v Version) ChangedKeys(earlier Version) (keys []string, ok bool) {
 	if v.Catalog || earlier.Catalog {
 		return nil, false
 	}
+
 	apex := v.Zone.Key()
 	keys = append(v.static().Owners.Touched(earlier.static().Owners), apex)
 	wildcard := false
@@ -146,9 +150,11 @@ func (v Version) ChangedKeys(earlier Version) (keys []string, ok bool) {
 			return strings.HasPrefix(key, apex)
 		})
 	}
+
 	if wildcard {
 		keys = append(keys, changedCopyKeys(earlier, v)...)
 	}
+
 	slices.Sort(keys)
 	return slices.Compact(keys), true
 }

@@ -25,6 +25,7 @@ func TestParseSubject(t *testing.T) {
 			t.Errorf("%q comes back as %v, %v", s, again, err)
 		}
 	}
+
 	for in, fragment := range map[string]string{
 		"": "does not identify any clients", "/": "does not identify any clients", "DE": "does not identify any clients", "192.0.2.0/33": "does not identify any clients", "fe80::1%eth0/64": "does not identify any clients",
 		"192.0.2.1": "as 192.0.2.1/32", "2001:db8::1": "as 2001:db8::1/128", "::ffff:192.0.2.0/64": "addresses; use the IPv4 network, such as 192.0.2.0/24",
@@ -61,6 +62,7 @@ func TestLatencyRegions(t *testing.T) {
 		}
 		l = next
 	}
+
 	if len(l.Regions) != 3 || l.Regions[0].Region != "ap" || l.Regions[1].Region != "eu" || l.Regions[2].Region != "us" {
 		t.Fatalf("%+v", l.Regions)
 	}
@@ -78,17 +80,20 @@ func TestLatencyAndLoadLimits(t *testing.T) {
 			t.Errorf("a round trip of %v: %v", ms, CheckRTT(ms))
 		}
 	}
+
 	for v, ok := range map[float64]bool{0: true, 850: true, 1e15: true, -0.1: false, 1.1e15: false, math.NaN(): false, math.Inf(1): false} {
 		if (CheckLoad(v) == nil) != ok {
 			t.Errorf("a load of %v: %v", v, CheckLoad(v))
 		}
 	}
+
 	for id, ok := range map[string]bool{"endpoint/web/a": true, "pool/web": true, "region/us": true, "service/www.example.com": true,
 		"": false, "pool/": false, "provider/aws": false, "monitor/web": false, "zone/example.com": false, "web": false} {
 		if (CheckLoadTarget(id) == nil) != ok {
 			t.Errorf("%q: %v", id, CheckLoadTarget(id))
 		}
 	}
+
 	if d := (RTT{At: 5}).ExpiresAt(); d != 5+int64(24*time.Hour) {
 		t.Errorf("a round trip is due at %d by default", d)
 	}

@@ -80,6 +80,7 @@ func HashLatency(key string, l Latency) uint64 {
 			b = append(b, 1)
 		}
 	}
+
 	return statehash.Bytes(key, b)
 }
 
@@ -132,6 +133,7 @@ func ParseLatencySubject(text string) (LatencySubject, error) {
 		}
 		return LatencySubject{ASN: uint32(n)}, nil
 	}
+
 	p, err := netip.ParsePrefix(text)
 	if err != nil {
 		if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
@@ -139,6 +141,7 @@ func ParseLatencySubject(text string) (LatencySubject, error) {
 		}
 		return LatencySubject{}, message.Errorf("%q does not identify any clients; to say which clients the latency applies to, %s", text, subjectForms)
 	}
+
 	if a := p.Addr(); a.Is4In6() {
 		if p.Bits() < 96 {
 			return LatencySubject{}, message.Errorf("%q mixes IPv4-mapped and other IPv6 addresses; use the IPv4 network, such as %s", text, netip.PrefixFrom(a.Unmap(), 24).Masked())

@@ -35,6 +35,7 @@ func buildIndex(n int, begins func(i int) uint64) runIndex {
 		}
 		return begins(run + 1), true
 	}
+
 	run := 0
 	key, more := next(run)
 	for p := range uint64(1 << 16) {
@@ -44,14 +45,17 @@ func buildIndex(n int, begins func(i int) uint64) runIndex {
 			x.fine = append(x.fine, uint32(run))
 			continue
 		}
+
 		for more && key <= p<<48 {
 			run++
 			key, more = next(run)
 		}
+
 		last := run // the last run that begins before the next prefix
 		for last+1 < n && begins(last+1) <= end {
 			last++
 		}
+
 		width := max(bits.Len(uint(last-run))-1, 0)
 		for q := range uint64(1) << width {
 			for more && key <= p<<48|q<<(48-width) {
@@ -61,6 +65,7 @@ func buildIndex(n int, begins func(i int) uint64) runIndex {
 			x.fine = append(x.fine, uint32(run))
 		}
 	}
+
 	x.offset[1<<16] = uint32(len(x.fine))
 	x.fine = slices.Clip(append(x.fine, uint32(n-1)))
 	return x
@@ -203,6 +208,7 @@ func (r *runs6[V]) lookup(x uint128) (v V, length int) {
 			high = middle - 1
 		}
 	}
+
 	if low > 0 {
 		length = x.commonPrefixLen(r.starts[low].previous()) + 1
 	}
@@ -226,6 +232,7 @@ func (r *runs6[V]) overwrite(spans []span, v V) runs6[V] {
 		if i+1 < len(r.starts) {
 			end = r.starts[i+1].previous()
 		}
+
 		covered := false // whether a span covers the rest of the run
 		for len(spans) > 0 && spans[0].first.lessOrEqual(end) && !covered {
 			s := spans[0]
@@ -239,12 +246,15 @@ func (r *runs6[V]) overwrite(spans []span, v V) runs6[V] {
 				covered = true
 				continue
 			}
+
 			spans = spans[1:]
 			start, covered = s.last.next(), s.last == end
 		}
+
 		if !covered {
 			out.append(start, r.values[i])
 		}
 	}
+
 	return out
 }

@@ -32,12 +32,14 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "ASN database %s: %v", name, err)
 	}
+
 	foundASN := false
 	w := walker{reader: reader, value: func(result maxminddb.Result) (uint32, error) {
 		n, err := readASN(result)
 		foundASN = foundASN || n > 0
 		return n, err
 	}}
+
 	err = w.run()
 	switch {
 	case err != nil:
@@ -46,9 +48,11 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 	case !foundASN:
 		err = errors.New("none of its records has autonomous_system_number, as_number or asn; load an ASN database")
 	}
+
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "ASN database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
+
 	numbers := slices.Clone(slices.Compact(slices.Sorted(maps.Values(w.records))))
 	return &ASNs{source: w.source(name, KindASN), numbers: numbers, addrMap: newAddrMap(w.v4, w.v6)}, nil
 }
@@ -59,6 +63,7 @@ func readASN(result maxminddb.Result) (uint32, error) {
 	if err := result.Decode(&fields); err != nil {
 		return 0, err
 	}
+
 	for _, path := range []string{"autonomous_system_number", "traits.autonomous_system_number", "as_number", "asn", "asn.asn"} {
 		var n uint64
 		switch v := fieldAt(fields, path).(type) {
@@ -70,10 +75,12 @@ func readASN(result maxminddb.Result) (uint32, error) {
 			v = strings.TrimPrefix(strings.ToUpper(v), "AS")
 			n, _ = strconv.ParseUint(v, 10, 32) // a string that is not a number counts as no AS
 		}
+
 		if n > 0 && n < uint64(inEmbedding) { // RFC 7300 reserves the largest number
 			return uint32(n), nil
 		}
 	}
+
 	return 0, nil
 }
 

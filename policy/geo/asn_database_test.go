@@ -16,6 +16,7 @@ func TestLoadASN(t *testing.T) {
 	number := func(n uint32) mmdbtype.DataType {
 		return mmdbtype.Map{"autonomous_system_number": mmdbtype.Uint32(n), "autonomous_system_organization": str("Example")}
 	}
+
 	asns, err := LoadASN("asn.mmdb", writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-ASN", BuildEpoch: 1_750_000_000}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.0/25"):     number(64500),
 		netip.MustParsePrefix("192.0.2.128/25"):   number(64500),
@@ -36,10 +37,12 @@ func TestLoadASN(t *testing.T) {
 	if s, ok := EmptyTable().ASNSource(); ok {
 		t.Errorf("a table without AS numbers has them from %+v", s)
 	}
+
 	table := EmptyTable().WithASNs(asns)
 	if s, ok := table.ASNSource(); !ok || s != asns.Source() {
 		t.Errorf("the table has AS numbers from %+v", s)
 	}
+
 	for client, want := range map[string]uint32{
 		"192.0.2.1": 64500, "192.0.2.255": 64500, "198.51.100.1": 64501, "203.0.113.1": 64502, "203.0.113.200": 64503,
 		"100.64.0.1": 4200000000, "100.64.1.1": 0, "100.64.2.1": 0, "192.0.3.0": 0, "2001:db8::1": 64500, "2001:db9::1": 0,
@@ -74,6 +77,7 @@ func TestOverrides(t *testing.T) {
 	data := tableOf(t, []entry{{netip.MustParsePrefix("192.0.0.0/16"), "US"}, {netip.MustParsePrefix("2a02::/16"), "US"}})
 	asns := asnsOf(t, []entry{{netip.MustParsePrefix("192.0.0.0/22"), "64500"}, {netip.MustParsePrefix("2a02::/32"), "64500"}})
 	frankfurt := Place{Country: "DE", City: "Frankfurt", Point: Point{50.11, 8.68}, Located: true}
+
 	table := data.WithASNs(asns).Override([]Override{
 		{ASN: 64500, Place: Place{Country: "JP"}},
 		{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "FR"}},
@@ -83,6 +87,7 @@ func TestOverrides(t *testing.T) {
 		{ASN: 64500, Place: Place{Country: "BR"}},
 		{Prefix: netip.MustParsePrefix("10.1.2.3/8"), Place: Place{Continent: "AN"}},
 	})
+
 	for client, want := range map[string]Finding{
 		"192.0.3.1":        {countryPlace(t, "JP"), 64500, 24, "AS64500", netip.MustParsePrefix("192.0.0.0/16")},
 		"192.0.2.1":        {countryPlace(t, "FR"), 64500, 25, "192.0.2.0/24", netip.MustParsePrefix("192.0.0.0/16")},
@@ -96,6 +101,7 @@ func TestOverrides(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v", client, f, want)
 		}
 	}
+
 	if f := table.Find(netip.Addr{}); f != (Finding{}) {
 		t.Errorf("the zero address: %+v", f)
 	}
@@ -105,6 +111,7 @@ func TestOverrides(t *testing.T) {
 	if f := table.WithASNs(nil).Find(netip.MustParseAddr("192.0.3.1")); f.Place != countryPlace(t, "US") || f.ASN != 0 {
 		t.Errorf("without AS numbers: %+v", f)
 	}
+
 	// An override that names a place of the database reuses that place, so no scope ends between the two.
 	if n := len(data.Override([]Override{{Prefix: netip.MustParsePrefix("192.1.0.0/16"), Place: Place{Country: "US"}}}).Places()); n != len(data.Places()) {
 		t.Errorf("%d places", n)

@@ -42,6 +42,7 @@ var cities = sync.OnceValue(func() (list []City) {
 		}
 		list = append(list, c)
 	}
+
 	return list
 })
 
@@ -81,6 +82,7 @@ func FindCity(id string) (City, bool) {
 	if !ok {
 		area, name = "", id
 	}
+
 	key := foldName(name)
 	var folded, partial City
 	for _, c := range cities() {
@@ -95,6 +97,7 @@ func FindCity(id string) (City, bool) {
 			partial = cmp.Or(partial, c)
 		}
 	}
+
 	found := cmp.Or(folded, partial)
 	return found, found.Located
 }

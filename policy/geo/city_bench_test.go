@@ -24,16 +24,19 @@ var cityFile = sync.OnceValue(func() []byte {
 	if err != nil {
 		panic(err)
 	}
+
 	records := make([]mmdbtype.DataType, 100_000)
 	for i := range records {
 		code := countries[r.IntN(len(countries))].code
 		records[i] = cityRecord(code, "EU", fmt.Sprint(i%50), fmt.Sprint(i), float64(r.IntN(1_600_000))/1e4-80, float64(r.IntN(3_600_000))/1e4-180)
 	}
+
 	insert := func(p netip.Prefix) {
 		if err := w.Insert(ipNet(p), records[r.IntN(len(records))]); err != nil {
 			panic(err)
 		}
 	}
+
 	next := uint64(1 << 24)
 	for range cityNetworks / 5 * 4 {
 		bits := 20 + r.IntN(7)
@@ -43,6 +46,7 @@ var cityFile = sync.OnceValue(func() []byte {
 		insert(netip.PrefixFrom(addr4(uint32(next)), bits))
 		next += 1 << (32 - bits)
 	}
+
 	next = 0x2400 << 48
 	for range cityNetworks / 5 {
 		bits := 28 + r.IntN(21)
@@ -81,6 +85,7 @@ func BenchmarkCityLoad(b *testing.B) {
 		runtime.ReadMemStats(&m)
 		return float64(m.HeapAlloc) / 1e6
 	}
+
 	before := heap()
 	var table *Table
 	for b.Loop() {
@@ -89,6 +94,7 @@ func BenchmarkCityLoad(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N), "s/load")
 	b.ReportMetric(heap()-before, "MB")
 	b.ReportMetric(float64(len(file))/1e6, "MB-file")
@@ -106,6 +112,7 @@ func BenchmarkCityLookup(b *testing.B) {
 				clients[i] = addrOf(table.v6.starts[r.IntN(len(table.v6.starts))])
 			}
 		}
+
 		b.Run(map[bool]string{true: "IPv4", false: "IPv6"}[is4], func(b *testing.B) {
 			i := 0
 			for b.Loop() {
@@ -122,10 +129,12 @@ func BenchmarkCityDivide(b *testing.B) {
 	table := cityTable()
 	regions := []Point{{39, -77}, {50, 8}, {1, 104}, {-23, -46}, {-34, 151}, {35, 139}}
 	cost := make([]float64, len(regions))
+
 	var prefixes []netip.Prefix
 	for i := range 100 {
 		prefixes = append(prefixes, netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(2 * i), 7, 0, 0}), 16))
 	}
+
 	for _, n := range []int{0, len(prefixes)} {
 		b.Run(fmt.Sprintf("%d prefixes", n), func(b *testing.B) {
 			for b.Loop() {
@@ -138,6 +147,7 @@ func BenchmarkCityDivide(b *testing.B) {
 							cost[i] = Distance(p.Point, r)
 						}
 					}
+
 					name := append(Rank(cost, DefaultNearest, SameDistance), byte(min(prefix, 0)))
 					if _, ok := known[string(name)]; !ok {
 						known[string(name)] = uint16(len(known))

@@ -33,10 +33,12 @@ func newClassTable4(r *runs4[uint16]) *classTable4 {
 		}
 		return run
 	}
+
 	for net := range uint32(1 << 16) {
 		from, end := advanceTo(net<<16), 0
 		for end = from; end+1 < len(r.starts) && r.starts[end+1] <= net<<16|0xffff; end++ {
 		}
+
 		width := bits.Len(uint(end - from)) // 0 if the /16 is one run
 		t.nets[net] = uint32(len(t.cells))<<5 | uint32(width)
 		for cell := range uint32(1) << width {
@@ -47,10 +49,12 @@ func newClassTable4(r *runs4[uint16]) *classTable4 {
 				t.cells = append(t.cells, packResult(r.values[i], r.prefixLen(i, first)))
 				continue
 			}
+
 			t.cells = append(t.cells, multiRun|uint32(len(t.runs)))
 			for ; i < len(r.starts) && r.starts[i] <= last; i++ {
 				t.runs = append(t.runs, cellRun{start: r.starts[i], class: r.values[i]})
 			}
+
 			next := cellRun{sentinel: true} // a start of 0 stands for the end of the address space
 			if i < len(r.starts) {
 				next.start = r.starts[i]
@@ -58,6 +62,7 @@ func newClassTable4(r *runs4[uint16]) *classTable4 {
 			t.runs = append(t.runs, next)
 		}
 	}
+
 	t.cells, t.runs = append([]uint32(nil), t.cells...), append([]cellRun(nil), t.runs...)
 	return t
 }

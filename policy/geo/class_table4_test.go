@@ -19,6 +19,7 @@ func TestClassTable4MatchesRuns(t *testing.T) {
 			}
 			runs.append(uint32(at), rapid.SampledFrom([]uint16{0, 1, 2, MaxClasses - 1}).Draw(t, "class"))
 		}
+
 		runs.finish()
 		ranges := newClassTable4(&runs)
 		check := func(x uint32) {
@@ -27,11 +28,13 @@ func TestClassTable4MatchesRuns(t *testing.T) {
 				t.Fatalf("%x: class %d in /%d, want %d in /%d", x, c, l, class, length)
 			}
 		}
+
 		for _, start := range runs.starts {
 			check(start)
 			check(start - 1)
 			check(start + 1)
 		}
+
 		for range 50 {
 			check(rapid.Uint32().Draw(t, "address"))
 		}

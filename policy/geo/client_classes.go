@@ -55,11 +55,13 @@ func (t *Table) Divide(prefixes []netip.Prefix, asns []uint32, class func(place,
 		if current >= 0 {
 			d.parts[current].Nets += start.minus(partStart6).nets48()
 		}
+
 		if matchIndex == inEmbedding {
 			current = -1
 			c.v6.append(start, v4.embeddingValue())
 			return
 		}
+
 		current, partStart6 = d.part(place, matchIndex), start
 		c.v6.append(start, d.parts[current].Class)
 	})
@@ -90,6 +92,7 @@ func (t *Table) Fold(parts []Part, class func(place, asn uint32, prefix int) uin
 		}
 		c.classOfPlace[p.Place] = p.Class
 	}
+
 	return c, list
 }
 
@@ -117,6 +120,7 @@ func (d *divider) matchRuns(t *Table, prefixes []netip.Prefix, asns []uint32) (v
 	for _, n := range asns {
 		byASN[n] = n
 	}
+
 	d.matches = []match{{}}
 	indexOf := map[match]uint32{{}: 0}
 	v4, v6 = t.combineRuns(byASN, prefixes, func(asn, prefix uint32) uint32 {
@@ -145,11 +149,13 @@ func (d *divider) partSlow(place, matchIndex uint32) int32 {
 	if i, ok := d.byKey[partKey{place, matchIndex}]; ok {
 		return i
 	}
+
 	i := int32(len(d.parts))
 	p := Part{Place: place, ASN: d.matches[matchIndex].asn, Prefix: int(d.matches[matchIndex].prefix) - 1}
 	if p.Class = d.class(p.Place, p.ASN, p.Prefix); p.Class >= MaxClasses {
 		panic(fmt.Sprintf("geo: class %d for place %d, AS number %d and prefix %d; the largest is %d", p.Class, place, p.ASN, p.Prefix, MaxClasses-1))
 	}
+
 	d.parts = append(d.parts, p)
 	if matchIndex == 0 {
 		d.byPlace[place] = i + 1

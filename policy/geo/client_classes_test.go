@@ -34,16 +34,19 @@ func drawModel(t *rapid.T) model {
 	if rapid.Bool().Draw(t, "database") {
 		w.data = drawOracle(t)
 	}
+
 	if rapid.Bool().Draw(t, "ASN database") {
 		for _, e := range drawOracle(t) {
 			w.asns = append(w.asns, entry{e.prefix, fmt.Sprint(rapid.SampledFrom(testASNs).Draw(t, "number"))})
 		}
 	}
+
 	for range rapid.IntRange(0, 6).Draw(t, "overrides") {
 		o := Override{Place: Place{Country: rapid.SampledFrom(countryCodes).Draw(t, "at")}}
 		if rapid.Bool().Draw(t, "in a city") {
 			o.Place.City = "Town"
 		}
+
 		if rapid.IntRange(0, 2).Draw(t, "by number") == 0 {
 			o.ASN = rapid.SampledFrom(testASNs).Draw(t, "of")
 		} else {
@@ -51,9 +54,11 @@ func drawModel(t *rapid.T) model {
 		}
 		w.overrides = append(w.overrides, o)
 	}
+
 	for range rapid.IntRange(0, 6).Draw(t, "prefixes") {
 		w.prefixes = append(w.prefixes, drawPrefix(t, "prefix"))
 	}
+
 	w.numbers = rapid.SliceOfN(rapid.SampledFrom(testASNs), 0, 3).Draw(t, "numbers")
 	return w
 }
@@ -83,6 +88,7 @@ func asnsOf(t testingT, entries []entry) *ASNs {
 	for _, e := range entries {
 		records[e.prefix] = mmdbtype.Map{"asn": str(e.country)}
 	}
+
 	asns, err := LoadASN("asn.mmdb", writeMMDB(t, mmdbwriter.Options{DatabaseType: "homemade"}, records))
 	if err != nil {
 		t.Fatalf("LoadASN: %v", err)
@@ -97,6 +103,7 @@ func prefixMatches(p netip.Prefix, a netip.Addr) (length int, ok bool) {
 	if x.Is6() || p.Addr().Is4() {
 		return p.Bits(), p.Contains(x)
 	}
+
 	p = p.Masked()
 	for i, e := range embeddings {
 		inside := func(b netip.Addr) bool { return e.first.lessOrEqual(toUint128(b)) && toUint128(b).lessOrEqual(e.last) }
@@ -158,6 +165,7 @@ func (w *model) boundaries() oracle {
 		if !p.IsValid() {
 			return
 		}
+
 		p = p.Masked()
 		for x := range 2 { // the first or the last address yields the IPv4 prefix
 			a, length, shift := Normalize([]netip.Addr{p.Addr(), lastAddr(p)}[x], 128)
@@ -168,9 +176,11 @@ func (w *model) boundaries() oracle {
 		}
 		lines = append(lines, entry{prefix: p})
 	}
+
 	for _, o := range w.overrides {
 		add(o.Prefix)
 	}
+
 	for _, p := range w.prefixes {
 		add(p)
 	}
@@ -185,6 +195,7 @@ func (w *model) drawClients(t *rapid.T) []netip.Addr {
 		from := rapid.IntRange(0, len(clients)-12).Draw(t, "clients at edges")
 		clients = clients[from : from+12]
 	}
+
 	for range 6 {
 		clients = append(clients, drawAddr(t, "client"))
 	}
@@ -202,11 +213,16 @@ func TestFindMatchesModel(t *testing.T) {
 			if label(f.Place) != place || f.ASN != asn || f.Override != override {
 				t.Fatalf("%v: %+v, want %s of AS%d by %q", a, f, place, asn, override)
 			}
+
 			edges := lines.edges(a)
-			bits := widest(a, edges, func(a netip.Addr) string { p, _, _ := w.find(a); return p })
+			bits := widest(a, edges, func(a netip.Addr) string {
+				p, _, _ := w.find(a)
+				return p
+			})
 			if at, length := table.Lookup(a); f.Bits != bits || length != bits || table.Places()[at] != f.Place {
 				t.Fatalf("%v: lengths %d and %d, want %d", a, f.Bits, length, bits)
 			}
+
 			network := netip.PrefixFrom(a, widest(a, edges, w.data.country)).Masked()
 			if f.Network != network {
 				t.Fatalf("%v: network %v, want %v", a, f.Network, network)
@@ -229,16 +245,19 @@ func TestDivideMatchesModel(t *testing.T) {
 			classOf[s] = rapid.Uint16Range(0, 3).Draw(t, "class")
 			return classOf[s]
 		})
+
 		for _, a := range w.drawClients(t) {
 			class, bits := classes.Lookup(a)
 			want, ok := classOf[w.clientKey(a)]
 			if !ok || class != want {
 				t.Fatalf("%v has class %d, want %d of %+v", a, class, want, w.clientKey(a))
 			}
+
 			edges := lines.edges(a)
 			if want := widest(a, edges, func(a netip.Addr) uint16 { return classOf[w.clientKey(a)] }); bits != want {
 				t.Fatalf("%v: class %d has scope %d, want %d", a, class, bits, want)
 			}
+
 			scope := netip.PrefixFrom(a, bits).Masked()
 			for _, b := range append(edges, lastAddr(scope)) {
 				if !scope.Contains(b) {
@@ -249,6 +268,7 @@ func TestDivideMatchesModel(t *testing.T) {
 				}
 			}
 		}
+
 		if class, bits := classes.Lookup(netip.Addr{}); class != classOf[clientKey{"/", 0, -1}] || bits != 0 {
 			t.Fatalf("the zero address has class %d at %d", class, bits)
 		}
@@ -262,7 +282,10 @@ func TestPartsCoverAddressSpace(t *testing.T) {
 		w := drawModel(t)
 		table := w.table(t)
 		calls := 0
-		_, parts := table.Divide(w.prefixes, w.numbers, func(uint32, uint32, int) uint16 { calls++; return uint16(calls) })
+		_, parts := table.Divide(w.prefixes, w.numbers, func(uint32, uint32, int) uint16 {
+			calls++
+			return uint16(calls)
+		})
 
 		var order []clientKey
 		addresses, nets := map[clientKey]float64{}, map[clientKey]float64{}

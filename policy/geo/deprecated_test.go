@@ -13,6 +13,7 @@ func TestOrder(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", what, got, want)
 		}
 	}
+
 	check("by distance", true, 2, 1, 0)
 	check("client without a place", false, 0, 1, 2)
 	candidates[1].Bias = 50

@@ -50,6 +50,7 @@ func Rank(cost []float64, k int, same float64) []uint8 {
 	if k < 1 {
 		k = DefaultNearest
 	}
+
 	const taken = -1
 	take := func(i int) {
 		order = append(order, uint8(i))
@@ -62,9 +63,11 @@ func Rank(cost []float64, k int, same float64) []uint8 {
 				least = c
 			}
 		}
+
 		if math.IsInf(least, 1) {
 			break
 		}
+
 		for i, c := range cost {
 			if c != taken && c <= least+same {
 				take(i)
@@ -72,6 +75,7 @@ func Rank(cost []float64, k int, same float64) []uint8 {
 			}
 		}
 	}
+
 	for _, last := range []bool{false, true} {
 		for i, c := range cost {
 			if c != taken && math.IsInf(c, 1) == last {

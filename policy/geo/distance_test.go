@@ -45,6 +45,7 @@ func TestDistanceIsTheAngleBetweenVectors(t *testing.T) {
 			lat, lon := p.Lat*math.Pi/180, p.Lon*math.Pi/180
 			return p, [3]float64{math.Cos(lat) * math.Cos(lon), math.Cos(lat) * math.Sin(lon), math.Sin(lat)}
 		}
+
 		a, u := draw("a")
 		b, v := draw("b")
 		cross := math.Hypot(math.Hypot(u[1]*v[2]-u[2]*v[1], u[2]*v[0]-u[0]*v[2]), u[0]*v[1]-u[1]*v[0])
@@ -106,6 +107,7 @@ func TestRankProperties(t *testing.T) {
 		if len(order) != len(cost) {
 			t.Fatalf("%v is not an order of %d candidates", order, len(cost))
 		}
+
 		var left, unknown []int // in their original order
 		for i, c := range cost {
 			if math.IsInf(c, 1) {
@@ -114,10 +116,12 @@ func TestRankProperties(t *testing.T) {
 				left = append(left, i)
 			}
 		}
+
 		for at, got := range order {
 			if len(left) == 0 {
 				left, unknown = unknown, nil
 			}
+
 			want := left[0]
 			if at < k {
 				cheapest := math.Inf(1)
@@ -126,6 +130,7 @@ func TestRankProperties(t *testing.T) {
 				}
 				want = left[slices.IndexFunc(left, func(i int) bool { return cost[i] <= cheapest+1 })]
 			}
+
 			if int(got) != want {
 				t.Fatalf("%v: place %d goes to %d, want %d", order, at, got, want)
 			}

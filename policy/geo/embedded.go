@@ -132,19 +132,23 @@ func decodeRuns(data []byte) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b, err := io.ReadAll(z)
 	if err != nil {
 		return nil, err
 	}
+
 	d := decoder{b: b}
 	if string(d.take(len(countryMagic))) != countryMagic {
 		return nil, errors.New("the country data does not start with the expected format marker")
 	}
+
 	source := Source{
 		Name: "DB-IP Country Lite", Type: "DBIP-Country-Lite", Kind: KindCountry,
 		Attribution: attributionDBIP, Link: linkDBIP,
 		Built: time.Unix(int64(d.uvarint()), 0).UTC(), Networks: int(d.uvarint()),
 	}
+
 	places := []Place{{}}
 	for range d.count() {
 		code := string(d.take(2))
@@ -154,6 +158,7 @@ func decodeRuns(data []byte) (*Table, error) {
 		}
 		places = append(places, p)
 	}
+
 	v4 := d.runs4(len(places))
 	v6 := d.runs6(len(places))
 	if d.bad || len(d.b) > 0 {
@@ -210,6 +215,7 @@ func (d *decoder) runs4(places int) runs4[uint32] {
 		d.bad = d.bad || sum > 1<<32-1 || (delta == 0) != (i == 0)
 		starts[i] = uint32(sum)
 	}
+
 	r := runs4[uint32]{starts: make([]uint32, 0, len(starts)), values: make([]uint32, 0, len(starts))}
 	for i, v := range d.values(len(starts), places) {
 		r.append(starts[i], uint32(v))
@@ -228,6 +234,7 @@ func (d *decoder) runs6(places int) runs6[uint32] {
 		d.bad = d.bad || sum.less(before) || (delta == uint128{}) != (i == 0)
 		starts[i] = sum
 	}
+
 	r := runs6[uint32]{starts: make([]uint128, 0, len(starts)), values: make([]uint32, 0, len(starts))}
 	for i, v := range d.values(len(starts), places) {
 		r.append(starts[i], uint32(v))

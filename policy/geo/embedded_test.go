@@ -72,6 +72,7 @@ func TestEveryEmbeddedCountryHasAPlace(t *testing.T) {
 	if len(places) < 240 {
 		t.Errorf("only %d places", len(places))
 	}
+
 	continents := []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}
 	for _, p := range places[1:] {
 		if !p.Located || !slices.Contains(continents, p.Continent) {
@@ -85,6 +86,7 @@ func TestCountries(t *testing.T) {
 	if !slices.IsSortedFunc(countries, func(a, b country) int { return strings.Compare(a.code, b.code) }) {
 		t.Error("countries are not in order, and are searched as if they were")
 	}
+
 	for _, c := range []struct {
 		code, continent string
 		near            Point
@@ -107,6 +109,7 @@ func TestCountries(t *testing.T) {
 			t.Errorf("%s: %+v, %.0f km from %v", c.code, p, km, c.near)
 		}
 	}
+
 	if p, ok := CountryPlace("ZZ"); ok || p != (Place{}) {
 		t.Errorf("ZZ is at %+v", p)
 	}
@@ -118,12 +121,14 @@ func TestDamagedEmbeddedDataIsRefused(t *testing.T) {
 	if _, err := decodeCountries(damaged, countryDataSum); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "SHA-256") {
 		t.Errorf("one bit flipped: %v", err)
 	}
+
 	// The decoder must also reject damaged input that has a matching checksum.
 	table := tableOf(t, []entry{{netip.MustParsePrefix("192.0.2.0/24"), "DE"}, {netip.MustParsePrefix("2a02::/16"), "FR"}})
 	good, err := table.EncodeCountries()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for n := range good {
 		if _, err := decodeCountries(good[:n], fmt.Sprintf("%x", sha256.Sum256(good[:n]))); err == nil {
 			t.Errorf("cut off after %d of %d bytes, it is read", n, len(good))
@@ -140,11 +145,13 @@ func TestEncodeCountries(t *testing.T) {
 		{netip.MustParsePrefix("2001:db8::1/128"), "BR"},
 		{netip.MustParsePrefix("2001:db8::8000:0:0:0/65"), "US"},
 	}
+
 	before := tableOf(t, entries)
 	data, err := before.EncodeCountries()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	after, err := decodeCountries(data, fmt.Sprintf("%x", sha256.Sum256(data)))
 	if err != nil {
 		t.Fatal(err)
@@ -152,6 +159,7 @@ func TestEncodeCountries(t *testing.T) {
 	if s := after.Source(); !s.Built.Equal(before.Source().Built) || s.Networks != before.Source().Networks {
 		t.Errorf("source %+v, was %+v", s, before.Source())
 	}
+
 	clients := append(entries.edges(netip.IPv4Unspecified()), entries.edges(netip.IPv6Unspecified())...)
 	for _, a := range clients {
 		was, wasBits := before.Lookup(a)
@@ -184,7 +192,11 @@ func TestLookupDoesNotAllocate(t *testing.T) {
 	classes := table.Classify(byContinent(table))
 	for _, client := range []string{"91.10.0.1", "2a02:8100::1", "2002:5b0a:1::1", "::ffff:91.10.0.1"} {
 		a := netip.MustParseAddr(client)
-		if n := testing.AllocsPerRun(100, func() { classes.Lookup(a); table.Lookup(a); Normalize(a, a.BitLen()) }); n != 0 {
+		if n := testing.AllocsPerRun(100, func() {
+			classes.Lookup(a)
+			table.Lookup(a)
+			Normalize(a, a.BitLen())
+		}); n != 0 {
 			t.Errorf("%s: %v allocations", client, n)
 		}
 	}
@@ -196,6 +208,7 @@ func randomClients(n int, is4 bool) []netip.Addr {
 	if err != nil {
 		panic(err)
 	}
+
 	clients := make([]netip.Addr, n)
 	x := uint64(1)
 	for i := range clients {
@@ -206,6 +219,7 @@ func randomClients(n int, is4 bool) []netip.Addr {
 			clients[i] = addrOf(table.v6.starts[x>>32%uint64(len(table.v6.starts))])
 		}
 	}
+
 	return clients
 }
 

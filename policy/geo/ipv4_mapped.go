@@ -40,12 +40,14 @@ func extractIPv4(x uint128) (a uint32, shift int, ok bool) {
 		if e.shift == 16 {
 			return uint32(x.hi >> 16), 16, true
 		}
+
 		a = uint32(x.lo)
 		if e.flipped {
 			a = ^a
 		}
 		return a, e.shift, true
 	}
+
 	return 0, 0, false
 }
 

@@ -27,11 +27,13 @@ func Load(mmdb []byte, name string) (*Table, error) {
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "geo database %s: %v", name, err)
 	}
+
 	l := placeSet{indexOf: map[Place]uint32{{}: 0}, list: []Place{{}}, strings: map[string]string{}, codes: map[[2]string]string{}}
 	w := walker{reader: reader, value: l.add}
 	if l.read, err = recordReader(mmdb, reader.Metadata.DatabaseType); err == nil {
 		err = w.run()
 	}
+
 	switch {
 	case err != nil:
 	case w.networks == 0:
@@ -39,9 +41,11 @@ func Load(mmdb []byte, name string) (*Table, error) {
 	case !l.hasLocation:
 		err = errors.New("none of its records has country.iso_code, country_code or a location; load a City or Country database")
 	}
+
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "geo database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
+
 	source := w.source(name, KindCountry)
 	if l.hasCoordinates {
 		source.Kind = KindCity
@@ -59,6 +63,7 @@ func openMMDB(mmdb []byte) (*maxminddb.Reader, error) {
 	case bytes.HasPrefix(mmdb, []byte("PK\x03\x04")):
 		return nil, errors.New("the file is a ZIP archive; unpack the .mmdb file out of it")
 	}
+
 	reader, err := maxminddb.OpenBytes(mmdb)
 	if err != nil {
 		return nil, fmt.Errorf("not a complete MMDB file: %v; download it again in MMDB format", err)
@@ -77,6 +82,7 @@ func recordReader(mmdb []byte, databaseType string) (func(maxminddb.Result) (rec
 	case err != nil:
 		return nil, err
 	}
+
 	var wrong geoip2.InvalidMethodError
 	if _, err := known.City(netip.IPv4Unspecified()); errors.As(err, &wrong) {
 		return nil, fmt.Errorf("a %s database has no locations; load a City or Country database", databaseType)
@@ -97,11 +103,13 @@ func readCity(result maxminddb.Result) (record, error) {
 	if err := result.Decode(&c); err != nil {
 		return record{}, err
 	}
+
 	r := record{country: c.Country.ISOCode, continent: c.Continent.Code, city: c.City.Names.English}
 	if r.country == "" {
 		// If the vendor does not know where the network is used, the country of registration is the best guess.
 		r.country = c.RegisteredCountry.ISOCode
 	}
+
 	for i, s := range c.Subdivisions { // from the largest to the smallest
 		if i == 0 {
 			r.subdivision = cmp.Or(s.ISOCode, s.Names.English)
@@ -109,6 +117,7 @@ func readCity(result maxminddb.Result) (record, error) {
 			r.inner = s.ISOCode // not the name: Washington County would match the state of Washington
 		}
 	}
+
 	if c.Location.Latitude != nil && c.Location.Longitude != nil {
 		r.lat, r.lon, r.located = *c.Location.Latitude, *c.Location.Longitude, true
 	}
@@ -121,16 +130,19 @@ func readGeneric(result maxminddb.Result) (record, error) {
 	if err := result.Decode(&fields); err != nil {
 		return record{}, err
 	}
+
 	m, ok := fields.(map[string]any)
 	if !ok {
 		return record{}, nil
 	}
+
 	r := record{
 		country:     stringField(m, "country.iso_code", "country_code", "registered_country.iso_code", "country"),
 		continent:   stringField(m, "continent.code", "continent_code", "continent"),
 		subdivision: stringField(m, "subdivisions.iso_code", "subdivisions.names.en", "region_code", "state1", "region"),
 		city:        stringField(m, "city.names.en", "city"),
 	}
+
 	if list, _ := m["subdivisions"].([]any); len(list) > 1 {
 		last, _ := list[len(list)-1].(map[string]any)
 		r.inner = stringField(last, "iso_code")
@@ -141,6 +153,7 @@ func readGeneric(result maxminddb.Result) (record, error) {
 	if len(r.continent) != 2 {
 		r.continent = ""
 	}
+
 	lat, okLat := floatField(m, "location.latitude", "latitude", "lat")
 	lon, okLon := floatField(m, "location.longitude", "longitude", "lng", "lon")
 	r.lat, r.lon, r.located = lat, lon, okLat && okLon
@@ -175,6 +188,7 @@ func floatField(m map[string]any, paths ...string) (float64, bool) {
 			}
 		}
 	}
+
 	return 0, false
 }
 
@@ -186,12 +200,14 @@ func fieldAt(v any, path string) any {
 		if list, ok := v.([]any); ok && len(list) > 0 {
 			v = list[0]
 		}
+
 		m, ok := v.(map[string]any)
 		if !ok {
 			return nil
 		}
 		v = m[key]
 	}
+
 	return v
 }
 
@@ -212,16 +228,19 @@ func (set *placeSet) add(result maxminddb.Result) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	p := Place{
 		Country:   set.intern(strings.ToUpper(r.country)),
 		Continent: set.intern(strings.ToUpper(r.continent)),
 		City:      set.intern(r.city),
 	}
+
 	p.Subdivision, p.InnerSubdivision = set.subdivision(p.Country, r.subdivision), set.subdivision(p.Country, r.inner)
 	if r.located && math.Abs(r.lat) <= 90 && math.Abs(r.lon) <= 180 { // false for NaN too
 		p.Point, p.Located = Point{r.lat, r.lon}, true
 		set.hasCoordinates = true
 	}
+
 	p = p.withCountryDefaults()
 	set.hasLocation = set.hasLocation || p.Country != "" || p.Located
 	i, ok := set.indexOf[p]

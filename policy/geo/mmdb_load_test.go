@@ -42,15 +42,18 @@ func TestLoadCity(t *testing.T) {
 		netip.MustParsePrefix("100.64.0.0/24"): mmdbtype.Map{ // only a continent, which has no coordinates
 			"continent": mmdbtype.Map{"code": str("EU")}},
 	})
+
 	table, err := Load(file, "city.mmdb")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := table.Source()
 	if s.Kind != KindCity || s.Name != "city.mmdb" || s.Type != "GeoLite2-City" || s.Networks != 6 ||
 		!s.Built.Equal(time.Unix(1_750_000_000, 0)) || !strings.Contains(s.Attribution, "MaxMind") {
 		t.Errorf("source %+v", s)
 	}
+
 	germany, _ := CountryPlace("DE")
 	australia, _ := CountryPlace("AU")
 	for client, want := range map[string]Place{
@@ -68,6 +71,7 @@ func TestLoadCity(t *testing.T) {
 			t.Errorf("%s is at %+v, want %+v", client, got, want)
 		}
 	}
+
 	if len(table.Places()) != 6 || table.Places()[0] != (Place{}) { // no place, and five distinct ones: Ashburn occurs twice
 		t.Errorf("places %+v", table.Places())
 	}
@@ -102,6 +106,7 @@ func TestLoadOtherVendors(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
+
 		place, _ := table.Lookup(netip.MustParseAddr("192.0.2.1"))
 		if got := table.Places()[place]; got != c.want || table.Source().Kind != c.kind {
 			t.Errorf("%s: %+v from a %s database, want %+v from a %s one", name, got, table.Source().Kind, c.want, c.kind)
@@ -133,6 +138,7 @@ func TestLoadIPv4Only(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for client, want := range map[string]string{"1.2.3.4": "FR", "128.0.0.0": "", "255.255.255.255": "DE", "2a02::1": "", "::ffff:1.2.3.4": "FR"} {
 		if place, _ := table.Lookup(netip.MustParseAddr(client)); table.Places()[place].Country != want {
 			t.Errorf("%s is in %q, want %q", client, table.Places()[place].Country, want)
@@ -149,6 +155,7 @@ func TestLoadWideNetwork(t *testing.T) {
 				t.Errorf("with %s, %s is in %q", wide, client, table.Places()[place].Country)
 			}
 		}
+
 		place, _ := table.Lookup(netip.MustParseAddr("3fff::1"))
 		if got := table.Places()[place].Country == "FR"; got != netip.MustParsePrefix(wide).Contains(netip.MustParseAddr("3fff::1")) {
 			t.Errorf("with %s, 3fff::1 is in FR: %v", wide, got)
@@ -167,15 +174,18 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 		p6, _ := addrOf(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}).Prefix(20 + random.IntN(60))
 		records[p4], records[p6] = countryRecord(code), countryRecord(code)
 	}
+
 	file := writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country"}, records)
 	table, err := Load(file, "random.mmdb")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	reader, err := maxminddb.OpenBytes(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	check := func(a netip.Addr) {
 		var want string
 		if err := reader.Lookup(a).DecodePath(&want, "country", "iso_code"); err != nil {
@@ -185,6 +195,7 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 			t.Fatalf("%v is in %q, want %q", a, table.Places()[place].Country, want)
 		}
 	}
+
 	for p := range records {
 		check(p.Addr())
 		check(lastAddr(p))
@@ -192,6 +203,7 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 			check(next)
 		}
 	}
+
 	for range 20_000 {
 		check(netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, random.Uint32()))))
 		check(addrOf(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}))
@@ -202,6 +214,7 @@ func TestLoadErrors(t *testing.T) {
 	good := writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country"}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.0/24"): countryRecord("DE")})
 	var zipped bytes.Buffer
+
 	z := gzip.NewWriter(&zipped)
 	if _, err := z.Write(good); err != nil {
 		t.Fatal(err)
@@ -209,6 +222,7 @@ func TestLoadErrors(t *testing.T) {
 	if err := z.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	one := func(databaseType string, record mmdbtype.DataType) []byte {
 		return writeMMDB(t, mmdbwriter.Options{DatabaseType: databaseType}, map[netip.Prefix]mmdbtype.DataType{netip.MustParsePrefix("192.0.2.0/24"): record})
 	}
@@ -243,6 +257,7 @@ func TestLoadRejectsExponentialTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	nodes := int(reader.Metadata.NodeCount)
 	tangled := 0
 	for node := range nodes {
@@ -258,6 +273,7 @@ func TestLoadRejectsExponentialTree(t *testing.T) {
 			tangled++
 		}
 	}
+
 	if tangled != 31 {
 		t.Fatalf("%d nodes are tangled, want the 31 before the last", tangled)
 	}
@@ -275,16 +291,19 @@ func FuzzLoad(f *testing.F) {
 		netip.MustParsePrefix("192.0.2.0/24"): mmdbtype.Map{"country_code": str("JP")}}))
 	f.Add(writeMMDB(f, mmdbwriter.Options{DatabaseType: "GeoLite2-ASN"}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.0/24"): mmdbtype.Map{"autonomous_system_number": mmdbtype.Uint32(64500)}}))
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if asns, err := LoadASN("fuzz.mmdb", b); err == nil {
 			for _, a := range bases {
 				EmptyTable().WithASNs(asns).Find(a)
 			}
 		}
+
 		table, err := Load(b, "fuzz.mmdb")
 		if err != nil {
 			return
 		}
+
 		for _, a := range bases {
 			if place, bits := table.Lookup(a); int(place) >= len(table.Places()) || bits < 0 || bits > a.BitLen() {
 				t.Fatalf("%v: place %d of %d at length %d", a, place, len(table.Places()), bits)

@@ -32,11 +32,13 @@ func (w *walker) run() error {
 		// record, that would drop all other networks with the same record.
 		options = append(options, maxminddb.IncludeAliasedNetworks())
 	}
+
 	leaves := uint(0)
 	for result := range w.reader.Networks(options...) {
 		if err := result.Err(); err != nil {
 			return fmt.Errorf("the MMDB file's search tree is damaged: %v; download it again", err)
 		}
+
 		// A tree has one more leaf than it has nodes. More leaves mean that branches share subtrees, and the walk could
 		// take exponential time.
 		if leaves++; leaves > w.reader.Metadata.NodeCount+1 {
@@ -45,6 +47,7 @@ func (w *walker) run() error {
 		if !result.Found() {
 			continue
 		}
+
 		v, ok := w.records[result.Offset()]
 		if !ok {
 			var err error
@@ -53,9 +56,11 @@ func (w *walker) run() error {
 			}
 			w.records[result.Offset()] = v
 		}
+
 		w.networks++
 		w.add(result.Prefix(), v)
 	}
+
 	if w.next4 < 1<<32 {
 		w.v4.append(uint32(w.next4), 0)
 	}
@@ -76,6 +81,7 @@ func (w *walker) add(prefix netip.Prefix, v uint32) {
 		w.next4 = first + 1<<(32-prefix.Bits())
 		return
 	}
+
 	first := toUint128(prefix.Addr())
 	if first == (uint128{}) && prefix.Bits() <= 96 { // the database keeps IPv4 at ::/96
 		w.add(netip.PrefixFrom(netip.IPv4Unspecified(), 0), v)
@@ -83,6 +89,7 @@ func (w *walker) add(prefix netip.Prefix, v uint32) {
 	if w.next6.less(first) {
 		w.v6.append(w.next6, 0)
 	}
+
 	w.v6.append(first, v)
 	last := lastOf(first, prefix.Bits())
 	w.next6, w.full6 = last.next(), last == maxUint128
@@ -108,5 +115,6 @@ func (w *walker) source(name, kind string) Source {
 	default:
 		s.Attribution = m.Description["en"]
 	}
+
 	return s
 }

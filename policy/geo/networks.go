@@ -20,9 +20,11 @@ func NewPrivateNetworks(named ...[]netip.Prefix) PrivateNetworks {
 			list = append(list, p.Masked())
 		}
 	}
+
 	slices.SortFunc(list, func(a, b netip.Prefix) int {
 		return cmp.Or(a.Addr().Compare(b.Addr()), cmp.Compare(a.Bits(), b.Bits()))
 	})
+
 	var widest []netip.Prefix
 	for _, p := range list {
 		if n := len(widest); n == 0 || !widest[n-1].Overlaps(p) {
@@ -42,6 +44,7 @@ func (p *PrivateNetworks) Find(a netip.Addr, bits int) (length int, ok bool) {
 	if after == 0 {
 		return 0, false
 	}
+
 	in := p.widest[after-1]
 	return in.Bits() + shift, in.Bits() <= bits && in.Contains(a)
 }

@@ -33,14 +33,17 @@ func writeMMDB(t testingT, options mmdbwriter.Options, records map[netip.Prefix]
 	if options.BuildEpoch == 0 {
 		options.BuildEpoch = 1_780_000_000
 	}
+
 	tree, err := mmdbwriter.New(options)
 	if err != nil {
 		t.Fatalf("mmdbwriter: %v", err)
 	}
+
 	prefixes := make([]netip.Prefix, 0, len(records))
 	for p := range records {
 		prefixes = append(prefixes, p)
 	}
+
 	slices.SortFunc(prefixes, func(a, b netip.Prefix) int { return treeDepth(a) - treeDepth(b) })
 	for _, p := range prefixes {
 		if err := tree.Insert(ipNet(p), records[p]); err != nil {
@@ -77,6 +80,7 @@ func tableOf(t testingT, entries []entry) *Table {
 	for _, e := range entries {
 		records[e.prefix] = countryRecord(e.country)
 	}
+
 	table, err := Load(writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country"}, records), "test.mmdb")
 	if err != nil {
 		t.Fatalf("Load: %v", err)
@@ -93,6 +97,7 @@ func (o oracle) country(a netip.Addr) string {
 	if v4, _, _ := Normalize(a, a.BitLen()); v4.Is4() {
 		a = v4
 	}
+
 	best, country := -1, ""
 	for _, e := range o {
 		if e.prefix.Contains(a) && e.prefix.Bits() > best {
@@ -118,17 +123,20 @@ func (o oracle) edges(a netip.Addr) []netip.Addr {
 		if is4 || !e.prefix.Addr().Is4() {
 			continue
 		}
+
 		for _, p := range []netip.Prefix{e.prefix, netip.PrefixFrom(netip.IPv4Unspecified(), 0)} {
 			for _, embedded := range embed(p, a) {
 				both(embedded)
 			}
 		}
 	}
+
 	for _, e := range embeddings {
 		if !is4 {
 			edges = append(edges, addrOf(e.first), addrOf(e.last), addrOf(e.first.previous()), addrOf(e.last.next()))
 		}
 	}
+
 	return slices.DeleteFunc(edges, func(a netip.Addr) bool {
 		return !a.IsValid() || (!is4 && toUint128(a).hi == 0 && toUint128(a).lo>>32 == 0)
 	})
@@ -141,6 +149,7 @@ func embed(p netip.Prefix, near netip.Addr) []netip.Prefix {
 	if teredo.hi>>32 != 0x20010000 {
 		teredo = uint128{0x20010000<<32 | 0x4136e378, 0x8000_63bf << 32}
 	}
+
 	a := uint64(toUint32(p.Addr()))
 	flipped := uint64(^uint32(a)) >> (32 - p.Bits()) << (32 - p.Bits())
 	return []netip.Prefix{
@@ -164,10 +173,12 @@ func widest[T comparable](a netip.Addr, edges []netip.Addr, class func(netip.Add
 				break
 			}
 		}
+
 		if uniform {
 			return bits
 		}
 	}
+
 	return a.BitLen()
 }
 
@@ -211,6 +222,7 @@ func drawAddr(t *rapid.T, label string) netip.Addr {
 		mask := byte(0x80) >> (i % 8)
 		b[i/8] = b[i/8]&^mask | noise[i/8]&mask
 	}
+
 	a, _ = netip.AddrFromSlice(b)
 	return a
 }
@@ -229,6 +241,7 @@ func drawOracle(t *rapid.T) oracle {
 		seen[p] = true
 		o = append(o, entry{p, rapid.SampledFrom(countryCodes).Draw(t, "country")})
 	}
+
 	if len(o) == 0 {
 		o = append(o, entry{netip.MustParsePrefix("192.0.2.0/24"), "DE"})
 	}
@@ -269,6 +282,7 @@ func TestLookupIsTheWidestUniformPrefix(t *testing.T) {
 			if want := widest(a, edges, func(a netip.Addr) uint16 { return own[o.country(a)] }); bits != want {
 				t.Fatalf("%v: place %d has length %d, want %d", a, place, bits, want)
 			}
+
 			class, bits := classes.Lookup(a)
 			if want := classOf[o.country(a)]; class != want {
 				t.Fatalf("%v has class %d, want %d", a, class, want)
@@ -290,6 +304,7 @@ func TestOneClassInsideAScope(t *testing.T) {
 		for i := range classOf {
 			classOf[i] = rapid.Uint16Range(0, 2).Draw(t, "class")
 		}
+
 		classes := table.Classify(classOf)
 		a := drawAddr(t, "client")
 		class, bits := classes.Lookup(a)

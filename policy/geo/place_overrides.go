@@ -30,6 +30,7 @@ func (t *Table) Override(list []Override) *Table {
 	if len(list) == 0 {
 		return data
 	}
+
 	by4, by6 := data.overrideRuns(list)
 	o := &Table{source: data.source, asns: data.asns, base: data, overrides: list}
 	var placeOf []uint32
@@ -38,6 +39,7 @@ func (t *Table) Override(list []Override) *Table {
 	for i, place := range placeOf {
 		own[i] = o.places[place]
 	}
+
 	o.areas = areasOf(own)
 	at := func(place, by uint32) uint32 {
 		if by == 0 {
@@ -45,6 +47,7 @@ func (t *Table) Override(list []Override) *Table {
 		}
 		return placeOf[by-1]
 	}
+
 	var v4 runs4[uint32]
 	var v6 runs6[uint32]
 	zip4(&data.v4, &by4, func(start, place, by uint32) { v4.append(start, at(place, by)) })
@@ -71,6 +74,7 @@ func (t *Table) overrideRuns(list []Override) (v4 runs4[uint32], v6 runs6[uint32
 			byASN[o.ASN] = uint32(i + 1)
 		}
 	}
+
 	return t.combineRuns(byASN, prefixes, func(asn, prefix uint32) uint32 {
 		if prefix > 0 {
 			return prefix
@@ -85,11 +89,13 @@ func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 	for _, o := range list {
 		indexOf[o.Place.withCountryDefaults()] = inEmbedding // not known yet
 	}
+
 	for i, p := range t.places {
 		if _, ok := indexOf[p]; ok {
 			indexOf[p] = uint32(i)
 		}
 	}
+
 	places = t.places[:len(t.places):len(t.places)]
 	for _, o := range list {
 		p := o.Place.withCountryDefaults()
@@ -130,18 +136,21 @@ func (t *Table) Find(a netip.Addr) Finding {
 	if !a.IsValid() {
 		return Finding{}
 	}
+
 	a = a.WithZone("")
 	place, bits := t.lookup(a)
 	f := Finding{Place: t.places[place], Bits: bits}
 	if t.asns != nil {
 		f.ASN, _ = t.asns.lookup(a)
 	}
+
 	if t.base != nil {
 		_, bits = t.base.lookup(a)
 		if by, _ := t.overrideAt.lookup(a); by > 0 {
 			f.Override = t.overrides[by-1].String()
 		}
 	}
+
 	f.Network = netip.PrefixFrom(a, bits).Masked()
 	return f
 }

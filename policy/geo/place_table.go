@@ -122,6 +122,7 @@ func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 	if a.Is4() {
 		return c.v4.lookup(toUint32(a))
 	}
+
 	x := toUint128(a)
 	if class, bits = c.v6.lookup(x); class == ^uint16(0) {
 		x4, shift, _ := extractIPv4(x)

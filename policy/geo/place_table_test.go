@@ -17,6 +17,7 @@ func TestScopesOfRFC7871(t *testing.T) {
 	for i, p := range table.Places() {
 		classOf[i] = byCountry[p.Country]
 	}
+
 	classes := table.Classify(classOf)
 	for _, c := range []struct {
 		client string
@@ -47,6 +48,7 @@ func TestSingleClassHasScopeZero(t *testing.T) {
 	for i := range classOf {
 		classOf[i] = 7
 	}
+
 	classes := table.Classify(classOf)
 	for _, client := range []string{"1.2.3.4", "9.9.9.9", "2a02::1", "2002:102:304::1", "::ffff:1.2.3.4", "::"} {
 		if class, bits := classes.Lookup(netip.MustParseAddr(client)); class != 7 || bits != 0 {

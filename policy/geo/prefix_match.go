@@ -14,10 +14,12 @@ func normalizePrefix(p netip.Prefix) (plain netip.Prefix, ok bool) {
 	if !p.IsValid() {
 		return p, false
 	}
+
 	p = p.Masked()
 	if p.Addr().Is4() {
 		return p, true
 	}
+
 	first := toUint128(p.Addr())
 	x, shift, begins := extractIPv4(first)
 	if _, _, ends := extractIPv4(lastOf(first, p.Bits())); !begins || !ends {
@@ -57,11 +59,13 @@ func longestMatchRuns(prefixes []netip.Prefix) (v4 runs4[uint32], v6 runs6[uint3
 			list6 = append(list6, labelledSpan{span{first, lastOf(first, p.Bits())}, uint32(i + 1)})
 		}
 	}
+
 	for _, s := range flattenSpans(list4) {
 		if s.first.lo < 1<<32 {
 			v4.append(uint32(s.first.lo), s.label)
 		}
 	}
+
 	for _, s := range flattenSpans(list6) {
 		v6.append(s.first, s.label)
 	}
@@ -82,6 +86,7 @@ func flattenSpans(list []labelledSpan) []labelledSpan {
 		}
 		out = append(out, labelledSpan{span: span{first: first}, label: label})
 	}
+
 	var open []labelledSpan
 	end := func() { // closes the innermost open span
 		last := open[len(open)-1].last
@@ -94,6 +99,7 @@ func flattenSpans(list []labelledSpan) []labelledSpan {
 			begin(last.next(), 0)
 		}
 	}
+
 	for _, s := range list {
 		for len(open) > 0 && open[len(open)-1].last.less(s.first) {
 			end()
@@ -101,6 +107,7 @@ func flattenSpans(list []labelledSpan) []labelledSpan {
 		begin(s.first, s.label)
 		open = append(open, s)
 	}
+
 	for len(open) > 0 {
 		end()
 	}

@@ -45,6 +45,7 @@ func (s *addrMap[V]) lookup(a netip.Addr) (v V, bits int) {
 	if a.Is4() {
 		return s.v4.lookup(toUint32(a))
 	}
+
 	x := toUint128(a)
 	if v, bits = s.v6.lookup(x); v == ^V(0) {
 		x4, shift, _ := extractIPv4(x)

@@ -22,6 +22,7 @@ var subdivisionCodes = sync.OnceValues(func() (full, short map[string]string) {
 		}
 		codes[key] = code
 	}
+
 	for line := range strings.Lines(subdivisionData + otherSubdivisionNames) {
 		fields := strings.Split(line, "\t")
 		name := foldName(fields[2])
@@ -48,6 +49,7 @@ func subdivisionCode(country, text string) string {
 	if text = strings.TrimPrefix(text, country+"-"); len(text) <= 3 && text == strings.ToUpper(text) {
 		return text
 	}
+
 	full, short := subdivisionCodes()
 	name := foldName(text)
 	code, known := full[country+" "+name]

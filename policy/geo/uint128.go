@@ -72,6 +72,7 @@ func appendDelta(b []byte, w uint128) []byte {
 	if w != (uint128{}) {
 		zeros = w.trailingZeros()
 	}
+
 	w = w.shiftRight(zeros)
 	b = append(b, byte(zeros))
 	if w.hi != 0 {
@@ -87,10 +88,12 @@ func (d *decoder) delta() uint128 {
 	if d.bad {
 		return uint128{}
 	}
+
 	var w uint128
 	if zeros[0]&0x80 != 0 {
 		w.hi = d.uvarint()
 	}
+
 	w.lo = d.uvarint()
 	return w.shiftLeft(int(zeros[0] & 0x7f))
 }

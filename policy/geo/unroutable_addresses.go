@@ -36,6 +36,7 @@ func Unroutable(a netip.Addr, bits int) bool {
 	if a.Is4() && routable[a.As4()[0]] {
 		return false
 	}
+
 	for i := range notGlobal {
 		if p := &notGlobal[i]; p.Bits() <= bits && p.Contains(a) {
 			return true

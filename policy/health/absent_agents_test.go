@@ -24,6 +24,7 @@ func parseVantages(text string) ([]policy.Check, []VantageReport, Rule) {
 			reports = append(reports, h)
 		}
 	}
+
 	return []policy.Check{{ID: "web/a@m", Revision: 1}}, reports, rule
 }
 
@@ -78,6 +79,7 @@ func TestFailureTolerance(t *testing.T) {
 			t.Errorf("%s without checks: %d, want %d", votesOf, got, want)
 		}
 	}
+
 	checks, reports, rule := parseVantages("u1u1u2s3s3")
 	checks = append(checks, checks[0], policy.Check{Monitor: monitor.Monitor{Signal: &monitor.SignalCheck{}}})
 	for _, c := range []struct {
@@ -89,6 +91,7 @@ func TestFailureTolerance(t *testing.T) {
 			t.Errorf("assigned %v: %d, want %d", c.of, got, c.want)
 		}
 	}
+
 	if got := FailureTolerance(checks[2:], reports, rule); got != 0 {
 		t.Errorf("of signals alone: %d, want 0", got)
 	}

@@ -44,6 +44,7 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Vantage) [][]int3
 			of[i] = []int32{}
 			continue
 		}
+
 		g := group{checks[i].Region, checks[i].Monitor.Vantages}
 		if left == nil && g.rule.IsZero() {
 			continue
@@ -55,6 +56,7 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Vantage) [][]int3
 			of[i] = left.assign(&checks[i], orders[g.region], vantages)
 			continue
 		}
+
 		list, ok := known[g]
 		if !ok {
 			list = selectVantages(orders[g.region], g.region, g.rule, vantages)
@@ -62,6 +64,7 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Vantage) [][]int3
 		}
 		of[i] = list
 	}
+
 	return of
 }
 
@@ -82,6 +85,7 @@ func newProbeBudgets(vantages []Vantage) probeBudgets {
 			p[i] = float64(v.Budget)
 		}
 	}
+
 	return p
 }
 
@@ -94,10 +98,12 @@ func (p probeBudgets) assign(c *policy.Check, order []int32, vantages []Vantage)
 			affordable = append(affordable, i)
 		}
 	}
+
 	list := selectVantages(affordable, c.Region, c.Monitor.Vantages, vantages)
 	if len(list) == 0 {
 		list = selectVantages(order, c.Region, c.Monitor.Vantages, vantages)
 	}
+
 	for _, i := range list {
 		p[i] -= cost
 	}
@@ -140,17 +146,20 @@ func selectVantages(order []int32, region string, rule monitor.VantageRule, vant
 			}
 		}
 	}
+
 	if rule.IsZero() {
 		take(len(order), func(Vantage) bool { return true })
 	}
 	if rule.SameRegion {
 		take(len(order), func(a Vantage) bool { return a.Region == region })
 	}
+
 	take(rule.Nearest, func(Vantage) bool { return true })
 	take(rule.Others, func(a Vantage) bool { return a.Region != region })
 	if !slices.ContainsFunc(list, func(i int32) bool { return !vantages[i].Absent }) {
 		return nil
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -166,6 +175,7 @@ func byDistance(s *policy.State, region string, vantages []Vantage) []int32 {
 		}
 		return geo.Point{}, false
 	}
+
 	from, ok := place(region)
 	distance := make([]float64, len(vantages))
 	order := make([]int32, len(vantages))
@@ -179,6 +189,7 @@ func byDistance(s *policy.State, region string, vantages []Vantage) []int32 {
 			distance[i] = geo.Distance(from, to)
 		}
 	}
+
 	slices.SortStableFunc(order, func(a, b int32) int { return cmp.Compare(distance[a], distance[b]) })
 	return order
 }

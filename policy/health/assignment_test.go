@@ -18,10 +18,12 @@ func TestAssignWithinBudgets(t *testing.T) {
 	for name, iata := range map[string]string{"eu": "FRA", "us": "IAD"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
+
 	for id, m := range map[string]policy.Member{"1": {Region: "eu", Budget: 2}, "2": {Region: "eu", Budget: 3}, "3": {Region: "us"}} {
 		m.ID, m.Node = id, "ns"+id
 		s.Members.Set(id, m)
 	}
+
 	vantages := Vantages(s)
 	checksOf := func(n int, rule monitor.VantageRule) (list []policy.Check) {
 		for range n {
@@ -29,6 +31,7 @@ func TestAssignWithinBudgets(t *testing.T) {
 		}
 		return list
 	}
+
 	for _, c := range []struct {
 		n    int
 		rule monitor.VantageRule
@@ -45,12 +48,14 @@ func TestAssignWithinBudgets(t *testing.T) {
 			t.Errorf("%d checks by %+v: %v, want %v", c.n, c.rule, got, c.want)
 		}
 	}
+
 	s.Members.Delete("3")
 	vantages = Vantages(s)
 	checks := checksOf(4, monitor.VantageRule{Nearest: 1})
 	if got := ProbeRates(checks, Assign(s, checks, vantages), vantages); got[0]+got[1] != 4 {
 		t.Errorf("within the budgets: %v", got)
 	}
+
 	checks = checksOf(7, monitor.VantageRule{Nearest: 1})
 	if got := ProbeRates(checks, Assign(s, checks, vantages), vantages); got[0]+got[1] != 7 || got[1] < 3 {
 		t.Errorf("beyond the budgets: %v", got)
@@ -64,10 +69,12 @@ func TestAssignReplacesAbsentAgents(t *testing.T) {
 		m.ID, m.Node = id, "ns"+id
 		s.Members.Set(id, m)
 	}
+
 	for _, budget := range []int{0, 100} {
 		m, _ := s.Members.Get("3")
 		m.Budget = budget
 		s.Members.Set("3", m)
+
 		vantages := Vantages(s)
 		for _, c := range []struct {
 			region string
@@ -99,13 +106,16 @@ func TestAssign(t *testing.T) {
 		}
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: r})
 	}
+
 	for id, region := range map[string]string{"1": "eu", "2": "us", "3": "ap", "4": "eu", "5": "uk", "6": ""} {
 		s.Members.Set(id, policy.Member{ID: id, Node: "ns" + id, Region: region})
 	}
+
 	vantages := Vantages(s)
 	if vantages[0].Provider != "p-eu" || vantages[0].Continent != "EU" || vantages[5].Provider != "" {
 		t.Fatalf("%+v", vantages)
 	}
+
 	for _, c := range []struct {
 		region string
 		rule   monitor.VantageRule

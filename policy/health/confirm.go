@@ -83,12 +83,14 @@ func Suspicions(before, after *policy.Report) (keys []uint64) {
 	if after.Abstaining {
 		return nil
 	}
+
 	var index map[uint64]int // needed only when the vantage's checks have changed
 	for i := range after.Opinions {
 		o := &after.Opinions[i]
 		if o.Status != policy.Down && o.Against == 0 {
 			continue
 		}
+
 		at, ok := i, i < len(before.Opinions) && before.Opinions[i].Key == o.Key
 		if !ok {
 			if index == nil {
@@ -99,10 +101,12 @@ func Suspicions(before, after *policy.Report) (keys []uint64) {
 			}
 			at, ok = index[o.Key]
 		}
+
 		if ok && StartedFailing(&before.Opinions[at], o) {
 			keys = append(keys, o.Key)
 		}
 	}
+
 	return keys
 }
 
@@ -116,6 +120,7 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 		region   string
 		interval units.Duration
 	}
+
 	targets := map[group]map[uint64]int{} // numbered by revision, because equal checks share their probes
 	for i := range checks {
 		if c := &checks[i]; c.Monitor.Confirm > 0 {
@@ -128,6 +133,7 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 			}
 		}
 	}
+
 	me := int32(slices.IndexFunc(rule.Assigned, func(a Vantage) bool { return a.ID == id }))
 	box := newBallotBox(rule, nil, nil)
 	for i := range checks {
@@ -138,6 +144,7 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 			}
 			continue
 		}
+
 		if c.Monitor.Confirm > 0 {
 			present := filter(box.assigned(i), func(v int32) bool { return !rule.Assigned[v].Absent })
 			if turn := slices.Index(present, me); turn >= 0 {
@@ -147,6 +154,7 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 		}
 		list = append(list, c)
 	}
+
 	return list
 }
 

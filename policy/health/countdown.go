@@ -16,12 +16,14 @@ func TimeToChange(s *policy.State, checks []policy.Check, only []bool, reports [
 	if !rule.Reachable {
 		return nil // verdicts are frozen
 	}
+
 	var near map[string]units.Duration
 	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
 		if !only[i] {
 			continue
 		}
+
 		v, _ := s.Verdicts.Get(checks[i].ID)
 		if samples, ok := box.samplesUntilChange(i, v.Status, checks[i].Monitor); ok {
 			if near == nil {
@@ -34,6 +36,7 @@ func TimeToChange(s *policy.State, checks []policy.Check, only []bool, reports [
 			near[checks[i].ID] = spacing * units.Duration(samples)
 		}
 	}
+
 	return near
 }
 
@@ -47,6 +50,7 @@ func (b *ballotBox) samplesUntilChange(check int, verdict policy.Status, m monit
 	case policy.Down:
 		full = m.Rise
 	}
+
 	var left []int // samples that each voter needs before it contradicts the verdict
 	for _, i := range b.voters(check) {
 		if list := b.reports[i]; check < len(list) && list[check].Status != policy.Unknown {
@@ -59,14 +63,17 @@ func (b *ballotBox) samplesUntilChange(check int, verdict policy.Status, m monit
 			}
 		}
 	}
+
 	votes := len(left)
 	if votes == 0 {
 		return 0, false
 	}
+
 	need := min(max(1, m.Quorum.Need(votes)), votes)
 	if verdict == policy.Down && !m.Quorum.Majority() {
 		need = votes - need + 1 // it goes up once too few vote down
 	}
+
 	slices.Sort(left)
 	n = max(1, left[need-1]) // a quorum that already agrees is about to be recorded
 	return n, n < full

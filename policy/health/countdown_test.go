@@ -17,6 +17,7 @@ func TestTimeToChange(t *testing.T) {
 		says    policy.Status
 		against uint8
 	}
+
 	for _, c := range []struct {
 		name    string
 		verdict policy.Status
@@ -48,12 +49,14 @@ func TestTimeToChange(t *testing.T) {
 			rule.Assigned = append(rule.Assigned, Vantage{ID: id})
 			reports = append(reports, VantageReport{Vantage: id, Opinions: []policy.Opinion{{Status: v.says, Against: v.against}}})
 		}
+
 		if got := TimeToChange(s, checks, []bool{true}, reports, rule)["p/a@m"]; got != units.Duration(c.want)*m.Interval {
 			t.Errorf("%s: %v, want %d samples", c.name, got, c.want)
 		}
 		if got := TimeToChange(s, checks, []bool{false}, reports, rule); got != nil {
 			t.Errorf("%s: nobody asked, and there is %v", c.name, got)
 		}
+
 		rule.Reachable = false
 		if got := TimeToChange(s, checks, []bool{true}, reports, rule); got != nil {
 			t.Errorf("%s: a blind judge says %v", c.name, got)

@@ -21,9 +21,11 @@ func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []
 			}
 		}
 	}
+
 	if voted < Quorum(len(ballots)) {
 		return prev
 	}
+
 	var agreed policy.ReplicationStatus
 	switch {
 	case 2*roles[monitor.RolePrimary] > voted:
@@ -35,6 +37,7 @@ func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []
 	case prev != nil && (prev.Router || (prev.Role == monitor.RoleReplica && status != policy.Down)):
 		return prev
 	}
+
 	if prev != nil && *prev == agreed {
 		return prev
 	}
@@ -50,6 +53,7 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 		if b.Absent != "" || b.Standing.Role != role {
 			continue
 		}
+
 		all++
 		if b.Standing.Decided {
 			decided++
@@ -64,6 +68,7 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 			merged.Term, merged.Cluster = max(merged.Term, b.Standing.Term), b.Standing.Cluster
 		}
 	}
+
 	merged.Decided, merged.Lagging, merged.Hidden = 2*decided > all, 2*lagging > all, 2*hidden > all
 	return merged
 }

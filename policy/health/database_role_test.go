@@ -23,6 +23,7 @@ func parseRoleBallots(text string) (list []policy.Ballot) {
 		}
 		list = append(list, b)
 	}
+
 	return list
 }
 
@@ -42,6 +43,7 @@ func TestAgreedRole(t *testing.T) {
 			t.Errorf("%d: %s gives %q, want %q", i, votes, got, want)
 		}
 	}
+
 	if is = agreedRole(&policy.ReplicationStatus{Role: monitor.RoleReplica}, policy.Down, parseRoleBallots("---")); is.Role != "" {
 		t.Error("who is down is a replica still")
 	}
@@ -60,6 +62,7 @@ func TestTrackOfRoles(t *testing.T) {
 		case "r", "l":
 			s.Standing = policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: says == "l"}
 		}
+
 		track = track.Next(s, m)
 		got := map[string]string{"": "-", monitor.RolePrimary: "p", monitor.RoleReplica: "r"}[track.replication.Role]
 		if track.replication.Lagging {

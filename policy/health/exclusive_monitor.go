@@ -33,9 +33,11 @@ func resolveExclusive(checks []policy.Check, claims []claim, box *ballotBox, now
 				rest = append(rest, c)
 			}
 		}
+
 		claims = rest
 		edges = append(edges, resolveExclusiveGroup(checks, group, box, now)...)
 	}
+
 	return edges
 }
 
@@ -50,9 +52,11 @@ func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox,
 			claiming++
 		}
 	}
+
 	if i := choosePrimary(group, holder); i >= 0 {
 		holder = i
 	}
+
 	for i, c := range group {
 		v := c.v
 		if v.Status == policy.Up && i != holder && (holder >= 0 || claiming > 1) {
@@ -62,23 +66,27 @@ func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox,
 				v.Status, v.Since = policy.Down, now
 			}
 		}
+
 		if !c.passing && v.Waits == policy.WaitsForRival {
 			v.Waits = ""
 		}
 		if v.Waits == policy.WaitsForPenalty && i != holder && (holder >= 0 || claiming > 1) {
 			v.Waits = "" // it would be down even without the penalty
 		}
+
 		v.Rivals = nil
 		for j, other := range group {
 			if j != i && c.passing && other.passing {
 				v.Rivals = append(v.Rivals, checks[other.check].Endpoint)
 			}
 		}
+
 		if verdictChanged(c.prev, v) {
 			v.Ballots = storedBallots(box.ballotsFor(c.check)) // copy: the ballots of prev are immutable
 			edges = append(edges, box.edge(c.check, c.prev, v))
 		}
 	}
+
 	return edges
 }
 
@@ -96,6 +104,7 @@ func choosePrimary(group []claim, holder int) int {
 			statuses, indexes = append(statuses, *c.v.Standing), append(indexes, i)
 		}
 	}
+
 	if i, by := policy.ChoosePrimary(statuses, at); i >= 0 && by != policy.ByIncumbency {
 		return indexes[i]
 	}

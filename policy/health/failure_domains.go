@@ -29,6 +29,7 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 	if !hasDomainRules(s) {
 		return nil
 	}
+
 	var list []domainMember
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -36,19 +37,23 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 			if e.WeightOr1() == 0 {
 				continue
 			}
+
 			var in []string
 			for _, id := range s.Domains(&o.Spec, e) {
 				if downWhen(s, id) != 0 {
 					in = append(in, id)
 				}
 			}
+
 			if in == nil {
 				continue
 			}
+
 			h := s.Health(&o.Spec, e, down)
 			if len(h.Checks) == 0 {
 				continue
 			}
+
 			one := domainMember{domains: in, down: h.Status == policy.Down}
 			if status, ok := assumed[policy.EndpointID(o.Spec.Name, e.Name)]; ok {
 				one.down = status == policy.Down
@@ -56,6 +61,7 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 			list = append(list, one)
 		}
 	}
+
 	found := map[string]string{}
 	for _, kind := range []string{"az/", "region/", "provider/"} {
 		markDownDomains(s, list, kind, found)
@@ -80,11 +86,13 @@ func markDownDomains(s *policy.State, list []domainMember, kind string, found ma
 			counts[id] = c
 		}
 	}
+
 	for id, c := range counts {
 		if when := downWhen(s, id); when.Reached(c.down, c.all) {
 			found[id] = fmt.Sprintf("%s counts as down: %d of %d endpoints are down (downWhen %v)", id, c.down, c.all, when)
 		}
 	}
+
 	for i := range list {
 		list[i].down = list[i].down || slices.ContainsFunc(list[i].domains, func(id string) bool { return found[id] != "" })
 	}
@@ -113,6 +121,7 @@ func downWhen(s *policy.State, id string) units.Percent {
 		o, _ := s.Providers.Get(t.Name)
 		return o.Spec.DownWhen
 	}
+
 	r := s.Region(t.Name)
 	switch {
 	case r == nil || r.DownWhen == nil:

@@ -59,6 +59,7 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 			}
 		}
 	}
+
 	next = prev
 	if 2*len(answers) <= len(lookups) {
 		if 2*(len(answers)+failed) <= len(lookups) || prev.Failing != 0 {
@@ -67,11 +68,13 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 		next.Failing, next.Error = now, TruncateError(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
 		return next, true
 	}
+
 	next.Failing, next.Error = 0, ""
 	addresses, ttl := agreedAddresses(answers, prev.Addresses), uint32(0)
 	for _, a := range answers {
 		ttl = max(ttl, a.TTL)
 	}
+
 	since := time.Duration(now - prev.At)
 	switch {
 	case len(prev.Addresses) == 0:
@@ -87,6 +90,7 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 	case ttlDiffers(ttl, prev.TTL) && since >= ttlHoldTime:
 		next.TTL, next.At = ttl, now
 	}
+
 	return next, next.At != prev.At || next.Failing != prev.Failing
 }
 
@@ -105,16 +109,19 @@ func agreedAddresses(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
 			}
 			return some
 		}
+
 		var sets [][]netip.Addr
 		for _, a := range answers {
 			if set := of(a.Addresses); len(set) > 0 {
 				sets = append(sets, set)
 			}
 		}
+
 		if 2*len(sets) >= len(answers) {
 			list = append(list, electAddresses(sets, of(held))...)
 		}
 	}
+
 	return list
 }
 
@@ -130,10 +137,12 @@ func electAddresses(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) 
 			}
 		}
 	}
+
 	if len(list) > 0 {
 		slices.SortFunc(list, netip.Addr.Compare)
 		return list[:min(len(list), policy.MaxResolvedAddresses)]
 	}
+
 	best := -1
 	for _, set := range sets {
 		score := 0
@@ -142,14 +151,17 @@ func electAddresses(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) 
 				score += policy.MaxResolvedAddresses + 1
 			}
 		}
+
 		for _, a := range set {
 			if slices.Contains(held, a) {
 				score++
 			}
 		}
+
 		if score > best {
 			best, list = score, set
 		}
 	}
+
 	return list
 }

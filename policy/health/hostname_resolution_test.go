@@ -31,6 +31,7 @@ func parseLookups(text string) (lookups []VantageLookup) {
 		}
 		lookups = append(lookups, v)
 	}
+
 	return lookups
 }
 
@@ -100,9 +101,11 @@ func TestResolveBacksOff(t *testing.T) {
 		}
 		r, now = next, now+2*time.Second
 	}
+
 	if len(at) < 10 || len(at) > 20 || at[1] != 2*time.Second {
 		t.Errorf("it changed %d times, at first at %v", len(at), at[:min(len(at), 20)])
 	}
+
 	next, changed := Resolve(r, parseLookups("9.9.9.9"), int64(now+pastQuickWindow))
 	if !changed || next.Quick != 0 {
 		t.Errorf("after a quiet time it is followed slowly: %+v", next)
@@ -122,6 +125,7 @@ func TestResolveKeepsAddresses(t *testing.T) {
 				return netip.AddrFrom16([16]byte{0x20, 1, 15: last})
 			}
 		})
+
 		lookup := rapid.Custom(func(t *rapid.T) (v Lookup) {
 			switch rapid.IntRange(0, 4).Draw(t, "kind") {
 			case 0:
@@ -134,6 +138,7 @@ func TestResolveKeepsAddresses(t *testing.T) {
 			}
 			return v
 		})
+
 		r, now := policy.Resolution{}, int64(time.Hour)
 		n := rapid.IntRange(1, 5).Draw(t, "vantages")
 		var lookups []VantageLookup
@@ -142,6 +147,7 @@ func TestResolveKeepsAddresses(t *testing.T) {
 			for i := range n {
 				lookups = append(lookups, VantageLookup{fmt.Sprint("ns", i), lookup.Draw(t, "said")})
 			}
+
 			next, changed := Resolve(r, lookups, now)
 			if len(r.Addresses) > 0 && len(next.Addresses) == 0 {
 				t.Fatalf("%v has lost its addresses by %v", r, lookups)
@@ -151,12 +157,14 @@ func TestResolveKeepsAddresses(t *testing.T) {
 			}
 			r, now = next, now+int64(rapid.Int64Range(0, int64(20*time.Minute)).Draw(t, "pause"))
 		}
+
 		reports := 0
 		for _, v := range lookups {
 			if len(v.Addresses) > 0 {
 				reports++
 			}
 		}
+
 		r, _ = Resolve(r, lookups, now+int64(time.Hour))
 		for _, v := range lookups {
 			for _, a := range v.Addresses {

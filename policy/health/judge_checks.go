@@ -46,6 +46,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 			at++
 			return
 		}
+
 		rule.reduced = box.electorate(at).reduced
 		v, changed := Judge(prev, checks[at], box.ballotsFor(at), rule, now)
 		if checks[at].Monitor.Exclusive && rule.Reachable {
@@ -55,7 +56,9 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		}
 		at++
 	}
+
 	fresh := func() { judge(policy.Verdict{Check: checks[at].ID, Ramp: 100}) }
+
 	// Both lists are sorted by check ID, so one merge pass is enough.
 	for id, prev := range s.Verdicts.All {
 		for at < len(checks) && checks[at].ID < id {
@@ -65,9 +68,11 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 			judge(prev)
 		}
 	}
+
 	for at < len(checks) {
 		fresh()
 	}
+
 	if len(claims) > 0 {
 		edges = append(edges, resolveExclusive(checks, claims, box, now)...)
 		slices.SortFunc(edges, func(a, b policy.VerdictChange) int { return strings.Compare(a.Check, b.Check) })
@@ -102,6 +107,7 @@ func newBallotBox(rule Rule, checks []policy.Check, reports []VantageReport) *ba
 	if freshFor == 0 {
 		freshFor = DefaultFreshFor
 	}
+
 	n := len(rule.Assigned)
 	rule.reduced = slices.ContainsFunc(rule.Assigned, func(a Vantage) bool { return a.Absent })
 	b := &ballotBox{blank: make([]policy.Ballot, n), reports: make([][]policy.Opinion, n), rule: rule, checks: checks}
@@ -118,6 +124,7 @@ func newBallotBox(rule Rule, checks []policy.Check, reports []VantageReport) *ba
 			b.reports[i] = h.Opinions
 		}
 	}
+
 	return b
 }
 
@@ -143,6 +150,7 @@ func (b *ballotBox) ballotsFor(check int) []policy.Ballot {
 			last.Status, last.Absent, last.Standing = list[check].Status, "", list[check].Standing
 		}
 	}
+
 	if len(e.standIns) > 0 {
 		e.deferToAssigned(b.ballots)
 	}

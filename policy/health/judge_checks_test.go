@@ -26,11 +26,13 @@ func judgeAll(s *policy.State, checks []policy.Check, reports []VantageReport, r
 				if h.Vantage != a.ID || h.Age > rule.FreshFor {
 					continue
 				}
+
 				b.Absent = Pending
 				if h.Abstaining {
 					b.Absent = Abstains
 					continue
 				}
+
 				for _, o := range h.Opinions {
 					if o.Key == c.Key {
 						b.Error = o.Cause.Text(o.Detail)
@@ -42,6 +44,7 @@ func judgeAll(s *policy.State, checks []policy.Check, reports []VantageReport, r
 			}
 			ballots = append(ballots, b)
 		}
+
 		prev, ok := s.Verdicts.Get(c.ID)
 		if !ok {
 			prev = policy.Verdict{Check: c.ID, Ramp: 100}
@@ -50,6 +53,7 @@ func judgeAll(s *policy.State, checks []policy.Check, reports []VantageReport, r
 			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 		}
 	}
+
 	return edges
 }
 
@@ -67,12 +71,14 @@ func TestStepAgainstOracle(t *testing.T) {
 					Check: id, Status: rapid.SampledFrom(statuses).Draw(t, "was"), Revision: some.Draw(t, "wasRevision"), Ramp: 100,
 				})
 			}
+
 			if rapid.IntRange(0, 4).Draw(t, "kept") > 0 { // otherwise the verdict outlives its check
 				c := policy.Check{ID: id, Revision: some.Draw(t, "revision")}
 				c.Key = policy.CheckKey(c.ID, c.Revision)
 				checks = append(checks, c)
 			}
 		}
+
 		rule := Rule{FreshFor: 10, Reachable: true, OnlyRemove: rapid.Bool().Draw(t, "onlyRemove")}
 		var reports []VantageReport
 		for i := range rapid.IntRange(0, 4).Draw(t, "vantages") {
@@ -80,6 +86,7 @@ func TestStepAgainstOracle(t *testing.T) {
 			if rapid.IntRange(0, 5).Draw(t, "assigned") > 0 {
 				rule.Assigned = append(rule.Assigned, Vantage{ID: id, Label: "node " + id})
 			}
+
 			h := VantageReport{Vantage: id, Age: units.Duration(rapid.IntRange(0, 12).Draw(t, "age"))}
 			h.Abstaining = rapid.IntRange(0, 5).Draw(t, "abstains") == 0
 			for _, check := range checks {
@@ -89,10 +96,12 @@ func TestStepAgainstOracle(t *testing.T) {
 				}
 				h.Opinions = append(h.Opinions, o)
 			}
+
 			if rapid.IntRange(0, 5).Draw(t, "heard") > 0 {
 				reports = append(reports, h)
 			}
 		}
+
 		before := s.Hash()
 		got, want := Step(s, checks, reports, rule, int64(time.Hour)), judgeAll(s, checks, reports, rule, int64(time.Hour))
 		if !reflect.DeepEqual(got, want) {
@@ -123,6 +132,7 @@ func TestNewLeaderWaitsForQuorum(t *testing.T) {
 	if e := Step(s, []policy.Check{c}, []VantageReport{down("1", 0), down("2", time.Minute)}, rule, now); len(e) != 0 {
 		t.Errorf("with a stale second one: %+v", e)
 	}
+
 	e := Step(s, []policy.Check{c}, []VantageReport{down("1", 0), down("2", 0)}, rule, now)
 	if len(e) != 1 || e[0].Status != policy.Down || e[0].Ballots[0].Error != "timeout" || e[0].Was != policy.Up || e[0].Ballots[2] != (policy.Ballot{Vantage: "ns3", Absent: Silent}) {
 		t.Errorf("two of three: %+v", e)
@@ -136,9 +146,11 @@ func TestMassFailure(t *testing.T) {
 	if len(edges) != len(checks) {
 		t.Fatalf("%d edges for %d checks", len(edges), len(checks))
 	}
+
 	for _, e := range edges {
 		s.Verdicts.Set(e.Check, e.Verdict)
 	}
+
 	if again := Step(s, checks, reports, rule, int64(time.Hour+time.Second)); len(again) != 0 {
 		t.Errorf("%d edges in the tick after", len(again))
 	}
@@ -150,6 +162,7 @@ func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check,
 	s := policy.NewState()
 	var checks []policy.Check
 	rule := Rule{Reachable: true}
+
 	reports := make([]VantageReport, 3)
 	for i := range n {
 		id := fmt.Sprintf("pool-%03d/endpoint-%02d@web", i/20, i%20)
@@ -159,6 +172,7 @@ func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check,
 			reports[v].Opinions = append(reports[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: status, Cause: monitor.CauseStatus, Detail: 503})
 		}
 	}
+
 	for v := range reports {
 		reports[v].Vantage = fmt.Sprint(v)
 		rule.Assigned = append(rule.Assigned, Vantage{ID: reports[v].Vantage, Label: fmt.Sprint("ns", v)})

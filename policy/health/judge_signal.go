@@ -17,6 +17,7 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 	if r.Keep || (r.Given && !r.Fresh && r.Signal.At < rule.Began && now < rule.Began+int64(signalGracePeriod)) {
 		status = prev.Status
 	}
+
 	v = advanceVerdict(prev, check.Monitor, status, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if v.Rivals = nil; v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive
@@ -25,6 +26,7 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 	if !verdictChanged(prev, v) {
 		return prev, false
 	}
+
 	v.Ballots = []policy.Ballot{{Vantage: r.Vantage(), Status: status, Error: TruncateError(r.Text())}}
 	return v, true
 }

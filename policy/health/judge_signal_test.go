@@ -67,6 +67,7 @@ func TestSignalVerdicts(t *testing.T) {
 					x.want(100, first)
 					x.want(159, first)
 				}
+
 				if v := x.stepAt(160); v.Status != want[i] {
 					t.Errorf("whenStale %q, invert %v, last %s: it is %s, want %s", whenStale, invert, first, v.Status, want[i])
 				}
@@ -89,6 +90,7 @@ func TestSignalBallot(t *testing.T) {
 			t.Errorf("again: %+v", again)
 		}
 	}
+
 	wants(1, "never given; whenStale: down")
 	x.setSignal(policy.Up, 100)
 	wants(100, "why")
@@ -189,10 +191,12 @@ func TestSignalBesideProbes(t *testing.T) {
 	c := signalCheck(monitor.Monitor{}, monitor.StaleKeep)
 	c.ID = checks[0].ID + "x" // sorts directly after the first check
 	checks = append(checks, c)
+
 	rule.Of = Assign(s, checks, rule.Assigned)
 	if rule.Of[0] != nil || rule.Of[1] == nil || len(rule.Of[1]) != 0 {
 		t.Errorf("assigned are %v", rule.Of)
 	}
+
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: int64(time.Hour), MaxAge: 1})
 	edges := Step(s, checks, reports, rule, int64(time.Hour))
 	if len(edges) != 2 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 || edges[1].Status != policy.Up || edges[1].Check != c.ID {

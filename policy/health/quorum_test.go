@@ -25,6 +25,7 @@ func parseLocatedBallots(votes string) []policy.Ballot {
 		}
 		list = append(list, b)
 	}
+
 	return list
 }
 
@@ -63,6 +64,7 @@ func TestManualResume(t *testing.T) {
 			t.Fatalf("after %s: %s, waits for %q; want %s, %q", votes, v.Status, v.Waits, want, waits)
 		}
 	}
+
 	step("uuu", "up", "")
 	step("ddd", "down", "")
 	step("uuu", "down", policy.WaitsForOperator)
@@ -82,6 +84,7 @@ func TestExclusive(t *testing.T) {
 	for _, id := range []string{"db/a@m", "db/b@m", "db/c@m", "other/a@m"} {
 		checks = append(checks, policy.Check{ID: id, Endpoint: "endpoint/" + id[:strings.IndexByte(id, '@')], Revision: 1, Monitor: monitor.Monitor{Name: "m", Exclusive: true}})
 	}
+
 	rule, now := Rule{Reachable: true, Assigned: []Vantage{{ID: "1", Label: "ns1"}}}, int64(1e12)
 	step := func(votes, want string) {
 		t.Helper()
@@ -89,17 +92,20 @@ func TestExclusive(t *testing.T) {
 		for _, v := range votes {
 			o = append(o, policy.Opinion{Key: 1, Status: map[rune]policy.Status{'u': policy.Up, 'd': policy.Down}[v]})
 		}
+
 		s = s.Clone()
 		now += 1e12
 		edges := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: o}}, rule, now)
 		for _, e := range edges {
 			s.Verdicts.Set(e.Check, e.Verdict)
 		}
+
 		got := ""
 		for _, c := range checks {
 			v, _ := s.Verdicts.Get(c.ID)
 			got += v.Status.String()[:1] + strings.Repeat("!", len(v.Rivals)) + " "
 		}
+
 		if strings.TrimSpace(got) != want {
 			t.Fatalf("after %s: %s, want %s", votes, got, want)
 		}
@@ -107,18 +113,22 @@ func TestExclusive(t *testing.T) {
 			t.Fatalf("after %s: repeating the evaluation changes %+v", votes, more)
 		}
 	}
+
 	step("uddu", "u d d u") // another pool is no rival
 	step("uudu", "u! d! d u")
 	step("uuuu", "u!! d!! d!! u")
 	step("dudu", "d u d u") // a promotion
 	step("uudu", "d! u! d u")
+
 	for i := range checks[:3] {
 		checks[i].Monitor.Exclusive = false
 	}
+
 	step("uuuu", "u u u u")
 	for i := range checks[:3] {
 		checks[i].Monitor.Exclusive = true
 	}
+
 	step("uuuu", "d!! u!! d!! u") // the endpoint that was up first stays up
 	before, _ := s.Verdicts.Get("db/b@m")
 	ballots := slices.Clone(before.Ballots)
@@ -129,6 +139,7 @@ func TestExclusive(t *testing.T) {
 	if edges := Step(s, checks, []VantageReport{{Vantage: "1", Node: "ns1", Opinions: make([]policy.Opinion, 4)}}, Rule{Assigned: rule.Assigned}, now); len(edges) != 0 {
 		t.Errorf("a judge that is blind changes %+v", edges)
 	}
+
 	step("dddu", "d d d u")
 	step("uudu", "d! d! d u") // both pass at once, so neither is chosen
 	step("dudu", "d u d u")

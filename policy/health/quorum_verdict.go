@@ -79,10 +79,12 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	if !rule.Reachable {
 		return prev, false
 	}
+
 	majority := countVotes(ballots, rule.quorum(check.Monitor.Quorum, ballots))
 	if majority == policy.Unknown {
 		return prev, false
 	}
+
 	v = advanceVerdict(prev, check.Monitor, majority, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if !check.Monitor.Exclusive { // it may have been exclusive before
@@ -90,6 +92,7 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 			v.Waits = ""
 		}
 	}
+
 	v.Standing = nil
 	if rule.Roles && check.Monitor.ObservesRoles() {
 		v.Standing = agreedRole(prev.Standing, v.Status, ballots)
@@ -97,12 +100,14 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 			v.Standing = legacyRole(v.Standing)
 		}
 	}
+
 	if rule.OnlyRemove && (v.Status != policy.Down || prev.Status == policy.Down) {
 		return prev, false
 	}
 	if !verdictChanged(prev, v) {
 		return prev, false
 	}
+
 	v.Ballots = storedBallots(ballots)
 	return v, true
 }
@@ -135,7 +140,9 @@ func countVotes(ballots []policy.Ballot, quorum monitor.Quorum) policy.Status {
 			down++
 		}
 	}
+
 	voted := up + down
+
 	// Cap the requirement at the number of vantages, or it could never be met and nothing would fail over.
 	switch need := min(quorum.Need(voted), len(ballots)); {
 	case len(ballots) == 0 || voted < Quorum(len(ballots)):
@@ -148,6 +155,7 @@ func countVotes(ballots []policy.Ballot, quorum monitor.Quorum) policy.Status {
 	case quorum.Majority() && 2*up <= voted:
 		return policy.Unknown // tied
 	}
+
 	return policy.Up
 }
 
@@ -157,6 +165,7 @@ func (r *Rule) quorum(q monitor.Quorum, ballots []policy.Ballot) monitor.Quorum 
 	if !r.reduced || !q.Majority() {
 		return q
 	}
+
 	region := ""
 	for i := range ballots {
 		b := &ballots[i]
@@ -169,6 +178,7 @@ func (r *Rule) quorum(q monitor.Quorum, ballots []policy.Ballot) monitor.Quorum 
 		}
 		region = b.Region
 	}
+
 	return q
 }
 
@@ -177,6 +187,7 @@ func spansDomains(ballots []policy.Ballot, q monitor.Quorum) bool {
 	if q.Regions+q.Providers+q.Continents == 0 {
 		return true
 	}
+
 	different := func(of func(*policy.Ballot) string) int {
 		seen := map[string]bool{}
 		for i := range ballots {
@@ -186,6 +197,7 @@ func spansDomains(ballots []policy.Ballot, q monitor.Quorum) bool {
 		}
 		return len(seen)
 	}
+
 	return different(func(b *policy.Ballot) string { return b.Region }) >= q.Regions &&
 		different(func(b *policy.Ballot) string { return b.Provider }) >= q.Providers &&
 		different(func(b *policy.Ballot) string { return b.Continent }) >= q.Continents

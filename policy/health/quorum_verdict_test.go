@@ -32,6 +32,7 @@ func parseBallots(votes string) []policy.Ballot {
 		}
 		list[i] = b
 	}
+
 	return list
 }
 
@@ -89,6 +90,7 @@ func runScript(t *testing.T, m monitor.Monitor, script []scriptStep) policy.Verd
 	t.Helper()
 	c := check
 	c.Monitor = m
+
 	v := policy.Verdict{Check: c.ID, Ramp: 100}
 	for i, a := range script {
 		v, _ = Judge(v, c, parseBallots(a.vote), Rule{Reachable: true}, int64(time.Hour+a.at))
@@ -109,9 +111,11 @@ func TestRecovery(t *testing.T) {
 			{2 * s, "uuu", policy.Up, 100, 0},
 		})
 	})
+
 	t.Run("an endpoint that starts down heals at once", func(t *testing.T) {
 		runScript(t, monitor.Monitor{}, []scriptStep{{0, "ddd", policy.Down, 100, 0}, {1 * s, "uuu", policy.Up, 100, 0}})
 	})
+
 	t.Run("hold-down", func(t *testing.T) {
 		runScript(t, monitor.Monitor{HoldDown: units.Duration(10 * s)}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
@@ -121,6 +125,7 @@ func TestRecovery(t *testing.T) {
 			{15 * s, "uuu", policy.Up, 100, 0},
 		})
 	})
+
 	t.Run("flaps double and calm halves", func(t *testing.T) {
 		runScript(t, monitor.Monitor{}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
@@ -139,6 +144,7 @@ func TestRecovery(t *testing.T) {
 			{400 * s, "uuu", policy.Up, 100, 0},
 		})
 	})
+
 	t.Run("the penalty has a cap", func(t *testing.T) {
 		v := policy.Verdict{Check: check.ID, Revision: 3, Ramp: 100, Status: policy.Up, PenaltyAt: 1}
 		now := int64(time.Hour)
@@ -148,10 +154,12 @@ func TestRecovery(t *testing.T) {
 			v, _ = Judge(v, check, parseBallots("u"), Rule{Reachable: true}, now)
 			now++
 		}
+
 		if v.Penalty != maxPenalty || v.Status != policy.Up {
 			t.Errorf("after twelve flaps: %+v", v)
 		}
 	})
+
 	t.Run("ramp", func(t *testing.T) {
 		m := monitor.Monitor{Ramp: units.Duration(90 * s)}
 		runScript(t, m, []scriptStep{
@@ -209,6 +217,7 @@ func TestOnlyRemove(t *testing.T) {
 	island := Rule{Reachable: true, OnlyRemove: true}
 	edited := check
 	edited.Revision = 4
+
 	for _, c := range []struct {
 		was     policy.Status
 		check   policy.Check
@@ -228,6 +237,7 @@ func TestOnlyRemove(t *testing.T) {
 			t.Errorf("%v, revision %d, %q: changed is %v (%+v)", c.was, c.check.Revision, c.vote, changed, v)
 		}
 	}
+
 	ramping := policy.Verdict{Check: check.ID, Revision: 3, Status: policy.Up, Ramp: 10}
 	if v, changed := Judge(ramping, check, parseBallots("u"), island, int64(time.Hour)); changed {
 		t.Errorf("an island raised a weight: %+v", v)
@@ -253,12 +263,14 @@ func TestJudgeProperties(t *testing.T) {
 			v, changed = Judge(prev, c, parseBallots(votes), Rule{Reachable: true}, now)
 			up, down := strings.Count(votes, "u"), strings.Count(votes, "d")
 			agrees := map[policy.Status]bool{policy.Up: up > down && up+down > n/2, policy.Down: down > up && up+down > n/2}
+
 			if changed != (v.Status != prev.Status || v.Revision != prev.Revision || v.Ramp != prev.Ramp || v.Waits != prev.Waits) {
 				t.Fatalf("changed is %v from %+v to %+v", changed, prev, v)
 			}
 			if v.Ramp < 10 || v.Ramp > 100 || v.Ramp%10 != 0 {
 				t.Fatalf("a ramp of %d", v.Ramp)
 			}
+
 			if v.Status == prev.Status {
 				if v.Since != prev.Since || (v.Status == policy.Up && v.Ramp < prev.Ramp) {
 					t.Fatalf("no change of status, but %+v became %+v", prev, v)
@@ -268,9 +280,11 @@ func TestJudgeProperties(t *testing.T) {
 				}
 				continue
 			}
+
 			if !agrees[v.Status] {
 				t.Fatalf("%q of %d vantages made it %v", votes, n, v.Status)
 			}
+
 			switch v.Status {
 			case policy.Down:
 				wentDown = now
@@ -298,6 +312,7 @@ func TestFlappingIsBounded(t *testing.T) {
 				recoveries = append(recoveries, now)
 			}
 		}
+
 		for i := 1; i < len(recoveries); i++ {
 			if recoveries[i]-recoveries[i-1] < hold {
 				t.Fatalf("recoveries at %v with a hold-down of %d", recoveries, hold)

@@ -19,10 +19,12 @@ func Standbys(s *policy.State) (list []policy.Check) {
 		if monitor == nil {
 			continue
 		}
+
 		for _, c := range standbys {
 			if seen[[2]string{c.Host, monitor.Name}] {
 				continue
 			}
+
 			seen[[2]string{c.Host, monitor.Name}] = true
 			c.Service, c.Monitor = id, monitor.WithDefaults()
 			if t := monitor.Target; t != nil && t.Port != 0 {
@@ -33,6 +35,7 @@ func Standbys(s *policy.State) (list []policy.Check) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -43,6 +46,7 @@ func standbysOf(s *policy.State, svc *policy.Service) (monitor *monitor.Monitor,
 		if pool == nil {
 			continue
 		}
+
 		for i := range pool.Spec.Endpoints {
 			e := &pool.Spec.Endpoints[i]
 			names, _ := pool.Spec.MonitorsOf(e).Names()
@@ -54,18 +58,22 @@ func standbysOf(s *policy.State, svc *policy.Service) (monitor *monitor.Monitor,
 					}
 				}
 			}
+
 			if probed {
 				continue
 			}
+
 			c := policy.Check{Endpoint: policy.EndpointID(name, e.Name), Region: e.RegionOr(&pool.Spec)}
 			if e.Probe != nil {
 				c.Port = e.Probe.Port
 			}
+
 			for _, c.Host = range probeHosts(e) {
 				standbys = append(standbys, c)
 			}
 		}
 	}
+
 	return monitor, standbys
 }
 
@@ -77,6 +85,7 @@ func probeHosts(e *policy.Endpoint) (hosts []string) {
 	if e.Hostname != "" {
 		return []string{strings.TrimSuffix(e.Hostname.String(), ".")}
 	}
+
 	for _, a := range e.Addrs() {
 		hosts = append(hosts, a.String())
 	}

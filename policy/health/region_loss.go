@@ -46,15 +46,18 @@ func Losses(s *policy.State) []Loss {
 			domains["provider/"+v.Provider] = true
 		}
 	}
+
 	if len(domains) == 0 {
 		return nil
 	}
+
 	checks := representativeChecks(s, vantages)
 	of := Assign(s, checks, vantages)
 	var list []Loss
 	for domain := range domains {
 		list = append(list, simulateLoss(s, checks, Rule{Assigned: vantages, Of: of}, domain)...)
 	}
+
 	slices.SortFunc(list, func(a, b Loss) int { return cmp.Or(cmp.Compare(a.Monitor, b.Monitor), cmp.Compare(a.Domain, b.Domain)) })
 	return list
 }
@@ -65,6 +68,7 @@ func representativeChecks(s *policy.State, vantages []Vantage) (checks []policy.
 	if newProbeBudgets(vantages) != nil {
 		return s.Checks()
 	}
+
 	seen := map[[2]string]bool{}
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -82,6 +86,7 @@ func representativeChecks(s *policy.State, vantages []Vantage) (checks []policy.
 			}
 		}
 	}
+
 	return checks
 }
 
@@ -99,6 +104,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 			later[i].Absent = !v.Node
 			continue
 		}
+
 		left[i], reports = true, append(reports, VantageReport{Vantage: v.ID})
 		if v.Node {
 			nodesLeft++
@@ -121,6 +127,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 		if m.Signal != nil {
 			continue
 		}
+
 		loss := Loss{Domain: domain, Monitor: m.Name}
 		switch e := now.electorate(i); {
 		case nodesLeft == 0:
@@ -139,6 +146,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 		default:
 			loss.Outcome = Never
 		}
+
 		if old, ok := worst[m.Name]; !ok || cmp.Or(cmp.Compare(loss.Outcome, old.Outcome), cmp.Compare(loss.Within, old.Within)) > 0 {
 			worst[m.Name] = loss
 		}
@@ -153,6 +161,7 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 		for n < len(losses) && losses[n].Monitor == losses[0].Monitor {
 			n++
 		}
+
 		for _, outcome := range outcomes {
 			var domains []string
 			var within units.Duration
@@ -161,12 +170,14 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 					domains, within = append(domains, strings.Replace(l.Domain, "/", " ", 1)), max(within, l.Within)
 				}
 			}
+
 			if len(domains) > 0 {
 				list = append(list, fmt.Sprintf("monitor %s: if %s is lost, %s", losses[0].Monitor, strings.Join(domains, " or "), outcome.consequence(within)))
 			}
 		}
 		losses = losses[n:]
 	}
+
 	return list
 }
 
@@ -182,5 +193,6 @@ func (o Outcome) consequence(within units.Duration) string {
 	case Never:
 		return "it cannot mark endpoints down, because the remaining vantages do not meet its quorum; add vantages elsewhere, or relax quorum or vantages"
 	}
+
 	return "no node is left to answer queries; add nodes elsewhere"
 }

@@ -21,10 +21,12 @@ func cluster(members string, m monitor.Monitor) *policy.State {
 	for region, provider := range map[string]string{"1": "p1", "2": "p2", "3": "p3", "4": "p1", "5": "p1"} {
 		s.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Provider: provider}})
 	}
+
 	for i, text := range strings.Fields(members) {
 		id := fmt.Sprint(i)
 		s.Members.Set(id, policy.Member{ID: id, Node: id, Region: text[1:], Agent: text[0] == 'a', Voter: text[0] == 'n'})
 	}
+
 	m.Name, m.TCP = "m", &monitor.TCPCheck{Port: 80}
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: m})
 	s.Pools.Set("web", policy.Object[policy.Pool]{Spec: policy.Pool{
@@ -44,11 +46,13 @@ func verdictAfter(s *policy.State, votes string) policy.Status {
 			reports = append(reports, VantageReport{Vantage: v.ID, Opinions: make([]policy.Opinion, 1)})
 		}
 	}
+
 	for _, h := range reports {
 		if len(Workload(checks, rule, h.Vantage, StandInChecks(checks, reports, rule, h.Vantage))) > 0 {
 			h.Opinions[0].Status = map[byte]policy.Status{'u': policy.Up, 'd': policy.Down}[votes[h.Vantage[0]-'0']]
 		}
 	}
+
 	for _, e := range Step(s, checks, reports, rule, int64(time.Hour)) {
 		return e.Status
 	}
@@ -144,12 +148,14 @@ func TestStandbys(t *testing.T) {
 	for name, address := range map[string]string{"sorry": "192.0.2.2", "unrelated": "192.0.2.3"} {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr(address)}}}})
 	}
+
 	for _, svc := range []policy.Service{
 		{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}, LastResort: &policy.LastResort{Steering: policy.Steering{Pool: "sorry"}}},
 		{Name: dnszone.MustName("other.example.com"), Steer: policy.Steering{Pool: "unrelated"}},
 	} {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}
+
 	if got := Standbys(s); len(got) != 1 || got[0].Host != "192.0.2.2" || got[0].Monitor.TCP.Port != 80 {
 		t.Errorf("%+v", got)
 	}

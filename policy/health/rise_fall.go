@@ -42,6 +42,7 @@ func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 	case s.Blind && failed:
 		return Track{cause: causeOf(s), detail: s.Detail}
 	}
+
 	t = t.withRole(s, rule)
 	observed, need := policy.Down, rule.Fall
 	if s.OK {
@@ -53,11 +54,13 @@ func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 	} else {
 		t.cause, t.detail = causeOf(s), s.Detail
 	}
+
 	if observed == t.status {
 		t.against = 0
 	} else if t.against++; t.against >= need {
 		t.status, t.against = observed, 0
 	}
+
 	if t.status == policy.Up && s.OK {
 		t.cause, t.detail = monitor.CauseNone, 0 // healthy, so the old failure is irrelevant
 	}
@@ -76,10 +79,12 @@ func (t Track) withRole(s policy.Sample, rule monitor.Monitor) Track {
 		t.lagAgainst = 0
 		return t
 	}
+
 	need := rule.Rise
 	if s.Standing.Lagging {
 		need = rule.Fall
 	}
+
 	if t.lagAgainst++; t.lagAgainst >= need {
 		t.lagAgainst = 0
 	} else {

@@ -27,6 +27,7 @@ func play(samples string, rule monitor.Monitor) string {
 		t = t.Next(s, rule)
 		b.WriteByte("?ud"[t.Opinion(policy.Check{}).Status])
 	}
+
 	return b.String()
 }
 
@@ -91,9 +92,11 @@ func TestTrackKeepsCauseAndLatency(t *testing.T) {
 			t.Errorf("after %+v: %+v, want %+v", step.sample, got, step.want)
 		}
 	}
+
 	for range 300 {
 		track = track.Next(policy.Sample{}, monitor.Monitor{Fall: 1000, Rise: 1})
 	}
+
 	if got := track.Opinion(check).Against; got != 255 {
 		t.Errorf("300 failures on the way to a fall of 1000: %d against", got)
 	}
@@ -118,6 +121,7 @@ func TestTrackAgainstHistory(t *testing.T) {
 					want = 'u'
 				}
 			}
+
 			if got[i] != want {
 				t.Fatalf("fall %d, rise %d, %s: %s, but sample %d should give %c", fall, rise, samples, got, i, want)
 			}

@@ -13,6 +13,7 @@ func TestRoleFlagsNeedFeatureFailover(t *testing.T) {
 	lagging := policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}
 	hidden := lagging
 	hidden.Hidden = true
+
 	for seen, legacy := range map[policy.ReplicationStatus]policy.ReplicationStatus{hidden: lagging, {Router: true}: {Role: monitor.RolePrimary}} {
 		for level, want := range map[int]policy.ReplicationStatus{feature.Guards: legacy, feature.Failover: seen} {
 			s, checks, reports, rule := uniformCluster(1, policy.Up)

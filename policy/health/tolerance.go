@@ -20,6 +20,7 @@ func FailureTolerance(checks []policy.Check, reports []VantageReport, rule Rule)
 		}
 		return votes - Quorum(len(voters))
 	}
+
 	least, probed := len(rule.Assigned), false
 	var last []int32
 	for i := range checks {
@@ -29,6 +30,7 @@ func FailureTolerance(checks []policy.Check, reports []VantageReport, rule Rule)
 		}
 		least, probed, last = min(least, max(margin(e.voters), margin(box.withNodes(*e).voters))), true, e.voters
 	}
+
 	if !probed {
 		return margin(box.voters(len(checks)))
 	}

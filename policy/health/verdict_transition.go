@@ -17,6 +17,7 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 	if v.Waits == policy.WaitsForPenalty {
 		v.Waits = "" // set again below if it still applies
 	}
+
 	switch {
 	case v.Status == policy.Unknown && majority == policy.Unknown:
 	case v.Status == policy.Unknown:
@@ -47,6 +48,7 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 	case v.Status == policy.Up:
 		v.Ramp = max(v.Ramp, rampPercent(m.Ramp, elapsed(v.Since, now)))
 	}
+
 	return v
 }
 

@@ -61,6 +61,7 @@ func (b *ballotBox) elect(assigned []int32, q monitor.Quorum) electorate {
 			e, _ = b.tryComplete(b.withNodes(e), q)
 		}
 	}
+
 	if b.rule.Only != nil {
 		e.voters = filter(b.allVantages, func(i int32) bool {
 			return b.rule.Only[i] && (slices.Contains(assigned, i) || slices.Contains(e.standIns, i))
@@ -116,9 +117,11 @@ func (b *ballotBox) withoutLost(e electorate) electorate {
 			counted[b.lostDomain(v)] = true
 		}
 	}
+
 	if len(voting) < 2 {
 		return e
 	}
+
 	e.reduced = true
 	e.voters = filter(e.voters, func(i int32) bool {
 		v := &b.rule.Assigned[i]
@@ -141,6 +144,7 @@ func (b *ballotBox) lostDomain(v *Vantage) string {
 			provider, region = provider && other.Provider != v.Provider, region && other.Region != v.Region
 		}
 	}
+
 	switch {
 	case provider:
 		return "provider/" + v.Provider
@@ -166,6 +170,7 @@ func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
 			lead--
 		}
 	}
+
 	for k, i := range e.voters {
 		if (lead > 0 || (lead == 0 && pending)) && ballots[k].Status == policy.Down && slices.Contains(e.standIns, i) {
 			ballots[k].Status, ballots[k].Absent = policy.Unknown, Pending

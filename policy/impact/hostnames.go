@@ -27,6 +27,7 @@ func resolve(s *policy.State, host string) (found []string) {
 		}
 		pending = found[start:]
 	}
+
 	return found
 }
 
@@ -35,15 +36,18 @@ func resolveStep(s *policy.State, host string) (list []string) {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil
 	}
+
 	name, err := dnszone.ParseName(host)
 	if err != nil {
 		return nil
 	}
+
 	z := s.ZoneFor(name)
 	list = primaryAddresses(s, name, z)
 	if z == nil {
 		return list
 	}
+
 	owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name)
 	switch {
 	case !hidden:
@@ -60,6 +64,7 @@ func resolveStep(s *policy.State, host string) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -83,6 +88,7 @@ func recordTargets(o *dnszone.Owner) (list []string) {
 	if o == nil {
 		return nil
 	}
+
 	for _, set := range o.RRsets {
 		for _, data := range set.Data {
 			switch set.Type {
@@ -94,6 +100,7 @@ func recordTargets(o *dnszone.Owner) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -103,6 +110,7 @@ func endpointHosts(s *policy.State, z *dnszone.Zone, name dnszone.Name) (list []
 	for ; name != z.Name && z.Owner(name) == nil; name = name.Parent() {
 		names = append(names, "\x01*"+name.Parent())
 	}
+
 	steered := s.SteeredBy(names...)
 	for _, n := range names {
 		if id, ok := steered[n]; ok {
@@ -113,5 +121,6 @@ func endpointHosts(s *policy.State, z *dnszone.Zone, name dnszone.Name) (list []
 			break
 		}
 	}
+
 	return list
 }

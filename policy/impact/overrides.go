@@ -50,6 +50,7 @@ func HiddenByPrimaries(s *policy.State) map[dnszone.Name][]Override {
 	if s.Fetched.Len() == 0 {
 		return nil
 	}
+
 	found := map[dnszone.Name][]Override{}
 	for id, service := range s.Services.Refs {
 		for _, name := range service.Spec.Owners() {
@@ -60,6 +61,7 @@ func HiddenByPrimaries(s *policy.State) map[dnszone.Name][]Override {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -70,6 +72,7 @@ func findCut(s *policy.State, name dnszone.Name) (dnszone.Name, dnszone.RRset) {
 	if z == nil {
 		return "", dnszone.RRset{}
 	}
+
 	owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name)
 	switch {
 	case !hidden:
@@ -87,15 +90,18 @@ func Overrides(before, after *policy.State) (list []Override) {
 	if before.Services.Len() == 0 {
 		return nil
 	}
+
 	names := affectedNames(before, after)
 	if len(names) == 0 {
 		return nil
 	}
+
 	was, is := before.SteeredBy(names...), after.SteeredBy(names...)
 	for _, name := range names {
 		if was[name] == "" || is[name] == "" {
 			continue
 		}
+
 		oldAt, old := findCut(before, name)
 		at, set := findCut(after, name)
 		switch {
@@ -112,6 +118,7 @@ func Overrides(before, after *policy.State) (list []Override) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -134,6 +141,7 @@ func affectedNames(before, after *policy.State) []dnszone.Name {
 			subtrees[dnszone.NameOfKey(key)] = true
 			continue
 		}
+
 		for _, key := range is.Owners.Touched(was.Owners) {
 			a, _ := was.Owners.Get(key)
 			b, _ := is.Owners.Get(key)
@@ -145,6 +153,7 @@ func affectedNames(before, after *policy.State) []dnszone.Name {
 			}
 		}
 	}
+
 	if len(subtrees) > 0 {
 		for _, o := range after.Services.Refs {
 			for _, name := range o.Spec.Owners() {
@@ -156,6 +165,7 @@ func affectedNames(before, after *policy.State) []dnszone.Name {
 			}
 		}
 	}
+
 	return slices.Sorted(maps.Keys(names))
 }
 

@@ -27,6 +27,7 @@ func Holders(s *policy.State, secret secrets.Secret, uses []Use, now int64) (lis
 	sendable := len(b.Uses) == 0 || slices.ContainsFunc(b.Uses, func(use string) bool { return use != CA && use != OIDC })
 	sendable = sendable && secret.Name != OIDCSecret(s)
 	confined := len(b.Destinations) > 0
+
 	add := func(h Holder, role string, scopes policy.Scopes) {
 		switch {
 		case role == policy.RoleAdmin:
@@ -44,22 +45,26 @@ func Holders(s *policy.State, secret secrets.Secret, uses []Use, now int64) (lis
 		}
 		list = append(list, h)
 	}
+
 	for _, t := range s.Tokens.Refs {
 		if !t.Expired(now) {
 			add(Holder{Kind: "token", Name: t.Name, ID: t.ID}, t.Role, t.Scopes)
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b Holder) int { return cmp.Compare(a.Name, b.Name) })
 	for _, u := range s.Users.Refs {
 		if !u.Disabled {
 			add(Holder{Kind: "user", Name: u.Name}, u.Role, u.Scopes)
 		}
 	}
+
 	if o := s.Cluster.OIDC; o != nil {
 		for _, r := range o.Roles {
 			add(Holder{Kind: "oidc", Name: cmp.Or(r.Group, r.Email)}, r.Role, r.Limits)
 		}
 	}
+
 	for _, key := range s.TSIGKeys.Refs {
 		if sendable && slices.ContainsFunc(uses, func(u Use) bool { return canUpdate(s, key, u.Host) }) {
 			list = append(list, Holder{Kind: "tsig-key", Name: key.Name.String(), Why: "update-grant", Confined: confined})
@@ -74,10 +79,12 @@ func canUpdate(s *policy.State, key *tsigkey.Key, host string) bool {
 	if err != nil || host == "" {
 		return false
 	}
+
 	z := s.ZoneFor(name)
 	if z == nil {
 		return false
 	}
+
 	answers := func(n dnszone.Name) bool {
 		return key.Allows(n, dnszone.TypeA) || key.Allows(n, dnszone.TypeAAAA) || key.Allows(n, dnszone.TypeCNAME)
 	}

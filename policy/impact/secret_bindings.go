@@ -23,14 +23,17 @@ func CheckBinding(b *secrets.Binding) error {
 	if len(b.Uses)+len(b.Destinations) == 0 {
 		p.Add("", "a secret's binding says what the secret may be used for and where it may be sent; list at least one use or destination")
 	}
+
 	for i, use := range b.Uses {
 		if !slices.Contains(Purposes, use) {
 			p.Add(fmt.Sprintf("/uses/%d", i), "%q is not a use that a secret can be restricted to; choose from %s", use, strings.Join(Purposes, ", "))
 		}
 	}
+
 	if n := len(b.Destinations); n > MaxDestinations {
 		p.Add("/destinations", "%d destinations exceed the limit of %d; use networks or wildcards", n, MaxDestinations)
 	}
+
 	for i, text := range b.Destinations {
 		if pattern, ok := parsePattern(text); !ok || (pattern.url != "" && notification.CheckReceiverURL(text) != nil) {
 			p.AddSyntax(fmt.Sprintf("/destinations/%d", i), "%q is not a destination; write 10.0.0.0/24, 10.0.0.5:5432, db.example.com, *.example.com or https://example.com/hook", text)
@@ -49,6 +52,7 @@ func Allows(b *secrets.Binding, u Use) bool {
 	case len(b.Destinations) == 0 || (u.Host == "" && u.URL == ""):
 		return true
 	}
+
 	return slices.ContainsFunc(b.Destinations, func(text string) bool {
 		p, ok := parsePattern(text)
 		return ok && p.matches(u)
@@ -68,6 +72,7 @@ func parsePattern(text string) (p pattern, ok bool) {
 	if strings.Contains(text, "://") {
 		return pattern{url: text}, true
 	}
+
 	if host, port, err := net.SplitHostPort(text); err == nil {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 {
@@ -75,6 +80,7 @@ func parsePattern(text string) (p pattern, ok bool) {
 		}
 		text, p.port = host, int(n)
 	}
+
 	if a, err := netip.ParseAddr(text); err == nil {
 		p.network = netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen())
 		return p, true
@@ -83,6 +89,7 @@ func parsePattern(text string) (p pattern, ok bool) {
 		p.network = network
 		return p, network == network.Masked() && !network.Addr().Is4In6()
 	}
+
 	name, err := dnszone.ParseName(text)
 	p.name = name
 	rest := strings.TrimPrefix(text, "*.")
@@ -98,9 +105,11 @@ func (p pattern) matches(u Use) bool {
 	case p.port != 0 && p.port != u.Port:
 		return false
 	}
+
 	if a, err := netip.ParseAddr(u.Host); err == nil {
 		return p.network.Contains(a)
 	}
+
 	name, err := dnszone.ParseName(u.Host)
 	if err != nil || p.name == "" {
 		return false

@@ -35,11 +35,13 @@ func TestDestinations(t *testing.T) {
 			t.Errorf("%s allows %s: want %v (%v)", test.pattern, test.use.Destination(), test.want, err)
 		}
 	}
+
 	for _, bad := range []string{"", "*", ".", "10.0.0.5/24", "10.0.0.256", "10.0.0.0/33", "db:0", "db:x", ":80", "a.*.example.com", "ftp://example.com", "example.com/hook", "a,b"} {
 		if CheckBinding(&secrets.Binding{Destinations: []string{bad}}) == nil {
 			t.Errorf("%q is accepted", bad)
 		}
 	}
+
 	if CheckBinding(&secrets.Binding{}) == nil || CheckBinding(&secrets.Binding{Uses: []string{"probes"}}) == nil {
 		t.Error("an empty binding or an unknown use is accepted")
 	}

@@ -73,25 +73,30 @@ func Uses(s *policy.State) []Use {
 			monitors[name] = new(o.Spec.WithDefaults())
 		}
 	}
+
 	for _, o := range s.Pools.Refs {
 		if len(monitors) > 0 || o.Spec.Switchover != nil {
 			c.addPool(&o.Spec, monitors)
 		}
 	}
+
 	for name, o := range s.Receivers.Refs {
 		_, address := o.Spec.URL()
 		for _, ref := range o.Spec.Secrets() {
 			c.addURL(Use{Secret: ref.Secret, Object: "notification/" + name, Purpose: Notification}, address)
 		}
 	}
+
 	for name, o := range s.DrillPlans.Refs {
 		c.addDrill("drill-plan/"+name, &o.Spec)
 	}
+
 	for id, run := range s.Drills.Refs {
 		if !run.Ended() { // it has its own copy of the plan
 			c.addDrill("drill/"+id, &run.Plan)
 		}
 	}
+
 	for name, o := range s.SecondaryZones.Refs {
 		for pointer, ref := range o.Spec.Secrets() {
 			for _, to := range o.Spec.Addresses() {
@@ -99,6 +104,7 @@ func Uses(s *policy.State) []Use {
 			}
 		}
 	}
+
 	if name := OIDCSecret(s); name != "" {
 		c.add(Use{Secret: name, Object: OIDCObject, Purpose: OIDC})
 	}
@@ -146,6 +152,7 @@ func (c *useCollector) addHost(u Use, host string, port int) {
 		c.add(u)
 		return
 	}
+
 	u.Host, u.Port = canonicalHost(host), port
 	c.add(u)
 	targets, ok := c.targets[u.Host]
@@ -153,6 +160,7 @@ func (c *useCollector) addHost(u Use, host string, port int) {
 		targets = resolve(c.state, u.Host)
 		c.targets[u.Host] = targets
 	}
+
 	u.Via, u.URL = u.Host, ""
 	for _, u.Host = range targets {
 		c.add(u)
@@ -177,6 +185,7 @@ func hostOfURL(address string) (host string, port int) {
 	if end := strings.IndexAny(host, "/?#"); end >= 0 {
 		host = host[:end]
 	}
+
 	host = host[strings.LastIndexByte(host, '@')+1:]
 	port = map[string]int{"http": 80, "https": 443}[strings.ToLower(scheme)]
 	if colon := strings.LastIndexByte(host, ':'); colon > strings.LastIndexByte(host, ']') {
@@ -185,6 +194,7 @@ func hostOfURL(address string) (host string, port int) {
 		}
 		host = host[:colon]
 	}
+
 	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
 		host = host[1 : len(host)-1]
 	}
@@ -217,6 +227,7 @@ func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*monitor.Moni
 	if p.Switchover != nil {
 		c.addWebhook(object, Switchover, p.Switchover.Webhook)
 	}
+
 	for i := range p.Endpoints {
 		e := &p.Endpoints[i]
 		names, _ := p.MonitorsOf(e).Names()
@@ -242,6 +253,7 @@ func (c *useCollector) addProbe(object string, e *policy.Endpoint, m *monitor.Mo
 			}
 			continue
 		}
+
 		for _, host := range hosts {
 			c.addHost(u, host, port)
 		}
@@ -254,6 +266,7 @@ func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *monitor.
 	if check == nil {
 		return
 	}
+
 	hosts, port := probeTargets(e, m)
 	for _, host := range hosts {
 		if ref := cmp.Or(p.Authorization, check.Authorization); ref != nil {
@@ -278,6 +291,7 @@ func probeTargets(e *policy.Endpoint, m *monitor.Monitor) (hosts []string, port 
 		}
 		port = cmp.Or(t.Port, port)
 	}
+
 	return hosts, port
 }
 
@@ -310,6 +324,7 @@ func portOf(m *monitor.Monitor) int {
 	case m.MongoDB != nil:
 		return m.MongoDB.Port
 	}
+
 	return 0
 }
 

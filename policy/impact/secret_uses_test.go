@@ -16,6 +16,7 @@ func TestEverySecretReferenceIsKnown(t *testing.T) {
 		"PagerDutyReceiver.RoutingKey", "PatroniSwitchover.Authorization", "PrimaryTLS.CA", "PrimaryTLS.ClientCertificate", "RedisCheck.Password",
 		"Sentinels.Password", "SlackReceiver.URL", "TLSTrust.CA", "TLSTrust.ClientCertificate", "WebhookReceiver.Secret",
 	}
+
 	var found []string
 	seen := map[reflect.Type]bool{}
 	var walk func(typ reflect.Type, field string)
@@ -32,6 +33,7 @@ func TestEverySecretReferenceIsKnown(t *testing.T) {
 			}
 		}
 	}
+
 	walk(reflect.TypeFor[policy.Config](), "")
 	if slices.Sort(found); !slices.Equal(found, known) {
 		t.Errorf("the configuration has the references %q; make sure that Uses finds their destinations, and list them here", found)

@@ -62,9 +62,11 @@ func movedHostnames(before, after *policy.State) (list []Diversion) {
 			}
 		}
 	}
+
 	if len(list) == 0 {
 		return nil
 	}
+
 	for _, o := range after.Services.Refs {
 		for _, pool := range slices.Compact(slices.Sorted(after.PoolsOf(&o.Spec))) {
 			for _, i := range byPool[pool] {
@@ -85,6 +87,7 @@ func sameAddresses(before, after *policy.State, host dnszone.Name) bool {
 		hosted := before.ZoneFor(external) != nil || after.ZoneFor(external) != nil
 		return !hosted || slices.Equal(resolveStep(before, external.String()), resolveStep(after, external.String()))
 	}
+
 	a, _ := before.Flatten(host) // an error leaves the sets empty
 	b, _ := after.Flatten(host)
 	return sameData(&a[0], &b[0]) && sameData(&a[1], &b[1])
@@ -97,6 +100,7 @@ func takenFromWildcards(before, after *policy.State) (list []Diversion) {
 	if len(wildcards) == 0 {
 		return nil
 	}
+
 	var steered map[dnszone.Name]bool // steered names and their ancestors, found on first use
 	seen := map[dnszone.Name]bool{}
 	created := func(owner dnszone.Name) {
@@ -111,6 +115,7 @@ func takenFromWildcards(before, after *policy.State) (list []Diversion) {
 			list = append(list, Diversion{Name: name, Steered: []dnszone.Name{wildcard}, Wildcard: wildcard})
 		}
 	}
+
 	for _, key := range after.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
 		is, _ := after.Zones.Get(key)
@@ -126,12 +131,14 @@ func takenFromWildcards(before, after *policy.State) (list []Diversion) {
 			}
 			continue
 		}
+
 		for _, key := range is.Owners.Touched(was.Owners) {
 			if o, ok := is.Owners.Get(key); ok && isOrdinary(key, o) {
 				created(dnszone.NameOfKey(key))
 			}
 		}
 	}
+
 	return list
 }
 
@@ -145,6 +152,7 @@ func steeredWildcards(s *policy.State) map[dnszone.Name]dnszone.Name {
 			}
 		}
 	}
+
 	s.Services.Ascend("*", func(id string, o policy.Object[policy.Service]) bool {
 		add(&o.Spec)
 		return strings.HasPrefix(id, "*")
@@ -175,16 +183,19 @@ func nameUnderWildcard(s *policy.State, owner dnszone.Name, wildcards map[dnszon
 	for name != "" && wildcards[name.Parent()] == "" {
 		name = name.Parent()
 	}
+
 	z, wildcard := s.ZoneFor(owner), wildcards[name.Parent()]
 	if name == "" || z == nil || !wildcard.Under(z.Name) {
 		return "", ""
 	}
+
 	exists, prefix := false, name.Key()
 	z.Owners.Ascend(prefix, func(key string, o *dnszone.Owner) bool {
 		below := strings.HasPrefix(key, prefix)
 		exists = below && isOrdinary(key, o)
 		return below && !exists
 	})
+
 	if exists {
 		return "", ""
 	}

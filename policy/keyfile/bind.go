@@ -38,6 +38,7 @@ func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, erro
 	if err != nil {
 		return dnskey.Pair{}, err
 	}
+
 	public := dnskey.Pair{DNSKEY: record}
 	if algorithmNames[public.Algorithm()] == "" {
 		return dnskey.Pair{}, fmt.Errorf("the key has algorithm %d, which is an %w", public.Algorithm(), dnskey.ErrAlgorithm)
@@ -45,10 +46,12 @@ func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, erro
 	if flags := public.Flags(); flags != dnskey.FlagsZSK && flags != dnskey.FlagsKSK {
 		return dnskey.Pair{}, fmt.Errorf("the key has flags %d, so it is revoked or not a zone key; expected 256 or 257", flags)
 	}
+
 	private, err := readFields(privateText).key(public.Algorithm())
 	if err != nil {
 		return dnskey.Pair{}, err
 	}
+
 	pair, err := dnskey.PairOf(private, public.Flags())
 	if err == nil && !slices.Equal(pair.DNSKEY, record) {
 		return dnskey.Pair{}, fmt.Errorf("the .key file holds key %d, but the .private file holds another key", dnskey.Tag(record))
@@ -74,6 +77,7 @@ func ReadPrivate(text []byte, flags uint16) (dnskey.Pair, error) {
 	if n := bytes.Count(text, []byte("Private-key-format")); n > 1 {
 		return dnskey.Pair{}, fmt.Errorf("the file holds %d private keys; give each its own file", n)
 	}
+
 	private, err := f.key(uint8(algorithm))
 	if err != nil {
 		return dnskey.Pair{}, err
@@ -96,6 +100,7 @@ func readRecord(zone dnszone.Name, text []byte) ([]byte, error) {
 		line, _, _ = strings.Cut(line, ";")
 		words = append(words, strings.Fields(line)...)
 	}
+
 	at := slices.IndexFunc(words, func(word string) bool { return strings.EqualFold(word, "DNSKEY") })
 	if at < 1 {
 		return nil, errors.New("the .key file has no DNSKEY record")
@@ -103,6 +108,7 @@ func readRecord(zone dnszone.Name, text []byte) ([]byte, error) {
 	if owner, err := dnszone.ParseName(words[0]); err != nil || owner != zone {
 		return nil, fmt.Errorf("the key belongs to %.255q, not to zone %s", words[0], zone)
 	}
+
 	record, err := zonefile.ParseRData(dnszone.TypeDNSKEY, strings.Join(words[at+1:], " "), zone)
 	if err != nil || len(record) < scalarSize {
 		return nil, errors.New("the .key file must hold exactly one complete DNSKEY record")
@@ -143,10 +149,12 @@ func (f privateFields) key(algorithm uint8) (crypto.PrivateKey, error) {
 	case algorithm == dnskey.RSASHA256:
 		return f.rsaKey()
 	}
+
 	n, err := f.number("PrivateKey", 8*scalarSize)
 	if err != nil {
 		return nil, err
 	}
+
 	scalar := n.FillBytes(make([]byte, scalarSize)) // BIND omits leading zeros
 	if algorithm == dnskey.Ed25519 {
 		return ed25519.NewKeyFromSeed(scalar), nil
@@ -172,10 +180,12 @@ func WriteBIND(zone dnszone.Name, pair dnskey.Pair, active time.Time) (base stri
 	if err != nil {
 		return "", nil, nil, err
 	}
+
 	record, err := zonefile.FormatRData(dnszone.TypeDNSKEY, pair.DNSKEY)
 	if err != nil {
 		return "", nil, nil, err
 	}
+
 	algorithm := pair.Algorithm()
 	privateText = fmt.Appendf(nil, "Private-key-format: v1.3\nAlgorithm: %d (%s)\n", algorithm, algorithmNames[algorithm])
 	if privateText, err = appendKey(privateText, key); err != nil {
@@ -184,6 +194,7 @@ func WriteBIND(zone dnszone.Name, pair dnskey.Pair, active time.Time) (base stri
 	if !active.IsZero() {
 		privateText = fmt.Appendf(privateText, "Created: %s\nPublish: %[1]s\nActivate: %[1]s\n", active.UTC().Format(timeFormat))
 	}
+
 	name := strings.ReplaceAll(zone.FQDN(), "/", "%2F") // as in classless reverse zones
 	base = fmt.Sprintf("K%s+%03d+%05d", name, algorithm, dnskey.Tag(pair.DNSKEY))
 	return base, fmt.Appendf(nil, "%s IN DNSKEY %s\n", zone.FQDN(), record), privateText, nil
@@ -209,5 +220,6 @@ func appendKey(text []byte, key crypto.Signer) ([]byte, error) {
 			add(rsaFields[i], n.Bytes())
 		}
 	}
+
 	return text, nil
 }

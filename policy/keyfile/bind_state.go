@@ -15,10 +15,12 @@ func WriteCombinedState(pair dnskey.Pair, active time.Time) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	bits := 8 * scalarSize
 	if key, ok := key.(*rsa.PrivateKey); ok {
 		bits = key.N.BitLen()
 	}
+
 	text := fmt.Appendf(nil, "; This is the state of key %d.\nAlgorithm: %d\nLength: %d\nLifetime: 0\nKSK: yes\nZSK: yes\n", dnskey.Tag(pair.DNSKEY), pair.Algorithm(), bits)
 	for _, event := range []string{"Generated", "Published", "Active", "DNSKEYChange", "ZRRSIGChange", "KRRSIGChange", "DSChange"} {
 		text = fmt.Appendf(text, "%s: %s\n", event, active.UTC().Format(timeFormat))

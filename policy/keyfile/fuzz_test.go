@@ -40,6 +40,7 @@ func FuzzReadBIND(f *testing.F) {
 		_, key, private, _ := WriteBIND(zone, pair, time.Unix(1e9, 0))
 		f.Add(key, private)
 	}
+
 	f.Fuzz(func(t *testing.T, key, private []byte) {
 		OutOfUse(private, time.Unix(1e9, 0))
 		if pair, err := ReadBIND(zone, key, private); err == nil {
@@ -63,6 +64,7 @@ func FuzzReadPEM(f *testing.F) {
 			f.Add(must(x509.MarshalECPrivateKey(key)))
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		files := [][]byte{data}
 		for _, kind := range []string{"", "EC ", "RSA "} {

@@ -56,6 +56,7 @@ func TestFileEncodings(t *testing.T) {
 		if again, err := ReadPEM([]byte(save(string(writePEM(pair)))), dnskey.FlagsKSK); !reflect.DeepEqual(again, pair) {
 			t.Errorf("%s: PEM gave another key: %v", name, err)
 		}
+
 		private := []byte(save(examplePrivate))
 		if again, err := ReadPrivate(private, dnskey.FlagsKSK); !IsPrivate(private) || !reflect.DeepEqual(again, pair) {
 			t.Errorf("%s: the private half gave another key: %v", name, err)
@@ -94,6 +95,7 @@ func TestBadFiles(t *testing.T) {
 			t.Errorf("with %q: got %v, want %q", c.new, err, c.want)
 		}
 	}
+
 	good := string(writePEM(must(ReadBIND(zone, []byte(exampleKey), []byte(examplePrivate)))))
 	for text, want := range map[string]string{good[:90]: "found 0", good + good: "found 2", strings.ReplaceAll(good, "PRIVATE", "ENCRYPTED PRIVATE"): "encrypted"} {
 		if _, err := ReadPEM([]byte(text), dnskey.FlagsKSK); err == nil || !strings.Contains(err.Error(), want) {

@@ -27,6 +27,7 @@ func ReadPEM(text []byte, flags uint16) (dnskey.Pair, error) {
 			keys = append(keys, key)
 		}
 	}
+
 	if len(keys) != 1 {
 		return dnskey.Pair{}, fmt.Errorf("expected one PEM private key (BEGIN PRIVATE KEY), but found %d", len(keys))
 	}
@@ -38,6 +39,7 @@ func parseBlock(block *pem.Block) (crypto.PrivateKey, error) {
 	if block.Type == "ENCRYPTED "+pemType || block.Headers["DEK-Info"] != "" {
 		return nil, errors.New("it is encrypted with a passphrase; decrypt it with openssl pkey first")
 	}
+
 	switch block.Type {
 	case pemType:
 		return x509.ParsePKCS8PrivateKey(block.Bytes)

@@ -40,9 +40,11 @@ func (o *Override) Validate(at string, p *apierr.Problems) {
 	case o.ASN == 0:
 		CheckCIDR(at+"/cidr", o.CIDR, p)
 	}
+
 	if o.Place == nil && o.Country == "" && o.Continent == "" {
 		p.Add(at, "a location override needs a location for its network: set place: {lat: 50.11, lon: 8.68}, or country: DE")
 	}
+
 	o.Place.Validate(at+"/place", p)
 	if o.Country != "" && !IsISOCode(o.Country, 2, 2) {
 		p.Add(at+"/country", "%q is not a country; use a two-letter ISO 3166-1 code in capitals, such as DE", o.Country)
@@ -67,5 +69,6 @@ func CheckCIDR(at string, c netip.Prefix, p *apierr.Problems) bool {
 	default:
 		return true
 	}
+
 	return false
 }

@@ -32,6 +32,7 @@ func (p *Place) Coordinates() (lat, lon float64, ok bool) {
 		c, ok := cloudRegions[strings.ToLower(p.Cloud)]
 		return c[0], c[1], ok
 	}
+
 	return 0, 0, false
 }
 
@@ -40,6 +41,7 @@ func (p *Place) Validate(at string, problems *apierr.Problems) {
 	if p == nil {
 		return
 	}
+
 	ways := 0
 	if p.IATA != "" {
 		ways++
@@ -47,12 +49,14 @@ func (p *Place) Validate(at string, problems *apierr.Problems) {
 			problems.AddCoded(message.UnknownAirport, at+"/iata", "unknown airport code %q; use lat and lon instead", p.IATA)
 		}
 	}
+
 	if p.Cloud != "" {
 		ways++
 		if _, ok := cloudRegions[strings.ToLower(p.Cloud)]; !ok {
 			problems.Add(at+"/cloud", "unknown cloud region %q; use the form provider/region (aws/us-east-1), or lat and lon", p.Cloud)
 		}
 	}
+
 	if p.Lat != nil || p.Lon != nil {
 		ways++
 		if p.Lat == nil || p.Lon == nil {
@@ -66,6 +70,7 @@ func (p *Place) Validate(at string, problems *apierr.Problems) {
 			}
 		}
 	}
+
 	if ways != 1 {
 		problems.Add(at, "a place needs exactly one of iata, cloud, or lat and lon")
 	}

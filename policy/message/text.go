@@ -113,6 +113,7 @@ func Of(err error) Text {
 	if e, ok := err.(interface{ Text() Text }); ok {
 		return e.Text()
 	}
+
 	t := Raw(err.Error())
 	if wrapped := errors.Unwrap(err); wrapped != nil {
 		inner := Of(wrapped)
@@ -150,6 +151,7 @@ func formatLegacy(format string, args []any) string {
 			args[i] = errors.New(t.legacy) // suits %w as well as %s and %v
 		}
 	}
+
 	if !differs {
 		return ""
 	}

@@ -22,10 +22,12 @@ func TestLegacyFormatsAreInTheSource(t *testing.T) {
 			if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "legacy_formats.go" {
 				continue
 			}
+
 			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for n := range ast.Preorder(file) {
 				if lit, ok := n.(*ast.BasicLit); ok && lit.Kind == token.STRING {
 					text, _ := strconv.Unquote(lit.Value)
@@ -34,6 +36,7 @@ func TestLegacyFormatsAreInTheSource(t *testing.T) {
 			}
 		}
 	}
+
 	for format := range legacyFormats {
 		if !literals[format] {
 			t.Errorf("%q is not in the source; if it was reworded, change its key in legacyFormats", format)

@@ -112,6 +112,7 @@ func (c *TLSCheck) validate(at, _ string, p *apierr.Problems) {
 	if len(c.ALPN) > 8 {
 		p.Add(at+"/alpn", `there are %d protocols in the "alpn" list; the limit is 8`, len(c.ALPN))
 	}
+
 	for i, a := range c.ALPN {
 		if a == "" || len(a) > 32 {
 			p.Add(fmt.Sprintf("%s/alpn/%d", at, i), "protocol name %q must have 1 to 32 characters", a)
@@ -128,6 +129,7 @@ func (c *DNSCheck) withDefaults() *DNSCheck {
 	if c == nil {
 		return nil
 	}
+
 	d := *c
 	if d.Port == 0 {
 		d.Port = 53
@@ -141,6 +143,7 @@ func (c *DNSCheck) withDefaults() *DNSCheck {
 	if len(d.RCode) == 0 {
 		d.RCode = []string{"NOERROR"}
 	}
+
 	return &d
 }
 
@@ -154,20 +157,25 @@ func (c *DNSCheck) validate(at, _ string, p *apierr.Problems) {
 	if c.Protocol != "" {
 		validate.OneOf(p, at+"/protocol", "protocol", c.Protocol, "udp", "tcp")
 	}
+
 	if c.Name == "" {
 		p.Add(at+"/name", "the name to query is missing")
 	} else if _, err := dnszone.ParseName(strings.ReplaceAll(c.Name, "{service}", "service.example")); err != nil {
 		p.Add(at+"/name", "%v", err)
 	}
+
 	if c.Type != "" {
 		validate.OneOf(p, at+"/type", "type", c.Type, DNSTypes...)
 	}
+
 	for i, r := range c.RCode {
 		validate.OneOf(p, fmt.Sprintf("%s/rcode/%d", at, i), "response code", r, DNSRCodes...)
 	}
+
 	if len(c.Answers) > maxDNSAnswers {
 		p.Add(at+"/answers", "there are %d answers that the DNS monitor is told to expect; the limit is %d", len(c.Answers), maxDNSAnswers)
 	}
+
 	for i, a := range c.Answers {
 		validate.Line(p, fmt.Sprintf("%s/answers/%d", at, i), "the answer", a, 1024)
 		if strings.TrimSpace(a) == "" {
@@ -204,15 +212,18 @@ func (c *UDPCheck) validate(at, _ string, p *apierr.Problems) {
 	if (c.Send == "") == (c.SendHex == "") {
 		p.Add(at, `a UDP monitor needs a payload to send; set exactly one of the keys "send" or "sendHex"`)
 	}
+
 	wants := 0
 	for _, s := range []string{c.Expect, c.ExpectHex, c.Matches} {
 		if s != "" {
 			wants++
 		}
 	}
+
 	if wants != 1 {
 		p.Add(at, `a UDP monitor needs a way to check the reply; set exactly one of the keys "expect", "expectHex" or "matches"; found %d`, wants)
 	}
+
 	validatePayload(p, at+"/send", c.Send, false)
 	validatePayload(p, at+"/sendHex", c.SendHex, true)
 	validatePayload(p, at+"/expect", c.Expect, false)
@@ -230,6 +241,7 @@ func validatePayload(p *apierr.Problems, at, s string, isHex bool) {
 		}
 		n /= 2
 	}
+
 	if n > 1024 {
 		p.Add(at, "the UDP payload is %d bytes; the limit is 1024", n)
 	}
@@ -249,6 +261,7 @@ func (c *ExecCheck) validate(at, _ string, p *apierr.Problems) {
 	if len(c.Command) > 32 {
 		p.Add(at+"/command", "the command has %d words; the limit is 32", len(c.Command))
 	}
+
 	for i, a := range c.Command {
 		if len(a) > 1024 || strings.Contains(a, "\x00") {
 			p.Add(fmt.Sprintf("%s/command/%d", at, i), "an argument can have at most 1024 bytes and no NUL")

@@ -51,6 +51,7 @@ func (c *DatabaseCheck) withDefaults(port int, database string) *DatabaseCheck {
 	if c == nil {
 		return nil
 	}
+
 	d := *c
 	if d.Port == 0 {
 		d.Port = port
@@ -61,6 +62,7 @@ func (c *DatabaseCheck) withDefaults(port int, database string) *DatabaseCheck {
 	if d.TLS == "" {
 		d.TLS = TLSVerify
 	}
+
 	return &d
 }
 
@@ -128,9 +130,11 @@ func parseSentinelAddress(address string) (host string, port int, err error) {
 			return "", 0, apierr.Errorf(apierr.Invalid, "port %q in %q must be between 1 and 65535; use HOST or HOST:PORT", text, address)
 		}
 	}
+
 	if _, err := netip.ParseAddr(host); err == nil {
 		return host, port, nil
 	}
+
 	name, err := dnszone.ParseName(host)
 	return strings.TrimSuffix(name.String(), "."), port, err
 }
@@ -139,6 +143,7 @@ func (c *RedisCheck) withDefaults() *RedisCheck {
 	if c == nil {
 		return nil
 	}
+
 	d := *c
 	if d.Port == 0 {
 		d.Port = 6379
@@ -146,6 +151,7 @@ func (c *RedisCheck) withDefaults() *RedisCheck {
 	if d.TLS == "" {
 		d.TLS = TLSVerify
 	}
+
 	if d.Sentinels != nil {
 		s := *d.Sentinels
 		if s.TLS == "" {
@@ -156,6 +162,7 @@ func (c *RedisCheck) withDefaults() *RedisCheck {
 		}
 		d.Sentinels = &s
 	}
+
 	return &d
 }
 
@@ -208,6 +215,7 @@ func (c *CassandraCheck) withDefaults() *CassandraCheck {
 	if c == nil {
 		return nil
 	}
+
 	d := *c
 	if d.Port == 0 {
 		d.Port = 9042
@@ -221,6 +229,7 @@ func (c *CassandraCheck) withDefaults() *CassandraCheck {
 	if d.Query == "" {
 		d.Query, d.Consistency = CassandraDefaultQuery, "ONE"
 	}
+
 	return &d
 }
 
@@ -249,6 +258,7 @@ func (c *MongoDBCheck) withDefaults() *MongoDBCheck {
 	if c == nil {
 		return nil
 	}
+
 	d := *c
 	if d.Port == 0 {
 		d.Port = 27017
@@ -259,6 +269,7 @@ func (c *MongoDBCheck) withDefaults() *MongoDBCheck {
 	if d.Role == "" {
 		d.Role = RoleObserve
 	}
+
 	return &d
 }
 
@@ -274,12 +285,14 @@ func (m *Monitor) requiredRole() string {
 			return c.Role
 		}
 	}
+
 	if m.Redis != nil {
 		return m.Redis.Role
 	}
 	if m.MongoDB != nil {
 		return m.MongoDB.withDefaults().Role
 	}
+
 	for _, c := range []*HTTPCheck{m.HTTP, m.HTTPS} {
 		if c != nil && c.Roles != nil {
 			return RoleObserve

@@ -42,10 +42,12 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *apierr.Problems) {
 	if s.Master == "" {
 		p.Add(at+"/master", `the Sentinel master name is missing; it follows "sentinel monitor" in the Sentinel configuration`)
 	}
+
 	validate.Line(p, at+"/master", "the name", s.Master, maxName)
 	if len(s.Addresses) == 0 || len(s.Addresses) > MaxSentinels {
 		p.Add(at+"/addresses", "found %d addresses of Redis Sentinels; list every Sentinel that monitors the server, at least 1 and up to %d", len(s.Addresses), MaxSentinels)
 	}
+
 	seen := map[string]bool{}
 	for i, a := range s.Addresses {
 		host, port, err := parseSentinelAddress(a)
@@ -53,6 +55,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *apierr.Problems) {
 		if strings.Contains(host, ":") {
 			place = fmt.Sprintf("[%s]:%d", host, port)
 		}
+
 		if err != nil {
 			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "%v", err)
 		} else if seen[place] {
@@ -60,6 +63,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *apierr.Problems) {
 		}
 		seen[place] = true
 	}
+
 	validateLogin(p, at, s.User, s.Password)
 	d := c.withDefaults().Sentinels
 	validateDatabaseTLS(p, at, d.TLS, "", s.TLSTrust)
@@ -78,6 +82,7 @@ func validateDatabaseTLS(p *apierr.Problems, at, tls, sni string, trust TLSTrust
 	if tls != "" {
 		validate.OneOf(p, at+"/tls", "tls", tls, TLSVerify, TLSRequire, TLSDisable)
 	}
+
 	validateServerName(p, at+"/sni", sni)
 	if sni != "" && tls == TLSDisable {
 		p.Add(at+"/sni", `a TLS server name ("sni") cannot be used with tls: disable; remove "sni", or turn TLS on`)
@@ -109,6 +114,7 @@ func (c *CassandraCheck) validate(at, _ string, p *apierr.Problems) {
 	if c.Password != nil && c.User == "" {
 		p.Add(at+"/user", "a user name is required")
 	}
+
 	validateDatabaseTLS(p, at, c.TLS, c.SNI, c.TLSTrust)
 	if c.Query != "" && !cqlSelect.MatchString(c.Query) {
 		p.Add(at+"/query", "the query must be a SELECT, because probes must not change data")
@@ -116,6 +122,7 @@ func (c *CassandraCheck) validate(at, _ string, p *apierr.Problems) {
 	if len(c.Query) > maxText {
 		p.Add(at+"/query", "the query has %d bytes; the limit is %d", len(c.Query), maxText)
 	}
+
 	if c.Consistency != "" {
 		validate.OneOf(p, at+"/consistency", "consistency", c.Consistency, slices.Sorted(maps.Keys(CassandraConsistencies))...)
 		if c.Query == "" {

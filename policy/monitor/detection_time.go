@@ -37,10 +37,12 @@ func (m *Monitor) DetectionTime(n int) units.Duration {
 	if m.Confirm == 0 {
 		return units.Duration(m.Fall)*m.Interval + m.Timeout
 	}
+
 	alone := m.Interval + m.Timeout
 	if m.Fall > 1 {
 		alone = m.Interval + max(m.Timeout, m.Confirm) + units.Duration(m.Fall-2)*m.Confirm + m.Timeout
 	}
+
 	reported := m.Interval/units.Duration(max(n, 1)) + m.Timeout + units.Duration(m.Fall-1)*m.Confirm + m.Timeout
 	if n <= 1 {
 		return alone

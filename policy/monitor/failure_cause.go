@@ -82,10 +82,12 @@ func (c *Cause) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
+
 	var n uint8
 	if _, err := fmt.Sscanf(string(text), "cause(%d)", &n); err != nil {
 		return fmt.Errorf("%q is not a cause of a failed probe", text)
 	}
+
 	*c = Cause(n)
 	return nil
 }

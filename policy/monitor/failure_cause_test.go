@@ -18,6 +18,7 @@ func TestCause(t *testing.T) {
 			t.Errorf("%s: %q", c, text)
 		}
 	}
+
 	for _, c := range []struct {
 		cause  Cause
 		detail uint16
@@ -30,6 +31,7 @@ func TestCause(t *testing.T) {
 			t.Errorf("%d with %d: %q, want %q", c.cause, c.detail, got, c.want)
 		}
 	}
+
 	var later, none Cause
 	if err := later.UnmarshalText([]byte("cause(200)")); err != nil || later != 200 {
 		t.Errorf("a cause of a later version: %d, %v", later, err)

@@ -101,11 +101,13 @@ func (r *StatusRange) UnmarshalText(text []byte) error {
 	if !ranged {
 		high = low
 	}
+
 	from, err := strconv.ParseUint(low, 10, 16)
 	to, err2 := strconv.ParseUint(high, 10, 16)
 	if err != nil || err2 != nil {
 		return fmt.Errorf("%q is not a status; write a number (200) or a range (200-299)", text)
 	}
+
 	*r = StatusRange{int(from), int(to)}
 	return nil
 }
@@ -132,6 +134,7 @@ func (c *HTTPCheck) withDefaults(port int) *HTTPCheck {
 	if c == nil {
 		return nil
 	}
+
 	d := *c
 	if d.Port == 0 {
 		d.Port = port
@@ -145,6 +148,7 @@ func (c *HTTPCheck) withDefaults(port int) *HTTPCheck {
 	if d.SNI == "" {
 		d.SNI = d.Host
 	}
+
 	return &d
 }
 

@@ -20,6 +20,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 	if strings.ContainsAny(c.Host, " /\r\n\t") {
 		p.Add(at+"/host", "host %q has white space or a slash in it", c.Host)
 	}
+
 	for i, s := range c.Status {
 		switch {
 		case s.low < 100 || s.high > 599:
@@ -28,6 +29,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 			p.Add(fmt.Sprintf("%s/status/%d", at, i), "the HTTP status range %s ends before it begins; put the lower code first", s)
 		}
 	}
+
 	if len(c.Status) > 64 {
 		p.Add(at+"/status", "there are %d statuses; the limit is 64, so use ranges", len(c.Status))
 	}
@@ -37,6 +39,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 	if key == "http" {
 		c.rejectWithoutTLS(at, "make it https", p)
 	}
+
 	validateServerName(p, at+"/sni", c.SNI)
 	c.validateRequest(at, p)
 	for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
@@ -46,9 +49,11 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 		}
 		validatePattern(p, at, c.Headers[name])
 	}
+
 	if len(c.Headers) > MaxRequestHeaders {
 		p.Add(at+"/headers", "there are %d headers; the limit is %d", len(c.Headers), MaxRequestHeaders)
 	}
+
 	c.validateRoles(at, p)
 	if c.Body != nil {
 		c.Body.validate(at+"/body", p)
@@ -56,6 +61,7 @@ func (c *HTTPCheck) validate(at, key string, p *apierr.Problems) {
 			p.Add(at+"/body", `a HEAD response has no body to check; remove the "body" check, or use another method`)
 		}
 	}
+
 	if c.MaxLatency < 0 {
 		p.Add(at+"/maxLatency", "maxLatency must be above 0, not %v", c.MaxLatency)
 	}
@@ -76,6 +82,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 	if c.Roles == nil {
 		return
 	}
+
 	for _, k := range [][2]string{{"primary", c.Roles.Primary}, {"replica", c.Roles.Replica}} {
 		if k[1] == "" {
 			p.Add(at+"/roles/"+k[0], `"roles" has no URL path for checking whether a database server is a %s; add one, such as %s: /%s for Patroni`, k[0], k[0], k[0])
@@ -83,6 +90,7 @@ func (c *HTTPCheck) validateRoles(at string, p *apierr.Problems) {
 		}
 		validateURLPath(p, at+"/roles/"+k[0], k[1])
 	}
+
 	for _, k := range []struct {
 		key string
 		is  bool
@@ -136,6 +144,7 @@ func (c *HTTPCheck) validateRequest(at string, p *apierr.Problems) {
 	if n := len(c.RequestHeaders); n > MaxRequestHeaders {
 		p.Add(at+"/requestHeaders", "there are %d headers; the limit is %d", n, MaxRequestHeaders)
 	}
+
 	seen := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.RequestHeaders)) {
 		at, lower := at+"/requestHeaders/"+escapePointer(name), strings.ToLower(name)
@@ -145,6 +154,7 @@ func (c *HTTPCheck) validateRequest(at string, p *apierr.Problems) {
 		if other, ok := seen[lower]; ok {
 			p.Add(at, "%s and %s are the same header", name, other)
 		}
+
 		seen[lower] = name
 		for _, h := range forbiddenHeaders {
 			if lower == h.name || (strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name)) {
@@ -163,15 +173,18 @@ func (c *BodyCheck) validate(at string, p *apierr.Problems) {
 	if len(c.Contains) > maxText {
 		p.Add(at+"/contains", "the text has %d bytes; the limit is %d", len(c.Contains), maxText)
 	}
+
 	validatePattern(p, at+"/matches", c.Matches)
 	if c.JSON == nil {
 		return
 	}
+
 	if len(c.JSON.Path) > maxText {
 		p.Add(at+"/json/path", "the path has %d bytes; the limit is %d", len(c.JSON.Path), maxText)
 	} else if _, err := ParseJSONPath(c.JSON.Path); err != nil {
 		p.Add(at+"/json/path", "%v", err)
 	}
+
 	if len(c.JSON.Equals) > maxText {
 		p.Add(at+"/json/equals", "the text has %d bytes; the limit is %d", len(c.JSON.Equals), maxText)
 	}

@@ -24,6 +24,7 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 	if !ok {
 		return nil, fmt.Errorf("a JSON path begins with $, such as $.status or $.checks[0]")
 	}
+
 	var steps []PathStep
 	for rest != "" {
 		step, after, err := parsePathStep(rest)
@@ -35,6 +36,7 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 		}
 		rest = after
 	}
+
 	return steps, nil
 }
 
@@ -50,10 +52,12 @@ func parsePathStep(s string) (step PathStep, rest string, err error) {
 		}
 		return PathStep{Name: &name}, rest, nil
 	}
+
 	inner, ok := strings.CutPrefix(s, "[")
 	if !ok || inner == "" {
 		return step, "", fmt.Errorf("a step is .name, [\"name\"] or [0], not %q", s)
 	}
+
 	if q := inner[:1]; q == `"` || q == "'" {
 		name, rest, ok := strings.Cut(inner[1:], q+"]")
 		if !ok || strings.Contains(name, `\`) {
@@ -61,6 +65,7 @@ func parsePathStep(s string) (step PathStep, rest string, err error) {
 		}
 		return PathStep{Name: &name}, rest, nil
 	}
+
 	digits, rest, ok := strings.Cut(inner, "]")
 	n, err := strconv.ParseUint(digits, 10, 31)
 	if !ok || err != nil {

@@ -22,6 +22,7 @@ func TestParseJSONPath(t *testing.T) {
 				got = append(got, jsonform.String(s.Index))
 			}
 		}
+
 		if (err != nil) != (want == "!") || (err == nil && strings.Join(got, " ") != want) {
 			t.Errorf("%q: %q %v, want %q", text, got, err, want)
 		}

@@ -92,6 +92,7 @@ func (m *Monitor) kinds() []monitorKind {
 			list = append(list, monitorKind{key, spec, level})
 		}
 	}
+
 	add(m.HTTP != nil, "http", m.HTTP, 1)
 	add(m.HTTPS != nil, "https", m.HTTPS, 1)
 	add(m.TCP != nil, "tcp", m.TCP, 1)
@@ -152,6 +153,7 @@ func (m *Monitor) Feature() int {
 	if m.Confirm != 0 {
 		level = feature.Failover
 	}
+
 	for _, k := range m.kinds() {
 		level = max(level, k.level)
 		if spec, ok := k.spec.(featureUser); ok {
@@ -168,6 +170,7 @@ func (m *Monitor) Fingerprint() string {
 	if m.Invert {
 		text += " inverted"
 	}
+
 	for _, k := range m.kinds() {
 		if k.level > 1 { // the three original kinds keep their original hash
 			text += " " + k.key + " " + jsonform.String(k.spec)
@@ -194,6 +197,7 @@ func (m Monitor) WithDefaults() Monitor {
 	if m.Rise == 0 {
 		m.Rise = 2
 	}
+
 	m.HTTP, m.HTTPS = m.HTTP.withDefaults(80), m.HTTPS.withDefaults(443)
 	m.TLS, m.DNS = m.TLS.withDefaults(), m.DNS.withDefaults()
 	m.Postgres, m.MySQL = m.Postgres.withDefaults(5432, "postgres"), m.MySQL.withDefaults(3306, "")

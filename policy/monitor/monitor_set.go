@@ -33,16 +33,19 @@ func (m *Set) Validate(at string, monitors map[string]int, p *apierr.Problems) {
 	if m == nil {
 		return
 	}
+
 	ways := 0
 	for _, is := range []bool{len(m.All) > 0, len(m.Any) > 0, len(m.Of) > 0 || m.AtLeast != 0} {
 		if is {
 			ways++
 		}
 	}
+
 	if ways != 1 {
 		p.Add(at, "the key \"monitors\" needs exactly one of all: [...], any: [...], or atLeast: N with of: [...]")
 		return
 	}
+
 	names, need := m.Names()
 	key := map[bool]string{true: "all", false: "any"}[len(m.All) > 0]
 	if len(m.All)+len(m.Any) == 0 {
@@ -51,9 +54,11 @@ func (m *Set) Validate(at string, monitors map[string]int, p *apierr.Problems) {
 			p.Add(at+"/atLeast", "atLeast must be between 1 and the number of monitors (%d), not %d", len(names), need)
 		}
 	}
+
 	if len(names) > MaxSetSize {
 		p.Add(at+"/"+key, "there are %d monitors; the limit is %d", len(names), MaxSetSize)
 	}
+
 	seen := map[string]bool{}
 	for i, n := range names {
 		at := fmt.Sprintf("%s/%s/%d", at, key, i)

@@ -116,6 +116,7 @@ func TestMonitorKinds(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
+
 		var p apierr.Problems
 		m.Validate("", &p)
 		if strings.Contains(text, `"icmp":{}}`) && strings.Contains(text, "exec") {
@@ -124,6 +125,7 @@ func TestMonitorKinds(t *testing.T) {
 			}
 			continue
 		}
+
 		if (want == "" && len(p) > 0) || (want != "" && !slices.ContainsFunc(p, func(p apierr.Problem) bool { return p.Pointer == want })) {
 			t.Errorf("%s: %v, want a mistake at %q", text, p, want)
 		}
@@ -151,6 +153,7 @@ func TestMonitorSecretsAndText(t *testing.T) {
 			}
 			found = append(found, pointer)
 		}
+
 		d := m.WithDefaults()
 		if got := d.Text() + " " + strings.Join(found, " "); got != want {
 			t.Errorf("%q, want %q", got, want)
@@ -169,6 +172,7 @@ func TestMonitorDefaults(t *testing.T) {
 	if m := (Monitor{Interval: units.Duration(time.Second), HTTP: &HTTPCheck{}}).WithDefaults(); m.Timeout != units.Duration(500*time.Millisecond) || m.HTTP.Port != 80 {
 		t.Errorf("%+v", m)
 	}
+
 	given := &HTTPCheck{}
 	if (Monitor{HTTP: given}).WithDefaults(); given.Port != 0 {
 		t.Error("WithDefaults writes into what it was given")

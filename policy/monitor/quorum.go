@@ -44,6 +44,7 @@ func (q Quorum) Need(voting int) int {
 	case AgreeAny:
 		return 1
 	}
+
 	n, _ := strconv.Atoi(q.Agree)
 	return n
 }
@@ -56,6 +57,7 @@ func (q Quorum) String() string {
 	if q == (Quorum{Agree: q.Agree}) {
 		return q.Agree
 	}
+
 	return jsonform.String(struct {
 		Agree      string `json:"agree"`
 		Regions    int    `json:"regions,omitempty"`
@@ -93,6 +95,7 @@ func (q Quorum) validate(at string, p *apierr.Problems) {
 			p.Add(at, "unknown quorum %q; use majority, all, any, a number from 1 to 100, or a mapping such as {agree: majority, providers: 2, continents: 2}", q.Agree)
 		}
 	}
+
 	for _, part := range []struct {
 		name string
 		n    int

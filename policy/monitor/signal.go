@@ -53,6 +53,7 @@ func (m *Monitor) validateSignal(at string, p *apierr.Problems) {
 			p.Add(at+"/"+k.key, "%s cannot be used with signal: it is a probe setting, and a signal monitor sends no probes (an outside system reports the status to Meridian); remove this key", k.key)
 		}
 	}
+
 	if m.Exclusive {
 		p.Add(at+"/exclusive", `the key "exclusive" cannot be used with signal: a signal monitor gives all endpoints in a pool the same status, but "exclusive" allows only one to be up; remove "exclusive"`)
 	}

@@ -18,6 +18,7 @@ func (m *Monitor) Validate(at string, p *apierr.Problems) {
 	if m.Resume != "" && m.Resume != ResumeManual && m.Resume != "auto" {
 		p.Add(at+"/resume", "unknown resume value %q; use auto or manual", m.Resume)
 	}
+
 	if m.Signal != nil {
 		m.validateSignal(at, p)
 	} else {
@@ -39,6 +40,7 @@ func (m *Monitor) validateProbes(at string, p *apierr.Problems) {
 	if d.Rise < 1 || d.Rise > 100 {
 		p.Add(at+"/rise", "the key \"rise\" must be between 1 and 100, not %d", m.Rise)
 	}
+
 	d.Quorum.validate(at+"/quorum", p)
 	d.Vantages.validate(at+"/vantages", p)
 	if m.Target != nil && m.Target.Port != 0 {
@@ -59,20 +61,25 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 	for _, k := range set {
 		k.spec.validate(at+"/"+k.key, k.key, p)
 	}
+
 	if len(set) != 1 {
 		p.Add(at, "a monitor needs exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found %d", len(set))
 	}
+
 	m.validateTLS(at, p)
 	d := m.WithDefaults()
 	d.validateConfirm(at, p)
+
 	for _, k := range set {
 		if c, ok := k.spec.(*HTTPCheck); ok && c.MaxLatency > d.Timeout {
 			p.Add(at+"/"+k.key+"/maxLatency", "maxLatency (%v) cannot be longer than the probe's timeout (%v)", c.MaxLatency, d.Timeout)
 		}
 	}
+
 	if m.Exclusive && m.acceptsAnyRole() {
 		p.Add(at+"/exclusive", `the key "exclusive" allows only one endpoint to be up, but this monitor counts both the primary database and its replicas as up; remove "exclusive"; to send writes to the primary, set role: primary in the service's steering`)
 	}
+
 	for pointer, ref := range m.Secrets() {
 		if err := apierr.CheckLabel(ref.Secret); err != nil {
 			p.Add(at+pointer, "%v", err)

@@ -88,9 +88,11 @@ func (r *Receiver) Wants(n *Notice) bool {
 	if o == nil {
 		return true
 	}
+
 	some := func(list []string, has ...string) bool {
 		return len(list) == 0 || slices.ContainsFunc(has, func(h string) bool { return slices.Contains(list, h) })
 	}
+
 	services := make([]string, len(o.Services))
 	for i, s := range o.Services {
 		services[i] = s.String()
@@ -137,6 +139,7 @@ func (r *Receiver) URL() (at, url string) {
 	case r.Alertmanager != nil:
 		return "/alertmanager/url", r.Alertmanager.URL
 	}
+
 	return "", ""
 }
 
@@ -149,35 +152,42 @@ func (r *Receiver) Validate(at string, regions map[string]int, owners map[dnszon
 			n++
 		}
 	}
+
 	if n != 1 {
 		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty or alertmanager; found %d", n)
 	}
 	if r.Name == "deliveries" { // the API uses that path
 		p.Add(at+"/name", "a receiver cannot be called deliveries, because the API reserves that name; choose another name")
 	}
+
 	if where, text := r.URL(); where != "" {
 		if err := CheckReceiverURL(text); err != nil {
 			p.AddSyntax(at+where, "%v", err)
 		}
 	}
+
 	for pointer, ref := range r.Secrets() {
 		if err := apierr.CheckLabel(ref.Secret); err != nil {
 			p.Add(at+pointer, "%v", err)
 		}
 	}
+
 	if r.Route == nil {
 		return
 	}
+
 	for i, name := range r.Route.Regions {
 		if _, ok := regions[name]; !ok {
 			p.AddMissing("region/"+name, fmt.Sprintf("%s/route/regions/%d", at, i), "there is no region %q", name)
 		}
 	}
+
 	for i, name := range r.Route.Services {
 		if _, ok := owners[name]; !ok {
 			p.AddMissing("service/"+name.String(), fmt.Sprintf("%s/route/services/%d", at, i), "there is no service %s", name)
 		}
 	}
+
 	validateEachOneOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)
 	known := NoticeEvents
 	if !r.RoutesDNSSEC() { // stored refusals list the earlier events
@@ -207,6 +217,7 @@ func CheckReceiverURL(text string) error {
 	case u.Fragment != "":
 		return fmt.Errorf("the URL has a fragment (#...), which is never sent")
 	}
+
 	return nil
 }
 
@@ -221,6 +232,7 @@ func (r *Receiver) Warnings() (list []string) {
 	if err != nil {
 		return nil
 	}
+
 	place := ""
 	switch {
 	case r.Webhook != nil:
@@ -230,6 +242,7 @@ func (r *Receiver) Warnings() (list []string) {
 	case r.Alertmanager != nil:
 		place = "put it in alertmanager.authorization"
 	}
+
 	for _, pair := range strings.FieldsFunc(u.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(pair, "=")
 		words := strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })

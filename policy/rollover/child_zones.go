@@ -29,6 +29,7 @@ func servedParent(s *policy.State, zone dnszone.Name) *dnszone.Zone {
 	if parent == nil {
 		return nil
 	}
+
 	for name := zone.Parent(); name != parent.Name; name = name.Parent() {
 		if delegated(parent, name) {
 			return nil
@@ -75,12 +76,14 @@ func ChangedChildren(s *policy.State, was, is *dnszone.Zone, typ uint16) (childr
 	if !related {
 		children = ZonesUnder(s, is.Name)
 	}
+
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		if z, ok := s.Zones.Get(key); ok {
 			children = append(children, z)
 		}
 	}
+
 	return slices.DeleteFunc(children, func(z *dnszone.Zone) bool {
 		return z.Name == is.Name || slices.EqualFunc(rrsetAt(was, z.Name, typ).Data, rrsetAt(is, z.Name, typ).Data, bytes.Equal)
 	})
@@ -113,6 +116,7 @@ func BrokenDelegations(s *policy.State, zones []*dnszone.Zone) (list []string) {
 				"import its keys, or remove the DS records", parent.Name, z.Name))
 		}
 	}
+
 	return list
 }
 
@@ -142,6 +146,7 @@ func CheckDS(s *zonesign.Signing, set [][]byte) error {
 	if len(set) == 0 || s.Leaving == stepHandOver || isMultiSigner(s) {
 		return nil
 	}
+
 	has := func(selected func(zonesign.Key) bool) bool {
 		return slices.ContainsFunc(usableDS(set), matchesKeys(s, selected))
 	}
@@ -151,6 +156,7 @@ func CheckDS(s *zonesign.Signing, set [][]byte) error {
 			return ready && k.DNSKEY[keyAlgorithmAt] == ds[dsAlgorithmAt]
 		})
 	}
+
 	oldKeyCached := len(s.Steps) > 0 && s.Steps[0] == stepReplaceKSK
 	if slices.ContainsFunc(usableDS(set), unmatched) || (oldKeyCached && !has(isRetiring)) {
 		return apierr.Errorf(apierr.Unsafe, "these DS records would break signed zone %[1]s, because they do not match the keys that resolvers can use now; see meridian zone ds %[1]s", s.Zone)

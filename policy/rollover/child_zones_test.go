@@ -16,6 +16,7 @@ func TestAcceptedDSRecordsValidate(t *testing.T) {
 			if err := sim.roll(r); err != nil {
 				t.Fatal(err)
 			}
+
 			old, next := dnskey.DS(sim.zone.Name, sim.generated[0]), dnskey.DS(sim.zone.Name, sim.generated[2])
 			for ; StateOf(sim.signing) == Rolling; sim.tick() {
 				if err := CheckDS(sim.signing, Describe(sim.signing).DS); err != nil {

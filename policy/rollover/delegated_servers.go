@@ -20,6 +20,7 @@ func mergeDelegation(s *zonesign.Signing, fresh zonesign.DelegationView, largest
 	if view.TTL < old.TTL {
 		view.Lingers = max(view.Lingers, clock+ttlNanos(old.TTL))
 	}
+
 	settleAfter := func(lastUse int64) {
 		view.Settles = max(view.Settles, clock+withMargin(s, lastUse-clock+ttlNanos(max(largestTTL, s.KeyTTL))))
 	}
@@ -32,6 +33,7 @@ func mergeDelegation(s *zonesign.Signing, fresh zonesign.DelegationView, largest
 		if i >= 0 && view.Servers[i].Error != "" && len(view.Servers[i].Addresses) == 0 {
 			view.Servers[i].Addresses = was.Addresses
 		}
+
 		switch {
 		case i < 0 || readdressed(s, was, view.Servers[i]):
 			settleAfter(max(delegationExpiry(old, clock), clock+ttlNanos(was.TTL)))
@@ -42,6 +44,7 @@ func mergeDelegation(s *zonesign.Signing, fresh zonesign.DelegationView, largest
 			settleAfter(clock)
 		}
 	}
+
 	slices.SortStableFunc(view.Servers, func(a, b zonesign.ServerCheck) int { return strings.Compare(a.Server, b.Server) })
 	if clock >= view.Settles {
 		view.Settles = 0
@@ -151,6 +154,7 @@ func delegationWarnings(s *zonesign.Signing) (list []string) {
 		list = append(list, fmt.Sprintf("the delegation could not be checked (%s); before you change a DS record or delete the zone, "+
 			"make sure that the parent delegates to the right servers", s.Delegation.Problem))
 	}
+
 	faulty := slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d zonesign.ServerCheck) bool { return !isFaulty(d) })
 	if len(faulty) > 0 && s.Leaving == "" && !waitsForDelegation(s) {
 		list = append(list, "the zone is delegated to servers whose answers do not validate with its keys: "+describeServers(faulty)+
@@ -165,11 +169,13 @@ func OverrideDelegation(was *zonesign.Signing, now LogPosition) (*zonesign.Signi
 	if !waitsForDelegation(was) {
 		return nil, apierr.Errorf(apierr.Conflict, "there is no wait to override: zone %[1]s is not waiting for its delegation to point to the right nameservers, and that is the only DNSSEC wait that you can skip; see meridian zone status %[1]s", was.Zone)
 	}
+
 	s := clone(was)
 	s.Delegation.Overridden = slices.Clone(s.Delegation.Overridden)
 	for _, d := range blockingServers(s) {
 		s.Delegation.Overridden = append(s.Delegation.Overridden, zonesign.ServerCheck{Server: d.Server, Fault: d.Fault})
 	}
+
 	s.Delegation.Settles = 0
 	reviseWithheld(s, now)
 	markChanged(s, now) // the leader checks a changed zone at once

@@ -65,22 +65,26 @@ func (m *move) run(seconds int) Status {
 		if m.other != nil {
 			served = append(served, *m.other)
 		}
+
 		view := &zonesign.DelegationView{TTL: m.nsTTL}
 		for i, fault := range Faults(s, served) {
 			view.Servers = append(view.Servers, zonesign.ServerCheck{Server: []string{"meridian.example", "other.example"}[i], Fault: fault})
 		}
+
 		if view.Servers[0].Fault != "" {
 			m.Fatalf("in step %q, Meridian %s", Step(s), view.Servers[0].Fault)
 		}
 		if m.silent && m.other != nil {
 			view.Servers[1].Fault, view.Servers[1].Error = "", "no response"
 		}
+
 		parent := &zonesign.ParentView{Servers: []zonesign.ParentAnswer{{Server: "a", DS: m.parentDS, TTL: 5}}}
 		m.mustSet(Advance(s, Findings{Changed: s.Changed, Served: true, LargestTTL: 10, Parent: parent, Delegation: view}, 0, m.now), nil)
 		if ds := Describe(m.signing).DS; len(ds) > 0 {
 			m.parentDS = ds
 		}
 	}
+
 	return Describe(m.signing)
 }
 
@@ -100,6 +104,7 @@ func TestFirstDSWaitsForTheDelegation(t *testing.T) {
 	m.expect(100, Signing, "other.example cannot be checked (no response)")
 	m.other, m.nsTTL = nil, 5 // resolvers hold the old records with the old TTL
 	m.expect(testNSTTL, Signing, "former nameservers")
+
 	if len(m.parentDS)+len(m.signing.CDS) > 0 {
 		t.Fatal("a DS record was given out")
 	}
@@ -111,11 +116,13 @@ func TestOfferedDSIsWithheldWhileAServerFails(t *testing.T) {
 	for len(m.parentDS) == 0 {
 		m.run(1)
 	}
+
 	m.parentDS, m.other = nil, &ServedKeys{}
 	m.expect(50, WaitingForDS, "other.example answers unsigned")
 	if got := Describe(m.signing); len(m.parentDS)+len(m.signing.CDS) > 0 || strings.Contains(got.Action, "DS") {
 		t.Fatalf("a DS record was given out: %+v", got)
 	}
+
 	m.other = servedBy(m.signing)
 	m.expect(5, WaitingForDS, "former nameservers")
 	m.expect(20, Secure, "")
@@ -140,10 +147,12 @@ func TestRolloversWaitForAProviderWithTheOldKeys(t *testing.T) {
 		if err := m.roll(c.request); err != nil {
 			t.Fatal(err)
 		}
+
 		m.expect(200, Rolling, "other.example "+c.fault)
 		if Step(m.signing) != c.step {
 			t.Errorf("%+v stopped in step %s, want %s", c.request, Step(m.signing), c.step)
 		}
+
 		m.other = nil
 		m.expect(testNSTTL, Rolling, "former nameservers")
 		m.expect(200, Secure, "")
@@ -156,9 +165,11 @@ func TestRolloverWaitsForAProviderThatHasJustLeft(t *testing.T) {
 	m.expect(50, Secure, "")
 	m.other = nil
 	m.expect(10, Secure, "")
+
 	if err := m.roll(Request{}); err != nil {
 		t.Fatal(err)
 	}
+
 	m.expect(testNSTTL-10, Rolling, "former nameservers")
 	m.expect(200, Secure, "")
 }
@@ -175,6 +186,7 @@ func TestFormerSignerKeepsItsDSForTheNSTTL(t *testing.T) {
 	m.other = nil
 	m.run(1)
 	m.mustSet(RemoveForeign(m.signing, foreign, 0, m.now))
+
 	if got := Describe(m.signing); len(got.DS) > 0 || got.Action != "" {
 		t.Fatalf("the parent is asked to drop the DS record: %+v", got)
 	}
@@ -196,6 +208,7 @@ func TestOverrideCoversOnlyWhatTheAdminSaw(t *testing.T) {
 	m.expect(50, Signing, "answers unsigned")
 	m.mustSet(OverrideDelegation(m.signing, m.now))
 	m.expect(10, Secure, "")
+
 	if !slices.ContainsFunc(delegationWarnings(m.signing), func(w string) bool { return strings.Contains(w, "other.example answers unsigned") }) {
 		t.Error("no warning names the failing server")
 	}

@@ -67,6 +67,7 @@ func whyUninterruptible(s *zonesign.Signing, d DamagedKeys) string {
 	case len(s.Keys) >= MaxKeys, InEmergency(s) && !slices.ContainsFunc(s.Keys, d.includes):
 		return "an emergency rollover is already running; finish it" + status + ", or " + resign
 	}
+
 	return ""
 }
 
@@ -77,17 +78,20 @@ func Emergency(was *zonesign.Signing, r Request, d DamagedKeys, keys []zonesign.
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
 	}
+
 	s := clone(was)
 	s.Steps = []zonesign.Step{stepAddDS, stepReplaceKSK, stepSwitchDS}
 	if slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Retiring && !isAnchor(k) }) {
 		s.Steps = append(s.Steps, stepSwitchSignatures)
 	}
+
 	s.Steps = append(s.Steps, stepRemove)
 	for i, k := range s.Keys {
 		if isAnchor(k) {
 			s.Keys[i].Retiring, s.Keys[i].SignsKeys = true, k.SignsKeys && !d.includes(k)
 		}
 	}
+
 	addKeys(s, keys, now)
 	beginStep(s, now)
 	if slices.ContainsFunc(s.Keys, d.includes) && !anyParentHas(s, func(k zonesign.Key) bool { return k.SignsKeys }) {

@@ -32,6 +32,7 @@ func TestEmergencyIsSafeOrExplainsAtAnyStep(t *testing.T) {
 			for left := 1 + sim.random.IntN(len(sim.signing.Steps)); len(sim.signing.Steps) > left || !sim.oneIn(4); {
 				sim.tick()
 			}
+
 			was := sim.signing
 			if err := sim.emergency(nil); err != nil {
 				if !strings.Contains(err.Error(), "finish it (see meridian zone status example.com), or run meridian zone unsign") {
@@ -39,16 +40,19 @@ func TestEmergencyIsSafeOrExplainsAtAnyStep(t *testing.T) {
 				}
 				return
 			}
+
 			interrupted[Step(was)] = true
 			if !slices.EqualFunc(was.Apex()[0].Data, sim.signing.Apex()[0].Data, slices.Equal) {
 				t.Error("the lost key signs a new DNSKEY set")
 			}
+
 			sim.runUntil(Secure)
 			if keys := sim.signing.Keys; len(keys) != 2 || !keys[0].SignsZone || keyIndex(was.Keys, keys[1].DNSKEY) >= 0 {
 				t.Errorf("keys at the end: %+v", keys)
 			}
 		})
 	}
+
 	for _, step := range []zonesign.Step{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove} {
 		if !interrupted[step] {
 			t.Errorf("no emergency interrupted step %s", step)

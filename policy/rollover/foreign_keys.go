@@ -93,6 +93,7 @@ func checkRecords(records []zonesign.ForeignRecord) error {
 		if size <= 0 || size > maxForeignSize || !slices.Contains([]uint16{dnszone.TypeDNSKEY, dnszone.TypeCDNSKEY, dnszone.TypeCDS}, r.Type) {
 			return apierr.Errorf(apierr.Invalid, "foreign records (those of another provider that signs the zone) must be DNSKEY, CDNSKEY or CDS records of at most %d bytes", maxForeignSize)
 		}
+
 		tag, algorithm := Identify(r)
 		if r.Type == dnszone.TypeCDS {
 			if digest := digests[r.Data[dsDigestTypeAt]]; digest == nil || digest().Size() != size {
@@ -102,6 +103,7 @@ func checkRecords(records []zonesign.ForeignRecord) error {
 			return apierr.Errorf(apierr.Invalid, "key %d is not a valid zone key; check its flags and protocol, and that it was copied whole", tag)
 		}
 	}
+
 	return nil
 }
 
@@ -110,6 +112,7 @@ func AddForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, now Log
 	if err := checkRecords(records); err != nil {
 		return nil, err
 	}
+
 	s := clone(was)
 	for _, r := range records {
 		tag, algorithm := Identify(r)
@@ -131,6 +134,7 @@ func AddForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, now Log
 		}
 		markChanged(s, now)
 	}
+
 	return s, nil
 }
 
@@ -141,6 +145,7 @@ func RemoveForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, cach
 	if err := checkRecords(records); err != nil {
 		return nil, err
 	}
+
 	s := clone(was)
 	for _, r := range records {
 		found := isOwnKey(s, r)
@@ -152,13 +157,16 @@ func RemoveForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, cach
 				}
 			}
 		}
+
 		if tag, _ := Identify(r); !found {
 			return nil, apierr.Errorf(apierr.NotFound, "zone %[1]s has no foreign key %[2]d (a key of another provider that signs the zone); see meridian zone key list %[1]s", s.Zone, tag)
 		}
 	}
+
 	if s.Changed != was.Changed && anyDS(s, matchesForeign(s, isRemoved)) && !anyDS(s, matchesForeign(s, isKept)) && (s.Standby || !allParentsHave(s, isAnchor)) {
 		return nil, apierr.Errorf(apierr.Unsafe, "cannot remove the other provider's DNSSEC keys yet: resolvers can validate zone %[1]s only through these keys; first publish the DS record of Meridian's own key at the parent; see meridian zone status %[1]s", s.Zone)
 	}
+
 	reviseWithheld(s, now)
 	return s, nil
 }
@@ -169,10 +177,12 @@ func WithdrawnTags(was *zonesign.Signing, records []zonesign.ForeignRecord) (tag
 	if was == nil {
 		return nil
 	}
+
 	s, err := RemoveForeign(was, records, 0, LogPosition{Index: was.Changed + 1})
 	if err != nil || s.Changed == was.Changed {
 		return nil
 	}
+
 	for _, r := range s.Foreign {
 		if tag, _ := Identify(r); isRemoved(r) {
 			tags = append(tags, tag)
@@ -199,15 +209,18 @@ func FollowPrimary(s *zonesign.Signing, was, is *dnszone.Zone, now LogPosition) 
 	if !isMultiSigner(s) && !s.Standby {
 		return s
 	}
+
 	added, gone := keysOnlyIn(is, was), keysOnlyIn(was, is)
 	if next, err := AddForeign(s, added, now); err == nil {
 		s = next
 	}
+
 	for _, r := range gone {
 		if next, err := RemoveForeign(s, []zonesign.ForeignRecord{r}, 0, now); err == nil {
 			s = next
 		}
 	}
+
 	if s.Standby && len(gone) > 0 && !HasSharedKeys(s, is) { // the primary has dropped our keys again
 		s = clone(s)
 		s.Steps = []zonesign.Step{stepShare, stepAddDS, stepSign}
@@ -232,6 +245,7 @@ func KeysToShare(s *zonesign.Signing) (keys [][]byte) {
 	if !((s.Standby && s.Leaving == "") || (replacesZSK && isMultiSigner(s))) {
 		return nil
 	}
+
 	for _, k := range s.Keys {
 		if !k.Retiring && k.Role != zonesign.KeyKSK {
 			keys = append(keys, k.DNSKEY)

@@ -84,10 +84,12 @@ func (o KeySpec) Generate(maker KeyMaker) (keys []zonesign.Key, _ error) {
 		if role == zonesign.KeyZSK {
 			flags = dnskey.FlagsZSK
 		}
+
 		private, record, err := maker.GenerateKey(uint8(o.Algorithm), flags)
 		if err != nil {
 			return nil, err
 		}
+
 		if tag := dnskey.Tag(record); tag != 0 && !slices.Contains(taken, tag) {
 			key, err := Seal(dnskey.Pair{DNSKEY: record, PKCS8: private}, maker)
 			if err != nil {
@@ -97,6 +99,7 @@ func (o KeySpec) Generate(maker KeyMaker) (keys []zonesign.Key, _ error) {
 			keys, taken = append(keys, key), append(taken, tag)
 		}
 	}
+
 	return keys, nil
 }
 
@@ -129,6 +132,7 @@ func FirstKeys(z *dnszone.Zone, p zonesign.Policy) (KeySpec, error) {
 			return o, apierr.Errorf(apierr.Unsafe, "cannot sign zone %s: it already has a DNSKEY record of algorithm %d, but its old and new keys must all use the same algorithm, one of 8, 13 or 15; make them match, or delete the DNSKEY records if the parent has no DS record", z.Name, theirs)
 		}
 	}
+
 	o.Algorithm = cmp.Or(o.Algorithm, dnskey.ECDSAP256)
 	return o, nil
 }
@@ -151,6 +155,7 @@ func assignRoles(keys []zonesign.Key) error {
 			keys[i].Role = zonesign.KeyZSK
 		}
 	}
+
 	return nil
 }
 

@@ -45,6 +45,7 @@ func mergeParentView(s *zonesign.Signing, fresh zonesign.ParentView, clock int64
 	if fresh.Problem != "" {
 		view.Zone, view.Servers = old.Zone, old.Servers
 	}
+
 	for _, a := range fresh.Servers {
 		a.DS = slices.DeleteFunc(slices.Clone(a.DS), func(ds []byte) bool { return len(ds) < headerSize })
 		if i := slices.IndexFunc(old.Servers, func(o zonesign.ParentAnswer) bool { return o.Server == a.Server }); i >= 0 && a.Error != "" {
@@ -52,9 +53,11 @@ func mergeParentView(s *zonesign.Signing, fresh zonesign.ParentView, clock int64
 		}
 		view.Servers = append(view.Servers, a)
 	}
+
 	if old.Since != 0 && slices.Equal(distinctAnswers(old), distinctAnswers(view)) {
 		return view
 	}
+
 	view.Since = clock
 	for _, a := range slices.Concat(old.Servers, view.Servers) {
 		if len(a.DS) > 0 {
@@ -158,17 +161,21 @@ func wantedDS(s *zonesign.Signing) (ds, keys [][]byte) {
 			keys = append(keys, k.DNSKEY)
 		}
 	}
+
 	if len(keys) == 0 || s.Leaving != "" || s.Delegation.Withheld || (Step(s) == stepSign && !anyParentHas(s, isAnchor)) {
 		return nil, nil
 	}
+
 	for _, r := range s.Foreign {
 		if needsDS(r) && r.Type != dnszone.TypeCDS {
 			keys = append(keys, r.Data)
 		}
 	}
+
 	for _, key := range keys {
 		ds = append(ds, dnskey.DS(s.Zone, key))
 	}
+
 	for _, r := range s.Foreign {
 		listed := func(key []byte) bool { return refersTo(s.Zone, r.Data, key) }
 		if needsDS(r) && r.Type == dnszone.TypeCDS && !slices.ContainsFunc(keys, listed) {
@@ -187,6 +194,7 @@ func cdsRecords(s *zonesign.Signing) (cds, cdnskey [][]byte) {
 	case foreignDSUnknown(s), Step(s) == stepReplaceKSK: // cached DNSKEY sets lack the new KSK, which would sign them
 		return nil, nil
 	}
+
 	if cds, cdnskey = wantedDS(s); len(cds) != len(cdnskey) {
 		return cds, nil
 	}

@@ -37,6 +37,7 @@ func Faults(s *zonesign.Signing, servers []ServedKeys) []string {
 	if s.Leaving != "" || (Step(s) != "" && !stepNeedsDelegation(s)) {
 		return faults
 	}
+
 	next := afterStep(s)
 	var signers [][]byte
 	for _, k := range next.Keys {
@@ -44,10 +45,12 @@ func Faults(s *zonesign.Signing, servers []ServedKeys) []string {
 			signers = append(signers, k.DNSKEY)
 		}
 	}
+
 	usesSigners := func(v ServedKeys) bool { return shareKey(v.ZoneSigners, signers) }
 	if (Step(s) == "" || Step(s) == stepSign) && !slices.ContainsFunc(servers, usesSigners) {
 		signers = nil // no resolver gets Meridian's signatures yet
 	}
+
 	for i, v := range servers {
 		faults[i] = v.fault(next, signers)
 	}
@@ -73,6 +76,7 @@ func (v ServedKeys) fault(s *zonesign.Signing, signers [][]byte) string {
 	case len(v.KeySigners) == 0 || len(v.ZoneSigners) == 0:
 		return "has missing, expired or invalid signatures"
 	}
+
 	set := expectedDS(s)
 	for _, ds := range set {
 		trusted := func(key []byte) bool {
@@ -82,17 +86,20 @@ func (v ServedKeys) fault(s *zonesign.Signing, signers [][]byte) string {
 			return fmt.Sprintf("does not sign its DNSKEY records with key %d", uint16(ds[0])<<8|uint16(ds[1]))
 		}
 	}
+
 	kept := *s
 	kept.Foreign = slices.DeleteFunc(slices.Clone(s.Foreign), isRemoved)
 	published := kept.Apex()[0].Data
 	if !shareKey(v.ZoneSigners, published) {
 		return fmt.Sprintf("signs with key %d, which Meridian does not keep in the DNSKEY records", dnskey.Tag(v.ZoneSigners[0]))
 	}
+
 	for _, key := range published {
 		if !slices.ContainsFunc(v.ZoneSigners, func(signer []byte) bool { return AlgorithmOf(signer) == AlgorithmOf(key) }) {
 			return fmt.Sprintf("does not sign with algorithm %s", AlgorithmOf(key))
 		}
 	}
+
 	if len(signers) > 0 && !shareKey(v.Published, signers) {
 		return fmt.Sprintf("does not publish key %d", dnskey.Tag(signers[0]))
 	}

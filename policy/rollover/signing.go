@@ -29,10 +29,12 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 	if len(keys) == 0 || len(keys) > MaxKeys || slices.ContainsFunc(keys, func(k zonesign.Key) bool { return len(k.DNSKEY) <= headerSize }) {
 		return nil, apierr.Errorf(apierr.Invalid, "the import has no DNSSEC keys, too many, or an incomplete one; import between 1 and %d valid keys", MaxKeys)
 	}
+
 	keys = slices.Clone(keys)
 	if err := assignRoles(keys); err != nil {
 		return nil, err
 	}
+
 	s, err := newSigning(z, secondary, p, keys, now)
 	if err != nil {
 		return nil, err
@@ -40,6 +42,7 @@ func Import(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zonesign.
 	if Outdated(s) {
 		return nil, apierr.Errorf(apierr.Conflict, `the imported keys (%s keys, algorithm %s) are not the kind that the zone's signing policy asks for; set "keys" and "algorithm" in the policy to match, and import again; you can change the policy back afterwards`, keyScheme(s), Algorithm(s))
 	}
+
 	s.Imported = true
 	return s, nil
 }
@@ -49,6 +52,7 @@ func newSigning(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zones
 	s := &zonesign.Signing{Zone: z.Name, Steps: []zonesign.Step{stepSign}}
 	addKeys(s, keys, now)
 	s = Configure(s, z, p, now)
+
 	existing := existingKeys(z)
 	if len(existing) > 0 {
 		s.FormerKeyTTL = z.Owner(z.Name).Find(dnszone.TypeDNSKEY).TTL
@@ -56,6 +60,7 @@ func newSigning(z *dnszone.Zone, secondary bool, p zonesign.Policy, keys []zones
 	if secondary && len(existing) > 0 {
 		s.Standby, s.Steps = true, []zonesign.Step{stepShare, stepAddDS, stepSign}
 	}
+
 	beginStep(s, now)
 	return AddForeign(s, existing, now)
 }
@@ -78,9 +83,11 @@ func Repair(was *zonesign.Signing, keys []zonesign.Key, now LogPosition) (*zones
 			s.Keys[i].ID, s.Keys[i].Sealed, found = k.ID, k.Sealed, true
 		}
 	}
+
 	if !found {
 		return nil, apierr.Errorf(apierr.Unsafe, "zone %s is already signed, and does not use the keys that you are importing (key tags %v); new keys can be imported only into an unsigned zone", s.Zone, tags)
 	}
+
 	markChanged(s, now)
 	return s, nil
 }
@@ -150,6 +157,7 @@ func CheckDelete(s *zonesign.Signing, clock int64) error {
 	default:
 		return nil
 	}
+
 	advice := "run meridian zone unsign %[1]s first, with --moved if another provider serves it now"
 	if s.Leaving != "" {
 		advice = "see meridian zone status %[1]s"

@@ -109,9 +109,14 @@ func (sim *simulation) answer(s *zonesign.Signing) {
 	if s == nil {
 		s = &zonesign.Signing{KeyTTL: sim.zoneTTL}
 	}
+
 	those := func(is func(zonesign.Key) bool) keySet {
-		return sim.keysWhere(func(record []byte) bool { i := keyIndex(s.Keys, record); return i >= 0 && is(s.Keys[i]) })
+		return sim.keysWhere(func(record []byte) bool {
+			i := keyIndex(s.Keys, record)
+			return i >= 0 && is(s.Keys[i])
+		})
 	}
+
 	published, signers := those(func(k zonesign.Key) bool { return k.Published }), those(func(k zonesign.Key) bool { return k.SignsKeys })
 	sim.keys.add(keyAnswer{published, signers}, sim.now.Clock, s.KeyTTL)
 	sim.signatures.add(those(func(k zonesign.Key) bool { return k.SignsZone }), sim.now.Clock, sim.zoneTTL)
@@ -123,6 +128,7 @@ func (sim *simulation) tick() {
 	if sim.oneIn(4) {
 		sim.lagging = sim.signing
 	}
+
 	sim.answer(sim.signing)
 	sim.answer(sim.lagging)
 	for i := range sim.parents {
@@ -135,6 +141,7 @@ func (sim *simulation) tick() {
 			return slices.ContainsFunc(p.DS, func(ds []byte) bool { return refersTo(sim.zone.Name, ds, record) })
 		}), sim.now.Clock, p.TTL)
 	}
+
 	sim.leaderCheck(sim.random.IntN(2))
 	sim.validate()
 }
@@ -145,11 +152,13 @@ func (sim *simulation) leaderCheck(failures int) {
 	if s == nil {
 		return
 	}
+
 	view := &zonesign.ParentView{Servers: slices.Clone(sim.parents[:])}
 	for range failures {
 		i := sim.random.IntN(len(sim.parents))
 		view.Servers[i] = zonesign.ParentAnswer{Server: sim.parents[i].Server, Error: "no response"}
 	}
+
 	served := sim.lagging != nil && sim.lagging.Changed == s.Changed
 	sim.mustSet(Advance(s, Findings{Changed: s.Changed, Served: served, LargestTTL: sim.zoneTTL, Parent: view}, sim.lingering, sim.now), nil)
 	if sim.signing == nil {
@@ -232,6 +241,7 @@ func TestNoMixOfCachedAnswersIsBogus(t *testing.T) {
 			sim.runUntil(Secure, Unsigned)
 		})
 	}
+
 	for step := range steps {
 		if !seen[step] && step != stepShare && step != stepHandOver { // these two involve another provider
 			t.Errorf("no run reached step %s", step)

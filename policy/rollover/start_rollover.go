@@ -23,6 +23,7 @@ func NextKeys(s *zonesign.Signing, r Request) (KeySpec, error) {
 	if r.Emergency { // a pending change of policy can wait
 		r.Role, o.Algorithm, target = cmp.Or(r.Role, zonesign.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), keyScheme(s)
 	}
+
 	newAlgorithm := !slices.Equal(algorithms(s.Keys), []zonesign.Algorithm{o.Algorithm})
 	combined := keyScheme(s) == zonesign.KeysCombined
 	switch {
@@ -43,6 +44,7 @@ func NextKeys(s *zonesign.Signing, r Request) (KeySpec, error) {
 	default:
 		o.Roles = []zonesign.KeyRole{r.Role}
 	}
+
 	for _, key := range s.Apex()[0].Data {
 		o.taken = append(o.taken, dnskey.Tag(key))
 	}
@@ -55,14 +57,17 @@ func Roll(was *zonesign.Signing, r Request, keys []zonesign.Key, now LogPosition
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
 	}
+
 	only := zonesign.KeyCombined // both roles
 	if len(keys) == 1 {
 		only = keys[0].Role
 	}
+
 	s := clone(was)
 	for i, k := range s.Keys {
 		s.Keys[i].Retiring = only == zonesign.KeyCombined || only == k.Role
 	}
+
 	addKeys(s, keys, now)
 	switch {
 	case len(algorithms(s.Keys)) > 1: // RFC 6781 section 4.1.4
@@ -76,6 +81,7 @@ func Roll(was *zonesign.Signing, r Request, keys []zonesign.Key, now LogPosition
 	default:
 		s.Steps = []zonesign.Step{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove}
 	}
+
 	beginStep(s, now)
 	return s, nil
 }
@@ -103,12 +109,14 @@ func Due(s *zonesign.Signing) (r Request, at int64) {
 	if Step(s) != "" {
 		return r, 0
 	}
+
 	for _, k := range s.Keys {
 		waitsForDS := isAnchor(k) && !allParentsHave(s, isCurrentAnchor) && !parentless(s) // its DS may be on the way to the parent
 		if end := RollsAt(s, k); end != 0 && (at == 0 || end < at) && !waitsForDS {
 			r.Role, at = k.Role, end
 		}
 	}
+
 	if Outdated(s) {
 		at = max(s.Wait.Began, 1)
 	}

@@ -45,6 +45,7 @@ func TestLostKSKSignsNoNewKeySet(t *testing.T) {
 	if err := sim.roll(Request{Emergency: true}); err != nil || len(Describe(sim.signing).DS) != 2 {
 		t.Fatalf("%v: %+v", err, Describe(sim.signing))
 	}
+
 	for range 1000 {
 		sim.tick()
 		for keys := range sim.keys {
@@ -53,6 +54,7 @@ func TestLostKSKSignsNoNewKeySet(t *testing.T) {
 			}
 		}
 	}
+
 	if keyIndex(sim.signing.Keys, sim.generated[0]) >= 0 {
 		t.Error("the lost key was not removed")
 	}
@@ -85,6 +87,7 @@ func TestCDSIsCompleteOrAbsent(t *testing.T) {
 			t.Errorf("after type %d: %d CDS and %d CDNSKEY, want %d and %d", c.add.Type, len(s.CDS), len(s.CDNSKEY), c.cds, c.cdnskey)
 		}
 	}
+
 	sim.checkRollRejected(Request{Algorithm: 15}, "foreign keys")
 	if s := BeginUnsign(sim.signing, false, sim.now); len(s.CDS) != 0 {
 		t.Error("leaving asks the parent to remove the other signer's DS record")

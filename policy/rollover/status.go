@@ -63,6 +63,7 @@ func StateOf(s *zonesign.Signing) string {
 	case allParentsHave(s, isCurrentAnchor):
 		return Secure
 	}
+
 	return WaitingForDS
 }
 
@@ -71,6 +72,7 @@ func Describe(s *zonesign.Signing) Status {
 	if s == nil {
 		return Status{State: Unsigned}
 	}
+
 	status := Status{State: StateOf(s), Step: Step(s), DSWithoutKey: isBogus(s), Overridable: waitsForDelegation(s)}
 	status.DS, _ = wantedDS(s)
 	awaited := func(k zonesign.Key) bool { return isCurrentAnchor(k) && k.Offered }
@@ -117,6 +119,7 @@ func waitingFor(s *zonesign.Signing) (what string, until int64) {
 	case s.Leaving != "":
 		return "the zone to be deleted", 0
 	}
+
 	return "", 0
 }
 
@@ -155,6 +158,7 @@ func operatorAction(s *zonesign.Signing, status Status) string {
 	default:
 		return ""
 	}
+
 	return fmt.Sprintf(text, s.Zone)
 }
 
@@ -176,25 +180,30 @@ func Warnings(state *policy.State, z *dnszone.Zone) (list []string) {
 		}
 		return list
 	}
+
 	if s.Parent.Since != 0 && !parentKnown(s) {
 		warn("not every server of the parent answers; if the leader cannot find them, run meridian zone sign %s with --parent or --resolver", z.Name)
 	}
+
 	list = append(list, delegationWarnings(s)...)
 	if Step(s) == stepSign && !s.Imported && len(s.Foreign) == 0 && anyParentHas(s, isAnchor) {
 		warn("the DS record was published too early: resolvers that hold unsigned answers may fail until those expire")
 	}
+
 	if foreignDSUnknown(s) && s.Imported {
 		warn("no CDS records are served while there is a foreign ZSK, such as one whose file was not imported; once nobody signs with it, "+
 			"run meridian zone key remove-foreign %s all, or if its signer has a KSK of its own, add that with meridian zone key add-foreign", z.Name)
 	} else if foreignDSUnknown(s) {
 		warn("no CDS records are served, because they would remove the other signer's DS record; add its KSK or CDS with meridian zone key add-foreign")
 	}
+
 	if _, err := NextKeys(s, Request{}); err != nil && Step(s) == "" {
 		warn("%v", err)
 	}
 	if _, err := AddForeign(s, existingKeys(z), LogPosition{}); err != nil && isMultiSigner(s) {
 		warn("%v", err)
 	}
+
 	if s.Leaving == stepRemoveDS {
 		if err := CheckUnsign(state, z); err != nil {
 			warn("%v", err)

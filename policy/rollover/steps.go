@@ -99,27 +99,32 @@ func Advance(was *zonesign.Signing, f Findings, lingering int64, now LogPosition
 	if f.Changed != was.Changed {
 		return was
 	}
+
 	s := clone(was)
 	if f.Delegation != nil {
 		s.Delegation = mergeDelegation(s, *f.Delegation, f.LargestTTL, now.Clock)
 	}
+
 	asked := f.Parent != nil
 	if asked {
 		s.Parent = mergeParentView(s, *f.Parent, now.Clock)
 		s.Trusted = s.Trusted || anyParentHas(s, isAnchor)
 		dropForeign(s, now)
 	}
+
 	expireOverride(s)
 	reviseWithheld(s, now)
 	if Step(s) == "" {
 		return s
 	}
+
 	if Propagating(s) && s.Changed == f.Changed {
 		if s.Wait.Behind = f.Behind; f.Served {
 			s.KeysLinger, s.FormerKeyTTL = KeysExpire(s, now.Clock), 0
 			s.Wait.Until = now.Clock + cacheTime(s, f.LargestTTL, lingering, now.Clock)
 		}
 	}
+
 	s.Wait.Over = s.Wait.Until != 0 && now.Clock >= s.Wait.Until
 	switch {
 	case !stepFinished(s, asked, now.Clock) || stepHeld(s):
@@ -156,6 +161,7 @@ func stepFinished(s *zonesign.Signing, asked bool, clock int64) bool {
 	case steps[name].parentReady != nil:
 		return s.Wait.Over && asked && steps[name].parentReady(s) && clock >= parentCacheExpiry(s)
 	}
+
 	return s.Wait.Over
 }
 
@@ -167,6 +173,7 @@ func beginStep(s *zonesign.Signing, now LogPosition) {
 	case stepSign:
 		s.Standby = false
 	}
+
 	if change := steps[Step(s)].change; change != nil {
 		for i := range s.Keys {
 			change(&s.Keys[i])

@@ -15,16 +15,19 @@ func StrayDS(s *zonesign.Signing) (list []string) {
 	if s == nil || s.Leaving != "" || foreignDSUnknown(s) || isBogus(s) {
 		return nil
 	}
+
 	signing := algorithms(slices.DeleteFunc(slices.Clone(s.Keys), func(k zonesign.Key) bool { return !k.SignsKeys && !k.SignsZone }))
 	for _, server := range s.Parent.Servers {
 		for _, ds := range server.DS {
 			if len(ds) < headerSize || knownDS(s, ds) {
 				continue
 			}
+
 			effect := "whoever holds that key can sign for the zone"
 			if !slices.Contains(signing, zonesign.Algorithm(ds[dsAlgorithmAt])) {
 				effect = "resolvers that require every algorithm reject the zone"
 			}
+
 			text := fmt.Sprintf("the parent of %s has a stray DS record for key %d with algorithm %d, so %s; keep only those of meridian zone ds %[1]s",
 				s.Zone, binary.BigEndian.Uint16(ds), ds[dsAlgorithmAt], effect)
 			if !slices.Contains(list, text) {
@@ -32,6 +35,7 @@ func StrayDS(s *zonesign.Signing) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 

@@ -13,6 +13,7 @@ func CheckDelegation(before, after *policy.State, zone dnszone.Name) error {
 	if parent == nil || delegated(parent, zone) || !mayBeValidated(before, parent.Name) {
 		return nil
 	}
+
 	switch holder := before.ZoneFor(zone); {
 	case alreadyBroken(before, holder):
 	case holder.Name == zone:
@@ -57,11 +58,13 @@ func answersUnder(s *policy.State, z *dnszone.Zone, top dnszone.Name) bool {
 			}
 		}
 	}
+
 	exists := func(name dnszone.Name) bool { return steered[name] || z.Owner(name) != nil }
 	encloser := top
 	for encloser != z.Name && !exists(encloser) {
 		encloser = encloser.Parent()
 	}
+
 	const asterisk = "\x01*" // the label in wire form
 	return encloser == top || exists(asterisk+encloser)
 }

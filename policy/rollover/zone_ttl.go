@@ -23,6 +23,7 @@ func largestTTLAt(o *dnszone.Owner) (ttl uint32) {
 	if o == nil {
 		return 0
 	}
+
 	for _, set := range o.RRsets {
 		ttl = max(ttl, set.TTL)
 		if set.Type == dnszone.TypeSOA && len(set.Data[0]) >= 4 {
@@ -53,12 +54,14 @@ func LoweredTTL(was, is *dnszone.Zone) (ttl uint32) {
 	if !related {
 		ttl = LargestTTL(was, nil)
 	}
+
 	for _, key := range keys {
 		old, _ := was.Owners.Get(key)
 		if now, _ := is.Owners.Get(key); largestTTLAt(old) > largestTTLAt(now) {
 			ttl = max(ttl, largestTTLAt(old))
 		}
 	}
+
 	for _, o := range is.Owners.All { // this usually ends at the apex
 		if largestTTLAt(o) >= ttl {
 			return 0

@@ -17,6 +17,7 @@ func TestLoweredIgnoresHowAZoneWasBuilt(t *testing.T) {
 		data, _ := was.MarshalBinary()
 		reloaded, err := dnszone.Parse(data)
 		sim.mustSet(nil, err)
+
 		want := LargestTTL(was, nil)
 		if want <= LargestTTL(sim.zone, nil) {
 			want = 0

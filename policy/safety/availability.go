@@ -73,6 +73,7 @@ func (finder *outageFinder) service(svc *policy.Service) (o Outage, ok bool) {
 	if all.failing() == 0 {
 		all, o.Fenced = finder.fence, true
 	}
+
 	kinds := all.failing()
 	if kinds == 0 {
 		return o, false
@@ -84,10 +85,12 @@ func (finder *outageFinder) service(svc *policy.Service) (o Outage, ok bool) {
 	if kinds != all.has {
 		o.Kind = policy.AnswerKind(bits.TrailingZeros16(kinds)).String()
 	}
+
 	o.Resort, o.GaveWay = finder.resort.working&kinds != 0, all.yielding&kinds == kinds
 	if all.held&kinds != 0 {
 		o.Holding = all.holding
 	}
+
 	for _, c := range all.controls {
 		o.Controls = append(o.Controls, c.ID)
 	}
@@ -108,6 +111,7 @@ func (finder *outageFinder) branch(t *policy.Steering, depth int) (all availabil
 	if t == nil || depth > policy.MaxDepth {
 		return all
 	}
+
 	finder.addLastResort(t.LastResort, depth)
 	kind, children := t.Kind()
 	switch kind {
@@ -116,6 +120,7 @@ func (finder *outageFinder) branch(t *policy.Steering, depth int) (all availabil
 	case "template":
 		return finder.branch(finder.state.Template(t.Template), depth+1)
 	}
+
 	for i := range children {
 		one := finder.branch(&children[i].Steering, depth+1)
 		if kind == "failover" && i == 0 && one.pinned {
@@ -126,6 +131,7 @@ func (finder *outageFinder) branch(t *policy.Steering, depth int) (all availabil
 		}
 		all.add(one)
 	}
+
 	return all
 }
 
@@ -136,11 +142,13 @@ func (finder *outageFinder) leaf(t *policy.Steering) availability {
 	if o == nil {
 		return availability{}
 	}
+
 	all := finder.pool(&o.Spec)
 	p, known := finder.state.Primaries.Get(t.Pool)
 	if !known || (t.Role != monitor.RolePrimary && !finder.wantsPrimary(&o.Spec)) {
 		return all
 	}
+
 	writers := availability{has: all.has, addressed: all.addressed, undrained: all.has, pinned: t.Role == monitor.RolePrimary && p.Endpoint != ""}
 	if p.Lost != 0 {
 		writers.poolWithoutPrimary = t.Pool
@@ -169,6 +177,7 @@ func (finder *outageFinder) pool(pool *policy.Pool) availability {
 	if ok {
 		return all
 	}
+
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		f, kinds := finder.forces.EffectOn(pool, e), kindsOf(finder.state, e)
@@ -183,6 +192,7 @@ func (finder *outageFinder) pool(pool *policy.Pool) availability {
 		if f.Drained != "" || f.Down != "" {
 			one.controls = finder.forces.Removing(pool, e)
 		}
+
 		switch {
 		case works && one.controls == nil:
 			one.working = kinds
@@ -194,6 +204,7 @@ func (finder *outageFinder) pool(pool *policy.Pool) availability {
 		}
 		all.add(one)
 	}
+
 	finder.pools[pool.Name] = all
 	return all
 }

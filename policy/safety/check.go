@@ -60,6 +60,7 @@ type Findings struct {
 // Evaluate returns all safety problems of a change, ignoring its overrides.
 func Evaluate(before, after *policy.State, by Options) Findings {
 	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after), forecast: new(loadForecast)}
+
 	// An edit may reset verdicts, so only a control has to wait for them.
 	ck.before.needsVerdict = !configChanged(before, after)
 	ck.after.needsVerdict = ck.before.needsVerdict
@@ -67,12 +68,14 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 	if before.Controls.Len() == 0 && after.Controls.Len() == 0 && after.SafetyRules.Len() == 0 {
 		return f
 	}
+
 	if after.Controls.Len() > 0 && !by.Served {
 		f.empty = ck.emptiedServices()
 		for _, t := range f.empty {
 			f.Empty = append(f.Empty, t.String())
 		}
 	}
+
 	actors := ck.controls.actorKinds(configChanged(before, after))
 	for name, o := range after.SafetyRules.All {
 		rule := &o.Spec
@@ -88,6 +91,7 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 			f.Breaches = append(f.Breaches, Breach{name, t.String(), t})
 		}
 	}
+
 	return f
 }
 
@@ -105,14 +109,17 @@ func (f Findings) Err(by Options) error {
 	for _, text := range f.Empty {
 		p.Add("", "%s", textFor(text, f.empty...))
 	}
+
 	for _, b := range f.Breaches {
 		if !slices.Contains(by.Override, b.Rule) {
 			p = append(p, apierr.Problem{Rule: b.Rule}.WithText(textFor(b.Text, b.text)))
 		}
 	}
+
 	if len(p) > 0 {
 		return &apierr.Error{Kind: apierr.Unsafe, Message: "the " + f.noun + " is refused", Problems: p}
 	}
+
 	for i, name := range by.Override {
 		broken := slices.ContainsFunc(f.Breaches, func(b Breach) bool { return b.Rule == name })
 		switch {
@@ -123,6 +130,7 @@ func (f Findings) Err(by Options) error {
 			p.Add(fmt.Sprintf("/override/%d", i), "this change does not break safety rule %q; override only the rules that it breaks", name)
 		}
 	}
+
 	return p.Err("the override is refused")
 }
 
@@ -188,6 +196,7 @@ func deletedServices(before, after *policy.State) map[dnszone.Name]string {
 	if before.Services.Sum() == after.Services.Sum() {
 		return nil
 	}
+
 	gone := map[dnszone.Name]string{}
 	for _, id := range after.Services.Touched(before.Services) {
 		if o, ok := before.Services.Get(id); ok && !after.Services.Has(id) {
@@ -227,6 +236,7 @@ func (ck checker) liftAdvice(lead string, match func(policy.Control) bool) messa
 			first = c.ExpiresAt
 		}
 	}
+
 	if len(list) == 0 {
 		return message.Text{}
 	}

@@ -25,11 +25,13 @@ func baseState() *policy.State {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: region, Endpoints: endpoints}})
 		return policy.Branch{Steering: policy.Steering{Pool: name}}
 	}
+
 	svc := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Nearest: []policy.Branch{
 		pool("us", "us", policy.Endpoint{Name: "a", AZ: "a", Address: v4a}, policy.Endpoint{Name: "b", AZ: "b", Address: v4b}),
 		pool("eu", "eu", policy.Endpoint{Name: "a", Addresses: []netip.Addr{v4a, v6a}}),
 		pool("ap", "ap", policy.Endpoint{Name: "a", Addresses: []netip.Addr{v4a, v6a}}),
 	}}}
+
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	return s
 }
@@ -54,6 +56,7 @@ func withRecordType(s *policy.State, id, typ string) *policy.State {
 			o.Spec.Endpoints[i].Records = map[string][]string{typ: {"10 mail.example.com."}}
 		}
 	}
+
 	s.Pools.Set(pool, o)
 	return s
 }
@@ -109,9 +112,11 @@ func TestDrain(t *testing.T) {
 				}
 				return
 			}
+
 			if apierr.KindOf(err) != apierr.Unsafe {
 				t.Fatalf("not refused as unsafe: %v", err)
 			}
+
 			for _, f := range c.refused {
 				if !strings.Contains(err.Error(), f) {
 					t.Errorf("%q is not in %q", f, err)
@@ -128,14 +133,17 @@ func TestDrainIgnoresHealth(t *testing.T) {
 		o.Spec.Monitor = "m"
 		s.Pools.Set(name, o)
 	}
+
 	s.Verdicts.Set("us/a@m", policy.Verdict{Status: policy.Down})
 	s.Verdicts.Set("us/b@m", policy.Verdict{Status: policy.Down})
 	if err := Check(s, drain(s, "region/us"), Options{}); err != nil {
 		t.Errorf("draining a dead region: %v", err)
 	}
+
 	for _, check := range []string{"eu/a@m", "ap/a@m"} {
 		s.Verdicts.Set(check, policy.Verdict{Status: policy.Down})
 	}
+
 	if err := Check(s, drain(s, "region/us", "region/eu"), Options{}); err != nil {
 		t.Errorf("draining while all is down, with a member left: %v", err)
 	}
@@ -153,10 +161,12 @@ func TestDrainOfManyServices(t *testing.T) {
 		}
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}
+
 	var got []string
 	for id := range (checker{before: stateView{State: s}, after: stateView{State: drain(s, "region/us")}}).affectedServices() {
 		got = append(got, id)
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("a drain of us is held against %d services, want %v", len(got), want)
 	}

@@ -28,22 +28,26 @@ func NewlyEmpty(before, after *policy.State) (list []EmptyService) {
 	default:
 		return nil
 	}
+
 	for id, o := range candidates {
 		is := emptyBranches(after, &o.Spec)
 		if len(is) == 0 {
 			continue
 		}
+
 		var was []string
 		old := before.Services.Ref(id)
 		if old != nil {
 			was = emptyBranches(before, &old.Spec)
 		}
+
 		for _, branch := range is {
 			if !slices.Contains(was, branch) && !slices.Contains(was, "") {
 				list = append(list, EmptyService{ID: id, Branch: branch, Live: old != nil})
 			}
 		}
 	}
+
 	return list
 }
 
@@ -61,12 +65,14 @@ func emptyBranches(s *policy.State, svc *policy.Service) (paths []string) {
 		empty := isEmptyPool(s, name)
 		some, all = some || empty, all && empty
 	}
+
 	switch {
 	case !some:
 		return nil
 	case all:
 		return []string{""}
 	}
+
 	none := [policy.AnswerKinds]int{}
 	for _, f := range steer.CountUndrained(s, svc).Fenced {
 		if f.Endpoints == none && f.Out == none {

@@ -16,10 +16,12 @@ func (ck checker) emptiedServices() (list []message.Text) {
 		if !ok {
 			continue
 		}
+
 		is, _ := ck.after.undrainedOf(id)
 		if !is.Drained() {
 			continue
 		}
+
 		was, _ := ck.before.undrainedOf(former)
 		remedy := sync.OnceValue(func() message.Text {
 			return ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, &o.Spec, nil) })
@@ -29,6 +31,7 @@ func (ck checker) emptiedServices() (list []message.Text) {
 			list = append(list, emptiedTree(id+" (inside)", was.Inside, is.Inside, remedy)...)
 		}
 	}
+
 	return list
 }
 
@@ -39,6 +42,7 @@ func emptiedTree(id string, was, is *steer.EndpointCounts, remedy func() message
 			list = append(list, message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, k, remedy()))
 		}
 	}
+
 	for _, f := range is.Fenced {
 		i := slices.IndexFunc(was.Fenced, func(old steer.FencedCounts) bool { return old.Path == f.Path })
 		for k := range policy.AnswerKinds {
@@ -58,6 +62,7 @@ func (ck checker) affectedServices() serviceSeq {
 		was.Zones.Sum() != is.Zones.Sum() || was.Resolutions.Sum() != is.Resolutions.Sum() { // endpoints' hostnames are resolved from these
 		return is.Services.Refs
 	}
+
 	ids := is.Services.Touched(was.Services)
 	if was.Pools.Sum() != is.Pools.Sum() || was.Controls.Sum() != is.Controls.Sum() {
 		ids = append(ids, indexOf(is).possiblyEmpty(is)...)

@@ -40,10 +40,12 @@ func (o *Outage) Summary() string {
 	if o.Pool != "" {
 		return fmt.Sprintf("service %s takes no writes: pool %s has had no primary since %s", o.Service, o.Pool, clockText(o.Since))
 	}
+
 	text := "service " + o.Service + " has no working "
 	if o.Kind != "" {
 		text += o.Kind + " "
 	}
+
 	text += "endpoint"
 	if len(o.Holding) > 0 {
 		text += " in service"
@@ -57,6 +59,7 @@ func (o *Outage) Summary() string {
 	if o.Resort && !o.GaveWay {
 		text += ", apart from its last resort"
 	}
+
 	return text
 }
 
@@ -98,10 +101,12 @@ func Outages(s *policy.State, down map[string]bool) []Outage {
 	if c := outageCache.Load(); c != nil && c.sums == sums && maps.Equal(c.down, down) {
 		return c.list
 	}
+
 	var list []Outage
 	if len(down) > 0 || anyFailure(s) {
 		list = findOutages(s, down)
 	}
+
 	outageCache.Store(&cachedOutages{sums, maps.Clone(down), list})
 	return list
 }
@@ -123,6 +128,7 @@ func anyFailure(s *policy.State) bool {
 			return true
 		}
 	}
+
 	for _, v := range s.Verdicts.Refs {
 		if v.Status == policy.Down {
 			return true
@@ -136,17 +142,20 @@ func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	view := newHealthView(s, down)
 	view.ignorePenalty = true
 	common := &outageFinder{healthView: view, forces: s.ActiveControls(""), pools: map[string]availability{}}
+
 	own := map[string]bool{}
 	for _, c := range s.Controls.Refs {
 		if t, _ := policy.ParseTarget(c.Target); t.Kind == "service" {
 			own[t.Name] = true
 		}
 	}
+
 	for id, o := range s.Services.Refs {
 		v := common
 		if own[id] {
 			v = &outageFinder{healthView: view, forces: s.ActiveControls(id).WithoutServiceForceDowns(), pools: map[string]availability{}}
 		}
+
 		for side, inside := range o.Spec.Sides {
 			if outage, ok := v.service(side); ok {
 				outage.Service, outage.Inside = id, inside
@@ -155,5 +164,6 @@ func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 			}
 		}
 	}
+
 	return list
 }

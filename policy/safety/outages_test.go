@@ -19,6 +19,7 @@ func monitoredState(down ...string) *policy.State {
 		o, _ := s.Pools.Get(name)
 		o.Spec.Monitor = "m"
 		s.Pools.Set(name, o)
+
 		for i := range o.Spec.Endpoints {
 			v := policy.Verdict{Check: policy.CheckID(&o.Spec, &o.Spec.Endpoints[i], "m"), Status: policy.Up, Ramp: 100}
 			if slices.Contains(down, name) {
@@ -27,6 +28,7 @@ func monitoredState(down ...string) *policy.State {
 			s.Verdicts.Set(v.Check, v)
 		}
 	}
+
 	return s
 }
 
@@ -90,6 +92,7 @@ func TestWritersWithoutPrimary(t *testing.T) {
 	if got := Outages(s, nil); len(got) != 0 {
 		t.Errorf("a drained primary still takes writes: %+v", got)
 	}
+
 	s.Primaries.Set("us", policy.Primary{Endpoint: "a", Lost: int64(time.Hour)})
 	got := Outages(s, nil)
 	if len(got) != 1 || got[0].Pool != "us" || got[0].Due(int64(time.Hour+29*time.Second)) || !got[0].Due(int64(time.Hour+30*time.Second)) {
@@ -106,11 +109,13 @@ func TestRuleCountsHealth(t *testing.T) {
 		if err := Check(s, drain(s, "region/eu"), Options{}); err != nil {
 			t.Errorf("drain of a dead region: %v", err)
 		}
+
 		s.Verdicts.Delete("eu/a@m")
 		if Check(s, drain(s, "region/us"), Options{}) == nil {
 			t.Error("a region without a verdict counts as healthy")
 		}
 	}
+
 	s := withRule(monitoredState("eu"), policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: 2}})
 	if err := Check(s, drain(s, "region/us"), Options{}); err != nil {
 		t.Errorf("a rule without healthy: %v", err)

@@ -33,21 +33,25 @@ func (ck checker) limitBreaches(rule *policy.SafetyRule) (texts []message.Text) 
 	} else if rule.AtLeast != nil && !rule.Overall {
 		now = indexOf(ck.after.State).possiblyBelow(ck.after.State, rule.AtLeast)
 	}
+
 	for _, o := range ck.after.services(now) {
 		if id, ok := ck.formerID(&o.Spec); ok {
 			formerly = append(formerly, id)
 		}
 	}
+
 	was := map[string]float64{}
 	for _, m := range ck.before.measures(rule, ck.before.services(formerly)) {
 		was[m.key] = m.shortfall
 	}
+
 	var worse []measure
 	for _, m := range ck.after.measures(rule, ck.after.services(now)) {
 		if old, ok := was[ck.formerKey(m)]; ok && m.shortfall > 0 && m.shortfall > old+1e-9 {
 			worse = append(worse, m)
 		}
 	}
+
 	for i, m := range worse {
 		if i == maxListed {
 			texts = append(texts, message.Sprintf("would also be broken by this change for %d more services, which are not listed here", len(worse)-i))
@@ -107,6 +111,7 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			}
 		}
 	}
+
 	svc := s.guardedService(rule)
 	if a := rule.AtMost; a != nil {
 		out := s.fullyDrained(svc, func(p *policy.Pool, e *policy.Endpoint) []string {
@@ -118,6 +123,7 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 		list = append(list, measure{"drained", float64(max(0, len(out)-a.Drained)), float64(max(0, a.Drained-len(out))),
 			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), summarize(out)), svc})
 	}
+
 	if len(rule.NeverTogether) > 0 {
 		out := s.fullyDrained(svc, func(p *policy.Pool, e *policy.Endpoint) (in []string) {
 			for _, id := range rule.NeverTogether {
@@ -127,9 +133,11 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			}
 			return in
 		})
+
 		list = append(list, measure{"together", float64(max(0, len(out)-1)), float64(max(0, 1-len(out))),
 			message.Sprintf("does not allow %s%s to be drained together; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
 	}
+
 	return list
 }
 
@@ -177,18 +185,22 @@ func atLeastMeasures(a *policy.AtLeast, r steer.Coverage, subject string, svc *p
 			list = append(list, measure{c.what + " " + subject, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, svc})
 		}
 	}
+
 	if want := float64(a.Capacity); want > 0 {
 		by := message.Sprintf("measured by endpoint weights, because some pools or regions have no capacity set")
 		if r.Declared {
 			by = message.Sprintf("measured by the capacity of its pools and regions")
 		}
+
 		short := want - r.Capacity
 		if short < 1e-6 {
 			short = 0
 		}
+
 		list = append(list, measure{"capacity " + subject, short, max(0, r.Capacity-want),
 			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, subject, r.Capacity, by), svc})
 	}
+
 	return list
 }
 
@@ -208,6 +220,7 @@ func (s stateView) domainOf(kind string, p *policy.Pool, e *policy.Endpoint) str
 	case kind == "az" && e.AZ != "":
 		return "az/" + name + "/" + e.AZ
 	}
+
 	return ""
 }
 
@@ -221,17 +234,20 @@ func (s stateView) fullyDrained(svc *policy.Service, in func(*policy.Pool, *poli
 		slices.Sort(list)
 		return slices.Compact(list)
 	}
+
 	whole := map[string]bool{} // false if some endpoint of the group is not drained
 	service := ""
 	if svc != nil {
 		service = svc.ID()
 	}
+
 	isOut := steer.ExcludedFunc(s.State, service)
 	count := func(name string) {
 		o, ok := s.Pools.Get(name)
 		if !ok {
 			return
 		}
+
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
 			out := isOut(&o.Spec, e)
@@ -241,6 +257,7 @@ func (s stateView) fullyDrained(svc *policy.Service, in func(*policy.Pool, *poli
 			}
 		}
 	}
+
 	if svc != nil {
 		for name := range s.PoolsOf(svc) {
 			count(name)
@@ -250,11 +267,13 @@ func (s stateView) fullyDrained(svc *policy.Service, in func(*policy.Pool, *poli
 			count(name)
 		}
 	}
+
 	for id, out := range whole {
 		if out {
 			list = append(list, id)
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

@@ -50,6 +50,7 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 			pending := s.needsVerdict && h.Status == policy.Unknown && len(h.Checks) > 0
 			return f.Drained == "" && f.Down == "" && (f.Up != "" || (h.Status != policy.Down && !pending))
 		})
+
 		var texts []string // in the order of atLeastMeasures
 		if n := rule.AtLeast.Regions; n > 0 {
 			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint in %d of the regions of %s; %d would be left (%s)", n, subject, len(r.Regions), summarize(r.Regions)))
@@ -60,11 +61,13 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 		if share := rule.AtLeast.Capacity; share > 0 {
 			texts = append(texts, fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained; %.4g%% would be left", share, subject, r.Capacity))
 		}
+
 		for i, m := range atLeastMeasures(rule.AtLeast, r, subject, svc) {
 			m.key, m.text = healthyPrefix+m.key, message.Raw(texts[i])
 			list = append(list, m)
 		}
 	}
+
 	if rule.Overall {
 		var pools []string
 		for _, o := range s.Services.Refs {
@@ -73,6 +76,7 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 		add(pools, "", "all services together", nil)
 		return list
 	}
+
 	for id, o := range of {
 		if rule.CoversService(&o.Spec) {
 			for side, inside := range o.Spec.Sides {

@@ -42,6 +42,7 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 			}
 			v.Says = append(v.Says, fmt.Sprintf(format, args...))
 		}
+
 		measures := at.measures(rule, s.Services.Refs)
 		slices.SortStableFunc(measures, func(a, b measure) int { return cmp.Compare(b.shortfall, a.shortfall) }) // violations first
 		for _, m := range measures {
@@ -54,11 +55,13 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 				report(AtLimit, "%s; nothing more can be drained", m.text)
 			}
 		}
+
 		if rule.AtLeast != nil && !rule.CountsHealth() {
 			for _, text := range at.unhealthyShortfalls(rule, up) {
 				report(Unhealthy, "%s", text)
 			}
 		}
+
 		for _, kept := range acting[name] {
 			if kept.Acts {
 				report(Acting, "%s", kept.Text)
@@ -66,9 +69,11 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 				report(Unhealthy, "%s", kept.Text)
 			}
 		}
+
 		reportTimingLimits(rule, s, now, report)
 		list = append(list, v)
 	}
+
 	return list
 }
 
@@ -83,19 +88,23 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 			}
 		}
 	}
+
 	var all []string
 	for id, o := range s.Services.All {
 		if !rule.CoversService(&o.Spec) {
 			continue
 		}
+
 		var pools []string
 		for name := range s.PoolsOf(&o.Spec) {
 			pools = append(pools, name)
 		}
+
 		if all = append(all, pools...); !rule.Overall {
 			note(pools, "service "+id, &o.Spec)
 		}
 	}
+
 	if rule.Overall {
 		note(all, "all services together", nil)
 	}
@@ -109,9 +118,11 @@ func reportTimingLimits(rule *policy.SafetyRule, s *policy.State, now int64, rep
 			report(AtLimit, "the switch %s is off", rule.Gate)
 		}
 	}
+
 	if last, ok := s.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && now-last < int64(rule.MinBetween) {
 		report(AtLimit, "a control changed at %s; the next change is allowed at %s", clockText(last), untilText(last+int64(rule.MinBetween)))
 	}
+
 	for _, f := range rule.Freeze {
 		if end, in := f.Until(time.Unix(0, now)); in {
 			report(AtLimit, "frozen until %s", untilText(end.UnixNano()))

@@ -20,6 +20,7 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 	if before.Controls.Sum() == after.Controls.Sum() {
 		return m
 	}
+
 	in := func(s *policy.State, id string) (c policy.Control, ok bool) {
 		c, ok = s.Controls.Get(id)
 		return c, ok && c.Active()
@@ -39,6 +40,7 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 			}
 		}
 	}
+
 	for id, c := range before.Controls.All {
 		if _, is := in(after, id); !is && c.Active() {
 			m.lifted = append(m.lifted, c)
@@ -59,6 +61,7 @@ func (m controlChanges) noun() string {
 	case len(m.modified) > 0:
 		return "step"
 	}
+
 	return "configuration"
 }
 
@@ -98,9 +101,11 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 	if rule.Gate == "" && rule.MinBetween == 0 && len(rule.Freeze) == 0 {
 		return nil
 	}
+
 	now := ck.after.Clock
 	puts := ck.coveredControls(rule, ck.after.State, ck.controls.put)
 	lifts := slices.DeleteFunc(ck.coveredControls(rule, ck.before.State, ck.controls.lifted), func(c policy.Control) bool { return liftIsExempt(c, now) })
+
 	both := slices.Concat(puts, lifts)
 	if rule.Gate != "" && len(both) > 0 && ck.by.Planned == 0 {
 		sw, _ := ck.after.Switches.Get(rule.Gate)
@@ -110,6 +115,7 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 			}
 			return c.Actor == sw.Actor
 		}
+
 		switch {
 		case !sw.On:
 			texts = append(texts, message.Sprintf("requires switch %s to be on before drains or other overrides on %s are changed; turn it on first with meridian switch on %s --reason TEXT", rule.Gate, both[0].Target, rule.Gate))
@@ -117,9 +123,11 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 			texts = append(texts, message.Sprintf("requires two people: %s turned on switch %s, so someone else must change the drains or other overrides on %s", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
+
 	if last, ok := ck.before.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && ck.by.Planned == 0 && now-last < int64(rule.MinBetween) {
 		texts = append(texts, message.Sprintf("requires %v between control changes (such as drains), and the last was at %s; wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
 	}
+
 	if at := max(now, ck.by.Planned); len(puts)+len(ck.coveredControls(rule, ck.after.State, ck.controls.tightened)) > 0 {
 		for _, f := range rule.Freeze {
 			if end, in := f.Until(time.Unix(0, at)); in {
@@ -138,6 +146,7 @@ func (ck checker) coveredControls(rule *policy.SafetyRule, s *policy.State, list
 			return nil
 		}
 	}
+
 	for _, c := range list {
 		if rule.AppliesToActor(actorKind(c)) && targetOverlaps(s, c.Target, svc, rule.Targets) {
 			found = append(found, c)
@@ -152,10 +161,12 @@ func targetOverlaps(s *policy.State, target string, svc *policy.Service, others 
 	if svc == nil && len(others) == 0 {
 		return true
 	}
+
 	t, err := policy.ParseTarget(target)
 	if err != nil {
 		return false
 	}
+
 	if t.Kind == "service" { // covers no other service's endpoints
 		o, ok := s.Services.Get(t.Name)
 		if !ok || (svc != nil && svc.ID() != t.Name) {
@@ -163,12 +174,14 @@ func targetOverlaps(s *policy.State, target string, svc *policy.Service, others 
 		}
 		svc = &o.Spec
 	}
+
 	var list []policy.Target
 	for _, id := range others {
 		if o, err := policy.ParseTarget(id); err == nil {
 			list = append(list, o)
 		}
 	}
+
 	in := func(pool *policy.Pool) bool {
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
@@ -179,6 +192,7 @@ func targetOverlaps(s *policy.State, target string, svc *policy.Service, others 
 		}
 		return false
 	}
+
 	if svc == nil {
 		for _, o := range s.Pools.All {
 			if in(&o.Spec) {
@@ -187,6 +201,7 @@ func targetOverlaps(s *policy.State, target string, svc *policy.Service, others 
 		}
 		return false
 	}
+
 	for name := range s.PoolsOf(svc) {
 		if o, ok := s.Pools.Get(name); ok && in(&o.Spec) {
 			return true
@@ -201,6 +216,7 @@ func PacedRules(before, after *policy.State) (rules []string) {
 	if len(m.put)+len(m.lifted) == 0 {
 		return nil
 	}
+
 	ck := checker{before: newStateView(before), after: newStateView(after), controls: m}
 	for name, o := range after.SafetyRules.All {
 		if o.Spec.MinBetween > 0 && len(ck.coveredControls(&o.Spec, after, m.put))+len(ck.coveredControls(&o.Spec, before, m.lifted)) > 0 {

@@ -91,11 +91,13 @@ func newIndex(s *policy.State) *index {
 		if len(trees) == maxRecentTrees {
 			clear(trees)
 		}
+
 		at := int32(len(x.trees))
 		trees[key], x.trees = at, append(x.trees, []string{id})
 		for pool := range s.PoolsOf(&o.Spec) {
 			x.uses = append(x.uses, poolUse{poolHash(pool), at})
 		}
+
 		sh, text := x.shapeOf(s, &o.Spec, sites)
 		n, ok := shapes[string(text)]
 		if !ok {
@@ -104,6 +106,7 @@ func newIndex(s *policy.State) *index {
 		}
 		x.shapes[n].trees = append(x.shapes[n].trees, at)
 	}
+
 	slices.SortFunc(x.uses, byPool)
 	return x
 }
@@ -117,23 +120,27 @@ func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]strin
 		if len(e.Labels) > 0 {
 			key[2] = fmt.Sprintf("%q", e.Labels)
 		}
+
 		site, ok := sites[key]
 		if !ok {
 			site, sites[key] = int32(len(x.sites)), int32(len(x.sites))
 			x.sites = append(x.sites, policy.Endpoint{Region: key[0], AZ: e.AZ, Labels: e.Labels})
 		}
+
 		if e == &pool.Endpoints[0] {
 			text = append(text, '|')
 			if pool.Capacity != nil {
 				text = fmt.Append(text, pool.Capacity.Limit)
 			}
 		}
+
 		next := siteEndpoints{site, kindsOf(s, e)}
 		text = fmt.Appendf(text, " %d:%d*%d", site, next.kinds, e.WeightOr1())
 		if len(sh.sites) == 0 || sh.sites[len(sh.sites)-1] != next {
 			sh.sites = append(sh.sites, next)
 		}
 	}
+
 	return sh, text
 }
 
@@ -145,6 +152,7 @@ func endpointsOf(s *policy.State, svc *policy.Service) func(yield func(*policy.P
 			if seen[name] {
 				continue
 			}
+
 			seen[name] = true
 			o := s.Pools.Ref(name)
 			for i := 0; o != nil && i < len(o.Spec.Endpoints); i++ {
@@ -174,6 +182,7 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 	for i := range x.sites {
 		siteOut[i] = isOut(&policy.Pool{}, &x.sites[i])
 	}
+
 	return x.matching(s, func(id string, sh *shape) bool {
 		var left, out uint16
 		count := func(taken bool, kinds uint16) {
@@ -183,12 +192,14 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 				left |= kinds
 			}
 		}
+
 		if sh != nil {
 			for _, k := range sh.sites {
 				count(siteOut[k.site], k.kinds)
 			}
 			return out&^left != 0 || (out != 0 && sh.fences)
 		}
+
 		svc := &x.services.Ref(id).Spec
 		for pool, e := range endpointsOf(s, svc) {
 			count(isOut(pool, e), kindsOf(s, e))
@@ -221,23 +232,27 @@ func (x *index) matching(s *policy.State, test func(id string, sh *shape) bool) 
 			apart[x.uses[i].tree] = true
 		}
 	}
+
 	for t := range apart {
 		if test(x.trees[t][0], nil) {
 			ids = append(ids, x.trees[t]...)
 		}
 	}
+
 	for i := range x.shapes {
 		sh := &x.shapes[i]
 		first := slices.IndexFunc(sh.trees, func(t int32) bool { return !apart[t] })
 		if first < 0 || !test(x.trees[sh.trees[first]][0], sh) {
 			continue
 		}
+
 		for _, t := range sh.trees {
 			if !apart[t] {
 				ids = append(ids, x.trees[t]...)
 			}
 		}
 	}
+
 	return ids
 }
 
@@ -251,6 +266,7 @@ func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32
 	for name := range s.FlatteningPools {
 		pools[poolHash(name)] = true
 	}
+
 	for _, c := range s.Controls.Refs {
 		switch t, _ := policy.ParseTarget(c.Target); t.Kind {
 		case "service":

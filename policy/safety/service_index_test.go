@@ -18,10 +18,12 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	pool := func() string { return fmt.Sprint("p", r.IntN(8)) }
+
 	s := policy.NewState()
 	for _, name := range []string{"us", "eu", "ap"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name, Provider: pick("x", "y")}})
 	}
+
 	putPool := func(name string) {
 		p := policy.Pool{Name: name, Region: pick("us", "eu", "ap")}
 		for i := range 1 + r.IntN(2) {
@@ -30,9 +32,11 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 		}
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: p})
 	}
+
 	for i := range 8 {
 		putPool(fmt.Sprint("p", i))
 	}
+
 	x, found, spared := newIndex(s), 0, 0
 	for step := range 2000 {
 		id := fmt.Sprintf("s%d.example.com", r.IntN(20))
@@ -49,6 +53,7 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 				Target: pick("region/us", "provider/x", "az/eu/a", "label/tier=gold", "pool/"+pool(), "endpoint/"+pool()+"/e0", "service/"+id)}
 			s.Controls.Set(c.ID, c)
 		}
+
 		floor := &policy.AtLeast{Regions: r.IntN(3), Capacity: 50}
 		losers, below := x.possiblyEmpty(s), x.possiblyBelow(s, floor)
 		for id, o := range s.Services.Refs {
@@ -59,6 +64,7 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 			if !listed {
 				spared++
 			}
+
 			for k := range policy.AnswerKinds {
 				if left.Endpoints[k] == 0 && left.Out[k] > 0 {
 					if found++; !listed {
@@ -68,6 +74,7 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 			}
 		}
 	}
+
 	if found < 1000 || spared < 1000 {
 		t.Errorf("%d services were empty and %d were skipped; the test needs plenty of both", found, spared)
 	}

@@ -33,11 +33,13 @@ func (w Window) Contains(at time.Time) bool {
 		to, err := time.Parse(time.RFC3339, w.To)
 		return err == nil && !at.Before(from) && at.Before(to)
 	}
+
 	from, err1 := parseWindowTime(w.From)
 	to, err2 := parseWindowTime(w.To)
 	if err1 != nil || err2 != nil {
 		return false
 	}
+
 	day := func(back int) bool {
 		name := Weekdays[(int(at.Weekday())-back+7)%7]
 		return len(w.Days) == 0 || slices.Contains(w.Days, name)
@@ -85,6 +87,7 @@ func (w Window) validate(p *apierr.Problems, at string) {
 			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is not a day; use one of %s", d, strings.Join(Weekdays, ", "))
 		}
 	}
+
 	if from, err := time.Parse(time.RFC3339, w.From); err == nil {
 		to, err := time.Parse(time.RFC3339, w.To)
 		switch {
@@ -97,11 +100,13 @@ func (w Window) validate(p *apierr.Problems, at string) {
 		}
 		return
 	}
+
 	from, err := parseWindowTime(w.From)
 	if err != nil {
 		p.Add(at+"/from", "%v, or a timestamp (2026-12-24T00:00:00Z)", err)
 		return
 	}
+
 	to, err := parseWindowTime(w.To)
 	if err != nil {
 		p.Add(at+"/to", "%v", err)

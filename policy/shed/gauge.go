@@ -47,6 +47,7 @@ func readGauges(s *policy.State, snap *snapshot.Snapshot) map[string]*gauge {
 		}
 		gauges[target].pools = append(gauges[target].pools, pool)
 	}
+
 	for name, o := range s.Pools.Refs {
 		if o.Spec.Capacity != nil {
 			add("pool/"+name, o.Spec.Capacity, name)
@@ -55,11 +56,13 @@ func readGauges(s *policy.State, snap *snapshot.Snapshot) map[string]*gauge {
 			add("region/"+region.Name, region.Capacity, name)
 		}
 	}
+
 	m := meter{s, snap, sync.OnceValue(snap.EstimatePoolLoads)}
 	for name, o := range s.Pools.Refs {
 		if g := gauges["pool/"+name]; g != nil {
 			g.add(m.pool(name, ""))
 		}
+
 		var regions []string
 		for i := range o.Spec.Endpoints {
 			region := o.Spec.Endpoints[i].RegionOr(&o.Spec)
@@ -71,6 +74,7 @@ func readGauges(s *policy.State, snap *snapshot.Snapshot) map[string]*gauge {
 			}
 		}
 	}
+
 	for target, g := range gauges {
 		if r := m.report(target); r.known { // a region's own load replaces the sum of its pools'
 			g.reading = r
@@ -108,11 +112,13 @@ func (m meter) pool(name, region string) reading {
 			outside += weight
 			continue
 		}
+
 		r := m.report(member.ID)
 		r.partial = !r.known && weight > 0
 		sum.add(r)
 		inside += weight
 	}
+
 	part := 1.0
 	if outside > 0 {
 		part = inside / (inside + outside)
@@ -127,5 +133,6 @@ func (m meter) pool(name, region string) reading {
 	if load, ok := m.estimates()[name]; ok && load*part >= sum.load {
 		return reading{load: load * part, known: true}
 	}
+
 	return sum
 }

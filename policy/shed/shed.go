@@ -56,23 +56,27 @@ func Step(s *policy.State, snap *snapshot.Snapshot, now int64) (b change.StepShe
 	if s.Feature < feature.Shedding || s.Loads.Len()+s.Sheds.Len() == 0 || snap == nil || snap.State.Sheds.Sum() != s.Sheds.Sum() {
 		return b, false
 	}
+
 	c := controller{state: s, now: now, gauges: readGauges(s, snap), senders: map[string]int{}}
 	for target := range s.Sheds.All {
 		if c.gauges[target] == nil { // it was deleted, or lost its capacity
 			b.Released = append(b.Released, target)
 		}
 	}
+
 	var sources []*source
 	for _, target := range slices.Sorted(maps.Keys(c.gauges)) {
 		if g := c.gauges[target]; s.Sheds.Has(target) || g.load > g.at(shedAbove) {
 			sources = append(sources, c.newSource(target, snap.Spill(g.pools)))
 		}
 	}
+
 	for _, src := range sources {
 		existed := s.Sheds.Has(src.last.Target)
 		if existed && float64(now-src.last.At) < src.ttl/stepsPerTTL {
 			continue
 		}
+
 		switch next := c.step(src); {
 		case next.Share < minStep && !next.Overloaded:
 			if existed {
@@ -82,6 +86,7 @@ func Step(s *policy.State, snap *snapshot.Snapshot, now int64) (b change.StepShe
 			b.Set = append(b.Set, next)
 		}
 	}
+
 	return b, len(b.Set)+len(b.Released) > 0
 }
 
@@ -108,11 +113,13 @@ func (c *controller) newSource(target string, spill snapshot.Spill) *source {
 	src := &source{gauge: c.gauges[target], served: spill.Served, ttl: float64(max(spill.TTL, time.Second))}
 	src.last, _ = c.state.Sheds.Get(target)
 	src.last.Target = target
+
 	own := c.state.CapacityTargets(src.pools[0])
 	for _, pool := range spill.Pools {
 		limits := slices.DeleteFunc(c.state.CapacityTargets(pool), func(id string) bool { return slices.Contains(own, id) })
 		src.outlets, src.receivers = append(src.outlets, limits), append(src.receivers, limits...)
 	}
+
 	slices.Sort(src.receivers)
 	src.receivers = slices.Compact(src.receivers)
 	for _, id := range src.receivers {
@@ -139,6 +146,7 @@ func (c *controller) step(src *source) policy.Shedding {
 	if src.known && (src.reported == 0 || src.reported != last.Reported) {
 		next.Demand, next.Reported = src.load/(1-src.reached(last.Share, last.Cached, src.reported)), src.reported
 	}
+
 	demand := max(next.Demand, src.low/2) // a divisor; anything this low releases at full pace
 	goal := 1 - src.at(aim)/demand
 	switch coming := demand * (1 - last.Share); {
@@ -149,17 +157,20 @@ func (c *controller) step(src *source) policy.Shedding {
 	case coming < src.at(releaseBelow):
 		next.Share = slow.move(last.Share, goal, ttls)
 	}
+
 	next.Share = max(0, min(next.Share, policy.MaxShedShare))
 	if !src.served { // it is down or drained, and may be as busy as before when it returns
 		next.Overloaded = false
 		return next
 	}
+
 	next.Limits = nil
 	for _, id := range src.receivers {
 		l := c.stepLimit(src, id, demand, ttls)
 		l.Share = max(0, min(l.Share, next.Share))
 		next.Limits = append(next.Limits, l)
 	}
+
 	accepted, possible := 0.0, 0.0
 	for _, limits := range src.outlets {
 		share, goal := 1.0, 1.0
@@ -168,6 +179,7 @@ func (c *controller) step(src *source) policy.Shedding {
 		}
 		accepted, possible = accepted+share, possible+max(0, goal)
 	}
+
 	next.Share = min(next.Share, accepted) // any more would move all at once when room appears
 	least := demand * (1 - min(possible, policy.MaxShedShare))
 	next.Overloaded = src.known && (least > src.high || (last.Overloaded && least > src.at(shedAbove)))
@@ -194,6 +206,7 @@ func (c *controller) stepLimit(src *source, target string, demand, ttls float64)
 			l.Goal = min(1, arrived+(g.low-load)/whole)
 		}
 	}
+
 	l.Cached, l.Share = src.reached(l.Share, l.Cached, c.now), fast.move(l.Share, l.Goal, ttls)
 	return l
 }

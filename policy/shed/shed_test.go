@@ -29,6 +29,7 @@ func (w *world) run(ttls int, demand float64, base map[string]float64, prefix st
 		w.report(loads)
 		w.tick(ttl / 2)
 	}
+
 	return history
 }
 
@@ -79,12 +80,14 @@ func TestLoadsSettle(t *testing.T) {
 			if c.prefix == "" {
 				c.prefix = "pool/"
 			}
+
 			history := w.run(15, c.demand, c.base, c.prefix)
 			for pool, want := range c.want {
 				if late := history[pool][20:]; slices.Min(late) < want[0] || slices.Max(late) > want[1] {
 					t.Errorf("%s should end within %v: %.0f", pool, want, history[pool])
 				}
 			}
+
 			if slices.Max(history["eu"]) > c.euPeak {
 				t.Errorf("eu should stay below %v: %.0f", c.euPeak, history["eu"])
 			}
@@ -103,6 +106,7 @@ func TestStepsAreBounded(t *testing.T) {
 				t.Errorf("with a load of %v, the share went from %v to %v in one TTL", phase.load, before, after)
 			}
 		}
+
 		if got := w.shedding("pool/us").Share; math.Abs(got-phase.end) > 0.001 {
 			t.Errorf("with a load of %v, the share ends at %v", phase.load, got)
 		}
@@ -129,6 +133,7 @@ func TestReleaseWhenReportsStop(t *testing.T) {
 	w.wantReason(network(0), "pool/us sheds up to 3")
 	w.tick(2 * ttl)
 	w.wantReason(network(0), "pool/us has no current load report")
+
 	for steps := 0; w.state.Sheds.Len() > 0; steps++ {
 		before := w.shedding("pool/us").Share
 		w.tick(ttl)
@@ -136,6 +141,7 @@ func TestReleaseWhenReportsStop(t *testing.T) {
 			t.Fatalf("step %d released %v of %v", steps, by, before)
 		}
 	}
+
 	if loads := w.spread(1500); loads["eu"] != 0 {
 		t.Errorf("after the release, the loads are %v", loads)
 	}
@@ -151,6 +157,7 @@ func TestPartialLoads(t *testing.T) {
 		if c.drained {
 			w.apply(change.PutControl{Target: "endpoint/us/b", Action: policy.Drain})
 		}
+
 		w.apply(change.StepShedding{Set: []policy.Shedding{{Target: "pool/us", Share: 0.3, Cached: 0.3, At: w.now}}})
 		w.report(map[string]float64{"endpoint/us/a": c.load, "pool/eu": 0})
 		w.tick(ttl)
@@ -166,6 +173,7 @@ regions: [{name: us, place: {iata: IAD}, capacity: 1000}, {name: ap, place: {iat
 pools: [{name: us, region: us, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2, region: ap}]}]
 services: [{name: www.example.com, ttl: 60, steer: {failover: [{weighted: [{pool: us}, {pool: ap}]}, {pool: eu}]}}]
 `
+
 	w := newWorld(t, feature.Shedding, config)
 	w.report(map[string]float64{"endpoint/us/a": 600, "endpoint/us/b": 600, "pool/ap": 600})
 	w.tick(ttl)
@@ -180,15 +188,19 @@ func TestNowhereToGo(t *testing.T) {
 	w.apply(change.PutControl{Target: "pool/eu", Action: policy.Drain})
 	w.run(5, 1500, nil, "pool/")
 	w.wantReason(network(0), "pool/us is overloaded, but no other pool has room")
+
 	if b, ok := shed.Step(w.state, w.snap, w.now+ttl*1e9); ok {
 		t.Errorf("nothing has changed, but the leader writes %+v", b)
 	}
+
 	for id := range w.state.Controls.All {
 		w.apply(change.DeleteControl{ID: id})
 	}
+
 	if history := w.run(10, 1500, nil, "pool/"); slices.Min(history["us"]) < 800 || history["us"][19] > 1000 {
 		t.Errorf("after eu returned, us had %.0f", history["us"])
 	}
+
 	w.configure("pools: [{name: us, region: us, endpoints: [{name: a, address: 192.0.2.1}]}]")
 	loads := w.spread(1500)
 	if w.tick(1); loads["eu"] != 0 || w.state.Sheds.Len() != 0 {
@@ -220,6 +232,7 @@ func TestNetworksStayPut(t *testing.T) {
 			if len(set.Endpoints) != 1 || len(x.Distribution) != 1 || x.Distribution[0].Endpoint != set.Endpoints[0] || d.Scope != 24 || x.Scope != 24 {
 				t.Fatalf("%v gets %v with scope %d, but explain says %+v with scope %d", network(i), set.Endpoints, d.Scope, x.Distribution, x.Scope)
 			}
+
 			if set.Regions[0] == "ap" {
 				gone[i] = true
 				w.wantReason(network(i), fmt.Sprintf("%.1f%% of the networks that are steered like this client are shed; the client's /24 is shed by pool/us", share*100))
@@ -227,6 +240,7 @@ func TestNetworksStayPut(t *testing.T) {
 				t.Errorf("%v returned when the share grew", network(i))
 			}
 		}
+
 		if before = maps.Clone(gone); math.Abs(float64(len(gone))-share*100) > 12 {
 			t.Errorf("a share of %v sheds %d of 100 networks", share, len(gone))
 		}

@@ -35,11 +35,13 @@ func simulate(w world, a audience, seed uint64, reportsPerTTL int, demand float6
 	const resolvers = 1000
 	r := rand.New(rand.NewPCG(seed, uint64(reportsPerTTL)))
 	w.rand = r
+
 	type resolver struct {
 		network, every int
 		size           float64
 		away           bool
 	}
+
 	total, due := 0.0, make([][]*resolver, ttl)
 	for i, n := range r.Perm(1 << 14)[:resolvers] {
 		v := &resolver{network: n, every: 1, size: 1 / float64(i+10)}
@@ -49,11 +51,13 @@ func simulate(w world, a audience, seed uint64, reportsPerTTL int, demand float6
 		phase := r.IntN(ttl)
 		total, due[phase] = total+v.size, append(due[phase], v)
 	}
+
 	var followed, loads []float64 // by second: the share that has followed a change of that age, and the load of us
 	type move struct {
 		at   int
 		load float64
 	}
+
 	var moves []move
 	for t := range ttls * ttl {
 		followed = append(followed, 1-a.tail(float64(t)))
@@ -68,16 +72,20 @@ func simulate(w world, a audience, seed uint64, reportsPerTTL int, demand float6
 				left, v.away = left-v.size, false
 			}
 		}
+
 		if left != 0 {
 			moves = append(moves, move{t, demand * left / total})
 		}
+
 		load := demand
 		for _, m := range moves {
 			load -= m.load * followed[t-m.at]
 		}
+
 		if loads = append(loads, load); load < 800*0.95 || load > 1000*1.02 {
 			settled = float64(t+1) / ttl
 		}
+
 		if t%(ttl/reportsPerTTL) == 0 {
 			if a.averaged {
 				load = mean(loads[max(0, len(loads)-ttl):])
@@ -86,6 +94,7 @@ func simulate(w world, a audience, seed uint64, reportsPerTTL int, demand float6
 		}
 		w.tick(1)
 	}
+
 	late := loads[len(loads)/2:]
 	return settled, (slices.Max(late) - slices.Min(late)) / 1000
 }
@@ -107,6 +116,7 @@ func TestSimulation(t *testing.T) {
 	if os.Getenv("MERIDIAN_SIM") != "" {
 		seeds, rates, demands, ttls, list = 4, []int{1, 2, 5, 10}, []float64{950, 1200, 2000}, 40, audiences
 	}
+
 	w := newWorld(t, feature.Shedding, simulatedService)
 	for _, a := range list {
 		var times, swings []float64
@@ -118,10 +128,12 @@ func TestSimulation(t *testing.T) {
 					times, swings = append(times, settled), append(swings, swing)
 				}
 			}
+
 			if settled, swing := median(times[from:]), median(swings[from:]); settled > 8 || swing >= 0.1 {
 				t.Errorf("%s, %d reports per TTL: the median run settles after %.1f TTLs and swings by %.1f%%", a.name, rate, settled, swing*100)
 			}
 		}
+
 		t.Logf("%-18s %d runs: settled after %.1f TTLs (worst %.1f), swing %.1f%% (worst %.1f%%)",
 			a.name, len(times), median(times), slices.Max(times), median(swings)*100, slices.Max(swings)*100)
 	}

@@ -48,11 +48,13 @@ func newWorld(t *testing.T, level int, config string) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if strings.Contains(config, "nearest") {
 		if w.geo, err = geo.Embedded(); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	w.apply(change.RaiseFeature{Level: level})
 	w.apply(change.PutZone{Zone: zone})
 	w.configure(baseConfig)

@@ -44,6 +44,7 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 				if len(list) == 0 {
 					continue
 				}
+
 				tiers, ok := known[&list[0]]
 				if !ok {
 					for i := range list {
@@ -54,6 +55,7 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 				all |= tiers
 			}
 		}
+
 		if !yield(svc, all) {
 			return
 		}
@@ -74,6 +76,7 @@ func (svc *Service) RegionShares() map[string]float64 {
 			}
 		}
 	}
+
 	return shares
 }
 
@@ -82,11 +85,13 @@ func (cf *classifier) locatedWeights() []float64 {
 	if len(cf.countryBlocks) == 0 {
 		return cf.weight
 	}
+
 	weights, total := make([]float64, len(cf.weight)), 0.0
 	for _, p := range cf.countryBlocks {
 		weights[p.class] += p.addresses
 		total += p.addresses
 	}
+
 	for class := range weights {
 		weights[class] /= total
 	}

@@ -22,15 +22,18 @@ func countryBlocksOf(indexes []geo.Place, parts []geo.Part) (list []countryBlock
 		country string
 		class   uint16
 	}
+
 	sum := map[key]float64{}
 	for _, p := range parts {
 		if p.Place != 0 && p.Addresses > 0 {
 			sum[key{indexes[p.Place].Country, p.Class}] += p.Addresses
 		}
 	}
+
 	for k, n := range sum {
 		list = append(list, countryBlock{k.country, k.class, n})
 	}
+
 	slices.SortFunc(list, func(a, b countryBlock) int {
 		return cmp.Or(cmp.Compare(a.class, b.class), strings.Compare(a.country, b.country))
 	})

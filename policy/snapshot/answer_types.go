@@ -14,11 +14,13 @@ func (s *Service) AppendTypes(types []uint16) []uint16 {
 	if s.aliases {
 		types = append(types, dnszone.TypeCNAME)
 	}
+
 	for k := range policy.AnswerKinds {
 		if s.tree.Serves[k] && (!s.aliases || s.hasRecords(k)) {
 			types = append(types, k.Type())
 		}
 	}
+
 	if s.inside != nil {
 		return s.inside.AppendTypes(types)
 	}
@@ -48,6 +50,7 @@ func (s *Service) Standbys() (sets []AnswerSet) {
 			}
 		}
 	}
+
 	return sets
 }
 
@@ -56,6 +59,7 @@ func standbyVariants(picks []steer.Pick, answers int) []variant {
 	if answers <= 1 {
 		return singleVariants(picks)
 	}
+
 	list := multiVariants(picks, answers)
 	if len(picks) <= 2*answers {
 		for i := range picks {

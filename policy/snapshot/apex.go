@@ -23,6 +23,7 @@ func (z *Zone) updateApex(s *policy.State) {
 	if wasSigned != (z.Signing != nil) {
 		z.updateProofVisibility()
 	}
+
 	managed := z.Signing != nil || s.Editions.Has(key)
 	if managed || z.managed {
 		if z.Owners == z.static.Owners {
@@ -30,6 +31,7 @@ func (z *Zone) updateApex(s *policy.State) {
 		}
 		z.edit(z.Name, func(o *dnszone.Owner) { o.RRsets = s.ServedApex(z.static) })
 	}
+
 	z.managed, z.SOA, z.NegativeTTL, z.Presigned = managed, nil, 0, false
 	if z.Apex, _ = z.Owners.Get(key); z.Apex == nil {
 		return

@@ -72,6 +72,7 @@ func newLatencies(s *policy.State, table *geo.Table) *latencies {
 			t.bySubject[subject] = l.Regions
 			continue
 		}
+
 		f := table.Find(network.Addr())
 		n := sampledNetwork{asn: f.ASN}
 		for _, r := range l.Regions {
@@ -81,14 +82,17 @@ func newLatencies(s *policy.State, table *geo.Table) *latencies {
 				t.bySubject[subject] = append(t.bySubject[subject], r)
 			}
 		}
+
 		audiences := audiencesOf(&client{place: f.Place, asn: f.ASN})
 		if len(audiences) == 2 {
 			audiences = append(audiences, audience{asn: f.ASN}) // for its clients whose country is unknown
 		}
+
 		for _, c := range audiences {
 			t.audiences[c] = append(t.audiences[c], n)
 		}
 	}
+
 	return t
 }
 
@@ -135,6 +139,7 @@ func (r *ranker) tally(c audience, rtt *latencies) *tally {
 	if t, ok := r.tallies.byAudience.Load(c); ok {
 		return t.(*tally)
 	}
+
 	t := &tally{audience: c, children: make([]childSamples, len(r.regions)), pairs: map[[2]uint8]contest{}}
 	fastest := make([][]feed.RTT, len(r.regions)) // by child and network; nil if no network measured the child
 	for i, regions := range r.regions {
@@ -146,18 +151,21 @@ func (r *ranker) tally(c audience, rtt *latencies) *tally {
 					best = m
 				}
 			}
+
 			if best.Ms == 0 {
 				continue
 			}
 			if fastest[i] == nil {
 				fastest[i] = make([]feed.RTT, len(networks))
 			}
+
 			all, t.children[i].samples = append(all, best.Ms), t.children[i].samples+best.Samples
 			best.Ms = geo.Biased(best.Ms, r.candidates[i].Bias)
 			fastest[i][j] = best
 		}
 		t.children[i].networks, t.children[i].ms = len(all), median(all)
 	}
+
 	for i := range fastest {
 		for j := range fastest {
 			if i == j || min(t.children[i].networks, t.children[j].networks) < minNetworks {
@@ -168,6 +176,7 @@ func (r *ranker) tally(c audience, rtt *latencies) *tally {
 			}
 		}
 	}
+
 	r.tallies.byAudience.Store(c, t)
 	return t
 }
@@ -182,6 +191,7 @@ func compare(c audience, networks []sampledNetwork, challenger, incumbent []feed
 		if a.Ms == 0 || b.Ms == 0 {
 			continue
 		}
+
 		result.networks++
 		result.samples += a.Samples + b.Samples
 		v := ballot{b.Ms - a.Ms, b.Ms - a.Ms - max(clearGainMs, clearGainCut*b.Ms)}
@@ -191,15 +201,18 @@ func compare(c audience, networks []sampledNetwork, challenger, incumbent []feed
 			byAS[n.asn] = [2][]float64{append(byAS[n.asn][0], v.gain), append(byAS[n.asn][1], v.margin)}
 		}
 	}
+
 	for _, v := range byAS {
 		ballots = append(ballots, ballot{median(v[0]), median(v[1])})
 	}
+
 	gains, votes := make([]float64, len(ballots)), 0
 	for i, v := range ballots {
 		if gains[i] = v.gain; v.margin >= 0 {
 			votes++
 		}
 	}
+
 	result.audience, result.gain, result.won = c, median(gains), 3*votes >= 2*len(ballots)
 	return result, result.networks >= minNetworks && len(ballots) >= minVoters
 }
@@ -243,6 +256,7 @@ func promote(order []uint8, costs []childCost, list []*tally, moved func(child, 
 	if !slices.ContainsFunc(list, func(t *tally) bool { return len(t.pairs) > 0 }) {
 		return
 	}
+
 	for at := range order {
 		incumbent, winner, best := order[at], 0, contest{gain: math.Inf(-1)}
 		for i := at + 1; i < len(order); i++ {
@@ -250,9 +264,11 @@ func promote(order []uint8, costs []childCost, list []*tally, moved func(child, 
 				winner, best = i, c
 			}
 		}
+
 		if winner == 0 {
 			continue
 		}
+
 		child := order[winner]
 		copy(order[at+1:], order[at:winner])
 		if order[at] = child; moved != nil {
@@ -269,9 +285,11 @@ func (x *Explanation) explainBeacons(path string, paths []string, costs []childC
 		changed = true
 		add("%s goes before %s: clients measured it to be %.0f ms faster (based on %s)", paths[child], paths[before], c.gain, samplesText(c.samples, c.networks, c.audience))
 	})
+
 	if changed || len(order) < 2 {
 		return
 	}
+
 	for _, other := range order[1:] {
 		if c, ok := contestOf(list, other, order[0]); ok {
 			add("%s: clients' latency measurements (beacons) do not change the order of destinations, so %s is still tried after %s (based on %s)", path, paths[other], paths[order[0]], samplesText(c.samples, c.networks, c.audience))

@@ -19,6 +19,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA", "ap": "SIN"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
+
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	address := netip.MustParseAddr("10.0.0.0")
 	put := func(name, region string) {
@@ -30,6 +31,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 		}
 		s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
+
 	z := &dnszone.Zone{Name: dnszone.MustName("example.com"), Rev: 1, Owners: dnszone.New(dnszone.MustName("example.com")).Owners}
 	s.Zones.Set(z.Name.Key(), z)
 	for i := range (n + 63) / 64 {
@@ -37,6 +39,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 			put(fmt.Sprintf("shared%d-%s", i, region), region)
 		}
 	}
+
 	for i := range n {
 		put(fmt.Sprintf("own%d", i), "us")
 		svc := policy.Service{Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: steer(
@@ -75,6 +78,7 @@ func TestVerdictRecompilesOnlyDependents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for pool, want := range map[string]int{"own7": 1, "shared0-eu": 64, "shared3-ap": 200 - 3*64} {
 		state = flipVerdict(state, pool)
 		next, err := Compile(s, state, Local{Geo: embedded(t)})
@@ -129,12 +133,14 @@ func decisionCases(t testing.TB) map[string]decisionCase {
 		change(&o.Spec)
 		state.Services.Set("s0.example.com", o)
 		state.Latencies.Set("91.10.0.0/16", feed.Latency{Subject: "91.10.0.0/16", Regions: []feed.RTT{{Region: "ap", Ms: 5}}})
+
 		s, err := Compile(nil, state, Local{Geo: embedded(t)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		list[name] = decisionCase{s, Query{Client: netip.MustParseAddr("91.10.0.1"), Bits: 32, Rand: 1 << 60}}
 	}
+
 	return list
 }
 
@@ -157,6 +163,7 @@ func BenchmarkCompileFlip(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		for name, pool := range map[string]string{"one": "own7", "64": "shared0-eu"} {
 			b.Run(fmt.Sprintf("%d/%s", n, name), func(b *testing.B) {
 				for range b.N {

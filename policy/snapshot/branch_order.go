@@ -39,26 +39,32 @@ func newRanker(n *steer.Node) ranker {
 		if n.Kind == "geo" && c.Match == nil {
 			a.fallback = i
 		}
+
 		if m := c.Match; m != nil {
 			if a.match == nil {
 				a.match = map[string]int{}
 			}
+
 			for _, p := range m.CIDRs {
 				a.match[p.String()] = i
 			}
+
 			for _, asn := range m.ASNs {
 				a.match[asnText(asn)] = i
 			}
+
 			for _, list := range [][]string{m.Subdivisions, m.Countries} {
 				for _, s := range list {
 					a.match[s] = i
 				}
 			}
+
 			for _, s := range m.Continents {
 				a.match[continentText(s)] = i
 			}
 		}
 	}
+
 	return a
 }
 
@@ -75,17 +81,21 @@ func (r *ranker) geoMatches(c *client) (children []int, by []string) {
 			by = append(by, text)
 		}
 	}
+
 	for _, p := range c.prefixes {
 		try(p.String())
 	}
+
 	if c.asn != 0 {
 		try(asnText(c.asn))
 	}
+
 	for _, subdivision := range []string{c.place.InnerSubdivision, c.place.Subdivision} {
 		if subdivision != "" {
 			try(c.place.Country + "-" + subdivision)
 		}
 	}
+
 	if c.place.Country != "" {
 		try(c.place.Country)
 	}
@@ -102,6 +112,7 @@ func (r *ranker) geoOrder(c *client) []uint8 {
 	for _, i := range matched {
 		order = append(order, uint8(i))
 	}
+
 	switch {
 	case r.fence && len(order) > 0:
 		return order[:1]
@@ -112,6 +123,7 @@ func (r *ranker) geoOrder(c *client) []uint8 {
 	case r.fallback >= 0 && !slices.Contains(order, uint8(r.fallback)):
 		order = append(order, uint8(r.fallback))
 	}
+
 	for i := range r.candidates {
 		if !slices.Contains(order, uint8(i)) {
 			order = append(order, uint8(i))
@@ -152,6 +164,7 @@ func (r *ranker) costs(c *client, rtt *latencies) []childCost {
 			measured = measured || l.subject != ""
 		}
 	}
+
 	for i := range costs {
 		l, bias := &costs[i], r.candidates[i].Bias
 		switch {
@@ -163,6 +176,7 @@ func (r *ranker) costs(c *client, rtt *latencies) []childCost {
 			l.cost = geo.Biased(l.km, bias)
 		}
 	}
+
 	if measured && rtt.strict {
 		r.keepEstimatesBehind(costs)
 	}
@@ -221,6 +235,7 @@ func (t *latencies) lowest(c *client, regions []string, l *childCost) {
 	if t == nil {
 		return
 	}
+
 	try := func(subject string) bool {
 		for _, r := range t.bySubject[subject] {
 			if slices.Contains(regions, r.Region) && (l.subject != subject || r.Ms < l.ms) {
@@ -229,11 +244,13 @@ func (t *latencies) lowest(c *client, regions []string, l *childCost) {
 		}
 		return l.subject != ""
 	}
+
 	for _, p := range c.prefixes {
 		if try(p.String()) {
 			return
 		}
 	}
+
 	if c.asn != 0 && try(feed.LatencySubject{ASN: c.asn}.String()) {
 		return
 	}

@@ -56,10 +56,12 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 	if svc == nil {
 		return c, false
 	}
+
 	for k := range policy.AnswerKinds {
 		if !svc.tree.Serves[k] {
 			continue
 		}
+
 		given := make([]bool, len(svc.outcomes[k]))
 		any := false
 		for class := range svc.outcomes[k] {
@@ -68,15 +70,18 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 			}
 			any = any || given[class]
 		}
+
 		if !any {
 			continue
 		}
+
 		for addr := range s.sampleAddresses {
 			if class, _ := svc.classifier.lookup(addr, 32); given[class] {
 				return Client{addr, k}, true
 			}
 		}
 	}
+
 	return c, false
 }
 
@@ -104,6 +109,7 @@ func (c *Comparison) effects(limit int) (list []Effect, more int) {
 			more++
 			continue
 		}
+
 		oldSvc, newSvc := c.before.serviceByID(id), c.after.serviceByID(id)
 		b := c.blendOf(cmp.Or(oldSvc, newSvc))
 		var e Effect
@@ -116,9 +122,11 @@ func (c *Comparison) effects(limit int) (list []Effect, more int) {
 				known[trees] = e
 			}
 		}
+
 		if e.Service = id; e.Moved > 0 {
 			list = append(list, e)
 		}
+
 		if was, is := insideOf(oldSvc), insideOf(newSvc); was != nil || is != nil {
 			// Without an inside, those sources get the outside answers.
 			e = c.serviceEffect(id, cmp.Or(was, oldSvc), cmp.Or(is, newSvc), c.blendOf(cmp.Or(is, was)))
@@ -127,6 +135,7 @@ func (c *Comparison) effects(limit int) (list []Effect, more int) {
 			}
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })
 	return list, more
 }
@@ -140,6 +149,7 @@ func (s *Snapshot) ChangedServices(before *Snapshot) (list []string) {
 			names[svc.ID] = true
 		}
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(names)) {
 		if before.serviceByID(id) != s.serviceByID(id) {
 			list = append(list, id)
@@ -166,6 +176,7 @@ func (c *Comparison) effectForKind(id string, before, after *Service, k policy.A
 	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}, Source: b.source()}
 	flows, perCountry, places := map[Move]float64{}, map[string]float64{}, c.after.geo.Places()
 	type classes struct{ was, now uint16 }
+
 	known := map[classes]map[[2]string]float64{}
 	for _, part := range b.parts {
 		for _, p := range c.cohorts(part.origin, before, after) {
@@ -179,16 +190,19 @@ func (c *Comparison) effectForKind(id string, before, after *Service, k policy.A
 			}
 		}
 	}
+
 	for m, share := range flows {
 		m.Share, m.OfCountry = min(share, 1), min(share/perCountry[m.Country], 1)
 		e.Moves = append(e.Moves, m)
 	}
+
 	slices.SortFunc(e.Moves, func(a, b Move) int {
 		return cmp.Or(cmp.Compare(b.Share, a.Share), strings.Compare(a.Country, b.Country), strings.Compare(a.From+a.To, b.From+b.To))
 	})
 	for _, m := range e.Moves {
 		e.Moved += m.Share
 	}
+
 	if e.Moved > 1-1e-9 { // rounding errors
 		e.Moved = 1
 	}
@@ -199,6 +213,7 @@ func (c *Comparison) effectForKind(id string, before, after *Service, k policy.A
 		e.More = len(e.Moves) - maxMoves
 		e.Moves, e.unlisted = slices.Clip(e.Moves[:maxMoves]), e.Moves[maxMoves:]
 	}
+
 	return e
 }
 
@@ -212,6 +227,7 @@ func (svc *Service) distribution(k policy.AnswerKind, class uint16) map[answerKe
 		m[answerKey{"nothing", ""}] = 1
 		return m
 	}
+
 	o := &svc.outcomes[k][class]
 	for i, at := range o.sets {
 		set := &svc.Sets[at]
@@ -235,12 +251,14 @@ func minimalMoves(before, after map[answerKey]float64) map[[2]string]float64 {
 			total += d
 		}
 	}
+
 	for _, a := range slices.SortedFunc(maps.Keys(after), order) {
 		p := after[a]
 		if d := p - before[a]; d > 1e-9 {
 			to, gains[a] = append(to, a), d
 		}
 	}
+
 	moves := map[[2]string]float64{}
 	for _, a := range from {
 		for _, b := range to {
@@ -251,5 +269,6 @@ func minimalMoves(before, after map[answerKey]float64) map[[2]string]float64 {
 			moves[[2]string{x, y}] += loses[a] * gains[b] / total
 		}
 	}
+
 	return moves
 }

@@ -46,6 +46,7 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 		if n.Kind == "latency" {
 			fmt.Fprintf(&b, "%x;", rtt.sum)
 		}
+
 		for _, c := range n.Children {
 			switch n.Kind {
 			case "geo":
@@ -54,6 +55,7 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 			case "latency":
 				fmt.Fprintf(&b, "%v,", c.Regions)
 			}
+
 			place := strconv.AppendBool(make([]byte, 0, 64), c.Place.Located)
 			for _, n := range []uint64{math.Float64bits(c.Place.Point.Lat), math.Float64bits(c.Place.Point.Lon), uint64(c.Place.Bias)} {
 				place = strconv.AppendUint(append(place, ','), n, 32)
@@ -62,6 +64,7 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 		}
 		b.WriteByte('|')
 	}
+
 	if t.HasCapacity() {
 		b.WriteString("capacity")
 	}
@@ -82,10 +85,12 @@ func (s *Snapshot) classifierFor(prev *Snapshot, t *steer.Tree) *classifier {
 	if g := s.classifiers[key]; g != nil {
 		return g
 	}
+
 	g := prev.classifiers[key]
 	if g == nil || !s.canReuseClassifiers(prev) {
 		g = newClassifier(key, t, s.geo, s.rtt)
 	}
+
 	s.addClassifier(g)
 	return g
 }
@@ -126,6 +131,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 				g.asns = append(g.asns, c.Match.ASNs...)
 			}
 		}
+
 		if n.Kind == "latency" {
 			g.asns = append(g.asns, rtt.sampledASNs()...)
 			for subject := range rtt.bySubject {
@@ -138,6 +144,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 			}
 		}
 	}
+
 	g.nestPrefixes()
 	g.private = geo.NewPrivateNetworks(g.prefixes, table.OverridePrefixes())
 	slices.Sort(g.asns)
@@ -161,6 +168,7 @@ func (cf *classifier) nestPrefixes() {
 				break
 			}
 		}
+
 		if l := lengths[p.Addr().Is4()]; len(l) == 0 || l[len(l)-1] != p.Bits() {
 			lengths[p.Addr().Is4()] = append(l, p.Bits())
 		}
@@ -175,6 +183,7 @@ func (cf *classifier) build(parts []geo.Part) {
 		cf.orders, cf.weight, cf.extraCost = [][][]uint8{orders}, []float64{1}, []float64{0}
 		return
 	}
+
 	indexes := cf.table.Places()
 	known := map[string]uint16{}
 	var extraSums [][2]float64 // by class: the sum of extra, and the number of terms
@@ -185,6 +194,7 @@ func (cf *classifier) build(parts []geo.Part) {
 				c.prefixes = append(c.prefixes, cf.prefixes[i])
 			}
 		}
+
 		orders, extra := cf.orderOf(&c)
 		var name []byte
 		for j, o := range orders {
@@ -193,9 +203,11 @@ func (cf *classifier) build(parts []geo.Part) {
 				cf.firstChoice[j][o[0]] = true
 			}
 		}
+
 		if cf.bounded { // clients with a cheaper alternative are shed first, so they need their own class
 			name = strconv.AppendInt(name, int64(costBucket(extra)), 10)
 		}
+
 		class, ok := known[string(name)]
 		if !ok && len(known) < geo.MaxClasses-1 {
 			class = uint16(len(cf.orders))
@@ -203,22 +215,26 @@ func (cf *classifier) build(parts []geo.Part) {
 			cf.orders = append(cf.orders, orders)
 			extraSums = append(extraSums, [2]float64{})
 		}
+
 		extraSums[class][0] += extra
 		extraSums[class][1]++
 		return class // 0 once all classes are used up
 	}
+
 	var classes *geo.Classes
 	if parts != nil && len(cf.prefixes)+len(cf.asns) == 0 { // only places matter
 		classes, parts = cf.table.Fold(parts, classOf)
 	} else {
 		classes, parts = cf.table.Divide(cf.prefixes, cf.asns, classOf)
 	}
+
 	cf.weight, cf.extraCost = make([]float64, len(cf.orders)), make([]float64, len(cf.orders))
 	total := 0.0
 	for _, p := range parts {
 		cf.weight[p.Class] += p.Addresses
 		total += p.Addresses
 	}
+
 	cf.countryBlocks = countryBlocksOf(indexes, parts)
 	for class := range cf.weight {
 		if total > 0 {
@@ -226,6 +242,7 @@ func (cf *classifier) build(parts []geo.Part) {
 		}
 		cf.extraCost[class] = extraSums[class][0] / extraSums[class][1]
 	}
+
 	if len(cf.orders) > 1 {
 		cf.classes = classes
 	}
@@ -245,6 +262,7 @@ func (cf *classifier) orderOf(c *client) (orders [][]uint8, extra float64) {
 			}
 		}
 	}
+
 	return orders, extra
 }
 
@@ -266,6 +284,7 @@ func (cf *classifier) clientAt(addr netip.Addr) client {
 	if cf.table == nil {
 		return client{}
 	}
+
 	f := cf.table.Find(addr)
 	c := client{place: f.Place, asn: f.ASN}
 	addr, _, _ = geo.Normalize(addr, addr.BitLen()) // as Classes.Lookup does, however few bits are known
@@ -274,6 +293,7 @@ func (cf *classifier) clientAt(addr netip.Addr) client {
 			c.prefixes = append(c.prefixes, p)
 		}
 	}
+
 	slices.SortFunc(c.prefixes, longestFirst)
 	return c
 }

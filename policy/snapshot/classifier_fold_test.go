@@ -29,19 +29,23 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 			}
 			list = append(list, service(fmt.Sprintf("s%d.example.com", n), nearest(names...)))
 		}
+
 		s := recordsState(t, pools, list...)
 		for _, name := range indexes {
 			s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: name}}})
 		}
 		return s
 	}
+
 	for i, name := range indexes {
 		pools = append(pools, policy.Pool{Name: name, Region: name, Endpoints: []policy.Endpoint{{Name: "a", Addresses: addrs(fmt.Sprintf("192.0.2.%d", i+1), fmt.Sprintf("2001:db8::%d", i+1))}}})
 	}
+
 	few, many := compile(t, nil, state(20)), compile(t, nil, state(200))
 	if few.folded || !many.folded || many.NumClassifiers() <= maxDivided {
 		t.Fatalf("of %d geographies it folds: %v; of %d: %v", few.NumClassifiers(), few.folded, many.NumClassifiers(), many.folded)
 	}
+
 	size := func(s *Snapshot) (n int) {
 		for _, g := range s.classifiers {
 			n += g.classes.Bytes()
@@ -51,6 +55,7 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 	if a, b := size(few), size(many); b*50 > a {
 		t.Errorf("a geography takes %d bytes folded and %d divided", b, a)
 	}
+
 	same := func(what string, a, b *Snapshot) {
 		t.Helper()
 		r, wider := rand.New(rand.NewPCG(1, 2)), 0
@@ -60,6 +65,7 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 			if r.IntN(4) == 0 {
 				q.Client, q.Bits = netip.AddrFrom16([16]byte{0x2a, byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32())}), 128
 			}
+
 			p := q
 			p.Service = b.index.services[a.Services.At(i).ID]
 			x, y := a.Decide(q), b.Decide(p)
@@ -77,13 +83,16 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 				wider++
 			}
 		}
+
 		if (wider > 0) != (a.folded != b.folded) {
 			t.Errorf("%s: %d scopes differ", what, wider)
 		}
 	}
+
 	same("folded", few, many)
 	grown := compile(t, few, state(200))
 	same("grown", few, grown)
+
 	shrunk := compile(t, grown, state(20))
 	if !grown.folded || shrunk.folded {
 		t.Errorf("grown it folds: %v; shrunk again: %v", grown.folded, shrunk.folded)

@@ -41,10 +41,12 @@ func (c *Comparison) samplesOf(o origin) sampleList {
 	if o.source == capacity.Requests {
 		counts = c.demand.Requests[o.subject]
 	}
+
 	l, ok := c.samples[o]
 	if ok || len(counts) == 0 {
 		return l
 	}
+
 	for _, n := range counts {
 		addr := n.Network.Addr()
 		place, _ := c.after.geo.Lookup(addr)
@@ -52,6 +54,7 @@ func (c *Comparison) samplesOf(o origin) sampleList {
 			l.list, l.total = append(l.list, sample{addr, n.Network.Bits(), place, n.Count}), l.total+n.Count
 		}
 	}
+
 	c.samples[o] = l
 	return l
 }
@@ -85,6 +88,7 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 	if ok {
 		return list
 	}
+
 	index, total := map[cohort]int{}, 0.0
 	add := func(v sample) {
 		k := cohort{place: v.place}
@@ -94,6 +98,7 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 		if key.now != nil {
 			k.now, _ = key.now.lookup(v.addr, v.bits)
 		}
+
 		i, ok := index[k]
 		if !ok {
 			i, index[k] = len(list), len(list)
@@ -101,6 +106,7 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 		}
 		list[i].share, total = list[i].share+v.share, total+v.share
 	}
+
 	if o.source == capacity.Population {
 		byPlace := func(g *classifier) bool { return g == nil || len(g.prefixes)+len(g.asns) == 0 }
 		c.after.populationSamples(byPlace(key.was) && byPlace(key.now) && c.before.State.Places.Sum() == c.after.State.Places.Sum(), add)
@@ -109,9 +115,11 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 			add(v)
 		}
 	}
+
 	for i := range list {
 		list[i].share /= total
 	}
+
 	c.cohortCache[key] = list
 	return list
 }
@@ -148,6 +156,7 @@ func (c *Comparison) blendOf(svc *Service) (b blend) {
 				evidence, b.requests = evidence+total, b.requests+total/float64(sharers)
 			}
 		}
+
 		add(own, 1)
 		for _, p := range svc.tree.Pools {
 			add("pool/"+p.Name, max(1, c.before.dependentCount(p.Name)))
@@ -155,16 +164,19 @@ func (c *Comparison) blendOf(svc *Service) (b blend) {
 		for i := range requests {
 			requests[i].share /= b.requests
 		}
+
 		if evidence < capacity.MinCount {
 			requests, b.requests = nil, 0
 		}
 	}
+
 	if o := (origin{capacity.Queries, own}); !svc.isInside && c.samplesOf(o).total >= capacity.MinCount {
 		queries, b.queries = []blendPart{{o, 1}}, c.samplesOf(o).total
 	}
 	if requests != nil && queries != nil && !c.covers(svc, requests, queries) {
 		requests, b.requests = nil, 0
 	}
+
 	left := 1.0
 	for _, parts := range [][]blendPart{requests, queries} {
 		for _, p := range parts {
@@ -174,6 +186,7 @@ func (c *Comparison) blendOf(svc *Service) (b blend) {
 			left *= fallbackShare
 		}
 	}
+
 	b.parts = append(b.parts, blendPart{origin{source: capacity.Population}, left})
 	return b
 }
@@ -185,6 +198,7 @@ func (c *Comparison) covers(svc *Service, requests, queries []blendPart) bool {
 	if kind == policy.AnswerKinds || !svc.ready {
 		return true
 	}
+
 	regions := func(parts []blendPart) map[string]float64 {
 		shares := map[string]float64{}
 		for _, p := range parts {
@@ -197,8 +211,10 @@ func (c *Comparison) covers(svc *Service, requests, queries []blendPart) bool {
 				}
 			}
 		}
+
 		return shares
 	}
+
 	logged := regions(requests)
 	for region, share := range regions(queries) {
 		if share >= 0.1 && logged[region] == 0 {
@@ -221,10 +237,12 @@ func (c *Comparison) blends() (blends map[string]blend, volumes map[string]float
 			requests, queries = requests+b.requests, queries+b.queries
 		}
 	}
+
 	perQuery := 1.0
 	if queries > 0 {
 		perQuery = requests / queries
 	}
+
 	for id, b := range blends {
 		few := c.samplesOf(origin{capacity.Queries, "service/" + id}).total
 		volumes[id] = cmp.Or(b.requests, max(few, 1)*perQuery)
@@ -242,9 +260,11 @@ func (c *Comparison) countryBlocks(o origin, svc *Service) (list []countryBlock)
 		}
 		return list
 	}
+
 	for _, k := range c.cohorts(o, svc, svc) {
 		list = append(list, countryBlock{c.after.geo.Places()[k.place].Country, k.now, k.share})
 	}
+
 	slices.SortStableFunc(list, func(a, b countryBlock) int { return cmp.Compare(a.class, b.class) })
 	return list
 }

@@ -33,6 +33,7 @@ func Compile(prev *Snapshot, state *policy.State, local Local) (*Snapshot, error
 	if prev == nil {
 		prev = &Snapshot{State: policy.NewState()}
 	}
+
 	s, err := compileWith(prev, state, local, prev.folded)
 	if errors.Is(err, errRefold) {
 		s, err = compileWith(prev, state, local, !prev.folded)
@@ -54,22 +55,27 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 	}
 	s.domains = health.DownDomains(state, local.Down)
 	s.hasOwnControls = servicesWithControls(state)
+
 	if d, ok := s.deltaSince(prev); ok && folds == prev.folded {
 		return s, s.update(prev, d)
 	}
+
 	s.loadClientData(prev)
 	s.index = &nameIndex{pools: make(map[string]int32, state.Pools.Len()), services: make(map[string]int32, state.Services.Len())}
 	pools := make([]*steer.Pool, 0, state.Pools.Len())
 	s.classifiers, s.interned = map[string]*classifier{}, map[serviceKey]*Service{}
+
 	for name, o := range state.Pools.Refs {
 		p := prev.lastPool(name).Renew(state, &o.Spec, s.poolAnswers(prev, &o.Spec), s.poolInputs())
 		s.index.pools[name] = int32(len(pools))
 		pools = append(pools, p)
 	}
+
 	s.pools = NewList(len(pools), func(i int32) *steer.Pool { return pools[i] })
 	for _, r := range state.Regions.All {
 		s.index.sharedCapacity = s.index.sharedCapacity || r.Spec.Capacity != nil
 	}
+
 	s.indexServices()
 	services := make([]*Service, 0, state.Services.Len())
 	for id, o := range state.Services.Refs {
@@ -83,9 +89,11 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 		}
 		services = append(services, svc)
 	}
+
 	if folds != (len(s.classifiers) > maxDivided) {
 		return nil, errRefold
 	}
+
 	s.buildClassifiers()
 	s.Services = NewLazyList(len(services), func(i int32) *Service { return services[i] }, s.refreshService)
 	s.overlayZones(prev)
@@ -124,12 +132,14 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 	if !s.hasOwnControls[id] {
 		return s.pool
 	}
+
 	pools := map[string]*steer.Pool{}
 	for name := range s.State.PoolsOf(spec) {
 		o, ok := s.State.Pools.Get(name)
 		if pools[name] != nil || !ok {
 			continue
 		}
+
 		by := s.poolInputs()
 		by.Service = id
 		p := steer.NewPool(s.State, &o.Spec, s.pool(name).Answers, by)
@@ -140,6 +150,7 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 		}
 		pools[name] = p
 	}
+
 	return func(name string) *steer.Pool { return pools[name] }
 }
 
@@ -199,6 +210,7 @@ func (s *Snapshot) loadClientData(prev *Snapshot) {
 		}
 		s.census = new(census)
 	}
+
 	if s.rtt = prev.rtt; s.rtt == nil || s.rtt.sum != latenciesSum(s.State) || s.geo != prev.geo {
 		s.rtt = newLatencies(s.State, s.geo)
 	}
@@ -223,12 +235,14 @@ func (s *Snapshot) poolAnswers(prev *Snapshot, pool *policy.Pool) []steer.Answer
 	for i := range pool.Endpoints {
 		fixed = fixed && !pool.Endpoints[i].Flattens()
 	}
+
 	if old := prev.lastPool(pool.Name); old != nil && fixed {
 		was, ok := prev.State.Pools.Get(pool.Name)
 		if n := len(pool.Endpoints); ok && n > 0 && n == len(was.Spec.Endpoints) && &was.Spec.Endpoints[0] == &pool.Endpoints[0] {
 			return old.Answers
 		}
 	}
+
 	list := make([]steer.Answers, len(pool.Endpoints))
 	for i := range list {
 		list[i] = edition.Answers(s.State, &pool.Endpoints[i])

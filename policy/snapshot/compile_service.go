@@ -23,10 +23,12 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 		}
 		return old, nil
 	}
+
 	key, shares := serviceKeyOf(&o.Spec), !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec) && o.Spec.Inside == nil
 	if like := s.interned[key]; like != nil && shares {
 		return like.cloneAs(id, o), nil
 	}
+
 	svc, err := s.compileSide(prev, id, o, pool)
 	if err == nil && o.Spec.Inside != nil {
 		err = s.compileInside(prev, svc, pool)
@@ -37,6 +39,7 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 	if shares && !svc.hasCapacity() { // with a capacity, the service's own load affects its answers
 		s.interned[key] = svc
 	}
+
 	return svc, nil
 }
 
@@ -46,6 +49,7 @@ func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[polic
 	if err != nil {
 		return nil, err
 	}
+
 	ttl := o.Spec.TTLRange()
 	tree.ApplySafetyRules(s.State, &o.Spec)
 	svc := &Service{compiled: compiled{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}}
@@ -53,6 +57,7 @@ func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[polic
 		k := o.Spec.Sticky.WithDefaults()
 		svc.sticky = &k
 	}
+
 	svc.usesLatency = slices.ContainsFunc(tree.Ordered, func(n *steer.Node) bool { return n.Kind == "latency" })
 	for _, p := range tree.Pools {
 		svc.aliases = svc.aliases || slices.ContainsFunc(p.Answers, func(a steer.Answers) bool { return a.CNAME != "" })
@@ -78,6 +83,7 @@ func (s *Snapshot) refreshService(_ int32, last *Service) *Service {
 	if like, ok := s.evaluatedByTree.Load(last.tree); ok && like.(*Service).tree != last.tree && !s.hasOwnControls[last.ID] { // its pools have changed
 		return like.(*Service).cloneAs(last.ID, last.spec)
 	}
+
 	pool := s.poolsOf(last, last.ID, &last.spec.Spec)
 	if !last.usesPools(pool) {
 		return s.evaluatedCopy(last, pool)
@@ -88,6 +94,7 @@ func (s *Snapshot) refreshService(_ int32, last *Service) *Service {
 	if evaluated := last.evaluated.Load(); evaluated != nil {
 		return evaluated
 	}
+
 	return last
 }
 
@@ -96,11 +103,13 @@ func (s *Snapshot) evaluatedCopy(last *Service, pool func(name string) *steer.Po
 	if like, ok := s.evaluatedByTree.Load(last.tree); ok && !s.hasOwnControls[last.ID] {
 		return like.(*Service).cloneAs(last.ID, last.spec)
 	}
+
 	svc := s.evaluatedSide(last, pool, nil)
 	if last.inside != nil {
 		svc.inside = s.evaluatedSide(last.inside, pool, svc.Sets)
 		svc.Sets = svc.inside.Sets
 	}
+
 	if !s.hasOwnControls[last.ID] {
 		if like, ok := s.evaluatedByTree.LoadOrStore(last.tree, svc); ok {
 			return like.(*Service).cloneAs(last.ID, last.spec)
@@ -121,6 +130,7 @@ func (s *Snapshot) evaluatedSide(last *Service, pool func(name string) *steer.Po
 		svc.tree.ApplySafetyRules(s.State, last.Spec())
 		bare = svc.tree.Bare()
 	}
+
 	s.evaluate(svc, earlier...)
 	svc.tree = bare
 	return svc
@@ -180,6 +190,7 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 		}
 		w.table[k] = list
 	}
+
 	w.sets, svc.Sets = svc.Sets, append([]AnswerSet(nil), svc.Sets...)
 	svc.outcomes, svc.ready = svc.classifier.outcomes.intern(&w.table), true
 	evalScratchPool.Put(w)
@@ -207,6 +218,7 @@ func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Servic
 	for i := range g.orders {
 		list = append(list, steer.WeightedClass{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
 	}
+
 	switch {
 	case !svc.tree.HasCapacity():
 	case s.State.Feature >= feature.Shedding:
@@ -254,5 +266,6 @@ func (svc *Service) Regions() []string {
 			}
 		}
 	}
+
 	return slices.Sorted(maps.Keys(seen))
 }

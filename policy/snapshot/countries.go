@@ -90,6 +90,7 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 	case svc.Spec().InsideOnly():
 		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s answers only inside sources (queries from your own networks); add the parameter inside=true to see its answers", service)
 	}
+
 	if len(assume) > 0 {
 		tree, err := s.treeAssuming(svc, assume)
 		if err != nil {
@@ -100,19 +101,23 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 		s.evaluate(other)
 		svc = other
 	}
+
 	r := &Reach{Service: service, Inside: inside, Services: 1, Assumed: assume, Index: s.State.Index}
 	k, ok := svc.Kind(typ)
 	if !ok {
 		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no endpoints with records of that type", service)
 	}
+
 	r.Type = k.TypeName()
 	w, b := newReachTally(), c.blendOf(cmp.Or(c.before.serviceByID(service), s.serviceByID(service)))
 	if inside {
 		b = c.blendOf(svc)
 	}
+
 	for _, p := range b.parts {
 		w.add(c.countryBlocks(p.origin, svc), []serviceKind{{svc, k, p.share}}, true)
 	}
+
 	r.Sources = []string{b.source()}
 	w.fill(r, 1)
 	return r, svc, nil
@@ -130,10 +135,12 @@ func (c *Comparison) RegionShares(svc *Service) map[string]float64 {
 			}
 		}
 	}
+
 	sum := map[ReachShare]float64{}
 	for class, weight := range weights {
 		svc.addShares(kind, uint16(class), weight, false, sum)
 	}
+
 	shares := make(map[string]float64, len(sum))
 	for key, share := range sum {
 		shares[key.Region] = share
@@ -170,17 +177,21 @@ func (c *Comparison) WorldReach() *Reach {
 		if k == policy.AnswerKinds {
 			continue
 		}
+
 		for i := range svc.outcomes[k] {
 			work += 1 + len(svc.outcomes[k][i].sets)
 		}
+
 		if work > maxReachWork {
 			r.LeftOut++
 			continue
 		}
+
 		b, ok := blends[svc.ID]
 		if !ok { // the change adds it
 			b, volumes[svc.ID] = c.blendOf(svc), 1
 		}
+
 		for _, p := range b.parts {
 			g := group{svc.classifier, p.origin}
 			if groups[g] == nil {
@@ -189,13 +200,16 @@ func (c *Comparison) WorldReach() *Reach {
 			groups[g] = append(groups[g], serviceKind{svc, k, volumes[svc.ID] * p.share})
 			sources[p.source] += volumes[svc.ID] * p.share
 		}
+
 		total += volumes[svc.ID]
 		r.Services++
 	}
+
 	w := newReachTally()
 	for _, g := range order {
 		w.add(c.countryBlocks(g.origin, groups[g][0].svc), groups[g], false)
 	}
+
 	r.Sources = capacity.MainSources(sources)
 	w.fill(r, cmp.Or(total, 1))
 	return r
@@ -234,11 +248,13 @@ func (w *reachTally) add(blocks []countryBlock, services []serviceKind, endpoint
 		for i < len(blocks) && blocks[i].class == class {
 			i++
 		}
+
 		sum, weight := map[ReachShare]float64{}, 0.0
 		for _, r := range services {
 			r.svc.addShares(r.kind, class, r.weight, endpoints, sum)
 			weight += r.weight
 		}
+
 		keys := slices.SortedFunc(maps.Keys(sum), compareShares) // floating-point sums depend on their order
 		for _, p := range blocks[from:i] {
 			into := w.countries[p.country]
@@ -265,6 +281,7 @@ func (svc *Service) addShares(k policy.AnswerKind, class uint16, weight float64,
 			}
 			continue
 		}
+
 		for _, e := range set.Endpoints {
 			sum[ReachShare{Endpoint: e, Region: svc.regionOf(e)}] += weight * o.probs[i] / float64(len(set.Endpoints))
 		}
@@ -297,13 +314,16 @@ func (w *reachTally) fill(r *Reach, total float64) {
 				all[key] += n / total
 			}
 		}
+
 		c.Distribution, c.More = topShares(w.countries[country], w.weight[country], maxReachShares)
 		r.Countries = append(r.Countries, c)
 	}
+
 	slices.SortStableFunc(r.Countries, func(a, b CountryReach) int { return cmp.Compare(b.Weight, a.Weight) })
 	if r.Nothing < 1e-9 { // rounding error
 		r.Nothing = 0
 	}
+
 	r.Regions, _ = topShares(regions, 1, len(regions))
 	r.Endpoints, r.More = topShares(all, 1, maxReachEndpoints)
 }
@@ -315,6 +335,7 @@ func topShares(of map[ReachShare]float64, total float64, most int) (list []Reach
 		key.Probability = min(n/total, 1) // clamp rounding errors
 		list = append(list, key)
 	}
+
 	slices.SortFunc(list, func(a, b ReachShare) int {
 		return cmp.Or(cmp.Compare(b.Probability, a.Probability), compareShares(a, b))
 	})

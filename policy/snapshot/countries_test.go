@@ -15,6 +15,7 @@ func TestReachMatchesExplain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, assume := range [][]string{nil, {"down:region/us"}, {"drain:endpoint/own1/a", "share:region/eu=50"}} {
 		r, _, err := s.Reach("s1.example.com", dnszone.TypeA, assume)
 		if err != nil {
@@ -23,23 +24,28 @@ func TestReachMatchesExplain(t *testing.T) {
 		if len(r.Countries) < 200 {
 			t.Fatalf("there are %d countries", len(r.Countries))
 		}
+
 		weight, regions := 0.0, map[string]float64{}
 		for i, c := range r.Countries {
 			weight += c.Weight
 			for _, d := range c.Distribution {
 				regions[d.Region] += c.Weight * d.Probability
 			}
+
 			if c.Country == "" || i > 40 {
 				continue
 			}
+
 			x, err := s.Explain(ExplainQuery{Name: dnszone.MustName("s1.example.com"), Type: dnszone.TypeA, Somebody: feed.LatencySubject{Country: c.Country}, Assume: assume})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			want := map[string]float64{}
 			for _, d := range x.Distribution {
 				want[d.Endpoint] += d.Probability
 			}
+
 			for _, d := range c.Distribution {
 				if math.Abs(want[d.Endpoint]-d.Probability) > 1e-9 || len(want) != len(c.Distribution) {
 					t.Errorf("%v: %s is answered %+v and explained %+v", assume, c.Country, c.Distribution, want)
@@ -47,9 +53,11 @@ func TestReachMatchesExplain(t *testing.T) {
 				}
 			}
 		}
+
 		if math.Abs(weight-1) > 1e-9 || r.Nothing != 0 {
 			t.Errorf("%v: the countries weigh %v, and %v gets nothing", assume, weight, r.Nothing)
 		}
+
 		for _, g := range r.Regions {
 			if math.Abs(regions[g.Region]-g.Probability) > 1e-9 || len(regions) != len(r.Regions) {
 				t.Errorf("%v: region %s has %v, not %v", assume, g.Region, g.Probability, regions[g.Region])
@@ -65,6 +73,7 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	mean := map[string]float64{}
 	for _, svc := range s.Services.All() {
 		r, _, err := s.Reach(svc.ID, dnszone.TypeA, nil)
@@ -75,15 +84,18 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 			mean[g.Region] += g.Probability / 130
 		}
 	}
+
 	w := s.WorldReach()
 	if w.Services != 130 || w.LeftOut != 0 || len(w.Regions) != 3 || len(w.Countries) < 200 {
 		t.Errorf("%d services, %d left out, %+v", w.Services, w.LeftOut, w.Regions)
 	}
+
 	for _, g := range w.Regions {
 		if math.Abs(mean[g.Region]-g.Probability) > 1e-9 {
 			t.Errorf("region %s has %v of the world, and %v on average", g.Region, g.Probability, mean[g.Region])
 		}
 	}
+
 	if next, err := Compile(s, flipVerdict(state, "own7"), Local{Geo: embedded(t)}); err != nil || next.census != s.census {
 		t.Errorf("a verdict causes the addresses to be counted again: %v", err)
 	}
@@ -96,6 +108,7 @@ func TestReachWithoutData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r, _, err := s.Reach("s0.example.com", dnszone.TypeA, nil)
 	if err != nil || len(r.Countries) != 1 || r.Countries[0].Weight != 1 || len(r.Regions) == 0 {
 		t.Errorf("%+v %v", r, err)

@@ -40,6 +40,7 @@ func (svc *Service) decideSplit(q *Query, src *clientSource, o *outcome, scope u
 	if svc.sticky == nil {
 		client = q.Rand
 	}
+
 	d.Set = o.descend(o.choices[form.from:form.from+form.n], client)
 	d.TTL = min(d.TTL, svc.Sets[d.Set].TTL)
 	return d
@@ -53,20 +54,24 @@ func (svc *Service) Decide(q *Query) Decision {
 	if len(svc.outcomes[q.Kind]) == 0 {
 		return Decision{Set: -1, TTL: svc.TTL}
 	}
+
 	var src clientSource
 	src.init(svc, q)
 	class, scope := svc.classifier.lookup(src.addr, src.bits)
+
 	o := &svc.outcomes[q.Kind][class]
 	if d := o.division; d != nil {
 		i, length := svc.shedChoice(d.choices, &src)
 		o, scope = &d.outcomes[i], max(scope, length)
 	}
+
 	var client uint64
 	if svc.sticky != nil {
 		var length uint8
 		client, length = stickyHash(svc.sticky, src.addr, src.bits)
 		scope = max(scope, length)
 	}
+
 	scope = src.scope(scope)
 	if o.only > 0 {
 		return Decision{Set: o.only - 1, TTL: o.onlyTTL, Scope: scope}
@@ -74,6 +79,7 @@ func (svc *Service) Decide(q *Query) Decision {
 	if len(o.sets) == 0 {
 		return Decision{Set: o.only - 1, TTL: o.ttl, Scope: scope}
 	}
+
 	var set int32
 	if o.choices != nil {
 		if o.split {
@@ -87,5 +93,6 @@ func (svc *Service) Decide(q *Query) Decision {
 		}
 		set = o.sets[i]
 	}
+
 	return Decision{Set: set, TTL: min(o.ttl, svc.Sets[set].TTL), Scope: scope}
 }

@@ -29,6 +29,7 @@ func (svc *Service) servedTTLs() map[string]uint32 {
 			}
 		}
 	}
+
 	for side := range svc.sides {
 		for k := range side.outcomes {
 			for i := range side.outcomes[k] {
@@ -42,6 +43,7 @@ func (svc *Service) servedTTLs() map[string]uint32 {
 			}
 		}
 	}
+
 	found := map[string]uint32{}
 	for i, m := range most {
 		if m == 0 {
@@ -53,6 +55,7 @@ func (svc *Service) servedTTLs() map[string]uint32 {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -85,6 +88,7 @@ func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 		if old == svc {
 			return
 		}
+
 		k := step{was: old.tree}
 		if svc != nil {
 			k.is, k.declared = svc.tree, svc.spec.Rev != old.spec.Rev
@@ -97,6 +101,7 @@ func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 		}
 		groups[k] = append(groups[k], ServiceRef{old.ID, i})
 	}
+
 	if prev.index == s.index { // most services have the same index in both
 		for i := range prev.Services.Diff(&s.Services) {
 			if old := prev.Services.At(i); int(i) < s.Services.Len() && s.Services.Last(i).ID == old.ID {
@@ -110,11 +115,13 @@ func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 			compare(int32(i), old, s.serviceByID(old.ID))
 		}
 	}
+
 	for _, k := range order {
 		var now map[string]uint32
 		if svc := first[k][1]; svc != nil {
 			now = svc.servedTTLs()
 		}
+
 		for endpoint, ttl := range first[k][0].servedTTLs() {
 			left, stays := now[endpoint]
 			if !stays || left < ttl {
@@ -122,6 +129,7 @@ func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -145,6 +153,7 @@ func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, s
 			pools = append(pools, at)
 		}
 	}
+
 	slices.Sort(pools)
 	byTree := map[*steer.Tree]map[string]uint32{} // by tree: the TTLs of the requested endpoints that it serves
 	for _, i := range s.dependentsOf(slices.Compact(pools)) {
@@ -152,6 +161,7 @@ func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, s
 		if len(svc.Sets) <= fewSets && !svc.hasAnyEndpoint(endpoints) {
 			continue
 		}
+
 		served, ok := byTree[svc.tree]
 		if !ok {
 			for endpoint, ttl := range svc.servedTTLs() {
@@ -164,6 +174,7 @@ func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, s
 			}
 			byTree[svc.tree] = served
 		}
+
 		for endpoint, ttl := range served {
 			yield(i, svc.ID, endpoint, ttl)
 		}

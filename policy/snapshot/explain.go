@@ -135,26 +135,31 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 	case q.Client.IsSingleIP():
 		x.Client = q.Client.Addr().String()
 	}
+
 	static := s.State.ZoneFor(q.Name)
 	if static == nil {
 		x.Result = "refused"
 		x.Reasons = []string{fmt.Sprintf("%s is not in any hosted zone, so the response is REFUSED", q.Name)}
 		return x, nil
 	}
+
 	z := s.zones[static.Name.Key()]
 	x.Zone = z.Name
 	owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, q.Name)
 	x.Owner = at
+
 	if hidden {
 		x.Result = "static"
 		x.Reasons = append(x.Reasons, fmt.Sprintf("%s is at or below the delegation or DNAME at %s, which takes precedence", q.Name, at))
 		return x, nil
 	}
+
 	if owner == nil {
 		x.Result, x.TTL = "nxdomain", z.NegativeTTL
 		x.Reasons = []string{fmt.Sprintf("zone %s has no %s and no wildcard for it", z.Name, q.Name)}
 		return x, nil
 	}
+
 	if at != q.Name {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("%s is answered by the wildcard %s", q.Name, at))
 	}
@@ -162,6 +167,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 		s.explainStatic(x, z, owner, q.Type)
 		return x, nil
 	}
+
 	svc := x.explainSide(s.Services.At(owner.Service-1), &q)
 	kind, ok := svc.Kind(q.Type)
 	if !ok {
@@ -172,6 +178,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 		}
 		return x, nil
 	}
+
 	x.Service, x.TTL = svc.ID, svc.TTL
 	tree := s.fullTree(svc)
 	if len(q.Assume) > 0 {
@@ -180,6 +187,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 			return nil, err
 		}
 	}
+
 	s.explainSteered(x, svc, tree, kind, q)
 	return x, nil
 }
@@ -190,11 +198,13 @@ func (s *Snapshot) explainStatic(x *Explanation, z *Zone, o *dnszone.Owner, typ 
 	if set == nil {
 		set = o.Find(dnszone.TypeCNAME)
 	}
+
 	if set == nil {
 		x.Result, x.TTL = "nodata", z.NegativeTTL
 		x.Reasons = append(x.Reasons, fmt.Sprintf("%s exists in zone %s but has no %s", x.Name, z.Name, x.Type))
 		return
 	}
+
 	x.Result, x.TTL = "static", set.TTL
 	share := Share{Probability: 1, Answers: []string{}}
 	share.Answers = append(share.Answers, formatRData(set.Type, set.Data)...)
@@ -221,6 +231,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 	for i, n := range tree.Ordered {
 		s.explainOrder(x, svc, n, &svc.classifier.rankers[i], &cl)
 	}
+
 	class, overflows := s.explainShedding(x, svc, tree, &cl, q)
 	r := tree.Evaluate(k, class, svc.familiesTogether(), &x.Branches)
 	x.Result, x.Tier = "answer", r.Text()
@@ -230,6 +241,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 	if r.Declined {
 		x.Result = "servfail"
 	}
+
 	tmp := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
 	b := outcomeBuilder{svc: tmp, known: map[setKey]int32{}}
 	o := b.withOverflows(b.outcome(r, k), overflows, tree, k)
@@ -245,11 +257,13 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		x.TTL = min(x.TTL, set.TTL)
 		x.Distribution = append(x.Distribution, share)
 	}
+
 	for _, p := range tree.Pools {
 		for i := range p.Members {
 			x.Endpoints = append(x.Endpoints, s.explainEndpoint(p, i, k))
 		}
 	}
+
 	x.addPanicReasons(tree, k)
 	for _, kept := range tree.Kept[k] {
 		switch {
@@ -259,12 +273,14 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 			x.Reasons = append(x.Reasons, fmt.Sprintf("safety rule %s is not satisfied: %s", kept.Rule, kept.Text))
 		}
 	}
+
 	x.addReasons(svc, r, o.ttl, cl.place)
 	if r.Split {
 		x.explainSplit(svc, tmp, &o, q)
 	} else if q.Somebody.Country == "" && q.Somebody.ASN == 0 {
 		x.addScopeReason(svc)
 	}
+
 	if svc.sticky != nil && len(r.Picks) > 1 && !r.Split {
 		x.explainSticky(svc, tmp, &b, r, k, q)
 	}
@@ -277,11 +293,13 @@ func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomeBuilder, r stee
 		x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: each /%d (IPv4) or /%d (IPv6) keeps one of these answers while it is available", svc.sticky.IPv4, svc.sticky.IPv6))
 		return
 	}
+
 	src := svc.clientSource(q.query())
 	if !src.addr.IsValid() {
 		x.Reasons = append(x.Reasons, "sticky: the resolver's address decides which answer it gets")
 		return
 	}
+
 	o := outcome{choices: b.choices(r.Shares, k), topLevel: len(r.Shares)}
 	hash, length := stickyHash(svc.sticky, src.addr, src.bits)
 	set := &tmp.Sets[o.stickySet(hash)]
@@ -297,17 +315,20 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 			if !ok || !o.Spec.Endpoints[i].Flattens() {
 				continue
 			}
+
 			target := o.Spec.Endpoints[i].Hostname
 			sets, err := s.State.Flatten(target)
 			if err != nil {
 				x.Reasons = append(x.Reasons, fmt.Sprintf("%s flattens %s and is skipped: %v", p.Members[i].ID, target, err.Error()))
 				continue
 			}
+
 			for _, set := range sets {
 				if len(set.Data) > 0 {
 					x.Reasons = append(x.Reasons, fmt.Sprintf("%s flattens %s: %s, cacheable for %d s", p.Members[i].ID, target, strings.Join(formatRData(set.Type, set.Data), ", "), set.TTL))
 				}
 			}
+
 			if r, _ := s.State.ResolutionOf(&o.Spec.Endpoints[i]); r.Failing != 0 {
 				x.Reasons = append(x.Reasons, p.Members[i].ID+": "+r.Problem())
 			}
@@ -325,6 +346,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 	if p.ServesInPanic(m, k) {
 		st.Status, st.Why = policy.Up, p.Panic
 	}
+
 	if o, ok := s.State.Pools.Get(p.Name); ok && i < len(o.Spec.Endpoints) {
 		if v, ok := s.State.DecisiveVerdict(&o.Spec, &o.Spec.Endpoints[i], s.local.Down); ok {
 			agreed := 0
@@ -333,6 +355,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 					agreed++
 				}
 			}
+
 			st.Ballots = v.Ballots
 			if _, signal := policy.SignalBallot(v.Ballots); len(v.Ballots) > 0 && !signal {
 				st.Quorum = fmt.Sprintf("%d/%d", agreed, len(v.Ballots))
@@ -343,6 +366,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 			}
 		}
 	}
+
 	return st
 }
 

@@ -17,15 +17,18 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 	if err != nil {
 		return nil, err
 	}
+
 	state := s.State.WithControls(controls)
 	by := s.poolInputs()
 	by.Service, by.Domains = svc.ID, health.DownDomainsAssuming(state, s.local.Down, assumed)
+
 	pools := map[string]*steer.Pool{}
 	for name := range state.PoolsOf(svc.Spec()) {
 		o, ok := state.Pools.Get(name)
 		if pools[name] != nil || !ok {
 			continue
 		}
+
 		p := steer.NewPool(state, &o.Spec, s.pool(name).Answers, by)
 		for i := range p.Members {
 			m := &p.Members[i]
@@ -33,9 +36,11 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 				m.Assume(status)
 			}
 		}
+
 		p.UpdatePanic()
 		pools[name] = p
 	}
+
 	tree, err := steer.Build(&svc.spec.Spec, func(name string) *steer.Pool { return pools[name] }, state.Template)
 	if err == nil {
 		tree.ApplySafetyRules(state, svc.Spec())
@@ -55,6 +60,7 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 		if i == 0 {
 			c.ID = assumedID
 		}
+
 		ok := true
 		if c.Action == policy.Share {
 			at := strings.LastIndexByte(id, '=')
@@ -64,11 +70,13 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 				id = id[:at]
 			}
 		}
+
 		id = policy.CanonicalTarget(id)
 		t, err := policy.ParseTarget(id)
 		if c.Target = id; !ok || err != nil {
 			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
+
 		switch c.Action {
 		case policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share:
 			controls = append(controls, c)
@@ -83,6 +91,7 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 	}
+
 	return status, controls, nil
 }
 

@@ -37,6 +37,7 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 	if r.known == nil || r.at != s.Position || len(r.known) >= maxReasons {
 		r.at, r.known = s.Position, map[reasonKey]string{}
 	}
+
 	src := svc.clientSource(&q)
 	class, _ := svc.classifier.lookup(src.addr, src.bits)
 	key := reasonKey{tree: svc.tree, kind: kind, class: class}
@@ -58,6 +59,7 @@ func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16, pa
 	if part > 0 {
 		c.Class = c.Overflows[part-1].Class
 	}
+
 	result := whole.tree.Evaluate(kind, c.Class, svc.familiesTogether(), &x.Branches)
 	x.addPanicReasons(whole.tree, kind)
 	x.addBranchReasons()

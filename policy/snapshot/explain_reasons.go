@@ -21,6 +21,7 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 	if source.Kind != "" {
 		from = fmt.Sprintf("%s (%s)", source.Name, source.Kind)
 	}
+
 	switch {
 	case q.City != nil:
 		cl.place, from = q.City.Place, "the built-in city list"
@@ -42,6 +43,7 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 			_, length := stickyHash(svc.sticky, w.addr, w.bits)
 			scope = max(scope, length)
 		}
+
 		x.Scope = w.scope(scope)
 		if w.isResolver {
 			by := "address unknown"
@@ -54,12 +56,14 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 				break
 			}
 		}
+
 		addr, _, _ := geo.Normalize(w.addr, w.bits)
 		cl = svc.classifier.clientAt(addr)
 		if f := s.geo.Find(addr); f.Override != "" {
 			from = "the configuration: places, " + f.Override
 		}
 	}
+
 	p := cl.place
 	x.Place = &ExplainedPlace{
 		Country: p.Country, Continent: p.Continent, City: p.City, Subdivision: p.Subdivision, ASN: cl.asn,
@@ -81,6 +85,7 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 		}
 		return
 	}
+
 	costs := a.costs(cl, svc.classifier.rtt)
 	measured := 0
 	for _, l := range costs {
@@ -88,6 +93,7 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 			measured++
 		}
 	}
+
 	tallies, paths := a.talliesFor(cl, svc.classifier.rtt), make([]string, len(costs))
 	for i, l := range costs {
 		paths[i] = n.Children[i].Path
@@ -107,11 +113,13 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 		case a.kind == "latency":
 			to.Source = "no recent measurement: estimated from distance"
 		}
+
 		if math.IsInf(to.Km, 1) {
 			to.Km = 0
 		}
 		x.Distances = append(x.Distances, to)
 	}
+
 	if len(tallies) > 0 && measured < len(costs) {
 		x.explainBeacons(n.Path, paths, costs, tallies)
 	} else if a.kind == "latency" && measured < len(costs) {
@@ -138,11 +146,13 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 			add("the client's location is unknown (%s), so branches are tried in their configured order", x.Place.Source)
 		}
 	}
+
 	x.addBranchReasons()
 	add("%s", answeredFrom(r))
 	if r.Together {
 		add(`answers use only regions that have both IPv4 and IPv6, so that A and AAAA queries lead to the same regions (the service's setting "families: together")`)
 	}
+
 	switch {
 	case x.TTL < ttl:
 		add("TTL %d s comes from a flattened hostname's records, and is below the service's %d s (flattened: Meridian resolves the hostname and returns its addresses)", x.TTL, ttl)
@@ -177,9 +187,11 @@ func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery
 	if q.Somebody != (feed.LatencySubject{}) || !src.addr.IsValid() {
 		return
 	}
+
 	tmp.sticky = svc.sticky
 	d := tmp.decideSplit(q.query(), &src, o, x.Scope)
 	x.Scope = d.Scope
+
 	gets := "addresses"
 	switch {
 	case d.Set < 0:
@@ -187,6 +199,7 @@ func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery
 	case tmp.Sets[d.Set].CNAME != "":
 		gets = "a hostname"
 	}
+
 	x.Reasons = append(x.Reasons, fmt.Sprintf("this client (scope /%d) gets %s", x.Scope, gets))
 	if svc.sticky != nil && d.Set >= 0 {
 		x.Sticky = tmp.Sets[d.Set].Endpoints[0]

@@ -27,6 +27,7 @@ func tierState() *policy.State {
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	s.Regions.Set("r0", region("r0", "IAD"))
 	s.Regions.Set("r1", region("r1", "FRA"))
+
 	next := byte(0)
 	for _, p := range []policy.Pool{
 		{Name: "p", Region: "r0", Monitor: "m", MinAvailable: units.Amount{Count: 2}, Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}},
@@ -39,6 +40,7 @@ func tierState() *policy.State {
 		}
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
+
 	putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{
 		Failover: []policy.Branch{{Steering: policy.Steering{Pool: "p"}}, {Steering: policy.Steering{Pool: "q"}}},
 	}})
@@ -71,31 +73,38 @@ func TestTiers(t *testing.T) {
 			for _, e := range c.down {
 				setVerdict(s, fmt.Sprintf("%s/%c@m", pool(e), e), policy.Down, 100)
 			}
+
 			for _, e := range c.drained {
 				drain(s, "c"+string(e), fmt.Sprintf("endpoint/%s/%c", pool(e), e))
 			}
+
 			compiled, err := snapshot.Compile(nil, s, snapshot.Local{})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("www.example.com"), Type: dnszone.TypeA, Client: netip.MustParsePrefix("8.8.8.8/32")})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			var got []string
 			for _, d := range x.Distribution {
 				got = append(got, d.Endpoint[len(d.Endpoint)-1:])
 			}
+
 			slices.Sort(got)
 			if strings.Join(got, "") != c.want || x.Tier != c.tier.String() {
 				t.Errorf("%v by %q, want %s by %q", got, x.Tier, c.want, c.tier)
 			}
+
 			text := x.Text()
 			for _, part := range append(c.reasons, "answered from: "+x.Tier, "TTL") {
 				if !strings.Contains(text, part) {
 					t.Errorf("%q is not in the explanation:\n%s", part, text)
 				}
 			}
+
 			for _, e := range x.Endpoints {
 				letter := e.Endpoint[len(e.Endpoint)-1:]
 				if down := strings.Contains(c.down, letter); (e.Status == policy.Down) != down || (e.Drained != "") != strings.Contains(c.drained, letter) {
@@ -113,6 +122,7 @@ func TestIslandIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("www.example.com"), Type: dnszone.TypeA, Client: netip.MustParsePrefix("8.8.8.8/32")})
 	if err != nil {
 		t.Fatal(err)
@@ -137,6 +147,7 @@ func TestEffective(t *testing.T) {
 			t.Errorf("%s is %s, %q, %v; want %s, %q", endpoint, status, got, ok, want, why)
 		}
 	}
+
 	expect(snapshot.Local{}, "a", policy.Up, "")
 	expect(snapshot.Local{Down: map[string]bool{"p/a@m": true}}, "a", policy.Down, "no leader")
 	o, _ := s.Regions.Get("r0")
@@ -144,6 +155,7 @@ func TestEffective(t *testing.T) {
 	s.Regions.Set("r0", o)
 	setVerdict(s, "p/a@m", policy.Down, 100)
 	expect(snapshot.Local{}, "b", policy.Down, "region/r0 counts as down: 1 of 2")
+
 	if _, _, ok := compile(t, nil, s, snapshot.Local{}).Effective("p", "nobody"); ok {
 		t.Error("an endpoint that is not there")
 	}
@@ -156,6 +168,7 @@ func TestUnmatchablePrefixWarnings(t *testing.T) {
 		p := netip.MustParsePrefix(cidr)
 		s.Places.Set(cidr, policy.Object[location.Override]{Spec: location.Override{CIDR: p, Country: "DE"}})
 	}
+
 	w := strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "\n")
 	for cidr, deserted := range map[string]bool{
 		"2001:0:102::/48": true, "2002:c000:201:7::/64": true, "2002:c000:200::/40": false, "2001::/32": true, "2001:db8::/64": false,
@@ -174,9 +187,11 @@ func TestQuorumWarnings(t *testing.T) {
 	s.Monitors.Set("m", o)
 	warned := func() string { return strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; ") }
 	s.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Region: "r0"})
+
 	if w := warned(); !strings.Contains(w, "needs 2 regions, but the nodes are in 1") || !strings.Contains(w, "needs 1 continents, but the nodes are in 0") {
 		t.Error(w)
 	}
+
 	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Region: "r1"})
 	if w := warned(); strings.Contains(w, "2 regions") {
 		t.Error(w)
@@ -191,11 +206,13 @@ func TestSignalWarnings(t *testing.T) {
 	if w := warned(); !strings.Contains(w, "monitor m: signal ok has never been set, so its endpoints follow whenStale: keep") {
 		t.Error(w)
 	}
+
 	v := policy.Signal{Name: "ok", Status: policy.Up, MaxAge: policy.DefaultSignalAge}
 	s.Signals.Set("ok", v)
 	if w := warned(); strings.Contains(w, "signal") {
 		t.Error(w)
 	}
+
 	v.Stale = true
 	s.Signals.Set("ok", v)
 	if w := warned(); !strings.Contains(w, "monitor m: signal ok is stale (last set at 1970-01-01T00:00:00Z, valid for 1m0s), so its endpoints follow whenStale: keep") {
@@ -239,17 +256,21 @@ func TestWritersAreExplained(t *testing.T) {
 		v.Standing = &policy.ReplicationStatus{Role: role}
 		s.Verdicts.Set(check, v)
 	}
+
 	s.Primaries.Set("p", policy.Primary{Endpoint: "a"})
 	putService(s, policy.Service{Name: dnszone.MustName("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "p", Role: monitor.RolePrimary}})
 	drain(s, "c1", "region/r0")
+
 	compiled, err := snapshot.Compile(nil, s, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	x, err := compiled.Explain(snapshot.ExplainQuery{Name: dnszone.MustName("db.example.com"), Type: dnszone.TypeA, Client: netip.MustParsePrefix("198.51.100.7/32")})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []string{
 		"100.0 %  192.0.2.1 ", "endpoint/p/a is drained by control c1, but receives writes until another server is promoted", "endpoint/p/b: is not the primary",
 		"TTL 5 s is the minimum of the service's range (5 to 30 s): a change is coming",
@@ -258,6 +279,7 @@ func TestWritersAreExplained(t *testing.T) {
 			t.Errorf("it does not say %q:\n%s", want, x.Text())
 		}
 	}
+
 	if len(x.Endpoints) == 0 || x.Endpoints[0].Role != monitor.RolePrimary {
 		t.Errorf("the roles are missing: %+v", x.Endpoints)
 	}

@@ -17,10 +17,12 @@ func (x *Explanation) Text(sections ...string) string {
 	if len(x.Assumed) > 0 {
 		fmt.Fprintf(&b, ", assuming %s", strings.Join(x.Assumed, ", "))
 	}
+
 	fmt.Fprintf(&b, "\n\n  result    %s\n", x.Result)
 	if x.Side != "" {
 		fmt.Fprintf(&b, "  side      %s\n", x.Side)
 	}
+
 	if x.Place != nil {
 		where := "not known"
 		if x.Place.Located {
@@ -28,6 +30,7 @@ func (x *Explanation) Text(sections ...string) string {
 		}
 		fmt.Fprintf(&b, "  place     %s\n  source    %s\n", where, x.Place.Source)
 	}
+
 	if len(x.Distribution) > 0 {
 		b.WriteString("\nAnswers\n")
 		tenths := perMille(x.Distribution)
@@ -36,6 +39,7 @@ func (x *Explanation) Text(sections ...string) string {
 		}
 		fmt.Fprintf(&b, "  TTL %d s, scope /%d\n", x.TTL, x.Scope)
 	}
+
 	if len(x.Distances) > 0 {
 		b.WriteString("\nDistances\n")
 		for _, d := range x.Distances {
@@ -44,6 +48,7 @@ func (x *Explanation) Text(sections ...string) string {
 			b.WriteByte('\n')
 		}
 	}
+
 	if len(x.Endpoints) > 0 {
 		b.WriteString("\nEndpoints\n")
 		for _, e := range x.Endpoints {
@@ -54,6 +59,7 @@ func (x *Explanation) Text(sections ...string) string {
 					fmt.Fprintf(&b, ", %s", e.Role)
 				}
 			}
+
 			if v, ok := policy.SignalBallot(e.Ballots); ok {
 				fmt.Fprintf(&b, " by %s (%s)", v.Vantage, v.Error)
 			}
@@ -69,10 +75,12 @@ func (x *Explanation) Text(sections ...string) string {
 			b.WriteByte('\n')
 		}
 	}
+
 	b.WriteString(strings.Join(sections, "") + "\nWhy\n")
 	for _, r := range x.Reasons {
 		fmt.Fprintf(&b, "  - %s\n", r)
 	}
+
 	fmt.Fprintf(&b, "\nstate index %d\n", x.Index)
 	return b.String()
 }
@@ -85,6 +93,7 @@ func perMille(shares []Share) []float64 {
 		whole[i], rests[i] = math.Modf(shares[i].Probability * 1000)
 		spare, order[i] = spare+rests[i], i
 	}
+
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rests[b], rests[a]) })
 	for rank, i := range order {
 		if float64(rank) < math.Round(spare) {
@@ -107,5 +116,6 @@ func (l BranchDistance) note() string {
 	case l.Biased != l.Km:
 		return fmt.Sprintf("  (%.0f km with bias)", l.Biased)
 	}
+
 	return ""
 }

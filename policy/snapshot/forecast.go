@@ -35,6 +35,7 @@ func (c *Comparison) Losses(q LossQuery) (*capacity.Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, a := range q.Assume { // a mistyped name must not pass for a harmless change
 		_, target, _ := strings.Cut(a, ":")
 		if strings.HasPrefix(a, string(policy.Share)+":") {
@@ -44,6 +45,7 @@ func (c *Comparison) Losses(q LossQuery) (*capacity.Report, error) {
 			return nil, err
 		}
 	}
+
 	var targets []string
 	for _, t := range q.Targets {
 		if err := s.checkTarget(t); err != nil {
@@ -51,24 +53,29 @@ func (c *Comparison) Losses(q LossQuery) (*capacity.Report, error) {
 		}
 		targets = append(targets, policy.CanonicalTarget(t))
 	}
+
 	if targets == nil {
 		targets = capacity.LossTargets(s.State)
 	}
+
 	after := s.world()
 	if len(controls) > 0 {
 		state, inputs := s.State.WithControls(controls), s.poolInputs()
 		inputs.Domains = health.DownDomains(state, s.local.Down)
 		after = capacity.NewWorld(state, inputs, nil)
 	}
+
 	loads := capacity.CurrentLoads(c.before.State, q.Now)
 	m, candidates := c.model(after.Assuming(statuses), loads), []capacity.Peak{{Loads: loads}}
 	if q.Peak {
 		candidates = append(candidates, c.demand.Peaks...)
 	}
+
 	r := &capacity.Report{Peak: q.Peak, Losses: m.Lose(targets, candidates), Assumed: q.Assume, Missing: c.demand.Missing, Index: c.before.State.Index}
 	for _, f := range r.Losses {
 		f.Trim()
 	}
+
 	if len(q.Assume) > 0 || c.before != c.after {
 		r.Change = m.Lose([]string{""}, candidates)[0].Trim()
 	}
@@ -127,12 +134,14 @@ func (tables classTables) clients(c *Comparison, b blend, was, now *Service) (cl
 		t = &classTable{was: key[0], now: key[1], byPair: map[[2]uint16]int{}, byOrders: map[string]int{}, audiences: map[origin]*capacity.Audience{}}
 		tables[key] = t
 	}
+
 	for _, p := range b.parts {
 		if t.audiences[p.origin] == nil {
 			t.audiences[p.origin] = t.audience(c, p.origin, c.cohorts(p.origin, was, now))
 		}
 		clients.Audiences = append(clients.Audiences, capacity.WeightedAudience{Audience: t.audiences[p.origin], Share: p.share})
 	}
+
 	clients.Classes = t.classes
 	return clients
 }
@@ -143,15 +152,18 @@ func (t *classTable) class(was, now uint16) int {
 	if ok {
 		return i
 	}
+
 	class := capacity.Class{Before: t.was.orders[was]}
 	if t.now != nil {
 		class.After = t.now.orders[now]
 	}
+
 	name := fmt.Sprint(class)
 	if i, ok = t.byOrders[name]; !ok {
 		i, t.byOrders[name] = len(t.classes), len(t.classes)
 		t.classes = append(t.classes, class)
 	}
+
 	t.byPair[[2]uint16{was, now}] = i
 	return i
 }
@@ -166,10 +178,12 @@ func (t *classTable) audience(c *Comparison, o origin, cohorts []cohort) *capaci
 		}
 		return &a.Groups[i]
 	}
+
 	for _, k := range cohorts {
 		g := group(t.class(k.was, k.now))
 		g.Share, g.Places = g.Share+k.share, append(g.Places, capacity.Place{Place: &places[k.place], Share: k.share})
 	}
+
 	if o.source == capacity.Population && t.now != nil && t.was.key == t.now.key && c.before.State.Places.Sum() == c.after.State.Places.Sum() {
 		for class := range t.was.orders { // the sample misses small and private networks, which may have their own pools
 			group(t.class(uint16(class), uint16(class))).Share += fallbackShare * fallbackShare
@@ -186,6 +200,7 @@ func (c *Comparison) CoarseWeights() []policy.ClientWeights {
 	for _, v := range volumes {
 		least = min(least, v)
 	}
+
 	tables, layouts := classTables{}, map[*classifier]map[serviceKey]string{}
 	coarse := func(key, layout string, b blend, svc *Service, volume float64) policy.ClientWeights {
 		clients := tables.clients(c, b, svc, svc)
@@ -195,20 +210,24 @@ func (c *Comparison) CoarseWeights() []policy.ClientWeights {
 				shares[g.Class] += a.Share * g.Share
 			}
 		}
+
 		w := policy.ClientWeights{Key: key, Layout: layout, Source: b.source(), Volume: roundBits(volume / least)}
 		for i, share := range shares {
 			w.Classes = append(w.Classes, policy.ClassWeight{Orders: clients.Classes[i].Before, Share: roundBits(share)})
 		}
+
 		slices.SortStableFunc(w.Classes, func(a, b policy.ClassWeight) int { return cmp.Compare(b.Share, a.Share) })
 		w.Classes = w.Classes[:min(len(w.Classes), maxCoarseClasses)]
 		return w
 	}
+
 	byLayout := map[string]policy.ClientWeights{}
 	var measured []policy.ClientWeights
 	for _, svc := range c.before.Services.All() {
 		if layouts[svc.classifier] == nil {
 			layouts[svc.classifier] = map[serviceKey]string{}
 		}
+
 		layout, ok := layouts[svc.classifier][serviceKeyOf(svc.Spec())]
 		if !ok {
 			layout = capacity.Layout(c.before.fullTree(svc))
@@ -221,6 +240,7 @@ func (c *Comparison) CoarseWeights() []policy.ClientWeights {
 			measured = append(measured, coarse("service/"+svc.ID, layout, b, svc, volumes[svc.ID]))
 		}
 	}
+
 	slices.SortFunc(measured, func(a, b policy.ClientWeights) int {
 		return cmp.Or(cmp.Compare(b.Volume, a.Volume), strings.Compare(a.Key, b.Key))
 	})

@@ -28,6 +28,7 @@ func (s *Snapshot) Count() (e querystats.EndpointCount, list querystats.ServiceC
 			}
 		}
 	}
+
 	list.Items = []querystats.DegradedService{}
 	for _, svc := range s.Services.All() {
 		list.All++
@@ -35,6 +36,7 @@ func (s *Snapshot) Count() (e querystats.EndpointCount, list querystats.ServiceC
 			list.Items = append(list.Items, querystats.DegradedService{Service: svc.ID, Up: up, Endpoints: all})
 		}
 	}
+
 	list.Short = len(list.Items)
 	slices.SortFunc(list.Items, func(a, b querystats.DegradedService) int {
 		return cmp.Or(cmp.Compare(a.Up*b.Endpoints, b.Up*a.Endpoints), strings.Compare(a.Service, b.Service))
@@ -59,6 +61,7 @@ func (s *Snapshot) countFailing(list *querystats.ServiceCount) {
 			drained = append(drained, querystats.FailingService{Service: svc.ID, Serves: querystats.ServesDrained})
 		}
 	}
+
 	byName := func(a, b querystats.FailingService) int { return strings.Compare(a.Service, b.Service) }
 	slices.SortFunc(down, byName)
 	slices.SortFunc(drained, byName)
@@ -95,6 +98,7 @@ func (s *Snapshot) Unhealthy(service string) (down, unknown int) {
 	if svc == nil {
 		return 0, 0
 	}
+
 	for _, p := range svc.Pools() {
 		for i := range p.Members {
 			switch m := &p.Members[i]; {
@@ -106,6 +110,7 @@ func (s *Snapshot) Unhealthy(service string) (down, unknown int) {
 			}
 		}
 	}
+
 	return down, unknown
 }
 
@@ -115,6 +120,7 @@ func (s *Snapshot) Healthy(service string) (up, all int) {
 	if svc == nil {
 		return 0, 0
 	}
+
 	for _, p := range svc.Pools() {
 		all += len(p.Members)
 		for i := range p.Members {

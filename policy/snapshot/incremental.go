@@ -37,6 +37,7 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.sharedCapacity || catalogsDiffer(oldState, newState) {
 		return d, false
 	}
+
 	for _, sums := range [][2]uint64{
 		{oldState.Regions.Sum(), newState.Regions.Sum()}, {oldState.Monitors.Sum(), newState.Monitors.Sum()},
 		{oldState.Templates.Sum(), newState.Templates.Sum()}, {oldState.SafetyRules.Sum(), newState.SafetyRules.Sum()},
@@ -47,10 +48,12 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 			return d, false
 		}
 	}
+
 	services := newState.Services.Touched(oldState.Services)
 	if len(services) > maxEditedServices {
 		return d, false
 	}
+
 	for _, id := range services {
 		switch before, after := oldState.Services.Ref(id), newState.Services.Ref(id); {
 		case before == nil && after == nil:
@@ -68,10 +71,12 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 			d.services = append(d.services, id)
 		}
 	}
+
 	pools, ok := newState.Pools.Since(oldState.Pools)
 	if !ok && newState.Pools.Sum() != oldState.Pools.Sum() {
 		return d, false
 	}
+
 	slices.Sort(pools)
 	for _, name := range slices.Compact(pools) {
 		switch {
@@ -83,23 +88,27 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 			d.newPools = append(d.newPools, name)
 		}
 	}
+
 	if len(prev.moved)+len(d.added)+len(d.deleted)+len(prev.newPools)+len(d.newPools) > len(prev.index.services)/churnDivisor {
 		return d, false
 	}
 	if d.zones, ok = editedKeys(newState.Zones, oldState.Zones); !ok {
 		return d, false
 	}
+
 	for _, key := range d.zones {
 		z, _ := newState.Zones.Get(key)
 		if _, ok := z.Owners.Since(prev.zones[key].static.Owners); !ok { // the zone was replaced as a whole
 			return d, false
 		}
 	}
+
 	if len(d.zones) > 0 || oldState.Resolutions.Sum() != newState.Resolutions.Sum() {
 		d.pools = append(d.pools, flatteningPools(newState)...)
 		slices.Sort(d.pools)
 		d.pools = slices.Compact(d.pools)
 	}
+
 	d.zones = append(d.zones, zonesWithChangedApex(oldState, newState)...)
 	d.all = oldState.Controls.Sum() != newState.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
 		!maps.Equal(prev.local.Passing, s.local.Passing) || !maps.Equal(prev.local.Writers, s.local.Writers)
@@ -111,10 +120,12 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 				d.verdictPools = append(d.verdictPools, pool)
 			}
 		}
+
 		slices.Sort(d.verdictPools)
 		d.verdictPools = slices.Compact(d.verdictPools)
 		d.all = !ok
 	}
+
 	return d, true
 }
 
@@ -160,6 +171,7 @@ func changedKeys(a, b map[string]units.Duration) (keys []string) {
 			keys = append(keys, k)
 		}
 	}
+
 	for k := range b {
 		if _, ok := a[k]; !ok {
 			keys = append(keys, k)
@@ -179,6 +191,7 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 	if len(d.added)+len(d.deleted) > 0 {
 		s.moved = cloneIndexes(s.moved)
 	}
+
 	var steered []overlay
 	var unused []*classifier // classifiers that may have lost their last service
 	for _, id := range d.deleted {
@@ -188,6 +201,7 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 		}
 		steered = append(steered, s.removeService(i)...)
 	}
+
 	s.addPools(prev, d.newPools)
 	refreshed := s.renewPools(prev, d.verdictPools)
 	var reshaped []int32
@@ -198,25 +212,30 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 			reshaped = append(reshaped, i)
 		}
 	}
+
 	recompile := s.dependentsOf(reshaped)
 	if slices.ContainsFunc(refreshed, func(i int32) bool { return s.dependents.At(i).len() > s.Services.Len()/2 }) {
 		s.Services = s.Services.InvalidateAll(s.refreshService) // faster than listing them
 	} else if len(refreshed) > 0 {
 		s.Services = s.Services.Invalidate(s.dependentsOf(refreshed), nil, s.refreshService)
 	}
+
 	for i, id := range d.added {
 		s.moved[id] = int32(s.Services.Len() + i)
 		steered = append(steered, overlays(&s.State.Services.Ref(id).Spec, s.moved[id])...)
 	}
+
 	s.editZones(d.zones, steered)
 	edited := make(map[int32]string, len(d.services)+len(d.added))
 	for _, id := range slices.Concat(d.services, d.added) {
 		i, _ := s.serviceIndex(id)
 		edited[i] = id
 	}
+
 	if len(edited)+len(recompile)+len(unused) == 0 {
 		return nil
 	}
+
 	recompile = slices.AppendSeq(recompile, maps.Keys(edited))
 	slices.Sort(recompile)
 	return s.recompileServices(prev, slices.Compact(recompile), edited, unused)
@@ -248,12 +267,14 @@ func (s *Snapshot) addPools(prev *Snapshot, names []string) {
 	if len(names) == 0 {
 		return
 	}
+
 	s.newPools = cloneIndexes(s.newPools)
 	indexes := make([]int32, len(names))
 	for i, name := range names {
 		indexes[i] = int32(s.pools.Len() + i)
 		s.newPools[name] = indexes[i]
 	}
+
 	s.dependents = s.dependents.Grow(len(names)).With(indexes, func(int32) *dependents { return new(dependents) })
 	s.pools = s.pools.Grow(len(names)).With(indexes, func(i int32) *steer.Pool { return s.newPool(prev, names[i-indexes[0]]) })
 }
@@ -274,6 +295,7 @@ func (s *Snapshot) renewPools(prev *Snapshot, names []string) []int32 {
 			}
 		}
 	}
+
 	indexes := slices.Sorted(maps.Keys(made))
 	if len(indexes) > 0 {
 		s.pools = s.pools.With(indexes, func(i int32) *steer.Pool { return made[i] })
@@ -293,6 +315,7 @@ func (s *Snapshot) refreshPool(_ int32, last *steer.Pool) *steer.Pool {
 func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map[int32]string, unused []*classifier) error {
 	s.interned = map[serviceKey]*Service{}
 	defer func() { s.interned = nil }()
+
 	services, added := make([]*Service, 0, len(indexes)), 0
 	var none policy.Service
 	for _, i := range indexes {
@@ -304,6 +327,7 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 		} else {
 			added++
 		}
+
 		id, isEdited := edited[i]
 		var old *Service
 		var spec *policy.Object[policy.Service]
@@ -313,10 +337,12 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 		} else {
 			id, old, spec = last.ID, last, last.spec
 		}
+
 		svc, err := s.compileService(prev, old, id, spec)
 		if err != nil {
 			return fmt.Errorf("service %s: %w", id, err)
 		}
+
 		services = append(services, svc)
 		if last != nil && svc.classifier != last.classifier && !slices.Contains(unused, last.classifier) { // a pool's centroid moved, or the tree uses other places
 			unused = append(unused, last.classifier)
@@ -325,14 +351,17 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 			unused = append(unused, last.inside.classifier)
 		}
 	}
+
 	s.Services = s.Services.Grow(added).Invalidate(indexes, func(i int32) *Service {
 		at, _ := slices.BinarySearch(indexes, i)
 		return services[at]
 	}, s.refreshService)
 	s.dropUnusedClassifiers(unused)
+
 	if (len(s.classifiers) > maxDivided) != s.folded {
 		return errRefold
 	}
+
 	s.buildClassifiers()
 	return nil
 }
@@ -343,11 +372,13 @@ func (s *Snapshot) dropUnusedClassifiers(candidates []*classifier) {
 	for _, g := range candidates {
 		unused[g] = true
 	}
+
 	for i := 0; i < s.Services.Len() && len(unused) > 0; i++ {
 		for side := range s.Services.Last(int32(i)).sides {
 			delete(unused, side.classifier)
 		}
 	}
+
 	if len(unused) > 0 {
 		s.classifiers, s.sharesClassifiers = maps.Clone(s.classifiers), false
 		maps.DeleteFunc(s.classifiers, func(_ string, g *classifier) bool { return unused[g] })

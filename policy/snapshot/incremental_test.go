@@ -21,6 +21,7 @@ func TestAddAndDeleteMatchFullCompile(t *testing.T) {
 		}
 		return s
 	}
+
 	r := rand.New(rand.NewPCG(5, 6))
 	apex := dnszone.MustName("example.com")
 	state := manyServices(770, nearestOf) // so that the last chunk is added and removed
@@ -33,10 +34,12 @@ func TestAddAndDeleteMatchFullCompile(t *testing.T) {
 		for range 1 + r.IntN(3) {
 			addOrDelete(r, state)
 		}
+
 		next := compile(s, state)
 		if next.index == s.index {
 			quick++
 		}
+
 		if step%4 == 3 { // in between, leave many services unevaluated
 			next.Finish(func() bool { return true })
 			got, want := describe(next, s), describe(compile(nil, state), s)
@@ -48,6 +51,7 @@ func TestAddAndDeleteMatchFullCompile(t *testing.T) {
 		}
 		s = next
 	}
+
 	if quick < steps*9/10 {
 		t.Errorf("only %d of %d changes were spared a whole compilation", quick, steps)
 	}
@@ -83,16 +87,19 @@ func describe(s, prev *Snapshot) []string {
 			}
 		}
 	}
+
 	for i, p := range s.Pools() {
 		for _, user := range s.dependentsOf([]int32{int32(i)}) {
 			list = append(list, fmt.Sprint(p.Name, " serves ", s.Services.At(user).ID, " of ", s.dependentCount(p.Name)))
 		}
 	}
+
 	for _, d := range s.DeparturesSince(prev) {
 		for _, svc := range d.Services {
 			list = append(list, fmt.Sprint(d.Endpoint, " left ", svc, d.TTL, d.Stays))
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

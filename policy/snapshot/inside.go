@@ -69,6 +69,7 @@ func (x *Explanation) explainSide(svc *Service, q *ExplainQuery) *Service {
 	if svc.inside == nil {
 		return svc
 	}
+
 	source := q.source()
 	side := svc.For(source)
 	reason := fmt.Sprintf("the query comes from %s, which is not among the service's inside sources, so it gets the outside answer", source)
@@ -78,6 +79,7 @@ func (x *Explanation) explainSide(svc *Service, q *ExplainQuery) *Service {
 	case !source.IsValid():
 		reason = "this is the outside answer; to see the inside answer, give one of the service's inside addresses as the source"
 	}
+
 	x.Reasons = append(x.Reasons, reason)
 	return side
 }
@@ -111,6 +113,7 @@ func (s *Snapshot) sharedPoolWarnings(name string) []string {
 	if !ok {
 		return nil
 	}
+
 	isPool := func(p *steer.Pool) bool { return p.Name == name }
 	inside, outside := "", ""
 	for _, i := range s.dependents.At(at).appendTo(nil) {
@@ -124,9 +127,11 @@ func (s *Snapshot) sharedPoolWarnings(name string) []string {
 			}
 		}
 	}
+
 	if inside == "" || outside == "" {
 		return nil
 	}
+
 	return []string{fmt.Sprintf("pool %s answers the inside of service %s, but service %s also gives its addresses to outside sources and to secondaries; "+
 		"to keep them inside, use the pool only under inside", name, inside, outside)}
 }
@@ -144,6 +149,7 @@ func (s *Snapshot) allSharedPoolWarnings() (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -159,6 +165,7 @@ func (svc *Service) splitHorizonWarnings(tree *steer.Tree) []string {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -179,5 +186,6 @@ func hasAddress(p *steer.Pool, matches func(netip.Addr) bool) bool {
 			}
 		}
 	}
+
 	return false
 }

@@ -49,6 +49,7 @@ func TestEachSideAnswersAsIfItWereAlone(t *testing.T) {
 			default:
 				setVerdict(s, check, rapid.SampledFrom([]policy.Status{policy.Up, policy.Down}).Draw(t, "verdict"), 100+step)
 			}
+
 			snap = compile(t, snap, s, local)
 			for source, alone := range map[string]string{"10.1.2.3": "in", "::ffff:10.1.2.3": "in", "fe80::1%eth0": "in", "11.0.0.1": "out", "64:ff9b::a01:203": "out"} {
 				q := snapshot.Query{Resolver: netip.MustParseAddr(source), Told: true, Bits: 24, Rand: rapid.Uint64().Draw(t, "rand")}
@@ -112,6 +113,7 @@ func TestSplitHorizonWarnings(t *testing.T) {
 		if kind, _ := c.inside.Kind(); kind != "" {
 			svc.Inside = &policy.Inside{Sources: insideSources, Steer: c.inside}
 		}
+
 		putService(s, svc)
 		snap := compile(t, nil, s, snapshot.Local{})
 		for _, list := range [][]string{snap.Warnings(), snap.ServiceWarnings("www.example.com"), snap.PoolWarnings("q")} {

@@ -44,15 +44,18 @@ func (c *outcomeCache) intern(table *outcomeTable) *outcomeTable {
 			sum = mix(sum ^ uint64(k)<<56 ^ uint64(list[i].only)<<40 ^ uint64(len(list[i].sets))<<32 ^ uint64(list[i].ttl))
 		}
 	}
+
 	slot := &c[sum%uint64(len(c))]
 	sameList := func(a, b []outcome) bool { return slices.EqualFunc(a, b, sameOutcome) }
 	if known := slot.Load(); known != nil && slices.EqualFunc(known[:], table[:], sameList) {
 		return known
 	}
+
 	own := new(outcomeTable)
 	for k, list := range table {
 		own[k] = append(own[k], list...)
 	}
+
 	slot.Store(own)
 	return own
 }

@@ -28,6 +28,7 @@ func TestServiceKeyCoversAllFields(t *testing.T) {
 		default:
 			f.Set(reflect.New(f.Type().Elem()))
 		}
+
 		if serviceKeyOf(&svc) == plain {
 			t.Errorf("services with another %s pass for the same", name)
 		}

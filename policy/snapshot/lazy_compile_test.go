@@ -18,10 +18,12 @@ func TestLazyMatchesFullCompile(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		state := manyServices(600, nearestOf) // more than two chunks
 		state.Index = 10
+
 		s, err := Compile(nil, state, local)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		history := "" // the changes so far, for failure messages
 		for step := range 40 {
 			state = state.Clone()
@@ -29,27 +31,33 @@ func TestLazyMatchesFullCompile(t *testing.T) {
 			for range 1 + r.IntN(2) {
 				history += changeSomething(r, state) + "; "
 			}
+
 			if s, err = Compile(s, state, local); err != nil {
 				t.Fatal(err)
 			}
+
 			for range r.IntN(200) {
 				s.Decide(Query{Service: int32(r.IntN(s.Services.Len())), Client: netip.AddrFrom4([4]byte{8, 8, 8, 8}), Bits: 32})
 			}
+
 			if r.IntN(8) == 0 {
 				s.Finish(func() bool { return r.IntN(20) > 0 })
 			}
 			if step%8 != 7 {
 				continue
 			}
+
 			whole, err := Compile(nil, state, local)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for i, svc := range whole.Services.All() {
 				later := s.Services.At(int32(i))
 				if later.ID != svc.ID || later.TTL != svc.TTL || !maps.Equal(later.servedTTLs(), svc.servedTTLs()) {
 					t.Fatalf("seed %d, step %d: %s hands out %v, and is to hand out %v, after %s", seed, step, svc.ID, later.servedTTLs(), svc.servedTTLs(), history)
 				}
+
 				for _, client := range []string{"8.8.8.8", "91.0.0.1", "116.14.0.1"} {
 					q := Query{Service: int32(i), Client: netip.MustParseAddr(client), Bits: 32, Rand: r.Uint64()}
 					a, b := s.Decide(q), whole.Decide(q)
@@ -94,12 +102,14 @@ func changeSomething(r *rand.Rand, s *policy.State) string {
 		s.Pools.Set(pool, o)
 		return "another " + pool
 	}
+
 	o, _ := s.Services.Get(service)
 	o.Rev = s.Index
 	o.Spec.TTL = &policy.TTL{Min: 20, Max: 20}
 	if r.IntN(2) == 0 {
 		o.Spec.Steer = nearestOf(policy.Branch{Steering: policy.Steering{Pool: own}}, policy.Branch{Steering: policy.Steering{Pool: shared}})
 	}
+
 	s.Services.Set(service, o)
 	return "another " + service
 }

@@ -126,6 +126,7 @@ func (l *List[T]) Finish(more func() bool) (ok bool) {
 		if c.builder.Load() == nil {
 			continue
 		}
+
 		for i := n << chunkBits; i < min(l.length, (n+1)<<chunkBits); i++ {
 			if l.At(int32(i)); i&15 == 0 && !more() {
 				return false
@@ -133,6 +134,7 @@ func (l *List[T]) Finish(more func() bool) (ok bool) {
 		}
 		c.builder.Store(nil)
 	}
+
 	if l.lazyChunk != nil {
 		l.lazyChunk.Store(nil)
 	}
@@ -230,6 +232,7 @@ func (c *chunk[T]) copy(build func(i int32, last *T) *T) *chunk[T] {
 	if build != nil {
 		builder = &chunkBuilder[T]{build: build, last: new([1 << chunkBits]*T)}
 	}
+
 	for i := range c.elems {
 		v := c.elems[i].Load()
 		next.elems[i].Store(v)
@@ -240,9 +243,11 @@ func (c *chunk[T]) copy(build func(i int32, last *T) *T) *chunk[T] {
 			builder.last[i] = oldBuilder.previous(int32(i))
 		}
 	}
+
 	if builder == nil {
 		builder = oldBuilder
 	}
+
 	next.builder.Store(builder)
 	return next
 }

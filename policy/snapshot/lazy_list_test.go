@@ -66,6 +66,7 @@ func TestListSharesUnchangedChunks(t *testing.T) {
 	for i := range int32(chunkLen) {
 		base.At(chunkLen + i)
 	}
+
 	next := base.With([]int32{chunkLen + 7}, itemAt).Grow(1).With([]int32{3 * chunkLen}, itemAt)
 	builds = 0
 	if got, want := slices.Collect(next.Diff(&base)), []int32{chunkLen + 7, 3 * chunkLen}; !slices.Equal(got, want) || builds != 0 {
@@ -111,14 +112,17 @@ func TestListConcurrentReadersAgree(t *testing.T) {
 	var got [4]*listItem
 	var building, done sync.WaitGroup
 	building.Add(len(got))
+
 	l := NewList(1, itemAt).InvalidateAll(func(i int32, _ *listItem) *listItem {
 		building.Done()
 		building.Wait() // make every reader build its own version
 		return itemAt(i)
 	})
+
 	for r := range got {
 		done.Go(func() { got[r] = l.At(0) })
 	}
+
 	done.Wait()
 	if slices.ContainsFunc(got[:], func(v *listItem) bool { return v != l.At(0) }) {
 		t.Error("concurrent readers got different elements")
@@ -139,6 +143,7 @@ func TestListMatchesSlices(t *testing.T) {
 		for i := r.IntN(chunkLen); i < len(want); i += 1 + r.IntN(2*chunkLen) {
 			indexes = append(indexes, int32(i))
 		}
+
 		fresh := func(i int32) *listItem {
 			want[i] = step<<16 | int(i)
 			return &listItem{value: want[i]}
@@ -164,9 +169,11 @@ func TestListMatchesSlices(t *testing.T) {
 		default:
 			l.Finish(func() bool { return r.IntN(50) > 0 })
 		}
+
 		l.At(int32(r.IntN(l.Len())))
 		lists, wants = append(lists, l), append(wants, want)
 	}
+
 	for _, step := range r.Perm(len(lists)) {
 		var got []int
 		for _, v := range lists[step].All() {

@@ -37,5 +37,6 @@ func (s *Snapshot) Locate(a netip.Addr) *Location {
 	if source, ok := s.geo.ASNSource(); ok {
 		w.ASNDatabase = &source
 	}
+
 	return w
 }

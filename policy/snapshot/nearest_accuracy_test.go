@@ -53,25 +53,31 @@ func (g *syntheticDB) drawSpots(r *rand.Rand, n int) {
 			}
 		}
 	}
+
 	for _, lat := range []float64{-90, 90} {
 		for lon := -180.0; lon <= 180; lon += 15 {
 			add(lat, lon)
 			add(lat*(1-r.Float64()/100), lon)
 		}
 	}
+
 	for range n / 10 {
 		add(r.Float64()*180-90, 180-r.Float64())
 		add(r.Float64()*180-90, r.Float64()-180)
 	}
+
 	for _, lon := range []float64{-180, 180} {
 		add(-16, lon)
 	}
+
 	for _, code := range []string{"DE", "FJ", "US", "AQ", "KI", "", "ZZ"} {
 		g.spots, g.codes = append(g.spots, nil), append(g.codes, code) // no coordinates
 	}
+
 	for len(g.spots) < n {
 		add(math.Asin(r.Float64()*2-1)*180/math.Pi, r.Float64()*360-180)
 	}
+
 	for i, s := range g.spots {
 		if s != nil && s[1] > 180 {
 			g.spots[i][1] -= 360
@@ -87,10 +93,12 @@ func newSyntheticDB(t *testing.T, prefixes int) *syntheticDB {
 	r := rand.New(rand.NewPCG(1871, 7871))
 	g := &syntheticDB{spot: make(map[netip.Prefix]int, prefixes)}
 	g.drawSpots(r, 20_000)
+
 	w, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", DisableIPv4Aliasing: true, IncludeReservedNetworks: true, KeyGenerator: spotKey{}})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	records := make([]mmdbtype.DataType, len(g.spots))
 	for i, s := range g.spots {
 		m := mmdbtype.Map{"city": mmdbtype.Map{"names": mmdbtype.Map{"en": mmdbtype.String(fmt.Sprint(i))}}}
@@ -102,6 +110,7 @@ func newSyntheticDB(t *testing.T, prefixes int) *syntheticDB {
 		}
 		records[i] = m
 	}
+
 	// Insert wide prefixes first, so that they do not overwrite the narrow ones. Most are narrow.
 	shares := []int{8: 1, 12: 2, 16: 7, 20: 40, 22: 150, 24: 800}
 	for bits := len(shares) - 1; bits >= 0; bits-- {
@@ -109,11 +118,13 @@ func newSyntheticDB(t *testing.T, prefixes int) *syntheticDB {
 			g.lengths[0], g.lengths[1] = append(g.lengths[0], bits), append(g.lengths[1], bits+8)
 		}
 	}
+
 	for bits, share := range shares {
 		var list []netip.Prefix
 		for range share * prefixes / 2000 {
 			list = append(list, netip.PrefixFrom(drawV4(r), bits).Masked(), netip.PrefixFrom(drawV6(r), bits+8).Masked())
 		}
+
 		slices.SortFunc(list, netip.Prefix.Compare) // sorted input halves the writer's time
 		for _, p := range list {
 			i := r.IntN(len(records))
@@ -123,10 +134,12 @@ func newSyntheticDB(t *testing.T, prefixes int) *syntheticDB {
 			}
 		}
 	}
+
 	var b bytes.Buffer
 	if _, err := w.WriteTo(&b); err != nil {
 		t.Fatal(err)
 	}
+
 	g.file = b.Bytes()
 	return g
 }
@@ -155,6 +168,7 @@ func (g *syntheticDB) point(a netip.Addr) (p [2]float64, located bool) {
 	if a.Is6() {
 		family = 1
 	}
+
 	for _, bits := range g.lengths[family] {
 		prefix, _ := a.Prefix(bits)
 		i, ok := g.spot[prefix]
@@ -164,9 +178,11 @@ func (g *syntheticDB) point(a netip.Addr) (p [2]float64, located bool) {
 		if s := g.spots[i]; s != nil {
 			return *s, true
 		}
+
 		country, ok := geo.CountryPlace(g.codes[i])
 		return [2]float64{country.Point.Lat, country.Point.Lon}, ok
 	}
+
 	return p, false
 }
 
@@ -192,6 +208,7 @@ func accuracyState() *policy.State {
 	s := policy.NewState()
 	s.Index = 1
 	s.Zones.Set(apex.Key(), zoneOf(1))
+
 	var nearest []policy.Branch
 	for i, at := range accuracyRegions {
 		name := fmt.Sprintf("r%d", i)
@@ -200,6 +217,7 @@ func accuracyState() *policy.State {
 			Endpoints: []policy.Endpoint{{Name: "a", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}}})
 		nearest = append(nearest, policy.Branch{Steering: policy.Steering{Pool: name}})
 	}
+
 	putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Nearest: nearest}})
 	return s
 }
@@ -212,20 +230,24 @@ func TestNearestMatchesIndependentDistance(t *testing.T) {
 	if testing.Short() {
 		prefixes = 50_000
 	}
+
 	g := newSyntheticDB(t, prefixes)
 	table, err := geo.Load(g.file, "globe.mmdb")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, err := snapshot.Compile(nil, accuracyState(), snapshot.Local{Geo: table})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	kind, _ := policy.AnswerKindOf(dnszone.TypeA)
 	var regions [6][3]float64
 	for i, at := range accuracyRegions {
 		regions[i] = vector(at[0], at[1])
 	}
+
 	r := rand.New(rand.NewPCG(2, 3))
 	ties, unlocated := 0, 0
 	var answered [6]int
@@ -234,6 +256,7 @@ func TestNearestMatchesIndependentDistance(t *testing.T) {
 		if i%2 == 1 {
 			client = drawV6(r)
 		}
+
 		want := 0
 		at, located := g.point(client)
 		if !located {
@@ -245,13 +268,16 @@ func TestNearestMatchesIndependentDistance(t *testing.T) {
 				km[j] = kilometres(vector(at[0], at[1]), region)
 				nearest = min(nearest, km[j])
 			}
+
 			for km[want] > nearest+1 {
 				want++
 			}
+
 			if km[want] > nearest {
 				ties++
 			}
 		}
+
 		d := s.Decide(snapshot.Query{Kind: kind, Client: client, Bits: client.BitLen(), Rand: r.Uint64()})
 		data := s.Services.At(0).Sets[d.Set].Data[0]
 		got := int(data[len(data)-1]) - 1
@@ -260,6 +286,7 @@ func TestNearestMatchesIndependentDistance(t *testing.T) {
 		}
 		answered[got]++
 	}
+
 	t.Logf("%d prefixes: answered by region %v; %d ties within 1 km, %d clients without a place", len(g.spot), answered, ties, unlocated)
 	if ties < 100 || unlocated < 100 || answered[5] > 0 || min(answered[0], answered[1], answered[2], answered[3], answered[4]) < 100 {
 		t.Error("the addresses do not try all there is to try")

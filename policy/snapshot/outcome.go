@@ -63,27 +63,33 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		slices.SortStableFunc(picks, func(a, b steer.Pick) int { return cmp.Compare(b.Probability, a.Probability) })
 		picks = picks[:MaxVariants]
 	}
+
 	ttl := b.svc.TTL
 	if least := b.svc.minTTL; r.Need > 0 && least < ttl {
 		ttl = min(ttl, max(least, uint32(min(int64(r.Need/units.Duration(1e9)), math.MaxUint32))))
 	}
+
 	o := outcome{tier: r.Tier, ttl: ttl, split: r.Split}
 	if r.Declined {
 		o.only = Declined + 1
 	}
+
 	var variants []variant
 	if n := b.svc.spec.Spec.Answers; n > 1 {
 		variants = multiVariants(picks, n)
 	} else {
 		variants = singleVariants(picks)
 	}
+
 	reached, total := 0.0, 0.0
 	for _, v := range variants {
 		total += v.probability
 	}
+
 	if r.Split {
 		total = 1 // the rest gets no data
 	}
+
 	for i, v := range variants {
 		reached += v.probability / total
 		until := uint64(math.MaxUint64)
@@ -94,6 +100,7 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		o.thresholds = append(o.thresholds, until)
 		o.probs = append(o.probs, v.probability/total)
 	}
+
 	if len(o.sets) == 1 && !r.Split {
 		o.only, o.onlyTTL = o.sets[0]+1, min(ttl, b.svc.Sets[o.sets[0]].TTL)
 	}
@@ -109,11 +116,13 @@ func (b *outcomeBuilder) choices(shares []steer.Share, k policy.AnswerKind) []ch
 		shares []steer.Share
 		of     int // index of the parent choice
 	}
+
 	var list []choice
 	for todo := []level{{shares, -1}}; len(todo) > 0; todo = todo[1:] {
 		if at := todo[0].of; at >= 0 {
 			list[at].from, list[at].n = int32(len(list)), int32(len(todo[0].shares))
 		}
+
 		for _, s := range todo[0].shares {
 			c := choice{seed: hashName(s.Name), weight: s.Part, set: -1}
 			if s.Of == nil {
@@ -124,6 +133,7 @@ func (b *outcomeBuilder) choices(shares []steer.Share, k policy.AnswerKind) []ch
 			list = append(list, c)
 		}
 	}
+
 	return list
 }
 
@@ -133,6 +143,7 @@ func (b *outcomeBuilder) setIndex(picks []steer.Pick, k policy.AnswerKind) int32
 	for _, p := range picks {
 		key = append(append(key, p.Pool.Members[p.Member].ID...), 0)
 	}
+
 	at, ok := b.known[setKey(key)]
 	if !ok {
 		at = int32(len(b.svc.Sets))
@@ -155,12 +166,14 @@ func newAnswerSet(picks []steer.Pick, k policy.AnswerKind, ttl uint32) AnswerSet
 			a.CNAME = own.CNAME
 			return a
 		}
+
 		if set := own.Find(k); set != nil {
 			a.TTL = min(a.TTL, set.TTL)
 			if len(picks) == 1 {
 				a.Data = set.Data
 				continue
 			}
+
 			for _, d := range set.Data { // two endpoints may have the same record
 				if !slices.ContainsFunc(a.Data, func(other []byte) bool { return string(other) == string(d) }) {
 					a.Data = append(a.Data, d)
@@ -168,6 +181,7 @@ func newAnswerSet(picks []steer.Pick, k policy.AnswerKind, ttl uint32) AnswerSet
 			}
 		}
 	}
+
 	return a
 }
 
@@ -194,6 +208,7 @@ func multiVariants(picks []steer.Pick, n int) []variant {
 	if n == 0 {
 		return nil
 	}
+
 	share := inclusionProbabilities(picks, n)
 	cuts := []float64{0, 1} // offsets in [0, 1] at which the sample changes
 	end := make([]float64, len(picks))
@@ -205,6 +220,7 @@ func multiVariants(picks []steer.Pick, n int) []variant {
 			cuts = append(cuts, f)
 		}
 	}
+
 	slices.Sort(cuts)
 	var list []variant
 	for i := 1; i < len(cuts); i++ {
@@ -212,6 +228,7 @@ func multiVariants(picks []steer.Pick, n int) []variant {
 		if width < 1e-9 {
 			continue
 		}
+
 		v := variant{probability: width}
 		at := (cuts[i] + cuts[i-1]) / 2
 		for j, p := range picks {
@@ -222,6 +239,7 @@ func multiVariants(picks []steer.Pick, n int) []variant {
 		}
 		list = append(list, v)
 	}
+
 	return list
 }
 
@@ -233,6 +251,7 @@ func inclusionProbabilities(picks []steer.Pick, n int) []float64 {
 	for _, p := range picks {
 		rest += p.Probability
 	}
+
 	for {
 		sure := false
 		by := left / rest
@@ -243,10 +262,12 @@ func inclusionProbabilities(picks []steer.Pick, n int) []float64 {
 				rest -= p.Probability
 			}
 		}
+
 		if !sure || left < 1e-9 {
 			break
 		}
 	}
+
 	for i, p := range picks {
 		if share[i] == 0 && left > 1e-9 {
 			share[i] = p.Probability * left / rest

@@ -23,20 +23,24 @@ func TestMultiVariants(t *testing.T) {
 		for _, w := range weights {
 			total += float64(w)
 		}
+
 		var picks []steer.Pick
 		for i, w := range weights {
 			picks = append(picks, steer.Pick{Member: i, Probability: float64(w) / total})
 		}
+
 		variants := multiVariants(picks, n)
 		if len(variants) > len(picks)+1 {
 			t.Fatalf("%d variants of %d endpoints", len(variants), len(picks))
 		}
+
 		got, sum := make([]float64, len(picks)), 0.0
 		for _, v := range variants {
 			sum += v.probability
 			if len(v.picks) != min(n, len(picks)) {
 				t.Fatalf("an answer of %d, not of %d", len(v.picks), min(n, len(picks)))
 			}
+
 			seen := map[int]bool{}
 			for _, p := range v.picks {
 				if seen[p.Member] {
@@ -46,9 +50,11 @@ func TestMultiVariants(t *testing.T) {
 				got[p.Member] += v.probability
 			}
 		}
+
 		if math.Abs(sum-1) > 1e-6 {
 			t.Fatalf("the variants add up to %v", sum)
 		}
+
 		// Reference computation: cap at 1 and redistribute the rest until nothing exceeds 1.
 		want, sure := make([]float64, len(picks)), map[int]bool{}
 		for again := true; again; {
@@ -59,6 +65,7 @@ func TestMultiVariants(t *testing.T) {
 					rest += p.Probability
 				}
 			}
+
 			for i, p := range picks {
 				if sure[i] {
 					continue
@@ -69,6 +76,7 @@ func TestMultiVariants(t *testing.T) {
 				}
 			}
 		}
+
 		for i := range want {
 			if math.Abs(got[i]-want[i]) > 1e-6 {
 				t.Fatalf("endpoint %d of weights %v is in %v of the answers of %d, not in %v", i, weights, got[i], n, want[i])
@@ -83,6 +91,7 @@ func sharesOf(p *steer.Pool, weights []int) (list []steer.Share) {
 	for _, w := range weights {
 		total += w
 	}
+
 	for i, w := range weights {
 		if w > 0 {
 			list = append(list, steer.Share{Name: p.Members[i].ID, Part: float64(w) / float64(total), Pool: p, Member: i})
@@ -119,6 +128,7 @@ func TestStickyFollowsWeights(t *testing.T) {
 	p, q := poolOf("p", 5), poolOf("q", 3)
 	weights, other := []int{1, 2, 3, 4, 10}, []int{5, 5, 1}
 	shares := []steer.Share{{Name: "pool/p", Part: 0.3, Of: sharesOf(p, weights)}, {Name: "pool/q", Part: 0.7, Of: sharesOf(q, other)}}
+
 	want := map[string]float64{}
 	for i, w := range weights {
 		want[p.Members[i].ID] = 0.3 * float64(w) / 20
@@ -126,15 +136,18 @@ func TestStickyFollowsWeights(t *testing.T) {
 	for i, w := range other {
 		want[q.Members[i].ID] = 0.7 * float64(w) / 11
 	}
+
 	const clients = 200_000
 	got := map[string]float64{}
 	for _, e := range stickyEndpoints(shares, clients) {
 		got[e]++
 	}
+
 	chi := 0.0
 	for e, part := range want {
 		chi += (got[e] - part*clients) * (got[e] - part*clients) / (part * clients)
 	}
+
 	free := float64(len(want) - 1)
 	if chi > free+5*math.Sqrt(2*free) {
 		t.Errorf("chi-squared is %.1f with %v degrees of freedom: %v", chi, free, got)
@@ -166,6 +179,7 @@ func TestStickyMovesOnlyItsShare(t *testing.T) {
 				t.Fatalf("client %d went from %s to %s, and neither has changed", i, was[i], is[i])
 			}
 		}
+
 		share := func(weights []int) float64 {
 			sum := 0
 			for _, w := range weights {
@@ -193,12 +207,14 @@ func TestStickyFamilies(t *testing.T) {
 			t.Errorf("%s and %s are two clients", a, b)
 		}
 	}
+
 	if of("192.0.2.1", 32) == of("192.0.3.1", 32) || of("2001:db8:1:2::1", 128) == of("2001:db8:1:102::1", 128) {
 		t.Error("two networks are one client")
 	}
 	if of("192.0.2.1", 16) != of("192.0.9.9", 16) {
 		t.Error("bits that the query did not give count")
 	}
+
 	for a, want := range map[string]uint8{"192.0.2.1": 24, "64:ff9b::192.0.2.1": 120, "2001:db8::1": 56} {
 		x := netip.MustParseAddr(a)
 		if _, length := stickyHash(&k, x, x.BitLen()); length != want {
@@ -214,6 +230,7 @@ func BenchmarkStick(b *testing.B) {
 		for i := range weights {
 			weights[i] = i + 1
 		}
+
 		shares := sharesOf(p, weights)
 		made := outcomeBuilder{svc: &Service{}, known: map[setKey]int32{}}
 		o := outcome{choices: made.choices(shares, policy.IPv4), topLevel: len(shares)}

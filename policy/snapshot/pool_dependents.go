@@ -42,6 +42,7 @@ func (u *dependents) appendTo(list []int32) []int32 {
 			}
 		}
 	}
+
 	return append(list, rest...)
 }
 
@@ -51,17 +52,20 @@ func (u *dependents) toggled(index int32) *dependents {
 	if u.toggles != nil {
 		f = toggles{slices.Clone(u.toggles.indexes), u.toggles.gained}
 	}
+
 	at, again := slices.BinarySearch(f.indexes, index)
 	if again {
 		f.indexes = slices.Delete(f.indexes, at, at+1)
 	} else {
 		f.indexes = slices.Insert(f.indexes, at, index)
 	}
+
 	if _, listed := slices.BinarySearch(u.list, index); listed == again {
 		f.gained++
 	} else {
 		f.gained--
 	}
+
 	next := &dependents{u.list, &f}
 	if len(f.indexes) > min(maxToggles, len(u.list)) {
 		return &dependents{list: next.appendTo(nil)}
@@ -133,6 +137,7 @@ func (s *Snapshot) dependentsOfMany(pools []int32) (list []int32) {
 			uses[index] = true
 		}
 	}
+
 	list = list[:0]
 	for index, used := range uses {
 		if used {

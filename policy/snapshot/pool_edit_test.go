@@ -96,6 +96,7 @@ func TestPoolWarningsCheckEachName(t *testing.T) {
 	o, _ := state.Services.Get("s0.example.com")
 	o.Spec.Name = dnszone.MustName(strings.Repeat(strings.Repeat("z", 60)+".", 3) + "example.com")
 	state.Services.Set(o.Spec.ID(), o)
+
 	s := mustCompile(t, mustCompile(t, nil, state), withPoolEdited(state, func(p *policy.Pool) {
 		for i := range 68 {
 			p.Endpoints[0].Addresses = append(p.Endpoints[0].Addresses, netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}))

@@ -46,6 +46,7 @@ func (s *Snapshot) population() *population {
 				users, addresses = users+n, addresses+b.addresses
 			}
 		}
+
 		total := 0.0
 		p.perAddress = map[string]float64{}
 		for _, b := range c.countries {
@@ -55,9 +56,11 @@ func (s *Snapshot) population() *population {
 			}
 			p.perAddress[b.country], total = n/b.addresses, total+n
 		}
+
 		for country := range p.perAddress {
 			p.perAddress[country] /= total
 		}
+
 		index := map[int]int{}
 		for addr, place := range s.sampleAddresses {
 			i, ok := index[place]
@@ -67,6 +70,7 @@ func (s *Snapshot) population() *population {
 			}
 			p.places[i].share += p.perAddress[s.geo.Places()[place].Country]
 		}
+
 		if len(p.places) == 0 { // without data, one address stands for all clients
 			p.places = []sample{{addr: netip.IPv4Unspecified(), bits: 32, share: 1}}
 		}
@@ -84,6 +88,7 @@ func (s *Snapshot) populationSamples(byPlace bool, yield func(sample)) {
 		}
 		return
 	}
+
 	places := s.geo.Places()
 	for addr, place := range s.sampleAddresses {
 		yield(sample{addr, 32, uint32(place), p.perAddress[places[place].Country]})

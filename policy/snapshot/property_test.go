@@ -48,6 +48,7 @@ func drawLocal(t *rapid.T, s *policy.State, generation uint64) snapshot.Local {
 			l.Down[c.ID] = rapid.IntRange(0, 2).Draw(t, "its own") > 0
 		}
 	}
+
 	l.Near = drawNear(t, s)
 	for name := range s.Pools.All { // drains on this node only
 		if rapid.IntRange(0, 5).Draw(t, "drained here") == 0 {
@@ -91,6 +92,7 @@ func TestAnswersAreNeverEmpty(t *testing.T) {
 		for i := range rapid.IntRange(0, 3).Draw(t, "controls") {
 			drawControl(t, state, fmt.Sprintf("c%d", 20+i))
 		}
+
 		s := compile(t, nil, state, drawLocal(t, state, 0))
 		view := answer.NewView(nil, s)
 		client := drawClient(t)
@@ -130,6 +132,7 @@ func resolveOnWire(t *rapid.T, v *answer.View, name dnszone.Name, f policy.Answe
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := answer.Responder{Options: answer.Options{UDPSize: 1232}}
 	m := new(dns.Msg)
 	if err := m.Unpack(r.Respond(v, nil, &answer.Request{Packet: packet, Client: client, Rand: random})); err != nil {
@@ -138,6 +141,7 @@ func resolveOnWire(t *rapid.T, v *answer.View, name dnszone.Name, f policy.Answe
 	if m.Rcode != dns.RcodeSuccess {
 		t.Fatalf("%s: rcode %d", name, m.Rcode)
 	}
+
 	var list []string
 	for _, rr := range m.Answer {
 		switch rr := rr.(type) {
@@ -149,6 +153,7 @@ func resolveOnWire(t *rapid.T, v *answer.View, name dnszone.Name, f policy.Answe
 			list = append(list, rr.Target)
 		}
 	}
+
 	return list
 }
 
@@ -164,6 +169,7 @@ func TestDecideMatchesExplain(t *testing.T) {
 				if isSplit(x) {
 					continue
 				}
+
 				sum := 0.0
 				left := map[string]float64{}
 				for _, d := range x.Distribution {
@@ -172,33 +178,39 @@ func TestDecideMatchesExplain(t *testing.T) {
 					}
 					sum += d.Probability
 				}
+
 				if len(x.Distribution) > 0 && math.Abs(sum-1) > 1e-9 {
 					t.Fatalf("%s: probabilities add up to %v", svc.ID, sum)
 				}
 				if x.Result == "nodata" {
 					continue
 				}
+
 				const steps = 512
 				for k := range steps {
 					d := s.Decide(snapshot.Query{Service: int32(i), Kind: f, Client: client, Bits: client.BitLen(), Rand: (uint64(k)<<1 | 1) << (64 - 10)})
+
 					// Explain reports the lowest TTL of all answers, and a flattened hostname may have a lower one than
 					// the rest.
 					flattened := slices.ContainsFunc(svc.Sets, func(a snapshot.AnswerSet) bool { return a.TTL < svc.TTL })
 					if (d.TTL > x.TTL && !flattened) || d.TTL > svc.TTL || (d.Set >= 0 && d.TTL > svc.Sets[d.Set].TTL) || d.Scope != x.Scope {
 						t.Fatalf("%s: TTL %d, scope %d\n%s", svc.ID, d.TTL, d.Scope, x.Text())
 					}
+
 					if d.Set >= 0 {
 						left[strings.Join(svc.Sets[d.Set].Endpoints, " ")] -= 1.0 / steps
 					} else if len(x.Distribution) > 0 {
 						t.Fatalf("%s: no data", svc.ID)
 					}
 				}
+
 				if svc.Spec().Sticky != nil && len(x.Distribution) > 1 { // a client always gets the answer that Explain names
 					if got := left[x.Sticky]; got > 0 {
 						t.Fatalf("%s: the client has not always had %s\n%s", svc.ID, x.Sticky, x.Text())
 					}
 					continue
 				}
+
 				for endpoint, rest := range left {
 					if math.Abs(rest) > 1.01/steps {
 						t.Fatalf("%s: %s is off by %v\n%s", svc.ID, endpoint, rest, x.Text())
@@ -241,6 +253,7 @@ func randomAddrIn(r *rand.Rand, p netip.Prefix) netip.Addr {
 			}
 		}
 	}
+
 	a, _ := netip.AddrFromSlice(b)
 	return a
 }
@@ -253,12 +266,15 @@ func TestHealthDoesNotChangeClasses(t *testing.T) {
 		before := compile(t, nil, state, local)
 		sick := state.Clone()
 		sick.Index++
+
 		for _, c := range state.Checks() {
 			drawVerdict(t, sick, c.ID)
 		}
+
 		drain(sick, "c8", rapid.SampledFrom(targets).Draw(t, "target"))
 		other := drawLocal(t, state, 1)
 		other.Geo = local.Geo
+
 		after := compile(t, rapid.SampledFrom([]*snapshot.Snapshot{nil, before}).Draw(t, "prev"), sick, other)
 		for range 10 {
 			client := drawClient(t)
@@ -285,6 +301,7 @@ func TestCompileFromPrevious(t *testing.T) {
 			state = state.Clone()
 			state.Index++
 			state.Revision++
+
 			switch mutate(t, state) {
 			case "local":
 				local = drawLocal(t, state, local.Generation+1)
@@ -292,6 +309,7 @@ func TestCompileFromPrevious(t *testing.T) {
 				local.Near = drawNear(t, state)
 				local.Generation++
 			}
+
 			s = compile(t, s, state, local)
 			checkSameAnswers(t, s, compile(t, nil, state, local))
 		}
@@ -337,6 +355,7 @@ func mutate(t *rapid.T, s *policy.State) string {
 	case "unzone":
 		s.Zones.Delete(apex.Key())
 	}
+
 	return what
 }
 
@@ -348,18 +367,21 @@ func checkSameAnswers(t *rapid.T, a, b *snapshot.Snapshot) {
 	if x, y := a.Warnings(), b.Warnings(); !slices.Equal(x, y) {
 		t.Fatalf("warnings %q and %q", x, y)
 	}
+
 	client := drawClient(t)
 	for i, svc := range a.Services.All() {
 		other := b.Services.At(int32(i))
 		if svc.ID != other.ID || svc.TTL != other.TTL || !slices.Equal(svc.Regions(), other.Regions()) {
 			t.Fatalf("%s and %s: %v and %v", svc.ID, other.ID, svc.Regions(), other.Regions())
 		}
+
 		for _, f := range families {
 			x, _ := json.Marshal(explain(t, a, svc, f, client))
 			y, _ := json.Marshal(explain(t, b, other, f, client))
 			if string(x) != string(y) {
 				t.Fatalf("%s %s:\n%s\n%s", svc.ID, f, x, y)
 			}
+
 			for k := range uint64(32) {
 				q := snapshot.Query{Service: int32(i), Kind: f, Client: client, Bits: client.BitLen(), Rand: k<<59 | k}
 				if x, y := decisionText(a, q), decisionText(b, q); x != y {

@@ -22,6 +22,7 @@ func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 	for name := range s.Pools.All {
 		pools = append(pools, name)
 	}
+
 	ttl := rapid.SampledFrom([]units.Seconds{1, 30, 300}).Draw(t, "ttl")
 	svc := policy.Service{
 		Name: dnszone.MustName(fmt.Sprintf("s%d.example.com", i)), Steer: drawSteering(t, pools, true, 3),
@@ -29,6 +30,7 @@ func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 		TTL:      &policy.TTL{Min: ttl, Max: ttl},
 		Sticky:   rapid.SampledFrom([]*policy.Sticky{nil, nil, {}, {IPv4: 20, IPv6: 40}, {IPv4: 32, IPv6: 128}}).Draw(t, "sticky"),
 	}
+
 	if rapid.IntRange(0, 3).Draw(t, "range") == 0 {
 		svc.TTL.Max += 100
 	}
@@ -70,6 +72,7 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 	} else if !templates {
 		kinds = kinds[:6]
 	}
+
 	kind := rapid.SampledFrom(kinds).Draw(t, "kind")
 	switch kind {
 	case "pool":
@@ -77,6 +80,7 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 	case "template":
 		return policy.Steering{Template: "t"}
 	}
+
 	var children []policy.Branch
 	taken := map[string]bool{}
 	for range rapid.IntRange(1, 4).Draw(t, "children") {
@@ -89,6 +93,7 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 		case "geo":
 			b.Match = drawMatch(t, taken)
 		}
+
 		if kind == "nearest" || kind == "latency" {
 			b.Bias = rapid.SampledFrom([]int{0, 0, 50, -50}).Draw(t, "bias")
 			if iata := rapid.SampledFrom(airports).Draw(t, "own place"); iata != "" {
@@ -97,6 +102,7 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 		}
 		children = append(children, b)
 	}
+
 	s := policy.Steering{MinAvailable: rapid.IntRange(0, len(children)).Draw(t, "branch min")}
 	switch kind {
 	case "failover":
@@ -115,6 +121,7 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 			s.Default = &d
 		}
 	}
+
 	if rapid.IntRange(0, 7).Draw(t, "resort") == 0 {
 		s.LastResort = drawResort(t, pools)
 	}
@@ -145,11 +152,13 @@ func drawMatch(t *rapid.T, taken map[string]bool) *policy.Match {
 		taken[what] = true
 		return !was
 	}
+
 	for range rapid.IntRange(0, 3).Draw(t, "nets") {
 		if p := drawNet(t); take(p.String()) {
 			m.CIDRs = append(m.CIDRs, p)
 		}
 	}
+
 	if c := rapid.SampledFrom(countries).Draw(t, "country"); take(c) {
 		m.Countries = append(m.Countries, c)
 	}
@@ -165,11 +174,13 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 		o := location.Override{CIDR: drawNet(t), Country: rapid.SampledFrom(countries).Draw(t, "country")}
 		s.Places.Set(o.ID(), policy.Object[location.Override]{Rev: s.Revision, Spec: o})
 	}
+
 	for range rapid.IntRange(0, 4).Draw(t, "measured") {
 		subject := feed.LatencySubject{Prefix: drawNet(t)}
 		if rapid.IntRange(0, 3).Draw(t, "of") == 0 {
 			subject = feed.LatencySubject{Country: rapid.SampledFrom(countries).Draw(t, "country")}
 		}
+
 		l := feed.Latency{Subject: subject.String()}
 		for _, r := range regions {
 			if rapid.Bool().Draw(t, "known") {
@@ -178,6 +189,7 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 		}
 		s.Latencies.Set(l.Subject, l)
 	}
+
 	for i := range rapid.IntRange(0, 3).Draw(t, "loads") {
 		target := rapid.SampledFrom([]string{"pool/p0", "pool/p1", "endpoint/p2/a", "region/r0", "service/s0.example.com"}).Draw(t, "target")
 		s.Loads.Set(target, feed.Load{Target: target, Value: float64(rapid.IntRange(0, 150).Draw(t, "load")), At: int64(i), MaxAge: units.Duration(time.Minute)})
@@ -200,6 +212,7 @@ func unfenced(s *policy.State, b *policy.Steering) bool {
 	if r := b.LastResort; r != nil && r.Mode == policy.ResortNoData {
 		return false
 	}
+
 	_, children := b.Kind()
 	for i := range children {
 		if !unfenced(s, &children[i].Steering) {

@@ -38,6 +38,7 @@ var tables = sync.OnceValue(func() []*geo.Table {
 		if err != nil {
 			panic(err)
 		}
+
 		for bits := 4; bits <= 32; bits++ { // wide prefixes first, so that they do not overwrite narrow ones
 			for range 4 {
 				a := base4(r)
@@ -47,6 +48,7 @@ var tables = sync.OnceValue(func() []*geo.Table {
 					record["country"] = mmdbtype.Map{"iso_code": mmdbtype.String(countries[i])}
 					record["continent"] = mmdbtype.Map{"code": mmdbtype.String(continents[i])}
 				}
+
 				v6 := netip.AddrFrom16([16]byte{0x2a, 0, a.As4()[1], a.As4()[2], a.As4()[3], byte(r.Uint32())})
 				for _, p := range []netip.Prefix{netip.PrefixFrom(a, bits), netip.PrefixFrom(v6, bits+8)} {
 					n := &net.IPNet{IP: p.Masked().Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())}
@@ -56,16 +58,19 @@ var tables = sync.OnceValue(func() []*geo.Table {
 				}
 			}
 		}
+
 		var b bytes.Buffer
 		if _, err := w.WriteTo(&b); err != nil {
 			panic(err)
 		}
+
 		t, err := geo.Load(b.Bytes(), "random.mmdb")
 		if err != nil {
 			panic(err)
 		}
 		list = append(list, t)
 	}
+
 	return list
 })
 
@@ -86,6 +91,7 @@ func drawClient(t *rapid.T) netip.Addr {
 		b := a.As4()
 		return netip.AddrFrom16([16]byte{0x20, 2, b[0], b[1], b[2], b[3], 15: 1}) // 6to4: looked up as IPv4
 	}
+
 	return a
 }
 
@@ -119,15 +125,18 @@ func drawState(t *rapid.T) *policy.State {
 	for _, name := range regions {
 		s.Regions.Set(name, region(name, rapid.SampledFrom(airports).Draw(t, "place")))
 	}
+
 	families := rapid.SampledFrom([][]string{{"4"}, {"6"}, {"46"}, {"4", "6", "46"}, {"4", "46", "cname"}, {"4", "flat"}, {"6", "flat"}}).Draw(t, "families")
 	for i := range rapid.IntRange(1, 4).Draw(t, "pools") {
 		p := drawPool(t, fmt.Sprintf("p%d", i), families)
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
+
 	var pools []string
 	for name := range s.Pools.All {
 		pools = append(pools, name)
 	}
+
 	s.Templates.Set("t", policy.Object[policy.Template]{Rev: 1, Spec: policy.Template{Name: "t", Steer: drawSteering(t, pools, false, 2)}})
 	if rapid.Bool().Draw(t, "measured world") {
 		drawMeasured(t, s)
@@ -135,15 +144,18 @@ func drawState(t *rapid.T) *policy.State {
 	if rapid.Bool().Draw(t, "rules") {
 		drawRules(t, s)
 	}
+
 	for i := range rapid.IntRange(1, 3).Draw(t, "services") {
 		putService(s, drawService(t, s, i))
 	}
+
 	condition := rapid.SampledFrom([]string{"unknown", "down", "drained", "drained and down", "mixed", "mixed", "mixed"}).Draw(t, "condition")
 	if condition == "drained" || condition == "drained and down" {
 		for i, name := range regions {
 			drain(s, fmt.Sprintf("c%d", i), "region/"+name)
 		}
 	}
+
 	for _, c := range s.Checks() {
 		switch condition {
 		case "down", "drained and down":
@@ -152,6 +164,7 @@ func drawState(t *rapid.T) *policy.State {
 			drawVerdict(t, s, c.ID)
 		}
 	}
+
 	if condition == "mixed" && rapid.Bool().Draw(t, "drain") {
 		drain(s, "c9", rapid.SampledFrom(targets).Draw(t, "target"))
 	}
@@ -179,6 +192,7 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 	if rapid.IntRange(0, 3).Draw(t, "bounded") == 0 {
 		p.Capacity = &policy.Capacity{Limit: 100}
 	}
+
 	p.MinAvailable = rapid.SampledFrom([]units.Amount{{}, {}, {Count: 1}, {Count: min(2, n)}, {Share: 50}, {Share: 100}}).Draw(t, "min")
 	p.PanicThreshold = rapid.SampledFrom([]units.Percent{0, 0, 50, 100}).Draw(t, "panic")
 	for i := range n {
@@ -197,11 +211,13 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 		case "cname":
 			e.Hostname = dnszone.MustName(fmt.Sprintf("lb%d.example.net", k))
 		}
+
 		if w := rapid.SampledFrom([]int{-1, -1, 0, 0, 1, 3, 1_000_000}).Draw(t, "weight"); w >= 0 {
 			e.Weight = &w
 		}
 		p.Endpoints = append(p.Endpoints, e)
 	}
+
 	return p
 }
 
@@ -214,6 +230,7 @@ func drawRules(t *rapid.T, s *policy.State) {
 		if d := (policy.DownWhen{AZ: rapid.SampledFrom(percents).Draw(t, "az"), Region: rapid.SampledFrom(percents).Draw(t, "region")}); d != (policy.DownWhen{}) {
 			o.Spec.DownWhen = &d
 		}
+
 		s.Regions.Set(name, o)
 		provider := policy.Provider{Name: o.Spec.Provider, DownWhen: rapid.SampledFrom(percents).Draw(t, "provider")}
 		if s.Providers.Delete(provider.Name); provider.DownWhen != 0 {

@@ -46,6 +46,7 @@ func recordsState(t testing.TB, pools []policy.Pool, services ...policy.Service)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.Zones.Set(z.Name.Key(), z)
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
@@ -53,6 +54,7 @@ func recordsState(t testing.TB, pools []policy.Pool, services ...policy.Service)
 	for _, p := range pools {
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	}
+
 	for _, svc := range services {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 	}
@@ -88,6 +90,7 @@ func compile(t testing.TB, prev *Snapshot, s *policy.State) *Snapshot {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	snap, err := Compile(prev, s, Local{Geo: table})
 	if err != nil {
 		t.Fatal(err)
@@ -101,6 +104,7 @@ func explain(t testing.TB, s *Snapshot, name, typ, client string, assume ...stri
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a := netip.MustParseAddr(client)
 	x, err := s.Explain(ExplainQuery{Name: dnszone.MustName(name), Type: n, Client: netip.PrefixFrom(a, a.BitLen()), Assume: assume})
 	if err != nil {
@@ -125,6 +129,7 @@ func TestExplainOfRecords(t *testing.T) {
 		policy.Pool{Name: "host", Region: "us", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: dnszone.MustName("lb.example.net")}}},
 		policy.Pool{Name: "flat", Region: "us", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: dnszone.MustName("alias.example.com"), Resolve: "flatten", Records: map[string][]string{"TXT": {"flat"}}}}},
 	)
+
 	s := compile(t, nil, recordsState(t, pools,
 		service("www.example.com", nearest("us", "eu")), service("host.example.com", policy.Steering{Pool: "host"}),
 		service("example.com", policy.Steering{Pool: "flat"}), service("below.cut.example.com", policy.Steering{Pool: "us"}),
@@ -169,6 +174,7 @@ func TestCompileReusesAnswers(t *testing.T) {
 	if err := z.Set(dnszone.MustName("lb.example.com"), dnszone.RRset{Type: dnszone.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2, 99}}}); err != nil {
 		t.Fatal(err)
 	}
+
 	state.Zones.Set(z.Name.Key(), z)
 	two := compile(t, one, state)
 	if one.serviceByID("www.example.com") != two.serviceByID("www.example.com") || &one.pool("us").Answers[0] != &two.pool("us").Answers[0] {
@@ -177,12 +183,14 @@ func TestCompileReusesAnswers(t *testing.T) {
 	if got := summarize(explain(t, two, "flat.example.com", "A", german)); got != "1 192.0.2.99; answer ttl 5" {
 		t.Errorf("flattened: %s", got)
 	}
+
 	p, _ := state.Pools.Get("us")
 	p.Spec.Endpoints = slices.Clone(p.Spec.Endpoints)
 	p.Spec.Endpoints[0].Records = map[string][]string{"MX": {"1 new.example.com."}}
 	p.Rev++
 	state = state.Clone()
 	state.Pools.Set("us", p)
+
 	three := compile(t, two, state)
 	if got := summarize(explain(t, three, "www.example.com", "MX", american)); got != "1 1 new.example.com.; answer ttl 30" {
 		t.Errorf("after a change of the records: %s", got)
@@ -202,6 +210,7 @@ func TestHintWarnings(t *testing.T) {
 	if len(list) != len(want) {
 		t.Fatalf("%q", list)
 	}
+
 	for i := range want {
 		if !strings.HasPrefix(list[i], want[i]) {
 			t.Errorf("%q, want %q", list[i], want[i])
@@ -229,6 +238,7 @@ func TestNeverEmpty(t *testing.T) {
 					if !rapid.Bool().Draw(t, k.String()) {
 						continue
 					}
+
 					switch carries[id][k], some[k] = true, true; k {
 					case policy.IPv4:
 						e.Addresses = append(e.Addresses, netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}))
@@ -238,6 +248,7 @@ func TestNeverEmpty(t *testing.T) {
 						e.Records[k.String()] = []string{data[k]}
 					}
 				}
+
 				p.Endpoints = append(p.Endpoints, e)
 				v := policy.Verdict{Check: policy.CheckID(&p, &e, p.Monitor), Ramp: 100, Status: policy.Status(rapid.IntRange(0, 2).Draw(t, "status"))}
 				verdicts.Set(v.Check, v)
@@ -247,25 +258,30 @@ func TestNeverEmpty(t *testing.T) {
 			}
 			pools = append(pools, p)
 		}
+
 		svc := service("www.example.com", nearest("us", "eu"))
 		svc.Families = rapid.SampledFrom([]string{"", "independent"}).Draw(t, "families")
 		state := policy.NewState()
 		for _, p := range pools {
 			state.Pools.Set(p.Name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 		}
+
 		state.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 		state.Verdicts = verdicts
 		for _, c := range drains {
 			state.Controls.Set(c.ID, c)
 		}
+
 		s, err := Compile(nil, state, Local{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for k := range policy.AnswerKinds {
 			if kind, ok := s.Services.At(0).Kind(k.Type()); ok != some[k] || (ok && kind != k) {
 				t.Fatalf("%s: the service has it: %v", k, ok)
 			}
+
 			for _, r := range []uint64{0, math.MaxUint64 / 2, math.MaxUint64} {
 				d := s.Decide(Query{Kind: k, Client: netip.MustParseAddr(german), Bits: 32, Rand: r})
 				if (d.Set >= 0) != some[k] {

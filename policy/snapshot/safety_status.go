@@ -17,6 +17,7 @@ func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
 			if side.isInside {
 				name += " (inside)"
 			}
+
 			for k := range policy.AnswerKinds {
 				for _, kept := range side.tree.Kept[k] {
 					if kept.Text == "" {
@@ -31,5 +32,6 @@ func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
 			}
 		}
 	}
+
 	return all
 }

@@ -31,10 +31,12 @@ func TestAutomationRulesNeverMixDownWithUp(t *testing.T) {
 				if _, ok := svc.Kind(f.Type()); !ok {
 					continue
 				}
+
 				a, b := explain(t, plain, svc, f, client), explain(t, kept, kept.Services.At(int32(i)), f, client)
 				if c := explain(t, again, again.Services.At(int32(i)), f, client); !sameShares(b, c) {
 					t.Fatalf("by another way it is %+v, not %+v", c.Distribution, b.Distribution)
 				}
+
 				acts := slices.ContainsFunc(b.Reasons, func(r string) bool { return strings.Contains(r, "safety rule keep is in effect") })
 				resort := a.Tier == steer.LastResort.String() || a.Tier == steer.Withheld.String()
 				if !sameShares(a, b) && (!acts || !resort) {

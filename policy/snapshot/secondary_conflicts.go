@@ -23,6 +23,7 @@ func (s *Snapshot) hideConflicts(prev *Snapshot) {
 	if newState.Fetched.Len()+oldState.Fetched.Len() == 0 {
 		return
 	}
+
 	endpoints := oldState.Pools.Sum() != newState.Pools.Sum() || oldState.Templates.Sum() != newState.Templates.Sum()
 	services := newState.Services.Touched(oldState.Services)
 	h := hider{s, map[string]bool{}}
@@ -36,6 +37,7 @@ func (s *Snapshot) hideConflicts(prev *Snapshot) {
 			}
 		}
 	}
+
 	for _, id := range services {
 		o, _ := newState.Services.Get(id)
 		for _, name := range o.Spec.Owners() {
@@ -53,6 +55,7 @@ func (h hider) updateOwner(key string, name dnszone.Name) {
 	if given == nil {
 		return
 	}
+
 	sets := given.RRsets
 	if name == z.Name {
 		sets = h.State.ServedApex(z.static)
@@ -60,14 +63,17 @@ func (h hider) updateOwner(key string, name dnszone.Name) {
 	if z.Signing != nil {
 		sets = slices.DeleteFunc(slices.Clone(sets), isProof)
 	}
+
 	served, _ := z.Owners.Get(name.Key())
 	if served == nil || served.Service == 0 { // its service was deleted
 		return
 	}
+
 	sets = h.State.VisibleRRsets(h.Services.Last(served.Service-1).Spec(), z.static, name, sets)
 	if slices.EqualFunc(sets, served.RRsets, func(a, b dnszone.RRset) bool { return a.Type == b.Type }) {
 		return
 	}
+
 	z = h.writableZone(key)
 	z.edit(name, func(o *dnszone.Owner) { o.RRsets = sets })
 	z.Apex, _ = z.Owners.Get(key)

@@ -20,6 +20,7 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 	state := manyServices(100, nearestOf)
 	state.Zones.Set(apex.Key(), dnszone.New(apex))
 	state.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex})
+
 	check := func(s *Snapshot, answered uint16) {
 		for name, set := range s.State.ZoneFor(apex).Sets {
 			want := s.State.Services.Has(name.String()) && (set.Type == answered || set.Type == dnszone.TypeCNAME || answered == dnszone.TypeCNAME)
@@ -28,6 +29,7 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 			}
 		}
 	}
+
 	var prev *Snapshot
 	kind := 0
 	for step := range uint64(300) {
@@ -49,6 +51,7 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 			}
 			state.Zones.Set(apex.Key(), z)
 		}
+
 		s, err := Compile(prev, state, Local{})
 		if err != nil {
 			t.Fatal(err)

@@ -49,10 +49,12 @@ func (b *outcomeBuilder) withOverflows(stay outcome, overflows []steer.Overflow,
 	if len(overflows) == 0 || len(stay.sets) == 0 {
 		return stay
 	}
+
 	d := &division{choices: divisionChoices(overflows), outcomes: []outcome{stay}}
 	for _, o := range overflows {
 		d.outcomes = append(d.outcomes, b.outcome(tree.Evaluate(k, o.Class, b.svc.familiesTogether(), nil), k))
 	}
+
 	whole := outcome{division: d, tier: stay.tier}
 	for i, o := range d.outcomes {
 		whole.ttl = max(whole.ttl, o.ttl)
@@ -64,6 +66,7 @@ func (b *outcomeBuilder) withOverflows(stay outcome, overflows []steer.Overflow,
 			whole.probs[at] += d.choices[i].weight * o.probs[j]
 		}
 	}
+
 	return whole
 }
 
@@ -83,37 +86,44 @@ func (s *Snapshot) explainShedding(x *Explanation, svc *Service, tree *steer.Tre
 	if s.State.Feature >= feature.Shedding {
 		x.Reasons = append(x.Reasons, s.sheddingTexts(tree)...)
 	}
+
 	at := -1
 	for i := range g.orders {
 		if slices.EqualFunc(g.orders[i], orders, slices.Equal[[]uint8]) && (at < 0 || math.Abs(g.extraCost[i]-extra) < math.Abs(g.extraCost[at]-extra)) {
 			at = i
 		}
 	}
+
 	if at < 0 {
 		return steer.Class{Orders: orders}, nil
 	}
+
 	src := svc.clientSource(q.query())
 	single := q.Somebody == (feed.LatencySubject{}) && src.addr.IsValid()
 	if single {
 		c, _ := g.lookup(src.addr, src.bits)
 		at = int(c)
 	}
+
 	class := s.weightedClasses(&Service{compiled: compiled{ID: svc.ID, spec: svc.spec, classifier: g, tree: tree}})[at]
 	if len(class.Overflows) == 0 {
 		return class.Class, nil
 	}
+
 	choices := divisionChoices(class.Overflows)
 	text := fmt.Sprintf("%.1f%% of the networks that are steered like this client are shed", (1-choices[0].weight)*100)
 	if !single {
 		x.Reasons = append(x.Reasons, text)
 		return class.Class, class.Overflows
 	}
+
 	i, length := svc.shedChoice(choices, &src)
 	x.Scope = max(x.Scope, src.scope(length))
 	if i == 0 {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("%s; the client's /%d stays", text, length))
 		return class.Class, nil
 	}
+
 	x.Reasons = append(x.Reasons, fmt.Sprintf("%s; the client's /%d is shed by %s", text, length, class.Overflows[i-1].From))
 	return class.Overflows[i-1].Class, nil
 }
@@ -145,6 +155,7 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 			indexes = append(indexes, i)
 		}
 	}
+
 	found, seen := map[string]bool{}, map[serviceKey]bool{}
 	for _, i := range s.dependentsOf(indexes) {
 		svc := s.Services.At(i)
@@ -156,12 +167,14 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 		if done() || (seen[key] && !s.hasOwnControls[svc.ID]) {
 			continue
 		}
+
 		seen[key] = seen[key] || !s.hasOwnControls[svc.ID]
 		for side := range svc.sides {
 			tree := s.fullTree(side)
 			if len(tree.Pools) == 0 {
 				continue
 			}
+
 			for _, orders := range side.classifier.orders {
 				others, served := tree.Alternatives(orders, firstKind(tree), svc.familiesTogether(), pools)
 				for _, name := range others {
@@ -173,6 +186,7 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 			}
 		}
 	}
+
 	spill.Pools = slices.Sorted(maps.Keys(found))
 	return spill
 }
@@ -195,13 +209,16 @@ func (s *Snapshot) EstimatePoolLoads() map[string]float64 {
 		if !ok {
 			continue
 		}
+
 		svc := s.serviceByID(id)
 		if svc == nil || !svc.tree.HasCapacity() {
 			continue
 		}
+
 		for _, p := range svc.tree.Pools {
 			reporting[p.Name]++
 		}
+
 		for class, o := range svc.outcomes[firstKind(svc.tree)] {
 			for i, set := range o.sets {
 				endpoints := svc.Sets[set].Endpoints
@@ -212,6 +229,7 @@ func (s *Snapshot) EstimatePoolLoads() map[string]float64 {
 			}
 		}
 	}
+
 	for pool, n := range reporting {
 		loads[pool] *= float64(s.dependentCount(pool)) / float64(n)
 	}

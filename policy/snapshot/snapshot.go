@@ -76,6 +76,7 @@ func (s *Snapshot) Effective(pool, endpoint string) (status policy.Status, why s
 	if p == nil {
 		return 0, "", false
 	}
+
 	id := policy.EndpointID(pool, endpoint)
 	for i := range p.Members {
 		if m := &p.Members[i]; m.ID == id {
@@ -141,6 +142,7 @@ func (s *Service) Kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	if typ != dnszone.TypeANY && !s.aliases {
 		return 0, false
 	}
+
 	for k := range policy.AnswerKinds {
 		if s.tree.Serves[k] {
 			return k, true

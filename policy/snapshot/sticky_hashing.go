@@ -46,15 +46,18 @@ func stickyHash(k *policy.Sticky, client netip.Addr, bits int) (hash uint64, len
 	if !client.IsValid() {
 		return 0, 0
 	}
+
 	addr, known, shift := geo.Normalize(client, bits)
 	want := k.IPv6
 	if addr.Is4() {
 		want = k.IPv4
 	}
+
 	p, err := addr.Prefix(min(want, known))
 	if err != nil {
 		return 0, 0
 	}
+
 	b := p.Addr().As16()
 	for i := 0; i < 16; i += 8 {
 		var w uint64

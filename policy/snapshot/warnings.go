@@ -34,6 +34,7 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 	if !ok {
 		return nil
 	}
+
 	pool, indexes := &s.State.Pools.Ref(name).Spec, s.dependents.At(at).appendTo(nil)
 	list := append(s.warningsOf(slices.Values(indexes)), s.answerWarnings(pool)...)
 	list = append(list, s.sharedPoolWarnings(name)...)
@@ -46,9 +47,11 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 			}
 		})...)
 	}
+
 	if pool.Monitored() {
 		list = append(list, s.monitorWarnings()...)
 	}
+
 	var hidden []policy.HiddenSet
 	if s.State.Fetched.Len() > 0 {
 		for _, i := range indexes {
@@ -70,10 +73,12 @@ func (s *Snapshot) warningsOf(indexes iter.Seq[int32]) (list []string) {
 		if quiet[last.tree] && !s.hasOwnControls[last.ID] {
 			continue
 		}
+
 		svc := s.Services.At(i)
 		if svc.noWarnings.Load() {
 			continue
 		}
+
 		tree, known := whole[svc.tree]
 		if !known {
 			if len(whole) == maxCachedTrees {
@@ -85,16 +90,20 @@ func (s *Snapshot) warningsOf(indexes iter.Seq[int32]) (list []string) {
 			}
 			whole[svc.tree] = tree
 		}
+
 		if tree == nil && svc.fitsUDPUnderAnyName() && !s.hasOwnControls[svc.ID] {
 			quiet[last.tree] = true
 		}
+
 		found := svc.sizeWarnings()
 		if tree != nil {
 			found = append(s.treeWarnings(svc, tree), found...)
 		}
+
 		svc.noWarnings.Store(len(found) == 0 && svc.TTL >= shortTTL && svc.TTL <= longTTL) // other TTLs get a warning once a pool has a monitor
 		list = append(list, found...)
 	}
+
 	return list
 }
 
@@ -112,6 +121,7 @@ func (s *Snapshot) otherWarnings() []string {
 	for key, o := range s.State.Places.All {
 		list = append(list, s.placeWarnings(key, &o.Spec)...)
 	}
+
 	for _, z := range s.State.Zones.All {
 		list = append(list, HintWarnings(s.State, z)...)
 	}
@@ -149,6 +159,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 			s.geoWarnings(n, add)
 			continue
 		}
+
 		for i, c := range n.Children {
 			if c.Place.Located && !svc.classifier.isFirstChoice(j, n, i) {
 				add("%s is not the nearest destination for any client, so it is used only as a fallback. %s", c.Path, s.geoAdvice())
@@ -158,6 +169,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 			}
 		}
 	}
+
 	return list
 }
 
@@ -167,6 +179,7 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 	if n.Fence && !n.Default {
 		add(`%s has "fence: true" and no default, so clients that match no branch get an empty answer; add a "default" branch for them`, n.Path)
 	}
+
 	for _, c := range n.Children {
 		if c.Match == nil {
 			continue
@@ -205,6 +218,7 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	if tree.Mixed() { // aliases do not count for keeping the families together
 		serves[policy.IPv4], serves[policy.IPv6] = tree.HasAddresses(policy.IPv4), tree.HasAddresses(policy.IPv6)
 	}
+
 	has := map[string][policy.AnswerKinds]bool{}
 	var order []string
 	for _, p := range svc.tree.Pools {
@@ -213,21 +227,25 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 			if m.Alias && tree.Mixed() {
 				continue
 			}
+
 			h, seen := has[m.Region]
 			if !seen {
 				order = append(order, m.Region)
 			}
+
 			for k := range h {
 				h[k] = h[k] || m.Has[k]
 			}
 			has[m.Region] = h
 		}
 	}
+
 	together := svc.spec.Spec.Families != "independent" && serves[policy.IPv4] && serves[policy.IPv6]
 	var list []string
 	if _, nowhere := has[""]; nowhere && together && len(has) > 1 {
 		list = append(list, fmt.Sprintf("service %s: endpoints without a region get no clients while a region with both IPv4 and IPv6 is available (families: together); give them a region, or set families: independent", svc.ID))
 	}
+
 	for _, r := range order {
 		for k := range policy.AnswerKinds {
 			switch {
@@ -239,6 +257,7 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -251,6 +270,7 @@ func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
 			if _, problems := zonefile.Records(e); len(problems) > 0 {
 				list = append(list, fmt.Sprintf("%s: skipping records that this version cannot read: %s", id, problems[0].String()))
 			}
+
 			if e.Flattens() {
 				if _, err := s.State.Flatten(e.Hostname); err != nil {
 					list = append(list, fmt.Sprintf("%s flattens %s and is skipped: %v", id, e.Hostname, err.Error()))
@@ -260,6 +280,7 @@ func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -278,6 +299,7 @@ func HintWarnings(state *policy.State, z *dnszone.Zone) (list []string) {
 		}
 		return names
 	})
+
 	more := 0
 	for name, set := range z.SetsOf(dnszone.TypeSVCB, dnszone.TypeHTTPS) {
 		for _, d := range set.Data {
@@ -290,6 +312,7 @@ func HintWarnings(state *policy.State, z *dnszone.Zone) (list []string) {
 			if len(hints) == 0 {
 				continue
 			}
+
 			id, ok := steered()[of]
 			if !ok {
 				continue
@@ -298,10 +321,12 @@ func HintWarnings(state *policy.State, z *dnszone.Zone) (list []string) {
 				more++
 				continue
 			}
+
 			list = append(list, fmt.Sprintf("zone %s: the %s record of %s hints at %s for %s, which service %s steers, so clients may bypass steering; remove the hints, or move the record to the endpoints (records: {%s: [...]})",
 				z.Name, zonefile.TypeString(set.Type), name, hints[0], of, id, zonefile.TypeString(set.Type)))
 		}
 	}
+
 	if more > 0 {
 		list = append(list, fmt.Sprintf("zone %s: %d more such hints", z.Name, more))
 	}
@@ -330,6 +355,7 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	if svc.isInside || (svc.TTL >= shortTTL && svc.TTL <= longTTL) { // both sides have the same TTL
 		return nil
 	}
+
 	checked := slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool {
 		o := s.State.Pools.Ref(p.Name)
 		return o != nil && o.Spec.Monitored()
@@ -341,6 +367,7 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	case svc.TTL < shortTTL && svc.minTTL == svc.TTL:
 		return []string{fmt.Sprintf("service %s: a TTL of %d s causes frequent queries, and some resolvers cache for %d s anyway; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, shortTTL, longTTL)}
 	}
+
 	return nil
 }
 

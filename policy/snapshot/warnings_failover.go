@@ -23,6 +23,7 @@ func (s *Snapshot) failoverWarnings(only string, services iter.Seq[*policy.Servi
 				pools = s.appendUnmonitored(pools, &r.Steering, false)
 			}
 		}
+
 		for _, p := range pools {
 			switch {
 			case only != "" && p.Name != only:
@@ -37,6 +38,7 @@ func (s *Snapshot) failoverWarnings(only string, services iter.Seq[*policy.Servi
 			}
 		}
 	}
+
 	if more > 0 {
 		list = append(list, fmt.Sprintf("%d more first choices of failovers have no monitor", more))
 	}
@@ -60,19 +62,23 @@ func (s *Snapshot) appendUnmonitored(list []*policy.Pool, tree *policy.Steering,
 			list = append(list, &o.Spec)
 		}
 	}
+
 	if tree.Template != "" {
 		if t := s.State.Template(tree.Template); t != nil {
 			list = s.appendUnmonitored(list, t, first)
 		}
 	}
+
 	for i := range tree.Failover {
 		list = s.appendUnmonitored(list, &tree.Failover[i].Steering, i == 0 && (first || len(tree.Failover) > 1))
 	}
+
 	for _, children := range [...][]policy.Branch{tree.Weighted, tree.Nearest, tree.Latency, tree.Geo} {
 		for i := range children {
 			list = s.appendUnmonitored(list, &children[i].Steering, first)
 		}
 	}
+
 	if tree.Default != nil {
 		list = s.appendUnmonitored(list, tree.Default, first)
 	}

@@ -17,6 +17,7 @@ func TestUnmonitoredFailoverWarnings(t *testing.T) {
 		}
 		return list
 	}
+
 	bare, watched := policy.Steering{Pool: "p"}, policy.Steering{Pool: "q"}
 	bareFirst := policy.Steering{Failover: branches(bare, watched)}
 	for name, c := range map[string]struct {
@@ -37,6 +38,7 @@ func TestUnmonitoredFailoverWarnings(t *testing.T) {
 		s.Pools.Set("p", p)
 		s.Templates.Set("t", policy.Object[policy.Template]{Rev: 1, Spec: policy.Template{Name: "t", Steer: bareFirst}})
 		putService(s, policy.Service{Name: dnszone.MustName("www.example.com"), Steer: c.tree})
+
 		snap := compile(t, nil, s, snapshot.Local{})
 		for _, list := range [][]string{snap.Warnings(), snap.ServiceWarnings("www.example.com"), snap.PoolWarnings("p")} {
 			list = slices.DeleteFunc(list, func(w string) bool { return !strings.Contains(w, "has no monitor") })

@@ -24,11 +24,13 @@ func (s *Snapshot) unmatchable(m *policy.Match) (list []string) {
 			more++
 		}
 	}
+
 	for _, cidr := range m.CIDRs {
 		if !geo.CanMatchClient(cidr) {
 			add(func() string { return fmt.Sprintf("%s, which contains no clients: %s", cidr, unmatchableReason) })
 		}
 	}
+
 	for _, asn := range m.ASNs {
 		if source, ok := s.geo.ASNSource(); !ok {
 			list = append(list, "AS numbers, but "+noASNDatabase)
@@ -39,6 +41,7 @@ func (s *Snapshot) unmatchable(m *policy.Match) (list []string) {
 			})
 		}
 	}
+
 	for _, code := range m.Subdivisions {
 		if s.geo.HasSubdivision(code) {
 			continue
@@ -47,10 +50,12 @@ func (s *Snapshot) unmatchable(m *policy.Match) (list []string) {
 			list = append(list, fmt.Sprintf("subdivisions, but %s has only countries: load a City database (geo.database in the node's configuration)", cmp.Or(source.Name, "no geographic data")))
 			break
 		}
+
 		add(func() string {
 			return fmt.Sprintf("the subdivision %s, which is not in %s%s", code, s.geo.Source().Name, s.subdivisionAdvice(code))
 		})
 	}
+
 	for _, code := range m.Countries {
 		if !s.geo.HasCountry(code) {
 			add(func() string {
@@ -58,11 +63,13 @@ func (s *Snapshot) unmatchable(m *policy.Match) (list []string) {
 			})
 		}
 	}
+
 	for _, code := range m.Continents {
 		if !s.geo.HasContinent(code) {
 			add(func() string { return fmt.Sprintf("the continent %s, which is not in the geographic data", code) })
 		}
 	}
+
 	if more > 0 {
 		list = append(list, fmt.Sprintf("%d more entries that no client can meet", more))
 	}
@@ -111,6 +118,7 @@ func (s *Snapshot) placeWarnings(key string, o *location.Override) (list []strin
 	case o.ASN != 0 && !s.geo.HasASN(o.ASN):
 		list = append(list, fmt.Sprintf("place %s matches no client, because it has no network in %s", key, source.Name))
 	}
+
 	if code := isoCountries[o.Country]; code != "" {
 		list = append(list, fmt.Sprintf("place %s: %s is not a country in ISO 3166-1; did you mean %s?", key, o.Country, code))
 	}

@@ -22,6 +22,7 @@ func subdivisionTable(t *testing.T) *geo.Table {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for prefix, record := range map[string]mmdbtype.Map{
 		"8.8.8.0/24": {"country": code("US"), "subdivisions": mmdbtype.Slice{mmdbtype.Map{"names": mmdbtype.Map{"en": mmdbtype.String("California")}}}},
 		"9.9.9.0/24": {"country": code("GB"), "subdivisions": mmdbtype.Slice{code("ENG"), code("WBK")}},
@@ -33,14 +34,17 @@ func subdivisionTable(t *testing.T) *geo.Table {
 			t.Fatal(err)
 		}
 	}
+
 	var file bytes.Buffer
 	if _, err := tree.WriteTo(&file); err != nil {
 		t.Fatal(err)
 	}
+
 	table, err := geo.Load(file.Bytes(), "city.mmdb")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	asns, err := geo.LoadASN("asn.mmdb", file.Bytes())
 	if err != nil {
 		t.Fatal(err)
@@ -53,6 +57,7 @@ func TestSubdivisionsMatchByNameAndLevel(t *testing.T) {
 	for _, code := range []string{"GB-ENG", "GB-WBK", "US-CA"} {
 		branch.Children = append(branch.Children, &steer.Node{Match: &policy.Match{Subdivisions: []string{code}}})
 	}
+
 	r := newRanker(branch)
 	for address, want := range map[string]string{"8.8.8.8": "US-CA", "9.9.9.9": "GB-WBK GB-ENG"} {
 		if _, by := r.geoMatches(&client{place: table.Find(netip.MustParseAddr(address)).Place}); strings.Join(by, " ") != want {
@@ -68,6 +73,7 @@ func TestUnmatchableEntries(t *testing.T) {
 	if got := s.unmatchable(&met); got != nil {
 		t.Errorf("%q", got)
 	}
+
 	for want, m := range map[string]policy.Match{
 		"US-TX, which is not in city.mmdb; for US it has CA": {Subdivisions: []string{"US-TX"}},
 		"no subdivisions of FR":                              {Subdivisions: []string{"FR-IDF"}},

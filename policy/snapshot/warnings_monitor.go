@@ -17,6 +17,7 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 	if len(vantages) == 0 {
 		return nil
 	}
+
 	losses := health.Losses(s.State)
 	for _, o := range s.State.Monitors.All {
 		q := o.Spec.Quorum
@@ -35,12 +36,14 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 					are[name] = true
 				}
 			}
+
 			if part.want > len(are) {
 				list = append(list, fmt.Sprintf("monitor %s: its quorum needs %d %s, but the nodes are in %d, so it can never mark an endpoint down", o.Spec.Name, part.want, part.what, len(are)))
 				losses = slices.DeleteFunc(losses, func(l health.Loss) bool { return l.Monitor == o.Spec.Name })
 			}
 		}
 	}
+
 	return slices.Concat(list, health.DescribeLosses(losses, health.Never, health.Delayed), s.budgetWarnings(vantages))
 }
 
@@ -50,6 +53,7 @@ func (s *Snapshot) budgetWarnings(vantages []health.Vantage) (list []string) {
 	if !slices.ContainsFunc(vantages, func(v health.Vantage) bool { return v.Budget > 0 }) {
 		return nil
 	}
+
 	checks := s.State.Checks()
 	for i, r := range health.ProbeRates(checks, health.Assign(s.State, checks, vantages), vantages) {
 		if v := vantages[i]; v.Budget > 0 && r > float64(v.Budget) {
@@ -66,6 +70,7 @@ func (s *Snapshot) signalWarnings() (list []string) {
 		if m.Signal == nil {
 			continue
 		}
+
 		v, ok := s.State.Signals.Get(m.Signal.Name)
 		then := "its endpoints follow whenStale: " + m.Signal.WhenStale
 		switch {
@@ -75,6 +80,7 @@ func (s *Snapshot) signalWarnings() (list []string) {
 			list = append(list, fmt.Sprintf("monitor %s: signal %s is stale (last set at %s, valid for %v), so %s", m.Name, v.Name, time.Unix(0, v.At).UTC().Format(time.RFC3339), v.MaxAge, then))
 		}
 	}
+
 	return list
 }
 

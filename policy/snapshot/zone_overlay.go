@@ -31,6 +31,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 		s.zones = prev.zones
 		return
 	}
+
 	s.zones = make(map[string]*Zone, s.State.Zones.Len())
 	steered := map[dnszone.Name][]overlay{}
 	for i := range int32(s.Services.Len()) {
@@ -40,6 +41,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 			}
 		}
 	}
+
 	for key, static := range s.State.Zones.All {
 		over := steered[static.Name]
 		_, differs := slices.BinarySearch(stale, key)
@@ -60,6 +62,7 @@ func (s *Snapshot) sameRecordsAndNames(prev *Snapshot) bool {
 	if !ok || !related || len(edited) > 0 || prev.zones == nil {
 		return false
 	}
+
 	return !slices.ContainsFunc(changed, func(id string) bool {
 		old, had := oldState.Services.Get(id)
 		svc, has := newState.Services.Get(id)
@@ -94,6 +97,7 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 	if len(edited)+len(steered) == 0 {
 		return
 	}
+
 	own := map[string]*Zone{}
 	open := func(key string) *Zone {
 		if own[key] == nil {
@@ -104,6 +108,7 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 		}
 		return own[key]
 	}
+
 	for _, key := range edited {
 		static, _ := s.State.Zones.Get(key)
 		z := open(key)
@@ -116,6 +121,7 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 		}
 		z.static = static
 	}
+
 	for _, over := range steered {
 		if static := s.State.ZoneFor(over.name); static != nil {
 			z := open(static.Name.Key())
@@ -123,6 +129,7 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 			z.overlaysEdited = true
 		}
 	}
+
 	s.zones = maps.Clone(s.zones)
 	for key, z := range own {
 		z.updateApex(s.State)
@@ -143,6 +150,7 @@ func (z *Zone) edit(name dnszone.Name, change func(*dnszone.Owner)) {
 	if existed {
 		*next = *old
 	}
+
 	change(next)
 	z.hideProofs(next)
 	if len(next.RRsets) > 0 || next.Children > 0 || next.Service > 0 {

@@ -18,6 +18,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 	state := manyServices(250, nearestOf) // added services soon need another chunk
 	state.Zones.Set(apex.Key(), dnszone.New(apex))
 	model, _ := state.Services.Get("s1.example.com")
+
 	names := func(s *Snapshot) (list []string) {
 		for key, o := range s.zones[apex.Key()].Owners.All {
 			line := fmt.Sprint(dnszone.NameOfKey(key), o.RRsets, o.Children)
@@ -29,6 +30,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 		}
 		return list
 	}
+
 	var s *Snapshot
 	quick := 0
 	const steps = 120
@@ -53,10 +55,12 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 			}
 			state.Zones.Set(apex.Key(), z)
 		}
+
 		next, err := Compile(s, state, Local{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		whole, err := Compile(nil, state, Local{})
 		if err != nil {
 			t.Fatal(err)
@@ -64,6 +68,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 		if got, want := names(next), names(whole); !slices.Equal(got, want) {
 			t.Fatalf("step %d, %s:\n%q\nwant\n%q", step, name, got, want)
 		}
+
 		if s != nil && next.index == s.index {
 			quick++
 			if got, want := len(next.DeparturesSince(s)) > 0, len(whole.DeparturesSince(s)) > 0; got != want {
@@ -72,6 +77,7 @@ func TestEditedZonesMatchFullCompile(t *testing.T) {
 		}
 		s = next
 	}
+
 	if quick < steps*9/10 {
 		t.Errorf("only %d of %d changes were spared a whole compilation", quick, steps)
 	}
@@ -87,6 +93,7 @@ func TestDraftWithSameRevisionIsNotReused(t *testing.T) {
 		o.Rev, o.Spec.TTL = 1000, &policy.TTL{Min: ttl, Max: ttl}
 		state.Services.Set("s1.example.com", o)
 		state.Regions.Set(fmt.Sprint("r", ttl), policy.Object[policy.Region]{}) // forces a full compilation
+
 		var err error
 		if s, err = Compile(s, state, Local{}); err != nil {
 			t.Fatal(err)
@@ -103,14 +110,17 @@ func TestSharingABoundedPoolRecompilesItsServices(t *testing.T) {
 	pool, _ := state.Pools.Get("own1")
 	pool.Spec.Capacity = &policy.Capacity{Limit: 100}
 	state.Pools.Set("own1", pool)
+
 	before, err := Compile(nil, state, Local{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	state = state.Clone()
 	added, _ := state.Services.Get("s1.example.com")
 	added.Spec.Name = dnszone.MustName("new.example.com")
 	state.Services.Set(added.Spec.ID(), added)
+
 	after, err := Compile(before, state, Local{})
 	if err != nil {
 		t.Fatal(err)

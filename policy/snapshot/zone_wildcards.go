@@ -21,15 +21,18 @@ func (s *Snapshot) copyWildcards(prev *Snapshot) {
 	if s.SameZones(prev) {
 		return
 	}
+
 	for key, z := range s.zones {
 		old := prev.zones[key]
 		if z == old || !z.wildcards.steered {
 			continue
 		}
+
 		z.dropWildcardCopies()
 		if old != nil {
 			z.wildcards.scanned, z.wildcards.empty = old.wildcards.scanned, old.wildcards.empty
 		}
+
 		z.wildcards.scan(z.static)
 		if !z.Presigned {
 			z.addWildcardCopies()
@@ -68,6 +71,7 @@ func (z *Zone) addWildcardCopies() {
 			}
 		}
 	}
+
 	for i, name := range z.wildcards.copies {
 		z.edit(name, func(o *dnszone.Owner) { o.RRsets, o.Service = sources[i].RRsets, sources[i].Service })
 	}

@@ -45,27 +45,32 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 	if !t.addresses[policy.IPv4] {
 		deciding = policy.IPv6
 	}
+
 	all := t.evaluate(deciding, anyFamily, class, false, nil)
 	aliases, part := filterShares(all.Shares, func(m *Member) bool { return m.Alias })
 	_, rest := filterShares(all.Shares, func(m *Member) bool { return !m.Alias })
 	if rest == 0 {
 		return t.evaluate(deciding, anyFamily, class, false, trace)
 	}
+
 	if t.mustUseAliases(class) {
 		r := t.evaluate(k, onlyAliases, class, false, trace)
 		r.Need = sooner(r.Need, all.Need)
 		return r
 	}
+
 	if part == 0 {
 		r := t.evaluate(k, onlyAddresses, class, together, trace)
 		r.Need = sooner(r.Need, all.Need)
 		return r
 	}
+
 	r := t.evaluate(deciding, anyFamily, class, false, trace)
 	addresses, found := filterShares(all.Shares, func(m *Member) bool { return !m.Alias && m.Has[k] })
 	if found == 0 {
 		addresses = append([]Share{}, t.evaluate(k, onlyAddresses, class, together, nil).Shares...)
 	}
+
 	r.Split, r.Picks = true, nil
 	r.Shares = []Share{{Name: "aliases", Part: part, Of: aliases}, {Name: "addresses", Part: rest, Of: addresses}}
 	flatten(r.Shares, 1, &r.Picks)
@@ -79,10 +84,12 @@ func (t *Tree) mustUseAliases(class Class) bool {
 	if t.addresses != [2]bool{true, true} {
 		return false
 	}
+
 	aliases := t.evaluate(policy.IPv4, onlyAliases, class, false, nil)
 	if !aliases.works() {
 		return false
 	}
+
 	failed := func(k policy.AnswerKind) bool {
 		r := t.evaluate(k, onlyAddresses, class, false, nil)
 		return r.Tier != Nothing && !r.works()
@@ -112,10 +119,12 @@ func filterShares(shares []Share, keep func(*Member) bool) (kept []Share, part f
 		} else if !keep(&s.Pool.Members[s.Member]) {
 			continue
 		}
+
 		if s.Part > 0 {
 			kept = append(kept, s)
 		}
 	}
+
 	return normalized(kept), sumParts(kept)
 }
 
@@ -141,6 +150,7 @@ func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 		}
 		divides = aliases && addresses && n.Role != monitor.RolePrimary
 	}
+
 	groups := map[int][2]bool{} // by group of children that share by weight: has aliases, has addresses
 	for _, c := range n.Children {
 		alias, address := c.findSplit(path)
@@ -148,14 +158,17 @@ func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 		if c.Weight == 0 || n.Kind == "failover" || n.Kind == "geo" {
 			continue
 		}
+
 		group := c.Group
 		if n.Kind == "weighted" {
 			group = 0
 		}
+
 		seen := groups[group]
 		divides = divides || (seen[0] && address) || (seen[1] && alias)
 		groups[group] = [2]bool{seen[0] || alias, seen[1] || address}
 	}
+
 	if divides && *path == "" {
 		*path = n.Path
 	}

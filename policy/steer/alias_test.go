@@ -59,9 +59,11 @@ func TestOneFormForAllFamilies(t *testing.T) {
 				}
 			}
 		}
+
 		if math.Abs(aliased[0]-aliased[1]) > 1e-9 {
 			t.Fatalf("aliases have %v of A and %v of AAAA", aliased[0], aliased[1])
 		}
+
 		tree.PerFamily = true
 		if picks == 0 && len(tree.Evaluate(policy.IPv4, Class{Orders: orders}, true, nil).Picks) > 0 {
 			t.Fatal("no family has an answer")

@@ -26,6 +26,7 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 		weight float64
 		in     bool
 	}
+
 	var parts []part
 	ofPool, ofRegion := map[string]float64{}, map[string]float64{} // total weights, for dividing capacity
 	seen := map[string]bool{}
@@ -35,6 +36,7 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 		if !ok || seen[name] {
 			continue
 		}
+
 		seen[name] = true
 		pool := &o.Spec
 		idle := !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool { return e.WeightOr1() > 0 })
@@ -44,6 +46,7 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 			if idle {
 				p.weight = 1
 			}
+
 			parts = append(parts, p)
 			region := s.Region(p.region)
 			switch {
@@ -54,18 +57,22 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 			default:
 				r.Declared = false
 			}
+
 			if !p.in || p.region == "" {
 				continue
 			}
+
 			r.Regions = append(r.Regions, p.region)
 			if region != nil && region.Provider != "" {
 				r.Providers = append(r.Providers, region.Provider)
 			}
 		}
 	}
+
 	slices.Sort(r.Regions)
 	slices.Sort(r.Providers)
 	r.Regions, r.Providers = slices.Compact(r.Regions), slices.Compact(r.Providers)
+
 	had, all := 0.0, 0.0
 	for _, p := range parts {
 		w := p.weight
@@ -76,10 +83,12 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 		default:
 			w = s.Region(p.region).Capacity.Limit * w / ofRegion[p.region]
 		}
+
 		if all += w; p.in {
 			had += w
 		}
 	}
+
 	if all > 0 {
 		r.Capacity = had * 100 / all // not a sum of a product, so it cannot be fused and is the same on every machine
 	}

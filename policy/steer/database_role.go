@@ -46,6 +46,7 @@ func (e *evaluation) roleRank(n *Node, m *Member) int {
 	case m.Lagging:
 		return rankLagging
 	}
+
 	return rankWanted
 }
 
@@ -58,16 +59,19 @@ func (e *evaluation) membersInRole(n *Node, want func(*Member) bool) []int {
 		}
 		return nil
 	}
+
 	worst := rankUnusable
 	if e.tier <= Unjudged { // other branches are tried before worse ranks
 		worst = rankWanted
 	}
+
 	var list []int
 	for i := range p.Members {
 		m := &p.Members[i]
 		if !want(m) || e.drained(m) || (!e.tier.asIfHealthy() && e.down(m)) || (e.tier == Available && m.Pending) || m.downBefore(e.lastGoodCutoff) {
 			continue
 		}
+
 		if r := e.roleRank(n, m); r < worst {
 			worst, list = r, nil
 		} else if r > worst {
@@ -75,6 +79,7 @@ func (e *evaluation) membersInRole(n *Node, want func(*Member) bool) []int {
 		}
 		list = append(list, i)
 	}
+
 	list = withoutReserves(p, list)
 	if n.Role == monitor.RolePrimary && len(list) > 1 {
 		return list[:1] // even before a primary is known, writers must go to a single server
@@ -132,6 +137,7 @@ func (n *Node) whyNotInRole(m *Member) string {
 	case m.Lagging:
 		return "is lagging, and another replica is not"
 	}
+
 	return "has an unknown role, and a replica is available"
 }
 

@@ -11,7 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
-func forRole(role string, b policy.Branch) policy.Branch { b.Role = role; return b }
+func forRole(role string, b policy.Branch) policy.Branch {
+	b.Role = role
+	return b
+}
 
 func TestRoles(t *testing.T) {
 	writers, readers := forRole(monitor.RolePrimary, pool("p")).Steering, forRole(monitor.RoleReplica, pool("p")).Steering
@@ -85,6 +88,7 @@ func TestRolesInAnyWorld(t *testing.T) {
 			at := rapid.IntRange(0, len(o.Spec.Endpoints)-1).Draw(t, "primary of "+name)
 			w.s.Primaries.Set(name, policy.Primary{Endpoint: o.Spec.Endpoints[at].Name})
 			svc.Steer = forRole(monitor.RolePrimary, pool(name)).Steering
+
 			tree := w.treeOf(t, svc)
 			for k := range policy.AnswerKinds {
 				want := map[string]float64{}
@@ -95,6 +99,7 @@ func TestRolesInAnyWorld(t *testing.T) {
 					t.Fatalf("%s: writers get %s, and the primary is %s", k, formatShares(got), formatShares(want))
 				}
 			}
+
 			svc.Steer = forRole(monitor.RoleReplica, pool(name)).Steering
 			tree = w.treeOf(t, svc)
 			members := tree.Pools[0].Members

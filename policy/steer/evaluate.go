@@ -47,6 +47,7 @@ func (t Tier) String() string {
 	case Withheld:
 		return "no data: nothing is available, and lastResort is nodata"
 	}
+
 	return "no endpoint has records of this type"
 }
 
@@ -120,12 +121,14 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 	if !t.Serves[k] {
 		return Result{Tier: Nothing}
 	}
+
 	var r Result
 	if t.Mixed() && k.IsAddress() && !t.PerFamily {
 		r = t.evaluateMixed(k, class, together, trace)
 	} else {
 		r = t.evaluate(k, anyForm, class, together, trace)
 	}
+
 	if slices.ContainsFunc(r.Picks, func(p Pick) bool { return t.refusesWriters(p.Pool) }) {
 		return Result{Tier: Withheld, Need: 1, Declined: true}
 	}
@@ -143,6 +146,7 @@ func (t *Tree) evaluate(k policy.AnswerKind, f answerForm, class Class, together
 			}
 			e.regions = nil
 		}
+
 		if trace == nil && class.Shed == nil { // hasAnswer would repeat the work of result
 			e.withheld = false
 			if r := e.result(k, nil); len(r.Shares) > 0 {
@@ -151,12 +155,14 @@ func (t *Tree) evaluate(k policy.AnswerKind, f answerForm, class Class, together
 		} else if e.hasAnswer(k) {
 			return e.result(k, trace)
 		}
+
 		if e.withheld {
 			r := e.result(k, trace)
 			r.Tier = Withheld
 			return r
 		}
 	}
+
 	e := evaluation{tree: t, pass: pass{tier: DrainedDown}, form: f, class: class}
 	r := e.result(k, trace)
 	r.Tier = Nothing
@@ -188,6 +194,7 @@ func (t *Tree) dualStackRegions(e *evaluation) map[string]bool {
 			}
 		}
 	}
+
 	only := map[string]bool{}
 	for region, h := range has {
 		if region != "" && h[0] && h[1] {
@@ -228,6 +235,7 @@ func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	if r.Shares = normalized(r.Shares); e.class.Shed != nil {
 		r.Shares = normalized(pruned(r.Shares, 1))
 	}
+
 	flatten(r.Shares, 1, &r.Picks)
 	if at := e.tree.Root.Resort; e.tier == LastResort && at != nil && !e.overrideResort {
 		r.Resort = at.text()
@@ -243,6 +251,7 @@ func flatten(shares []Share, by float64, picks *[]Pick) {
 			flatten(s.Of, by*s.Part, picks)
 			continue
 		}
+
 		i := slices.IndexFunc(*picks, func(q Pick) bool { return q.Pool == s.Pool && q.Member == s.Member })
 		if i >= 0 {
 			(*picks)[i].Probability += by * s.Part
@@ -264,6 +273,7 @@ func pruned(shares []Share, by float64) []Share {
 		}
 		kept = append(kept, s)
 	}
+
 	return kept
 }
 

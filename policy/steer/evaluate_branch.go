@@ -36,9 +36,11 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 	if n.Kind == "pool" {
 		return e.pool(n, k)
 	}
+
 	order := e.appendOrder(make([]int, 0, fewChildren), n)
 	at := e.beginStep(n)
 	children := append(make([]childResult, 0, fewChildren), make([]childResult, len(n.Children))...)
+
 	// One available child is usually enough, and inOrder evaluates the others only if it needs them.
 	stopAtFirst := e.tier == Available && e.trace == nil && n.Min == 1 && n.Kind != "weighted"
 	count := 0
@@ -50,17 +52,20 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 			}
 		}
 	}
+
 	if e.tier <= Unjudged && count < n.Min {
 		if count > 0 {
 			e.traceDropped(at, "%s: %d of its branches are available, %d needed", n.Path, count, n.Min)
 		}
 		return nil, need
 	}
+
 	if n.Kind == "weighted" {
 		shares = n.splitByWeight(order, children)
 	} else {
 		shares, need = e.inOrder(n, k, order, children)
 	}
+
 	e.traceChildren(at, n, k, order, children)
 	return shares, need
 }
@@ -93,6 +98,7 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 		if len(c.shares) == 0 || c.kept {
 			continue
 		}
+
 		group := []int{i}
 		for _, j := range order[at+1:] {
 			if (n.Kind == "nearest" || n.Kind == "latency") && n.Children[j].Group == n.Children[i].Group {
@@ -100,6 +106,7 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 				need = sooner(need, e.evalChild(n, k, children, j).need)
 			}
 		}
+
 		list := n.splitByWeight(group, children)
 		total := sumParts(list)
 		stage := Share{Name: n.Children[i].Name, Part: left * total, Of: list}
@@ -110,9 +117,11 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 			break
 		}
 	}
+
 	if len(stages) == 1 {
 		return stages[0].Of, need
 	}
+
 	for i := range stages {
 		stages[i].Of = normalized(stages[i].Of)
 	}
@@ -127,6 +136,7 @@ func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 		c.kept = len(c.shares) > 0
 		return c.shares
 	}
+
 	total, reserves := 0, 0
 	for _, i := range among {
 		if len(children[i].shares) > 0 {
@@ -134,6 +144,7 @@ func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 			reserves++
 		}
 	}
+
 	var shares []Share
 	shed, whole := 0.0, 0.0
 	last := 0
@@ -141,10 +152,12 @@ func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 		if len(children[i].shares) == 0 || (total > 0 && n.Children[i].Weight == 0) {
 			continue
 		}
+
 		part := 1 / float64(reserves)
 		if total > 0 {
 			part = float64(n.Children[i].Weight) / float64(total)
 		}
+
 		children[i].kept, last = true, i
 		stays := min(sumParts(children[i].shares), 1)
 		if shed += part * (1 - stays); stays > 1-1e-9 {
@@ -152,9 +165,11 @@ func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 		}
 		shares = append(shares, Share{Name: n.Children[i].Name, Part: part * stays, Of: children[i].shares})
 	}
+
 	if len(shares) == 1 {
 		return children[last].shares
 	}
+
 	for i := range shares {
 		s := &shares[i]
 		if sumParts(s.Of) > 1-1e-9 && whole > 0 {
@@ -187,6 +202,7 @@ func (e *evaluation) appendOrder(order []int, n *Node) []int {
 		}
 		return order
 	}
+
 	for i := range n.Children {
 		order = append(order, i)
 	}

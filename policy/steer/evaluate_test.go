@@ -132,6 +132,7 @@ func TestEvaluate(t *testing.T) {
 			if got := shares(r); r.Tier != c.tier || !approxEqual(got, parseShares(t, c.want)) {
 				t.Fatalf("tier %d (%v): %s\nwant tier %d: %s", r.Tier, r.Tier, formatShares(got), c.tier, c.want)
 			}
+
 			quiet := tree.Evaluate(c.family, Class{Orders: c.orders}, false, nil)
 			if !approxEqual(shares(quiet), shares(r)) {
 				t.Fatal("tracing changes the result")
@@ -241,6 +242,7 @@ func TestPlaces(t *testing.T) {
 	}
 	iad := geo.Point{Lat: 38.94, Lon: -77.46}
 	fra := geo.Point{Lat: 50.03, Lon: 8.57}
+
 	w := newWorld().
 		pool("us", "us", 0, "a up", "b up", "c up w=0").
 		pool("eu", "eu", 0, "a up").
@@ -248,12 +250,14 @@ func TestPlaces(t *testing.T) {
 		pool("heavy", "us", 0, "a up w=1000000", "b up in=eu").
 		pool("nowhere", "nowhere", 0, "a up").
 		pool("half", "nowhere", 0, "a up", "b up in=eu")
+
 	tree := w.tree(t, nearest(
 		pool("us"), pool("mixed"), pool("heavy"), pool("nowhere"), pool("half"),
 		branch(failover(pool("us"), pool("us"))), branch(weighted(pool("us"), pool("eu"))), atAirport("SIN", branch(failover(pool("us")))), atAirport("FRA", pool("us")),
 	))
 	c := tree.Ordered[0].Children
 	iadCode := &location.Place{IATA: "IAD"}
+
 	lat, lon, _ := iadCode.Coordinates()
 	if c[0].Place.Point != (geo.Point{Lat: lat, Lon: lon}) {
 		t.Errorf("a pool of one region is at %v, not exactly at its region's place", c[0].Place.Point)
@@ -261,12 +265,14 @@ func TestPlaces(t *testing.T) {
 	if c[5].Place != c[0].Place || c[5].Group != c[0].Group {
 		t.Error("a branch of one place is not at the very same place")
 	}
+
 	half := geo.Distance(iad, fra) / 2
 	for _, p := range []geo.Point{iad, fra} {
 		if d := geo.Distance(c[1].Place.Point, p); math.Abs(d-half) > 20 {
 			t.Errorf("the middle of two places is %.0f km from one of them, not %.0f", d, half)
 		}
 	}
+
 	if !near(c[2].Place, iad.Lat, iad.Lon, 20) {
 		t.Errorf("a weight of a million does not decide: %v", c[2].Place)
 	}
@@ -276,6 +282,7 @@ func TestPlaces(t *testing.T) {
 	if !near(c[4].Place, fra.Lat, fra.Lon, 20) {
 		t.Errorf("a region without a place moves the middle: %v", c[4].Place)
 	}
+
 	// us has weight 3 (its reserve counts as 1), and eu has weight 1.
 	if d := geo.Distance(c[6].Place.Point, iad); d > half*0.8 || d < half*0.2 {
 		t.Errorf("a composite child is %.0f km from the heavier side", d)
@@ -303,10 +310,12 @@ func TestTrace(t *testing.T) {
 	tree := w.tree(t, nearest(pool("us"), branch(weighted(pool("eu"), weight(0, pool("ap")))), pool("ap")))
 	var trace []Step
 	tree.Evaluate(v4, Class{Orders: [][]uint8{{0, 1, 2}}}, false, &trace)
+
 	got := map[string]string{}
 	for _, s := range trace {
 		got[s.Path] = s.Kind + " | " + strings.Join(s.Kept, "; ") + " | " + strings.Join(s.Dropped, "; ")
 	}
+
 	for path, want := range map[string]string{
 		"nearest":                        "nearest | nearest[1].weighted | nearest[0].pool us: nothing available for IPv4; nearest[2].pool ap: a nearer region is available",
 		"nearest[0].pool us":             "pool |  | endpoint/us/a: down; endpoint/us/b: drained by control c1; endpoint/us/c: has no IPv4 address",
@@ -317,21 +326,25 @@ func TestTrace(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", path, got[path], want)
 		}
 	}
+
 	// A member that only this node considers down has island mode as its reason.
 	o, _ := w.s.Pools.Get("eu")
 	p := NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Down: map[string]bool{"eu/a@m": true}})
 	if m := p.Members[0]; m.Status != policy.Down || m.Measured != policy.Up || !strings.Contains(m.Why, "no leader") {
 		t.Errorf("island mode: %+v", m)
 	}
+
 	// The trace gives the numbers for minAvailable, and each tier has its own description.
 	w2 := newWorld().pool("us", "us", 2, "a up", "b down").pool("eu", "eu", 0, "a up")
 	trace = nil
 	w2.tree(t, failover(pool("us"), pool("eu"))).Evaluate(v4, Class{}, false, &trace)
+
 	if !slices.ContainsFunc(trace, func(s Step) bool {
 		return slices.Contains(s.Dropped, "pool us: 1 of its endpoints are available, 2 needed")
 	}) {
 		t.Errorf("minAvailable is not explained: %+v", trace)
 	}
+
 	seen := map[string]bool{}
 	for tier := Available; tier <= Nothing; tier++ {
 		if s := tier.String(); s == "" || seen[s] {
@@ -339,6 +352,7 @@ func TestTrace(t *testing.T) {
 		}
 		seen[tier.String()] = true
 	}
+
 	// An unknown reserve next to an unknown weighted member is dropped for being a reserve, not for its health.
 	w3 := newWorld().pool("p", "us", 0, "a unknown", "b unknown w=0")
 	trace = nil
@@ -358,6 +372,7 @@ func TestUndrained(t *testing.T) {
 	if l.Endpoints != [policy.AnswerKinds]int{4, 2, 1} || !slices.Equal(UndrainedCoverage(w.s, svc).Regions, []string{"ap", "eu", "us"}) {
 		t.Errorf("%+v", l)
 	}
+
 	w.drain("region/us")
 	if l := CountUndrained(w.s, svc); l.Endpoints != [policy.AnswerKinds]int{2, 1} || !slices.Equal(UndrainedCoverage(w.s, svc).Regions, []string{"ap", "eu"}) {
 		t.Errorf("after a drain: %+v", l)
@@ -379,6 +394,7 @@ func TestPoolEqual(t *testing.T) {
 		o, _ := w.s.Pools.Get("us")
 		return NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Domains: w.domains})
 	}
+
 	base := make(func(*world) {})
 	edit := func(change func(*policy.Pool)) func(*world) {
 		return func(w *world) {
@@ -388,6 +404,7 @@ func TestPoolEqual(t *testing.T) {
 			w.s.Pools.Set("us", o)
 		}
 	}
+
 	for what, change := range map[string]func(*world){
 		"nothing": func(*world) {}, "a label": edit(func(p *policy.Pool) { p.Endpoints[0].Labels = map[string]string{"a": "b"} }),
 		"another region's drain": func(w *world) { w.drain("region/eu") },
@@ -401,6 +418,7 @@ func TestPoolEqual(t *testing.T) {
 			t.Errorf("the pool is another one after a change of %s", what)
 		}
 	}
+
 	for what, change := range map[string]func(*world){
 		"status": func(w *world) { w.s.Verdicts.Set("us/a@m", policy.Verdict{Status: policy.Down, Ramp: 100}) },
 		"ramp":   func(w *world) { w.s.Verdicts.Set("us/a@m", policy.Verdict{Status: policy.Up, Ramp: 50}) },

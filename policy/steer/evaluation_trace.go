@@ -52,6 +52,7 @@ func (e *evaluation) traceChildren(at *int, n *Node, k policy.AnswerKind, order 
 	if at == nil {
 		return
 	}
+
 	for _, i := range order {
 		switch {
 		case children[i].kept:
@@ -66,12 +67,14 @@ func (e *evaluation) traceChildren(at *int, n *Node, k policy.AnswerKind, order 
 			e.traceDropped(at, "%s: %s is available", n.Children[i].Path, preferred(n.Kind))
 		}
 	}
+
 	if n.Kind != "geo" {
 		return
 	}
 	if len(order) == 0 {
 		e.traceDropped(at, "%s: no branch matches this client, and there is a fence with no default", n.Path)
 	}
+
 	for i, c := range n.Children {
 		switch {
 		case slices.Contains(order, i):
@@ -88,6 +91,7 @@ func (e *evaluation) traceMembers(at *int, n *Node, k policy.AnswerKind, members
 	if at == nil {
 		return
 	}
+
 	p := n.Pool
 	usable := e.members(n, k, e.regions)
 	for i := range p.Members {
@@ -159,6 +163,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	case e.tier.asIfHealthy() && m.Unfit:
 		return "is a replica, but its monitor requires the primary"
 	}
+
 	return "weight 0, standby only"
 }
 

@@ -37,6 +37,7 @@ func newWorld() *world {
 		}
 		w.s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: r})
 	}
+
 	w.s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}})
 	return w
 }
@@ -52,6 +53,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 		e := policy.Endpoint{Name: f[0]}
 		v := policy.Verdict{Check: name + "/" + f[0] + "@m", Ramp: 100}
 		v4, v6 := netip.AddrFrom4([4]byte{192, 0, 2, w.next}), netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: w.next})
+
 		family := "4"
 		for _, word := range f[1:] {
 			key, value, _ := strings.Cut(word, "=")
@@ -63,6 +65,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				family = head
 				continue
 			}
+
 			switch key {
 			case "up", "down", "unknown":
 				_ = v.Status.UnmarshalText([]byte(key))
@@ -95,6 +98,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				panic("a word that means nothing: " + word)
 			}
 		}
+
 		switch family {
 		case "4":
 			e.Address = v4
@@ -105,11 +109,13 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 		case "cname":
 			e.Hostname = dnszone.MustName("lb.example.net")
 		}
+
 		p.Endpoints = append(p.Endpoints, e)
 		if v.Status != policy.Unknown {
 			w.s.Verdicts.Set(v.Check, v)
 		}
 	}
+
 	w.s.Pools.Set(name, policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	return w
 }
@@ -126,8 +132,14 @@ func failover(b ...policy.Branch) policy.Steering { return policy.Steering{Failo
 func weighted(b ...policy.Branch) policy.Steering { return policy.Steering{Weighted: b} }
 func nearest(b ...policy.Branch) policy.Steering  { return policy.Steering{Nearest: b} }
 
-func weight(n int, b policy.Branch) policy.Branch { b.Weight = &n; return b }
-func bias(n int, b policy.Branch) policy.Branch   { b.Bias = n; return b }
+func weight(n int, b policy.Branch) policy.Branch {
+	b.Weight = &n
+	return b
+}
+func bias(n int, b policy.Branch) policy.Branch {
+	b.Bias = n
+	return b
+}
 func atAirport(iata string, b policy.Branch) policy.Branch {
 	b.Place = &location.Place{IATA: iata}
 	return b
@@ -157,6 +169,7 @@ func (w *world) treeOf(t interface{ Fatalf(string, ...any) }, svc *policy.Servic
 	if err != nil {
 		t.Fatalf("Build: %v", err)
 	}
+
 	return tree
 }
 
@@ -171,15 +184,18 @@ func answersOf(p *policy.Pool) (list []Answers) {
 			if k.IsAddress() {
 				set = e.AddressSet(k)
 			}
+
 			for _, text := range e.Records[k.String()] {
 				set.Data = append(set.Data, []byte(text))
 			}
+
 			if len(set.Data) > 0 {
 				a.Sets = append(a.Sets, set)
 			}
 		}
 		list = append(list, a)
 	}
+
 	return list
 }
 
@@ -220,6 +236,7 @@ func parseShares(t *testing.T, want string) map[string]float64 {
 	if want == "" {
 		return m
 	}
+
 	for part := range strings.SplitSeq(want, ", ") {
 		name, p := part, 1.0
 		if k, v, ok := strings.Cut(part, " "); ok {
@@ -233,5 +250,6 @@ func parseShares(t *testing.T, want string) map[string]float64 {
 		}
 		m[name] = p
 	}
+
 	return m
 }

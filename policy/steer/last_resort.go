@@ -27,6 +27,7 @@ func (t *Tree) ApplySafetyRules(s *policy.State, svc *policy.Service) {
 		if t.Kept == nil {
 			t.Kept = map[policy.AnswerKind][]RuleStatus{}
 		}
+
 		for k := range policy.AnswerKinds {
 			if t.Serves[k] {
 				kept := t.ruleStatus(s, o.Spec.AtLeast, k)
@@ -49,6 +50,7 @@ func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.Answer
 			}
 		}
 	}
+
 	reach := func(in map[string]bool) Coverage {
 		names := make([]string, len(t.Pools))
 		for i, p := range t.Pools {
@@ -56,6 +58,7 @@ func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.Answer
 		}
 		return CoverageOf(s, names, func(p *policy.Pool, e *policy.Endpoint) bool { return in[policy.EndpointID(p.Name, e.Name)] })
 	}
+
 	live := reach(alive)
 	text, enough := shortfall(want, live)
 	if enough {
@@ -67,6 +70,7 @@ func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.Answer
 	if _, ok := shortfall(want, reach(resort)); ok {
 		return RuleStatus{Text: text + "; down endpoints stay out while any are up, and if none are, lastResort satisfies the rule"}
 	}
+
 	return RuleStatus{Acts: true, Text: text + "; down endpoints stay out while any are up, and if none are, the rule overrides lastResort and serves everything undrained"}
 }
 
@@ -82,6 +86,7 @@ func shortfall(want *policy.AtLeast, r Coverage) (text string, enough bool) {
 	if r.Capacity+1e-6 < float64(want.Capacity) {
 		list = append(list, fmt.Sprintf("%v of the capacity, and %.4g%% is available", want.Capacity, r.Capacity))
 	}
+
 	return "it requires " + strings.Join(list, "; "), len(list) == 0
 }
 
@@ -106,6 +111,7 @@ func (n *Node) collectResort(k policy.AnswerKind, cutoff int64, in map[string]bo
 			cutoff = 0
 		}
 	}
+
 	if n.Pool != nil {
 		for i := range n.Pool.Members {
 			if m := &n.Pool.Members[i]; m.Has[k] && m.Drained == "" && !m.downBefore(cutoff) {
@@ -113,6 +119,7 @@ func (n *Node) collectResort(k policy.AnswerKind, cutoff int64, in map[string]bo
 			}
 		}
 	}
+
 	for _, c := range n.Children {
 		c.collectResort(k, cutoff, in)
 	}

@@ -29,6 +29,7 @@ func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
 	p := noPressure
 	load, known := s.PoolLoad(spec)
 	p.Load, p.Known = load, known
+
 	if spec.Capacity != nil {
 		c := spec.Capacity.WithDefaults()
 		p.addCapacity(c, 1)
@@ -36,10 +37,12 @@ func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
 			p.addLoad(c, load, 1)
 		}
 	}
+
 	r := s.Region(spec.Region)
 	if r == nil || r.Capacity == nil {
 		return p
 	}
+
 	total, pools, unreported := 0.0, 0, 0
 	hasLoad := false
 	for _, o := range s.Pools.All {
@@ -53,12 +56,14 @@ func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
 			unreported++
 		}
 	}
+
 	if reported, ok := s.Loads.Get("region/" + r.Name); ok {
 		if !known { // otherwise a region's load alone would leave the pool no load to move
 			p.Load = max(0, reported.Value-total) / float64(unreported)
 		}
 		total, hasLoad = reported.Value, true
 	}
+
 	c := r.Capacity.WithDefaults()
 	p.addCapacity(c, pools)
 	if p.Known = p.Known || hasLoad; hasLoad {
@@ -111,6 +116,7 @@ func (d Demand) pressureOn(p *Pool, clients float64) Pressure {
 	if !d.Known || own.Known || !own.Bounded {
 		return own
 	}
+
 	own.Load = d.Load * clients
 	low, high := own.Low/n, own.High/n
 	own.Shed = min(1, max(0, (own.Load-low)/(high-low)))
@@ -127,6 +133,7 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 	if !d.Known && !slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Shed > 0 }) {
 		return
 	}
+
 	now, next := make([]map[string]float64, len(classes)), make([]map[string]float64, len(classes))
 	served, all := map[string]float64{}, 0.0
 	for i := range classes {
@@ -136,6 +143,7 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 		}
 		all += classes[i].Weight
 	}
+
 	full := map[string]float64{}
 	headroom := map[string]float64{}
 	own := map[string]Pressure{}
@@ -146,21 +154,26 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 		}
 		own[p.Name], headroom[p.Name] = o, o.Room
 	}
+
 	if len(full) == 0 {
 		return
 	}
+
 	for i := range classes {
 		next[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders, Shed: full}, together, nil))
 	}
+
 	order := make([]int, len(classes))
 	for i := range order {
 		order[i] = i
 	}
+
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(classes[a].Extra, classes[b].Extra) })
 	for _, p := range t.Pools {
 		if full[p.Name] == 0 || served[p.Name] == 0 {
 			continue
 		}
+
 		load := own[p.Name].Load
 		want := own[p.Name].Shed * load
 		for _, i := range order {
@@ -168,22 +181,27 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 			if amount == 0 || next[i][p.Name] > 1e-6 {
 				continue
 			}
+
 			part := min(1, want/amount)
 			for name, to := range next[i] {
 				if gains := amount * to; gains > 0 {
 					part = min(part, headroom[name]/gains)
 				}
 			}
+
 			if part <= 0 {
 				continue
 			}
+
 			want -= part * amount
 			for name, to := range next[i] {
 				headroom[name] -= part * amount * to
 			}
+
 			if classes[i].Shed == nil {
 				classes[i].Shed = map[string]float64{}
 			}
+
 			classes[i].Shed[p.Name] = part
 			for other := range full { // shed clients also skip the other overloaded pools
 				if now[i][other] == 0 {

@@ -65,6 +65,7 @@ func TestShed(t *testing.T) {
 		if c.apLoad > 0 {
 			continue
 		}
+
 		// Report the same load for the service instead. All its clients use us, so the load on ap is 0.
 		w := loadedWorld(0, 0)
 		w.s.Loads.Delete("pool/us")
@@ -72,10 +73,12 @@ func TestShed(t *testing.T) {
 		crowds := equalClasses(9000, 100, 3000, 500)
 		tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
 		tree.Shed(crowds, policy.IPv4, true, Demand{Load: c.load, Known: true, Sharers: oneSharer})
+
 		got := []float64{}
 		for i := range crowds {
 			got = append(got, math.Round(crowds[i].Shed["us"]*1000)/1000)
 		}
+
 		if !equalFloats(got, c.want) {
 			t.Errorf("%s, reported for the service: %v, want %v", c.name, got, c.want)
 		}
@@ -114,6 +117,7 @@ func TestShedRespectsCapacity(t *testing.T) {
 		for range rapid.IntRange(1, 6).Draw(t, "classes") {
 			extra = append(extra, load("extra"))
 		}
+
 		crowds := equalClasses(extra...)
 		tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
 		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
@@ -128,11 +132,13 @@ func TestShedRespectsCapacity(t *testing.T) {
 					came += us.Load * crowds[i].Weight * p.Probability
 				}
 			}
+
 			if math.Abs(sum-1) > 1e-9 {
 				t.Fatalf("class %d has %v of an answer", i, sum)
 			}
 			gone += us.Load * crowds[i].Weight * crowds[i].Shed["us"]
 		}
+
 		if came > ap.Room+1e-3 {
 			t.Fatalf("ap is sent %v and has room for %v", came, ap.Room)
 		}

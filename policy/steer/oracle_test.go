@@ -50,6 +50,7 @@ func (o *oracle) status(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	if forced := o.forced(p, e); forced != policy.Unknown {
 		return forced
 	}
+
 	r, _ := o.s.Regions.Get(o.region(p, e))
 	for _, id := range []string{"az/" + r.Spec.Name + "/" + e.AZ, "region/" + r.Spec.Name, "provider/" + r.Spec.Provider} {
 		if o.domains[id] != "" {
@@ -72,10 +73,12 @@ func (o *oracle) covering(p *policy.Pool, e *policy.Endpoint) (list []policy.Con
 		case "label/tier=" + e.Labels["tier"]:
 			covers = e.Labels["tier"] != ""
 		}
+
 		if covers && c.Phase != policy.Planned && c.Phase != policy.Imminent && c.Phase != policy.Refused {
 			list = append(list, c)
 		}
 	}
+
 	source := map[policy.Source]int{policy.ByOperator: 0, policy.ByDrill: 1, policy.ByAutomation: 2}
 	slices.SortFunc(list, func(a, b policy.Control) int {
 		return cmp.Or(source[a.Source]-source[b.Source], cmp.Compare(b.CreatedAt, a.CreatedAt), strings.Compare(b.ID, a.ID))
@@ -114,6 +117,7 @@ func (o *oracle) forced(p *policy.Pool, e *policy.Endpoint) policy.Status {
 			return policy.Down
 		}
 	}
+
 	return policy.Unknown
 }
 
@@ -131,6 +135,7 @@ func (o *oracle) excludingControls(p *policy.Pool, e *policy.Endpoint) (list []p
 			shares++
 		}
 	}
+
 	return list
 }
 
@@ -140,6 +145,7 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 	if o.drained(p, e) {
 		return 1
 	}
+
 	keeps, settled, up := 100, false, false
 	for _, c := range o.covering(p, e) {
 		up = up || c.Action == policy.ForceUp
@@ -150,6 +156,7 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 		}
 		settled = settled || (c.Action == policy.Share && !isRamping(c) && (keptPercent(c) > 0 || !up))
 	}
+
 	return float64(keeps) / 100
 }
 
@@ -205,12 +212,14 @@ func (o *oracle) usable(p *policy.Pool, of func(*policy.Endpoint) bool) []*polic
 		if since, fell := o.downSince(p, e); fell && since < o.lastGoodCutoff {
 			continue
 		}
+
 		pending := p.Monitor != "" && o.measured(p, e) == policy.Unknown && o.forced(p, e) == policy.Unknown
 		ok := map[int]bool{1: !down && !pending, 2: !down, 3: !down, 4: true, 5: !down, 6: true}[o.level]
 		if of(e) && ok && (o.level >= 5 || !o.drained(p, e)) {
 			list = append(list, e)
 		}
 	}
+
 	asIfHealthy := o.level == 4 || o.level == 6
 	if anyUp := slices.ContainsFunc(list, func(e *policy.Endpoint) bool { return o.status(p, e) == policy.Up }); anyUp && !asIfHealthy {
 		list = slices.DeleteFunc(list, func(e *policy.Endpoint) bool { return o.status(p, e) == policy.Unknown })
@@ -233,6 +242,7 @@ func (o *oracle) downSince(p *policy.Pool, e *policy.Endpoint) (since int64, fel
 			}
 		}
 	}
+
 	v, _ := o.s.Verdicts.Get(p.Name + "/" + e.Name + "@" + p.Monitor)
 	return v.Since, o.measured(p, e) == policy.Down
 }
@@ -251,6 +261,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 	for _, w := range weights {
 		total += w
 	}
+
 	shares := make([]float64, len(parts))
 	left, whole := 0.0, 0.0
 	for i, part := range parts {
@@ -264,6 +275,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 			whole += shares[i]
 		}
 	}
+
 	out := map[endpoint]float64{}
 	for i, part := range parts {
 		share := shares[i]
@@ -276,6 +288,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -295,6 +308,7 @@ func overflowTo(d, then map[endpoint]float64) map[endpoint]float64 {
 	if len(d) == 0 {
 		return then
 	}
+
 	for e, p := range then {
 		if left >= 1e-6 { // ignore a negligible remainder
 			out[e] += left * p
@@ -314,6 +328,7 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 		}
 		return o.eval(&in, path+" template")
 	}
+
 	if last == nil || o.level != 4 {
 		d := o.inner(s, path)
 		if len(d) == 0 && o.level > 4 && last != nil && last.Mode == "" {
@@ -321,8 +336,10 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 		}
 		return d
 	}
+
 	outer := o.lastGoodCutoff
 	defer func() { o.lastGoodCutoff = outer }()
+
 	o.lastGoodCutoff = 0
 	switch last.Mode {
 	case policy.ResortNoData:
@@ -350,6 +367,7 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 		}
 		o.level = 4
 	}
+
 	return o.inner(s, path)
 }
 
@@ -359,6 +377,7 @@ func (o *oracle) bare(s policy.Steering) policy.Steering {
 		t, _ := o.s.Templates.Get(s.Template)
 		return o.bare(t.Spec.Steer)
 	}
+
 	s.LastResort = nil
 	for _, list := range []*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo} {
 		*list = slices.Clone(*list)
@@ -366,6 +385,7 @@ func (o *oracle) bare(s policy.Steering) policy.Steering {
 			(*list)[i].Steering = o.bare((*list)[i].Steering)
 		}
 	}
+
 	if s.Default != nil {
 		d := o.bare(*s.Default)
 		s.Default = &d
@@ -378,17 +398,20 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 	if s.Pool != "" {
 		return o.pool(s)
 	}
+
 	kind, children := s.Kind()
 	order := make([]int, len(children))
 	for i := range order {
 		order[i] = i
 	}
+
 	if given, ok := o.orders[path]; ok {
 		order = nil
 		for _, j := range given {
 			order = append(order, int(j))
 		}
 	}
+
 	dist := make([]map[endpoint]float64, len(children))
 	available := 0
 	for _, i := range order {
@@ -396,9 +419,11 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 			available++
 		}
 	}
+
 	if o.level <= 2 && available < max(1, s.MinAvailable) {
 		return nil
 	}
+
 	switch kind {
 	case "failover", "geo":
 		var d map[endpoint]float64
@@ -413,30 +438,36 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 			if len(dist[i]) == 0 || seen[i] {
 				continue
 			}
+
 			equals := func(j int) bool {
 				a, b := &children[i], &children[j]
 				return j == i || (!seen[j] && ((kind == "nearest" && o.samePlace(a, b)) || (kind == "latency" && a.Bias == b.Bias && o.place(a) == o.place(b) &&
 					o.regionsOf(a) == o.regionsOf(b) && (o.place(a) != "" || o.regionsOf(a) != "[]"))))
 			}
+
 			group := map[int]bool{}
 			for j := range children {
 				group[j] = equals(j)
 			}
+
 			weighed := 0.0 // a reserve in the group serves only if the others are unavailable, and follows them
 			for j := range children {
 				if group[j] && len(dist[j]) > 0 {
 					weighed += weightOf(children[j].Weight)
 				}
 			}
+
 			for j := range children {
 				seen[j] = seen[j] || (group[j] && (weighed == 0 || weightOf(children[j].Weight) > 0))
 			}
 			d = overflowTo(d, o.share(children, dist, func(j int) bool { return group[j] }))
 		}
+
 		return d
 	case "weighted":
 		return o.share(children, dist, func(int) bool { return true })
 	}
+
 	return nil
 }
 
@@ -466,6 +497,7 @@ func (o *oracle) place(b *policy.Branch) string {
 	if b.Pool == "" {
 		return ""
 	}
+
 	p, _ := o.s.Pools.Get(b.Pool)
 	for i := range p.Spec.Endpoints {
 		if r, ok := o.s.Regions.Get(o.region(&p.Spec, &p.Spec.Endpoints[i])); ok && r.Spec.Place != nil {
@@ -503,6 +535,7 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 	if o.level <= 2 && len(o.usable(p, func(*policy.Endpoint) bool { return true })) < o.minAvailable(p) {
 		return nil
 	}
+
 	panics := o.panics(p, func(e *policy.Endpoint) bool { return serves(e, o.family) })
 	var list []*policy.Endpoint
 	for _, e := range o.usable(p, func(e *policy.Endpoint) bool { return serves(e, o.family) }) {
@@ -510,6 +543,7 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 			list = append(list, e)
 		}
 	}
+
 	weight := func(e *policy.Endpoint) float64 {
 		w := weightOf(e.Weight)
 		if v, ok := o.s.Verdicts.Get(p.Name + "/" + e.Name + "@" + p.Monitor); ok && o.level != 4 && o.level != 6 && !panics && o.forced(p, e) == policy.Unknown {
@@ -517,11 +551,13 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 		}
 		return w
 	}
+
 	keeps := 0.0 // the largest share of any member
 	reserves := !slices.ContainsFunc(list, func(e *policy.Endpoint) bool { return weight(e) > 0 })
 	for _, e := range list {
 		keeps = max(keeps, o.shareOf(p, e))
 	}
+
 	total, d := 0.0, map[endpoint]float64{}
 	for _, e := range list {
 		w := weight(e)
@@ -531,6 +567,7 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 		d[endpoint{p.Name, e.Name}] = w * o.shareOf(p, e) / keeps
 		total += w * o.shareOf(p, e) / keeps
 	}
+
 	for e := range d {
 		d[e] *= keeps / total
 	}
@@ -558,9 +595,11 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 			}
 		}
 	}
+
 	if !of[f] {
 		return nil, 7
 	}
+
 	for level := 1; level <= 6; level++ {
 		withheld := false
 		run := func(f policy.AnswerKind, regions map[string]bool) map[endpoint]float64 {
@@ -569,6 +608,7 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 			withheld = o.withheld
 			return d
 		}
+
 		if svc.Families != "independent" && of[policy.IPv4] && of[policy.IPv6] {
 			both := map[string]bool{}
 			count := map[string][2]bool{}
@@ -587,11 +627,13 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 					}
 				}
 			}
+
 			// Other types follow the addresses where they can, and never move them.
 			if len(both) > 0 && len(run(policy.IPv4, both)) > 0 && len(run(policy.IPv6, both)) > 0 && len(run(f, both)) > 0 {
 				return scaledUp(run(f, both)), level
 			}
 		}
+
 		if d := run(f, nil); len(d) > 0 {
 			return scaledUp(d), level
 		}
@@ -599,6 +641,7 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 			return nil, 8
 		}
 	}
+
 	return nil, 7
 }
 
@@ -628,34 +671,41 @@ func drawWorld(t *rapid.T) (*world, *policy.Service) {
 			if region == "us" || region == "us2" { // these regions have the same place
 				text += rapid.SampledFrom([]string{"", " in=us", " in=us2"}).Draw(t, "in")
 			}
+
 			text += rapid.SampledFrom([]string{"", "", " gold"}).Draw(t, "label")
 			if drains > 0 {
 				text += rapid.SampledFrom([]string{"", "", " drained"}).Draw(t, "drained")
 			}
 			list = append(list, text)
 		}
+
 		w.pool(name, region, rapid.SampledFrom([]int{0, 0, 1, 2, n}).Draw(t, "min"), list...)
 		o, _ := w.s.Pools.Get(name)
 		if rapid.IntRange(0, 7).Draw(t, "monitor") == 0 {
 			o.Spec.Monitor = ""
 		}
+
 		o.Spec.PanicThreshold = units.Percent(rapid.SampledFrom([]int{0, 0, 34, 50, 100}).Draw(t, "panic"))
 		if share := rapid.SampledFrom([]int{0, 0, 0, 1, 34, 50, 100}).Draw(t, "share"); share > 0 {
 			o.Spec.MinAvailable = units.Amount{Share: units.Percent(share)}
 		}
 		w.s.Pools.Set(name, o)
 	}
+
 	for range drains {
 		w.drain(rapid.SampledFrom([]string{"region/us", "region/eu", "region/ap", "provider/cloud-us2", "pool/p", "pool/q"}).Draw(t, "target"))
 	}
+
 	drawControls(t, w)
 	if id := rapid.SampledFrom([]string{"", "", "region/us", "region/eu", "provider/cloud-us2"}).Draw(t, "out"); id != "" {
 		w.domains = map[string]string{id: id + " counts as down"}
 	}
+
 	for i, name := range []string{"one", "two"} {
 		tree := drawSteering(t, names, []string{"one"}[:i], 2)
 		w.s.Templates.Set(name, policy.Object[policy.Template]{Spec: policy.Template{Name: name, Steer: tree}})
 	}
+
 	svc := &policy.Service{Name: dnszone.MustName("www.example.com"), Steer: drawSteering(t, names, []string{"one", "two"}, 3)}
 	svc.Families = rapid.SampledFrom([]string{"", "independent"}).Draw(t, "families option")
 	return w, svc
@@ -675,6 +725,7 @@ func drawControls(t *rapid.T, w *world) {
 		if c.Action == policy.Share {
 			c.Share = rapid.SampledFrom([]int{0, 20, 50, 100}).Draw(t, "kept")
 		}
+
 		if (c.Action == policy.Share || c.Action == policy.Drain) && c.Share < 50 && rapid.Bool().Draw(t, "ramp") {
 			c.Ramp = &policy.Ramp{Steps: []int{60, 50, c.Share}, Done: rapid.IntRange(0, 3).Draw(t, "done")}
 			c.Phase = rapid.SampledFrom([]policy.Phase{policy.Ramping, policy.Paused, policy.Returning}).Draw(t, "moving")
@@ -694,6 +745,7 @@ func drawSteering(t *rapid.T, pools, templates []string, depth int) policy.Steer
 	if len(templates) == 0 {
 		kinds = slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return k == "template" })
 	}
+
 	kind := rapid.SampledFrom(kinds).Draw(t, "kind")
 	var s policy.Steering
 	switch kind {
@@ -704,6 +756,7 @@ func drawSteering(t *rapid.T, pools, templates []string, depth int) policy.Steer
 	default:
 		s = drawBranches(t, kind, pools, templates, depth)
 	}
+
 	switch rapid.IntRange(0, 15).Draw(t, "lastResort") {
 	case 0:
 		s.LastResort = &policy.LastResort{Mode: policy.ResortLastGood}
@@ -714,6 +767,7 @@ func drawSteering(t *rapid.T, pools, templates []string, depth int) policy.Steer
 	case 3:
 		s.LastResort = &policy.LastResort{Steering: drawSteering(t, pools, nil, min(depth, 1))}
 	}
+
 	return s
 }
 
@@ -724,6 +778,7 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 		if kind != "failover" && kind != "geo" {
 			b.Weight = rapid.SampledFrom([]*int{nil, nil, ptr(0), ptr(2), ptr(5)}).Draw(t, "weight")
 		}
+
 		if kind == "nearest" || kind == "latency" {
 			b.Bias = rapid.SampledFrom([]int{0, 0, 0, 50}).Draw(t, "bias")
 			if b.Pool == "" || rapid.IntRange(0, 3).Draw(t, "given") == 0 {
@@ -732,6 +787,7 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 		}
 		children = append(children, b)
 	}
+
 	s := policy.Steering{MinAvailable: rapid.SampledFrom([]int{0, 0, 1, 2, len(children)}).Draw(t, "branch min")}
 	s.MinAvailable = min(s.MinAvailable, len(children))
 	switch kind {
@@ -750,6 +806,7 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 			s.Default = &d
 		}
 	}
+
 	return s
 }
 
@@ -768,26 +825,32 @@ func drawOrders(t *rapid.T, s *policy.State, svc *policy.Service) (orders [][]ui
 			walk(&inner, path+" template")
 			return
 		}
+
 		kind, children := b.Kind()
 		if kind == "nearest" || kind == "latency" || kind == "geo" {
 			order := make([]uint8, len(children))
 			for i := range order {
 				order[i] = uint8(i)
 			}
+
 			order = rapid.Permutation(order).Draw(t, "order")
 			if kind == "geo" {
 				order = order[:rapid.IntRange(0, len(order)).Draw(t, "matches")]
 			}
+
 			orders = append(orders, order)
 			at[path] = order
 		}
+
 		for i := range children {
 			walk(&children[i].Steering, fmt.Sprintf("%s %d", path, i))
 		}
+
 		if r := b.LastResort; r != nil && r.Mode == "" {
 			walk(&r.Steering, path+" resort")
 		}
 	}
+
 	walk(&svc.Steer, "")
 	return orders, at
 }
@@ -808,10 +871,12 @@ func TestAgainstOracle(t *testing.T) {
 		w, svc := drawWorld(t)
 		tree := w.treeOf(t, svc)
 		tree.PerFamily = true // as in the oracle; TestOneFormForAllFamilies covers the other mode
+
 		orders, at := drawOrders(t, w.s, svc)
 		if len(orders) != len(tree.Ordered) {
 			t.Fatalf("%d branches have an order, not %d", len(tree.Ordered), len(orders))
 		}
+
 		for f := range policy.AnswerKinds {
 			want, level := oracleAnswer(w, svc, f, at)
 			r := tree.Evaluate(f, Class{Orders: orders}, svc.Families != "independent", nil)
@@ -819,6 +884,7 @@ func TestAgainstOracle(t *testing.T) {
 			for e, p := range want {
 				ids[e.pool+"/"+e.name] = p
 			}
+
 			if got := shares(r); int(r.Tier) != level || !approxEqual(got, ids) {
 				t.Fatalf("%s: tier %d: %s\nthe oracle: tier %d: %s", f, r.Tier, formatShares(got), level, formatShares(ids))
 			}
@@ -835,10 +901,12 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 			undrained = undrained || (p.Members[i].Has[f] && p.Members[i].Drained == "")
 		}
 	}
+
 	always := alwaysAnswers(tree.Root)
 	if exists != (len(r.Picks) > 0) && always {
 		t.Fatalf("%s: %d picks, though endpoints that have it exist: %v", f, len(r.Picks), exists)
 	}
+
 	sum, live, down := 0.0, 0, 0
 	seen := map[string]bool{}
 	for _, p := range r.Picks {
@@ -847,22 +915,26 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 		if p.Probability <= 0 || seen[m.ID] || !m.Has[f] {
 			t.Fatalf("%s: the pick %s of %v is there twice, impossible or of no use", f, m.ID, p.Probability)
 		}
+
 		seen[m.ID] = true
 		if m.Drained != "" && undrained && always {
 			t.Fatalf("%s: %s is served though drained, and not all is", f, m.ID)
 		}
+
 		if m.Status == policy.Down && !p.Pool.ServesInPanic(m, f) {
 			down++
 		} else {
 			live++
 		}
 	}
+
 	if len(r.Picks) > 0 && (sum < 1-1e-9 || sum > 1+1e-9) {
 		t.Fatalf("%s: probabilities add up to %v", f, sum)
 	}
 	if live > 0 && down > 0 && always {
 		t.Fatalf("%s: %s: what is down stands beside what is not", f, formatShares(shares(r)))
 	}
+
 	if down > 0 && always { // then no better endpoint may be left
 		for _, p := range tree.Pools {
 			for i := range p.Members {

@@ -31,6 +31,7 @@ func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.A
 	if s.Sheds.Len() == 0 {
 		return
 	}
+
 	targets, shedding := map[string][]string{}, map[string][]string{} // targets by pool, and pools by target
 	for _, p := range t.Pools {
 		targets[p.Name] = s.CapacityTargets(p.Name)
@@ -40,13 +41,16 @@ func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.A
 			}
 		}
 	}
+
 	if len(shedding) == 0 {
 		return
 	}
+
 	routes := make([]route, len(classes))
 	for i := range classes {
 		routes[i] = t.route(classes[i].Orders, k, together)
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(shedding)) {
 		e, from := s.Sheds.Ref(id), shedding[id]
 		least, most := math.Inf(1), math.Inf(-1)
@@ -55,6 +59,7 @@ func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.A
 				least, most = min(least, classes[i].Extra), max(most, classes[i].Extra)
 			}
 		}
+
 		for i := range classes {
 			start := 0.0
 			if most > least {
@@ -74,6 +79,7 @@ func (t *Tree) Alternatives(orders [][]uint8, k policy.AnswerKind, together bool
 	if sumOf(r.home, from) <= negligible {
 		return nil, false
 	}
+
 	for {
 		_, gains := r.without(slices.Concat(from, pools))
 		if len(gains) == 0 {
@@ -104,10 +110,12 @@ func (r *route) without(skip []string) (c Class, gains map[string]float64) {
 	for _, name := range skip {
 		c.Shed[name] = 1
 	}
+
 	gains = sharesByPool(r.tree.Evaluate(r.kind, c, r.together, nil))
 	if sumOf(gains, skip) > negligible {
 		return c, nil
 	}
+
 	for name := range gains {
 		if gains[name] -= r.home[name]; gains[name] <= negligible || c.Shed[name] > 0 {
 			delete(gains, name)
@@ -125,6 +133,7 @@ func (r *route) divert(list []Overflow, e *policy.Shedding, part float64, from [
 			left -= o.Part // these have left already, for another target's sake
 		}
 	}
+
 	left = min(left, free)
 	room := map[string]float64{} // by limited target or pool: the part of the clients of from that it still accepts
 	limits := map[string][]string{}
@@ -138,37 +147,44 @@ func (r *route) divert(list []Overflow, e *policy.Shedding, part float64, from [
 			room[p.Name], limits[p.Name] = part*kept, append(limits[p.Name], p.Name)
 		}
 	}
+
 	inside := sumOf(r.home, from)
 	for skip := slices.Clone(from); left > negligible; {
 		class, gains := r.without(skip)
 		if len(gains) == 0 {
 			break
 		}
+
 		gained := map[string]float64{} // by the keys of room
 		for _, p := range r.tree.Pools {
 			for _, id := range limits[p.Name] {
 				gained[id] += gains[p.Name] / inside
 			}
 		}
+
 		take := left
 		for id, gain := range gained {
 			if gain > 0 {
 				take = min(take, room[id]/gain)
 			}
 		}
+
 		if take > negligible {
 			list = append(list, Overflow{Name: e.Target + " " + strings.Join(skip, " "), Part: take, From: e.Target, Class: class})
 		}
+
 		left -= take
 		for id, gain := range gained {
 			room[id] -= take * gain
 		}
+
 		for _, p := range r.tree.Pools {
 			if gains[p.Name] > 0 && slices.ContainsFunc(limits[p.Name], func(id string) bool { return room[id] <= negligible }) {
 				skip = append(skip, p.Name)
 			}
 		}
 	}
+
 	return list
 }
 

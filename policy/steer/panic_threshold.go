@@ -23,6 +23,7 @@ func (p *Pool) UpdatePanic() {
 			}
 		}
 	}
+
 	p.Panic, p.recovers = "", false
 	if p.Threshold != 0 && up > 0 && !p.Threshold.Reached(up, counted) {
 		p.Panic = fmt.Sprintf("panic: %d of %d endpoints are down, too many to remove (panicThreshold %v)", counted-up, counted, p.Threshold)

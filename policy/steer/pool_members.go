@@ -188,10 +188,12 @@ var scratchPools = sync.Pool{New: func() any { return new(Pool) }}
 func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inputs PoolInputs) *Pool {
 	scratch := scratchPools.Get().(*Pool)
 	defer scratchPools.Put(scratch)
+
 	scratch.resolve(s, spec, answers, inputs)
 	if p != nil && p.Equal(scratch) {
 		return p
 	}
+
 	next := *scratch
 	next.Members = slices.Clone(scratch.Members)
 	for i := range next.Members {
@@ -211,20 +213,24 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	writers := inputs.Writers[spec.Name]
 	primary.Endpoint = cmp.Or(writers.Primary, primary.Endpoint)
 	p.Unconfirmed, p.Refuses = writers.Unconfirmed, writers.Unconfirmed && spec.Unconfirmed == policy.UnconfirmedRefuse
+
 	for i := range spec.Endpoints {
 		e := &spec.Endpoints[i]
 		region := e.RegionOr(spec)
 		h := s.Health(spec, e, inputs.Down)
 		var remarks Remarks
+
 		m := Member{
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].kinds(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
 			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "",
 		}
+
 		names, need := spec.MonitorsOf(e).Names()
 		if h.Status == policy.Down {
 			m.Fallback = fallbackRank(s, &h, need, inputs)
 		}
+
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
@@ -232,14 +238,17 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			}
 			m.Doubt = sooner(m.Doubt, inputs.Near[policy.CheckID(spec, e, name)])
 		}
+
 		m.Need = sooner(m.Need, m.Doubt)
 		if st := s.ReplicationStatusOf(spec, e); st != nil {
 			remarks.Role, m.Lagging, m.Hidden = st.Role, st.Lagging, st.Hidden
 		}
+
 		m.Primary = e.Name == primary.Endpoint
 		if e.Name == writers.Primary {
 			remarks.Role, m.Lagging = monitor.RolePrimary, false
 		}
+
 		p.onlyPrimary = p.onlyPrimary || m.Unfit
 		m.Unfit = m.Unfit && !m.Primary && remarks.Role == monitor.RoleReplica
 		switch {
@@ -251,10 +260,12 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		case len(h.Checks) == 0:
 			remarks.Why = "no monitor checks it"
 		}
+
 		m.applyDomainOutage(&remarks, s, spec, e, inputs.Domains)
 		if m.Measured == policy.Down {
 			m.Fell = m.Since
 		}
+
 		m.applyControls(&remarks, forces.EffectOn(spec, e))
 		m.Remarks = remarks.intern()
 		p.Members = append(p.Members, m)
@@ -262,6 +273,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			center.add(r.Place, float64(max(1, m.Weight)))
 		}
 	}
+
 	p.Place = center.candidate()
 	p.Pressure = &noPressure
 	if own := poolPressure(s, spec); own != noPressure {
@@ -292,6 +304,7 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 		m.Fallback = NoFallback
 		r.Why = "forced up by control " + f.Up + ", measured " + m.Measured.String()
 	}
+
 	if f.Down != "" {
 		m.Status, m.Pending, r.Forced, m.Fell = policy.Down, false, f.Down, f.DownSince
 		m.Fallback = NoFallback

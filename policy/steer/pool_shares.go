@@ -25,6 +25,7 @@ func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 	if n.Role != "" {
 		return e.membersInRole(n, want)
 	}
+
 	p := n.Pool
 	var candidates []int
 	up := false
@@ -38,6 +39,7 @@ func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 		up = up || m.Status == policy.Up
 		candidates = append(candidates, i)
 	}
+
 	if up && !e.tier.asIfHealthy() {
 		candidates = slices.DeleteFunc(candidates, func(i int) bool { return p.Members[i].Status == policy.Unknown })
 	}
@@ -60,25 +62,30 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need un
 			members = nil
 		}
 	}
+
 	if n.followsPrimary() {
 		return e.primary(n, k, members, at)
 	}
+
 	parts, kept := e.memberParts(p, k, members)
 	shed := min(e.class.Shed[p.Name], 1-1e-9) // a pool that sheds everything still serves clients that have nowhere else to go
 	for j, i := range members {
 		shares = append(shares, Share{Name: p.Members[i].ID, Part: parts[j] * (1 - shed) * kept, Pool: p, Member: i})
 	}
+
 	for i := range p.Members {
 		if m := &p.Members[i]; e.considers(m, k) && !e.drained(m) {
 			need = sooner(need, m.minTimeToChange())
 		}
 	}
+
 	if shed > 0 && len(shares) > 0 {
 		e.traceDropped(at, "pool %s: sheds %.1f %% of these clients because it is short of capacity", p.Name, shed*100)
 	}
 	if len(members) > 0 && kept < 1 {
 		e.traceDropped(at, "pool %s: keeps %.0f %% of these clients (control %s), as long as the rest can go elsewhere", p.Name, kept*100, p.Members[members[0]].Shared)
 	}
+
 	e.traceMembers(at, n, k, members)
 	return shares, need
 }
@@ -97,6 +104,7 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 			e.traceNote(at, "%s was the primary, and no other server has been promoted yet", m.ID)
 		}
 	}
+
 	e.traceMembers(at, n, k, members)
 	return shares, n.Pool.minTimeToFailover()
 }
@@ -108,11 +116,13 @@ func (e *evaluation) memberParts(p *Pool, k policy.AnswerKind, members []int) (p
 	if e.tier.asIfHealthy() || p.Panics(k) {
 		weight = func(m *Member) int { return m.Weight } // ramps apply only to recovered members
 	}
+
 	total, most := 0, 0
 	for _, i := range members {
 		total += weight(&p.Members[i])
 		most = max(most, p.Members[i].Share)
 	}
+
 	parts = make([]float64, len(members))
 	sum := 0.0
 	for j, i := range members {
@@ -125,6 +135,7 @@ func (e *evaluation) memberParts(p *Pool, k policy.AnswerKind, members []int) (p
 		}
 		sum += parts[j]
 	}
+
 	for j := range parts {
 		parts[j] /= sum
 	}
@@ -139,13 +150,16 @@ const lastGoodSpan = int64(time.Minute)
 func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
 	outer := e.lastGoodCutoff
 	defer func() { e.lastGoodCutoff = outer }()
+
 	e.lastGoodCutoff = 0
 	at := e.beginStep(n)
 	e.traceDropped(at, "%s: nothing is available in the whole tree: lastResort is %s", n.Path, n.Resort.text())
+
 	switch {
 	case n.Resort.Branch != nil:
 		current := e.pass
 		defer func() { e.pass = current }()
+
 		for _, e.pass = range e.tree.passes() {
 			if e.tier > current.tier {
 				break
@@ -154,6 +168,7 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 				return shares, need
 			}
 		}
+
 		e.pass = current // the last resort's endpoints are all drained
 		return e.branchWithoutResort(n, k)
 	case n.Resort.Mode == policy.ResortNoData:
@@ -167,6 +182,7 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 		newest := n.latestFailure(func(m *Member) bool { return e.considers(m, k) })
 		e.lastGoodCutoff = newest - min(newest, lastGoodSpan)
 	}
+
 	return e.branchWithoutResort(n, k)
 }
 
@@ -179,6 +195,7 @@ func (n *Node) latestFailure(want func(*Member) bool) (since int64) {
 			}
 		}
 	}
+
 	for _, c := range n.Children {
 		since = max(since, c.latestFailure(want))
 	}

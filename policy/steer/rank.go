@@ -28,6 +28,7 @@ func fallbackRank(s *policy.State, h *policy.Health, need int, inputs PoolInputs
 		}
 		count[rank]++
 	}
+
 	good := len(h.Checks) - len(h.Down)
 	for rank := Passing; rank <= PassingElsewhere; rank++ {
 		if good += count[rank]; good >= need {

@@ -20,6 +20,7 @@ func TestPenaltyComesBeforeFailure(t *testing.T) {
 		return newWorld().pool("us", "us", 0, us).pool("eu", "eu", 0, eu).pool("sorry", "ap", 0, "a down").waiting("eu/a")
 	}
 	tree := failover(pool("us"), pool("eu"))
+
 	panics := func(endpoints ...string) *world {
 		w := newWorld().pool("us", "us", 0, endpoints...).waiting("us/b")
 		o, _ := w.s.Pools.Get("us")
@@ -27,6 +28,7 @@ func TestPenaltyComesBeforeFailure(t *testing.T) {
 		w.s.Pools.Set("us", o)
 		return w
 	}
+
 	for name, c := range map[string]struct {
 		w    *world
 		svc  policy.Service

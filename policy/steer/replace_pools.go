@@ -21,13 +21,16 @@ func (t *Tree) copyNode(from *Tree, n *Node) *Node {
 			t.leaves[i] = c
 		}
 	}
+
 	if n.ordered >= 0 {
 		t.Ordered[n.ordered] = c
 	}
+
 	c.Children = slices.Clone(n.Children)
 	for i, child := range n.Children {
 		c.Children[i] = t.copyNode(from, child)
 	}
+
 	if n.Resort != nil && n.Resort.Branch != nil {
 		c.Resort = &Resort{Branch: t.copyNode(from, n.Resort.Branch)}
 	}

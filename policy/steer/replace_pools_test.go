@@ -24,6 +24,7 @@ func TestWithPoolsEqualsBuild(t *testing.T) {
 			p.UpdatePanic()
 			pools[i], byName[p.Name] = p, p
 		}
+
 		want, err := Build(svc, func(name string) *Pool { return byName[name] }, w.s.Template)
 		if err != nil {
 			t.Fatal(err)

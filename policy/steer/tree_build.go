@@ -80,17 +80,20 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 	if s.InsideOnly() {
 		return &Tree{Root: &Node{Kind: "failover", Min: 1, ordered: -1}}, nil
 	}
+
 	t := &Tree{}
 	b := builder{t, pools, templates}
 	root, err := b.node(&s.Steer, "", 1)
 	if err != nil {
 		return nil, err
 	}
+
 	if t.Root = root; root.Resort == nil {
 		if root.Resort, err = b.resort(s.LastResort, "", 1); err != nil {
 			return nil, err
 		}
 	}
+
 	t.summarizeMembers()
 	return t, nil
 }
@@ -116,6 +119,7 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 	if depth > policy.MaxDepth {
 		return nil, fmt.Errorf("the tree is more than %d branches deep", policy.MaxDepth)
 	}
+
 	kind, children := s.Kind()
 	n := &Node{Kind: kind, Path: joinPath(path, kind), Min: max(1, s.MinAvailable), Fence: s.Fence, Default: s.Default != nil, ordered: -1}
 	switch kind {
@@ -139,6 +143,7 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 		n.ordered = len(t.Ordered)
 		t.Ordered = append(t.Ordered, n)
 	}
+
 	var m centroid
 	for i := range children {
 		c, err := t.child(n, &children[i], childPath(n.Path, kind, i, s), depth)
@@ -149,11 +154,13 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 			m.addPoint(c.Place.Point, c.weight)
 		}
 	}
+
 	if kind != "pool" {
 		n.Place = m.candidate()
 		n.groupChildren()
 		n.assignName()
 	}
+
 	slices.Sort(n.Regions)
 	n.Regions = slices.Compact(n.Regions)
 	var err error
@@ -167,10 +174,12 @@ func (t builder) template(s *policy.Steering, path string, depth int) (*Node, er
 	if tree == nil {
 		return nil, fmt.Errorf("there is no template %q", s.Template)
 	}
+
 	n, err := t.node(tree.ExpandedAt(s), joinPath(path, "template "+s.Template), depth+1)
 	if err != nil {
 		return nil, err
 	}
+
 	n.Name = "template/" + s.Template
 	return n, nil
 }
@@ -183,6 +192,7 @@ func (t builder) pool(n *Node, name string) error {
 	if !slices.Contains(t.Pools, n.Pool) {
 		t.Pools = append(t.Pools, n.Pool)
 	}
+
 	n.Name, n.Place = "pool/"+name, n.Pool.Place
 	for i := range n.Pool.Members {
 		m := &n.Pool.Members[i]
@@ -200,12 +210,14 @@ func (t builder) child(n *Node, b *policy.Branch, path string, depth int) (*Node
 	if err != nil {
 		return nil, err
 	}
+
 	c.Weight, c.Match = b.WeightOr1(), b.Match
 	if b.Place != nil {
 		var own centroid
 		own.add(b.Place, 1)
 		c.Place = own.candidate()
 	}
+
 	c.Place.Bias = b.Bias
 	n.Children = append(n.Children, c)
 	n.Regions = append(n.Regions, c.Regions...)
@@ -305,6 +317,7 @@ func (c *centroid) candidate() geo.Candidate {
 	if c.n == 0 {
 		return geo.Candidate{}
 	}
+
 	p := c.first
 	if c.mixed {
 		p = geo.Point{

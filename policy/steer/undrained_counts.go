@@ -36,9 +36,11 @@ func CountUndrained(s *policy.State, svc *policy.Service) EndpointCounts {
 	if svc.Inside != nil {
 		l.Inside = new(CountUndrained(s, svc.InsideService()))
 	}
+
 	for name := range s.PoolsOf(svc.OutsideService()) {
 		c.add(name, &l.Endpoints, &l.Out)
 	}
+
 	c.countFenced(&svc.Steer, "", 1, &l.Fenced)
 	return l
 }
@@ -62,6 +64,7 @@ func (c endpointCounter) add(name string, left, out *[policy.AnswerKinds]int) {
 	if !ok || c.seen[name] {
 		return
 	}
+
 	c.seen[name] = true
 	for i := range o.Spec.Endpoints {
 		e, counts := &o.Spec.Endpoints[i], left
@@ -81,12 +84,14 @@ func (c endpointCounter) countFenced(t *policy.Steering, path string, depth int,
 	if depth > policy.MaxDepth {
 		return
 	}
+
 	if t.Template != "" {
 		if tree := c.s.Template(t.Template); tree != nil {
 			c.countFenced(tree, joinPath(path, "template "+t.Template), depth+1, list)
 		}
 		return
 	}
+
 	kind, children := t.Kind()
 	for i := range children {
 		at := childPath(joinPath(path, kind), kind, i, t)

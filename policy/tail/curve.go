@@ -84,10 +84,12 @@ func (c *Curve) String() string {
 	if c.State() == Unknown {
 		return "traffic unknown: " + c.Problem
 	}
+
 	rate := "%s requests/s"
 	if c.Source == Load {
 		rate = "a load of %s"
 	}
+
 	var text string
 	switch share, known := c.Share(); {
 	case c.Before != nil && *c.Before > 0 && known:
@@ -97,6 +99,7 @@ func (c *Curve) String() string {
 	default:
 		text = fmt.Sprintf("traffic still arrives ("+rate+"), and none was measured before the drain", brief(*c.Rate))
 	}
+
 	if c.Problem != "" {
 		text += "; " + c.Problem
 	}
@@ -115,6 +118,7 @@ func (c *Curve) Milestones() string {
 		}
 		parts = append(parts, fmt.Sprintf("%d%% gone: %s", []int{50, 90, 99}[i], text))
 	}
+
 	return strings.Join(parts, ", ")
 }
 
@@ -124,6 +128,7 @@ func (c *Curve) Sparkline(width int) string {
 	if len(c.Points) < 2 {
 		return ""
 	}
+
 	bars, length := []rune("_▁▂▃▄▅▆▇█"), c.Points[len(c.Points)-1].To
 	columns := min(int64(width), length)
 	line := make([]rune, columns)
@@ -138,6 +143,7 @@ func (c *Curve) Sparkline(width int) string {
 			line[i] = bars[int(math.Ceil(min(share, 1)*8))]
 		}
 	}
+
 	return string(line)
 }
 

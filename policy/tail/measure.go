@@ -44,6 +44,7 @@ func Measure(q Query, all []Series, now int64) *Curve {
 	if q.End != 0 {
 		now = min(now, q.End)
 	}
+
 	logs, loads := map[string][]*Series{}, map[string][]*Series{}
 	for _, s := range all {
 		s.Samples = spread(s.Samples)
@@ -51,6 +52,7 @@ func Measure(q Query, all []Series, now int64) *Curve {
 			s.Samples = s.Samples[:s.search(q.End)]
 			s.Expires = min(s.Expires, s.End()+MaxSilence)
 		}
+
 		switch {
 		case (s.End() <= q.Start-baselinePeriod && s.Expires < q.Start) || len(s.Samples) == 0: // it had stopped by then
 		case s.Load:
@@ -59,12 +61,14 @@ func Measure(q Query, all []Series, now int64) *Curve {
 			logs[s.Name] = append(logs[s.Name], &s)
 		}
 	}
+
 	requests := measure(q, now, Requests, func(e Endpoint) (found []*Series) {
 		for _, name := range e.Names {
 			found = append(found, logs[name]...)
 		}
 		return found
 	})
+
 	load := measure(q, now, Load, func(e Endpoint) (found []*Series) {
 		for _, name := range slices.Backward(e.Loads) {
 			if s := loads[name]; s != nil && (found == nil || s[0].Expires >= now) {
@@ -85,6 +89,7 @@ func slower(requests, load *Curve) *Curve {
 	case load.State() == Unknown:
 		return requests
 	}
+
 	c, other := requests, load
 	if load.remaining() > requests.remaining() {
 		c, other = load, requests
@@ -131,13 +136,16 @@ func measure(q Query, now int64, kind string, sources func(Endpoint) []*Series) 
 			}
 			seen[s] = true
 		}
+
 		if !complete {
 			lacking = append(lacking, e.ID)
 		}
 	}
+
 	if len(seen) == 0 {
 		return nil
 	}
+
 	c := &Curve{Source: kind, Start: q.Start}
 	if len(lacking) > 0 {
 		c.Problem = "no fresh data for " + strings.Join(lacking[:min(len(lacking), 3)], ", ")
@@ -145,21 +153,25 @@ func measure(q Query, now int64, kind string, sources func(Endpoint) []*Series) 
 			c.Problem += fmt.Sprintf(" and %d more", len(lacking)-3)
 		}
 	}
+
 	g := fresh
 	if len(g) == 0 {
 		g = stale
 	}
+
 	c.Through, c.Before = min(g.end(), now), g.baseline(q.Start)
 	bin, period := int64(1), int64(1)
 	if kind == Requests {
 		bin = g.binWidth(q.Start, c.Before)
 		period = max(bin, minPeriod)
 	}
+
 	if rate, ok := g.mean(c.Through-period, c.Through); ok && len(fresh) > 0 {
 		c.Rate = &rate
 	} else if c.Problem == "" {
 		c.Problem = fmt.Sprintf("the data does not cover the last %v yet", time.Duration(period)*time.Second)
 	}
+
 	if c.Before != nil && *c.Before > 0 {
 		c.Points = g.points(c, bin, maxPoints)
 		if len(lacking) == 0 || len(fresh) == 0 {
@@ -208,6 +220,7 @@ func (g group) baseline(start int64) *float64 {
 		}
 		total += rate
 	}
+
 	return &total
 }
 
@@ -217,6 +230,7 @@ func (g group) binWidth(start int64, before *float64) int64 {
 	if before == nil || *before == 0 {
 		return idlePeriod
 	}
+
 	var pause, longest int64
 	busy := false
 	for t := start - baselinePeriod; t < start; t++ {
@@ -228,6 +242,7 @@ func (g group) binWidth(start int64, before *float64) int64 {
 			pause++
 		}
 	}
+
 	return int64(min(max(math.Ceil(minRequests / *before), float64(2*longest)), MaxSilence))
 }
 
@@ -250,6 +265,7 @@ func (c *Curve) milestone(points []Point, level float64) *int64 {
 	if share, known := c.Share(); known && share > level {
 		return nil
 	}
+
 	var since *int64
 	for i, p := range slices.Backward(points) {
 		if p.Share > level {
@@ -261,5 +277,6 @@ func (c *Curve) milestone(points []Point, level float64) *int64 {
 			since = &p.To
 		}
 	}
+
 	return since
 }

@@ -57,10 +57,12 @@ func (s *Series) Count(at int64, n float64) {
 		s.Samples[i].Total += n
 		return
 	}
+
 	period := int64(0)
 	if i > 0 {
 		period = at + 1 - s.Samples[i-1].To
 	}
+
 	s.Samples = slices.Insert(s.Samples, i, Sample{From: at, To: at + 1, Total: n})
 	if i == len(s.Samples)-1 {
 		s.expect(period)
@@ -97,6 +99,7 @@ func (s *Series) SetLoad(at int64, value float64, maxAge int64) {
 	case end > 0 && at <= s.Expires:
 		from = end
 	}
+
 	s.Samples = append(s.Samples, Sample{From: from, To: at + 1, Total: value * float64(at+1-from), Exact: true})
 	s.Expires = at + 1 + min(maxAge, MaxSilence)
 }
@@ -107,6 +110,7 @@ func (s *Series) Compact(limit int) {
 	if len(s.Samples) <= limit {
 		return
 	}
+
 	all := spread(s.Samples)
 	for target := limit * 3 / 4; len(all) > target; {
 		old := max(len(all)-limit/4, 0)
@@ -117,13 +121,16 @@ func (s *Series) Compact(limit int) {
 				pairs = append(pairs, i)
 			}
 		}
+
 		if len(pairs) <= old/8 { // mostly gaps
 			all = all[len(all)-target:]
 			break
 		}
+
 		slices.SortStableFunc(pairs, func(a, b int) int { return cmp.Compare(loss(a), loss(b)) })
 		pairs = pairs[:min(len(all)-target, (len(pairs)+1)/2)]
 		slices.Sort(pairs)
+
 		var joined []Sample
 		for i := 0; i < len(all); i++ {
 			one := all[i]
@@ -190,6 +197,7 @@ func (s *Series) mean(from, to int64) (rate float64, known int64) {
 		overlap := min(one.To, to) - max(one.From, from)
 		rate, known = rate+one.rate()*float64(overlap), known+overlap
 	}
+
 	if known <= 0 {
 		return 0, 0
 	}

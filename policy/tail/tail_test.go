@@ -55,10 +55,12 @@ func TestMeasure(t *testing.T) {
 			return 0
 		}
 	}
+
 	summed := Series{Name: "192.0.2.1"} // one count a minute, without heartbeats
 	for i, n := range []float64{6000, 6000, 6000, 120} {
 		summed.Count(start-121+60*int64(i), n)
 	}
+
 	restarted := followed("192.0.2.1", -60, 5, steady)
 	restarted.Cover(start+59, start+60)
 	const milestones = "50% gone: after 10s, 90% gone: after 20s, 99% gone: after 40s"
@@ -102,6 +104,7 @@ func TestMeasure(t *testing.T) {
 				t.Errorf("%s: %d points", c.name, len(curve.Points))
 			}
 		}
+
 		if curve.State() != c.state || curve.Below(0.01) != (c.state == Gone) || !strings.Contains(text, c.text) {
 			t.Errorf("%s: %s: %s\nwant %s: %s", c.name, curve.State(), text, c.state, c.text)
 		}
@@ -142,6 +145,7 @@ func TestMerge(t *testing.T) {
 	log.Merge(followed("192.0.2.1", -60, 15, steps))
 	load := loads("pool/web", 15, 60, steps) // this node restarted
 	load.Merge(loads("pool/web", -60, 50, steps))
+
 	for _, s := range []Series{log, load} {
 		c := Measure(Query{Start: start, Endpoints: twoEndpoints[:1]}, []Series{s}, start+60)
 		if c.State() != Gone || *c.Before != 200 || *c.Gone50 != 10 || *c.Gone90 != 20 {

@@ -33,6 +33,7 @@ func NewReader(r io.Reader) io.Reader {
 	default:
 		return fixLineEndings(b, head)
 	}
+
 	b = bufio.NewReaderSize(transform.NewReader(b, wide.NewDecoder()), sniffSize)
 	head, _ = b.Peek(sniffSize)
 	return fixLineEndings(b, head)

@@ -21,6 +21,7 @@ func TestReadText(t *testing.T) {
 		}
 		return b
 	}
+
 	long := strings.Repeat(text, 1000) // longer than sniffSize
 	for name, in := range map[string][]byte{
 		"as it is":                []byte(long),
@@ -35,6 +36,7 @@ func TestReadText(t *testing.T) {
 			t.Errorf("%s: %.60q", name, got)
 		}
 	}
+
 	for _, same := range []string{"", "a", "\xe4\n", "a\r\nb\r\n", "\x00"} {
 		if got := Normalize([]byte(same)); !bytes.Equal(got, []byte(same)) {
 			t.Errorf("%q became %q", same, got)

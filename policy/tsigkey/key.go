@@ -76,6 +76,7 @@ func (g Grant) covers(name dnszone.Name) bool {
 	case GrantACME:
 		return name.IsACMEChallenge() && name.Under(g.Name)
 	}
+
 	return false
 }
 

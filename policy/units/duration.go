@@ -43,10 +43,12 @@ func (d *Duration) UnmarshalText(text []byte) error {
 		*d = Duration(time.Duration(n) * time.Second)
 		return nil
 	}
+
 	v, err := time.ParseDuration(daysAsHours(s))
 	if err != nil {
 		return fmt.Errorf("%q is not a duration; write seconds (30) or a number with a unit (500ms, 30s, 2h)", s)
 	}
+
 	*d = Duration(v)
 	return nil
 }
@@ -74,10 +76,12 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 	if err := d.UnmarshalText(text); err != nil {
 		return err
 	}
+
 	v := time.Duration(d)
 	if v < 0 || v%time.Second != 0 || v/time.Second > dnszone.MaxTTL {
 		return message.Errorf("%q is not a valid TTL; use whole seconds from 0 to %d", text, dnszone.MaxTTL)
 	}
+
 	*s = Seconds(v / time.Second)
 	return nil
 }

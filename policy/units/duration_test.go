@@ -21,12 +21,14 @@ func TestDuration(t *testing.T) {
 			t.Errorf("%s is %v, %v; want %v", in, d, err, want)
 		}
 	}
+
 	for _, in := range []string{`"abc"`, `""`, `1.5`, `"1.5"`, `true`, `null`, `[]`, `8589934593`, `"9999999999h"`, `"\ud800x"`} {
 		var d Duration
 		if err := json.Unmarshal([]byte(in), &d); err == nil {
 			t.Errorf("%s is read as %v", in, d)
 		}
 	}
+
 	rapid.Check(t, func(t *rapid.T) {
 		d := Duration(rapid.Int64().Draw(t, "d"))
 		b, err := json.Marshal(d)
@@ -48,6 +50,7 @@ func TestSeconds(t *testing.T) {
 			t.Errorf("%d is written %s, %v", want, b, err)
 		}
 	}
+
 	for _, in := range []string{`-1`, `"500ms"`, `2147483648`, `1.5`, `"x"`} {
 		var s Seconds
 		if err := json.Unmarshal([]byte(in), &s); err == nil {

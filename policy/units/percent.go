@@ -90,10 +90,12 @@ func (a *Amount) UnmarshalText(text []byte) error {
 		*a = Amount{Share: share}
 		return nil
 	}
+
 	n, err := strconv.ParseInt(string(text), 10, 32)
 	if err != nil {
 		return message.Errorf("%q is not a number or a share; use a number (2) or a whole percentage (50%%)", text)
 	}
+
 	*a = Amount{Count: int(n)}
 	return nil
 }

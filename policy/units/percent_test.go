@@ -24,15 +24,18 @@ func TestAmount(t *testing.T) {
 			}
 			continue
 		}
+
 		if err != nil || a.Of(c.n) != c.want {
 			t.Errorf("%s of %d is %d (%v), want %d", c.text, c.n, a.Of(c.n), err, c.want)
 		}
+
 		b, _ := json.Marshal(a)
 		var again Amount
 		if json.Unmarshal(b, &again) != nil || again != a {
 			t.Errorf("%s is written as %s", c.text, b)
 		}
 	}
+
 	if b, _ := json.Marshal(map[string]Amount{"minAvailable": {Count: 2}}); !strings.Contains(string(b), `"minAvailable":2`) {
 		t.Errorf("a number is written as %s, which nodes of the version before cannot read", b)
 	}

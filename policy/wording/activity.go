@@ -43,6 +43,7 @@ func Control(s *policy.State, c policy.Control) string {
 	default:
 		did = "drained " + c.Target
 	}
+
 	return Actor(s, c.Actor) + " " + did + ": " + c.Reason
 }
 
@@ -62,5 +63,6 @@ func DrillPhase(phase string) string {
 	case policy.DrillFailed, policy.DrillExpired:
 		return phase
 	}
+
 	return "is " + phase
 }

@@ -24,6 +24,7 @@ func (c *checker) checkDelegationCycles() {
 			needs[name] = into
 		}
 	}
+
 	for _, ring := range findCycles(needs) {
 		f := finding{name: ring[0], typ: dnszone.TypeNS}
 		c.warnf(f, "delegations %s depend on each other for their name servers and have no glue, so none can be resolved; add an A or AAAA record", joinNames(ring))
@@ -39,10 +40,12 @@ func (c *checker) dependencies(name dnszone.Name) []dnszone.Name {
 		if t == "" || !t.Under(c.z.Name) {
 			return nil
 		}
+
 		o := c.z.Owner(t)
 		if o != nil && (o.Find(dnszone.TypeA) != nil || o.Find(dnszone.TypeAAAA) != nil) {
 			return nil
 		}
+
 		cut, typ := c.occludedBy(t)
 		if typ != dnszone.TypeNS {
 			return nil
@@ -51,6 +54,7 @@ func (c *checker) dependencies(name dnszone.Name) []dnszone.Name {
 			into = append(into, cut)
 		}
 	}
+
 	return into
 }
 
@@ -71,6 +75,7 @@ func CycleWarning(zone *dnszone.Zone, zoneFor func(dnszone.Name) *dnszone.Zone) 
 			}
 			into, next[h.Name] = append(into, h.Name), h
 		}
+
 		for name, h := range next {
 			if _, seen := needs[name]; !seen {
 				visit(h)
@@ -78,10 +83,12 @@ func CycleWarning(zone *dnszone.Zone, zoneFor func(dnszone.Name) *dnszone.Zone) 
 		}
 		needs[z.Name] = into
 	}
+
 	visit(zone)
 	if !unresolvable(needs)[zone.Name] {
 		return ""
 	}
+
 	r := joinNames(followCycle(zone.Name, needs, map[dnszone.Name]bool{}))
 	return fmt.Sprintf("the name servers of %s cannot be resolved, because zones %s depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server", zone.Name, r)
 }
@@ -92,6 +99,7 @@ func nameServers(z *dnszone.Zone) (list []dnszone.Name) {
 	if o == nil {
 		return nil
 	}
+
 	if ns := o.Find(dnszone.TypeNS); ns != nil {
 		for _, d := range ns.Data {
 			list = append(list, targetName(dnszone.TypeNS, d))
@@ -112,6 +120,7 @@ func findCycles(needs map[dnszone.Name][]dnszone.Name) [][]dnszone.Name {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -124,10 +133,12 @@ func followCycle(at dnszone.Name, needs map[dnszone.Name][]dnszone.Name, done ma
 		path = append(path, at)
 		at = needs[at][0]
 	}
+
 	i := slices.Index(path, at)
 	if i < 0 {
 		return nil
 	}
+
 	slices.Sort(path[i:])
 	return path[i:]
 }
@@ -148,10 +159,12 @@ func unresolvable(needs map[dnszone.Name][]dnszone.Name) map[dnszone.Name]bool {
 			free = append(free, n)
 		}
 	}
+
 	stuck := map[dnszone.Name]bool{}
 	for n, into := range needs {
 		stuck[n] = len(into) > 0
 	}
+
 	for len(free) > 0 {
 		n := free[len(free)-1]
 		free = free[:len(free)-1]
@@ -163,6 +176,7 @@ func unresolvable(needs map[dnszone.Name][]dnszone.Name) map[dnszone.Name]bool {
 		}
 		users[n] = nil
 	}
+
 	return stuck
 }
 
@@ -171,6 +185,7 @@ func joinNames(list []dnszone.Name) string {
 	if len(list) > 8 {
 		list = list[:8]
 	}
+
 	var b strings.Builder
 	for i, n := range list {
 		switch {
@@ -182,5 +197,6 @@ func joinNames(list []dnszone.Name) string {
 		}
 		b.WriteString(n.String())
 	}
+
 	return b.String()
 }

@@ -17,6 +17,7 @@ func ParseRR(text string, origin policy.Name, ttl uint32) (policy.Name, policy.R
 		ttl:    &ttl,
 		sets:   recordStore{index: map[setKey]int{}},
 	}
+
 	for !p.stop && !p.errs.full() {
 		e, d := p.lex.next()
 		switch {
@@ -30,12 +31,14 @@ func ParseRR(text string, origin policy.Name, ttl uint32) (policy.Name, policy.R
 			p.entry(e)
 		}
 	}
+
 	if n := p.limits.Tally.records; len(p.errs.list) == 0 && n != 1 {
 		p.fail(diagnosticAt(0, 0, "the text has %d records; exactly one is needed", n))
 	}
 	if len(p.errs.list) > 0 {
 		return "", policy.RRset{}, &policy.Error{Kind: policy.Invalid, Message: "the record cannot be read", Problems: p.errs.list}
 	}
+
 	s := p.sets.list[0]
 	return s.name, policy.RRset{Type: s.typ, TTL: s.ttl, Data: s.data}, nil
 }

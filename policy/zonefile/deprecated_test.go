@@ -17,6 +17,7 @@ func TestParseRR(t *testing.T) {
 	if _, set, err = ParseRR("@ A 192.0.2.1\n", example, 60); err != nil || set.TTL != 60 {
 		t.Errorf("default TTL: %v %v", set, err)
 	}
+
 	for in, want := range map[string]string{
 		"":                             "the text has 0 records; exactly one is needed",
 		"a A 192.0.2.1\nb A 192.0.2.2": "the text has 2 records; exactly one is needed",
@@ -29,6 +30,7 @@ func TestParseRR(t *testing.T) {
 			t.Errorf("%q: %q, want %q", in, got[0], want)
 		}
 	}
+
 	if _, _, err := ParseRR("a A 192.0.2.1", "", 60); err == nil {
 		t.Error("a relative name is accepted without an origin")
 	}

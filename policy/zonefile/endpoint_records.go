@@ -23,6 +23,7 @@ func Records(e *policy.Endpoint) (sets []dnszone.RRset, problems apierr.Problems
 		if err != nil {
 			continue
 		}
+
 		set := dnszone.RRset{Type: typ, TTL: dnszone.MaxTTL}
 		found := len(problems)
 		for i, text := range e.Records[key] {
@@ -37,12 +38,14 @@ func Records(e *policy.Endpoint) (sets []dnszone.RRset, problems apierr.Problems
 			}
 			set.Data = append(set.Data, data)
 		}
+
 		if len(problems) == found {
 			slices.SortFunc(set.Data, bytes.Compare)
 			set.Data = slices.CompactFunc(set.Data, bytes.Equal)
 			sets = append(sets, set)
 		}
 	}
+
 	return sets, problems
 }
 
@@ -63,6 +66,7 @@ func checkHints(p *apierr.Problems, at string, e *policy.Endpoint, data []byte) 
 		if slices.Contains(own, a) {
 			continue
 		}
+
 		has := "has no address of its own"
 		if len(own) > 0 {
 			var list []string
@@ -86,6 +90,7 @@ func Hints(rdata []byte) []netip.Addr {
 			list = append(list, a)
 		}
 	}
+
 	slices.SortFunc(list, netip.Addr.Compare)
 	return list
 }

@@ -36,13 +36,16 @@ func TestRecords(t *testing.T) {
 				got = append(got, text)
 			}
 		}
+
 		for _, p := range problems {
 			got = append(got, p.Pointer+": "+p.Message)
 		}
+
 		if text := strings.Join(got, "|"); !strings.HasPrefix(text, c.want) || (len(problems) == 0 && text != c.want) {
 			t.Errorf("%s %s:\n got %s\nwant %s", c.typ, c.text, text, c.want)
 		}
 	}
+
 	// A hostname endpoint has no address that a hint could match.
 	e := &policy.Endpoint{Name: "e", Hostname: dnszone.MustName("x.example"), Resolve: "flatten", Records: map[string][]string{"HTTPS": {"1 . ipv4hint=192.0.2.1"}}}
 	if sets, problems := Records(e); len(sets) != 0 || len(problems) != 1 || !strings.Contains(problems[0].Message, "has no address of its own") {

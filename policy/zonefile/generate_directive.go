@@ -17,6 +17,7 @@ func (p *parser) generate(name token, args []token) {
 		p.fail(name.errorf("$GENERATE needs a range, an owner, a type and data"))
 		return
 	}
+
 	rng, f := parseRange(args[0])
 	tally := p.limits.Tally
 	if f == nil && rng.count() > int64(p.limits.Generate-tally.generated) {
@@ -27,10 +28,12 @@ func (p *parser) generate(name token, args []token) {
 		}
 		tally.full = true
 	}
+
 	if f != nil {
 		p.fail(f)
 		return
 	}
+
 	tally.generated += int(rng.count())
 	templates := make([]template, len(args)-1)
 	for i, t := range args[1:] {
@@ -39,6 +42,7 @@ func (p *parser) generate(name token, args []token) {
 			return
 		}
 	}
+
 	for i := rng.start; i <= rng.stop && !p.stop; i += rng.step {
 		if f := p.generateOne(name, templates, i); f != nil {
 			f.msg += fmt.Sprintf(" (made by $GENERATE for %d)", i)
@@ -59,15 +63,18 @@ func (p *parser) generateOne(name token, templates []template, i int64) *diagnos
 		}
 		size += len(tokens[k].text) + 1
 	}
+
 	tally := p.limits.Tally
 	if tally.text += int64(size); tally.text > p.limits.Bytes {
 		p.stop, tally.full = true, true
 		return name.errorf("$GENERATE makes more text than the limit of %d bytes", p.limits.Bytes)
 	}
+
 	owner, f := p.parseOwner(tokens[0])
 	if f != nil {
 		return f
 	}
+
 	if last := len(tokens) - 1; tokens[last].quoted {
 		if h, f := parseHeader(tokens[1:]); f == nil && len(h.rest) == 1 {
 			if tokens, f = unquote(tokens); f != nil {
@@ -89,6 +96,7 @@ func unquote(tokens []token) ([]token, *diagnostic) {
 	if f != nil {
 		return nil, last.errorf("%s", f.msg)
 	}
+
 	tokens = tokens[: len(tokens)-1 : len(tokens)-1]
 	for _, t := range fields {
 		t.col = last.col
@@ -122,6 +130,7 @@ func parseRange(t token) (intRange, *diagnostic) {
 	if !ok || !ok1 || !ok2 || !ok3 || t.quoted || r.step < 1 || r.start > r.stop {
 		return r, t.errorf("bad $GENERATE range %q: start-stop or start-stop/step is needed, start no larger than stop, all up to 2147483647", shorten(t.text))
 	}
+
 	return r, nil
 }
 
@@ -164,10 +173,12 @@ func parseTemplate(t token) (template, *diagnostic) {
 				}
 				i += len(body) + 2
 			}
+
 			out.parts = append(out.parts, templatePart{text: fixed.String()}, v)
 			fixed.Reset()
 		}
 	}
+
 	out.parts = append(out.parts, templatePart{text: fixed.String()})
 	return out, nil
 }
@@ -181,6 +192,7 @@ func parseModifier(body string) (templatePart, bool) {
 	if err != nil || len(fields) > 3 {
 		return p, false
 	}
+
 	if len(fields) > 1 {
 		w, err := strconv.ParseUint(fields[1], 10, 8)
 		if err != nil {
@@ -188,6 +200,7 @@ func parseModifier(body string) (templatePart, bool) {
 		}
 		p.width = int(w)
 	}
+
 	if len(fields) == 3 {
 		if len(fields[2]) != 1 || !strings.Contains("doxXnN", fields[2]) {
 			return p, false
@@ -212,10 +225,12 @@ func (t template) expand(i int64, maxLen int) (token, *diagnostic) {
 		default:
 			fmt.Fprintf(&b, "%0*"+string(p.verb), p.width, v)
 		}
+
 		if b.Len() > maxLen {
 			return token{}, t.errorf("the record is longer than the limit of a line")
 		}
 	}
+
 	out := t.token
 	out.text = b.String()
 	return out, nil
@@ -228,6 +243,7 @@ func nibbles(v int64, width int, verb byte) string {
 	if verb == 'N' {
 		digits = "0123456789ABCDEF"
 	}
+
 	var b []byte
 	for {
 		b = append(b, digits[v&15])

@@ -26,6 +26,7 @@ func TestGenerate(t *testing.T) {
 		{"the last owner stays", "w A 192.0.2.9\n$GENERATE 1-1 t$ A 192.0.2.$\n  TXT x", `t1.example.com 3600 A 192.0.2.1|w.example.com 3600 A 192.0.2.9|w.example.com 3600 TXT "x"`},
 		{"the largest number", "$GENERATE 2147483647-2147483647 t$ A 192.0.2.1", `t2147483647.example.com 3600 A 192.0.2.1`},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, _ := parse(t, headText+tt.in+"\n")
@@ -60,6 +61,7 @@ func TestGenerateBad(t *testing.T) {
 		{"$GENERATE 1-2 \"t$\" A 192.0.2.1", "z:7:15: an owner name must not be quoted (made by $GENERATE for 1)"},
 		{"$GENERATE 1-2 t$.org. A 192.0.2.$", "z:7: t1.org is outside zone example.com; remove it, or drop the trailing dot if the name is relative|z:7: t2.org is outside zone example.com; remove it, or drop the trailing dot if the name is relative"},
 	}
+
 	for _, tt := range tests {
 		_, _, err := Parse(strings.NewReader(headText+tt.in+"\n"), example, "z", Limits{})
 		if err == nil {

@@ -12,6 +12,7 @@ func FuzzGrant(f *testing.F) {
 	for _, text := range []string{"www.example.org A,AAAA", "*.example.org", "name:*.example.org TXT", "acme:example.org", "name:*.", "*.", "subtree:. TYPE65280"} {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		grant, err := ParseGrant(text)
 		if err != nil {
@@ -30,6 +31,7 @@ func FuzzKeyRecords(f *testing.F) {
 	f.Add("example.net. 3600 IN DNSKEY " + key + " ; KSK\n@ CDNSKEY ( " + key + " )\n")
 	f.Add("example.net. CDS 55648 13 2 b4c8c1fe2e7477127b27115656ad6256f424625bf5c1e2770ce6d6e37df61d17\n")
 	f.Add(key)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		records, _ := KeyRecords(dnszone.MustName("example.net"), NormalizeKeys(text))
 		for _, r := range records {

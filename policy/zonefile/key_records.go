@@ -39,12 +39,14 @@ func KeyRecords(zone dnszone.Name, text string) (list []zonesign.ForeignRecord, 
 	if text = string(textfile.Normalize([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}
+
 	text = NormalizeKeys(text)
 	parser := dns.NewZoneParser(strings.NewReader(text), zone.FQDN(), "")
 	parser.SetDefaultTTL(0)
 	if strings.Contains(strings.ToUpper(text), "$GENERATE") {
 		return nil, apierr.Errorf(apierr.Invalid, "$GENERATE cannot be used for keys; write out each DNSKEY, CDNSKEY, CDS or DS record")
 	}
+
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		header, typ := rr.Header(), rr.Header().Rrtype
 		switch typ {
@@ -56,16 +58,19 @@ func KeyRecords(zone dnszone.Name, text string) (list []zonesign.ForeignRecord, 
 		default:
 			return nil, apierr.Errorf(apierr.Invalid, "expected DNSKEY, CDNSKEY, CDS or DS records, not %s", TypeString(typ))
 		}
+
 		name := strings.TrimSuffix(header.Name, "."+zone.FQDN()) // the zone's name may lack its final dot
 		if owner, err := dnszone.ParseName(name); err != nil || owner != zone {
 			return nil, apierr.Errorf(apierr.Invalid, "a record belongs to %q, not to zone %s", header.Name, zone)
 		}
+
 		data, err := ParseRData(typ, strings.TrimPrefix(rr.String(), header.String()), zone)
 		if err != nil {
 			return nil, apierr.Errorf(apierr.Invalid, "invalid %s record: %s", TypeString(header.Rrtype), messageOnly(err))
 		}
 		list = append(list, zonesign.ForeignRecord{Type: typ, Data: data})
 	}
+
 	if err := parser.Err(); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "%s; give whole records, such as %s DNSKEY 257 3 13 ...", strings.TrimPrefix(err.Error(), "dns: "), zone.FQDN())
 	}

@@ -14,9 +14,11 @@ func TestKeyRecordsAsPasted(t *testing.T) {
 			t.Errorf("%q: got %v, %v", start, list, err)
 		}
 	}
+
 	if list, err := KeyRecords(zone, "example.com. DNSKEY (\n 257 3 13\n YWJj )"); err != nil || len(list) != 1 {
 		t.Errorf("several lines: got %v, %v", list, err)
 	}
+
 	for _, owner := range []string{"www", "www.example.com.", "example.org"} {
 		if _, err := KeyRecords(zone, owner+" DNSKEY 257 3 13 YWJj"); err == nil {
 			t.Errorf("accepted a key of %s", owner)

@@ -78,17 +78,20 @@ func (l *lexer) next() (entry, *diagnostic) {
 			e = entry{tokens: e.tokens[:0], line: l.line, inheritsOwner: text != "" && isSpace(text[0])}
 			l.entryText = 0
 		}
+
 		if e.tokens, f = l.tokenize(e.tokens, text); f != nil {
 			// Inside parentheses, the start of the next record cannot be found.
 			l.ended = l.ended || l.depth > 0
 			l.depth = 0
 			return entry{}, f
 		}
+
 		if l.depth == 0 && len(e.tokens) > 0 {
 			l.tokens = e.tokens
 			return e, nil
 		}
 	}
+
 	return entry{}, l.unclosed()
 }
 
@@ -108,6 +111,7 @@ func (l *lexer) readLine() (string, *diagnostic) {
 	if l.bytesLeft -= int64(len(raw)); l.bytesLeft < 0 {
 		return "", diagnosticAt(l.line, 0, "the file is larger than the limit of %d bytes; raise the limit or split the zone", l.maxBytes)
 	}
+
 	switch {
 	case err == nil:
 		raw = raw[:len(raw)-1]
@@ -119,9 +123,11 @@ func (l *lexer) readLine() (string, *diagnostic) {
 	case !errors.Is(err, bufio.ErrBufferFull):
 		return "", diagnosticAt(l.line, 0, "the file cannot be read any further: %v", err)
 	}
+
 	if len(raw) > l.lineBytes {
 		return "", diagnosticAt(l.line, 0, "the line is longer than the limit of %d bytes; break the record over several lines with parentheses", l.lineBytes)
 	}
+
 	text := strings.TrimPrefix(string(raw), "\ufeff") // concatenated files have byte order marks in the middle too
 	if strings.Contains(text, noBreak) || strings.Contains(text, "\x00") {
 		text = plainSpaces(text)
@@ -148,6 +154,7 @@ func plainSpaces(text string) string {
 			b[i], b[i+1] = ' ', ' '
 		}
 	}
+
 	return string(b)
 }
 
@@ -184,16 +191,19 @@ func (l *lexer) tokenize(tokens []token, text string) ([]token, *diagnostic) {
 				f.line = l.line
 				return tokens, f
 			}
+
 			t.glued, t.line = glued, l.line
 			tokens = append(tokens, t)
 			if l.entryText += len(t.text) + 1; l.entryText > maxEntry {
 				l.ended = true
 				return tokens, t.errorf("the record has more than %d bytes of text; no RDATA needs that", maxEntry)
 			}
+
 			glued = true
 			i += n
 		}
 	}
+
 	return tokens, nil
 }
 
@@ -204,6 +214,7 @@ func scanToken(text string, at int) (token, int, *diagnostic) {
 	if t.quoted {
 		start, i = at+1, at+1
 	}
+
 	for ; i < len(text); i++ {
 		c := text[i]
 		if c == '\\' {
@@ -212,6 +223,7 @@ func scanToken(text string, at int) (token, int, *diagnostic) {
 			}
 			continue
 		}
+
 		if t.quoted && c == '"' {
 			t.text = text[start:i]
 			return t, i + 1 - at, nil
@@ -220,9 +232,11 @@ func scanToken(text string, at int) (token, int, *diagnostic) {
 			break
 		}
 	}
+
 	if t.quoted {
 		return t, 0, diagnosticAt(0, at+1, "this quote is not closed on its line")
 	}
+
 	t.text = text[start:i]
 	return t, i - at, nil
 }

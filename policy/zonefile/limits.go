@@ -45,5 +45,6 @@ func (l Limits) withDefaults() Limits {
 	if l.Tally == nil {
 		l.Tally = new(Tally)
 	}
+
 	return l
 }

@@ -39,6 +39,7 @@ func TestEmptyNonTerminalsAreCharged(t *testing.T) {
 		}}})
 		return err
 	}
+
 	labels := strings.Repeat("a.", 100)
 	if err := parse("h$." + labels + "b"); err != nil {
 		t.Errorf("names with the same ancestors: %v", err)

@@ -17,15 +17,18 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	if text == "." {
 		return append(dst, 0), nil
 	}
+
 	text, err := dnszone.ASCIIName(text)
 	if err != nil {
 		return nil, err
 	}
+
 	base := len(dst)
 	relative := true
 	if text == "@" {
 		text = ""
 	}
+
 	for i := 0; i < len(text); {
 		start := len(dst)
 		dst = append(dst, 0)
@@ -45,6 +48,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 			}
 			dst = append(dst, c)
 		}
+
 		switch n := len(dst) - start - 1; {
 		case n == 0:
 			return nil, fmt.Errorf("name %q has an empty label", text)
@@ -54,6 +58,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 			dst[start] = byte(n)
 		}
 	}
+
 	switch {
 	case !relative:
 		dst = append(dst, 0)
@@ -62,6 +67,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	default:
 		dst = append(dst, origin...)
 	}
+
 	if n := len(dst) - base; n > dnszone.MaxNameLength {
 		return nil, fmt.Errorf("name %q is %d bytes long with its origin; the limit is %d", shorten(text), n, dnszone.MaxNameLength)
 	}
@@ -79,6 +85,7 @@ func unescape(text string) (byte, int, error) {
 	if len(text) < 4 || !isDigit(text[2]) || !isDigit(text[3]) {
 		return 0, 0, fmt.Errorf("a bad escape %q; use three digits", text[:min(4, len(text))])
 	}
+
 	v := int(text[1]-'0')*100 + int(text[2]-'0')*10 + int(text[3]-'0')
 	if v > 255 {
 		return 0, 0, fmt.Errorf("an escape %q over 255", text[:4])

@@ -17,6 +17,7 @@ func parseSeconds(text string) (uint32, error) {
 		}
 		return uint32(v), nil
 	}
+
 	units := map[byte]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}
 	var sum, n uint64
 	digits := false
@@ -31,10 +32,12 @@ func parseSeconds(text string) (uint32, error) {
 			}
 			sum, n, digits = sum+n*unit, 0, false
 		}
+
 		if sum > math.MaxUint32 || n > math.MaxUint32 {
 			return 0, fmt.Errorf("%s is over %d seconds", shorten(text), uint32(math.MaxUint32))
 		}
 	}
+
 	if digits || text == "" {
 		return 0, fmt.Errorf("%q ends in a number without its unit", shorten(text))
 	}

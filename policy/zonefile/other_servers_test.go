@@ -20,6 +20,7 @@ func acceptLines(t testing.TB) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var out []string
 	for i, line := range strings.Split(strings.TrimRight(string(data), "\n"), "\n") {
 		if rest, ok := strings.CutPrefix(line, "w "); ok {
@@ -88,6 +89,7 @@ func TestOtherServersLoadExports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := map[string][]byte{"accept": []byte(all), "export": exportOf(t, z), "sample": golden}
 	for _, p := range otherServers {
 		t.Run(p.tool, func(t *testing.T) {
@@ -123,10 +125,12 @@ func TestRejectedByAnotherServerToo(t *testing.T) {
 		"a meta-type":           headText + "w ANY \\# 0\n",
 		"another class":         headText + "w CH A 192.0.2.1\n",
 	}
+
 	for what, text := range files {
 		if _, _, err := Parse(strings.NewReader(text), example, "z", Limits{}); err == nil {
 			t.Errorf("%s is not refused here", what)
 		}
+
 		var loaded []string
 		for _, p := range otherServers {
 			dir := t.TempDir()
@@ -138,6 +142,7 @@ func TestRejectedByAnotherServerToo(t *testing.T) {
 				loaded = append(loaded, p.tool)
 			}
 		}
+
 		t.Logf("%s: loaded by %v", what, loaded)
 		if len(loaded) == len(otherServers) {
 			t.Errorf("%s is refused here and loaded by all the others", what)
@@ -152,11 +157,13 @@ func TestSameAsBIND(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := map[string]string{
 		"sample": string(sample),
 		"accept": headText + strings.Join(acceptLines(t), ""),
 		"series": headText + "$GENERATE 0-20/3 a${0,3} 60 A 192.0.2.$\n$GENERATE 250-260 ${0,7,n} PTR p${-9,0,X}\n$GENERATE 1-3 t$ TXT \"hello $\"\n$GENERATE 1-2 u\\$$ MX \"10 m$\"\n$GENERATE 65-70 v${0,4,o} CNAME $$x\n",
 	}
+
 	// Its names are relative to the SOA's owner, which BIND gets as an argument.
 	files["panel"] = "$TTL 4h\nexample.com. 1d IN SOA ns1.example.org. h.example.org. (\n 1 ; serial\n 1h\n 30m 2w 1d )\nexample.com. NS ns1.example.org.\nwww 60 CNAME example.com.\nk._domainkey TXT ( \"v=DKIM1; \"\n \"p=MIIB\" )\n  TXT \"w\"\n"
 	for name, text := range files {
@@ -165,20 +172,24 @@ func TestSameAsBIND(t *testing.T) {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			cmd := exec.Command(path, "-i", "none", "-k", "ignore", "-q", "-D", "-o", "-", "example.com", file)
 			var stdout, stderr bytes.Buffer
 			cmd.Stdout, cmd.Stderr = &stdout, &stderr
 			if err := cmd.Run(); err != nil {
 				t.Fatalf("%v\n%s", err, &stderr)
 			}
+
 			bind, _, err := Parse(&stdout, example, "BIND's dump", Limits{})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			apex := example
 			if name == "panel" {
 				apex = ""
 			}
+
 			ours, _, err := Parse(strings.NewReader(text), apex, "z", Limits{})
 			if err != nil {
 				t.Fatal(err)
@@ -199,6 +210,7 @@ func TestFerretZones(t *testing.T) {
 		t.Skipf("the Ferret conformance sample is missing: %v", err)
 	}
 	defer f.Close()
+
 	n := 0
 	for d := json.NewDecoder(f); d.More(); n++ {
 		var c struct {
@@ -209,10 +221,12 @@ func TestFerretZones(t *testing.T) {
 		if err := d.Decode(&c); err != nil {
 			t.Fatal(err)
 		}
+
 		apex, err := dnszone.ParseName(c.Origin)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		z, _, err := Parse(strings.NewReader(strings.Join(c.Zone, "\n")), apex, "zone", Limits{})
 		if err != nil {
 			t.Errorf("case %d: %v\n%s", c.ID, err, strings.Join(c.Zone, "\n"))
@@ -230,6 +244,7 @@ func TestManyRecords(t *testing.T) {
 	const n = 200_000
 	var b strings.Builder
 	b.WriteString(headText)
+
 	for i := range n {
 		switch i % 4 {
 		case 0, 1:
@@ -240,6 +255,7 @@ func TestManyRecords(t *testing.T) {
 			fmt.Fprintf(&b, "host%d SSHFP 1 1 dd465c09cfa51fb45020cc83316fff21b9ec74ac\n", i)
 		}
 	}
+
 	z, warnings := parse(t, b.String())
 	if z.Records != n+5 || len(warnings) > 0 {
 		t.Errorf("%d records, want %d; warnings %q", z.Records, n+5, problemStrings(warnings))
@@ -252,6 +268,7 @@ func BenchmarkParse(b *testing.B) {
 	for i := range 10_000 {
 		fmt.Fprintf(&s, "host%d 600 IN A 10.%d.%d.%d\n", i, i>>16&255, i>>8&255, i&255)
 	}
+
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, _, err := Parse(strings.NewReader(s.String()), example, "z", Limits{}); err != nil {

@@ -28,6 +28,7 @@ func Parse(r io.Reader, apex dnszone.Name, file string, limits Limits) (*dnszone
 	if apex != "" && !apex.Valid() {
 		return nil, nil, apierr.Errorf(apierr.Invalid, "the zone's name is malformed")
 	}
+
 	limits = limits.withDefaults()
 	p := &parser{
 		file:            file,
@@ -38,11 +39,13 @@ func Parse(r io.Reader, apex dnszone.Name, file string, limits Limits) (*dnszone
 		origin:          []byte(apex),
 		sets:            recordStore{index: map[setKey]int{}},
 	}
+
 	p.read()
 	var zone *dnszone.Zone
 	if len(p.errs.list) == 0 {
 		zone = p.buildZone()
 	}
+
 	warnings := p.warnings.sorted(file, "warnings")
 	if errs := p.errs.sorted(file, "mistakes"); len(errs) > 0 {
 		noun := "mistakes"
@@ -160,6 +163,7 @@ func (p *parser) entry(e entry) {
 		p.fail(tokens[0].errorf("the record has no owner, and no earlier record to inherit one from"))
 		p.badOwner = true
 	}
+
 	if p.badOwner {
 		return
 	}
@@ -180,6 +184,7 @@ func (p *parser) parseOwner(t token) (dnszone.Name, *diagnostic) {
 		p.warn(t.errorf("%s is read as %s: @ means the origin only when used on its own", shorten(t.text), shorten(before)))
 		t.text = before
 	}
+
 	wire, err := appendName(make([]byte, 0, len(t.text)+len(p.origin)+2), t.text, p.origin)
 	if err != nil {
 		return "", t.errorf("bad owner: %v", err)
@@ -192,6 +197,7 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if strings.HasPrefix(tokens[0].text, "[") && ageStamp.MatchString(tokens[0].text) && !tokens[0].quoted && len(tokens) > 1 {
 		tokens = tokens[1:] // skip the aging timestamp of a Windows server
 	}
+
 	h, f := parseHeader(tokens)
 	if f != nil {
 		return f
@@ -199,6 +205,7 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if h.typ == dnszone.TypeSOA && len(p.origin) == 0 && owner != dnszone.Root { // the owner is absolute, so it can serve as the origin
 		p.origin = []byte(owner)
 	}
+
 	p.warnUnquotedText(h)
 	rdata, f := encodeRData(h.typ, h.rest, p.origin, tokens[0].line)
 	if f != nil {
@@ -207,10 +214,12 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if err := CheckContent(h.typ, rdata); err != nil && !p.limits.stored {
 		return h.rest[0].errorf("bad %s record: %v", TypeString(h.typ), err)
 	}
+
 	ttl, f := p.ttlOf(h, rdata, tokens[0])
 	if f != nil {
 		return f
 	}
+
 	tally := p.limits.Tally
 	if tally.records++; tally.records > p.limits.Records {
 		p.stop, tally.full = true, true
@@ -223,6 +232,7 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	if f := p.sets.add(owner, h.typ, ttl, rdata, tokens[0].line); f != nil {
 		p.warn(f)
 	}
+
 	return nil
 }
 
@@ -234,6 +244,7 @@ func (p *parser) warnUnquotedText(h recordHeader) {
 	if (h.typ != dnszone.TypeTXT && h.typ != dns.TypeSPF) || len(h.rest) == 0 {
 		return
 	}
+
 	last := h.rest[len(h.rest)-1]
 	plain := 0
 	for _, t := range h.rest {
@@ -241,6 +252,7 @@ func (p *parser) warnUnquotedText(h recordHeader) {
 			plain++
 		}
 	}
+
 	switch {
 	case last.beforeComment && !last.quoted:
 		p.warn(last.errorf("the text ends at the semicolon, which begins a comment; put the whole text in quotes"))
@@ -264,6 +276,7 @@ func parseHeader(tokens []token) (recordHeader, *diagnostic) {
 		if t.quoted || t.text == "" {
 			return h, t.errorf("a TTL, class or record type is needed here, not a string")
 		}
+
 		upper := strings.ToUpper(t.text)
 		switch {
 		case isDigit(t.text[0]):
@@ -294,6 +307,7 @@ func parseHeader(tokens []token) (recordHeader, *diagnostic) {
 			return h, nil
 		}
 	}
+
 	return h, tokens[len(tokens)-1].errorf("the record has no type")
 }
 
@@ -310,10 +324,12 @@ func (p *parser) ttlOf(h recordHeader, rdata []byte, at token) (uint32, *diagnos
 	case h.typ != dnszone.TypeSOA:
 		return 0, at.errorf("the record has no TTL, and neither $TTL nor a record before it gives one; put $TTL at the top")
 	}
+
 	minimum := binary.BigEndian.Uint32(rdata[len(rdata)-4:])
 	if err := ttlInRange(minimum); err != nil {
 		return 0, at.errorf("this SOA record has no TTL, so the SOA minimum is used as its TTL, but %v", err)
 	}
+
 	p.ttl = &minimum
 	p.warn(diagnosticAt(at.line, 0, "no TTL is given; the SOA's minimum, %d, is used", minimum))
 	return minimum, nil

@@ -76,6 +76,7 @@ func TestParseBad(t *testing.T) {
 		{"NS at a wildcard", "*.w NS ns1\n", `z:7: *.w.example.com has NS records; a wildcard cannot be delegated (RFC 4592 section 4.2)`},
 		{"mistakes in the order of lines", "w FOO\nv..v A 192.0.2.1\nw A x\n", `z:7:3: unknown record type "FOO"; write TYPE and its number for one without a name|z:8:1: bad owner: name "v..v" has an empty label|z:9:5: bad address "x": the A record needs an IPv4 address like 192.0.2.1`},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, _, err := Parse(strings.NewReader(headText+tt.in), example, "z", Limits{})
@@ -102,6 +103,7 @@ func TestParseBadApex(t *testing.T) {
 		{"no TTL", "@ NS a.\n@ SOA a. b. 1 2 3 4 5\n", "z:1:3: the record has no TTL, and neither $TTL nor a record before it gives one; put $TTL at the top"},
 		{"the minimum is no TTL", "@ SOA a. b. 1 2 3 4 4294967295\n", "z:1:3: this SOA record has no TTL, so the SOA minimum is used as its TTL, but TTL 4294967295 exceeds the maximum of 2147483647 (RFC 2181 section 8)"},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, _, err := Parse(strings.NewReader(tt.in), example, "z", Limits{})
@@ -129,10 +131,12 @@ func TestParseManyErrors(t *testing.T) {
 	if len(got) != maxProblems+1 || got[maxProblems] != fmt.Sprintf("z: there are more than %d mistakes; only these are listed", maxProblems) {
 		t.Errorf("%d problems, the last: %s", len(got), got[len(got)-1])
 	}
+
 	warnings := strings.Builder{}
 	for i := range 5000 {
 		fmt.Fprintf(&warnings, "w%d 1 A 192.0.2.1\nw%d 2 A 192.0.2.2\n", i, i)
 	}
+
 	_, w := parse(t, headText+warnings.String())
 	if len(w) != maxProblems+1 {
 		t.Errorf("%d warnings", len(w))
@@ -167,6 +171,7 @@ func TestLimits(t *testing.T) {
 		{"generate, its line", "$GENERATE 1-1000 a$ TXT " + strings.Repeat("${0,255}", 50) + "\n", Limits{LineBytes: 1000}, "z:7:25: the record is longer than the limit of a line (made by $GENERATE for 1)"},
 		{"generate, the records", "$GENERATE 1-1000 a$ A 192.0.2.1\n", Limits{Records: 15}, "z:7: the file has more than the limit of 15 records; raise the limit or split the zone (made by $GENERATE for 11)"},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, _, err := Parse(strings.NewReader(headText+tt.in), example, "z", tt.limits)
@@ -176,6 +181,7 @@ func TestLimits(t *testing.T) {
 				}
 				return
 			}
+
 			if err == nil {
 				t.Fatal("accepted")
 			}

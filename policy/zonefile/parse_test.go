@@ -65,6 +65,7 @@ func recordLines(t *testing.T, z *dnszone.Zone) []string {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			line := fmt.Sprintf("%s %d %s %s", name, set.TTL, TypeString(set.Type), data)
 			switch line {
 			case "example.com 3600 SOA ns1.example.com. host.example.com. 1 2 3 4 5",
@@ -75,6 +76,7 @@ func recordLines(t *testing.T, z *dnszone.Zone) []string {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -116,6 +118,7 @@ func TestParseGood(t *testing.T) {
 		{"TTLs differ: the first holds", "w 60 A 192.0.2.9\nw 30 A 192.0.2.8\n", "w.example.com 60 A 192.0.2.8|w.example.com 60 A 192.0.2.9"},
 		{"DNSSEC beside CNAME", "w CNAME x.\n  NSEC v CNAME\n", "w.example.com 3600 CNAME x.|w.example.com 3600 NSEC v.example.com. CNAME"},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, _ := parse(t, headText+tt.in)
@@ -140,6 +143,7 @@ func TestParseTTLWithoutDirective(t *testing.T) {
 		{"the minimum stays when a TTL is given later", "@ SOA a. b. 1 2 3 4 77\n@ NS a.\n@ NS b.\n@ 5 TXT x\nw A 192.0.2.9\n", "w.example.com 77 A 192.0.2.9", "z:1: no TTL is given; the SOA's minimum, 77, is used"},
 		{"the last explicit one", "@ 99 SOA a. b. 1 2 3 4 77\n@ NS a.\n@ NS b.\nv 55 TXT x\nw A 192.0.2.9\n", "w.example.com 55 A 192.0.2.9", ""},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, warnings := parse(t, tt.in)
@@ -162,18 +166,22 @@ func TestParseApex(t *testing.T) {
 	if z, _, err := Parse(strings.NewReader(file), dnszone.MustName("example.org"), "z", Limits{}); err != nil || z.Records != 4 {
 		t.Errorf("apex as given: %v, %v", z, err)
 	}
+
 	_, _, err = Parse(strings.NewReader(file), example, "z", Limits{})
 	if got := strings.Join(problemsOf(t, err), "|"); got != "z:3: the file's SOA record is for zone example.org, not example.com" {
 		t.Errorf("another zone's file: %s", got)
 	}
+
 	root := "$TTL 60\n. SOA a. b. 1 2 3 4 5\n. NS a.\n. NS b.\na. A 192.0.2.1\nb A 192.0.2.2\n"
 	if _, _, err := Parse(strings.NewReader(root), "", "z", Limits{}); err == nil {
 		t.Error("a relative name without any origin is accepted")
 	}
+
 	z, _, err = Parse(strings.NewReader(root), dnszone.Root, "z", Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	roundTrip(t, z)
 	if _, _, err := Parse(strings.NewReader(file), "\x03", "z", Limits{}); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("malformed apex: %v", err)
@@ -186,6 +194,7 @@ func TestParseSample(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	z, warnings, err := Parse(f, "", "sample.zone", Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -193,15 +202,18 @@ func TestParseSample(t *testing.T) {
 	if len(warnings) > 0 {
 		t.Errorf("warnings: %q", problemStrings(warnings))
 	}
+
 	var out bytes.Buffer
 	if err := Write(&out, z); err != nil {
 		t.Fatal(err)
 	}
+
 	if *update {
 		if err := os.WriteFile("testdata/sample.golden", out.Bytes(), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	want, err := os.ReadFile("testdata/sample.golden")
 	if err != nil {
 		t.Fatal(err)
@@ -222,6 +234,7 @@ func roundTrip(t interface {
 	if err := Write(&first, z); err != nil {
 		t.Fatalf("export: %v", err)
 	}
+
 	again, _, err := Parse(bytes.NewReader(first.Bytes()), "", "export", Limits{})
 	if err != nil {
 		t.Fatalf("the export is refused: %v\n%s", err, &first)
@@ -248,6 +261,7 @@ func TestRData(t *testing.T) {
 	if _, err := ParseRData(dnszone.TypeA, "192.0.2.1\n192.0.2.2", example); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("two data: %v", err)
 	}
+
 	for _, bad := range []struct {
 		typ  uint16
 		wire string
@@ -260,6 +274,7 @@ func TestRData(t *testing.T) {
 			t.Errorf("%s %x: %q, %v", TypeString(bad.typ), bad.wire, got, err)
 		}
 	}
+
 	// RFC 3597 section 5: data of an unknown type uses the generic form.
 	if got, err := FormatRData(65280, []byte{1, 2}); err != nil || got != `\# 2 0102` {
 		t.Errorf("%q, %v", got, err)
@@ -272,11 +287,13 @@ func TestTypes(t *testing.T) {
 			t.Errorf("ParseType(%q) = %d, %v", s, got, err)
 		}
 	}
+
 	for _, s := range []string{"", "TYPE", "TYPE65536", "TYPE-1", "FOO", "None", "Reserved"} {
 		if got, err := ParseType(s); err == nil {
 			t.Errorf("ParseType(%q) = %d", s, got)
 		}
 	}
+
 	for n := range 65536 {
 		if got, err := ParseType(TypeString(uint16(n))); err != nil || int(got) != n {
 			t.Fatalf("type %d is written %q and read %d, %v", n, TypeString(uint16(n)), got, err)

@@ -27,6 +27,7 @@ func drawWire(t *rapid.T, origin []byte) []byte {
 		}
 		wire = append(append(wire, byte(len(label))), label...)
 	}
+
 	return append(wire, origin...)
 }
 
@@ -53,6 +54,7 @@ func drawData(t *rapid.T, typ uint16) []byte {
 		}
 		return append([]byte{byte(len(s))}, s...)
 	}
+
 	name := func() []byte { return drawWire(t, []byte{0}) }
 	u16 := func() []byte {
 		return binary.BigEndian.AppendUint16(nil, rapid.Uint16().Draw(t, "number"))
@@ -90,6 +92,7 @@ func drawData(t *rapid.T, typ uint16) []byte {
 		v := drawBytes(1, 60)
 		return join(u16(), name(), []byte{0xff, 0x01, 0, byte(len(v))}, v)
 	}
+
 	return drawBytes(0, 400) // \# forms
 }
 
@@ -98,27 +101,32 @@ func drawZone(t *rapid.T) *dnszone.Zone {
 	if apex.Wildcard() || rapid.IntRange(0, 9).Draw(t, "root") == 0 {
 		apex = dnszone.Root
 	}
+
 	z := dnszone.New(apex)
 	must := func(err error) {
 		if err != nil {
 			t.Fatalf("%v", err)
 		}
 	}
+
 	soa := append(drawWire(t, []byte{0}), drawWire(t, []byte{0})...)
 	soa = append(soa, rapid.SliceOfN(rapid.Byte(), 20, 20).Draw(t, "soa")...)
 	must(z.Set(apex, dnszone.RRset{Type: dnszone.TypeSOA, TTL: 60, Data: [][]byte{soa}}))
 	must(z.Set(apex, dnszone.RRset{Type: dnszone.TypeNS, TTL: 60, Data: [][]byte{drawWire(t, []byte{0})}}))
+
 	for range rapid.IntRange(0, 8).Draw(t, "owners") {
 		owner := apex
 		if rapid.Bool().Draw(t, "below") {
 			owner = ownerName(drawWire(t, []byte(apex)))
 		}
+
 		set := drawSet(t)
 		for _, d := range set.Data {
 			if validate(set.Type, d) != nil || CheckContent(set.Type, d) != nil {
 				t.Skip("data that its type forbids")
 			}
 		}
+
 		// A file merges records that differ only in the case of a name.
 		seen := map[string]bool{}
 		var data [][]byte
@@ -128,9 +136,11 @@ func drawZone(t *rapid.T) *dnszone.Zone {
 				data = append(data, d)
 			}
 		}
+
 		set.Data = data
 		must(z.Set(owner, set))
 	}
+
 	return z
 }
 
@@ -145,6 +155,7 @@ func TestRoundTripLong(t *testing.T) {
 	for len(txt)+256 <= dnszone.MaxRDataLength {
 		txt = append(append(txt, 255), long[:255]...)
 	}
+
 	for typ, data := range map[uint16][]byte{
 		dnszone.TypeTXT:    txt,
 		dns.TypeCAA:        append([]byte("\x00\x05issue"), long...),
@@ -173,14 +184,17 @@ func TestAssembleMatchesSet(t *testing.T) {
 		if err := Write(&file, want); err != nil {
 			t.Fatal(err)
 		}
+
 		got, _, err := Parse(&file, want.Name, "z", Limits{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		type entry struct {
 			key   string
 			owner string
 		}
+
 		list := func(z *dnszone.Zone) (out []entry) {
 			for key, o := range z.Owners.All {
 				out = append(out, entry{key, fmt.Sprintf("%d %v", o.Children, o.RRsets)})
@@ -208,6 +222,7 @@ func TestSecondsProperty(t *testing.T) {
 			fmt.Fprintf(&text, "%d%s", n, u)
 			want += n * units[u]
 		}
+
 		got, err := parseSeconds(text.String())
 		if want >= 1<<32 {
 			if err == nil {

@@ -25,6 +25,7 @@ func FormatRData(typ uint16, rdata []byte) (string, error) {
 	if text, ok := formatCommon(typ, rdata); ok {
 		return text, nil
 	}
+
 	// miekg/dns takes quadratic time to format a HIP record.
 	if rr != nil && typ != dns.TypeNULL && (typ != dns.TypeHIP || len(rdata) <= 4096) {
 		text := trimEmptyParams(typ, strings.TrimSpace(strings.TrimPrefix(rr.String(), rr.Header().String())))
@@ -41,10 +42,12 @@ func trimEmptyParams(typ uint16, text string) string {
 	if typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
 		return text
 	}
+
 	fields, ok := splitFields(text)
 	if !ok {
 		return text
 	}
+
 	for i, f := range fields {
 		fields[i] = strings.TrimSuffix(f, `=""`)
 	}
@@ -76,6 +79,7 @@ func formatCommon(typ uint16, d []byte) (string, bool) {
 	case dns.TypeURI:
 		return u16(0) + " " + u16(2) + " " + quoted(d[4:]), true
 	}
+
 	return "", false
 }
 
@@ -120,5 +124,6 @@ func quoted(d []byte) string {
 			b = append(b, c)
 		}
 	}
+
 	return string(append(b, '"'))
 }

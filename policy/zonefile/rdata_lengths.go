@@ -34,5 +34,6 @@ func CheckLength(typ uint16, data []byte) error {
 	if want, ok := digestLengths[typ][data[fixed-1]]; ok && len(data)-fixed != want {
 		return fmt.Errorf("the digest has %d bytes, but its type needs %d", len(data)-fixed, want)
 	}
+
 	return nil
 }

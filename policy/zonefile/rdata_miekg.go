@@ -19,19 +19,23 @@ func encodeWithMiekg(typ uint16, tokens []token, origin []byte, line int) ([]byt
 	if _, private := newRR().(*dns.PrivateRR); private {
 		return nil, tokens[0].errorf("type %s is private", TypeString(typ))
 	}
+
 	tokens, f := normalizeFields(typ, tokens)
 	if f != nil {
 		return nil, f
 	}
+
 	tokens, params, f := extractSVCBParams(typ, tokens)
 	if f != nil {
 		return nil, f
 	}
+
 	text, starts := oneLine(typ, tokens)
 	originText := ""
 	if len(origin) > 0 {
 		originText = nameText(origin)
 	}
+
 	zp := dns.NewZoneParser(strings.NewReader(text), originText, "")
 	zp.SetDefaultTTL(0)
 	rr, _ := zp.Next()
@@ -41,12 +45,14 @@ func encodeWithMiekg(typ uint16, tokens []token, origin []byte, line int) ([]byt
 	if rr == nil || rr.Header().Rrtype != typ {
 		return nil, diagnosticAt(line, 0, "the %s record cannot be read", TypeString(typ))
 	}
+
 	rr.Header().Name = "."
 	addParams(rr, params)
 	wire, err := pack(rr, len(text))
 	if err == nil {
 		err = validate(typ, wire)
 	}
+
 	if err != nil {
 		f := diagnosticAt(line, 0, "bad %s record: %s", TypeString(typ), strings.TrimPrefix(err.Error(), "dns: "))
 		if len(tokens) > 0 {
@@ -74,6 +80,7 @@ func oneLine(typ uint16, tokens []token) (string, []int) {
 			b.WriteString(t.text)
 		}
 	}
+
 	b.WriteByte('\n')
 	return b.String(), starts
 }
@@ -88,14 +95,17 @@ func miekgDiagnostic(typ uint16, err error, tokens []token, starts []int, line i
 	if !errors.As(err, &parse) || at < 0 || len(tokens) == 0 {
 		return f
 	}
+
 	var l, col int
 	if _, err := fmt.Sscanf(msg[at:], " at line: %d:%d", &l, &col); err != nil {
 		return f
 	}
+
 	k := 0
 	for k+1 < len(tokens) && starts[k+1] < col {
 		k++
 	}
+
 	msg = strings.TrimPrefix(msg[:at], "dns: ")
 	msg = strings.TrimSuffix(msg, `: "\n"`)
 	return tokens[k].errorf("bad %s record: %s", TypeString(typ), shorten(msg))

@@ -23,6 +23,7 @@ func normalizeFields(typ uint16, tokens []token) ([]token, *diagnostic) {
 	if n := minFields[typ]; len(tokens) < n {
 		return nil, tokens[len(tokens)-1].errorf("type %s needs %d fields; found %d", TypeString(typ), n, len(tokens))
 	}
+
 	tokens = slices.Clone(tokens)
 	switch typ {
 	case dns.TypeHINFO:
@@ -66,6 +67,7 @@ func normalizeFields(typ uint16, tokens []token) ([]token, *diagnostic) {
 	case dns.TypeNSEC3:
 		return sortTypes(tokens, 5)
 	}
+
 	return tokens, nil
 }
 
@@ -118,6 +120,7 @@ func padAngles(tokens []token) []token {
 		}
 		out = append(out, t)
 	}
+
 	return out
 }
 
@@ -127,6 +130,7 @@ func sortTypes(tokens []token, from int) ([]token, *diagnostic) {
 	if len(tokens) <= from {
 		return tokens, nil
 	}
+
 	number := map[string]uint16{}
 	for _, t := range tokens[from:] {
 		v, err := ParseType(t.text)
@@ -135,6 +139,7 @@ func sortTypes(tokens []token, from int) ([]token, *diagnostic) {
 		}
 		number[t.text] = v
 	}
+
 	types := tokens[from:]
 	slices.SortStableFunc(types, func(a, b token) int { return cmp.Compare(number[a.text], number[b.text]) })
 	types = slices.CompactFunc(types, func(a, b token) bool { return number[a.text] == number[b.text] })
@@ -148,6 +153,7 @@ func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *
 	if typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
 		return tokens, nil, nil
 	}
+
 	var params []*dns.SVCBLocal
 	var rest []token
 	for i := 0; i < len(tokens); i++ {
@@ -158,12 +164,14 @@ func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *
 			rest = append(rest, t)
 			continue
 		}
+
 		if i+1 < len(tokens) && tokens[i+1].glued {
 			if i++; !valued || value != "" || !tokens[i].quoted {
 				return nil, nil, t.errorf("bad parameter %s: key=value or key=\"value\" is needed", shorten(t.text))
 			}
 			value = tokens[i].text
 		}
+
 		c := fieldEncoder{}
 		c.appendUnescaped(token{text: value, line: t.line, col: t.col})
 		if c.err == nil && name == "alpn" {
@@ -171,11 +179,13 @@ func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *
 				c.err = t.errorf("bad alpn: the value must be a comma-separated list of protocol names, each 1 to 255 bytes long, such as h2,h3")
 			}
 		}
+
 		if c.err != nil {
 			return nil, nil, c.err
 		}
 		params = append(params, &dns.SVCBLocal{KeyCode: key, Data: c.out})
 	}
+
 	return rest, params, nil
 }
 
@@ -201,6 +211,7 @@ func encodeALPN(value []byte) ([]byte, bool) {
 		out[start] = byte(n)
 		return true
 	}
+
 	out = append(out, 0)
 	for i := 0; i < len(value); i++ {
 		switch c := value[i]; {
@@ -217,6 +228,7 @@ func encodeALPN(value []byte) ([]byte, bool) {
 			out = append(out, c)
 		}
 	}
+
 	return out, end()
 }
 
@@ -244,14 +256,17 @@ func validateSVCB(rr dns.RR) error {
 	case *dns.HTTPS:
 		values = rr.Value
 	}
+
 	for _, v := range values {
 		if alpn, ok := v.(*dns.SVCBAlpn); ok && (len(alpn.Alpn) == 0 || slices.Contains(alpn.Alpn, "")) {
 			return fmt.Errorf("alpn needs at least one protocol, and no empty one")
 		}
+
 		mandatory, ok := v.(*dns.SVCBMandatory)
 		if !ok {
 			continue
 		}
+
 		for i, key := range mandatory.Code {
 			present := slices.ContainsFunc(values, func(v dns.SVCBKeyValue) bool { return v.Key() == key })
 			if !present || key == dns.SVCB_MANDATORY || slices.Contains(mandatory.Code[:i], key) {
@@ -259,5 +274,6 @@ func validateSVCB(rr dns.RR) error {
 			}
 		}
 	}
+
 	return nil
 }

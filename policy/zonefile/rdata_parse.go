@@ -26,11 +26,13 @@ func ParseRData(typ uint16, text string, origin dnszone.Name) ([]byte, error) {
 	if f == nil {
 		wire, f = encodeRData(typ, e.tokens, []byte(origin), 1)
 	}
+
 	if f == nil {
 		if e, f = l.next(); len(e.tokens) > 0 {
 			f = e.tokens[0].errorf("expected the data of only one record")
 		}
 	}
+
 	if f != nil {
 		return nil, f.invalid(TypeString(typ)+" data", "")
 	}
@@ -45,6 +47,7 @@ func encodeRData(typ uint16, tokens []token, origin []byte, line int) ([]byte, *
 	if len(tokens) == 0 && typ != dns.TypeAPL { // RFC 3123 section 4 allows an empty list
 		return nil, diagnosticAt(line, 0, "the %s record has no data", TypeString(typ))
 	}
+
 	c := fieldEncoder{typ: typ, tokens: tokens, origin: origin}
 	switch typ {
 	case dnszone.TypeA, dnszone.TypeAAAA:
@@ -72,6 +75,7 @@ func encodeRData(typ uint16, tokens []token, origin []byte, line int) ([]byte, *
 	default:
 		return encodeWithMiekg(typ, tokens, origin, line)
 	}
+
 	return c.done()
 }
 
@@ -98,6 +102,7 @@ func (e *fieldEncoder) word(what string) (token, bool) {
 		e.err = e.tokens[e.at].errorf("the %s of type %s must not be quoted", what, TypeString(e.typ))
 		return token{}, false
 	}
+
 	e.at++
 	return e.tokens[e.at-1], true
 }
@@ -115,6 +120,7 @@ func (e *fieldEncoder) addr(v4 bool) {
 	if !ok {
 		return
 	}
+
 	a, err := netip.ParseAddr(t.text)
 	if err != nil || a.Is4() != v4 || a.Zone() != "" {
 		want := "IPv6 address like 2001:db8::1"
@@ -157,6 +163,7 @@ func (e *fieldEncoder) soa() {
 		e.check(t, err)
 		e.out = binary.BigEndian.AppendUint32(e.out, uint32(v))
 	}
+
 	for _, what := range []string{"refresh", "retry", "expire", "minimum"} {
 		if t, ok := e.word(what); ok {
 			v, err := parseSeconds(t.text)
@@ -175,6 +182,7 @@ func (e *fieldEncoder) strings() {
 		start := len(e.out)
 		e.out = append(e.out, 0)
 		e.appendUnescaped(t)
+
 		n := len(e.out) - start - 1
 		if e.err == nil && n > 255 {
 			e.err = t.errorf("the string is %d bytes long; the limit is 255, so write several strings", n)
@@ -226,10 +234,12 @@ func (e *fieldEncoder) caa() {
 		e.check(t, err)
 		e.out = append(e.out, byte(v))
 	}
+
 	if e.err == nil && e.at < len(e.tokens) && e.tokens[e.at].quoted {
 		e.tokens = slices.Clone(e.tokens)
 		e.tokens[e.at].quoted = false // Knot DNS and NSD accept a quoted tag
 	}
+
 	if t, ok := e.word("tag"); ok {
 		if !validCAATag([]byte(t.text)) {
 			e.err = t.errorf("bad tag %q: 1 to 255 letters and digits are needed", shorten(t.text))
@@ -269,10 +279,12 @@ func encodeGeneric(typ uint16, tokens []token) ([]byte, *diagnostic) {
 	if len(tokens) < 2 {
 		return nil, tokens[0].errorf(`\# needs the length of the data and the data in hex`)
 	}
+
 	n, err := parseUint16(tokens[1].text, "length")
 	if err != nil {
 		return nil, tokens[1].errorf("%v", err)
 	}
+
 	var digits strings.Builder
 	for _, t := range tokens[2:] {
 		if i := strings.IndexFunc(t.text, func(r rune) bool { return !strings.ContainsRune("0123456789abcdefABCDEF", r) }); i >= 0 || t.quoted {
@@ -280,9 +292,11 @@ func encodeGeneric(typ uint16, tokens []token) ([]byte, *diagnostic) {
 		}
 		digits.WriteString(t.text)
 	}
+
 	if digits.Len() != 2*int(n) {
 		return nil, tokens[1].errorf("the data has %d hex digits, but its declared length of %d bytes needs %d", digits.Len(), n, 2*int(n))
 	}
+
 	wire, err := hex.DecodeString(digits.String())
 	if err == nil {
 		err = validate(typ, wire)
@@ -305,6 +319,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	if len(wire) > dnszone.MaxRDataLength {
 		return nil, fmt.Errorf("the data is %d bytes long; the limit is %d", len(wire), dnszone.MaxRDataLength)
 	}
+
 	switch _, known := dns.TypeToRR[typ]; {
 	case !known:
 		return nil, nil
@@ -318,9 +333,11 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 		}
 		return nil, nil
 	}
+
 	if len(wire) == 0 && typ != dns.TypeAPL && typ != dns.TypeNULL {
 		return nil, fmt.Errorf("the %s record has no data", TypeString(typ))
 	}
+
 	h := dns.RR_Header{Name: ".", Rrtype: typ, Class: dns.ClassINET, Rdlength: uint16(len(wire))}
 	rr, off, err := dns.UnpackRRWithHeader(h, wire, 0)
 	if err != nil || off != len(wire) || lacksName(reflect.ValueOf(rr).Elem()) {
@@ -332,6 +349,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	if again, err := pack(rr, len(wire)); err != nil || !bytes.Equal(again, wire) {
 		return nil, fmt.Errorf("the data is not the exact wire format of a record of type %s; check the bytes, and write any names in full, without DNS name compression", TypeString(typ))
 	}
+
 	return rr, nil
 }
 
@@ -349,6 +367,7 @@ func lacksName(rr reflect.Value) bool {
 			return true
 		}
 	}
+
 	return false
 }
 

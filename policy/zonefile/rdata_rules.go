@@ -46,6 +46,7 @@ func CheckContent(typ uint16, data []byte) error {
 			return errors.New("the address in an X25 record needs four or more digits, and no other characters (RFC 1183 section 3.1)")
 		}
 	}
+
 	return nil
 }
 
@@ -82,6 +83,7 @@ func checkSubstitution(text string) error {
 	if text == "" {
 		return nil
 	}
+
 	var parts []string
 	start, highest := 1, 0
 	for i := 1; i < len(text); i++ {
@@ -96,9 +98,11 @@ func checkSubstitution(text string) error {
 			}
 		}
 	}
+
 	if len(parts) != 2 || strings.Trim(text[start:], "i") != "" || strings.ContainsAny(text[:1], `0123456789\i`) || strings.Contains(text, "\x00") {
 		return errors.New("the regexp must have the form !pattern!replacement!, and may end in the flag i (RFC 3402 section 3.2)")
 	}
+
 	groups, ok := countGroups(parts[0])
 	if !ok {
 		return fmt.Errorf(`the regexp's pattern %q is not a POSIX extended regular expression; a literal + is written \\+ in a zone file`, parts[0])
@@ -145,5 +149,6 @@ func countGroups(pattern string) (groups int, ok bool) {
 		}
 		last, repeatable = token, !repeats && token != "(" && token != "|" && token != "^" && token != "$"
 	}
+
 	return groups, depth == 0 && last != "|"
 }

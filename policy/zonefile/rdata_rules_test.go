@@ -36,12 +36,14 @@ func TestContentRulesAgreeWithBIND(t *testing.T) {
 	for text, valid := range substitutionCases {
 		cases[`NAPTR 1 1 "u" "E2U+sip" `+strconv.Quote(text)+` .`] = valid
 	}
+
 	const head = "$TTL 60\n@ SOA ns.test. h.test. 1 1 1 1 1\n@ NS ns.test.\n"
 	zone, records := head, []string{}
 	for record, valid := range cases {
 		if _, _, err := Parse(strings.NewReader(head+"a "+record+"\n"), dnszone.MustName("example"), "z", Limits{}); (err == nil) != valid {
 			t.Errorf("%s: %v", record, err)
 		}
+
 		name, text, _ := strings.Cut(record, " ")
 		typ, _ := ParseType(name)
 		data, err := ParseRData(typ, text, "")
@@ -50,14 +52,17 @@ func TestContentRulesAgreeWithBIND(t *testing.T) {
 		}
 		zone, records = zone+fmt.Sprintf("a %s \\# %d %x\n", name, len(data), data), append(records, record)
 	}
+
 	program, err := exec.LookPath("named-checkzone")
 	if err != nil {
 		t.Skip("named-checkzone is not installed")
 	}
+
 	file := filepath.Join(t.TempDir(), "z")
 	if err := os.WriteFile(file, []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	out, _ := exec.Command(program, "-i", "none", "example", file).CombinedOutput() // it fails, and names each bad line
 	for i, record := range records {
 		if rejected := strings.Contains(string(out), fmt.Sprintf("%s:%d:", file, i+4)); rejected == cases[record] {

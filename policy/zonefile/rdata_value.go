@@ -29,6 +29,7 @@ func ParseValue(typ uint16, text string) ([]byte, error) {
 			text, _ = escapeComments(text)
 		}
 	}
+
 	return ParseRData(typ, text, "")
 }
 
@@ -69,6 +70,7 @@ func parseTXTValue(typ uint16, text string) ([]byte, error) {
 	if strings.ContainsRune(text, '\n') {
 		return nil, diagnosticAt(1, 0, "the text contains a line break, but only one record is allowed here; remove it, or write \\010 to keep it").invalid(what, "")
 	}
+
 	tokens := []token{{text: escapeLiteralBackslashes(text), line: 1, col: 1}}
 	switch blank := strings.TrimLeft(text, " \t"); {
 	case blank == "":
@@ -77,10 +79,12 @@ func parseTXTValue(typ uint16, text string) ([]byte, error) {
 		if _, comments := escapeComments(text); comments {
 			return nil, diagnosticAt(1, 0, semicolonMessage).invalid(what, "")
 		}
+
 		e, f := newTextLexer(text).next()
 		if f != nil {
 			return nil, f.invalid(what, "")
 		}
+
 		tokens = e.tokens
 		for i, t := range tokens[1:] {
 			if t.glued && t.quoted != tokens[i].quoted {
@@ -88,6 +92,7 @@ func parseTXTValue(typ uint16, text string) ([]byte, error) {
 			}
 		}
 	}
+
 	c := fieldEncoder{typ: typ, tokens: tokens}
 	var out []byte
 	for _, t := range tokens {
@@ -96,6 +101,7 @@ func parseTXTValue(typ uint16, text string) ([]byte, error) {
 		if c.err != nil {
 			return nil, c.err.invalid(what, "")
 		}
+
 		rest := c.out
 		for first := true; first || len(rest) > 0; first = false {
 			n := min(len(rest), 255)
@@ -103,6 +109,7 @@ func parseTXTValue(typ uint16, text string) ([]byte, error) {
 			rest = rest[n:]
 		}
 	}
+
 	if len(out) > dnszone.MaxRDataLength {
 		return nil, diagnosticAt(1, 0, "the data is %d bytes long; the limit is %d", len(out), dnszone.MaxRDataLength).invalid(what, "")
 	}
@@ -115,12 +122,14 @@ func escapeLiteralBackslashes(text string) string {
 	if !strings.Contains(text, `\`) {
 		return text
 	}
+
 	var b strings.Builder
 	for i := 0; i < len(text); i++ {
 		b.WriteByte(text[i])
 		if text[i] != '\\' {
 			continue
 		}
+
 		letter := i+1 < len(text) && 'a' <= text[i+1]|0x20 && text[i+1]|0x20 <= 'z'
 		_, _, err := unescape(text[i:])
 		if letter || err != nil || text[i+1] >= 0x80 {
@@ -130,6 +139,7 @@ func escapeLiteralBackslashes(text string) string {
 			b.WriteByte(text[i])
 		}
 	}
+
 	return b.String()
 }
 
@@ -144,6 +154,7 @@ func quoteRest(typ uint16, text string) (string, error) {
 			at++
 		}
 	}
+
 	rest := strings.TrimSpace(text[at:])
 	if rest == "" || rest[0] == '"' {
 		if _, comments := escapeComments(rest); comments {
@@ -151,6 +162,7 @@ func quoteRest(typ uint16, text string) (string, error) {
 		}
 		return text, nil
 	}
+
 	c := fieldEncoder{}
 	c.appendUnescaped(token{text: escapeLiteralBackslashes(rest)})
 	return text[:at] + " " + quoted(c.out), nil
@@ -173,5 +185,6 @@ func escapeComments(text string) (string, bool) {
 		}
 		b.WriteByte(text[i])
 	}
+
 	return b.String(), found
 }

@@ -51,6 +51,7 @@ func TestParseValue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		data, err := ParseValue(typ, c.in)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
@@ -58,15 +59,18 @@ func TestParseValue(t *testing.T) {
 			}
 			continue
 		}
+
 		if got, err := FormatRData(typ, data); err != nil || got != c.want {
 			t.Errorf("%s %s:\n got %s, %v\nwant %s", c.typ, c.in, got, err, c.want)
 		}
+
 		// The result of ValueText must give the same data in a master file.
 		text, err := ValueText(typ, c.in)
 		if again, wrong := ParseRData(typ, text, ""); err != nil || wrong != nil || !bytes.Equal(again, data) {
 			t.Errorf("%s %s becomes %s: %v, %v", c.typ, c.in, text, err, wrong)
 		}
 	}
+
 	if text, err := ValueText(dnszone.TypeMX, "10  mx.example.org."); text != "10  mx.example.org." || err != nil {
 		t.Errorf("a value that reads the same in a file became %q, %v", text, err)
 	}

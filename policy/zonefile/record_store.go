@@ -58,13 +58,16 @@ func (r *recordStore) add(name dnszone.Name, typ uint16, ttl uint32, rdata []byt
 		r.index[setKey{name, typ}] = k
 		r.list = append(r.list, r.newSet(name, typ, ttl))
 	}
+
 	s := r.list[k]
 	s.data = append(s.data, rdata)
 	s.lines = append(s.lines, int32(line))
+
 	// Each signature has the TTL of the RRset that it covers (RFC 4034 section 3).
 	if s.ttl == ttl || s.warned || typ == dns.TypeRRSIG || typ == dns.TypeSIG {
 		return nil
 	}
+
 	s.warned = true
 	return diagnosticAt(line, 0, "TTL %d differs from TTL %d of line %d in the same RRset, %s %s; %d is used for all of it (RFC 2181 section 5.2)",
 		ttl, s.ttl, s.lines[0], name, TypeString(typ), s.ttl)

@@ -25,6 +25,7 @@ func ParseType(s string) (uint16, error) {
 	if t, ok := dns.StringToType[upper]; ok && t != dns.TypeNone && t != dns.TypeReserved {
 		return t, nil
 	}
+
 	if digits, ok := strings.CutPrefix(upper, "TYPE"); ok && digits != "" {
 		if v, err := strconv.ParseUint(digits, 10, 16); err == nil {
 			return uint16(v), nil
@@ -61,10 +62,12 @@ func Canonical(typ uint16, rdata []byte) []byte {
 	if !ok || len(rdata) < l.skip {
 		return rdata
 	}
+
 	end := l.skip
 	for range l.count {
 		end += nameLen(rdata[end:])
 	}
+
 	out := append([]byte(nil), rdata...)
 	copy(out[l.skip:end], lowered(out[l.skip:end]))
 	return out

@@ -13,6 +13,7 @@ func (c *checker) checkAliasMode(name dnszone.Name, set dnszone.RRset) {
 		if priority > 0 {
 			continue
 		}
+
 		f := finding{name: name, typ: set.Type, data: d}
 		if len(params) > 0 {
 			c.warnf(f, "%s %s has priority 0 (AliasMode), so clients ignore its parameters (RFC 9460 section 2.4.2)", name, typ)

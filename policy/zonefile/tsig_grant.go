@@ -20,10 +20,12 @@ func ParseGrant(text string) (g tsigkey.Grant, err error) {
 	if g, err = parseGrantName(fields[0]); err != nil {
 		return g, err
 	}
+
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(fields[1:], " "), ",", " ")) {
 		if strings.EqualFold(word, "ANY") {
 			return g, errors.New("to grant every type, leave the types out")
 		}
+
 		typ, err := ParseType(word)
 		if err != nil {
 			return g, err
@@ -33,6 +35,7 @@ func ParseGrant(text string) (g tsigkey.Grant, err error) {
 		}
 		g.Types = append(g.Types, typ)
 	}
+
 	slices.Sort(g.Types)
 	g.Types = slices.Compact(g.Types)
 	return g, nil
@@ -50,6 +53,7 @@ func parseGrantName(text string) (g tsigkey.Grant, err error) {
 	if g.Name, err = dnszone.ParseName(name); err != nil {
 		return g, err
 	}
+
 	// Check the name as FormatGrants writes it, which drops escapes and the final dot.
 	if name = g.Name.String(); name == "*" && (explicit || strings.HasSuffix(text, ".")) {
 		name = "*."
@@ -66,6 +70,7 @@ func parseGrantName(text string) (g tsigkey.Grant, err error) {
 	if !explicit && g.Name.Wildcard() {
 		g.Match, g.Name = tsigkey.GrantBelow, g.Name.Parent()
 	}
+
 	return g, nil
 }
 
@@ -79,11 +84,13 @@ func FormatGrants(grants []tsigkey.Grant) []string {
 		} else if g.Match != tsigkey.GrantName || g.Name.Wildcard() || strings.Contains(text, ":") {
 			text = string(g.Match) + ":" + text
 		}
+
 		separator := " "
 		for _, typ := range g.Types {
 			text, separator = text+separator+TypeString(typ), ","
 		}
 		list[i] = text
 	}
+
 	return list
 }

@@ -30,6 +30,7 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 		r.name(scratch[:0])
 		r.take(4)
 	}
+
 	count := int(binary.BigEndian.Uint16(header[6:]))
 	records := make([]WireRecord, 0, min(count, len(msg)/rrHeaderLen))
 	for range count {
@@ -38,16 +39,19 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 		if r.broken || end > len(msg) || binary.BigEndian.Uint16(fixed[2:]) != dns.ClassINET {
 			return nil, errMalformed
 		}
+
 		rr := WireRecord{Name: ownerName(owner), Type: binary.BigEndian.Uint16(fixed), TTL: binary.BigEndian.Uint32(fixed[4:])}
 		if rr.TTL > dnszone.MaxTTL { // RFC 2181 section 8
 			rr.TTL = 0
 		}
+
 		data := messageReader{msg: msg[:end], at: r.at}
 		if rr.Data = data.rdata(rr.Type); data.broken || !wellFormed(rr.Type, rr.Data) {
 			return nil, fmt.Errorf("the %s record of %s is malformed", TypeString(rr.Type), rr.Name)
 		}
 		records, r.at = append(records, rr), end
 	}
+
 	if r.broken {
 		return nil, errMalformed
 	}
@@ -97,11 +101,13 @@ func (r *messageReader) name(out []byte) []byte {
 			r.at = earliest
 			continue
 		}
+
 		out = append(append(out, byte(n)), r.take(n)...)
 		if r.broken = r.broken || n > 63 || len(out)-start > dnszone.MaxNameLength; n == 0 {
 			break
 		}
 	}
+
 	if resume != 0 {
 		r.at = resume
 	}
@@ -119,6 +125,7 @@ func (r *messageReader) rdata(typ uint16) []byte {
 			out = append(append(out, n), r.take(int(n))...)
 		}
 	}
+
 	for range l.count {
 		out = r.name(out)
 	}

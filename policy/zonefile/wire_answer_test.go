@@ -18,10 +18,12 @@ func FuzzReadAnswers(f *testing.F) {
 		}
 		m.Answer = append(m.Answer, rr)
 	}
+
 	msg, _ := m.Pack()
 	if records, err := ReadAnswers(msg); len(records) != len(m.Answer) {
 		f.Fatal(records, err)
 	}
+
 	for i := range msg {
 		if _, err := ReadAnswers(msg[:i]); err == nil {
 			f.Errorf("a message that ends after %d bytes was accepted", i)
@@ -29,6 +31,7 @@ func FuzzReadAnswers(f *testing.F) {
 		f.Add(slices.Concat(msg[:i], []byte{0xc0, byte(i)}, msg[i:])) // a pointer to itself
 		f.Add(slices.Concat(msg[:i], []byte{msg[i] - 4}, msg[i+1:]))
 	}
+
 	f.Fuzz(func(t *testing.T, msg []byte) {
 		records, _ := ReadAnswers(msg)
 		for _, rr := range records {

@@ -14,6 +14,7 @@ func (p *parser) buildZone() *dnszone.Zone {
 	if !p.findApex() {
 		return nil
 	}
+
 	p.sets.index = nil // free this memory before building the tree
 	sets := p.sets.list
 	for i := range sets {
@@ -24,14 +25,17 @@ func (p *parser) buildZone() *dnszone.Zone {
 		sets[i].dedupe()
 		sets[i].key = sets[i].name.Key()
 	}
+
 	if len(p.errs.list) > 0 {
 		return nil
 	}
+
 	z := p.assemble()
 	errs, warnings := checkZone(z)
 	for _, f := range errs {
 		p.fail(f.locate(&p.sets))
 	}
+
 	for _, f := range warnings {
 		p.warn(f.locate(&p.sets))
 	}
@@ -43,10 +47,12 @@ func (p *parser) warnDoubledOrigin(s *recordSet) {
 	if p.apex == dnszone.Root {
 		return
 	}
+
 	twice := p.apex[:len(p.apex)-1] + p.apex
 	if s.name.Under(twice) {
 		p.warn(diagnosticAt(int(s.lines[0]), 0, "%s repeats the zone name; add a trailing dot if you mean %s", s.name, s.name[:len(s.name)-len(p.apex)]+"\x00"))
 	}
+
 	for i, d := range s.data {
 		if t := targetName(s.typ, d); t != "" && t.Under(twice) {
 			p.warn(diagnosticAt(int(s.lines[i]), 0, "%s %s points to %s, which repeats the zone name; add a trailing dot if you mean %s", s.name, TypeString(s.typ), t, t[:len(t)-len(p.apex)]+"\x00"))
@@ -60,6 +66,7 @@ func (p *parser) rejectRootSOA(soa *recordSet) bool {
 	if soa.name != dnszone.Root || p.apex == dnszone.Root {
 		return false
 	}
+
 	common := dnszone.Name("")
 	for i := range p.sets.list {
 		switch n := p.sets.list[i].name; {
@@ -74,9 +81,11 @@ func (p *parser) rejectRootSOA(soa *recordSet) bool {
 			}
 		}
 	}
+
 	if common == "" || common == dnszone.Root {
 		return false
 	}
+
 	p.fail(diagnosticAt(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the DNS root (.) instead of at the zone's apex; write %s as the SOA record's name", common.FQDN()))
 	return true
 }
@@ -90,6 +99,7 @@ func (p *parser) findApex() bool {
 			soa = append(soa, p.sets.list[i])
 		}
 	}
+
 	switch {
 	case len(soa) == 0:
 		p.fail(diagnosticAt(0, 0, "the file has no SOA record; a zone starts with one"))
@@ -103,6 +113,7 @@ func (p *parser) findApex() bool {
 		}
 		p.apex = soa[0].name
 	}
+
 	return true
 }
 
@@ -111,19 +122,23 @@ func (s *recordSet) dedupe() {
 	if len(s.data) < 2 {
 		return
 	}
+
 	type datum struct {
 		canon []byte
 		at    int
 	}
+
 	all := make([]datum, len(s.data))
 	for i, d := range s.data {
 		all[i] = datum{Canonical(s.typ, d), i}
 	}
+
 	slices.SortFunc(all, func(a, b datum) int {
 		return cmp.Or(bytes.Compare(a.canon, b.canon), a.at-b.at)
 	})
 	all = slices.CompactFunc(all, func(a, b datum) bool { return bytes.Equal(a.canon, b.canon) })
 	slices.SortFunc(all, func(a, b datum) int { return a.at - b.at })
+
 	data, lines := make([][]byte, len(all)), make([]int32, len(all))
 	for i, d := range all {
 		data[i], lines[i] = s.data[d.at], s.lines[d.at]
@@ -138,6 +153,7 @@ func (p *parser) assemble() *dnszone.Zone {
 	slices.SortFunc(sets, func(a, b *recordSet) int {
 		return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.typ, b.typ))
 	})
+
 	fill := z.Fill()
 	for _, s := range sets {
 		s.key = ""                   // the zone keeps its own copy
@@ -147,6 +163,7 @@ func (p *parser) assemble() *dnszone.Zone {
 			p.fail(diagnosticAt(int(s.lines[0]), 0, "%v", err))
 		}
 	}
+
 	fill.Finish()
 	return z
 }

@@ -78,12 +78,15 @@ func checkName(z *dnszone.Zone, name dnszone.Name) []finding {
 	if o == nil {
 		o = &dnszone.Owner{}
 	}
+
 	for _, set := range o.RRsets {
 		c.checkRRset(name, set)
 	}
+
 	if name == z.Name {
 		c.checkApex(o)
 	}
+
 	c.checkCoexistence(name, o)
 	return c.errs
 }
@@ -98,15 +101,19 @@ func Warnings(z *dnszone.Zone, names ...dnszone.Name) []string {
 		if o == nil {
 			continue
 		}
+
 		for _, set := range o.RRsets {
 			c.checkRRset(name, set)
 		}
+
 		if name == z.Name {
 			c.checkApex(o)
 		}
+
 		c.currentCut, c.currentCutType = c.cutAbove(name)
 		c.checkOwner(name, o)
 	}
+
 	return messages(c.warnings)
 }
 
@@ -129,10 +136,12 @@ func checkZone(z *dnszone.Zone) (errs, warnings []finding) {
 			c.checkRRset(name, set)
 		}
 	}
+
 	apex := z.Owner(z.Name)
 	if apex == nil {
 		apex = &dnszone.Owner{}
 	}
+
 	c.checkApex(apex)
 	for key, o := range z.Owners.All {
 		if len(c.errs) > maxProblems || len(c.warnings) > maxProblems {
@@ -140,6 +149,7 @@ func checkZone(z *dnszone.Zone) (errs, warnings []finding) {
 		}
 		c.checkOwner(dnszone.NameOfKey(key), o)
 	}
+
 	c.checkDelegationCycles()
 	return c.errs, c.warnings
 }
@@ -230,6 +240,7 @@ func (c *checker) checkApex(o *dnszone.Owner) {
 	if o.Find(dnszone.TypeSOA) == nil {
 		c.errorf(f, "%s has no SOA record; a zone needs one at its apex", c.z.Name)
 	}
+
 	switch ns := o.Find(dnszone.TypeNS); {
 	case ns == nil:
 		c.errorf(f, "%s has no NS record; a zone needs its name servers at its apex", c.z.Name)
@@ -237,6 +248,7 @@ func (c *checker) checkApex(o *dnszone.Owner) {
 		f.typ = dnszone.TypeNS
 		c.warnf(f, "%s has a single name server; two or more keep it reachable (RFC 2182 section 5)", c.z.Name)
 	}
+
 	for _, typ := range []uint16{dns.TypeRRSIG, dns.TypeDNSKEY, dns.TypeNSEC3PARAM} {
 		if o.Find(typ) != nil {
 			f.typ = typ
@@ -244,6 +256,7 @@ func (c *checker) checkApex(o *dnszone.Owner) {
 			break
 		}
 	}
+
 	if o.Find(dnszone.TypeDS) != nil {
 		f.typ = dnszone.TypeDS
 		c.warnf(f, "%s has a DS record, which belongs in the parent zone (RFC 4035 section 2.4)", c.z.Name)
@@ -268,6 +281,7 @@ func (c *checker) checkOwner(name dnszone.Name, o *dnszone.Owner) {
 		c.checkOccluded(name, o)
 		return
 	}
+
 	c.currentCut = ""
 	ns, dname := o.Find(dnszone.TypeNS), o.Find(dnszone.TypeDNAME)
 	switch {
@@ -277,9 +291,11 @@ func (c *checker) checkOwner(name dnszone.Name, o *dnszone.Owner) {
 	case dname != nil:
 		c.currentCut, c.currentCutType = name, dnszone.TypeDNAME
 	}
+
 	if ns == nil && o.Find(dnszone.TypeDS) != nil && name != c.z.Name {
 		c.warnf(finding{name: name, typ: dnszone.TypeDS}, "%s has DS records and no NS; DS belongs to a delegation", name)
 	}
+
 	for _, set := range o.RRsets {
 		switch set.Type {
 		case dnszone.TypeNS, dnszone.TypeMX, dnszone.TypeSRV:
@@ -307,6 +323,7 @@ func (c *checker) checkCoexistence(name dnszone.Name, o *dnszone.Owner) {
 				}
 			}
 		}
+
 		switch {
 		case name == c.z.Name:
 			c.errorf(finding{name: name, typ: dnszone.TypeCNAME}, "%s is the zone's apex and cannot be a CNAME; use addresses or a service there (RFC 2181 section 10.1)", name)
@@ -314,6 +331,7 @@ func (c *checker) checkCoexistence(name dnszone.Name, o *dnszone.Owner) {
 			c.errorf(f, "%s has a CNAME and also %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1)", name, strings.Join(others, ", "))
 		}
 	}
+
 	if name != c.z.Name && o.Find(dnszone.TypeDNAME) != nil && o.Find(dnszone.TypeNS) != nil {
 		c.errorf(finding{name: name, typ: dnszone.TypeDNAME, with: dnszone.TypeNS}, "%s has DNAME and NS; a name is redirected or delegated, not both (RFC 6672 section 2.3)", name)
 	}
@@ -335,10 +353,12 @@ func (c *checker) checkOccluded(name dnszone.Name, o *dnszone.Owner) {
 		case dns.TypeRRSIG, dns.TypeNSEC, dns.TypeNSEC3:
 			continue
 		}
+
 		kind := "delegation"
 		if c.currentCutType == dnszone.TypeDNAME {
 			kind = "DNAME"
 		}
+
 		c.warnf(finding{name: name, typ: set.Type}, "%s %s is never served: the %s at %s hides it", name, TypeString(set.Type), kind, c.currentCut)
 		return
 	}
@@ -353,10 +373,12 @@ func (c *checker) checkTargets(name dnszone.Name, set dnszone.RRset) {
 		if t == "" || t == dnszone.Root || seen[t] || !t.Under(c.z.Name) {
 			continue
 		}
+
 		seen[t] = true
 		if len(c.warnings) > maxProblems {
 			return
 		}
+
 		f := finding{name: name, typ: set.Type, data: d}
 		_, hidden := c.occludedBy(t)
 		o := c.findOwner(t, hidden != 0)
@@ -382,6 +404,7 @@ func (c *checker) cutType(name dnszone.Name) uint16 {
 	if c.cuts != nil {
 		return c.cuts[name]
 	}
+
 	o := c.z.Owner(name)
 	switch {
 	case o == nil:
@@ -398,6 +421,7 @@ func (c *checker) cutAbove(name dnszone.Name) (top dnszone.Name, typ uint16) {
 	if c.cuts != nil && len(c.cuts) == 0 {
 		return "", 0
 	}
+
 	for n := name; n != c.z.Name; {
 		n = n.Parent()
 		if t := c.cutType(n); t != 0 {
@@ -424,6 +448,7 @@ func (c *checker) findOwner(name dnszone.Name, hidden bool) *dnszone.Owner {
 	if o := c.z.Owner(name); o != nil || hidden {
 		return o
 	}
+
 	for name = name.Parent(); ; name = name.Parent() {
 		if c.z.Owner(name) != nil {
 			return c.z.Owner("\x01*" + name)

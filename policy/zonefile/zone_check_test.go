@@ -46,6 +46,7 @@ func TestWarnings(t *testing.T) {
 		{"DS without NS", "w DS 1 8 2 0123456789012345678901234567890123456789012345678901234567890123\n", "z:7: w.example.com has DS records and no NS; DS belongs to a delegation"},
 		{"DS at the apex", "@ DS 1 8 2 0123456789012345678901234567890123456789012345678901234567890123\n", "z:7: example.com has a DS record, which belongs in the parent zone (RFC 4035 section 2.4)"},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, warnings := parse(t, headText+tt.in)
@@ -73,6 +74,7 @@ func TestCheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		wire, err := ParseRData(typ, data, dnszone.Root)
 		if err != nil {
 			t.Fatal(err)
@@ -81,21 +83,25 @@ func TestCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	z := dnszone.New(example)
 	errs, warnings := Check(z)
 	if got := strings.Join(problemStrings(errs), "|"); got != "example.com has no SOA record; a zone needs one at its apex|example.com has no NS record; a zone needs its name servers at its apex" || len(warnings) > 0 {
 		t.Errorf("empty zone: %s, %q", got, problemStrings(warnings))
 	}
+
 	set(z, "example.com", 60, "SOA a. b. 1 2 3 4 5")
 	set(z, "example.com", 60, "NS a.")
 	if errs, warnings := Check(z); len(errs) > 0 || len(warnings) != 1 {
 		t.Errorf("%q, %q", problemStrings(errs), problemStrings(warnings))
 	}
+
 	set(z, "w.example.com", 60, "CNAME x.")
 	set(z, "w.example.com", 60, "TXT x")
 	if err := z.Set(dnszone.MustName("w.example.com"), dnszone.RRset{Type: 255, Data: [][]byte{{}}}); err != nil {
 		t.Fatal(err)
 	}
+
 	z.Owner(dnszone.MustName("w.example.com")).RRsets[0].TTL = 1 << 31 // Zone.Set would reject this
 	errs, _ = Check(z)
 	want := "w.example.com CNAME: TTL 2147483648 exceeds the maximum of 2147483647 (RFC 2181 section 8)|w.example.com: ANY is not a type that a zone can hold|" +
@@ -119,15 +125,18 @@ deep.sub NS ns.example.net.
 w DS 1 8 2 0123456789012345678901234567890123456789012345678901234567890123
 $GENERATE 1-80 many A 192.0.2.$
 `)
+
 	w := z.Owner(dnszone.MustName("c.example.com")) // Parse would reject these edits
 	w.RRsets = append(w.RRsets, dnszone.RRset{Type: dnszone.TypeTXT, Data: [][]byte{{0}}})
 	w.RRsets[0].Data = append(w.RRsets[0].Data, []byte("\x01y\x00"))
 	z.Owner(example).RRsets[0].TTL = 1 << 31
+
 	var errs, warnings []string
 	for key := range z.Owners.All {
 		errs = append(errs, NameErrors(z, dnszone.NameOfKey(key))...)
 		warnings = append(warnings, Warnings(z, dnszone.NameOfKey(key))...)
 	}
+
 	wantErrs, wantWarnings := Check(z)
 	for what, lists := range map[string][2][]string{"errors": {errs, problemStrings(wantErrs)}, "warnings": {warnings, problemStrings(wantWarnings)}} {
 		slices.Sort(lists[0])
@@ -151,6 +160,7 @@ func TestZoneCycles(t *testing.T) {
 		}
 		served[z.Name] = z
 	}
+
 	holder := func(n dnszone.Name) *dnszone.Zone {
 		for ; n != ""; n = n.Parent() {
 			if served[n] != nil {
@@ -159,6 +169,7 @@ func TestZoneCycles(t *testing.T) {
 		}
 		return nil
 	}
+
 	for zone, stuck := range map[string]bool{
 		"example.com": true, "example.net": true, "example.org": true, "into.test": true,
 		"inside.test": false, "outside.test": false, "a.test": false, "b.test": false,

@@ -32,17 +32,20 @@ func Write(w io.Writer, z *dnszone.Zone) error {
 			x.width = max(x.width, n)
 		}
 	}
+
 	for ttl, n := range ttls {
 		if best := ttls[x.ttl]; n > best || (n == best && ttl < x.ttl) {
 			x.ttl = ttl
 		}
 	}
+
 	fmt.Fprintf(x.w, "$ORIGIN %s\n$TTL %d\n", z.Name.FQDN(), x.ttl)
 	if soa := z.SOA(); soa != nil {
 		if err := x.writeSet(z.Name, *soa); err != nil {
 			return err
 		}
 	}
+
 	for key, o := range z.Owners.All {
 		name := dnszone.NameOfKey(key)
 		for _, set := range o.RRsets {
@@ -54,6 +57,7 @@ func Write(w io.Writer, z *dnszone.Zone) error {
 			}
 		}
 	}
+
 	return x.w.Flush()
 }
 
@@ -84,6 +88,7 @@ func (x *exporter) writeSet(name dnszone.Name, set dnszone.RRset) error {
 		if set.TTL != x.ttl {
 			ttl = strconv.FormatUint(uint64(set.TTL), 10)
 		}
+
 		x.owner = name
 		text, err := x.formatData(set.Type, d)
 		if err != nil {
@@ -91,6 +96,7 @@ func (x *exporter) writeSet(name dnszone.Name, set dnszone.RRset) error {
 		}
 		fmt.Fprintf(x.w, "%-*s %-6s IN %-6s %s\n", x.width, owner, ttl, TypeString(set.Type), text)
 	}
+
 	return nil
 }
 
@@ -106,10 +112,12 @@ func (x *exporter) formatData(typ uint16, d []byte) (string, error) {
 	if len(text) <= wrapAt {
 		return text, nil
 	}
+
 	fields, ok := splitFields(text)
 	if !ok || strings.HasPrefix(text, `\# `) {
 		fields = hexFields(d)
 	}
+
 	var b strings.Builder
 	b.WriteByte('(')
 	column := wrapAt
@@ -121,6 +129,7 @@ func (x *exporter) formatData(typ uint16, d []byte) (string, error) {
 		b.WriteString(" " + f)
 		column += 1 + len(f)
 	}
+
 	b.WriteString(" )")
 	return b.String(), nil
 }
@@ -145,6 +154,7 @@ func splitFields(text string) ([]string, bool) {
 			i++
 			continue
 		}
+
 		start := i
 		for i < len(text) && !isSpace(text[i]) {
 			_, n, f := scanToken(text, i) // a word, or the string that follows a word such as key=
@@ -153,11 +163,13 @@ func splitFields(text string) ([]string, bool) {
 			}
 			i += n
 		}
+
 		if i-start > longField {
 			return nil, false
 		}
 		fields = append(fields, text[start:i])
 	}
+
 	return fields, true
 }
 

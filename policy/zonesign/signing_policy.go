@@ -108,6 +108,7 @@ func (s *Policy) Validate(at string, p *apierr.Problems) {
 			p.Add(at+field, "must be between %v and %v, not %v", low, high, v)
 		}
 	}
+
 	if s.Name == "" {
 		p.Add(at+"/name", "a signing policy needs the name of its zone")
 	}
@@ -120,6 +121,7 @@ func (s *Policy) Validate(at string, p *apierr.Problems) {
 	if longest := dnszone.MaxNameLength - 33; s.Denial == DenialNSEC3 && len(s.Name) > longest { // RFC 5155 section 10.1
 		p.Add(at+"/denial", "a zone name of over %d octets is too long for nsec3; use nsec or compact", longest)
 	}
+
 	within("/validity", s.Validity, 4*time.Second, 365*day)
 	within("/kskLifetime", s.KSKLifetime, time.Second, 3650*day)
 	within("/zskLifetime", s.ZSKLifetime, time.Second, 3650*day)
@@ -130,6 +132,7 @@ func (s *Policy) Validate(at string, p *apierr.Problems) {
 	if s.ZSKLifetime != 0 && s.Keys != KeysSplit {
 		p.Add(at+"/zskLifetime", `the "zskLifetime" setting needs keys: split (a separate KSK and ZSK); for a combined key, use "kskLifetime"`)
 	}
+
 	parent := s.ParentOrDefault()
 	within("/parent/checkEvery", parent.CheckEvery, 100*time.Millisecond, day)
 	validateAddresses(p, at+"/otherSigners", s.OtherSigners)

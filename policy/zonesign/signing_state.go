@@ -122,17 +122,20 @@ func (s *Signing) Apex() []dnszone.RRset {
 			keys.Data = append(keys.Data, k.DNSKEY)
 		}
 	}
+
 	for _, r := range s.Foreign {
 		if r.Type == dnszone.TypeDNSKEY {
 			keys.Data = append(keys.Data, r.Data)
 		}
 	}
+
 	sets := []dnszone.RRset{keys}
 	for _, set := range []dnszone.RRset{{Type: dnszone.TypeCDS, TTL: s.KeyTTL, Data: s.CDS}, {Type: dnszone.TypeCDNSKEY, TTL: s.KeyTTL, Data: s.CDNSKEY}} {
 		if len(set.Data) > 0 {
 			sets = append(sets, set)
 		}
 	}
+
 	if s.Denial == DenialNSEC3 {
 		sets = append(sets, dnszone.RRset{Type: dnszone.TypeNSEC3PARAM, Data: [][]byte{{1, 0, 0, 0, 0}}})
 	}

@@ -19,11 +19,13 @@ func CurrentProgram(t testing.TB, name string) string {
 	if len(currentDirs()) == 0 {
 		t.Skipf("set %s to the directory of %s", CurrentEnv, name)
 	}
+
 	for _, dir := range currentDirs() {
 		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			return filepath.Join(dir, name)
 		}
 	}
+
 	t.Fatalf("%s is in no directory of %s", name, CurrentEnv)
 	return ""
 }

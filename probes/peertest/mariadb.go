@@ -41,12 +41,18 @@ func StartMariaDB(t testing.TB) []*MariaDB {
 		}
 		group = append(group, m)
 	}
+
 	for _, m := range group {
 		m.run(t)
 	}
+
 	for _, m := range group {
-		Await(t, "waiting for MariaDB", func() error { _, err := m.Try(t, "SELECT 1"); return err })
+		Await(t, "waiting for MariaDB", func() error {
+			_, err := m.Try(t, "SELECT 1")
+			return err
+		})
 	}
+
 	group[0].Query(t, fmt.Sprintf("CREATE USER %[1]s@'%%' IDENTIFIED BY '%[2]s'; GRANT REPLICA MONITOR ON *.* TO %[1]s@'%%'; "+
 		"CREATE USER replicator@'%%' IDENTIFIED BY '%[2]s'; GRANT REPLICATION SLAVE ON *.* TO replicator@'%%'; CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY)", MariaDBUser, Password))
 	for _, m := range group[1:] {
@@ -92,6 +98,7 @@ func (m *MariaDB) Follow(t testing.TB, primary *MariaDB) {
 	t.Helper()
 	m.Query(t, fmt.Sprintf("STOP SLAVE; CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='replicator', MASTER_PASSWORD='%s', "+
 		"MASTER_USE_GTID=slave_pos, MASTER_CONNECT_RETRY=1, MASTER_DELAY=0; START SLAVE", primary.Host, primary.Port, Password))
+
 	Await(t, "waiting for "+m.Name+" to replicate", func() error {
 		got, err := m.Try(t, "SHOW SLAVE STATUS")
 		if err == nil && strings.Count(got, "\tYes") < 2 { // both of its threads run
@@ -102,7 +109,10 @@ func (m *MariaDB) Follow(t testing.TB, primary *MariaDB) {
 }
 
 // Promote stops a replica's replication and removes its source.
-func (m *MariaDB) Promote(t testing.TB) { t.Helper(); m.Query(t, "STOP SLAVE; RESET SLAVE ALL") }
+func (m *MariaDB) Promote(t testing.TB) {
+	t.Helper()
+	m.Query(t, "STOP SLAVE; RESET SLAVE ALL")
+}
 
 // Lag delays a replica's applying of changes by a day. Follow ends the delay.
 func (m *MariaDB) Lag(t testing.TB) {
@@ -117,5 +127,8 @@ func (m *MariaDB) Kill() { m.stop() }
 func (m *MariaDB) Revive(t testing.TB) {
 	t.Helper()
 	m.run(t)
-	Await(t, "waiting for MariaDB", func() error { _, err := m.Try(t, "SELECT 1"); return err })
+	Await(t, "waiting for MariaDB", func() error {
+		_, err := m.Try(t, "SELECT 1")
+		return err
+	})
 }

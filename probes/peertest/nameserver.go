@@ -79,19 +79,25 @@ func (n *Nameserver) Start(zones ...Zone) {
 			n.write(z.Name+".zone", z.Text)
 		}
 	}
+
 	args := n.configure()
 	if n.Program == PowerDNS {
 		n.fillDatabase(zones)
 	}
+
 	n.cmd = Command(n.t, "", n.Dir, n.path, args...)
 	n.stop = Start(n.t, n.cmd, syscall.SIGTERM)
 	Await(n.t, n.Program+" answers", func() error {
 		_, err := n.querySOA("ready.invalid")
 		return err
 	})
+
 	for _, z := range n.Zones {
 		if z.Text != "" {
-			Await(n.t, n.Program+" loads "+z.Name, func() error { _, err := n.Serial(z.Name); return err })
+			Await(n.t, n.Program+" loads "+z.Name, func() error {
+				_, err := n.Serial(z.Name)
+				return err
+			})
 		}
 	}
 }
@@ -119,6 +125,7 @@ func (n *Nameserver) Load(zone, text string) {
 	if !ok {
 		n.t.Fatalf("zone %s does not start with an SOA record", zone)
 	}
+
 	n.write(zone+".zone", text)
 	switch n.Program {
 	case PowerDNS:
@@ -169,6 +176,7 @@ func (n *Nameserver) Serial(zone string) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	for _, rr := range m.Answer {
 		if soa, ok := rr.(*dns.SOA); ok {
 			return soa.Serial, nil
@@ -196,10 +204,12 @@ func Transfer(addr, zone string, key *Key) ([]string, error) {
 		transfer.TsigSecret = map[string]string{key.Name + ".": key.Secret}
 		request.SetTsig(key.Name+".", dns.HmacSHA256, 300, time.Now().Unix())
 	}
+
 	envelopes, err := transfer.In(request, addr)
 	if err != nil {
 		return nil, err
 	}
+
 	var records []string
 	for e := range envelopes {
 		if e.Error != nil {
@@ -209,6 +219,7 @@ func Transfer(addr, zone string, key *Key) ([]string, error) {
 			records = append(records, rr.String())
 		}
 	}
+
 	slices.Sort(records)
 	return slices.Compact(records), nil
 }

@@ -183,9 +183,15 @@ const powerDNSSchema = "/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sq
 
 // addressTemplateFuncs lets templates format host:port as its host, its port, or host@port.
 var addressTemplateFuncs = template.FuncMap{
-	"host": func(addr string) (string, error) { host, _, err := net.SplitHostPort(addr); return host, err },
-	"port": func(addr string) (string, error) { _, port, err := net.SplitHostPort(addr); return port, err },
-	"at":   func(addr string) string { return strings.Replace(addr, ":", "@", 1) },
+	"host": func(addr string) (string, error) {
+		host, _, err := net.SplitHostPort(addr)
+		return host, err
+	},
+	"port": func(addr string) (string, error) {
+		_, port, err := net.SplitHostPort(addr)
+		return port, err
+	},
+	"at": func(addr string) string { return strings.Replace(addr, ":", "@", 1) },
 }
 
 // configure writes the configuration and returns the server's arguments.
@@ -201,10 +207,12 @@ func (n *Nameserver) configure() []string {
 		NSD:      {"conf", nsdConfig, []string{"-d", "-c", conf}},
 		PowerDNS: {"pdns.conf", powerDNSConfig, []string{"--config-dir=" + n.Dir}},
 	}[n.Program]
+
 	var text strings.Builder
 	if err := template.Must(template.New("").Funcs(addressTemplateFuncs).Parse(how.text)).Execute(&text, n); err != nil {
 		n.t.Fatal(err)
 	}
+
 	n.write(how.file, text.String()+n.Extra+"\n")
 	return how.args
 }
@@ -218,10 +226,12 @@ func (n *Nameserver) fillDatabase(zones []Zone) {
 	if _, err := os.Stat(filepath.Join(n.Dir, "zones.db")); err != nil {
 		n.Run("sqlite3", "zones.db", "PRAGMA synchronous=OFF", ".read "+powerDNSSchema)
 	}
+
 	util := func(args ...string) { n.Run("pdnsutil", append([]string{"--config-dir=."}, args...)...) }
 	if n.Key != nil {
 		util("import-tsig-key", n.Key.Name, "hmac-sha256", n.Key.Secret)
 	}
+
 	var sql strings.Builder
 	for _, z := range zones {
 		meta := func(kind, content string) {
@@ -235,15 +245,18 @@ func (n *Nameserver) fillDatabase(zones []Zone) {
 		} else if util("create-secondary-zone", z.Name, z.Primary); z.Catalog {
 			kind = "CONSUMER"
 		}
+
 		fmt.Fprintf(&sql, "UPDATE domains SET type = '%s' WHERE name = '%s';\n", kind, z.Name)
 		for _, addr := range z.Notify {
 			meta("ALSO-NOTIFY", addr)
 		}
+
 		if n.Key != nil {
 			meta("TSIG-ALLOW-AXFR", n.Key.Name)
 			meta("AXFR-MASTER-TSIG", n.Key.Name)
 		}
 	}
+
 	n.write("zones.sql", sql.String())
 	n.Run("sqlite3", "zones.db", "PRAGMA synchronous=OFF", ".read zones.sql")
 }

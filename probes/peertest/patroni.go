@@ -62,7 +62,10 @@ func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 	for i, m := range p.Members {
 		m.run(t, program)
 		if i == 0 { // the first to start becomes the primary
-			Await(t, "waiting for the first member", func() error { _, err := os.Stat(m.dir); return err })
+			Await(t, "waiting for the first member", func() error {
+				_, err := os.Stat(m.dir)
+				return err
+			})
 		}
 	}
 	p.AwaitPrimary(t, p.Members[0])
@@ -148,6 +151,7 @@ func (m *Member) Lag(t testing.TB, on bool) {
 			found = syscall.Kill(pid, signal) == nil
 		}
 	}
+
 	if !found {
 		t.Fatalf("%s applies nothing: it is no replica", m.Name)
 	}
@@ -213,6 +217,7 @@ func (p *Patroni) AwaitNewPrimary(t testing.TB, old *Member) *Member {
 			}
 			return err
 		}
+
 		return errors.New("there is none")
 	})
 	return now
@@ -230,6 +235,7 @@ func (p *Patroni) AwaitAll(t testing.TB) (primary *Member, replicas []*Member) {
 				replicas = append(replicas, m)
 			}
 		}
+
 		if primary == nil || len(replicas) != len(p.Members)-1 {
 			return fmt.Errorf("the primary is %v, with %d replicas", primary != nil, len(replicas))
 		}
@@ -246,6 +252,7 @@ func (m *Member) checkReplicasReady() error {
 		return err
 	}
 	defer res.Body.Close()
+
 	var cluster struct {
 		Members []struct {
 			State    string
@@ -256,12 +263,14 @@ func (m *Member) checkReplicasReady() error {
 	if err := json.NewDecoder(res.Body).Decode(&cluster); err != nil {
 		return err
 	}
+
 	ready := 0
 	for _, other := range cluster.Members {
 		if (other.State == "running" || other.State == "streaming") && other.Lag != "unknown" && other.Timeline == cluster.Members[0].Timeline {
 			ready++
 		}
 	}
+
 	if ready != len(m.cluster.Members) {
 		return fmt.Errorf("%s sees %+v", m.Name, cluster.Members)
 	}
@@ -293,6 +302,7 @@ func (p *Patroni) Switchover(t testing.TB, from, to *Member) {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	if text, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusOK {
 		t.Fatalf("switchover from %s to %s: %s: %s", from.Name, to.Name, res.Status, text)
 	}
@@ -305,10 +315,12 @@ func (p *Patroni) Configure(t testing.TB, patch string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	res.Body.Close()
 	if res.StatusCode != http.StatusOK {
 		t.Fatalf("configuring %s: %s", patch, res.Status)

@@ -39,6 +39,7 @@ func CommonPort(t testing.TB, hosts []string) int {
 			return port
 		}
 	}
+
 	t.Fatalf("no port is free on %v: %v", hosts, err)
 	return 0
 }
@@ -53,6 +54,7 @@ func reserve(t testing.TB, port int) bool {
 		_, taken := reservedPorts.LoadOrStore(port, true)
 		return !taken
 	}
+
 	lock, err := net.ListenPacket("unixgram", "@meridian-test-port-"+strconv.Itoa(port))
 	if err != nil {
 		return false
@@ -68,12 +70,14 @@ func tryPort(hosts []string, port int) error {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
 	}
+
 	for _, host := range hosts {
 		addr := net.JoinHostPort(host, strconv.Itoa(port))
 		tcp, err := net.Listen("tcp", addr)
 		if err != nil {
 			return err
 		}
+
 		tcp.Close()
 		udp, err := net.ListenPacket("udp", addr)
 		if err != nil {
@@ -81,5 +85,6 @@ func tryPort(hosts []string, port int) error {
 		}
 		udp.Close()
 	}
+
 	return nil
 }

@@ -25,7 +25,10 @@ type PG struct {
 }
 
 // Postgres starts a PostgreSQL primary on a free port of Host.
-func Postgres(t testing.TB) *PG { t.Helper(); return PostgresAt(t, Host, 0) }
+func Postgres(t testing.TB) *PG {
+	t.Helper()
+	return PostgresAt(t, Host, 0)
+}
 
 // PostgresAt starts a PostgreSQL primary on host and port, or on a free port if port is 0. The options in more are
 // passed to postgres, also for its replicas.
@@ -40,7 +43,10 @@ func PostgresAt(t testing.TB, host string, port int, more ...string) *PG {
 }
 
 // Replica starts a server that streams from this one.
-func (p *PG) Replica(t testing.TB) *PG { t.Helper(); return p.ReplicaAt(t, Host, 0) }
+func (p *PG) Replica(t testing.TB) *PG {
+	t.Helper()
+	return p.ReplicaAt(t, Host, 0)
+}
 
 // ReplicaAt is like Replica, but takes a host, a port and options to add to the primary's.
 func (p *PG) ReplicaAt(t testing.TB, host string, port int, more ...string) *PG {
@@ -48,6 +54,7 @@ func (p *PG) ReplicaAt(t testing.TB, host string, port int, more ...string) *PG 
 	r := &PG{Host: host, Port: port, dir: filepath.Join(Dir(t, "postgres"), "data"), bin: p.bin, more: append(p.more[:len(p.more):len(p.more)], more...)}
 	Run(t, p.command(t, "pg_basebackup", "-D", r.dir, "-h", p.Host, "-p", strconv.Itoa(p.Port), "-U", "postgres", "-R", "-X", "stream", "-c", "fast", "--no-sync"))
 	r.start(t)
+
 	Await(t, "waiting for replication", func() error {
 		if got := r.Query(t, "SELECT coalesce((SELECT status FROM pg_stat_wal_receiver), '')"); got != "streaming" {
 			return errors.New(got)
@@ -100,6 +107,7 @@ func (p *PG) start(t testing.TB) {
 	if p.Port == 0 {
 		p.Port = Port(t)
 	}
+
 	socket := filepath.Dir(p.dir)
 	args := []string{"-D", p.dir, "-h", p.Host, "-p", strconv.Itoa(p.Port), "-k", socket,
 		"-c", "fsync=off", "-c", "full_page_writes=off", "-c", "wal_level=replica", "-c", "hot_standby=on", "-c", "max_wal_senders=4"}

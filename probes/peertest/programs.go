@@ -44,6 +44,7 @@ func Dir(t testing.TB, owner string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
+
 	if uid, gid, ok := lookupUser(t, owner); ok {
 		if err := os.Chown(dir, uid, gid); err != nil {
 			t.Fatal(err)
@@ -59,6 +60,7 @@ func PrivateFile(t testing.TB, owner, text string) string {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if uid, gid, ok := lookupUser(t, owner); ok {
 		if err := os.Chown(file, uid, gid); err != nil {
 			t.Fatal(err)
@@ -73,10 +75,12 @@ func lookupUser(t testing.TB, name string) (uid, gid int, ok bool) {
 	if os.Getuid() != 0 || name == "" {
 		return 0, 0, false
 	}
+
 	u, err := user.Lookup(name)
 	if err != nil {
 		t.Skipf("there is no user %s, as whom the server would run", name)
 	}
+
 	uid, _ = strconv.Atoi(u.Uid)
 	gid, _ = strconv.Atoi(u.Gid)
 	return uid, gid, true
@@ -111,10 +115,12 @@ func Start(t testing.TB, cmd *exec.Cmd, signal os.Signal) (stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	done := false
 	stop = func() {
 		if done {
@@ -142,6 +148,7 @@ func Await(t testing.TB, what string, condition func() error) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+
 	deadline := time.Now().Add(40 * time.Second)
 	for {
 		err := condition()

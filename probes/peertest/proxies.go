@@ -25,6 +25,7 @@ func (p *Patroni) HAProxy(t testing.TB) (port int) {
 	for _, m := range p.Members {
 		config += fmt.Sprintf("  server %s %s:%d check port %d\n", m.Name, m.Host, p.Port, p.API)
 	}
+
 	Start(t, Command(t, "", Dir(t, ""), Program(t, "haproxy"), "-db", "-f", PrivateFile(t, "", config)), syscall.SIGKILL)
 	AwaitPort(t, port)
 	return port

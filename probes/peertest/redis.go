@@ -37,12 +37,14 @@ func StartRedis(t testing.TB, name string) *Sentinels {
 	Program(t, "redis-server")
 	sentinel := Program(t, "redis-sentinel")
 	s := &Sentinels{name: name, Port: CommonPort(t, redisHosts)}
+
 	write := func(file, text string) string {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return file
 	}
+
 	for i, host := range redisHosts {
 		dir := Dir(t, "")
 		text := fmt.Sprintf("bind %[1]s\nport %[2]d\ndir %[3]s\nsave \"\"\nrequirepass %[4]s\nmasterauth %[4]s\nrepl-diskless-sync-delay 0\nrepl-ping-replica-period 1\nreplica-announce-ip %[1]s\n", host, s.Port, dir, Password)
@@ -53,9 +55,11 @@ func StartRedis(t testing.TB, name string) *Sentinels {
 		r.Revive(t)
 		s.Members = append(s.Members, r)
 	}
+
 	for _, r := range s.Members[1:] {
 		r.AwaitLink(t)
 	}
+
 	port := CommonPort(t, redisHosts)
 	for _, host := range redisHosts {
 		dir := Dir(t, "")
@@ -64,6 +68,7 @@ func StartRedis(t testing.TB, name string) *Sentinels {
 		Start(t, Command(t, "", dir, sentinel, file), syscall.SIGKILL)
 		s.Addresses = append(s.Addresses, net.JoinHostPort(host, strconv.Itoa(port)))
 	}
+
 	Await(t, "waiting for the Sentinels to know all of the group", func() error {
 		for _, address := range s.Addresses {
 			got, err := redisCLI(t, address, "SENTINEL", "MASTER", name)
@@ -103,11 +108,13 @@ func (s *Sentinels) Primary(t testing.TB) *Redis {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, r := range s.Members {
 		if strings.HasPrefix(got, r.Host+"\n") {
 			return r
 		}
 	}
+
 	t.Fatalf("the Sentinels name %q, who is none of the group", got)
 	return nil
 }

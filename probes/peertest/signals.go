@@ -14,6 +14,7 @@ func processTree(pid int) []int {
 	if pid <= 0 {
 		return nil
 	}
+
 	children := map[int][]int{}
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, file := range stats {
@@ -21,7 +22,9 @@ func processTree(pid int) []int {
 		if err != nil {
 			continue // it has exited
 		}
+
 		child, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+
 		// The name, in parentheses, may contain spaces; the state and the parent follow it.
 		rest := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 		if len(rest) > 1 {
@@ -29,6 +32,7 @@ func processTree(pid int) []int {
 			children[parent] = append(children[parent], child)
 		}
 	}
+
 	list := []int{pid}
 	for i := 0; i < len(list); i++ {
 		list = append(list, children[list[i]]...)
@@ -44,6 +48,7 @@ func postmasterPID(data string) int {
 	if pid <= 0 {
 		return 0
 	}
+
 	// The file outlives a killed server, whose process ID may have been reused.
 	line, _ := os.ReadFile("/proc/" + first + "/cmdline")
 	if !slices.Contains(strings.Split(string(line), "\x00"), data) {

@@ -34,15 +34,18 @@ func NewAuthority(clusterID string) (*Authority, error) {
 	if err := validateLabel("cluster id", clusterID); err != nil {
 		return nil, err
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("making the cluster authority's key: %w", err)
 	}
+
 	now := time.Now()
 	serial, err := newSerial()
 	if err != nil {
 		return nil, err
 	}
+
 	template := &x509.Certificate{
 		SerialNumber:          serial,
 		Subject:               pkix.Name{CommonName: "Meridian cluster " + clusterID},
@@ -53,10 +56,12 @@ func NewAuthority(clusterID string) (*Authority, error) {
 		IsCA:                  true,
 		MaxPathLenZero:        true,
 	}
+
 	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("signing the cluster authority's certificate: %w", err)
 	}
+
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the cluster authority's key: %w", err)
@@ -91,22 +96,27 @@ func (a *Authority) issue(csr []byte, nodeID string, names []string) ([]byte, er
 	if err := request.CheckSignature(); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "the certificate request is not signed by its own key: %v", err)
 	}
+
 	ca, err := x509.ParseCertificate(a.Certificate)
 	if err != nil {
 		return nil, fmt.Errorf("reading the cluster authority's certificate: %w", err)
 	}
+
 	key, err := parseKey(a.Key)
 	if err != nil {
 		return nil, fmt.Errorf("reading the cluster authority's key: %w", err)
 	}
+
 	serial, err := newSerial()
 	if err != nil {
 		return nil, err
 	}
+
 	now := time.Now()
 	if a.Now != nil {
 		now = a.Now()
 	}
+
 	template := &x509.Certificate{
 		SerialNumber:          serial,
 		Subject:               pkix.Name{CommonName: nodeID},
@@ -117,6 +127,7 @@ func (a *Authority) issue(csr []byte, nodeID string, names []string) ([]byte, er
 		BasicConstraintsValid: true,
 		DNSNames:              names,
 	}
+
 	cert, err := x509.CreateCertificate(rand.Reader, template, ca, request.PublicKey, key)
 	if err != nil {
 		return nil, fmt.Errorf("signing the certificate of node %s: %w", nodeID, err)
@@ -139,6 +150,7 @@ func NewRequest(key []byte, nodeID string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the node's key: %w", err)
 	}
+
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: nodeID}}
 	csr, err := x509.CreateCertificateRequest(rand.Reader, template, k)
 	if err != nil {

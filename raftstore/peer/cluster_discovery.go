@@ -50,15 +50,18 @@ func clusterOf(name string) (id string, ok bool) {
 func DiscoverCluster(ctx context.Context, addr string) (v DiscoveredCluster, err error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
+
 	raw, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return v, err
 	}
 	defer func() { _ = raw.Close() }()
+
 	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return v, err
 	}
+
 	for _, name := range conn.ConnectionState().PeerCertificates[0].DNSNames {
 		if id, ok := clusterOf(name); ok {
 			return DiscoveredCluster{id, remoteIP(raw)}, nil

@@ -71,10 +71,12 @@ func New(cfg Config) (*Port, error) {
 	if cfg.Listener == nil || cfg.Logger == nil {
 		return nil, errors.New("peer: a port needs a listener and a logger")
 	}
+
 	p := &Port{cfg: cfg, log: cfg.Logger, hasIdentity: make(chan struct{}), contacts: make(chan DiscoveredCluster, 1), open: map[*trackedConn]struct{}{}, perAddr: map[netip.Addr]int{}}
 	if cfg.Identity != nil {
 		p.SetIdentity(cfg.Identity)
 	}
+
 	p.streams = newStreams(p)
 	p.calls.init(p)
 	p.join.init()
@@ -115,9 +117,11 @@ func (p *Port) Run(ctx context.Context) error {
 			return context.WithValue(ctx, callerKey{}, c.(*callConn).caller)
 		},
 	}
+
 	p.running.Go(func() { _ = server.Serve(listener) })
 	stop := context.AfterFunc(ctx, p.close)
 	defer stop()
+
 	err := p.acceptLoop(ctx, listener)
 	p.close()
 	_ = server.Close()
@@ -128,6 +132,7 @@ func (p *Port) Run(ctx context.Context) error {
 // close closes the listener, all incoming connections and streams, and the idle outgoing connections for calls.
 func (p *Port) close() {
 	_ = p.cfg.Listener.Close()
+
 	p.mu.Lock()
 	p.closed = true
 	open := make([]*trackedConn, 0, len(p.open))
@@ -135,9 +140,11 @@ func (p *Port) close() {
 		open = append(open, c)
 	}
 	p.mu.Unlock()
+
 	for _, c := range open {
 		_ = c.Close()
 	}
+
 	p.streams.Cut()
 	p.calls.close()
 }
@@ -154,6 +161,7 @@ func (p *Port) acceptLoop(ctx context.Context, listener *chanListener) error {
 			if errors.Is(err, net.ErrClosed) {
 				return fmt.Errorf("the cluster port's listener was closed unexpectedly while the node was running: %w", err)
 			}
+
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			p.log.Error("the cluster port cannot accept connections; trying again", "error", err, "in", delay)
 			select {
@@ -163,6 +171,7 @@ func (p *Port) acceptLoop(ctx context.Context, listener *chanListener) error {
 			}
 			continue
 		}
+
 		delay = 0
 		c := p.track(raw)
 		if c == nil {
@@ -179,21 +188,25 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	hctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	err := conn.HandshakeContext(hctx)
 	cancel()
+
 	if err != nil {
 		p.log.Debug("a connection to the cluster port was refused", "from", c.RemoteAddr(), "error", err)
 		_ = c.Close()
 		return
 	}
+
 	state := conn.ConnectionState()
 	if state.NegotiatedProtocol == protoVacant {
 		_ = conn.Close()
 		return
 	}
+
 	if state.NegotiatedProtocol == protoJoin {
 		p.join.serve(ctx, conn, state)
 		_ = conn.Close()
 		return
 	}
+
 	from, expires, err := p.authenticate(state)
 	if err == nil && from.agent && state.NegotiatedProtocol == protoRaft {
 		err = fmt.Errorf("%s is an agent (a member that only runs probes), and agents do not take part in Raft", from.id)
@@ -201,6 +214,7 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	if err == nil && state.NegotiatedProtocol != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
 		err = NotMemberError(from.id)
 	}
+
 	if err != nil {
 		level := slog.LevelDebug // a rejected peer reconnects at once
 		if p.shouldLogRejection(from.id, time.Now()) {
@@ -210,6 +224,7 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 		_ = c.Close()
 		return
 	}
+
 	c.closeAt(expires)
 	switch state.NegotiatedProtocol {
 	case protoRaft:
@@ -225,12 +240,14 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 func (p *Port) shouldLogRejection(id string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if now.Sub(p.rejectionLogged[id]) < time.Minute {
 		return false
 	}
 	if p.rejectionLogged == nil || len(p.rejectionLogged) > 1000 {
 		p.rejectionLogged = map[string]time.Time{}
 	}
+
 	p.rejectionLogged[id] = now
 	return true
 }
@@ -243,6 +260,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		}
 		return nil, errors.New("refused another node's check for an empty data directory, because this node may already hold a cluster's data")
 	}
+
 	joining := len(hello.SupportedProtos) == 1 && hello.SupportedProtos[0] == protoJoin
 	if !joining { // the leader may connect just before this node receives its certificate
 		p.recordContact(hello)
@@ -252,10 +270,12 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		case <-hello.Context().Done():
 		}
 	}
+
 	id := p.identity.Load()
 	if id == nil {
 		return nil, errors.New("this node has not joined a cluster yet")
 	}
+
 	if joining {
 		if fn, _ := p.join.handler(); fn == nil {
 			return nil, errors.New("this node is not accepting joins yet")
@@ -288,12 +308,15 @@ func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn,
 	if expect == "" && p.cfg.Expect != nil {
 		expect = p.cfg.Expect(addr)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
+
 	raw, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
+
 	conn := tls.Client(raw, id.clientConfig(proto, expect, p.cfg.Agent != nil && p.cfg.Agent(addr)))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()

@@ -41,6 +41,7 @@ func newTestIdentity(t *testing.T, a *Authority, node string, names ...string) *
 	} else {
 		cert = must(a.issue(csr, node, names))
 	}
+
 	id := &Identity{NodeID: node, ClusterID: a.ClusterID, CA: x509.NewCertPool()}
 	id.CA.AddCert(must(x509.ParseCertificate(a.Certificate)))
 	id.Certificate = tls.Certificate{Certificate: [][]byte{cert}, PrivateKey: must(parseKey(key)), Leaf: must(x509.ParseCertificate(cert))}
@@ -63,6 +64,7 @@ func startPort(t *testing.T, id *Identity, change ...func(*Config)) *Port {
 	for _, c := range change {
 		c(&cfg)
 	}
+
 	p := must(New(cfg))
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -129,7 +131,10 @@ func TestCallEndsWithContext(t *testing.T) {
 		return nil, ctx.Err()
 	})
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { <-entered; cancel() }()
+	go func() {
+		<-entered
+		cancel()
+	}()
 	_, err := p1.Call(ctx, p2.Addr().String(), "hang", nil)
 	if apierr.KindOf(err) != apierr.Unavailable || IsUnsent(err) || !errors.Is(err, context.Canceled) {
 		t.Errorf("the call ended with %v", err)
@@ -162,9 +167,11 @@ func TestCallAfterRestartOfOtherNode(t *testing.T) {
 				break
 			}
 		}
+
 		if err != nil {
 			t.Fatalf("after %d restarts: %v", i, err)
 		}
+
 		cancel()
 		<-done
 	}
@@ -181,7 +188,11 @@ func TestCertificateMatrix(t *testing.T) {
 	}
 	good := newTestIdentity(t, a, "n1")
 
-	withCA := func(id *Identity) *Identity { id.CA = good.CA; id.ClusterID = "c1"; return id }
+	withCA := func(id *Identity) *Identity {
+		id.CA = good.CA
+		id.ClusterID = "c1"
+		return id
+	}
 	bare := withCA(&Identity{NodeID: "n3"})
 	cases := map[string]*Identity{
 		"no certificate":           bare,
@@ -218,12 +229,14 @@ func TestCertificateMatrix(t *testing.T) {
 			if _, err := bad.Call(t.Context(), server.Addr().String(), "echo", nil); err == nil {
 				t.Error("it may call")
 			}
+
 			if conn, err := bad.Streams().Dial("", server.Addr().String(), time.Second); err == nil {
 				if _, err := conn.Read(make([]byte, 1)); err == nil {
 					t.Error("its stream is open")
 				}
 				_ = conn.Close()
 			}
+
 			if _, err := server.Call(t.Context(), bad.Addr().String(), "echo", nil); err == nil {
 				t.Error("it may be called")
 			}
@@ -250,9 +263,11 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 	_, _ = raw.Write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))
 	answer, _ := io.ReadAll(raw)
 	_ = raw.Close()
+
 	if strings.Contains(string(answer), "HTTP/1.1 200") {
 		t.Errorf("plain HTTP was answered: %q", answer)
 	}
+
 	id := newTestIdentity(t, a, "n2")
 	for name, proto := range map[string][]string{"no ALPN": nil, "foreign ALPN": {"h2"}} {
 		cfg := id.clientConfig(protoRaft, "", false)
@@ -266,6 +281,7 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 			t.Errorf("%s: the connection is open", name)
 		}
 	}
+
 	old := id.clientConfig(protoRaft, "", false)
 	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
 	if conn, err := tls.Dial("tcp", p.Addr().String(), old); err == nil {
@@ -278,12 +294,14 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	server := startPort(t, newTestIdentity(t, a, "n1"), func(c *Config) { c.Refuse = func(node string) bool { return node == "gone" } })
 	server.Handle("echo", echo)
+
 	gone := startPort(t, newTestIdentity(t, a, "gone"))
 	for range 2 { // on one connection
 		if _, err := gone.Call(t.Context(), server.Addr().String(), "echo", nil); !IsRemoved(err, "gone") || IsRemoved(err, "n2") {
 			t.Errorf("a removed node gets %v", err)
 		}
 	}
+
 	if conn, err := gone.Streams().Dial("", server.Addr().String(), time.Second); err == nil {
 		_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second))
 		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
@@ -291,6 +309,7 @@ func TestRefusedAndUnexpectedNodes(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
+
 	if _, err := startPort(t, newTestIdentity(t, a, "n2")).Streams().Dial("n9", server.Addr().String(), time.Second); err == nil || !strings.Contains(err.Error(), "where node n9 is expected") {
 		t.Errorf("n1 answers for n9: %v", err)
 	}
@@ -301,10 +320,12 @@ func TestSilentConnectionsDoNotBlock(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	server := startPort(t, newTestIdentity(t, a, "n1"))
 	server.Handle("echo", echo)
+
 	for range 20 {
 		raw := must(net.Dial("tcp", server.Addr().String()))
 		defer func() { _ = raw.Close() }()
 	}
+
 	p := startPort(t, newTestIdentity(t, a, "n2"))
 	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); err != nil {
 		t.Error(err)
@@ -317,6 +338,7 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 	for range maxPerAddress + 1 {
 		conns = append(conns, must(net.Dial("tcp", server.Addr().String())))
 	}
+
 	// One of them is closed at once; the others wait for a handshake.
 	closed := make(chan struct{}, len(conns))
 	for _, c := range conns {
@@ -327,6 +349,7 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 			}
 		}()
 	}
+
 	<-closed
 	for _, c := range conns {
 		_ = c.Close()
@@ -340,21 +363,25 @@ func TestClusterDiscovery(t *testing.T) {
 	for _, p := range []*Port{lost, member} {
 		p.ServeJoin(func(context.Context, JoinRequest) (JoinReply, error) { return JoinReply{}, nil }, func() [][]byte { return nil })
 	}
+
 	if v, err := DiscoverCluster(t.Context(), lost.Addr().String()); err == nil {
 		t.Errorf("a node without a cluster says that it is of %v", v)
 	}
 	if v, err := DiscoverCluster(t.Context(), member.Addr().String()); err != nil || v.Cluster != "c1" || !v.From.IsLoopback() {
 		t.Errorf("a member says that it is %+v, %v", v, err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	called := make(chan error, 1)
 	go func() {
 		_, err := member.Call(ctx, lost.Addr().String(), "echo", nil)
 		called <- err
 	}()
+
 	if v, ok := lost.AwaitCluster(t.Context()); !ok || v.Cluster != "c1" || !v.From.IsLoopback() {
 		t.Errorf("the caller is %+v, %v", v, ok)
 	}
+
 	cancel()
 	<-called
 	if v, ok := lost.AwaitCluster(ctx); ok {

@@ -38,10 +38,12 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 	if err := caCert.CheckSignatureFrom(caCert); err != nil {
 		return nil, fmt.Errorf("the cluster authority's certificate is damaged: %w", err)
 	}
+
 	leaf, err := x509.ParseCertificate(cert)
 	if err != nil {
 		return nil, fmt.Errorf("reading the node's certificate: %w", err)
 	}
+
 	k, err := parseKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("reading the node's key: %w", err)
@@ -49,20 +51,24 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 	if !k.PublicKey.Equal(leaf.PublicKey) {
 		return nil, errors.New("the node's key does not belong to its certificate; remove both from the data directory and join the cluster again")
 	}
+
 	id := &Identity{
 		NodeID: nodeID, ClusterID: clusterID, CA: x509.NewCertPool(),
 		Certificate: tls.Certificate{Certificate: [][]byte{cert}, PrivateKey: k, Leaf: leaf},
 	}
 	id.CA.AddCert(caCert)
+
 	got, agent, err := memberOf(leaf, clusterID)
 	if err != nil {
 		return nil, err
 	}
+
 	if nodeID == "" {
 		id.NodeID = got
 	} else if got != nodeID {
 		return nil, fmt.Errorf("the certificate belongs to node %s, but this is node %s; remove it from the data directory and join the cluster again", got, nodeID)
 	}
+
 	id.Agent = agent
 	if err := leaf.CheckSignatureFrom(caCert); err != nil {
 		return nil, fmt.Errorf("the node's certificate was not issued by the cluster's authority: %w", err)
@@ -103,6 +109,7 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 	if agent {
 		role = agentRoleName(id.ClusterID)
 	}
+
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{id.Certificate},
@@ -135,15 +142,18 @@ func (id *Identity) verify(cs tls.ConnectionState, name string, use x509.ExtKeyU
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("the other end showed no certificate, so it cannot be verified as a cluster member")
 	}
+
 	cert, now := cs.PeerCertificates[0], time.Now()
 	if early := cert.NotBefore.Sub(now); early > 0 && early < clockTolerance {
 		now = cert.NotBefore
 	} else if late := now.Sub(cert.NotAfter); late > 0 && late < clockTolerance {
 		now = cert.NotAfter
 	}
+
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: id.CA, DNSName: name, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{use}}); err != nil {
 		return err
 	}
+
 	_, _, err := memberOf(cert, id.ClusterID)
 	return err
 }
@@ -173,6 +183,7 @@ func memberOf(cert *x509.Certificate, clusterID string) (node string, agent bool
 			node = id
 		}
 	}
+
 	if server == agent {
 		return "", false, fmt.Errorf("the certificate (%s) is not valid for a member of cluster %s: its DNS names must state exactly one role, either node or probe agent", strings.Join(cert.DNSNames, ", "), clusterID)
 	}

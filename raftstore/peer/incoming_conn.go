@@ -23,11 +23,14 @@ func (p *Port) track(raw net.Conn) *trackedConn {
 	if ap, err := netip.ParseAddrPort(raw.RemoteAddr().String()); err == nil {
 		from = ap.Addr().Unmap()
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.closed || len(p.open) >= maxConnections || p.perAddr[from] >= maxPerAddress {
 		return nil
 	}
+
 	c := &trackedConn{Conn: raw, port: p, from: from}
 	p.open[c] = struct{}{}
 	p.perAddr[from]++

@@ -90,12 +90,14 @@ func joinProof(key []byte, side string, exporter []byte, nonces ...[]byte) []byt
 func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
+
 	raw, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node at %s cannot be reached to join: %v", addr, err)
 	}
 	defer func() { _ = raw.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+
 	conn := tls.Client(raw, joinClientConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "cannot join through the node at %s, which may not be a cluster member yet: the TLS handshake on its cluster port failed: %v", addr, err)
@@ -119,6 +121,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	if err != nil {
 		return JoinReply{}, fmt.Errorf("cannot join the cluster: exporting key material from the TLS connection failed: %w", err)
 	}
+
 	mine := make([]byte, 32)
 	if _, err := rand.Read(mine); err != nil {
 		return JoinReply{}, err
@@ -126,6 +129,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	if _, err := conn.Write(append(mine, joinProof(key, "client", exporter, mine)...)); err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "joining at %s: %v", addr, err)
 	}
+
 	theirs := make([]byte, 64)
 	if _, err := io.ReadFull(conn, theirs); err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Invalid, "the node at %s does not accept this join token (or is rate-limiting joins); create a new token and try again", addr)
@@ -133,6 +137,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	if !hmac.Equal(theirs[32:], joinProof(key, "server", exporter, mine, theirs[:32])) {
 		return JoinReply{}, apierr.Errorf(apierr.Invalid, "cannot join: the server at %s could not prove that it knows the join token; either it is not a node of this cluster, or the connection is being intercepted", addr)
 	}
+
 	body, err := json.Marshal(request)
 	if err != nil {
 		return JoinReply{}, err
@@ -140,6 +145,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	if err := writeFrame(conn, body); err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "joining at %s: %v", addr, err)
 	}
+
 	status := make([]byte, 1)
 	if _, err = io.ReadFull(conn, status); err == nil {
 		body, err = readFrame(conn)
@@ -147,6 +153,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 	if err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "joining at %s ended without an answer; try again: %v", addr, err)
 	}
+
 	if status[0] != 0 {
 		refusal := new(apierr.Error)
 		if err := json.Unmarshal(body, refusal); err != nil {
@@ -154,6 +161,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 		}
 		return JoinReply{}, refusal
 	}
+
 	var reply JoinReply
 	if err := json.Unmarshal(body, &reply); err != nil {
 		return JoinReply{}, fmt.Errorf("reading the response of %s to this node's join request: %w", addr, err)
@@ -168,18 +176,22 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	if fn == nil || !j.allowed(from) {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { _ = conn.NetConn().Close() })()
+
 	_ = conn.SetDeadline(time.Now().Add(proofTimeout))
 	exporter, err := state.ExportKeyingMaterial(exportLabel, nil, 32)
 	if err != nil {
 		return
 	}
+
 	theirs := make([]byte, 64)
 	if _, err := io.ReadFull(conn, theirs); err != nil {
 		return
 	}
+
 	key := matchKey(keys(), theirs, exporter)
 	if key == nil {
 		j.recordFailure(from)
@@ -189,6 +201,7 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 		return
 	}
 	defer j.release()
+
 	mine := make([]byte, 32)
 	if _, err := rand.Read(mine); err != nil {
 		return
@@ -196,10 +209,12 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	if _, err := conn.Write(append(mine, joinProof(key, "server", exporter, theirs[:32], mine)...)); err != nil {
 		return
 	}
+
 	body, err := readFrame(conn)
 	if err != nil {
 		return
 	}
+
 	request := JoinRequest{}
 	var reply JoinReply
 	if err = json.Unmarshal(body, &request); err != nil {
@@ -234,6 +249,7 @@ func writeJoinReply(conn net.Conn, reply JoinReply, err error) {
 		}
 		status, value = 1, refusal
 	}
+
 	body, err := json.Marshal(value)
 	if err != nil {
 		return
@@ -252,10 +268,12 @@ const callRejoin = "rejoin"
 func (p *Port) Rejoin(ctx context.Context, addr string, request JoinRequest) (reply JoinReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
+
 	body, err := json.Marshal(request)
 	if err != nil {
 		return reply, err
 	}
+
 	answer, err := p.Call(ctx, addr, callRejoin, body)
 	if err != nil {
 		return reply, err
@@ -272,6 +290,7 @@ func (p *Port) ServeRejoin(fn func(ctx context.Context, from string, r JoinReque
 		p.Handle(callRejoin, nil)
 		return
 	}
+
 	p.Handle(callRejoin, func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		var request JoinRequest
 		if err := json.Unmarshal(body, &request); err != nil {
@@ -297,10 +316,12 @@ func readFrame(r io.Reader) ([]byte, error) {
 	if _, err := io.ReadFull(r, size[:]); err != nil {
 		return nil, err
 	}
+
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxJoinFrame {
 		return nil, fmt.Errorf("a message of %d bytes is too large for the exchange in which a node joins the cluster; the limit is %d bytes", n, maxJoinFrame)
 	}
+
 	b := make([]byte, n)
 	_, err := io.ReadFull(r, b)
 	return b, err

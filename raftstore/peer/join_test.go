@@ -32,6 +32,7 @@ func startJoinServer(t *testing.T) (*Port, *Authority, *atomic.Int32) {
 		if r.NodeLabel == "taken" {
 			return JoinReply{}, apierr.Errorf(apierr.Conflict, "the label is taken")
 		}
+
 		cert, err := a.Issue(r.CSR, r.NodeID)
 		return JoinReply{ClusterID: "c1", CA: a.Certificate, Certificate: cert, ClusterKey: []byte("kek"),
 			Members: []policy.Member{{ID: "n1", Node: "first", Cluster: p.Addr().String()}}}, err
@@ -44,10 +45,12 @@ func TestJoin(t *testing.T) {
 	server.Handle("echo", echo)
 	key := must(NewKey())
 	request := JoinRequest{NodeID: "n2", NodeLabel: "second", CSR: must(NewRequest(key, "n2"))}
+
 	reply, err := Join(t.Context(), server.Addr().String(), testToken, request)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	id, err := NewIdentity("n2", reply.ClusterID, reply.CA, reply.Certificate, key)
 	if err != nil || string(reply.ClusterKey) != "kek" || len(reply.Members) != 1 {
 		t.Fatalf("reply %+v, %v", reply, err)
@@ -55,6 +58,7 @@ func TestJoin(t *testing.T) {
 	if left := time.Until(id.Expires()); left < NodeLifetime-time.Hour || left > NodeLifetime {
 		t.Errorf("the certificate is good for %v", left)
 	}
+
 	p := startPort(t, nil)
 	if _, err := p.Call(t.Context(), server.Addr().String(), "echo", nil); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a call before joining: %v", err)
@@ -62,11 +66,13 @@ func TestJoin(t *testing.T) {
 	if _, err := server.Call(t.Context(), p.Addr().String(), "echo", nil); err == nil {
 		t.Error("a node that has not joined answers calls")
 	}
+
 	p.SetIdentity(id)
 	got, err := p.Call(t.Context(), server.Addr().String(), "echo", []byte("in"))
 	if err != nil || string(got) != "n2:in" {
 		t.Errorf("after joining: %q, %v", got, err)
 	}
+
 	request.NodeLabel = "taken"
 	if _, err := Join(t.Context(), server.Addr().String(), testToken, request); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("a refused join: %v", err)
@@ -85,6 +91,7 @@ func TestRejoin(t *testing.T) {
 	if _, err := p.Rejoin(t.Context(), addr, request); apierr.KindOf(err) != apierr.NotFound {
 		t.Errorf("a node that does not know the call: %v", err)
 	}
+
 	server.ServeRejoin(func(_ context.Context, from string, r JoinRequest) (JoinReply, error) {
 		if from != "n2" || r.NodeLabel != "second" {
 			return JoinReply{}, apierr.Errorf(apierr.Conflict, "%s asks for %s", from, r.NodeLabel)
@@ -92,10 +99,12 @@ func TestRejoin(t *testing.T) {
 		cert, err := a.Issue(r.CSR, r.NodeID)
 		return JoinReply{ClusterID: "c1", CA: a.Certificate, Certificate: cert}, err
 	})
+
 	reply, err := p.Rejoin(t.Context(), addr, request)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p.SetIdentity(must(NewIdentity("n3", reply.ClusterID, reply.CA, reply.Certificate, key)))
 	if got, err := p.Call(t.Context(), addr, "echo", []byte("in")); err != nil || string(got) != "n3:in" {
 		t.Errorf("it calls as %q, %v", got, err)
@@ -143,6 +152,7 @@ func TestJoinThroughRelayFails(t *testing.T) {
 	relay := newTestIdentity(t, must(NewAuthority("c1")), "n1")
 	l := must(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{relay.Certificate}, NextProtos: []string{protoJoin}}))
 	defer func() { _ = l.Close() }()
+
 	seen := make(chan string, 1)
 	go func() {
 		victim, err := l.Accept()
@@ -150,19 +160,27 @@ func TestJoinThroughRelayFails(t *testing.T) {
 			return
 		}
 		defer func() { _ = victim.Close() }()
+
 		up, err := tls.Dial("tcp", server.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protoJoin}})
 		if err != nil {
 			return
 		}
+
 		var down strings.Builder
 		back := make(chan struct{})
-		go func() { _, _ = io.Copy(io.MultiWriter(victim, &down), up); _ = victim.Close(); close(back) }()
+		go func() {
+			_, _ = io.Copy(io.MultiWriter(victim, &down), up)
+			_ = victim.Close()
+			close(back)
+		}()
+
 		var captured strings.Builder
 		_, _ = io.Copy(io.MultiWriter(up, &captured), victim)
 		_ = up.Close()
 		<-back
 		seen <- captured.String() + "|" + down.String()
 	}()
+
 	if _, err := Join(t.Context(), l.Addr().String(), testToken, JoinRequest{NodeID: "n2", NodeLabel: "secret-label"}); err == nil {
 		t.Error("the join went through the relay")
 	}
@@ -179,6 +197,7 @@ func TestJoinerRefusesServerWithoutToken(t *testing.T) {
 	fake := newTestIdentity(t, must(NewAuthority("c1")), "n1")
 	l := must(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{fake.Certificate}, NextProtos: []string{protoJoin}}))
 	defer func() { _ = l.Close() }()
+
 	rest := make(chan []byte, 1)
 	go func() {
 		c, err := l.Accept()
@@ -186,12 +205,14 @@ func TestJoinerRefusesServerWithoutToken(t *testing.T) {
 			return
 		}
 		defer func() { _ = c.Close() }()
+
 		hello := make([]byte, 64)
 		_, _ = io.ReadFull(c, hello)
 		_, _ = c.Write(hello)
 		b, _ := io.ReadAll(c)
 		rest <- b
 	}()
+
 	_, err := Join(t.Context(), l.Addr().String(), testToken, JoinRequest{NodeID: "n2"})
 	if apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("the joiner took it for a node: %v", err)
@@ -218,11 +239,13 @@ func TestIssueTakesOnlyTheKey(t *testing.T) {
 			t.Errorf("node id %q: %v", id, err)
 		}
 	}
+
 	csr := must(NewRequest(key, "n2"))
 	csr[len(csr)-1] ^= 1
 	if _, err := a.Issue(csr, "n2"); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a request with a broken signature: %v", err)
 	}
+
 	cert := must(a.Issue(must(NewRequest(key, "root")), "n2"))
 	if _, err := NewIdentity("n3", "c1", a.Certificate, cert, key); err == nil {
 		t.Error("the certificate of n2 passes for n3")

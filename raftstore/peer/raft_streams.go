@@ -80,16 +80,20 @@ func (s *Streams) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 	if connected.Err() != nil {
 		return nil, ErrCut
 	}
+
 	ctx, cancel := context.WithTimeout(connected, timeout)
 	defer cancel()
+
 	conn, expires, err := s.port.dial(ctx, id, addr, protoRaft)
 	if err != nil {
 		return nil, err
 	}
+
 	c := s.add(conn, false)
 	if c == nil {
 		return nil, ErrCut
 	}
+
 	c.closeAt(expires)
 	return c, nil
 }
@@ -99,8 +103,10 @@ func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 	s.mu.Lock()
 	connected := s.connected
 	s.mu.Unlock()
+
 	wait := time.NewTimer(acceptTimeout)
 	defer wait.Stop()
+
 	if connected.Err() == nil {
 		select {
 		case s.incoming <- conn:
@@ -147,6 +153,7 @@ func (c *stream) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	n, err := c.Conn.Read(b)
 	if c.accepted && n > 0 {
 		c.inMessage = true

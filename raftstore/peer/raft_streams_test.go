@@ -14,10 +14,12 @@ func openStream(t *testing.T, from, to *Port) (out, in net.Conn) {
 	accepted := make(chan net.Conn, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
+
 	go func() {
 		c, _ := to.Streams().Accept(ctx)
 		accepted <- c
 	}()
+
 	out, err := from.Streams().Dial("", to.Addr().String(), 5*time.Second)
 	if err != nil {
 		t.Fatal(err)
@@ -76,10 +78,12 @@ func TestStreamsEndWithTheCertificate(t *testing.T) {
 	short := *a
 	short.Now = func() time.Time { return time.Now().Add(2*time.Second - clockTolerance - NodeLifetime) }
 	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, &short, "n2"))
+
 	out, in := openStream(t, p1, p2)
 	if _, err := out.Read(make([]byte, 1)); err == nil {
 		t.Error("the dialing side keeps the stream")
 	}
+
 	_ = in.Close()
 	_ = out.Close()
 }

@@ -105,15 +105,18 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	if len(body) > MaxBody {
 		return nil, apierr.Errorf(apierr.Invalid, "a request to another node has %d bytes, which is over the limit of %d", len(body), MaxBody)
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+addr+callPath+name, bytes.NewReader(body))
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "the address %q of a node is malformed: %v", addr, err)
 	}
+
 	res, err := p.calls.client.Load().RoundTrip(req)
 	if err != nil {
 		return nil, &CallError{Addr: addr, Name: name, Err: err}
 	}
 	defer func() { _ = res.Body.Close() }()
+
 	answer, err := io.ReadAll(io.LimitReader(res.Body, MaxBody+1))
 	if err != nil {
 		return nil, &CallError{Addr: addr, Name: name, Err: err}
@@ -127,6 +130,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	if ctx.Err() != nil { // the other end may only be reporting the cancellation
 		return nil, &CallError{Addr: addr, Name: name, Err: ctx.Err()}
 	}
+
 	var refusal apierr.Error
 	if json.Unmarshal(answer, &refusal) == nil && refusal.Kind != "" {
 		return nil, &refusal
@@ -175,14 +179,17 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, NotMemberError(from.id))
 		return
 	}
+
 	c.mu.RLock()
 	handlers, forAgents := c.handlers, c.forAgents
 	c.mu.RUnlock()
+
 	fn := handlers[name]
 	if !ok || fn == nil || r.Method != http.MethodPost {
 		writeError(w, apierr.Errorf(apierr.NotFound, "this node does not support the call %q; it may run an older version or be starting", name))
 		return
 	}
+
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
 	if err != nil {
 		writeError(w, apierr.Errorf(apierr.Invalid, "the call %q could not be read: %v", name, err))
@@ -192,11 +199,13 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent (a member that only runs probes), and the call %q is for nodes only", from.id, name))
 		return
 	}
+
 	answer, err := c.callHandler(r.Context(), fn, from.id, name, body)
 	if err != nil {
 		writeError(w, err)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/octet-stream")
 	_, _ = w.Write(answer) // the caller is gone if this fails
 }
@@ -218,10 +227,12 @@ func writeError(w http.ResponseWriter, err error) {
 	if !errors.As(err, &refusal) {
 		refusal = apierr.Errorf(apierr.Unavailable, "%v", err)
 	}
+
 	body, err := json.Marshal(refusal)
 	if err != nil { // strings always encode
 		body = []byte(`{"kind":"unavailable","message":"an error that cannot be shown"}`)
 	}
+
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(http.StatusConflict)
 	_, _ = w.Write(body)

@@ -18,11 +18,13 @@ func (p *Port) DeclareVacant() error {
 	if err != nil {
 		return err
 	}
+
 	var blank x509.Certificate
 	cert, err := x509.CreateCertificate(rand.Reader, &blank, &blank, public, key)
 	if err != nil {
 		return err
 	}
+
 	p.vacant.Store(&tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{{Certificate: [][]byte{cert}, PrivateKey: key}},
@@ -37,6 +39,7 @@ func (p *Port) DeclareVacant() error {
 func IsVacant(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
+
 	config := joinClientConfig()
 	config.NextProtos = []string{protoVacant}
 	conn, err := (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, "tcp", addr)

@@ -14,6 +14,7 @@ func TestOnlyAnEmptyNodeIsVacant(t *testing.T) {
 	if !IsVacant(t.Context(), addr) {
 		t.Error("an empty node is not vacant")
 	}
+
 	p.SetIdentity(newTestIdentity(t, must(NewAuthority("c1")), "n1"))
 	if IsVacant(t.Context(), addr) {
 		t.Error("a member is vacant")

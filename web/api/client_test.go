@@ -19,14 +19,17 @@ import (
 func startServer(t *testing.T) (string, *api.ClientWithResponses) {
 	server := httptest.NewServer(web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(server.Close)
+
 	client, err := api.NewClientWithResponses(server.URL+"/api/v1", api.WithRequestEditorFn(addHeader("Authorization", "Bearer "+webtest.Token)))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	zone, err := client.PutZoneWithBodyWithResponse(t.Context(), "example.com", nil, "text/dns", strings.NewReader(webtest.Zone))
 	if err != nil || zone.JSON201 == nil {
 		t.Fatalf("putting the zone: %+v, %v", zone, err)
 	}
+
 	config, err := client.PutConfigWithBodyWithResponse(t.Context(), nil, "application/yaml", strings.NewReader(webtest.Document))
 	if err != nil || config.JSON200 == nil {
 		t.Fatalf("putting the configuration: %+v, %v", config, err)
@@ -67,6 +70,7 @@ func TestSafetyRuleKeepsHealthy(t *testing.T) {
 		if res, err := client.PutSafetyRuleWithResponse(t.Context(), rule.Name, nil, rule); err != nil || res.StatusCode() >= 300 {
 			t.Fatalf("%+v, %v", res, err)
 		}
+
 		res, err := client.GetSafetyRuleWithResponse(t.Context(), rule.Name)
 		if err != nil {
 			t.Fatal(err)

@@ -12,14 +12,17 @@ func (r SafetyRule) MarshalJSON() ([]byte, error) {
 	if !r.AtLeastHealthy {
 		return json.Marshal(plainSafetyRule(r))
 	}
+
 	data, err := json.Marshal(r.AtLeast)
 	if err != nil {
 		return nil, err
 	}
+
 	atLeast := map[string]json.RawMessage{"healthy": json.RawMessage("true")}
 	if err := json.Unmarshal(data, &atLeast); err != nil {
 		return nil, err
 	}
+
 	return json.Marshal(struct {
 		plainSafetyRule
 		AtLeast map[string]json.RawMessage `json:"atLeast"`

@@ -35,10 +35,12 @@ func (n *Node) Events(ctx context.Context, after uint64) <-chan notification.Eve
 	out := make(chan notification.Event)
 	go func() {
 		defer close(out)
+
 		for {
 			n.mu.Lock()
 			list, more := n.events[min(max(after, n.dropped), uint64(len(n.events))):], n.newEvent
 			n.mu.Unlock()
+
 			for _, ev := range list {
 				select {
 				case out <- ev:
@@ -47,6 +49,7 @@ func (n *Node) Events(ctx context.Context, after uint64) <-chan notification.Eve
 					return
 				}
 			}
+
 			select {
 			case <-more:
 			case <-ctx.Done():

@@ -46,6 +46,7 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 					h.Checks = append(h.Checks, c)
 				}
 			}
+
 			f := s.ActiveControls("").EffectOn(&o.Spec, e)
 			switch h.Controls = f.IDs(); {
 			case f.Drained != "":
@@ -55,11 +56,13 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 			case f.Down != "":
 				h.Effective = policy.Down.String()
 			}
+
 			if h.SetState(); take(&h) {
 				list = append(list, h)
 			}
 		}
 	}
+
 	return list
 }
 
@@ -88,14 +91,17 @@ func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, er
 			if len(c.Reports) > 0 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVantagePrefix) {
 				continue
 			}
+
 			c.Samples = []policy.VantageSamples{
 				{Vantage: "ns1", Samples: []policy.SampleView{sampleEvidence(h.Measured == policy.Down)}},
 				{Vantage: "ns2", Error: "cannot be asked: no answer", Samples: []policy.SampleView{}},
 				{Vantage: "ns3", Samples: []policy.SampleView{}},
 			}
 		}
+
 		return h, nil
 	}
+
 	return policy.EndpointHealth{}, apierr.Errorf(apierr.NotFound, "there is no endpoint %q; write POOL/ENDPOINT, as meridian get health lists them", id)
 }
 
@@ -112,6 +118,7 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 	case vantage != "" && vantage != "ns1":
 		return policy.ProbeResult{}, apierr.Errorf(apierr.Invalid, "there is no vantage %q; there are ns1, ns2, ns3", vantage)
 	}
+
 	return policy.ProbeResult{
 		Endpoint: h.Endpoint, Check: h.Checks[0].Check, Monitor: h.Checks[0].Monitor, Kind: "http", Vantage: "ns1", Evidence: h.Checks[0].Samples[0].Samples[0],
 	}, nil
@@ -121,19 +128,23 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 func (n *Node) Stats(context.Context) querystats.Summary {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	out := querystats.Summary{Nodes: []querystats.NodeStats{}, Missing: []string{}, Index: n.state.Index, Services: querystats.ServiceCount{Items: []querystats.DegradedService{}}}
 	for _, m := range n.state.Members.All {
 		if n.unreachable[m.Node] {
 			out.Missing = append(out.Missing, m.Node)
 			continue
 		}
+
 		s := querystats.NodeStats{Node: m.Node, ID: m.ID, Uptime: units.Duration(10 * time.Second), Queries: 50, ByTransport: querystats.TransportRates{UDP: 50}, Answers: querystats.AnswerRates{NoError: 50}, Age: units.Duration(time.Second)}
 		for i := range 2 {
 			s.History = append(s.History, querystats.TrafficInterval{Until: Start.Add(time.Duration(i) * 5 * time.Second), Queries: 50})
 		}
+
 		out.Queries += s.Queries
 		out.Nodes = append(out.Nodes, s)
 	}
+
 	if snap, err := snapshot.Compile(nil, n.state, snapshot.Local{}); err == nil {
 		out.Endpoints, out.Services = snap.Count()
 	}
@@ -153,9 +164,11 @@ func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.Endpo
 			past.Timeline = append(past.Timeline, policy.TimelinePoint{At: at, Status: policy.Up + policy.Status(i/5), Down: down})
 			v.Points = append(v.Points, policy.VantagePoint{At: at, Latency: units.Duration(20 * time.Millisecond), Max: units.Duration(30 * time.Millisecond), Loss: down})
 		}
+
 		past.Vantages = []policy.VantageHistory{v}
 		past.Changes = append(past.Changes, c.History...)
 		h.Checks = append(h.Checks, past)
 	}
+
 	return h, err
 }

@@ -117,6 +117,7 @@ func (n *Node) SetFeature(level int) {
 func (n *Node) SetOlderVersion(older bool, labels ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	n.state = n.state.Clone()
 	for id, m := range n.state.Members.All {
 		if slices.Contains(labels, m.Node) {
@@ -177,12 +178,14 @@ func (n *Node) Changed() <-chan struct{} {
 func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if err := change.CheckProposal(n.state, c.Body); err != nil {
 		return policy.Outcome{}, err
 	}
 	if n.outage != nil {
 		return policy.Outcome{}, n.outage
 	}
+
 	index := n.state.Index + 1
 	c.Clock = Start.Add(time.Duration(index) * time.Second).UnixNano()
 	data, err := change.Encode(c) // round trip, as through the Raft log
@@ -192,13 +195,16 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 	if err != nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.Invalid, "%v", err)
 	}
+
 	next, out, err := change.Apply(n.state, index, c)
 	if err != nil {
 		return out, err
 	}
+
 	n.state = next
 	close(n.changed)
 	n.changed = make(chan struct{})
+
 	if out.Refused == nil && !out.Replayed {
 		n.applied++
 		n.emit(notification.Event{Type: "change", Index: index, Object: out.Made, Text: change.KindOf(c.Body)})
@@ -213,6 +219,7 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	var list []policy.Publication
 	for _, m := range n.state.Members.All {
 		p := policy.Publication{Node: m.Node, ID: m.ID, Reachable: true}
@@ -224,6 +231,7 @@ func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 		}
 		list = append(list, p)
 	}
+
 	return list
 }
 
@@ -237,9 +245,11 @@ func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config := [...]uint64{state.Regions.Sum(), state.Places.Sum(), state.Pools.Sum(), state.Templates.Sum(), state.Services.Sum(), state.SafetyRules.Sum(), state.Monitors.Sum(), state.Latencies.Sum()}
 	prev, _ := snapshotCache.Load(config)
 	before, _ := prev.(*snapshot.Snapshot)
+
 	next, err := snapshot.Compile(before, state, snapshot.Local{Geo: table})
 	if err == nil {
 		snapshotCache.Store(config, next)
@@ -268,6 +278,7 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 			return n.Propose(ctx, c)
 		}
 	}
+
 	return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q", label)
 }
 
@@ -275,11 +286,13 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	s := n.state
 	c := policy.ClusterStatus{Node: "ns1", ID: "id-1", Role: "leader", Leader: "ns1", Term: 2, Commit: s.Index, Applied: s.Index, Feature: &policy.FeatureStatus{Level: s.Feature}}
 	if c.Feature.Able, c.Feature.Behind = s.SupportedFeatureLevel(); c.Feature.Able > s.Feature {
 		c.Feature.RaisedIn = new(units.Duration(24 * time.Hour))
 	}
+
 	for _, m := range s.Members.All {
 		st := policy.MemberStatus{Member: m, LastHeard: units.Duration(9 * time.Second)}
 		if !n.unreachable[m.Node] {
@@ -292,6 +305,7 @@ func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 		}
 		c.Members = append(c.Members, st)
 	}
+
 	return c
 }
 

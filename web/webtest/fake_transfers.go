@@ -20,5 +20,6 @@ func (n *Node) Transfers(_ context.Context, s *policy.State, zones []dnszone.Nam
 			Zone: zone.String(), Serial: e.Serial, Catalog: e.Catalog, FollowHealth: e.Follows, Settings: e.Transfers, Secondaries: peers,
 		})
 	}
+
 	return list
 }

@@ -41,6 +41,7 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) (windows 
 func (n *Node) memberWindow(q policy.WindowQuery, p policy.Publication) policy.NodeWindow {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	key := fmt.Sprint(p.ID, q.Index, q.Endpoints)
 	w := policy.NodeWindow{Publication: p}
 	if !p.Done() {
@@ -49,11 +50,13 @@ func (n *Node) memberWindow(q policy.WindowQuery, p policy.Publication) policy.N
 		}
 		return w
 	}
+
 	w.ClosesAt, w.AppliedAt = p.PublishedAt, p.PublishedAt.Add(-5*time.Millisecond)
 	if len(q.Endpoints) > 0 {
 		w.MaxTTL, w.LastAnswer = 30, p.PublishedAt.Add(-time.Millisecond)
 		w.ClosesAt = p.PublishedAt.Add(31 * time.Second)
 	}
+
 	n.lastWindows[key] = w
 	return w
 }
@@ -68,6 +71,7 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 		service = id
 		break
 	}
+
 	for id, c := range s.Controls.All {
 		var index uint64
 		fmt.Sscanf(id, "c%d", &index)
@@ -87,6 +91,7 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 			out.Items = append(out.Items, d)
 		}
 	}
+
 	return out
 }
 
@@ -101,6 +106,7 @@ func (n *Node) Observe(batch []policy.Observation) {
 func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.Residuals) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	for _, o := range n.observed {
 		if o.Count > 0 && o.At.After(q.Since) && (slices.Contains(q.Names, o.Endpoint) || (o.Endpoint == "" && slices.Contains(q.Services, o.Service))) {
 			out.Items = append(out.Items, policy.ResidualTraffic{
@@ -108,6 +114,7 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 			})
 		}
 	}
+
 	out.Measured = len(out.Items) > 0
 	return out
 }
@@ -116,6 +123,7 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 func (n *Node) Tails(_ context.Context, list []tail.Query) (curves []*tail.Curve) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	var all []tail.Series
 	for _, o := range n.observed {
 		i := slices.IndexFunc(all, func(s tail.Series) bool { return s.Name == o.Endpoint && s.Source == o.Source })
@@ -124,6 +132,7 @@ func (n *Node) Tails(_ context.Context, list []tail.Query) (curves []*tail.Curve
 		}
 		o.AddTo(&all[i])
 	}
+
 	for _, q := range list {
 		curves = append(curves, tail.Measure(q, all, n.now().Unix()))
 	}

@@ -37,6 +37,7 @@ func TestParse(t *testing.T) {
 			t.Errorf("%s\ngot %s (%v), want %s", line, got, err, want)
 		}
 	}
+
 	for line, want := range map[string]error{
 		"\n": ErrNotRequest,
 		"Dec 26 03:04:05 lb1 haproxy[7]: Server app/a is DOWN, reason: Layer4 timeout": ErrNotRequest,

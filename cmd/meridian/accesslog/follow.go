@@ -40,6 +40,7 @@ func Open(path string) (*Follower, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := &Follower{path: path, files: []*logFile{file}}
 	file.offset = max(file.info.Size()-maxLine, 0) // far enough back to find the start of an incomplete line
 	if err := file.read(func(string) {}); err != nil {
@@ -54,10 +55,12 @@ func openLog(path string) (*logFile, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file; to read a log from a pipe, give - as the file name and pipe the log to standard input", path)
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
+
 	info, err := file.Stat()
 	if err != nil {
 		file.Close()
@@ -76,9 +79,11 @@ func (f *Follower) Poll(yield func(line string)) error {
 			f.files = append(f.files, file)
 		}
 	}
+
 	for _, file := range f.files {
 		err = errors.Join(err, file.read(yield))
 	}
+
 	newest := f.files[len(f.files)-1]
 	idlest := slices.MinFunc(f.files, func(a, b *logFile) int { return a.readAt.Compare(b.readAt) })
 	if idlest != newest && (len(f.files) > maxRotated+1 || (newest.offset > 0 && time.Since(idlest.readAt) > rotatedIdle)) {
@@ -101,10 +106,12 @@ func (f *logFile) read(yield func(string)) error {
 	if n, _ := f.ReadAt(found, f.offset-int64(len(found))); !bytes.Equal(found[:n], f.mark) {
 		f.offset, f.mark, f.line = 0, nil, nil
 	}
+
 	info, err := f.Stat()
 	if err != nil || info.Size() <= f.offset {
 		return err
 	}
+
 	f.readAt = time.Now()
 	r := bufio.NewReaderSize(io.NewSectionReader(f, f.offset, info.Size()-f.offset), maxLine)
 	for {
@@ -113,6 +120,7 @@ func (f *logFile) read(yield func(string)) error {
 		f.mark = append(f.mark, part[max(len(part)-markSize, 0):]...)
 		f.mark = f.mark[max(len(f.mark)-markSize, 0):]
 		part = bytes.TrimLeft(part, "\x00")
+
 		f.line = append(f.line, part[:min(len(part), maxLine-len(f.line))]...)
 		switch {
 		case err == nil:
@@ -136,6 +144,7 @@ func ReadLines(stream io.Reader, yield func(line string)) error {
 		} else if err != nil {
 			return err
 		}
+
 		if !continued {
 			yield(string(part))
 		}

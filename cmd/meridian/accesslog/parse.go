@@ -48,6 +48,7 @@ func Parse(line string) (Request, error) {
 	if m := haproxyLine.FindStringSubmatch(line); m != nil {
 		return Request{Client: parseClient(m[1]), Path: parsePath(m[3]), Probe: strings.Contains(m[2], probeAgent)}, nil
 	}
+
 	if m := envoyLine.FindStringSubmatch(line); m != nil {
 		r := Request{Path: parsePath(m[1]), Probe: strings.Contains(m[2], `"`+probeAgent)}
 		if quoted := strings.Split(m[2], `"`); len(quoted) > 1 {
@@ -55,6 +56,7 @@ func Parse(line string) (Request, error) {
 		}
 		return r, nil
 	}
+
 	if line == "" || statusLine.MatchString(line) {
 		return Request{}, ErrNotRequest
 	}
@@ -67,6 +69,7 @@ func parseJSON(line string) (Request, error) {
 	if json.Unmarshal([]byte(line), &fields) != nil {
 		return Request{}, ErrFormat
 	}
+
 	first := func(keys ...string) string {
 		for _, key := range keys {
 			if text, _ := fields[key].(string); text != "" {
@@ -75,6 +78,7 @@ func parseJSON(line string) (Request, error) {
 		}
 		return ""
 	}
+
 	client := first("remote_addr", "client_ip", "downstream_remote_address", "x_forwarded_for")
 	path := first("request_uri", "path", "uri", "request")
 	if client == "" && path == "" {

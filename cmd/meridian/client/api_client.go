@@ -58,6 +58,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	if err := g.validateOutputFormat(); err != nil {
 		return nil, err
 	}
+
 	s, err := g.resolveSettings()
 	if err != nil {
 		return nil, err
@@ -65,6 +66,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	if strings.ContainsFunc(g.reason, unicode.IsControl) {
 		return nil, errors.New("--reason must be a single line")
 	}
+
 	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: 10 * time.Second, textOutput: g.output == "table"}
 	if transport.token == "" {
 		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
@@ -79,6 +81,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	if g.socket != "" {
 		transport.bases = append([]*url.URL{{Scheme: "unix", Path: g.socket, OmitHost: true}}, transport.bases...)
 	}
+
 	if s.ca != "" {
 		pem, err := os.ReadFile(s.ca)
 		if err != nil {
@@ -89,6 +92,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 			return nil, fmt.Errorf("%s contains no PEM certificate (--ca or MERIDIAN_CA)", s.ca)
 		}
 	}
+
 	c, err := api.NewClient("http://node/api/v1", api.WithHTTPClient(transport)) // the transport substitutes the real address
 	g.conn = &apiClient{c, transport}
 	return g.conn, err
@@ -111,6 +115,7 @@ func parseAPIAddresses(text string) (list []*url.URL, _ error) {
 		if !strings.Contains(a, "://") && !strings.HasPrefix(a, "unix:/") {
 			a = "http://" + a
 		}
+
 		u, err := url.Parse(a)
 		if err != nil || !((u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")) || (u.Scheme == "unix" && u.Host == "" && strings.HasPrefix(u.Path, "/"))) {
 			return nil, fmt.Errorf("%q is not a valid API address; set --addr or MERIDIAN_ADDR to a URL such as %s", a, defaultAddr)
@@ -120,6 +125,7 @@ func parseAPIAddresses(text string) (list []*url.URL, _ error) {
 		}
 		list = append(list, u)
 	}
+
 	return list, nil
 }
 
@@ -150,10 +156,12 @@ func fetchPages[T any](limit int, after string, page func(pageSize int, after st
 		if limit > 0 {
 			want = min(pageSize, limit-len(all))
 		}
+
 		items, next, err := page(want, after)
 		if err != nil {
 			return nil, "", err
 		}
+
 		all, after = append(all, items...), next
 		if next == "" || (limit > 0 && len(all) >= limit) {
 			return all, next, nil

@@ -26,10 +26,12 @@ func TestFailoverToNextAddress(t *testing.T) {
 	good := apiServer(t, node)
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	t.Cleanup(refusing.Close)
+
 	out, code := runArgs(t, "http://127.0.0.1:1,"+refusing.URL+","+good.URL, "drain", "region/us-east", "--reason", "x")
 	if code != 0 || !strings.Contains(out, "Drained region/us-east") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
+
 	out, code = runArgs(t, "http://127.0.0.1:1,"+refusing.URL, "cluster", "status")
 	if code != 1 || !strings.Contains(out, "nothing is listening at http://127.0.0.1:1") {
 		t.Errorf("exit code %d: %s", code, out)
@@ -46,6 +48,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	}))
 	t.Cleanup(lossy.Close)
+
 	good := apiServer(t, node)
 	out, code := runArgs(t, lossy.URL+","+good.URL, "drain", "region/us-east", "--reason", "x", "-o", "json")
 	var created struct{ Replayed bool }
@@ -64,11 +67,13 @@ func TestHungAddressIsSkipped(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
 	c, err := g.connect()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c.transport.headerTimeout = time.Second
 	if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
 		t.Error(err)
@@ -82,11 +87,13 @@ func TestExtendTimeoutSkipsHungNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
 	c, err := g.connect()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c.transport.headerTimeout = time.Second
 	c.extendTimeout(t.Context(), time.Hour)
 	if _, err := readResponse(c.GetCluster(t.Context())); err != nil || c.transport.headerTimeout != time.Hour {
@@ -110,6 +117,7 @@ func TestApplyFailsOnConcurrentChange(t *testing.T) {
 		inner.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
+
 	g := []string{"apply", "--prune", "-f", "-", "--addr", s.URL, "--token", webtest.Token}
 	var b bytes.Buffer
 	code := execute(t.Context(), g, strings.NewReader(strings.Replace(webtest.Document, "ttl: 30", "ttl: 20", 1)), &b, &b)
@@ -142,10 +150,12 @@ func TestBreakGlassUsesUnixSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
+
 	token := filepath.Join(dir, "breakglass.token")
 	if err := os.WriteFile(token, []byte(webtest.Token+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	var asked atomic.Int32
 	handler := web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)})
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -153,6 +163,7 @@ func TestBreakGlassUsesUnixSocket(t *testing.T) {
 		handler.ServeHTTP(w, r)
 	})}
 	t.Cleanup(func() { server.Close() })
+
 	drain := func(addr string) string {
 		t.Helper()
 		var b bytes.Buffer
@@ -161,22 +172,27 @@ func TestBreakGlassUsesUnixSocket(t *testing.T) {
 		}
 		return b.String()
 	}
+
 	tcp := httptest.NewServer(handler)
 	t.Cleanup(tcp.Close)
+
 	drain(tcp.URL)
 	if asked.Load() != 0 {
 		t.Error("there was no socket yet")
 	}
+
 	l, err := net.Listen("unix", filepath.Join(dir, policy.SocketName))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	go server.Serve(l)
 	tcp.Close()
 	drain(tcp.URL)
 	if asked.Load() == 0 {
 		t.Error("the socket was not used")
 	}
+
 	var b bytes.Buffer
 	if code := execute(t.Context(), []string{"get", "regions", "--token", webtest.Token, "--addr", "unix:" + l.Addr().String()}, nil, &b, &b); code != 0 {
 		t.Errorf("an address that is a socket: %s", &b)

@@ -58,9 +58,11 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		f.captured.Reason = f.reason
 		return nil, errRequestCaptured
 	}
+
 	if f.dryRun && mayWrite(req) {
 		return nil, fmt.Errorf("--dry-run cannot preview this command, so its API request (%s %s) was not sent; to make the change for real, run the command without --dry-run", req.Method, req.URL.Path)
 	}
+
 	f.once.Do(func() {
 		dialer := &net.Dialer{Timeout: 2 * time.Second}
 		tcpTransport := &http.Transport{
@@ -68,6 +70,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 			TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
 			ResponseHeaderTimeout: f.headerTimeout, ForceAttemptHTTP2: true,
 		}
+
 		f.clients = nil
 		for _, base := range f.bases {
 			t := tcpTransport
@@ -76,12 +79,14 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 					return dialer.DialContext(ctx, "unix", base.Path)
 				}}
 			}
+
 			f.clients = append(f.clients, &http.Client{
 				Transport:     t,
 				CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to another address
 			})
 		}
 	})
+
 	req.Header.Set("Authorization", "Bearer "+f.token)
 	req.Header.Set("User-Agent", "meridian")
 	if req.Method != http.MethodGet {
@@ -93,6 +98,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 			req.Header.Set("X-Override", f.override)
 		}
 	}
+
 	var failed []error
 	begin := int(f.last.Load())
 	for i := range f.bases {
@@ -105,6 +111,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		} else if p := strings.TrimSuffix(base.Path, "/"); p != "" {
 			attempt.URL.Path, attempt.URL.RawPath = p+attempt.URL.Path, ""
 		}
+
 		if req.GetBody != nil {
 			body, err := req.GetBody()
 			if err != nil {
@@ -112,12 +119,14 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 			}
 			attempt.Body = body
 		}
+
 		res, err := f.clients[at].Do(attempt)
 		isProblem := err == nil && strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
 		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || (isProblem && i == len(f.bases)-1)) {
 			f.last.Store(int32(at))
 			return res, nil
 		}
+
 		if err == nil {
 			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response; check that --addr or MERIDIAN_ADDR leads to a running Meridian node", base, res.Status); isProblem {
 				_, err = readResponse(res, nil)
@@ -129,6 +138,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		}
 		failed = append(failed, err)
 	}
+
 	return nil, errors.Join(failed...)
 }
 
@@ -138,12 +148,14 @@ func unreachableError(base *url.URL, err error) error {
 	if errors.As(err, &wrapped) {
 		err = wrapped.Err
 	}
+
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("nothing is listening at %s: start a node (meridian serve or meridian demo), or set --addr or MERIDIAN_ADDR", base)
 	case errors.Is(err, context.Canceled):
 		return err
 	}
+
 	var timeout interface{ Timeout() bool }
 	if errors.As(err, &timeout) && timeout.Timeout() {
 		return fmt.Errorf("%s timed out: to fail over to other nodes, list them in --addr or MERIDIAN_ADDR, separated by commas", base)

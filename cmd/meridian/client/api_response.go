@@ -60,6 +60,7 @@ func (e *apiError) Error() string {
 		}
 		b.WriteString(escape(p.Message))
 	}
+
 	if e.Kind == "unsafe" {
 		b.WriteString(overrideHint(e.Problems))
 	}
@@ -89,6 +90,7 @@ func readResponse(res *http.Response, err error) (*apiResponse, error) {
 		return nil, err
 	}
 	defer res.Body.Close()
+
 	body, err := io.ReadAll(res.Body)
 	if err != nil {
 		return nil, fmt.Errorf("the response was cut short: %w", err)
@@ -96,6 +98,7 @@ func readResponse(res *http.Response, err error) (*apiResponse, error) {
 	if res.StatusCode < 300 {
 		return &apiResponse{res.Header, body, res.Request.Context().Value(textOutputKey{}) == true}, nil
 	}
+
 	r := &apiError{}
 	if json.Unmarshal(body, &r.Problem) != nil || r.Kind == "" {
 		if strings.HasPrefix(string(body), "Client sent an HTTP request to an HTTPS server") { // from net/http
@@ -103,6 +106,7 @@ func readResponse(res *http.Response, err error) (*apiResponse, error) {
 		}
 		return nil, fmt.Errorf("%s returned %s, which is not a Meridian API response; check --addr or MERIDIAN_ADDR", res.Request.URL.Host, res.Status)
 	}
+
 	r.Code = cmp.Or(r.Code, message.LegacyCode(r.Detail))
 	if r.Code == message.NoRoute { // this version of the API has every route that commands use
 		r.Detail = "the node at " + res.Request.URL.Host + " runs an older version that lacks this feature: upgrade it or use another node"
@@ -143,6 +147,7 @@ func withoutPositions(err error) error {
 	if !errors.As(err, &r) || len(r.Problems) == 0 {
 		return err
 	}
+
 	var list []string
 	for _, p := range r.Problems {
 		if strings.Contains(p.Pointer, "/prerequisites/") {

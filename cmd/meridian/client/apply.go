@@ -84,6 +84,7 @@ change.`,
 			return o.apply(cmd, g, yes)
 		},
 	}
+
 	o.addFlags(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes like plan, but exit with 0")
 	addYesFlag(c, &yes)
@@ -139,15 +140,18 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	if err != nil {
 		return err
 	}
+
 	if impact := deletionSummary(plan); o.prune && impact != "" {
 		if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}
+
 	before, err := readResponse(conn.GetConfig(ctx, withHeader("Accept", mediaYAML)))
 	if err != nil {
 		return err
 	}
+
 	params := o.params()
 	params.IfMatch = planned.revision()
 	r, err := readResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
@@ -158,26 +162,31 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, "No changes: the configuration already matches the document (revision %d).\n", result.Revision)
 		printWarnings(out, result.Warnings)
 		return nil
 	}
+
 	printChanges(out, plan.Changes)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	revision := strconv.FormatUint(result.Revision, 10)
+
 	inHistory := len(warningsWithCode(message.NoRollback, result)) == 0
 	if inHistory && plan.Deletes != nil { // older nodes send no totals, and may lack undo
 		printUndo(out, "undo", revision)
 		return nil
 	}
+
 	if o.records == (recordFlags{}) && before.revision() == planned.revision() { // the document has no records
 		if saved := saveForUndo("config-r"+unquoteETag(before.revision())+".yaml", before.body); saved != "" {
 			printUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
 			return nil
 		}
 	}
+
 	printNoUndo(out, "apply your own copy of the previous document, or restore a backup")
 	return nil
 }

@@ -23,10 +23,12 @@ func TestPruneAsksPastTheListedDifferences(t *testing.T) {
 	if out, code := runLine(t, addr, "apply --prune --force --yes -f -", document(60)+"  - {name: zzz.example.com, steer: {pool: p}}\n"); code != 0 {
 		t.Fatal(out)
 	}
+
 	out, _ := runLine(t, addr, "plan --prune -f -", document(30))
 	if !strings.HasPrefix(out, "- service/zzz.example.com") || !strings.Contains(out, "1101 changes planned") {
 		t.Errorf("the plan starts with %.60q and ends with %q", out, out[max(0, len(out)-400):])
 	}
+
 	out, code := runLine(t, addr, "apply --prune -f -", document(30))
 	if code != 1 || !strings.Contains(out, "This deletes 1 object: service/zzz.example.com") || !node.State().Services.Has("zzz.example.com") {
 		t.Fatalf("without --yes: exit code %d: %.300s", code, out)
@@ -41,9 +43,11 @@ func TestDeletionSummaryOfTruncatedPlan(t *testing.T) {
 	if got := deletionSummary(plan); !strings.Contains(got, "unknown number") {
 		t.Errorf("an older node's full list reads as %q", got)
 	}
+
 	for i := range plan.Changes {
 		plan.Changes[i] = api.Edit{Op: "remove", Object: "pool/p"}
 	}
+
 	plan.Deletes = &api.Deletions{Objects: 2600}
 	if got := deletionSummary(plan); !strings.HasPrefix(got, "2600 objects") || !strings.Contains(got, "and 2592 more") {
 		t.Errorf("got %q", got)

@@ -40,21 +40,26 @@ node.`,
 			if err != nil {
 				return err
 			}
+
 			params, err := f.params(cmd)
 			if err != nil {
 				return err
 			}
+
 			page, r, err := decode[api.AuditPage](readResponse(conn.ListAudit(cmd.Context(), params)))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
+
 			for _, e := range page.Items {
 				printAuditEntry(out, e)
 			}
+
 			if len(page.Items) == 0 {
 				fmt.Fprintln(out, "No entries.")
 			}
@@ -64,6 +69,7 @@ node.`,
 			return nil
 		},
 	}
+
 	f.addFlags(c)
 	_ = c.RegisterFlagCompletionFunc("object", completeObject(g)) // fails only for an unknown flag
 	c.AddCommand(auditExportCommand(g), auditVerifyCommand(g), auditNodeCommand(g))
@@ -108,10 +114,12 @@ func parseTimeOrAgo(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
+
 	var ago durationFlag
 	if number, _ := strconv.Atoi(text); number == 0 && ago.Set(text) == nil { // a bare number may be meant as a year
 		return time.Now().Add(-time.Duration(ago)).UTC().Truncate(time.Second), nil
 	}
+
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
 		return t, fmt.Errorf("%s %q is not a timestamp (2026-11-26T10:00:00Z) or a duration (24h)", flag, text)
@@ -124,6 +132,7 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	if e.From != "" {
 		who += " from " + e.From
 	}
+
 	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, formatTime(e.At), who, e.Kind)
 	if e.Object != "" {
 		line += " " + objectText(e.Object, e.ObjectName, e.Practice)
@@ -131,6 +140,7 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	if e.Revision != 0 {
 		line += fmt.Sprintf("  revision %d", e.Revision)
 	}
+
 	fmt.Fprintln(out, line)
 	if len(e.Override) > 0 {
 		fmt.Fprintf(out, "    overrode safety rules: %s\n", strings.Join(e.Override, ", "))
@@ -144,12 +154,14 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	if e.Missed > 0 {
 		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", countText(e.Missed, "refusal"))
 	}
+
 	const maxEdits = 10
 	var b strings.Builder
 	printChanges(&b, e.Edits[:min(len(e.Edits), maxEdits)])
 	for edit := range strings.Lines(b.String()) {
 		fmt.Fprint(out, "    ", edit)
 	}
+
 	if more := len(e.Edits) - maxEdits; more > 0 {
 		fmt.Fprintf(out, "    and %s (-o json)\n", countText(more+e.More, "more edit"))
 	}
@@ -178,10 +190,12 @@ you detect later that entries were removed from the end of the log.`,
 				_, err = unescapedWriter(cmd.OutOrStdout()).Write(text)
 				return err
 			}
+
 			v, err := verifyAudit(text, "")
 			if err != nil {
 				return err
 			}
+
 			f, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if errors.Is(err, os.ErrExist) {
 				return fmt.Errorf("%s already exists and may hold entries the cluster no longer has; choose another file name", args[0])
@@ -195,6 +209,7 @@ you detect later that entries were removed from the end of the log.`,
 			if err = errors.Join(err, f.Close()); err != nil {
 				return err
 			}
+
 			fmt.Fprintf(cmd.OutOrStdout(), "%s written to %s; the head is %s.\n", v, args[0], v.head())
 			return nil
 		},
@@ -207,6 +222,7 @@ func fetchAuditExport(cmd *cobra.Command, g *globalFlags) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	conn.transport.headerTimeout = time.Minute
 	r, err := readResponse(conn.ListAudit(cmd.Context(), nil, withHeader("Accept", "application/x-ndjson")))
 	if err != nil {
@@ -236,19 +252,23 @@ Exits with 2 if verification fails.`,
 			} else {
 				text, err = fetchAuditExport(cmd, g)
 			}
+
 			if err != nil {
 				return err
 			}
+
 			v, err := verifyAudit(text, head)
 			out := cmd.OutOrStdout()
 			if err != nil {
 				fmt.Fprintln(out, err.Error())
 				return errFound
 			}
+
 			fmt.Fprintf(out, "%s verified; the head is %s.\n", v, v.head())
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&head, "head", "", "require this SEQ:HASH, printed by an earlier export or verify")
 	return c
 }
@@ -285,6 +305,7 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 	if head != "" && !given {
 		return v, fmt.Errorf("--head %q is not SEQ:HASH (an audit entry's number and its hash); use the value that an earlier audit export or verify printed", head)
 	}
+
 	seen := head == ""
 	for line := range bytes.Lines(text) {
 		var l auditlog.Line
@@ -297,15 +318,18 @@ func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 		if err := verifyAuditLine(l, line, v.last, v.n == 0); err != nil {
 			return v, err
 		}
+
 		if strconv.FormatUint(l.Seq, 10) == wantSeq {
 			if l.Hash != wantHash {
 				return v, fmt.Errorf("entry %d has hash %s, which does not match --head: the log was rewritten at or before this entry", l.Seq, l.Hash)
 			}
 			seen = true
 		}
+
 		v.last = l
 		v.n++
 	}
+
 	if seq, err := strconv.ParseUint(wantSeq, 10, 64); !seen && err == nil && seq < v.first.Seq {
 		return v, fmt.Errorf("cannot check the --head hash, because its audit entry %d is not included in this log, which starts at entry %d; verify an earlier export of the audit log instead", seq, v.first.Seq)
 	}
@@ -321,6 +345,7 @@ func verifyAuditLine(l auditlog.Line, text []byte, last auditlog.Line, first boo
 	var encoded bytes.Buffer
 	enc := json.NewEncoder(&encoded)
 	enc.SetEscapeHTML(false)
+
 	switch {
 	case !first && l.Seq != last.Seq+1:
 		return fmt.Errorf("entry %d is followed by entry %d: the entries between them are missing", last.Seq, l.Seq)
@@ -331,14 +356,17 @@ func verifyAuditLine(l auditlog.Line, text []byte, last auditlog.Line, first boo
 	case enc.Encode(l) != nil || !bytes.Equal(bytes.TrimSpace(encoded.Bytes()), bytes.TrimSpace(text)):
 		return fmt.Errorf("entry %d contains text that an export never writes, so the file was edited; export the audit log again", l.Seq) // another parser might read that text instead
 	}
+
 	e, err := l.Check(l.Prev)
 	if err != nil {
 		return err
 	}
+
 	sums := map[string]string{}
 	for _, edit := range e.Edits {
 		sums[edit.ID()] = edit.After
 	}
+
 	for id, v := range l.After {
 		if want, ok := sums[id]; !ok || auditlog.Sum(v) != want {
 			return fmt.Errorf("audit entry %d: the content shown for %s does not match the recorded change (its checksum differs), so the entry was altered; export the audit log again and compare", l.Seq, id)
@@ -373,6 +401,7 @@ This log is not replicated. Choose the node with --addr.`,
 						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", countText(a.Missed, "refusal"))
 					}
 				}
+
 				if len(list.Items) == 0 {
 					fmt.Fprintln(out, "This node's audit log is empty.")
 				}

@@ -16,6 +16,7 @@ func TestAuditListsRefusedChanges(t *testing.T) {
 	if out, code := runLine(t, s.URL, "draft withdraw d99", ""); code != 1 {
 		t.Fatal(out)
 	}
+
 	for line, listed := range map[string]bool{"audit": true, "audit --refused": true, "audit --refused=false": false} {
 		if out, code := runLine(t, s.URL, line, ""); code != 0 || strings.Contains(out, "refused: there is no draft") != listed {
 			t.Errorf("meridian %s: exit code %d: %s", line, code, out)

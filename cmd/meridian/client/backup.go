@@ -55,6 +55,7 @@ func (p *passphraseSource) read(cmd *cobra.Command) (string, error) {
 		}
 		from = "your input"
 	}
+
 	switch {
 	case secret == "" && (p.file != "" || p.prompt): // the backup would silently have no passphrase
 		return "", fmt.Errorf("there is no passphrase in %s", from)
@@ -88,24 +89,29 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 			if err != nil {
 				return err
 			}
+
 			params := &api.CreateBackupParams{History: history}
 			if params.XPassphrase, err = p.read(cmd); err != nil {
 				return err
 			}
+
 			if args[0] == "-" {
 				if isTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
 				return conn.downloadBackup(cmd.Context(), cmd.ErrOrStderr(), params, unescapedWriter(cmd.OutOrStdout()))
 			}
+
 			h, numBytes, err := conn.backupToFile(cmd, params, args[0])
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			if done, err := g.printStructuredValue(out, h); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], countText(h.Records, "record"), countText(h.Zones, "zone"), countText(h.Services, "service"), countText(h.Secrets, "secret"), formatSize(numBytes))
 			if h.Lock == nil {
 				fmt.Fprintln(out, "warning: only this cluster can decrypt the backup's secrets, passwords, and DNSSEC, TSIG and join keys; use --passphrase-file to restore them elsewhere")
@@ -113,6 +119,7 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 			return nil
 		},
 	}
+
 	p.addFileFlag(c)
 	c.Flags().BoolVar(&p.prompt, "passphrase", false, "prompt for a passphrase")
 	c.Flags().BoolVar(&history, "history", false, "include the audit log and revision history")
@@ -130,6 +137,7 @@ func (c *apiClient) downloadBackup(ctx context.Context, errs io.Writer, params *
 		return err
 	}
 	defer res.Body.Close()
+
 	p, stop := startProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
 	defer stop()
 	if _, err = io.Copy(io.MultiWriter(out, p), res.Body); err != nil {
@@ -144,6 +152,7 @@ func (c *apiClient) backupToFile(cmd *cobra.Command, params *api.CreateBackupPar
 	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}
+
 	created := false
 	err = atomicfile.Write(file, atomicfile.Options{Temp: "." + filepath.Base(file) + ".*", Unique: true}, func(f *os.File) (err error) {
 		created = true
@@ -161,8 +170,10 @@ func (c *apiClient) backupToFile(cmd *cobra.Command, params *api.CreateBackupPar
 		if err == nil {
 			h, err = backup.Check(f)
 		}
+
 		return err
 	})
+
 	if !created {
 		if failed := new(fs.PathError); errors.As(err, &failed) { // hide the temporary file's name, which the user never chose
 			err = failed.Err
@@ -178,6 +189,7 @@ func checkBackupDestination(file string) error {
 	if file == "" {
 		return errors.New("the file name is empty")
 	}
+
 	info, err := os.Stat(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -191,11 +203,13 @@ func checkBackupDestination(file string) error {
 	case info.Size() == 0:
 		return nil
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	if _, err := backup.ReadHeader(f); err != nil {
 		return fmt.Errorf("%s already exists and is not a backup; choose another file name", file)
 	}

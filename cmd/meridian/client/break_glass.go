@@ -34,11 +34,14 @@ func (b *breakGlassFlags) apply(g *globalFlags) error {
 	case b.file == "":
 		return errors.New("--break-glass needs --token-file with the path to breakglass.token in the node's data directory")
 	}
+
 	data, err := os.ReadFile(b.file)
 	if err != nil {
 		return fmt.Errorf("cannot read the break-glass token: %w", err)
 	}
+
 	g.token = strings.TrimSpace(string(data))
+
 	// Using the socket next to the token proves that the caller is on the node. There is none for an older node or a
 	// copied token.
 	if at, err := filepath.Abs(filepath.Join(filepath.Dir(b.file), policy.SocketName)); err == nil {

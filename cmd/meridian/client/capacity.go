@@ -47,6 +47,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 			if len(args) > 0 { // an empty list would be sent as one empty target
 				params.Lose = args
 			}
+
 			call := func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.GetCapacity(ctx, &params) }
 			if draftIDPattern.MatchString(draft) {
 				params.Draft = draft
@@ -59,19 +60,23 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 					return c.PlanCapacityWithBody(ctx, &api.PlanCapacityParams{Lose: params.Lose, At: params.At, Assume: params.Assume}, "application/yaml", bytes.NewReader(text))
 				}
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			report, r, err := decode[api.CapacityReport](readResponse(call(cmd.Context(), conn)))
 			if err != nil {
 				return err
 			}
+
 			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
 				return err
 			} else if !done {
 				printCapacity(cmd.OutOrStdout(), report)
 			}
+
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
 			if slices.ContainsFunc(report.Losses, troubled) || (report.Change != nil && troubled(*report.Change)) {
 				return errFound
@@ -79,6 +84,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&params.At, "at", "now", "loads to use: now, or peak for the week's worst hour")
 	c.Flags().StringVar(&draft, "draft", "", "predict as if this document (- for standard input) or draft (d17) were applied")
 	c.Flags().StringArrayVar(&params.Assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
@@ -95,11 +101,13 @@ func printCapacity(w io.Writer, r api.CapacityReport) {
 	if r.Change != nil {
 		printForecast(w, "Before any loss", r.Change, true)
 	}
+
 	for i := range r.Losses {
 		f, title := &r.Losses[i], "If "+r.Losses[i].Lost+" is lost"
 		if i > 0 || r.Change != nil {
 			fmt.Fprintln(w)
 		}
+
 		if !f.At.IsZero() {
 			title += " at the peak of " + formatTime(f.At)
 		} else if r.Peak {
@@ -107,6 +115,7 @@ func printCapacity(w io.Writer, r api.CapacityReport) {
 		}
 		printForecast(w, title, f, true)
 	}
+
 	if len(r.Missing) > 0 {
 		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", shortList(r.Missing))
 	}
@@ -119,19 +128,23 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 	} else {
 		title += ": " + f.Result
 	}
+
 	moved := formatPercent(f.Moved) + " of clients move"
 	if f.AddedKm != nil {
 		moved += ", " + distanceText(*f.AddedKm) + " on average"
 	}
+
 	fmt.Fprintf(w, "%s\n  %s (%s).\n", title, moved, capacity.DescribeSources(f.Sources))
 	if f.Result == capacity.Stranded || f.Stranded > 0 {
 		fmt.Fprintf(w, "  %s of clients have nowhere to go.\n", formatPercent(f.Stranded))
 	}
+
 	var rows [][]string
 	for _, t := range f.Targets {
 		if !details && !t.Affected {
 			continue
 		}
+
 		predicted, limit := loadText(t.Predicted), "unknown"
 		if t.Predicted == nil && t.Result == capacity.Overloaded {
 			predicted = "over " + capacity.FormatLoad(t.AtLeast)
@@ -141,6 +154,7 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 		}
 		rows = append(rows, []string{"  " + t.Target, loadText(t.Now), predicted, limit, t.Result})
 	}
+
 	if len(rows) > 0 {
 		printTable(w, []string{"  TARGET", "LOAD", "PREDICTED", "CAPACITY", "RESULT"}, rows)
 	}
@@ -169,6 +183,7 @@ func printRoutes(w io.Writer, moves []api.ForecastMove) {
 		}
 		shares[route], countries[route] = shares[route]+m.Share, append(countries[route], cmp.Or(m.Country, "?"))
 	}
+
 	for _, route := range routes {
 		list := countries[route]
 		fmt.Fprintf(w, "  %s: %s of clients, most from %s\n", route, formatPercent(shares[route]), strings.Join(list[:min(len(list), 5)], ", "))

@@ -48,6 +48,7 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 				if err != nil {
 					return err
 				}
+
 				status, r, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 				if err != nil {
 					return err
@@ -55,12 +56,14 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 				if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 					return err
 				}
+
 				printClusterStatus(cmd.OutOrStdout(), status)
 				printCanaryWarnings(cmd.Context(), cmd.OutOrStdout(), conn)
 				return nil
 			})
 		},
 	}
+
 	w = addWatchFlag(c)
 	return c
 }
@@ -71,6 +74,7 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *apiClient) {
 	if err != nil {
 		return // the status is useful without this
 	}
+
 	for _, v := range drafts.Items {
 		if v.State == "open" && v.Canary != nil && v.Canary.State == "running" {
 			fmt.Fprintf(out, "warning: a canary on %s serves draft %s (%s) until %s: meridian draft show %s\n",
@@ -97,11 +101,13 @@ the node you are connected to. Agents can be removed while they run.`,
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], nil) }
 			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return err
 			}
+
 			if impact := memberRemovalImpact(status, args[0]); impact != "" { // for an unknown member, the API's error is better
 				if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 					return err
@@ -112,11 +118,13 @@ the node you are connected to. Agents can be removed while they run.`,
 			} else if dryRun.enabled {
 				return fmt.Errorf("there is no member %q; see meridian cluster status", args[0])
 			}
+
 			return sendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
 				printNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
@@ -129,6 +137,7 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 	if i < 0 {
 		return ""
 	}
+
 	voters, agents := 0, 0
 	for _, m := range s.Members {
 		if m.Voter {
@@ -138,6 +147,7 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 			agents++
 		}
 	}
+
 	m := s.Members[i]
 	switch {
 	case m.Agent:
@@ -153,14 +163,17 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 	if s.Leader != "" {
 		leader = "leader " + s.Leader
 	}
+
 	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), last leader contact %s ago\n", leader, s.Term, s.Node, s.Role, roundDuration(s.StateAge))
 	slices.SortFunc(s.Members, func(a, b api.MemberStatus) int { return strings.Compare(a.Node, b.Node) })
 	critical, warnings := splitAlarms(s)
 	printAlarms(w, critical, warnings)
 	printFailureTolerance(w, s)
+
 	if f := s.Feature; f != nil {
 		fmt.Fprintln(w, featureLevelText(*f))
 	}
+
 	var rows, machines [][]string
 	for _, m := range s.Members {
 		role, reach, applied, published := "voter", "yes", "-", "-"
@@ -172,14 +185,17 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 		case !m.Voter:
 			role = "non-voter"
 		}
+
 		if !m.Reachable {
 			reach = "no"
 		} else if role != "agent" {
 			applied, published = strconv.FormatUint(m.Applied, 10), strconv.FormatUint(m.Published.Index, 10)
 		}
+
 		rows = append(rows, []string{m.Node, orDash(m.Region), role, reach, applied, published, roundDuration(m.LastHeard) + " ago", orDash(strings.Join(m.Dns, ","))})
 		machines = append(machines, []string{m.Node, orDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
 	}
+
 	printTable(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
 	fmt.Fprintln(w)
 	printTable(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)

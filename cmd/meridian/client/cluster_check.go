@@ -25,6 +25,7 @@ func clusterCheckCommand(g *globalFlags) *cobra.Command {
 		}
 		return exitCodeError{checkUnknown, err}
 	}
+
 	c := &cobra.Command{
 		Use:   "check",
 		Short: "Check the cluster for problems (works as a monitoring plugin)",
@@ -42,10 +43,12 @@ cluster could not be queried.`,
 			if err != nil {
 				return unknown(err)
 			}
+
 			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return unknown(err)
 			}
+
 			critical, warnings := splitAlarms(status)
 			none := []string{}
 			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{
@@ -55,6 +58,7 @@ cluster could not be queried.`,
 			if err != nil {
 				return unknown(err)
 			}
+
 			if !done {
 				printAlarms(cmd.OutOrStdout(), critical, warnings)
 				if len(critical)+len(warnings) == 0 {
@@ -65,6 +69,7 @@ cluster could not be queried.`,
 					fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 				}
 			}
+
 			switch {
 			case len(critical) > 0:
 				return exitCodeError{code: checkCritical}
@@ -74,6 +79,7 @@ cluster could not be queried.`,
 			return nil
 		},
 	}
+
 	c.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return unknown(err) })
 	return c
 }
@@ -90,6 +96,7 @@ func splitAlarms(s api.ClusterStatus) (critical, warnings []string) {
 			critical = append(critical, s.Node+": "+s.Problem)
 		}
 	}
+
 	for _, w := range s.Warnings {
 		if !slices.Contains(critical, w) {
 			warnings = append(warnings, w)

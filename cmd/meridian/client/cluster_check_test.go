@@ -24,6 +24,7 @@ func TestClusterCheck(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprintf(w, `{"node": "ns1", "id": "1", "role": "follower", "term": 2, "commit": 1, "applied": 1, "stateAge": "0s", "members": [], %s}`, c.status)
 		}))
+
 		out, code := runArgs(t, s.URL, "cluster", "check")
 		if code != c.code || out != c.want {
 			t.Errorf("%s: exit code %d\n%s", name, code, out)
@@ -33,6 +34,7 @@ func TestClusterCheck(t *testing.T) {
 		}
 		s.Close()
 	}
+
 	for _, args := range [][]string{{"cluster", "check"}, {"cluster", "check", "--no-such-flag"}, {"cluster", "check", "ns1"}, {"cluster", "check", "-o", "xml"}} {
 		if out, code := runArgs(t, "http://127.0.0.1:1", args...); code != 3 || !strings.HasPrefix(out, "Error: ") {
 			t.Errorf("%v: exit code %d: %s", args, code, out)

@@ -32,10 +32,12 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			if err != nil {
 				return err
 			}
+
 			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return err
 			}
+
 			f := status.Feature
 			if f == nil {
 				return errors.New("this node runs an older version or is not in a cluster, so it cannot enable new cluster features: upgrade it, or choose another node with --addr")
@@ -47,6 +49,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 				fmt.Fprintf(cmd.OutOrStdout(), "Nothing to do: feature level %d is already the highest this version supports.\n", f.Level)
 				return nil
 			}
+
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
 			what := fmt.Sprintf("feature level %d replaces level %d, and nodes can no longer be downgraded", f.Able, f.Level)
 			if done, err := dryRun.preview(cmd, g, conn, call, what); done || err != nil {
@@ -55,11 +58,13 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			if err := Confirm(cmd, yes, "This is permanent: "+what+"."); err != nil {
 				return err
 			}
+
 			return sendWrite(cmd, g, call, fmt.Sprintf("Feature level %d is now active.", f.Able), func(out io.Writer) {
 				printNoUndo(out, "nodes can no longer be downgraded")
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)

@@ -76,6 +76,7 @@ func listedNames(k resourceKind) completionSource {
 		if err != nil {
 			return nil
 		}
+
 		var names []string
 		for _, i := range list.Items {
 			name := cmp.Or(i.ID, i.Name, strings.TrimPrefix(i.Endpoint, "endpoint/"), i.Target)
@@ -88,6 +89,7 @@ func listedNames(k resourceKind) completionSource {
 			default:
 				name = i.CIDR
 			}
+
 			switch {
 			case i.Action != "":
 				name += "\t" + i.Action + " " + i.Target + ": " + i.Reason
@@ -96,6 +98,7 @@ func listedNames(k resourceKind) completionSource {
 			}
 			names = append(names, name)
 		}
+
 		return names
 	}
 }
@@ -127,10 +130,12 @@ func memberNames(ctx context.Context, c *apiClient) []string {
 	if err != nil {
 		return nil
 	}
+
 	var names []string
 	for _, m := range s.Members {
 		names = append(names, m.Node)
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -141,6 +146,7 @@ func targetNames(ctx context.Context, c *apiClient) []string {
 	if err != nil {
 		return nil
 	}
+
 	found := map[string]bool{}
 	for _, r := range cfg.Regions {
 		found["region/"+r.Name] = true
@@ -151,6 +157,7 @@ func targetNames(ctx context.Context, c *apiClient) []string {
 			found["az/"+r.Name+"/"+az] = true
 		}
 	}
+
 	for i := range cfg.Pools {
 		p := &cfg.Pools[i]
 		found["pool/"+p.Name] = true
@@ -161,6 +168,7 @@ func targetNames(ctx context.Context, c *apiClient) []string {
 			}
 		}
 	}
+
 	for i := range cfg.Services {
 		found["service/"+cfg.Services[i].ID()] = true
 	}
@@ -185,6 +193,7 @@ func controlNames(action string) completionSource {
 		if err != nil {
 			return nil
 		}
+
 		var names []string
 		for _, v := range list.Items {
 			if action == "" || v.Action == action {
@@ -201,6 +210,7 @@ func completeGet(g *globalFlags, kinds []string) cobra.CompletionFunc {
 		if len(args) == 0 {
 			return filterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
 		}
+
 		from := kindNames(args[0])
 		if args[0] == "records" {
 			from = zoneNames
@@ -221,11 +231,13 @@ func completeExplain(g *globalFlags) cobra.CompletionFunc {
 		if len(args) > 1 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
+
 		names := filterByPrefix(g.completions(cmd.Context(), kindNames("services")), prefix)
 		all, err := loadSchemas()
 		if err != nil {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		}
+
 		path, children := "", rootFields(all)
 		if i := strings.LastIndexByte(prefix, '.'); i >= 0 {
 			path = prefix[:i+1]
@@ -235,6 +247,7 @@ func completeExplain(g *globalFlags) cobra.CompletionFunc {
 			}
 			children = at.fields(all)
 		}
+
 		for _, p := range children {
 			what, _, _ := strings.Cut(p.resolve(all).Description, "\n")
 			names = append(names, path+p.name+"\t"+what)

@@ -17,6 +17,7 @@ func TestCompletionIsSilent(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	t.Setenv("MERIDIAN_CONFIG", filepath.Join(t.TempDir(), "none"))
 	for _, c := range [][2]string{{l.Addr().String(), "x"}, {"127.0.0.1:1", "x"}, {"127.0.0.1:1", ""}, {"ftp://nonsense", "x"}} {
 		t.Setenv("MERIDIAN_ADDR", c[0])

@@ -50,12 +50,14 @@ func readContexts() (p contexts, file string, err error) {
 	if file, err = contextsPath(); err != nil {
 		return p, file, err
 	}
+
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, file, nil
 	} else if err != nil {
 		return p, file, err
 	}
+
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
 	if err := d.Decode(&p); err != nil && len(bytes.TrimSpace(text)) > 0 {
@@ -115,6 +117,7 @@ func (v apiContext) readToken(file string) (string, error) {
 	case v.Token != "":
 		return v.Token, checkTokenFileMode(file)
 	}
+
 	return "", nil
 }
 
@@ -124,10 +127,12 @@ func (v apiContext) hasAddresses(addr string) bool {
 	if err != nil {
 		return false
 	}
+
 	theirs, err := parseAPIAddresses(addr)
 	if err != nil {
 		return false
 	}
+
 	for _, u := range theirs {
 		if !slices.ContainsFunc(mine, func(m *url.URL) bool { return m.Scheme == u.Scheme && m.Host == u.Host }) {
 			return false
@@ -152,6 +157,7 @@ func (g *globalFlags) resolveSettings() (s connectionSettings, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	var v apiContext
 	name := cmp.Or(g.context, os.Getenv("MERIDIAN_CONTEXT"), p.Current)
 	if name != "" {
@@ -159,10 +165,12 @@ func (g *globalFlags) resolveSettings() (s connectionSettings, err error) {
 			return s, err
 		}
 	}
+
 	env := os.Getenv
 	if g.context != "" {
 		env = func(string) string { return "" }
 	}
+
 	s.addr = cmp.Or(g.addr, env("MERIDIAN_ADDR"), v.Addr, defaultAddr)
 	s.token = cmp.Or(g.token, env("MERIDIAN_TOKEN"))
 	s.ca = cmp.Or(g.ca, env("MERIDIAN_CA"))
@@ -173,6 +181,7 @@ func (g *globalFlags) resolveSettings() (s connectionSettings, err error) {
 		s.tokenHint = fmt.Sprintf(" Context %s only sends its token to %s", name, v.Addr)
 		return s, nil
 	}
+
 	s.ca = cmp.Or(s.ca, v.CA)
 	if s.token == "" {
 		if s.token, err = v.readToken(file); err != nil {

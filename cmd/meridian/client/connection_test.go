@@ -21,6 +21,7 @@ func TestSettingsPrecedence(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v %v", info.Mode(), err)
 	}
+
 	for _, c := range []struct {
 		g    globalFlags
 		env  map[string]string
@@ -45,9 +46,11 @@ func TestSettingsPrecedence(t *testing.T) {
 			t.Errorf("%+v %v: %q %v, want %q", c.g, c.env, got, err, c.want)
 		}
 	}
+
 	for _, name := range []string{"MERIDIAN_ADDR", "MERIDIAN_TOKEN", "MERIDIAN_CONTEXT"} {
 		t.Setenv(name, "")
 	}
+
 	if err := os.Chmod(file, 0o640); err != nil {
 		t.Fatal(err)
 	}

@@ -29,6 +29,7 @@ A context's token is only sent to that context's addresses.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(contextAddCommand(g), contextUseCommand(g), contextListCommand(g), contextShowCommand(g), contextRemoveCommand(g))
 	return c
 }
@@ -53,10 +54,12 @@ token is stored in the contexts file.`,
 			if _, err := parseAPIAddresses(g.addr); err != nil {
 				return err
 			}
+
 			v.Addr, v.CA, v.Token = g.addr, g.ca, g.token
 			if n := len(slices.DeleteFunc([]string{v.Token, v.TokenFile, v.TokenEnv}, func(s string) bool { return s == "" })); n > 1 {
 				return errors.New("use only one of --token, --token-file and --token-env")
 			}
+
 			for _, file := range []*string{&v.TokenFile, &v.CA} {
 				if *file != "" {
 					abs, err := filepath.Abs(*file)
@@ -66,15 +69,18 @@ token is stored in the contexts file.`,
 					*file = abs
 				}
 			}
+
 			if v.TokenFile != "" {
 				if err := checkTokenFileMode(v.TokenFile); err != nil {
 					return err
 				}
 			}
+
 			p, file, err := readContexts()
 			if err != nil {
 				return err
 			}
+
 			name := args[0]
 			if _, ok := p.Contexts[name]; ok {
 				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, ShellQuote(name))
@@ -82,17 +88,20 @@ token is stored in the contexts file.`,
 			if p.Contexts == nil {
 				p.Contexts = map[string]apiContext{}
 			}
+
 			p.Contexts[name] = v
 			p.Current = cmp.Or(p.Current, name)
 			if err := p.write(file); err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Added context %s. The current context is %s.\n", name, p.Current)
 			printUndo(out, "context", "remove", name)
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&v.TokenFile, "token-file", "", "read the token from this file each time")
 	c.Flags().StringVar(&v.TokenEnv, "token-env", "", "read the token from this environment variable each time")
 	return c
@@ -112,11 +121,13 @@ func contextUseCommand(*globalFlags) *cobra.Command {
 			if _, err := p.find(args[0]); err != nil {
 				return err
 			}
+
 			before := p.Current
 			p.Current = args[0]
 			if err := p.write(file); err != nil {
 				return err
 			}
+
 			fmt.Fprintf(cmd.OutOrStdout(), "Switched to context %s.\n", args[0])
 			if before != "" && before != args[0] {
 				printUndo(cmd.OutOrStdout(), "context", "use", before)
@@ -147,6 +158,7 @@ func (c contexts) view(name string) contextView {
 	case v.Token != "":
 		s.TokenFrom = "stored in the context"
 	}
+
 	return s
 }
 
@@ -170,6 +182,7 @@ func contextListCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			items, rows := []contextView{}, [][]string{}
 			for _, name := range slices.Sorted(maps.Keys(p.Contexts)) {
 				s := p.view(name)
@@ -179,6 +192,7 @@ func contextListCommand(g *globalFlags) *cobra.Command {
 				}
 				items, rows = append(items, s), append(rows, []string{name, used, s.Addr, s.TokenFrom})
 			}
+
 			if done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{"items": items}); done || err != nil {
 				return err
 			}
@@ -186,6 +200,7 @@ func contextListCommand(g *globalFlags) *cobra.Command {
 				fmt.Fprintln(cmd.OutOrStdout(), "There are no contexts.")
 				return nil
 			}
+
 			printTable(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
 			return nil
 		},
@@ -204,6 +219,7 @@ func contextShowCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			name := p.Current
 			if len(args) > 0 {
 				name = args[0]
@@ -214,10 +230,12 @@ func contextShowCommand(g *globalFlags) *cobra.Command {
 			if _, err := p.find(name); err != nil {
 				return err
 			}
+
 			s, out := p.view(name), cmd.OutOrStdout()
 			if done, err := g.printStructuredValue(out, s); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintf(out, "Context    %s\nAddress    %s\nAuthority  %s\nToken      %s\n", name, s.Addr, cmp.Or(s.CA, "system roots"), s.TokenFrom)
 			return nil
 		},
@@ -235,10 +253,12 @@ func contextRemoveCommand(*globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			v, err := p.find(args[0])
 			if err != nil {
 				return err
 			}
+
 			delete(p.Contexts, args[0])
 			used := p.Current == args[0]
 			if used {
@@ -247,17 +267,20 @@ func contextRemoveCommand(*globalFlags) *cobra.Command {
 			if err := p.write(file); err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Removed context %s.\n", args[0])
 			if used {
 				fmt.Fprintln(out, "There is no current context now. Choose one with meridian context use NAME")
 			}
+
 			words := []string{"context", "add", args[0], "--addr", v.Addr}
 			for _, o := range [][2]string{{"--ca", v.CA}, {"--token-file", v.TokenFile}, {"--token-env", v.TokenEnv}} {
 				if o[1] != "" {
 					words = append(words, o[0], o[1])
 				}
 			}
+
 			printUndo(out, words...)
 			if used && len(p.Contexts) > 0 {
 				printUndo(out, "context", "use", args[0])

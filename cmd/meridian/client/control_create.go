@@ -57,6 +57,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	if _, err := policy.ParseTarget(target); err != nil {
 		return err
 	}
+
 	body.Target = target
 	var err error
 	for _, d := range []struct {
@@ -67,12 +68,14 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 			*d.to, err = parsePositiveDuration(d.flag, d.value)
 		}
 	}
+
 	if err == nil {
 		body.Ramp, err = f.rampPlan()
 	}
 	if err == nil {
 		err = f.breakGlass.apply(g)
 	}
+
 	var wait *drainWait
 	if err == nil {
 		wait, err = f.waitPlan()
@@ -83,6 +86,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	if err != nil {
 		return err
 	}
+
 	return createControl(cmd, g, body, f.dryRun, wait, !f.yes && !f.breakGlass.enabled && body.Action != "force-up")
 }
 
@@ -94,6 +98,7 @@ func (f *controlFlags) waitPlan() (*drainWait, error) {
 		}
 		return nil, nil
 	}
+
 	var w drainWait
 	var ok bool
 	if w.below, ok = tail.ParseShare(f.untilBelow); !ok && f.untilBelow != "" {
@@ -113,6 +118,7 @@ func (f *controlFlags) rampPlan() (*api.RampPlan, error) {
 		}
 		return nil, nil
 	}
+
 	p := &api.RampPlan{Steps: f.steps, PauseWhen: f.pauseWhen, BackWhen: f.backWhen}
 	var err error
 	if f.over != "" {
@@ -131,16 +137,19 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 	if err != nil {
 		return err
 	}
+
 	call := func() (*http.Response, error) { return conn.CreateControl(cmd.Context(), nil, body) }
 	if dryRun.enabled {
 		cfg, err := conn.config(cmd.Context())
 		if err != nil {
 			return err
 		}
+
 		covers, err := coverageOf(&cfg, body.Target)
 		if err != nil {
 			return err
 		}
+
 		dryRun.validate = func() error {
 			preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
 			if g.output == "table" {
@@ -153,18 +162,22 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 			}
 			return err
 		}
+
 		_, err = dryRun.preview(cmd, g, conn, call, covers.String())
 		return err
 	}
+
 	if ask {
 		if err := confirmOutages(cmd, conn, body); err != nil {
 			return err
 		}
 	}
+
 	created, r, err := decode[api.ControlCreated](readResponse(call()))
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		if err == nil && wait != nil { // wait as with text output, but silently
@@ -172,15 +185,18 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 		}
 		return err
 	}
+
 	until := "until lifted"
 	if !created.ExpiresAt.IsZero() {
 		until = "until " + formatTimeMillis(created.ExpiresAt)
 	}
+
 	infinitive, past := actionVerbs(created)
 	undoArgs := []string{"lift", created.Id}
 	if created.Action == "drain" {
 		undoArgs[0] = "undrain"
 	}
+
 	switch {
 	case created.Local:
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
@@ -197,6 +213,7 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 	default:
 		fmt.Fprintf(out, "%s %s (%s), %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
 	}
+
 	printWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
 	printUndo(out, undoArgs...)
 	if wait != nil {
@@ -205,6 +222,7 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 	if created.Phase == "planned" || created.Phase == "near" || created.Action == "force-up" || created.Ramp != nil {
 		return nil
 	}
+
 	if len(created.Handovers) > 0 {
 		for _, h := range created.Handovers {
 			fmt.Fprintln(out, handoverText(h))
@@ -231,6 +249,7 @@ func actionVerbs(v api.ControlCreated) (infinitive, past string) {
 		}
 		return fmt.Sprintf("set a %d %% share on", share), fmt.Sprintf("Set a %d %% share on", share)
 	}
+
 	return "drain", "Drained"
 }
 
@@ -244,6 +263,7 @@ func controlCommandLine(v api.Control) []string {
 			return []string{"share", v.Target, strconv.Itoa(*v.Share)}
 		}
 	}
+
 	if v.GiveWay {
 		return []string{"drain", v.Target, "--give-way"}
 	}
@@ -256,10 +276,12 @@ func describeControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, id str
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	printTable(out, controlHeading, [][]string{controlRow(v)})
 	printControlDetails(out, v)
 	fmt.Fprintln(out)
@@ -279,11 +301,13 @@ func printControlDetails(w io.Writer, v api.Control) {
 		fmt.Fprintln(w)
 		printWarnings(w, v.Outages)
 	}
+
 	if r := v.Ramp; r != nil {
 		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, r.Every, r.Done, len(r.Steps))
 		if !r.NextAt.IsZero() {
 			fmt.Fprintf(w, ", next at %s", formatTimeMillis(r.NextAt))
 		}
+
 		fmt.Fprintln(w)
 		for _, c := range r.PauseWhen {
 			fmt.Fprintln(w, "Pauses when", c)
@@ -292,6 +316,7 @@ func printControlDetails(w io.Writer, v api.Control) {
 			fmt.Fprintln(w, "Rolls back when", c)
 		}
 	}
+
 	if len(v.Override) > 0 {
 		fmt.Fprintln(w, "\nOverrides safety rules:", strings.Join(v.Override, ", "))
 	}
@@ -304,6 +329,7 @@ func printControlDetails(w io.Writer, v api.Control) {
 	if v.Covers == nil || v.Covers.Count == 0 {
 		return
 	}
+
 	fmt.Fprintf(w, "\nCovers %s\n", countText(v.Covers.Count, "endpoint"))
 	var rows [][]string
 	for _, e := range v.Covers.Endpoints {

@@ -25,6 +25,7 @@ func TestDrainAsksBeforeOutage(t *testing.T) {
 		if _, err := keyboard.WriteString(c.typed); err != nil {
 			t.Fatal(err)
 		}
+
 		var out bytes.Buffer
 		execute(t.Context(), append(strings.Fields(c.line), "--addr", apiServer(t, node).URL, "--token", webtest.Token), tty, &out, &out)
 		if asks, drains := strings.Contains(out.String(), "Continue?"), node.State().Controls.Len() > 0; asks != c.asks || drains != c.drains {

@@ -51,6 +51,7 @@ use meridian zone delete, and for records meridian zone unset.`,
 		Args: cobra.MinimumNArgs(1), ValidArgsFunction: completeDelete(g, kinds),
 		RunE: func(cmd *cobra.Command, args []string) error { return deleteObjects(cmd, g, args, o, dryRun, yes) },
 	}
+
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and exit with 0")
 	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
 	o.records.addKeep(c)
@@ -66,14 +67,17 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 	if err != nil {
 		return err
 	}
+
 	r, err := readResponse(conn.GetConfig(cmd.Context(), withHeader("Accept", "application/json")))
 	if err != nil {
 		return err
 	}
+
 	var cfg policy.Config
 	if err := json.Unmarshal(r.body, &cfg); err != nil {
 		return err
 	}
+
 	owned := ownedAmong(&cfg, objects)
 	for _, object := range objects {
 		kind, name, ok := strings.Cut(object, "/")
@@ -88,17 +92,21 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 			return fmt.Errorf("there is no %s", object)
 		}
 	}
+
 	if len(owned) > 0 || slices.ContainsFunc(objects, isEndpointID) {
 		return deleteByName(cmd, g, conn, deletionBatch(objects, o), owned, dryRun, yes)
 	}
+
 	text, err := json.Marshal(cfg)
 	if err != nil {
 		return err
 	}
+
 	revision, err := strconv.ParseUint(unquoteETag(r.revision()), 10, 64)
 	if err != nil {
 		return err
 	}
+
 	// Apply the reduced document at the revision that was read, so that concurrent additions are not pruned.
 	o.revision = revision
 	if dryRun {
@@ -119,15 +127,18 @@ func explainStillInUse(err error, text []byte) error {
 	if !errors.As(err, &r) || json.Unmarshal(text, &doc) != nil {
 		return err
 	}
+
 	for i, p := range r.Problems {
 		if p.Code == message.InUse { // the node has named them
 			r.Problems[i] = api.Mistake{Message: p.Message}
 			continue
 		}
+
 		parts := strings.SplitN(p.Pointer, "/", 4) // "", list name, index, remainder
 		if len(parts) < 3 {
 			continue
 		}
+
 		if n, bad := strconv.Atoi(parts[2]); bad == nil && n < len(doc[parts[1]]) {
 			o := doc[parts[1]][n]
 			name := cmp.Or(append([]string{o.Name, o.CIDR}, o.Names...)...)
@@ -135,6 +146,7 @@ func explainStillInUse(err error, text []byte) error {
 			r.Problems[i] = api.Mistake{Message: fmt.Sprintf("%s, in %s: %s", name, parts[1], p.Message)}
 		}
 	}
+
 	if more := len(r.Problems) - maxProblems; more > 0 && r.Kind == "invalid" && r.Code != message.InUse { // older nodes list every reference
 		r.Problems = append(r.Problems[:maxProblems], api.Mistake{Message: fmt.Sprintf("and %d more", more)})
 	}

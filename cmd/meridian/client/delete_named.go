@@ -43,6 +43,7 @@ func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
 			}
 		}
 	}
+
 	return notes
 }
 
@@ -55,6 +56,7 @@ func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {
 		}
 		return 2 * slices.IndexFunc(policy.ObjectKinds, func(k policy.ObjectKind) bool { return strings.HasPrefix(object, k.ID+"/") })
 	}
+
 	for _, object := range slices.SortedStableFunc(slices.Values(objects), func(a, b string) int { return cmp.Compare(rank(b), rank(a)) }) {
 		var item api.ChangeItem
 		id, name, _ := strings.Cut(object, "/")
@@ -66,6 +68,7 @@ func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {
 		}
 		batch.Changes = append(batch.Changes, item)
 	}
+
 	return batch
 }
 
@@ -78,6 +81,7 @@ func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api
 	if err != nil {
 		return withoutPositions(err)
 	}
+
 	plan.Warnings = slices.Concat(owned, plan.Warnings)
 	if dryRun {
 		done, err := g.printStructured(out, planned.body)
@@ -86,13 +90,16 @@ func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api
 		}
 		return err
 	}
+
 	question := "This deletes " + cmp.Or(deletionSummary(plan), countText(len(batch.Changes), "endpoint"))
 	for _, note := range slices.Concat(owned, warningsWithCode(message.ServiceEmpty, plan)) {
 		question += "; " + note
 	}
+
 	if err := Confirm(cmd, yes, question+"."); err != nil {
 		return err
 	}
+
 	result, r, err := decode[api.ChangesResult](readResponse(conn.PostChanges(ctx, &api.PostChangesParams{IfMatch: planned.revision()}, batch)))
 	if err != nil {
 		return withoutPositions(err)
@@ -100,6 +107,7 @@ func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	printChanges(out, plan.Changes)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))

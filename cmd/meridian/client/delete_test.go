@@ -12,9 +12,11 @@ func TestDeletingPoolInUseTakesFewLines(t *testing.T) {
 	for i := range 550 {
 		services += fmt.Sprintf("  - {name: s%03d.example.com, steer: {pool: web-eu}}\n", i)
 	}
+
 	if out, code := runLine(t, addr, "apply -f -", services); code != 0 {
 		t.Fatal(out)
 	}
+
 	for line, want := range map[string]string{
 		"delete pool/web-eu --yes":     "\n  pool/web-eu is in use by service/s000.example.com, service/s001.example.com, ",
 		"delete pool/web-eu --dry-run": " and 546 more; remove those references first\n",

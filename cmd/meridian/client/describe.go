@@ -46,6 +46,7 @@ OBJECT is control/ID or one of
 				if id, ok := strings.CutPrefix(args[0], "control/"); ok {
 					return describeControl(cmd, g, conn, id)
 				}
+
 				d, err := conn.describe(cmd.Context(), args[0])
 				if err != nil {
 					return err
@@ -57,6 +58,7 @@ OBJECT is control/ID or one of
 			})
 		},
 	}
+
 	w = addWatchFlag(c)
 	return c
 }
@@ -92,10 +94,12 @@ func (c *apiClient) describe(ctx context.Context, object string) (*objectDescrip
 	if name == "" {
 		return nil, fmt.Errorf("%q is not a valid object; give both its kind and its name, in one of these forms: %s", object, describableForms)
 	}
+
 	cfg, err := c.config(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	d := &objectDescription{Object: object, Uses: []string{}, UsedBy: []string{}, Health: []api.EndpointHealth{}, Controls: []api.Control{}, Answers: []countryAnswer{}}
 	var covered coverage
 	switch kind {
@@ -120,16 +124,19 @@ func (c *apiClient) describe(ctx context.Context, object string) (*objectDescrip
 	default:
 		return nil, fmt.Errorf("cannot describe %q; use %s", object, describableForms)
 	}
+
 	if k, ok := findKind(kind); ok && isErrorKind(err, "not-found") {
 		return nil, k.withAvailableNames(ctx, c, err)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	d.setReferences(&cfg, kind, covered)
 	if err := d.loadHealth(ctx, c, kind, name, covered); err != nil {
 		return nil, err
 	}
+
 	d.Detection = detectionTimeOf(&cfg, object, d.Health)
 	if err := d.loadControls(ctx, c, &cfg, covered); err != nil {
 		return nil, err
@@ -154,12 +161,14 @@ func (d *objectDescription) loadEndpoint(ctx context.Context, c *apiClient, name
 	if err := d.loadSpec(c.GetPool(ctx, pool)); err != nil {
 		return err
 	}
+
 	var p struct {
 		Endpoints []json.RawMessage `json:"endpoints"`
 	}
 	if err := json.Unmarshal(d.Spec, &p); err != nil {
 		return err
 	}
+
 	var names []string
 	for _, raw := range p.Endpoints {
 		var e struct{ Name string }
@@ -172,6 +181,7 @@ func (d *objectDescription) loadEndpoint(ctx context.Context, c *apiClient, name
 		}
 		names = append(names, "endpoint/"+pool+"/"+e.Name)
 	}
+
 	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, shortList(names))
 }
 
@@ -193,10 +203,12 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 	if err != nil {
 		return r, err
 	}
+
 	apex, err := dnszone.ParseName(name)
 	if err != nil {
 		return r, err
 	}
+
 	i := slices.IndexFunc(list.Items, func(z api.ZoneSummary) bool { return z.Name == apex.String() })
 	if i < 0 {
 		var names []string
@@ -205,16 +217,19 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 		}
 		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(shortList(names), "none"))
 	}
+
 	top, _, err := decode[api.RRsetPage](readResponse(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
 	if err != nil {
 		return r, err
 	}
+
 	d.Revision = list.Items[i].Revision
 	d.Spec, err = json.Marshal(struct {
 		Name    string      `json:"name"`
 		Records int         `json:"records"`
 		Apex    []api.RRset `json:"apex"`
 	}{apex.String(), list.Items[i].Records, top.Items})
+
 	for j := range cfg.Services {
 		s := &cfg.Services[j]
 		if slices.ContainsFunc(s.Owners(), func(n dnszone.Name) bool { return n.Under(apex) }) {
@@ -239,6 +254,7 @@ func (d *objectDescription) setReferences(cfg *policy.Config, kind string, cover
 	for _, p := range covered.pools {
 		pools = append(pools, "pool/"+p)
 	}
+
 	switch kind {
 	case "service":
 		d.Uses = append(d.Uses, pools...)
@@ -248,6 +264,7 @@ func (d *objectDescription) setReferences(cfg *policy.Config, kind string, cover
 	case "pool":
 		d.Uses = append(d.Uses, poolDependencies(cfg, d.Object)...)
 	}
+
 	for _, s := range covered.services {
 		d.UsedBy = append(d.UsedBy, "service/"+s)
 	}
@@ -260,17 +277,20 @@ func poolDependencies(cfg *policy.Config, object string) (list []string) {
 		if "pool/"+p.Name != object {
 			continue
 		}
+
 		for _, r := range cfg.Regions {
 			if slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.RegionOr(p) == r.Name }) {
 				list = append(list, "region/"+r.Name)
 			}
 		}
+
 		for _, m := range cfg.Monitors {
 			if slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return checkedBy(p, &e, m.Name) }) {
 				list = append(list, "monitor/"+m.Name)
 			}
 		}
 	}
+
 	return list
 }
 
@@ -282,9 +302,11 @@ func (d *objectDescription) loadHealth(ctx context.Context, c *apiClient, kind, 
 		d.Health = append(d.Health, h)
 		return err
 	}
+
 	if len(covered.endpoints) == 0 {
 		return nil
 	}
+
 	list, _, err := decode[api.HealthList](readResponse(c.ListHealth(ctx, nil)))
 	for _, h := range list.Items {
 		if !covered.covers(h.Endpoint) {
@@ -295,6 +317,7 @@ func (d *objectDescription) loadHealth(ctx context.Context, c *apiClient, kind, 
 		}
 		d.Health = append(d.Health, h)
 	}
+
 	return err
 }
 
@@ -333,11 +356,13 @@ func (d *objectDescription) loadAnswers(ctx context.Context, c *apiClient, servi
 					d.Answers = append(d.Answers, countryAnswer{s, typ, clients, part.Probability, part.Answers, part.Endpoints})
 				}
 			}
+
 			if found {
 				break
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -358,10 +383,12 @@ func completeObject(g *globalFlags) cobra.CompletionFunc {
 		if !ok {
 			return filterByPrefix([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
+
 		from := kindNames(kind)
 		if kind == "endpoint" {
 			from = endpointNames
 		}
+
 		names := g.completions(cmd.Context(), from)
 		for i := range names {
 			names[i] = kind + "/" + names[i]

@@ -24,6 +24,7 @@ func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.Endpoint
 	if i < 0 || cfg.Monitors[i].Signal != nil {
 		return nil
 	}
+
 	m := cfg.Monitors[i].WithDefaults()
 	d := &detectionTime{AtMost: m.DetectionTime(1)}
 	for _, h := range endpoints {
@@ -37,6 +38,7 @@ func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.Endpoint
 			d.Expected = max(d.Expected, m.DetectionTime(voting))
 		}
 	}
+
 	if d.Expected == 0 {
 		d.Expected = d.AtMost
 	}

@@ -22,14 +22,17 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 	if owner := ownerIn(d.Spec); owner != "" {
 		fmt.Fprintf(w, ", managed by %s", owner)
 	}
+
 	fmt.Fprint(w, "\n\nSpec\n")
 	text, err := document.EncodeValue(d.Spec, document.YAML)
 	if err != nil {
 		return err
 	}
+
 	for line := range bytes.Lines(text) {
 		fmt.Fprintf(w, "  %s", line)
 	}
+
 	d.Detection.print(w)
 	if len(d.Uses) > 0 {
 		fmt.Fprintf(w, "\nUses\n  %s\n", strings.Join(d.Uses, "\n  "))
@@ -37,6 +40,7 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 	if !strings.HasPrefix(d.Object, "service/") {
 		fmt.Fprintf(w, "\nUsed by\n  %s\n", cmp.Or(strings.Join(d.UsedBy, "\n  "), "nothing"))
 	}
+
 	if len(d.Health) > 0 {
 		fmt.Fprintln(w, "\nHealth")
 		k, _ := findKind("health")
@@ -48,10 +52,12 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 			}
 			items = append(items, raw)
 		}
+
 		rows, err := k.rows(items)
 		if err != nil {
 			return err
 		}
+
 		printTable(w, k.heading, rows)
 		if d.singleEndpoint {
 			if err := printEndpointHealth(w, items[0]); err != nil {
@@ -62,6 +68,7 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 			printTable(w, []string{"ENDPOINT", "MONITOR", "STATUS", "BALLOTS"}, rows)
 		}
 	}
+
 	d.printControls(w)
 	d.printAnswers(w)
 	return nil
@@ -121,6 +128,7 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 	if len(d.Answers) == 0 {
 		return
 	}
+
 	fmt.Fprintln(w, "\nCurrent answers by client country")
 	type same struct{ service, share, answers, endpoints string }
 	var order []same
@@ -137,6 +145,7 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 		}
 		clients[k] = append(clients[k], strings.TrimPrefix(a.Clients, "country/"))
 	}
+
 	var rows [][]string
 	for _, k := range order {
 		rows = append(rows, []string{k.service, strings.Join(clients[k], ","), k.share, k.answers, k.endpoints})

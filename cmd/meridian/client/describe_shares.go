@@ -33,6 +33,7 @@ func roundPercentages(shares []float64) []string {
 		remainder += rests[i]
 		order[i] = i
 	}
+
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rests[b], rests[a]) })
 	texts := make([]string, len(shares))
 	for rank, i := range order {
@@ -44,5 +45,6 @@ func roundPercentages(shares []float64) []string {
 			texts[i] = formatPercent(shares[i])
 		}
 	}
+
 	return texts
 }

@@ -28,17 +28,21 @@ Exits with 2 if there are differences.`,
 				params.From = &from
 				to, err = parseRevision(args[1])
 			}
+
 			if err != nil {
 				return err
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			diff, r, err := decode[api.RevisionDiff](readResponse(conn.GetRevision(cmd.Context(), to, params)))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			done, err := g.printStructured(out, r.body)
 			if err != nil {
@@ -50,6 +54,7 @@ Exits with 2 if there are differences.`,
 			if len(diff.Changes) > 0 {
 				return errFound
 			}
+
 			return nil
 		},
 	}
@@ -63,6 +68,7 @@ func printDiff(out io.Writer, diff api.RevisionDiff) {
 		}
 		fmt.Fprintln(out)
 	}
+
 	printChangesInFull(out, diff.Changes)
 	if diff.More > 0 {
 		fmt.Fprintf(out, "and %s\n", countText(diff.More, "more difference"))

@@ -66,6 +66,7 @@ Exits with 1 if a node does not respond.`,
 			if err != nil {
 				return err
 			}
+
 			q.name, q.qtype = dns.Fqdn(name), dns.TypeA
 			if len(args) > 1 {
 				t, ok := dns.StringToType[strings.ToUpper(args[1])]
@@ -74,12 +75,14 @@ Exits with 1 if a node does not respond.`,
 				}
 				q.qtype = t
 			}
+
 			if _, ok := dns.IsDomainName(q.name); !ok {
 				return fmt.Errorf("%q is not a DNS name", args[0])
 			}
 			return q.run(cmd, g)
 		},
 	}
+
 	c.Flags().StringSliceVar(&q.servers, "server", nil, "query these servers (host:port) instead of the cluster's nodes")
 	c.Flags().StringVar(&q.client, "client", "", "client address or prefix to send as EDNS Client Subnet")
 	c.Flags().BoolVar(&q.tcp, "tcp", false, "query over TCP")
@@ -92,14 +95,17 @@ func (q *digQuery) run(cmd *cobra.Command, g *globalFlags) error {
 	if err != nil {
 		return err
 	}
+
 	list, err := q.targets(cmd.Context(), g)
 	if err != nil {
 		return err
 	}
+
 	var all sync.WaitGroup
 	for i := range list {
 		all.Go(func() { q.exchange(cmd.Context(), msg.Copy(), &list[i]) })
 	}
+
 	all.Wait()
 	out := cmd.OutOrStdout()
 	if g.output != "table" {
@@ -113,6 +119,7 @@ func (q *digQuery) run(cmd *cobra.Command, g *globalFlags) error {
 	} else {
 		printDigAnswers(out, list)
 	}
+
 	for _, a := range list {
 		if a.Error != "" {
 			return fmt.Errorf("%s did not respond", cmp.Or(a.Node, a.Server))
@@ -130,6 +137,7 @@ func (q *digQuery) message() (*dns.Msg, error) {
 	if q.client == "" {
 		return m, nil
 	}
+
 	p, err := netip.ParsePrefix(q.client)
 	if err != nil {
 		a, err := netip.ParseAddr(q.client)
@@ -138,10 +146,12 @@ func (q *digQuery) message() (*dns.Msg, error) {
 		}
 		p = netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen())
 	}
+
 	family := uint16(1)
 	if p.Addr().Is6() {
 		family = 2
 	}
+
 	m.IsEdns0().Option = append(m.IsEdns0().Option, &dns.EDNS0_SUBNET{
 		Code: dns.EDNS0SUBNET, Family: family, SourceNetmask: uint8(p.Bits()), Address: p.Masked().Addr().AsSlice(),
 	})
@@ -155,22 +165,27 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 	for _, s := range q.servers {
 		list = append(list, digAnswer{Server: withDNSPort(s)})
 	}
+
 	if len(list) > 0 {
 		return list, nil
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return nil, err
 	}
+
 	status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(ctx)))
 	if err != nil {
 		return nil, err
 	}
+
 	for _, m := range status.Members {
 		if len(m.Dns) > 0 {
 			list = append(list, digAnswer{Node: m.Node, Server: dialableAddress(m.Dns[0], m.Cluster)})
 		}
 	}
+
 	if len(list) == 0 {
 		return nil, errors.New("no node reports a DNS address; list the servers with --server")
 	}
@@ -190,6 +205,7 @@ func dialableAddress(listen, cluster string) string {
 	if other, _, err := net.SplitHostPort(cluster); err == nil && other != "" {
 		host = other
 	}
+
 	return net.JoinHostPort(host, port)
 }
 
@@ -197,22 +213,26 @@ func dialableAddress(listen, cluster string) string {
 func (q *digQuery) exchange(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+
 	res, took, err := dnsclient.Client{Timeout: 2 * time.Second, TCPOnly: q.tcp}.Exchange(ctx, msg, a.Server)
 	a.Answers = []string{}
 	if err != nil {
 		a.Status, a.Error = "no answer", err.Error()
 		return
 	}
+
 	a.Status, a.Took = dns.RcodeToString[res.Rcode], took.Round(10*time.Microsecond).String()
 	if res.Rcode == dns.RcodeSuccess && len(res.Answer) == 0 {
 		a.Status = "NODATA"
 	}
+
 	for i, rr := range res.Answer {
 		if h := rr.Header(); i == 0 || h.Ttl < a.TTL {
 			a.TTL = h.Ttl
 		}
 		a.Answers = append(a.Answers, strings.TrimPrefix(rr.String(), rr.Header().String()))
 	}
+
 	slices.Sort(a.Answers)
 	if opt := res.IsEdns0(); opt != nil {
 		for _, o := range opt.Option {
@@ -235,6 +255,7 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 		if len(a.Answers) > 0 {
 			ttl = strconv.FormatUint(uint64(a.TTL), 10)
 		}
+
 		answers := strings.Join(a.Answers, " ")
 		if a.Error != "" {
 			answers = a.Error
@@ -244,6 +265,7 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 		}
 		rows = append(rows, []string{orDash(a.Node), a.Server, a.Status, ttl, scope, orDash(answers)})
 	}
+
 	slices.SortStableFunc(rows, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
 	printTable(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
 	switch answered := len(list) - countErrors(list); {

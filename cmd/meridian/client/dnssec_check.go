@@ -47,14 +47,17 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) 
 	if err != nil {
 		return err
 	}
+
 	options, err := f.options(cmd)
 	if err != nil {
 		return err
 	}
+
 	report, err := dnscheck.Check(cmd.Context(), zone, options)
 	if err != nil {
 		return fmt.Errorf("cannot check %s: %v", zone, err)
 	}
+
 	done, err := g.printStructuredValue(cmd.OutOrStdout(), report)
 	if err != nil {
 		return err
@@ -65,6 +68,7 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) 
 	if report.Result != dnscheck.Secure {
 		return errFound
 	}
+
 	return nil
 }
 
@@ -76,12 +80,15 @@ func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err 
 			return o, err
 		}
 	}
+
 	if o.Anchors, err = dnscheck.ParseAnchors(string(anchors)); err != nil {
 		return o, fmt.Errorf("--trust-anchor %s: %w", f.anchorFile, err)
 	}
+
 	for _, server := range trimEach(f.servers) {
 		o.Servers = append(o.Servers, withDNSPort(server))
 	}
+
 	resolver := f.resolver
 	if resolver == "" {
 		system, err := dns.ClientConfigFromFile("/etc/resolv.conf")
@@ -90,6 +97,7 @@ func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err 
 		}
 		resolver = system.Servers[0]
 	}
+
 	o.Resolver = withDNSPort(resolver)
 	return o, nil
 }
@@ -112,11 +120,13 @@ func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
 		}
 		rows = append(rows, []string{link.Zone.String(), link.Result, tags(link.DS), tags(link.Keys), expires})
 	}
+
 	printTable(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
 	printWarnings(w, report.Warnings)
 	for _, problem := range report.Problems {
 		fmt.Fprintln(w, "problem:", problem)
 	}
+
 	fmt.Fprintf(w, "%s is %s: %s.\n", report.Zone, report.Result, map[string]string{
 		dnscheck.Secure:   "its keys, answers and denials validate",
 		dnscheck.Insecure: "resolvers accept its answers without validating them",

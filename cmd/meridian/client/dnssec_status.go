@@ -43,10 +43,12 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 			if state != "" && !slices.Contains(signingStates, state) {
 				return fmt.Errorf("--wait must be one of %s, not %q", strings.Join(signingStates, ", "), state)
 			}
+
 			progress := cmd.ErrOrStderr()
 			if !isTerminal(progress) {
 				progress = io.Discard
 			}
+
 			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				if state != "" {
 					if err := conn.awaitSigningState(ctx, progress, args[0], state, limit); err != nil {
@@ -57,6 +59,7 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 			}, printSigningStatus)
 		},
 	}
+
 	c.Flags().StringVar(&state, "wait", "", "wait until the zone is in this state")
 	c.Flags().Var((*durationFlag)(&limit), "max-wait", "fail if --wait takes longer than this")
 	return c
@@ -71,6 +74,7 @@ func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, z
 		if err != nil || status.State == state {
 			return err
 		}
+
 		var text strings.Builder
 		if printSigningState(&text, status); text.String() != shown {
 			shown = text.String()
@@ -79,6 +83,7 @@ func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, z
 		if limit > 0 && time.Since(began) >= limit {
 			return fmt.Errorf("stopped waiting for DNSSEC: zone %s is still %s after %v; see meridian zone status %[1]s", status.Zone, signingStateText(status.State), limit)
 		}
+
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -101,6 +106,7 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 			if err != nil {
 				return err
 			}
+
 			status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), args[0])))
 			switch {
 			case err != nil:
@@ -112,9 +118,11 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 			case len(status.Ds) == 0:
 				return fmt.Errorf("it is too early to publish a DS record: zone %s is waiting for %s", status.Zone, signingWaitText(status))
 			}
+
 			if status.DsWithoutKey {
 				status.Warnings = append(status.Warnings, status.Action)
 			}
+
 			printWarnings(cmd.ErrOrStderr(), status.Warnings)
 			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{"zone": status.Zone, "ds": status.Ds})
 			if !done && err == nil {
@@ -141,9 +149,11 @@ func printSigningState(w io.Writer, s api.Dnssec) {
 	} else if s.State == "rolling" {
 		fmt.Fprintf(w, "Step: %s (the last).\n", s.Step)
 	}
+
 	if s.Waiting != "" {
 		fmt.Fprintf(w, "Waiting for %s.\n", signingWaitText(s))
 	}
+
 	if s.Action != "" {
 		fmt.Fprintf(w, "Action needed: %s\n", s.Action)
 	} else if s.State == "waiting-for-ds" && s.Waiting == "" && s.Policy.Parent.None {
@@ -158,6 +168,7 @@ func printSigningStatus(w io.Writer, s api.Dnssec) {
 	if len(s.Keys) == 0 {
 		return
 	}
+
 	validity := strings.Replace(s.Validity, "h0m0s", "h", 1)
 	fmt.Fprintf(w, "Denial is %s. Signatures are valid for %s. The DNSKEY TTL is %ds.\n\n", s.Denial, validity, s.KeyTTL)
 	printZoneKeys(w, s)
@@ -173,6 +184,7 @@ func printSigningStatus(w io.Writer, s api.Dnssec) {
 		}
 		rows = append(rows, []string{server.Server, cmp.Or(strings.Join(tags, ", "), "none")})
 	}
+
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
 		printTable(w, []string{"PARENT SERVER", "DS FOR KEYS"}, rows)
@@ -192,6 +204,7 @@ func printZoneKeys(w io.Writer, s api.Dnssec) {
 		}
 		rows = append(rows, []string{strconv.Itoa(k.Tag), k.Role, k.Algorithm, keyUseText(k), ends})
 	}
+
 	for _, k := range s.Foreign {
 		rows = append(rows, []string{strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, formatTimeOrDash(k.DropAt)})
 	}
@@ -210,5 +223,6 @@ func keyUseText(k api.ZoneKey) string {
 	if k.SignsZone {
 		uses = append(uses, "signs zone")
 	}
+
 	return orDash(strings.Join(uses, ", "))
 }

@@ -34,6 +34,7 @@ To require approved drafts for certain objects, add reviewRules to the configura
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(draftListCommand(g), draftShowCommand(g), draftCreateCommand(g), draftReviewCommand(g, "approve"), draftReviewCommand(g, "reject"), draftCanaryCommand(g), draftPublishCommand(g), draftWithdrawCommand(g))
 	return c
 }
@@ -94,6 +95,7 @@ func draftNames(ctx context.Context, c *apiClient) (names []string) {
 	if err != nil {
 		return nil
 	}
+
 	for _, v := range list.Items {
 		if v.State == "open" {
 			names = append(names, v.Id+"\t"+v.Title)
@@ -124,6 +126,7 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 					}
 					fmt.Fprintln(out)
 				}
+
 				if k := d.Canary; k != nil {
 					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), formatTime(k.StartedAt), formatTime(k.EndsAt))
 					if len(k.AbortWhen) > 0 {
@@ -134,14 +137,17 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 						fmt.Fprintf(out, "  %s\n", k.Problem)
 					}
 				}
+
 				if d.State != "open" {
 					return
 				}
+
 				fmt.Fprintln(out)
 				printChangesInFull(out, v.Changes)
 				if v.Effects != nil && (len(v.Effects)+v.Records > 0 || !slices.ContainsFunc(v.Changes, startsDNSSECSteps)) {
 					printEffects(out, v.Effects, v.Records)
 				}
+
 				printDraftHealth(out, v)
 				printWarnings(out, v.Warnings)
 				if !v.Fits {
@@ -166,6 +172,7 @@ func printDraftHealth(out io.Writer, v api.DraftShown) {
 		}
 		fmt.Fprintln(out)
 	}
+
 	if len(v.Conditions) > 0 {
 		fmt.Fprintln(out, "The canary aborts if any of these becomes true:")
 		for _, k := range v.Conditions {
@@ -196,20 +203,24 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 			if file == "" && records != (recordFlags{}) {
 				return fmt.Errorf("--replace-records and --keep-records apply only to -f FILE")
 			}
+
 			body := map[string]any{"title": title}
 			if file != "" {
 				text, err := readText(cmd, file)
 				if err != nil {
 					return err
 				}
+
 				doc, err := document.Decode(text, file)
 				if err != nil {
 					return err
 				}
+
 				plain, err := document.Encode(doc, document.JSON)
 				if err != nil {
 					return err
 				}
+
 				config := map[string]any{"document": json.RawMessage(plain), "merge": !prune, "force": force}
 				if records != (recordFlags{}) {
 					config["replaceRecords"], config["keepRecords"] = records.replace, records.keep
@@ -220,9 +231,11 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 			} else {
 				body["rollback"], body["force"] = rollbackTo, force
 			}
+
 			return sendDraft(cmd, g, dryRun, into, body)
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	c.Flags().StringVarP(&file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().StringVar(&title, "title", "", "one-line summary of the change")
@@ -242,10 +255,12 @@ func sendDraft(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, into strin
 	if err != nil {
 		return err
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	ctx := cmd.Context()
 	call := func() (*http.Response, error) {
 		if into != "" {
@@ -256,14 +271,17 @@ func sendDraft(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, into strin
 	if done, err := dryRun.preview(cmd, g, conn, call, "the draft only; no DNS answers change"); done || err != nil {
 		return err
 	}
+
 	created, r, err := decode[api.DraftWritten](readResponse(call()))
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	fmt.Fprintf(out, "Created draft %s. Review it: meridian draft show %s\n", created.Id, created.Id)
 	printUndo(out, "draft", "withdraw", created.Id)
 	return nil
@@ -278,21 +296,26 @@ func draftActionCommand(g *globalFlags, c *cobra.Command, impact string, call fu
 		if err != nil {
 			return err
 		}
+
 		send := func() (*http.Response, error) { return call(cmd, conn, args[0]) }
 		if done, err := dryRun.preview(cmd, g, conn, send, impact); done || err != nil {
 			return err
 		}
+
 		result, r, err := decode[api.WriteResult](readResponse(send()))
 		if err != nil {
 			return err
 		}
+
 		out := cmd.OutOrStdout()
 		if done, err := g.printStructured(out, r.body); done || err != nil {
 			return err
 		}
+
 		after(cmd, args[0], result)
 		return nil
 	}
+
 	dryRun = addDryRunFlag(c)
 	return withDraftIDArg(g, c)
 }
@@ -304,6 +327,7 @@ func draftReviewCommand(g *globalFlags, verdict string) *cobra.Command {
 	if verdict == "reject" {
 		done, short = "Rejected", "Reject a draft with a comment"
 	}
+
 	c := &cobra.Command{Use: verdict + " ID", Short: short, Example: "  meridian draft " + verdict + " d17 --comment \"the weights add up\""}
 	c.Flags().StringVar(&comment, "comment", "", "review comment")
 	return draftActionCommand(g, c, "the draft's reviews only; no DNS answers change",
@@ -332,11 +356,13 @@ The canary rolls back automatically if an --abort-when condition becomes true:
 Endpoints that the draft adds are not probed until it is published.`,
 		Example: "  meridian draft canary d17 --node ns1 --for 10m --abort-when signal:slo\n  meridian draft canary d17 --end",
 	}
+
 	c.Flags().StringArrayVar(&body.Nodes, "node", nil, "node that serves the draft (repeatable)")
 	c.Flags().StringVar(&body.For, "for", "10m", "duration of the canary, 10s to 168h")
 	c.Flags().BoolVar(&body.Hold, "hold", false, "do not publish automatically when the time is up")
 	c.Flags().StringArrayVar(&body.AbortWhen, "abort-when", nil, "abort on this condition, such as down:pool/NAME or signal:NAME (repeatable)")
 	c.Flags().BoolVar(&end, "end", false, "stop the canary now")
+
 	return draftActionCommand(g, c, "DNS answers from the canary nodes",
 		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
 			if end {

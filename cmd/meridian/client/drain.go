@@ -49,6 +49,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 		Args: exactlyOneArg("TARGET", targetForms), ValidArgsFunction: completeArgs(g, targetNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
+
 	f.addFlags(c, g)
 	f.addRampFlags(c)
 	f.breakGlass.addFlags(c)

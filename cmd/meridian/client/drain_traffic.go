@@ -40,6 +40,7 @@ func trafficWaitText(t *api.Tail, live bool) string {
 	case *t.Share >= 0.9:
 		return "waiting: at least 90% of the traffic remains"
 	}
+
 	return fmt.Sprintf("waiting: less than %d%% of the traffic remains", int(*t.Share*10)*10+10)
 }
 
@@ -53,10 +54,12 @@ func printTail(w io.Writer, v api.Control) {
 		}
 		return
 	}
+
 	c := curveOf(v.Tail)
 	if line := c.Sparkline(sparklineWidth); line != "" {
 		fmt.Fprintf(w, "0s %s %v\n%s\n", line, v.Tail.ThroughAt.Sub(v.Tail.StartAt), c.Milestones())
 	}
+
 	verdict := ""
 	switch {
 	case !closed:

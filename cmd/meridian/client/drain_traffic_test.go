@@ -26,6 +26,7 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 		addr := apiServer(t, node).URL
 		start := time.Unix(0, node.State().Clock).Add(time.Second) // when the drain will begin
 		node.SetTime(start.Add(time.Minute))
+
 		for _, id := range node.State().EndpointsOf(policy.Target{Kind: "region", Name: "us-east"}) {
 			for second := -60; c.seconds > 0 && second < c.seconds; second++ {
 				at, count := start.Add(time.Duration(second)*time.Second), c.rate
@@ -35,6 +36,7 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 				node.Observe([]policy.Observation{{At: at, Endpoint: id, Count: count}, {At: at.Add(time.Second), Endpoint: id, Heartbeat: time.Second}})
 			}
 		}
+
 		if out, code := runLine(t, addr, "drain region/us-east --reason x --until-below 1% --timeout 1ms", ""); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("%s: %d: %s", name, code, out)
 		}
@@ -45,10 +47,12 @@ func TestServersLearnOfDrains(t *testing.T) {
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	out, _ := runLine(t, addr, "token create web --role drain-status", "")
+
 	conn, err := (&globalFlags{addr: addr, token: strings.Fields(out)[0], output: "table"}).connect()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	expect := func(want string) {
 		t.Helper()
 		got, _, err := decode[api.DrainStatus](readResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
@@ -56,11 +60,13 @@ func TestServersLearnOfDrains(t *testing.T) {
 			t.Errorf("%+v, %v; want %s", got, err, want)
 		}
 	}
+
 	expect("serving")
 	runLine(t, addr, "drain region/us-east --reason x", "")
 	expect("drained")
 	node.SetTime(time.Unix(0, node.State().Clock))
 	expect("draining")
+
 	if _, err := conn.config(t.Context()); !isErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
 		t.Errorf("reading the configuration: %v", err)
 	}
@@ -76,12 +82,14 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 	if out, code := runLine(t, addr, "observe - --endpoint 192.0.2.11 --ignore-path /ping", log); code != 0 {
 		t.Fatal(out)
 	}
+
 	total := 0
 	for _, r := range node.Residual(t.Context(), policy.ResidualQuery{Names: []string{"192.0.2.11"}}).Items {
 		if total += r.Count; r.Client.String() != "91.10.3.0/24" {
 			t.Errorf("counted %+v", r)
 		}
 	}
+
 	if total != 2 {
 		t.Errorf("%d requests", total)
 	}
@@ -97,6 +105,7 @@ func TestObserveVouchesOnlyForWhatItRead(t *testing.T) {
 	if o.closePeriod(from, from.Add(time.Second), nil) == nil || o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
 		t.Errorf("backlog: %+v", o.backlog)
 	}
+
 	o.counts[netip.MustParsePrefix("192.0.2.0/24")] = 1 // from the file that can be read
 	if o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
 		t.Errorf("with one file unread, the backlog is %+v", o.backlog)

@@ -30,6 +30,7 @@ abort conditions becomes true. It always removes its own controls.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(drillPlansCommand(g), drillPreflightCommand(g), drillStartCommand(g), drillListCommand(g), drillShowCommand(g), drillActionCommand(g, "abort"), drillActionCommand(g, "approve"), drillReportCommand(g))
 	return c
 }
@@ -92,6 +93,7 @@ func activeDrillNames(ctx context.Context, c *apiClient) (names []string) {
 	if err != nil {
 		return nil
 	}
+
 	for _, r := range list.Items {
 		if !r.Over {
 			names = append(names, r.Id+"\t"+r.Plan.Name+" "+string(r.Phase))
@@ -124,6 +126,7 @@ func drillPreflightCommand(g *globalFlags) *cobra.Command {
 			if err == nil && failed != "" {
 				return fmt.Errorf("drill %s cannot start: the %s check failed", args[0], failed)
 			}
+
 			return err
 		},
 	}
@@ -165,14 +168,17 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 			if err := follow.checkPlan(cmd.Context(), conn, body); err != nil {
 				return err
 			}
+
 			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, body) }
 			if done, err := dryRun.preview(cmd, g, conn, send, "the plan's targets (see meridian drill preflight)"); done || err != nil {
 				return err
 			}
+
 			created, r, err := decode[api.DraftWritten](readResponse(send()))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			if done, err := g.printStructured(out, r.body); err != nil {
 				return err
@@ -182,6 +188,7 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 					return nil
 				}
 			}
+
 			fmt.Fprintf(out, "Started drill %s from plan %s.\n", markPractice(created.Id, body.Practice), body.Plan)
 			if !follow.enabled() {
 				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
@@ -191,6 +198,7 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 			return follow.run(cmd.Context(), out, conn, created.Id)
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	c.Flags().BoolVar(&body.Practice, "practice", false, "run the checks and show the schedule without moving traffic")
@@ -242,11 +250,13 @@ func drillShowCommand(g *globalFlags) *cobra.Command {
 				}
 				return follow.run(cmd.Context(), cmd.OutOrStdout(), conn, args[0])
 			}
+
 			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.GetDrill(ctx, args[0])
 			}, printDrill)
 		},
 	}
+
 	follow.addFlags(c)
 	return c
 }
@@ -256,10 +266,12 @@ func printDrill(out io.Writer, r api.Drill) {
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")
 	}
+
 	fmt.Fprintln(out)
 	if r.Problem != "" {
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
 	}
+
 	if r.Met != nil && !r.Practice {
 		fmt.Fprintf(out, "Recovery target of %s: %s", r.Plan.Rto, strings.ReplaceAll(r.TargetResult, "-", " "))
 		if r.Achieved != "" {
@@ -267,15 +279,18 @@ func printDrill(out io.Writer, r api.Drill) {
 		}
 		fmt.Fprintln(out)
 	}
+
 	if !r.Over {
 		fmt.Fprintf(out, "Times out at %s.\n", formatTimeMillis(r.ExpiresAt))
 	}
+
 	fmt.Fprintln(out)
 	printDrillSteps(out, r)
 	if len(r.Checks) > 0 {
 		fmt.Fprintln(out)
 		printPreflightChecks(out, r.Checks)
 	}
+
 	fmt.Fprintln(out)
 	for _, n := range r.Timeline {
 		printTimelineEntry(out, n.At, 16, string(n.Phase), n.Text)
@@ -311,6 +326,7 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 	if verb == "approve" {
 		short, done, undoHint = "Approve someone else's drill so it can continue", "Approved", "abort the drill"
 	}
+
 	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Short: short, Example: "  meridian drill " + verb + " d17",
@@ -320,6 +336,7 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			send := func() (*http.Response, error) {
 				if verb == "approve" {
 					return conn.ApproveDrill(cmd.Context(), args[0], nil)
@@ -329,20 +346,24 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 			if done, err := dryRun.preview(cmd, g, conn, send, "the drill's targets"); done || err != nil {
 				return err
 			}
+
 			w, r, err := decode[api.WriteResult](readResponse(send()))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintf(out, "%s drill %s.\n", done, args[0])
 			printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			printNoUndo(out, undoHint)
 			return nil
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c

@@ -60,6 +60,7 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 	if err != nil {
 		return err
 	}
+
 	var report api.Report
 	if r.Phase != "skipped" { // which has no report
 		report, err = awaitReport(ctx, conn, id)
@@ -67,6 +68,7 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 	if r.Phase != "done" {
 		return fmt.Errorf("failover drill %s did not complete: it ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
 	}
+
 	switch {
 	case r.Practice:
 		printDrillSteps(out, r)
@@ -86,6 +88,7 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 	default:
 		fmt.Fprintf(out, "Drill %s is done.\n", id)
 	}
+
 	if !f.failOnMiss {
 		return nil
 	}
@@ -112,20 +115,24 @@ func followTimeline(ctx context.Context, out io.Writer, conn *apiClient, id stri
 			}
 			return nil
 		}
+
 		r, res, err := decode[api.Drill](readResponse(conn.GetDrill(ctx, id, query)))
 		if err != nil {
 			return r, err
 		}
+
 		for i, n := range r.Timeline {
 			if i >= shown && !n.At.Before(last) {
 				printTimelineEntry(out, n.At, 10, n.Phase, n.Text)
 				last = n.At
 			}
 		}
+
 		shown = len(r.Timeline)
 		if r.Over {
 			return r, nil
 		}
+
 		index = res.header.Get("X-Index")
 		if _, err := strconv.ParseUint(index, 10, 64); err != nil {
 			return r, errors.New("cannot follow the drill: the response has no X-Index header, which is needed to wait for the next update; check whether a proxy in front of the API removes it")

@@ -29,10 +29,12 @@ forms support -o json.`,
 			if len(args) == 0 {
 				return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
 			}
+
 			media, ok := map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}[as]
 			if !ok {
 				return fmt.Errorf("--as must be markdown, html or junit, not %q", as)
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
@@ -40,6 +42,7 @@ forms support -o json.`,
 			if g.output == "json" || g.output == "yaml" {
 				media = "application/json"
 			}
+
 			r, err := readResponse(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
 				req.Header.Set("Accept", media)
 				return nil
@@ -50,10 +53,12 @@ forms support -o json.`,
 			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 				return err
 			}
+
 			_, err = cmd.OutOrStdout().Write(r.body)
 			return err
 		},
 	}
+
 	c.Flags().StringVar(&as, "as", "markdown", "report format: markdown, html or junit")
 	return c
 }
@@ -65,6 +70,7 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 		if v.Met != nil {
 			met = map[bool]string{true: "yes", false: "no"}[*v.Met]
 		}
+
 		achieved := orDash(recoveryText(&v))
 		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
 			if achieved = roundDuration(o.Total); o.AtLeast {

@@ -47,6 +47,7 @@ func captureRequest(req *http.Request) (*capturedRequest, error) {
 	if req.Body == nil {
 		return w, nil
 	}
+
 	body, err := io.ReadAll(req.Body)
 	if err != nil {
 		return nil, err
@@ -55,6 +56,7 @@ func captureRequest(req *http.Request) (*capturedRequest, error) {
 		w.Body = body
 		return w, nil
 	}
+
 	w.Body, err = json.Marshal(fmt.Sprintf("%d bytes of %s", len(body), req.Header.Get("Content-Type")))
 	return w, err
 }
@@ -65,12 +67,14 @@ func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient,
 	if !d.enabled {
 		return false, nil
 	}
+
 	conn.transport.captureWrites = true
 	_, err = call() //nolint:bodyclose // nothing is sent
 	conn.transport.captureWrites = false
 	if !errors.Is(err, errRequestCaptured) {
 		return true, err
 	}
+
 	out, sent := cmd.OutOrStdout(), conn.transport.captured
 	if g.output != "table" {
 		body, err := json.MarshalIndent(struct {
@@ -84,21 +88,26 @@ func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient,
 		if err == nil && d.validate != nil {
 			err = d.validate()
 		}
+
 		return true, err
 	}
+
 	fmt.Fprintf(out, "Would send %s %s\n", sent.Method, sent.Path)
 	if sent.Reason != "" {
 		fmt.Fprintf(out, "  Reason: %s\n", sent.Reason)
 	}
+
 	if len(sent.Body) > 0 {
 		var b bytes.Buffer
 		if json.Indent(&b, sent.Body, "  ", "  ") == nil {
 			fmt.Fprintf(out, "  %s\n", b.String())
 		}
 	}
+
 	for _, t := range impact {
 		fmt.Fprintf(out, "Impact: %s.\n", t)
 	}
+
 	if d.validate != nil {
 		fmt.Fprintln(out, "Dry run: nothing was changed.")
 		if err := d.validate(); err != nil {
@@ -107,6 +116,7 @@ func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient,
 		fmt.Fprintln(out, "The cluster would accept this request now.")
 		return true, nil
 	}
+
 	fmt.Fprintln(out, "Dry run: nothing was changed. The cluster cannot check this request in advance and may still reject it.")
 	return true, nil
 }

@@ -60,6 +60,7 @@ func noteBareDurations(cmd *cobra.Command) {
 		if f == nil {
 			continue
 		}
+
 		if v, ok := f.Value.(*secondsByDefault); ok && v.seconds > 0 {
 			read := countText(int(v.seconds), "second")
 			if v.seconds >= 60 {

@@ -19,6 +19,7 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 			if !duration.MatchString(m[2]) || ((name == "since" || name == "until") && c.Name() != "residual") { // these refuse a number
 				continue
 			}
+
 			found++
 			var errs strings.Builder
 			c.SetErr(&errs)
@@ -30,6 +31,7 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 			}
 		}
 	})
+
 	if found < 30 {
 		t.Errorf("only %d duration flags were found", found)
 	}

@@ -32,6 +32,7 @@ func (t escapingWriter) Write(p []byte) (int, error) {
 			}
 		}
 	}
+
 	b.WriteString(escapeExcept(text[done:], "\n\t"))
 	if _, err := io.WriteString(t.w, b.String()); err != nil {
 		return 0, err
@@ -63,6 +64,7 @@ func escapeExcept(s, keep string) string {
 		}
 		s = s[size:]
 	}
+
 	return b.String()
 }
 

@@ -20,15 +20,18 @@ func TestControlCharactersFromUsersAreEscaped(t *testing.T) {
 	body := `{"reason":` + string(reason) + `,"changes":[{"putObject":{"pool":{"name":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}}}]}`
 	req, _ := http.NewRequest(http.MethodPost, addr+"/api/v1/changes", strings.NewReader(body))
 	req.Header = http.Header{"Authorization": {"Bearer " + webtest.Token}, "Content-Type": {"application/json"}}
+
 	if _, err := readResponse(http.DefaultClient.Do(req)); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, line := range []string{"history", "audit"} {
 		out, code := runLine(t, addr, line, "")
 		if code != 0 || !strings.Contains(out, `x\x1b]0;`) || strings.ContainsAny(out, "\x1b\x07\u009b\u202e\r") || strings.Contains(out, "\nFORGED") {
 			t.Errorf("%s: exit code %d: %q", line, code, out)
 		}
 	}
+
 	var page struct{ Items []struct{ Reason string } }
 	out, _ := runLine(t, addr, "history -o json", "")
 	if err := json.Unmarshal([]byte(out), &page); err != nil || len(page.Items) == 0 || page.Items[0].Reason != hostileText {

@@ -56,12 +56,14 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 					fmt.Fprintln(cmd.ErrOrStderr(), "note:", hint)
 				}
 			}
+
 			if draft == "-" && w.every != "" {
 				return errors.New("--watch cannot reread a draft from standard input on each refresh; save the proposed configuration to a file and pass that file to --draft")
 			}
 			return w.run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, source, draft, assume) })
 		},
 	}
+
 	w = addWatchFlag(c)
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
 	c.Flags().StringVar(&source, "source", "", "address that the query comes from, which selects a service's inside or outside answer")
@@ -79,14 +81,17 @@ func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, sour
 	if err != nil {
 		return err
 	}
+
 	params := &api.ExplainParams{Name: args[0], Type: "A", Client: from, Source: source, Assume: assume}
 	if len(args) > 1 {
 		params.Type = args[1]
 	}
+
 	media := "application/json"
 	if g.output == "table" {
 		media = "text/plain"
 	}
+
 	call := func() (*http.Response, error) {
 		return conn.Explain(cmd.Context(), params, withHeader("Accept", media))
 	}
@@ -100,10 +105,12 @@ func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, sour
 			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), withHeader("Accept", media))
 		}
 	}
+
 	r, err := readResponse(call())
 	if err != nil {
 		return err
 	}
+
 	done, err := g.printStructured(cmd.OutOrStdout(), r.body)
 	if !done && err == nil {
 		_, err = cmd.OutOrStdout().Write(r.body)

@@ -82,6 +82,7 @@ var loadSchemas = sync.OnceValues(func() (map[string]*schema, error) {
 			Schemas map[string]*schema `yaml:"schemas"`
 		} `yaml:"components"`
 	}
+
 	err := yaml.Unmarshal(api.Document(), &doc)
 	for name, s := range doc.Components.Schemas {
 		s.name = name
@@ -99,9 +100,11 @@ func (s *schema) resolve(all map[string]*schema) *schema {
 		} else {
 			s = s.AllOf[0]
 		}
+
 		if s == nil {
 			return beside
 		}
+
 		if beside.Description != "" || len(beside.Examples) > 0 || beside.Default != nil {
 			merged := *s
 			merged.Description = cmp.Or(beside.Description, s.Description)
@@ -114,6 +117,7 @@ func (s *schema) resolve(all map[string]*schema) *schema {
 			s = &merged
 		}
 	}
+
 	return s
 }
 
@@ -124,6 +128,7 @@ func (s *schema) fields(all map[string]*schema) (list properties) {
 	if s.Items != nil {
 		list = append(list, s.Items.fields(all)...)
 	}
+
 	for _, o := range slices.Concat(s.OneOf, s.AllOf) {
 		for _, p := range o.fields(all) {
 			if !slices.ContainsFunc(list, func(q property) bool { return q.name == p.name }) {
@@ -152,6 +157,7 @@ func rootFields(all map[string]*schema) properties {
 			list = append(list, property{k.Name, p.resolve(all).Items})
 		}
 	}
+
 	for _, k := range [][2]string{{"config", "Config"}, {"control", "ControlRequest"}, {"oidc", "OIDC"}, {"signal", "SignalPut"}, {"token", "TokenWrite"}} {
 		if s := all[k[1]]; s != nil {
 			list = append(list, property{k[0], s})
@@ -177,20 +183,24 @@ func lookupField(path string) (at *schema, isRequired, ok bool, err error) {
 	if err != nil {
 		return nil, false, false, err
 	}
+
 	children := rootFields(all)
 	var parent *schema
 	for i, part := range strings.Split(path, ".") {
 		if k, ok := findObjectKind(part); i == 0 && ok {
 			part = k.Name
 		}
+
 		n := slices.IndexFunc(children, func(p property) bool { return p.name == part || (i == 0 && p.name+"s" == part) })
 		if n < 0 {
 			return nil, false, false, nil
 		}
+
 		isRequired = parent != nil && slices.Contains(parent.requiredFields(all), children[n].name)
 		at = children[n].schema
 		parent, children = at, at.fields(all)
 	}
+
 	return at.resolve(all), isRequired, true, nil
 }
 
@@ -201,15 +211,18 @@ func mistypedFieldHint(path string) string {
 	if i < 0 || !strings.Contains(path[:i], ".") {
 		return ""
 	}
+
 	at, _, ok, err := lookupField(path[:i])
 	if !ok || err != nil {
 		return mistypedFieldHint(path[:i])
 	}
+
 	all, _ := loadSchemas() // cached, and loaded without error above
 	var names []string
 	for _, p := range at.fields(all) {
 		names = append(names, p.name)
 	}
+
 	last, _, _ := strings.Cut(path[i+1:], ".")
 	return fmt.Sprintf("%s has no field %q, so this is treated as a DNS name; available fields: %s", path[:i], last, cmp.Or(strings.Join(names, ", "), "none"))
 }
@@ -276,6 +289,7 @@ func (s *schema) typeText(all map[string]*schema) string {
 	case len(r.Type) == 0 && len(r.AllOf) > 0, slices.Contains(r.Type, "object") && r.name != "":
 		return cmp.Or(r.name, "object")
 	}
+
 	return cmp.Or(strings.Join(r.Type, " or "), "any")
 }
 
@@ -306,6 +320,7 @@ func (s *schema) rangeText(all map[string]*schema) string {
 			parts = append(parts, high+what+" at most")
 		}
 	}
+
 	between(formatOptionalFloat(r.Minimum), formatOptionalFloat(r.Maximum), "")
 	if r.Above != nil {
 		parts = append(parts, "above "+formatFloat(*r.Above))
@@ -313,6 +328,7 @@ func (s *schema) rangeText(all map[string]*schema) string {
 	if r.Below != nil {
 		parts = append(parts, "below "+formatFloat(*r.Below))
 	}
+
 	between(formatOptionalInt(r.MinItems), formatOptionalInt(r.MaxItems), " items")
 	between(formatOptionalInt(r.MinLength), formatOptionalInt(r.MaxLength), " characters")
 	for _, o := range r.OneOf {

@@ -11,6 +11,7 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	reported := 0
 	var walk func(path string, depth int)
 	walk = func(path string, depth int) {
@@ -18,37 +19,46 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 		if !ok || err != nil {
 			t.Fatalf("%s: %v %v", path, ok, err)
 		}
+
 		var b bytes.Buffer
 		if err := printFieldDoc(&globalFlags{output: "table"}, &b, path, s, isRequired); err != nil {
 			t.Error(err)
 		}
+
 		for l := range strings.Lines(b.String()) {
 			if len([]rune(l)) > maxLineWidth+1 {
 				t.Errorf("%s: a line is too long: %s", path, l)
 			}
 		}
+
 		if f := s.doc(path, isRequired); f.Type == "" || f.Type == "any" {
 			t.Errorf("%s has no type", path)
 		}
+
 		reported++
 		if depth > 3 {
 			return
 		}
+
 		for _, p := range s.fields(all) {
 			walk(path+"."+p.name, depth+1)
 		}
 	}
+
 	for _, k := range rootFields(all) {
 		walk(k.name, 1)
 	}
+
 	if reported < 300 {
 		t.Errorf("only %d fields were found", reported)
 	}
+
 	for path, want := range map[string]string{"pool.endpoints.weight": "0 to 1000000", "monitor.fall": "1 to 100", "pools.endpoints.weight": "0 to 1000000"} {
 		if s, _, ok, _ := lookupField(path); !ok || s.doc(path, false).Range != want {
 			t.Errorf("%s: %+v", path, s)
 		}
 	}
+
 	for _, name := range []string{"www.example.com", "pool.example.com", "pool.", "POOL", "pool..name", "", ".", "endpoint.com", "name"} {
 		if _, _, ok, _ := lookupField(name); ok {
 			t.Errorf("%q is taken for a field", name)

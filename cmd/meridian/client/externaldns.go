@@ -45,15 +45,18 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 			if err != nil {
 				return err
 			}
+
 			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, trimEach(zones), log)
 			if err != nil {
 				return err
 			}
+
 			provider.SharePools(trimEach(shared))
 			provider.AllowRemoval(trimEach(removable))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
+
 			if health != "" {
 				group.Go(func() error {
 					return serveHTTP(ctx, "--health-listen", health, http.HandlerFunc(externaldns.HandleHealth), log)
@@ -62,6 +65,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 			return group.Wait()
 		},
 	}
+
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:8888", "address for ExternalDNS to call")
 	c.Flags().StringVar(&health, "health-listen", "", "another address that only answers health probes")
 	c.Flags().StringSliceVar(&zones, "zone", nil, "zone to manage; repeat for more (default: all)")
@@ -76,6 +80,7 @@ func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog
 	if err != nil {
 		return fmt.Errorf("%w; choose another address with %s", err, flag)
 	}
+
 	log.Info("listening", strings.TrimPrefix(flag, "--"), l.Addr().String())
 	server := &http.Server{Handler: h, ReadTimeout: time.Minute, WriteTimeout: 10 * time.Minute}
 	defer context.AfterFunc(ctx, func() { server.Close() })()
@@ -119,11 +124,13 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = w.call(ctx, http.MethodPost, path, data)
 	r, ok := errors.AsType[*apiError](err)
 	if !ok || r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
 		return err
 	}
+
 	for i := range r.Problems { // these positions refer to a request that the operator never sees
 		r.Problems[i].Line, r.Problems[i].Pointer = 0, ""
 	}

@@ -26,11 +26,13 @@ func (w *webhookFixture) restart(token string, shared ...string) *strings.Builde
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	log := new(strings.Builder)
 	provider, err := externaldns.New(w.t.Context(), webhookCluster{conn}, nil, slog.New(slog.NewTextHandler(log, nil)))
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	provider.SharePools(shared)
 	w.handler = provider.Handler()
 	return log

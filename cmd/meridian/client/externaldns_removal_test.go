@@ -22,11 +22,13 @@ func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
 		two       = webhookRecord("two", "A", "192.0.2.2")
 		fresh     = webhookRecord("fresh", "A", "192.0.2.3")
 	)
+
 	type list = []string
 	var eight list
 	for i := range 8 {
 		eight = append(eight, webhookRecord(fmt.Sprint("n", i), "A", "192.0.2.9"))
 	}
+
 	for name, c := range map[string]struct {
 		before  list // what exists when the provider starts
 		rounds  []list

@@ -41,14 +41,17 @@ func newWebhookFixture(t *testing.T) *webhookFixture {
 		direct.Config.Handler.ServeHTTP(out, r)
 	}))
 	t.Cleanup(counted.Close)
+
 	conn, err := (&globalFlags{addr: counted.URL, token: webtest.Token, output: "table"}).connect()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	provider, err := externaldns.New(t.Context(), webhookCluster{conn}, []string{"Example.COM."}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.addr, w.handler = direct.URL, provider.Handler()
 	return w
 }
@@ -106,6 +109,7 @@ func webhookRecord(name, typ, target string, annotations ...string) string {
 			properties = append(properties, fmt.Sprintf(`{"name":"webhook/%s","value":%q}`, key, value))
 		}
 	}
+
 	return fmt.Sprintf(`{"dnsName":"%s.example.com","recordType":%q,"recordTTL":30,"targets":[%q],"setIdentifier":%q,"providerSpecific":[%s]}`,
 		name, typ, target, set, strings.Join(properties, ","))
 }
@@ -115,6 +119,7 @@ func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
 	if got := w.call(http.MethodGet, "/", "", http.StatusOK); got != `{"include":["example.com"]}` {
 		t.Errorf("the domain filter is %s", got)
 	}
+
 	records := []string{
 		webhookRecord("App", "A", "192.0.2.7", "unknown=1"),
 		webhookRecord("*.apps", "AAAA", "2001:DB8:0::1"),
@@ -128,6 +133,7 @@ func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
 		webhookRecord("*.shop", "AAAA", "2001:db8::2", "weight=05"),
 		webhookRecord("elb", "CNAME", "elb.example.net", "pool=elb", "region=us-east", "monitor=web"),
 	}
+
 	w.write("create", http.StatusNoContent, records...)
 	for _, r := range records {
 		if !w.has(r) {
@@ -137,6 +143,7 @@ func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
 			t.Errorf("not deleted: %s", r)
 		}
 	}
+
 	if s := w.node.State(); s.Pools.Len() != 2 || s.Services.Len() != 1 {
 		t.Errorf("%d pools and %d services are left", s.Pools.Len(), s.Services.Len())
 	}
@@ -192,6 +199,7 @@ func TestWebhookHostsShareEndpoints(t *testing.T) {
 	before := endpoints()
 	one, two := webhookRecord("www", "A", "192.0.2.77", "pool=web-eu"), webhookRecord("two", "A", "192.0.2.77", "pool=web-eu")
 	w.write("create", http.StatusNoContent, one, two)
+
 	if w.write("delete", http.StatusNoContent, one); !w.has(two) || endpoints() != before+1 {
 		t.Error("the endpoint left with the first of its two hosts")
 	}
@@ -210,10 +218,12 @@ func TestWebhookBadRecordsBlockNoOthers(t *testing.T) {
 		"steered by":         webhookRecord("www", "A", "192.0.2.7"),
 		"--txt-prefix":       `{"dnsName":"a-example.com","recordType":"TXT","targets":["x"],"labels":{"ownedRecord":"example.com"}}`,
 	}
+
 	records := []string{webhookRecord("good", "A", "192.0.2.7")}
 	for _, r := range bad {
 		records = append(records, r)
 	}
+
 	before := w.node.State().Audit.Len()
 	body := w.write("create", http.StatusInternalServerError, records...)
 	for want := range bad {
@@ -221,6 +231,7 @@ func TestWebhookBadRecordsBlockNoOthers(t *testing.T) {
 			t.Errorf("no %q in:\n%s", want, body)
 		}
 	}
+
 	if !w.has(records[0]) || slices.ContainsFunc(records[1:], w.has) || w.node.State().Audit.Len() != before+1 {
 		t.Error("want the good record alone, in the zone and in the audit log")
 	}

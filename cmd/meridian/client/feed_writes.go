@@ -44,6 +44,7 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 	if err != nil {
 		return err
 	}
+
 	undoLines, err := before(conn)
 	if err != nil {
 		return err
@@ -52,6 +53,7 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 		_, err := dryRun.preview(cmd, g, conn, func() (*http.Response, error) { return put(conn) })
 		return err
 	}
+
 	result, r, err := decode[api.WriteResult](readResponse(put(conn)))
 	var refused *apiError
 	if errors.As(err, &refused) {
@@ -65,18 +67,22 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 			}
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	fmt.Fprintln(out, done)
 	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	for _, words := range undoLines {
 		printUndo(out, words...)
 	}
+
 	if len(undoLines) == 0 {
 		printNoUndo(out, "there was no previous value; new values expire automatically")
 	}

@@ -30,5 +30,6 @@ end it, run meridian lift.`, `  meridian force down endpoint/web-us-east/a --rea
 		f.addFlags(sub, g)
 		c.AddCommand(sub)
 	}
+
 	return c
 }

@@ -68,6 +68,7 @@ func formatPercent(share float64) string {
 	case p >= 0.1:
 		return fmt.Sprintf("%.1f %%", p)
 	}
+
 	return "under 0.1 %"
 }
 
@@ -143,6 +144,7 @@ func wrapText(text string, width int) (lines []string) {
 		}
 		line += word
 	}
+
 	if line != "" {
 		lines = append(lines, line)
 	}

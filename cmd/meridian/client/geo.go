@@ -40,6 +40,7 @@ func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error 
 	if err != nil {
 		return err
 	}
+
 	var items []json.RawMessage
 	var places []api.Where
 	for _, a := range addresses {
@@ -53,6 +54,7 @@ func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error 
 		}
 		items, places = append(items, r.body), append(places, w)
 	}
+
 	body, err := json.Marshal(map[string]any{"items": items})
 	if err != nil {
 		return err
@@ -60,6 +62,7 @@ func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error 
 	if done, err := g.printStructured(cmd.OutOrStdout(), append(body, '\n')); done || err != nil {
 		return err
 	}
+
 	printPlaces(cmd.OutOrStdout(), places)
 	return nil
 }
@@ -72,6 +75,7 @@ func printPlaces(w io.Writer, places []api.Where) {
 		if s.Name == "" {
 			return
 		}
+
 		line := strings.TrimSpace(fmt.Sprintf("%s: %s", geoSourceText(s), s.Attribution))
 		if s.Link != "" && !strings.Contains(s.Attribution, s.Link) {
 			line += ", " + s.Link
@@ -80,6 +84,7 @@ func printPlaces(w io.Writer, places []api.Where) {
 			credits = append(credits, line)
 		}
 	}
+
 	for _, p := range places {
 		number, by, point := "-", "no data", "-"
 		if p.Asn != 0 {
@@ -94,11 +99,13 @@ func printPlaces(w io.Writer, places []api.Where) {
 		if p.Override != "" {
 			by = "override " + p.Override
 		}
+
 		place := strings.Join(slices.DeleteFunc([]string{p.City, p.Subdivision, p.Country, p.Continent}, func(s string) bool { return s == "" }), ", ")
 		rows = append(rows, []string{p.Address, orDash(place), point, p.Network, number, by})
 		credit(p.Database)
 		credit(p.AsnDatabase)
 	}
+
 	printTable(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
 	for _, line := range credits {
 		fmt.Fprintln(w, line)

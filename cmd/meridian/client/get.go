@@ -39,9 +39,11 @@ func getCommand(g *globalFlags) *cobra.Command {
 	var limit int
 	var period time.Duration
 	var w *watcher
+
 	for _, k := range getKinds {
 		names = append(names, k.name)
 	}
+
 	slices.Sort(names)
 	c := &cobra.Command{
 		Use:   "get KIND [NAME]",
@@ -88,6 +90,7 @@ goes down, it reports that once and tries the next address or waits.`,
 			return w.run(cmd, g, func() error { return runGet(cmd, g, args, names, records, health, limit, period) })
 		},
 	}
+
 	w = addWatchFlag(c)
 	c.Flags().StringVar(&records.Type, "type", "", "filter records by type")
 	c.Flags().StringVar(&records.After, "after", "", "continue a list of records or latencies after this item")
@@ -104,10 +107,12 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 	if g.output == "hcl" && len(args) == 1 && args[0] == "config" {
 		return printConfigHCL(cmd, *g)
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case period != 0:
 		return getHealthHistory(cmd, g, conn, args, period)
@@ -118,6 +123,7 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 	case args[0] == "config" && len(args) == 1:
 		return printConfig(cmd, g, conn)
 	}
+
 	k, ok := findKind(args[0])
 	if health != (api.ListHealthParams{}) {
 		if k.name != "health" || len(args) > 1 {
@@ -125,6 +131,7 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 		}
 		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
 	}
+
 	if ok {
 		return k.fetchAndPrint(cmd, g, conn, args[1:])
 	}
@@ -147,10 +154,12 @@ func printConfig(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
 	if g.output == "json" {
 		media = "application/json"
 	}
+
 	r, err := readResponse(conn.GetConfig(cmd.Context(), withHeader("Accept", media)))
 	if err != nil {
 		return err
 	}
+
 	_, err = unescapedWriter(cmd.OutOrStdout()).Write(r.body)
 	return err
 }
@@ -165,6 +174,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		}
 		call = func() (*http.Response, error) { return k.get(conn, cmd.Context(), names[0]) }
 	}
+
 	r, err := readResponse(call())
 	if isErrorKind(err, "not-found") && len(names) > 0 {
 		return k.withAvailableNames(cmd.Context(), conn, err)
@@ -175,6 +185,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	items := []json.RawMessage{r.displayBody()}
 	if len(names) == 0 {
 		var list struct{ Items []json.RawMessage }
@@ -183,6 +194,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		}
 		items = list.Items
 	}
+
 	rows, err := k.rows(items)
 	if err != nil {
 		return fmt.Errorf("cannot parse the response (the node may run a different version): %w", err)
@@ -191,12 +203,14 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		fmt.Fprintf(out, "There are no %s.\n", k.name)
 		return nil
 	}
+
 	if last := len(k.heading) - 1; k.defaultLastCell != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[last] != k.defaultLastCell }) {
 		k.heading = k.heading[:last]
 		for i := range rows {
 			rows[i] = rows[i][:last]
 		}
 	}
+
 	printTable(out, addOwnerColumn(k.heading, rows, ownersOf(items)), rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
@@ -240,6 +254,7 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 	if err := json.Unmarshal(body, &p); err != nil {
 		return err
 	}
+
 	var rows [][]string
 	var owners []string
 	for i := range p.Endpoints {
@@ -249,12 +264,15 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 		for _, a := range e.Addrs() {
 			addresses = append(addresses, a.String())
 		}
+
 		if e.Hostname != "" {
 			addresses = append(addresses, e.Hostname.String())
 		}
+
 		addresses = append(addresses, slices.Sorted(maps.Keys(e.Records))...)
 		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), orDash(e.RegionOr(&p)), orDash(e.AZ), strconv.Itoa(e.WeightOr1())})
 	}
+
 	fmt.Fprintln(w)
 	printTable(w, addOwnerColumn([]string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows, owners), rows)
 	return nil

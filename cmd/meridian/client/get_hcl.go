@@ -30,15 +30,18 @@ func printConfigHCL(cmd *cobra.Command, g globalFlags) error {
 	if err != nil {
 		return err
 	}
+
 	e := &hclExport{conn: conn, foreign: map[string]int{}}
 	for _, step := range []func(context.Context) error{e.addCredentials, e.addObjects, e.addZones} {
 		if err := step(cmd.Context()); err != nil {
 			return err
 		}
 	}
+
 	for _, owner := range slices.Sorted(maps.Keys(e.foreign)) {
 		e.notes = append(e.notes, fmt.Sprintf("# Left out: %s managed by %s.\n", countText(e.foreign[owner], "object"), tfconfig.Quote(owner)))
 	}
+
 	_, err = io.WriteString(unescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+tfconfig.Write(e.blocks))
 	return err
 }
@@ -68,10 +71,12 @@ func (e *hclExport) add(r *tfconfig.Resource, o tfconfig.Owned) error {
 		e.foreign[owner]++
 		return nil
 	}
+
 	object, err := r.Canonical(o.Object)
 	if err != nil {
 		return fmt.Errorf("cannot write %s %s as Terraform configuration (the node may run a newer version than this CLI): %w", r.Text, r.ID(o.Object), err)
 	}
+
 	e.blocks = append(e.blocks, tfconfig.Block{Resource: r, Object: object, Import: true})
 	return nil
 }
@@ -90,11 +95,13 @@ func (e *hclExport) addCredentials(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for _, secret := range secrets.Items {
 		if err := e.add(tfconfig.Find("secret"), tfconfig.Owned{Object: tfconfig.ObjectOf(secret)}); err != nil {
 			return err
 		}
 	}
+
 	for _, key := range keys.Items {
 		if err := e.add(tfconfig.Find("tsig_key"), tfconfig.Owned{Object: tfconfig.TSIGKeyOf(key)}); err != nil {
 			return err
@@ -109,21 +116,25 @@ func (e *hclExport) addObjects(ctx context.Context) error {
 	if err := e.get(ctx, &config, "config"); err != nil {
 		return err
 	}
+
 	var typed policy.Config
 	if err := e.get(ctx, &typed, "config"); err != nil {
 		return err
 	}
+
 	implied := externaldns.ImpliedOwners(&typed)
 	for _, r := range tfconfig.Resources() {
 		if r.Kind == nil {
 			continue
 		}
+
 		for _, object := range config[r.Kind.List] {
 			o := tfconfig.SplitOwner(object)
 			o.Owner = cmp.Or(o.Owner, implied[r.Name+"/"+r.ID(o.Object)])
 			if err := e.add(r, o); err != nil {
 				return err
 			}
+
 			for _, endpoint := range o.Foreign {
 				if err := e.add(tfconfig.Find("endpoint"), endpoint); err != nil {
 					return err
@@ -131,6 +142,7 @@ func (e *hclExport) addObjects(ctx context.Context) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -140,14 +152,17 @@ func (e *hclExport) addZones(ctx context.Context) error {
 	if err := e.get(ctx, &zones, "zones"); err != nil {
 		return err
 	}
+
 	for _, summary := range zones.Items {
 		if summary.Secondary {
 			continue
 		}
+
 		var zone api.Zone
 		if err := e.get(ctx, &zone, "zones", summary.Name); err != nil {
 			return err
 		}
+
 		apex := map[string]api.RRset{}
 		others := slices.DeleteFunc(zone.Rrsets, func(set api.RRset) bool {
 			if strings.TrimSuffix(set.Name, ".") == strings.TrimSuffix(zone.Name, ".") && (set.Type == "SOA" || set.Type == "NS") {
@@ -156,16 +171,20 @@ func (e *hclExport) addZones(ctx context.Context) error {
 			}
 			return false
 		})
+
 		object, _, err := tfconfig.ZoneOf(apex["SOA"], apex["NS"])
 		if err == nil {
 			err = e.add(tfconfig.Find("zone"), tfconfig.Owned{Object: object})
 		}
+
 		for i := 0; i < len(others) && err == nil; i++ {
 			err = e.add(tfconfig.Find("record_set"), tfconfig.Owned{Object: tfconfig.RecordSetOf(zone.Name, others[i])})
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

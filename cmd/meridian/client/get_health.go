@@ -34,6 +34,7 @@ func agreementText(h api.EndpointHealth) string {
 		}
 		list = append(list, fmt.Sprintf("%d/%d", agree, max(len(c.Verdict.Ballots), len(c.Reports))))
 	}
+
 	return orDash(strings.Join(list, ","))
 }
 
@@ -50,6 +51,7 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	if h.Warning != "" {
 		fmt.Fprintf(w, "\nWarning: %s\n", h.Warning)
 	}
+
 	if r := h.Resolved; r.Name != "" {
 		if len(r.Addresses) > 0 {
 			fmt.Fprintf(w, "\n%s resolves to %s (since %s, TTL up to %d s)\n", r.Name, strings.Join(r.Addresses, ", "), r.Since.UTC().Format("Jan 2 15:04:05Z"), r.Ttl)
@@ -60,6 +62,7 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 			fmt.Fprintf(w, "%s\n", r.Problem)
 		}
 	}
+
 	for _, c := range h.Checks {
 		v := c.Verdict
 		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, colourStatus(w, string(v.Status)))
@@ -72,12 +75,14 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 		if v.Penalty != "" {
 			fmt.Fprintf(w, ", flap penalty %s", v.Penalty)
 		}
+
 		fmt.Fprintln(w)
 		printHoldReason(w, h.Endpoint, v)
 		printVantageReports(w, c)
 		printSamples(w, c)
 		printVerdictChanges(w, "Changes seen by this node", c.History)
 	}
+
 	return nil
 }
 
@@ -98,6 +103,7 @@ func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
 			fmt.Fprintf(w, "Warning: %s\n", h.Warning)
 		}
 	}
+
 	return nil
 }
 
@@ -121,6 +127,7 @@ func printHoldReason(w io.Writer, endpoint string, v api.Verdict) {
 	case v.Waits == policy.WaitsForRival:
 		fmt.Fprintln(w, "waiting for a rival to go down: this monitor allows only one endpoint per pool to be up")
 	}
+
 	if len(v.Rivals) > 0 {
 		fmt.Fprintf(w, "rivals: %s\n", strings.ReplaceAll(strings.Join(v.Rivals, ", "), "endpoint/", ""))
 	}
@@ -132,10 +139,12 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 		printSignal(w, c.Reports[0])
 		return
 	}
+
 	ballots := map[string]string{}
 	for _, b := range c.Verdict.Ballots {
 		ballots[b.Vantage] = voteText(b)
 	}
+
 	var rows [][]string
 	for _, v := range c.Reports {
 		opinion := string(v.Status)
@@ -145,11 +154,13 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 		case !v.Fresh:
 			opinion += " (old)"
 		}
+
 		if v.Against > 0 {
 			opinion += fmt.Sprintf(" (%d against)", v.Against)
 		}
 		rows = append(rows, []string{v.Vantage, opinion, orDash(ballots[v.Vantage]), orDash(roundDuration(v.Latency)), roundDuration(v.Age) + " ago", orDash(v.Error)})
 	}
+
 	if len(rows) > 0 {
 		printTableWithin(w, 3*maxLineWidth, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows) // wide, because an error ends with its remedy
 	}
@@ -174,6 +185,7 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 		if v.Error != "" {
 			rows = append(rows, []string{v.Vantage, "-", "-", "-", "-", "-", "-", v.Error})
 		}
+
 		for _, s := range v.Samples {
 			p := s.Phases
 			rows = append(rows, []string{
@@ -182,6 +194,7 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 			})
 		}
 	}
+
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\nLast samples")
 		printTable(w, []string{"VANTAGE", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)

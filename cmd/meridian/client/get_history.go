@@ -19,6 +19,7 @@ func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args 
 	if period < 0 {
 		return fmt.Errorf("--history %v is not a positive duration, such as 24h", period)
 	}
+
 	h, r, err := decode[api.EndpointHistory](readResponse(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
 	if err != nil {
 		return err
@@ -26,6 +27,7 @@ func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args 
 	if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 		return err
 	}
+
 	printHealthHistory(cmd.OutOrStdout(), h)
 	return nil
 }
@@ -35,6 +37,7 @@ func printHealthHistory(w io.Writer, h api.EndpointHistory) {
 	if len(h.Checks) == 0 {
 		fmt.Fprintln(w, "This endpoint has no monitor.")
 	}
+
 	step, _ := time.ParseDuration(h.Step)
 	for _, c := range h.Checks {
 		fmt.Fprintf(w, "\nMonitor %s: %s\n", c.Monitor, uptimeText(c.Timeline))
@@ -43,11 +46,13 @@ func printHealthHistory(w io.Writer, h api.EndpointHistory) {
 		for _, v := range c.Vantages {
 			rows = append(rows, vantageSummaryRow(v))
 		}
+
 		if len(rows) > 0 {
 			printTable(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
 		}
 		printVerdictChanges(w, "Changes", c.Changes)
 	}
+
 	if len(h.Missing) > 0 {
 		fmt.Fprintf(w, "\nUnreachable: %s\n", strings.Join(h.Missing, ", "))
 	}
@@ -62,6 +67,7 @@ func uptimeText(line []api.TimelinePoint) string {
 			down += p.Down
 		}
 	}
+
 	if known == 0 {
 		return "no data for this period"
 	}
@@ -77,6 +83,7 @@ func timelineBar(line []api.TimelinePoint, from, to time.Time, step time.Duratio
 	if long <= 0 {
 		return string(bar)
 	}
+
 	signs := map[api.Status]byte{"up": '=', "unknown": '?', "down": 'x'}
 	const worse = " =?x"
 	for _, p := range line {
@@ -88,6 +95,7 @@ func timelineBar(line []api.TimelinePoint, from, to time.Time, step time.Duratio
 			}
 		}
 	}
+
 	return string(bar)
 }
 
@@ -104,6 +112,7 @@ func vantageSummaryRow(v api.VantageHistory) []string {
 			longest = max(longest, d)
 		}
 	}
+
 	mean := "-"
 	if good > 0 {
 		mean = roundDuration((sum / time.Duration(good)).String())

@@ -40,6 +40,7 @@ func primaryStateText(p api.Primary, now time.Time) string {
 	if len(list) == 0 {
 		return "primary"
 	}
+
 	return strings.Join(list, "; ")
 }
 
@@ -112,6 +113,7 @@ func measuredStatusText(h api.EndpointHealth) string {
 			text += ", lagging"
 		}
 	}
+
 	if h.Writers {
 		text += ", last primary"
 	}

@@ -23,10 +23,12 @@ var getKinds = func() []resourceKind {
 		if slices.ContainsFunc(statusKinds, func(k resourceKind) bool { return k.name == o.Path }) {
 			continue
 		}
+
 		k, ok := objectColumns[o.Path]
 		if !ok {
 			k = resourceKind{heading: []string{"NAME", "CONTENT"}, rows: genericRows(o)}
 		}
+
 		k.name = o.Path
 		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.get(ctx, o.Path) }
 		k.get = func(c *apiClient, ctx context.Context, n string) (*http.Response, error) {
@@ -34,6 +36,7 @@ var getKinds = func() []resourceKind {
 		}
 		list = append(list, k)
 	}
+
 	return list
 }()
 
@@ -111,22 +114,26 @@ func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error
 			if err := json.Unmarshal(item, v); err != nil {
 				return nil, err
 			}
+
 			var fields map[string]any
 			if err := json.Unmarshal(item, &fields); err != nil {
 				return nil, err
 			}
+
 			delete(fields, "name")
 			delete(fields, "owner") // has its own column
 			text, err := json.Marshal(fields)
 			if err != nil {
 				return nil, err
 			}
+
 			const maxRunes = 100
 			if runes := []rune(string(text)); len(runes) > maxRunes {
 				text = []byte(string(runes[:maxRunes]) + "…")
 			}
 			rows = append(rows, []string{o.NameOf(v), string(text)})
 		}
+
 		return rows, nil
 	}
 }
@@ -226,21 +233,26 @@ func controlRow(v api.Control) []string {
 	if !v.ExpiresAt.IsZero() {
 		until = v.ExpiresAt.UTC().Format("Jan 2 15:04Z")
 	}
+
 	state := string(v.Window.State)
 	if v.Window.State == api.WindowStateDrained && v.Action != "drain" && v.Action != "force-down" {
 		state = "published" // this action does not itself remove endpoints from answers
 	}
+
 	for _, h := range v.Handovers { // one state for all; meridian get primaries shows each
 		state = handoverStateText(h)
 	}
+
 	if v.Phase != "in-force" {
 		state = string(v.Phase)
 	}
+
 	if v.GaveWay {
 		state = "gave way"
 	} else if len(v.Outages) > 0 {
 		state += ", service down"
 	}
+
 	if v.Kept != nil && (v.Ramp != nil || v.Action == "share") {
 		state += fmt.Sprintf(", keeps %d %%", *v.Kept)
 	}
@@ -264,6 +276,7 @@ func placeText(p *location.Place) string {
 	case p.Lat != nil && p.Lon != nil:
 		return fmt.Sprintf("%g,%g", *p.Lat, *p.Lon)
 	}
+
 	return ""
 }
 
@@ -289,6 +302,7 @@ func steeringText(s *policy.Steering) string {
 	case "template":
 		return "template " + s.Template
 	}
+
 	var parts []string
 	for i := range children {
 		b := &children[i]
@@ -296,6 +310,7 @@ func steeringText(s *policy.Steering) string {
 		if b.To != nil {
 			child = b.To
 		}
+
 		text := steeringText(child)
 		if b.Weight != nil {
 			text += fmt.Sprintf(" weight %d", *b.Weight)
@@ -308,6 +323,7 @@ func steeringText(s *policy.Steering) string {
 		}
 		parts = append(parts, text)
 	}
+
 	return name + "(" + strings.Join(parts, ", ") + ")"
 }
 
@@ -316,6 +332,7 @@ func matchText(m *policy.Match) string {
 	if m == nil {
 		return "default"
 	}
+
 	var parts []string
 	for _, c := range m.CIDRs {
 		parts = append(parts, c.String())
@@ -323,6 +340,7 @@ func matchText(m *policy.Match) string {
 	for _, n := range m.ASNs {
 		parts = append(parts, fmt.Sprintf("AS%d", n))
 	}
+
 	parts = slices.Concat(parts, m.Subdivisions, m.Countries, m.Continents)
 	if len(parts) > 3 {
 		parts = append(parts[:3], "…")

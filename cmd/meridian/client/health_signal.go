@@ -57,6 +57,7 @@ their effect.`,
 			if args[1] != "up" && args[1] != "down" {
 				return fmt.Errorf("the status must be up or down, not %q", args[1])
 			}
+
 			lifetime, err := parseMaxAge(age)
 			if err != nil {
 				return err
@@ -65,6 +66,7 @@ their effect.`,
 		},
 		ValidArgsFunction: completeArgs(g, kindNames("signals"), fixedNames("up", "down")),
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	c.Flags().StringVar(&age, "max-age", "", "time until the signal goes stale, 1s to 720h (default 1m)")
@@ -79,19 +81,23 @@ func deleteSignal(cmd *cobra.Command, g *globalFlags, name string, yes bool, dry
 	if err != nil {
 		return err
 	}
+
 	undoArgs, err := conn.signalUndoCommand(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
+
 	call := func() (*http.Response, error) { return conn.DeleteSignal(cmd.Context(), name, nil) }
 	cfg, err := conn.config(cmd.Context())
 	if err != nil {
 		return err
 	}
+
 	impact := signalImpact(&cfg, name)
 	if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 		return err
 	}
+
 	if undoArgs[2] != "--delete" { // the signal exists
 		if err := Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+impact+"."); err != nil {
 			return err
@@ -108,9 +114,11 @@ func signalImpact(cfg *policy.Config, name string) string {
 			monitors = append(monitors, m.Name)
 		}
 	}
+
 	if len(monitors) == 0 {
 		return "no monitor uses it"
 	}
+
 	r := coverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
 		return slices.ContainsFunc(monitors, func(m string) bool { return checkedBy(p, e, m) })
 	})
@@ -136,6 +144,7 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 	if err != nil {
 		return err
 	}
+
 	call := func() (*http.Response, error) { return conn.PutSignal(cmd.Context(), name, nil, body) }
 	if dryRun.enabled {
 		cfg, err := conn.config(cmd.Context())
@@ -145,10 +154,12 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 		_, err = dryRun.preview(cmd, g, conn, call, signalImpact(&cfg, name))
 		return err
 	}
+
 	undoArgs, err := conn.signalUndoCommand(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
+
 	result, r, err := decode[api.SignalWritten](readResponse(call()))
 	var refused *apiError
 	if errors.As(err, &refused) {
@@ -160,13 +171,16 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 			}
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, formatTime(result.StaleAt))
 	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	printUndo(out, undoArgs...)

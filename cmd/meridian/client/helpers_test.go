@@ -58,6 +58,7 @@ func loadedNode(t *testing.T) *webtest.Node {
 	node := webtest.New()
 	addr := apiServer(t, node).URL
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+
 	for _, c := range []struct{ text, line string }{{webtest.Zone, "zone import -"}, {webtest.Document, "apply -f -"}} {
 		var b bytes.Buffer
 		args := append(strings.Fields(c.line), "--addr", addr, "--token", webtest.Token)

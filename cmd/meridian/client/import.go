@@ -47,6 +47,7 @@ Exit codes: 0 fully translated, 2 partly translated, 1 error.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.PersistentFlags().StringVarP(&o.output, "output", "o", "", "write the document to this file (default standard output)")
 	c.PersistentFlags().StringVar(&o.zones, "zones", "", "write zone files to this directory, creating it if needed")
 	_ = c.MarkPersistentFlagDirname("zones") // fails only for an unknown flag
@@ -88,6 +89,7 @@ and AAAA records become one service if they use the same routing.`,
 			if f.Records, err = readFile(cmd, args[0]); err != nil {
 				return err
 			}
+
 			for _, more := range []struct {
 				file string
 				to   *[]byte
@@ -99,10 +101,12 @@ and AAAA records become one service if they use the same routing.`,
 					return err
 				}
 			}
+
 			r, err := migrate.Route53(f)
 			return o.writeResult(cmd, r, err)
 		},
 	}
+
 	c.Flags().StringVar(&checks, "health-checks", "", "output of aws route53 list-health-checks; without it, endpoints get no monitors")
 	c.Flags().StringVar(&blocks, "cidr-blocks", "", "output of aws route53 list-cidr-blocks, for IP-based routing")
 	return c
@@ -126,6 +130,7 @@ Cloudflare and use meridian zone import.`,
 			if len(args) == 0 {
 				return errors.New("give the files with the load balancers, pools and monitors; see meridian import cloudflare --help")
 			}
+
 			var files []migrate.File
 			for _, name := range args {
 				text, err := readFile(cmd, name)
@@ -134,6 +139,7 @@ Cloudflare and use meridian zone import.`,
 				}
 				files = append(files, migrate.File{Name: name, Text: text})
 			}
+
 			r, err := migrate.Cloudflare(files...)
 			return o.writeResult(cmd, r, err)
 		},
@@ -152,13 +158,16 @@ func (o *importOptions) singleZoneCommand(c *cobra.Command, translate func(text 
 			}
 			name = n
 		}
+
 		text, err := readFile(cmd, args[0])
 		if err != nil {
 			return err
 		}
+
 		r, err := translate(text, args[0], name)
 		return o.writeResult(cmd, r, err)
 	}
+
 	c.Flags().StringVar(&zone, "name", "", "zone name, if the file does not specify it")
 	return c
 }
@@ -194,29 +203,35 @@ func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err e
 	if err != nil {
 		return err
 	}
+
 	text, err := document.Encode(r.Config, document.YAML)
 	if err != nil {
 		return err
 	}
+
 	errs := cmd.ErrOrStderr()
 	for _, n := range r.Notes {
 		fmt.Fprintln(errs, n)
 	}
+
 	if o.zones != "" {
 		if err := os.MkdirAll(o.zones, 0o755); err != nil {
 			return err
 		}
 	}
+
 	for _, z := range r.Zones {
 		if err := o.writeZone(cmd, z); err != nil {
 			return err
 		}
 	}
+
 	if o.output == "" {
 		_, err = unescapedWriter(cmd.OutOrStdout()).Write(text)
 	} else if err = os.WriteFile(o.output, text, 0o644); err == nil {
 		fmt.Fprintf(errs, "Wrote %s: %s, %s, %s.\n", o.output, countText(len(r.Config.Services), "service"), countText(len(r.Config.Pools), "pool"), countText(len(r.Config.Monitors), "monitor"))
 	}
+
 	if err == nil && r.LeftOut() {
 		err = errFound
 	}
@@ -230,14 +245,17 @@ func (o *importOptions) writeZone(cmd *cobra.Command, z *dnszone.Zone) error {
 		fmt.Fprintf(errs, "Skipped zone %s (%s). Pass --zones DIR to write it.\n", z.Name, countText(z.Records, "record"))
 		return nil
 	}
+
 	var b bytes.Buffer
 	if err := zonefile.Write(&b, z); err != nil {
 		return fmt.Errorf("zone %s: %w", z.Name, err)
 	}
+
 	file := filepath.Join(o.zones, filepath.Base(z.Name.String())+".zone")
 	if err := os.WriteFile(file, b.Bytes(), 0o644); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(errs, "Wrote %s: %s.\n", file, countText(z.Records, "record"))
 	return nil
 }

@@ -50,6 +50,7 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 		}
 		return line, err
 	}
+
 	var got [2]string
 	for i, prompt := range []string{what, "Repeat to confirm"} {
 		var err error
@@ -57,6 +58,7 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 			return "", err
 		}
 	}
+
 	if got[0] != got[1] {
 		return "", errors.New("the two values that you typed do not match; nothing was changed")
 	}

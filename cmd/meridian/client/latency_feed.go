@@ -54,10 +54,12 @@ keep their values. Each value expires after --max-age.`,
 			if err != nil {
 				return err
 			}
+
 			body := api.LatencyPut{}
 			if body.MaxAge, err = parseMaxAge(age); err != nil {
 				return err
 			}
+
 			var invalid []error
 			for _, arg := range args[1:] {
 				region, ms, err := parseAssignment(arg, "REGION=MS")
@@ -70,9 +72,11 @@ keep their values. Each value expires after --max-age.`,
 				m.Region, m.Ms = region, ms
 				body.Measurements = append(body.Measurements, m)
 			}
+
 			if err := errors.Join(invalid...); err != nil {
 				return err
 			}
+
 			before := func(conn *apiClient) ([][]string, error) {
 				return conn.latencyUndoCommands(cmd.Context(), args[0], body.Measurements)
 			}
@@ -82,6 +86,7 @@ keep their values. Each value expires after --max-age.`,
 		},
 		ValidArgsFunction: completeAssignments(g, 1, kindNames("regions")),
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 720h (default 24h)")
@@ -105,6 +110,7 @@ func latencyForgetCommand(g *globalFlags) *cobra.Command {
 				}
 				body.Measurements = append(body.Measurements, m)
 			}
+
 			before := func(conn *apiClient) (undoLines [][]string, err error) {
 				for _, arg := range args {
 					words, err := conn.latencyUndoCommands(cmd.Context(), arg, nil)
@@ -115,11 +121,13 @@ func latencyForgetCommand(g *globalFlags) *cobra.Command {
 				}
 				return undoLines, nil
 			}
+
 			return sendMeasurements(cmd, g, dryRun, args, "Deleted latency data for "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLatency(cmd.Context(), nil, body)
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c
@@ -132,10 +140,12 @@ func (c *apiClient) latencyUndoCommands(ctx context.Context, subject string, wri
 	if err != nil {
 		return nil, err
 	}
+
 	page, _, err := decode[api.LatencyPage](readResponse(c.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
 	if err != nil {
 		return nil, err
 	}
+
 	old := []string{"latency", "set", subject}
 	known := map[string]bool{}
 	for _, l := range page.Items {
@@ -144,6 +154,7 @@ func (c *apiClient) latencyUndoCommands(ctx context.Context, subject string, wri
 			old = append(old, r.Region+"="+formatFloat(r.Ms))
 		}
 	}
+
 	if slices.ContainsFunc(written, func(m api.Measurement) bool { return !known[m.Region] }) {
 		undoLines = append(undoLines, []string{"latency", "forget", subject})
 	}
@@ -168,6 +179,7 @@ func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string,
 	if limit < 0 {
 		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
 	}
+
 	params := api.ListLatencyParams{After: after}
 	if len(args) > 0 {
 		s, err := feed.ParseLatencySubject(args[0])
@@ -176,10 +188,12 @@ func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string,
 		}
 		params.Subject = s.String()
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	var all api.LatencyPage
 	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.Latency, string, error) {
 		params.Limit, params.After = pageSize, after
@@ -189,6 +203,7 @@ func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string,
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if g.output != "table" {
 		body, err := json.MarshalIndent(all, "", "  ")
@@ -197,16 +212,19 @@ func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string,
 		}
 		return err
 	}
+
 	if len(all.Items) == 0 {
 		fmt.Fprintln(out, "No latency data found.")
 		return nil
 	}
+
 	var rows [][]string
 	for _, l := range all.Items {
 		for _, r := range l.Regions {
 			rows = append(rows, []string{l.Subject, r.Region, formatFloat(r.Ms), strconv.Itoa(r.Samples), formatTime(r.At), formatTime(r.ExpiresAt)})
 		}
 	}
+
 	printTable(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
 	if all.Next != "" {
 		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))

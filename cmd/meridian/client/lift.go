@@ -51,14 +51,17 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		if err := breakGlass.apply(g); err != nil {
 			return err
 		}
+
 		conn, err := g.connect()
 		if err != nil {
 			return err
 		}
+
 		list, _, err := decode[api.ControlList](readResponse(conn.ListControls(cmd.Context())))
 		if err != nil {
 			return err
 		}
+
 		var found []api.Control
 		var others []string
 		for _, v := range list.Items {
@@ -68,6 +71,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 				others = append(others, fmt.Sprintf("%s (%s)", v.Id, v.Target))
 			}
 		}
+
 		if len(found) == 0 {
 			if len(others) == 0 {
 				return fmt.Errorf("%s is not %s; there are no controls (drains or other traffic overrides) to lift", args[0], word)
@@ -76,6 +80,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		}
 		return liftControls(cmd, g, conn, found, params, dryRun)
 	}
+
 	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
 	breakGlass.addFlags(c)
 	addReasonFlag(c, g)
@@ -109,23 +114,28 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 			}
 			continue
 		}
+
 		result, r, err := decode[api.WriteResult](readResponse(call()))
 		if err != nil {
 			return fmt.Errorf("cannot lift %s on %s: %w", v.Id, v.Target, err)
 		}
+
 		bodies = append(bodies, r.body)
 		if g.output != "table" {
 			continue
 		}
+
 		if params == nil {
 			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, v.Target, v.Id)
 		} else {
 			fmt.Fprintf(out, "Lifting the %s of %s (%s) gradually over %s.\n", v.Action, v.Target, v.Id, params.Over)
 		}
+
 		if i == len(found)-1 {
 			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 		}
 	}
+
 	if g.output == "table" {
 		for _, v := range found {
 			recreate := append(controlCommandLine(v), "--reason", v.Reason)
@@ -136,6 +146,7 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 				steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
 				recreate = append(recreate, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
 			}
+
 			if !v.ExpiresAt.IsZero() { // keep the remaining duration
 				lifetime := durationUntil(v.ExpiresAt)
 				if v.StartsAt.After(time.Now()) {
@@ -145,12 +156,15 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 			}
 			printUndo(out, recreate...)
 		}
+
 		return nil
 	}
+
 	all, err := json.MarshalIndent(bodies, "", "  ")
 	if err != nil {
 		return err
 	}
+
 	_, err = g.printStructured(out, append(all, '\n'))
 	return err
 }

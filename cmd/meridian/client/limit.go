@@ -41,6 +41,7 @@ A service cannot be the target, because its clients have nowhere else to go.`,
 			return f.run(cmd, g, args[0])
 		},
 	}
+
 	f.addFlags(c, g)
 	f.addRampFlags(c)
 	return c

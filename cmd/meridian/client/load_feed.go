@@ -49,6 +49,7 @@ report it again.`,
 			if err != nil {
 				return err
 			}
+
 			var invalid []error
 			for _, arg := range args {
 				target, value, err := parseAssignment(arg, "TARGET=VALUE")
@@ -57,9 +58,11 @@ report it again.`,
 				}
 				body.Loads = append(body.Loads, api.LoadValue{Target: target, Value: value, MaxAge: lifetime})
 			}
+
 			if err := errors.Join(invalid...); err != nil {
 				return err
 			}
+
 			before := func(conn *apiClient) ([][]string, error) { return conn.loadUndoCommands(cmd.Context(), body.Loads) }
 			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLoad(cmd.Context(), nil, body)
@@ -67,6 +70,7 @@ report it again.`,
 		},
 		ValidArgsFunction: completeAssignments(g, 0, loadTargetNames),
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 24h (default 1m)")
@@ -82,6 +86,7 @@ func (c *apiClient) loadUndoCommands(ctx context.Context, written []api.LoadValu
 			words = append(words, l.Target+"="+formatFloat(l.Value))
 		}
 	}
+
 	if len(words) > 2 {
 		undoLines = append(undoLines, words)
 	}

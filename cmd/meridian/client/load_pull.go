@@ -67,6 +67,7 @@ if the first query reports no load. After that it warns and keeps trying.`,
 			return p.run(cmd, g, conn)
 		},
 	}
+
 	c.Flags().StringVar(&p.server, "prometheus", "", "URL of Prometheus or a compatible server (required)")
 	c.Flags().StringVar(&p.query, "query", "", "PromQL query, in the unit of the targets' capacity (required)")
 	c.Flags().StringVar(&p.target, "target", "", "target of each result, such as region/{region} (required)")
@@ -94,12 +95,15 @@ func (p *loadPull) validate() error {
 func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
+
 	tick := time.NewTicker(p.every)
 	defer tick.Stop()
+
 	loads, err := p.pull(ctx, conn)
 	if len(loads) == 0 {
 		return err
 	}
+
 	body, _ := json.Marshal(api.LoadPut{Loads: loads}) // the values are finite
 	if done, err := g.printStructured(cmd.OutOrStdout(), body); err != nil {
 		return err
@@ -108,9 +112,11 @@ func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) erro
 			fmt.Fprintf(cmd.OutOrStdout(), "Set %s=%s.\n", l.Target, formatFloat(l.Value))
 		}
 	}
+
 	if p.once {
 		return err
 	}
+
 	for warnings := (warnOnce{out: cmd.ErrOrStderr()}); ctx.Err() == nil; {
 		warnings.set("pull", err)
 		select {
@@ -129,12 +135,14 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 	if err != nil {
 		return nil, err
 	}
+
 	loads, skipped := p.loads(samples)
 	for len(loads) > 0 {
 		_, err := readResponse(conn.PutLoad(ctx, nil, api.LoadPut{Loads: loads}))
 		if err == nil {
 			break
 		}
+
 		sent := slices.Clone(loads)
 		if refused, ok := errors.AsType[*apiError](err); ok {
 			for _, problem := range refused.Problems {
@@ -145,10 +153,12 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 				}
 			}
 		}
+
 		if len(loads) == len(sent) {
 			return nil, err
 		}
 	}
+
 	if len(skipped) > 0 {
 		return loads, fmt.Errorf("skipped %s of the Prometheus query, which could not be stored as load measurements; the first problem was: %s", countText(len(skipped), "result"), skipped[0])
 	}
@@ -167,6 +177,7 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 			}
 			return cmp.Or(value, name)
 		})
+
 		text, _ := s.Value[1].(string)
 		value, invalid := strconv.ParseFloat(text, 64)
 		if err = cmp.Or(err, invalid, feed.CheckLoad(value)); err != nil {
@@ -174,10 +185,12 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 		} else {
 			loads = append(loads, api.LoadValue{Target: target, Value: value, MaxAge: max(3*p.every, 15*time.Second).String()})
 		}
+
 		if results[target]++; results[target] == 2 {
 			skipped = append(skipped, target+": several series have this target; combine them with sum by (LABEL)")
 		}
 	}
+
 	slices.SortFunc(loads, func(a, b api.LoadValue) int { return strings.Compare(a.Target, b.Target) })
 	return slices.DeleteFunc(loads, func(l api.LoadValue) bool { return results[l.Target] > 1 }), skipped
 }
@@ -192,12 +205,14 @@ type promSample struct {
 func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, prometheusTimeout)
 	defer cancel()
+
 	u, _ := url.Parse(p.server) // validated
 	u = u.JoinPath("api/v1/query")
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), strings.NewReader(url.Values{"query": {p.query}}.Encode()))
 	if err != nil {
 		return nil, err
 	}
+
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	if p.tokenFile != "" { // read each time, because it may be rotated
 		token, err := os.ReadFile(p.tokenFile)
@@ -206,11 +221,13 @@ func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
 		}
 		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
 	}
+
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return nil, fmt.Errorf("cannot reach Prometheus (check --prometheus): %w", err)
 	}
 	defer res.Body.Close()
+
 	var reply struct {
 		Status, Error string
 		Data          struct {
@@ -221,6 +238,7 @@ func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
 	if json.NewDecoder(io.LimitReader(res.Body, maxPrometheusReply)).Decode(&reply) != nil || reply.Status == "" {
 		return nil, fmt.Errorf("%s returned %s, which is not a query result; check --prometheus and its credentials", u.Redacted(), res.Status)
 	}
+
 	switch {
 	case reply.Status != "success":
 		return nil, fmt.Errorf("the query failed: %s", reply.Error)
@@ -232,6 +250,7 @@ func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
 	default:
 		return nil, fmt.Errorf("the Prometheus query returns a %s, but Meridian needs one number per series; if the query selects a time range, such as [5m], wrap it in a function such as rate()", reply.Data.ResultType)
 	}
+
 	if err == nil && len(samples) == 0 {
 		err = errors.New("the query returns no series; try it in Prometheus")
 	}

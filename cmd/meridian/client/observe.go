@@ -60,6 +60,7 @@ appears. For standard input, give -. Meridian's own probes are left out.`,
 			return o.run(ctx, cmd, args)
 		},
 	}
+
 	c.Flags().StringVar(&o.endpoint, "endpoint", "", "ID, address or host name of the endpoint that writes the log (required)")
 	c.Flags().StringVar(&o.service, "service", "", "the service, if the log has requests for only one")
 	c.Flags().StringVar(&o.source, "source", "", "a name that no other log of the endpoint has (default: the host and file name)")
@@ -92,6 +93,7 @@ func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (er
 	if len(o.source) > maxObserveSource {
 		return fmt.Errorf("--source has %d bytes; the limit is %d", len(o.source), maxObserveSource)
 	}
+
 	host, _ := os.Hostname()
 	host, _, _ = strings.Cut(host, ".")
 	name := host + ":" + filepath.Base(file)
@@ -102,20 +104,24 @@ func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (er
 	if _, err := readResponse(o.conn.GetDrained(ctx, &api.GetDrainedParams{Endpoint: o.endpoint})); err != nil { // checks the endpoint
 		return err
 	}
+
 	cfg, err := o.conn.config(ctx)
 	if err != nil {
 		return err
 	}
+
 	service, _ := dnszone.ParseName(o.service)
 	if o.service != "" && !slices.ContainsFunc(cfg.Services, func(s policy.Service) bool { return s.Name == service }) {
 		return fmt.Errorf("there is no service %q; see meridian get services", o.service)
 	}
+
 	for i := range cfg.Monitors {
 		if h := cfg.Monitors[i].HTTP; h != nil {
 			path, _, _ := strings.Cut(h.Path, "?")
 			o.probePaths = append(o.probePaths, cmp.Or(path, "/"))
 		}
 	}
+
 	cluster, _, err := decode[api.ClusterStatus](readResponse(o.conn.GetCluster(ctx)))
 	for _, m := range cluster.Members {
 		if at, err := netip.ParseAddrPort(m.Cluster); err == nil {
@@ -134,6 +140,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 			go func() { ended <- accesslog.ReadLines(cmd.InOrStdin(), o.count) }()
 			continue
 		}
+
 		log, err := accesslog.Open(path)
 		if err != nil {
 			return fmt.Errorf("cannot follow the log: %w", err)
@@ -141,8 +148,10 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 		defer log.Close()
 		logs = append(logs, log)
 	}
+
 	o.files = len(logs)
 	fmt.Fprintf(cmd.ErrOrStderr(), "Sending the requests at %s as source %s. Press Ctrl-C to stop.\n", o.endpoint, o.source)
+
 	// The first second is incomplete, so no heartbeat covers it.
 	for from := time.Now().Truncate(time.Second).Add(time.Second); ; {
 		select {
@@ -154,11 +163,13 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 			return errors.Join(err, o.send(ctx))
 		case <-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second))):
 		}
+
 		to := time.Now().Truncate(time.Second)
 		var unread error
 		for _, log := range logs {
 			unread = errors.Join(unread, log.Poll(o.count))
 		}
+
 		o.warnings.set("log", o.closePeriod(from, to, unread))
 		from = to
 		err := o.send(ctx)
@@ -175,11 +186,14 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 // count counts one line of a log.
 func (o *observer) count(line string) {
 	r, err := accesslog.Parse(line)
+
 	// Without a User-Agent in the log, a probe is a member's request for a monitor's path. Others can share a member's
 	// address, so the root never counts as one.
 	probe := r.Probe || (r.Path != "/" && slices.Contains(o.probePaths, r.Path) && slices.Contains(o.probers, r.Client))
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	switch {
 	case errors.Is(err, accesslog.ErrFormat):
 		o.unreadable = err
@@ -197,13 +211,16 @@ func (o *observer) count(line string) {
 func (o *observer) closePeriod(from, to time.Time, unread error) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if unread != nil || (o.unreadable != nil && o.files > 1) {
 		clear(o.counts)
 	}
+
 	var period []api.Observation
 	for client, n := range o.counts {
 		period = append(period, api.Observation{At: to.Add(-time.Millisecond), Client: client.String(), Count: n, Endpoint: o.endpoint, Service: o.service, Source: o.source})
 	}
+
 	unread, o.unreadable = errors.Join(unread, o.unreadable), nil
 	clear(o.counts)
 	if length := to.Sub(from); unread == nil && length >= time.Second && length <= tail.MaxSilence*time.Second {
@@ -212,6 +229,7 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 	if len(period) > 0 {
 		o.backlog = append(o.backlog, period)
 	}
+
 	size := 0
 	for i, p := range slices.Backward(o.backlog) {
 		if size += len(p); i < len(o.backlog)-1 && (size > maxObserveBacklog || to.Sub(p[0].At) > time.Hour) {
@@ -219,6 +237,7 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 			break
 		}
 	}
+
 	if unread != nil {
 		return fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until every line of its access log can be read and parsed", unread)
 	}
@@ -232,6 +251,7 @@ func (o *observer) send(ctx context.Context) error {
 		if _, err := readResponse(o.conn.PutObservations(ctx, api.Observations{Observations: all[:n]})); err != nil {
 			return withoutLineNumbers(err)
 		}
+
 		all = all[n:]
 		for n > 0 {
 			sent := min(n, len(o.backlog[0]))
@@ -240,5 +260,6 @@ func (o *observer) send(ctx context.Context) error {
 			}
 		}
 	}
+
 	return nil
 }

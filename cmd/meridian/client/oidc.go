@@ -24,6 +24,7 @@ configuration document.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(oidcShowCommand(g), oidcSetCommand(g), oidcDeleteCommand(g))
 	return c
 }
@@ -69,6 +70,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			if err != nil {
 				return err
 			}
+
 			var to policy.OIDC
 			if err = document.DecodeInto(text, file, &to); err == nil {
 				err = document.Locate(text, file, to.Check()) // check before marshalling drops an empty list
@@ -76,20 +78,24 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			if err != nil {
 				return err
 			}
+
 			body, err := json.Marshal(to)
 			if err != nil {
 				return err
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) {
 				return conn.PutOIDCWithBody(cmd.Context(), nil, "application/json", bytes.NewReader(body))
 			}
 			if done, err := dryRun.preview(cmd, g, conn, call, oidcLogoutImpact); done {
 				return err
 			}
+
 			printUndoHint, err := prepareOIDCUndo(cmd.Context(), conn)
 			if err != nil {
 				return err
@@ -97,6 +103,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			return sendWrite(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", printUndoHint)
 		},
 	}
+
 	c.Flags().StringVarP(&file, "file", "f", "", "settings in YAML or JSON (- for standard input)")
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
@@ -116,11 +123,13 @@ func oidcDeleteCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.DeleteOIDC(cmd.Context(), nil) }
 			impact := oidcLogoutImpact + " and cannot log in again"
 			if done, err := dryRun.preview(cmd, g, conn, call, impact); done {
 				return err
 			}
+
 			printUndoHint, err := prepareOIDCUndo(cmd.Context(), conn)
 			if err != nil {
 				return err
@@ -131,6 +140,7 @@ func oidcDeleteCommand(g *globalFlags) *cobra.Command {
 			return sendWrite(cmd, g, call, "Turned off OIDC login.", printUndoHint)
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
@@ -146,6 +156,7 @@ func prepareOIDCUndo(ctx context.Context, conn *apiClient) (func(io.Writer), err
 	if err != nil {
 		return nil, err
 	}
+
 	return func(out io.Writer) {
 		printNoUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+formatYAML(json.RawMessage(r.body)))
 	}, nil

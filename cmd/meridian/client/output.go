@@ -40,6 +40,7 @@ func printTableWithin(w io.Writer, columns int, heading []string, rows [][]strin
 			width[i] = max(width[i], utf8.RuneCountInString(escape(cell)))
 		}
 	}
+
 	for uncut := true; ; {
 		total, widest := 2*(len(width)-1), -1
 		for i, n := range width {
@@ -48,6 +49,7 @@ func printTableWithin(w io.Writer, columns int, heading []string, rows [][]strin
 				widest = i
 			}
 		}
+
 		switch {
 		case total <= columns || (widest < 0 && !uncut):
 		case widest < 0:
@@ -59,6 +61,7 @@ func printTableWithin(w io.Writer, columns int, heading []string, rows [][]strin
 		}
 		break
 	}
+
 	for n, row := range all {
 		line, gap := "", 0 // padding is written only if another cell follows
 		for i, cell := range row {
@@ -66,6 +69,7 @@ func printTableWithin(w io.Writer, columns int, heading []string, rows [][]strin
 			if n := utf8.RuneCountInString(cell); n > width[i] {
 				cell = string([]rune(cell)[:width[i]-1]) + "…"
 			}
+
 			next := width[i] - utf8.RuneCountInString(cell) + 2
 			if cell != "" {
 				if n > 0 && statusColumns[heading[i]] {
@@ -93,6 +97,7 @@ func (g *globalFlags) printStructured(w io.Writer, body []byte) (ok bool, err er
 	default:
 		return false, nil
 	}
+
 	return true, err
 }
 
@@ -104,6 +109,7 @@ func (g *globalFlags) printStructuredValue(out io.Writer, v any) (done bool, err
 	if g.output == "table" {
 		return false, nil
 	}
+
 	body, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return true, err
@@ -118,14 +124,17 @@ func callAndPrint[T any](cmd *cobra.Command, g *globalFlags, call func(context.C
 	if err != nil {
 		return err
 	}
+
 	v, r, err := decode[T](readResponse(call(cmd.Context(), conn)))
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	print(out, v)
 	return nil
 }
@@ -143,6 +152,7 @@ func printPublications(w io.Writer, nodes []api.Publication) {
 		}
 		rows = append(rows, []string{n.Node, formatTimeMillis(n.PublishedAt), formatTimeMillis(n.JournalledAt), state})
 	}
+
 	if len(rows) > 0 {
 		printTable(w, []string{"NODE", "PUBLISHED", "ON DISK", "STATE"}, rows)
 	}
@@ -220,6 +230,7 @@ func colourStatus(w io.Writer, text string) string {
 	if !supportsColour(w) {
 		return text
 	}
+
 	word := text
 	if i := strings.IndexAny(text, " ,("); i >= 0 {
 		word = text[:i]

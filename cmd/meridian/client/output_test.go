@@ -11,11 +11,13 @@ func TestTablesFitLineWidth(t *testing.T) {
 	var b bytes.Buffer
 	long := strings.Repeat("ü", 90)
 	printTable(&b, []string{"A", "B", "C"}, [][]string{{"1", long, long}, {"2", "short", long}})
+
 	for l := range strings.Lines(b.String()) {
 		if n := utf8.RuneCountInString(strings.TrimSuffix(l, "\n")); n > maxLineWidth {
 			t.Errorf("a line of %d columns: %s", n, l)
 		}
 	}
+
 	b.Reset()
 	printTable(&b, []string{"A", "B"}, [][]string{{"1", ""}, {"22", "x"}})
 	if b.String() != "A   B\n1\n22  x\n" {

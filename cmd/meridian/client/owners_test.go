@@ -27,6 +27,7 @@ func (w *webhookFixture) wantOutput(line, input string, ok bool, fragments ...st
 			w.t.Errorf("%s does not print %q:\n%s", line, fragment, out)
 		}
 	}
+
 	if ok != (code == 0) {
 		w.t.Fatalf("%s exits with %d:\n%s", line, code, out)
 	}
@@ -42,6 +43,7 @@ func (w *webhookFixture) wantOwners(pool, want string) {
 			got += " " + e.Name + "=" + policy.OwnerName(e.Owner)
 		}
 	}
+
 	if got != want {
 		w.t.Errorf("pool %s is %q, want %q", pool, got, want)
 	}

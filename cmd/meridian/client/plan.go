@@ -30,25 +30,30 @@ Exits with 2 if there are changes and 0 if there are none.`,
 			if err != nil {
 				return err
 			}
+
 			text, err := readText(cmd, o.file)
 			if err != nil {
 				return err
 			}
+
 			plan, r, err := o.plan(cmd.Context(), conn, text)
 			if err != nil {
 				return err
 			}
+
 			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
 				return err
 			} else if !done {
 				printPlan(cmd.OutOrStdout(), plan)
 			}
+
 			if len(plan.Changes) > 0 {
 				return errFound
 			}
 			return nil
 		},
 	}
+
 	o.addFlags(c)
 	return c
 }
@@ -76,6 +81,7 @@ func deletionSummary(plan api.ConfigResult) string {
 			gone = append(gone, e.Object)
 		}
 	}
+
 	total := len(gone)
 	switch {
 	case plan.Deletes != nil:
@@ -83,9 +89,11 @@ func deletionSummary(plan api.ConfigResult) string {
 	case mayBeTruncated(plan):
 		return "an unknown number of objects: the node runs an older version, which lists only the first 1,000 differences"
 	}
+
 	if total == 0 {
 		return ""
 	}
+
 	text := countText(total, "object") + ": " + shortListOf(gone, total)
 	var moved []string
 	for _, e := range plan.Effects {
@@ -95,6 +103,7 @@ func deletionSummary(plan api.ConfigResult) string {
 		}
 		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(e.Moved)))
 	}
+
 	if len(moved) == 0 {
 		return text + ". " + recordChangesText(plan.Records)
 	}
@@ -135,6 +144,7 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records))
 		return
 	}
+
 	fmt.Fprintf(w, "\nEffect on answers (%s):\n", effectSources(effects))
 	for i, e := range effects {
 		if i == 10 {
@@ -145,6 +155,7 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 			fmt.Fprintf(w, "  %s %s: inside sources get a different answer\n", e.Service, e.Type)
 			continue
 		}
+
 		fmt.Fprintf(w, "  %s %s: %s of clients get a different answer\n", e.Service, e.Type, formatPercent(e.Moved))
 		for j, m := range e.Moves {
 			if j == 5 {
@@ -154,6 +165,7 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 			fmt.Fprintf(w, "      %-2s  %s -> %s  %s, %s of the country\n", cmp.Or(m.Country, "?"), m.From, m.To, formatPercent(m.Share), formatPercent(m.OfCountry))
 		}
 	}
+
 	if records > 0 {
 		fmt.Fprintf(w, "  %s changed for all clients\n", countText(records, "DNS record"))
 	}
@@ -182,6 +194,7 @@ func printChangesInFull(w io.Writer, changes []api.Edit) {
 		if block != nil {
 			line = strings.TrimSuffix(line, "  "+e.New)
 		}
+
 		fmt.Fprintln(w, line)
 		for l := range strings.Lines(string(block)) {
 			fmt.Fprint(w, "    ", l)
@@ -195,6 +208,7 @@ func editLine(e api.Edit) string {
 	if e.Field != "" {
 		line += "  " + e.Field
 	}
+
 	switch {
 	case e.Op == "change":
 		line += ": " + e.Old + " → " + e.New

@@ -35,14 +35,17 @@ Exits with 2 if the probe fails.`,
 			if err != nil {
 				return err
 			}
+
 			r, err := readResponse(conn.ProbeEndpoint(cmd.Context(), args[0], request))
 			if err != nil {
 				return err
 			}
+
 			var p api.ProbeResult
 			if err := json.Unmarshal(r.displayBody(), &p); err != nil {
 				return err
 			}
+
 			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
 			if err == nil && !done {
 				printProbe(cmd.OutOrStdout(), p)
@@ -53,6 +56,7 @@ Exits with 2 if the probe fails.`,
 			return err
 		},
 	}
+
 	c.Flags().StringVar(&request.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
 	c.Flags().StringVar(&request.Monitor, "monitor", "", "monitor to use, if the endpoint has several")
 	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, memberNames)) // fails only for an unknown flag
@@ -70,9 +74,11 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 			facts = append(facts, fact)
 		}
 	}
+
 	if !e.TlsExpiry.IsZero() {
 		facts = append(facts, "certificate expires "+e.TlsExpiry.UTC().Format("2006-01-02 15:04Z"))
 	}
+
 	fmt.Fprintf(w, "  %s\n", strings.Join(facts, ", "))
 	took, _ := time.ParseDuration(e.Took)
 	at := time.Duration(0)
@@ -81,15 +87,18 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 		if d <= 0 {
 			return
 		}
+
 		const width = 50
 		from, long := 0, width
 		if took > 0 {
 			from = int(min(at, took) * width / took)
 			long = min(width-from, max(1, int(d*width/took)))
 		}
+
 		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, roundDuration(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
 		at += d
 	}
+
 	bar("dns", e.Phases.Dns)
 	bar("connect", e.Phases.Connect)
 	bar("tls", e.Phases.Tls)

@@ -22,10 +22,13 @@ func startProgress(out io.Writer, text func(numBytes int64, seconds int) string)
 	if !isTerminal(out) {
 		return p, func() {}
 	}
+
 	go func() {
 		defer close(p.stopped)
+
 		began, tick := time.Now(), time.NewTicker(500*time.Millisecond)
 		defer tick.Stop()
+
 		for {
 			select {
 			case <-p.stop:
@@ -36,7 +39,11 @@ func startProgress(out io.Writer, text func(numBytes int64, seconds int) string)
 			}
 		}
 	}()
-	return p, func() { close(p.stop); <-p.stopped }
+
+	return p, func() {
+		close(p.stop)
+		<-p.stopped
+	}
 }
 
 // Write counts the bytes in b and discards them.

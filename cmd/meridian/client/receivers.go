@@ -69,10 +69,12 @@ Exits with 2 if delivery fails.`,
 			if err != nil {
 				return err
 			}
+
 			d, r, err := decode[api.Delivery](readResponse(conn.TestNotification(cmd.Context(), args[0])))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			failed := d.Status != api.DeliveryStatusDelivered
 			if done, err := g.printStructured(out, r.body); err != nil {
@@ -82,6 +84,7 @@ Exits with 2 if delivery fails.`,
 			} else if !done {
 				fmt.Fprintf(out, "Notified %s (status %d)\n", d.Receiver, d.Code)
 			}
+
 			if failed {
 				return errFound
 			}
@@ -108,6 +111,7 @@ func notifyDeliveriesCommand(g *globalFlags) *cobra.Command {
 					}
 					rows = append(rows, []string{formatTime(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
 				}
+
 				if len(rows) == 0 {
 					fmt.Fprintln(out, "No deliveries yet.")
 					return

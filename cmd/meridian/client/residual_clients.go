@@ -42,10 +42,12 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 			} else if since != "" {
 				return errors.New("--since only works with a target, such as region/us-east; when you give the ID of a drain or other traffic override, such as c17, leave out --since")
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			list, r, err := decode[api.ResidualList](readResponse(conn.GetResidual(cmd.Context(), &params)))
 			if err != nil {
 				return err
@@ -53,10 +55,12 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 				return err
 			}
+
 			printResidualClients(cmd.OutOrStdout(), list)
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&since, "since", "", "with a target: start this long ago (2h) or at this time (2026-01-02T03:04:05Z)")
 	return c
 }
@@ -73,6 +77,7 @@ func printResidualClients(w io.Writer, list api.ResidualList) {
 		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", formatTime(list.Since))
 		return
 	}
+
 	rows := make([][]string, 0, len(list.Items))
 	for _, r := range list.Items {
 		asn := "-"
@@ -81,6 +86,7 @@ func printResidualClients(w io.Writer, list api.ResidualList) {
 		}
 		rows = append(rows, []string{r.Client, asn, orDash(r.Country), r.To, fmt.Sprint(r.Count), formatTimeMillis(r.LastAt), r.After, orDash(r.Source)})
 	}
+
 	printTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
 	if more := list.Total - len(list.Items); more > 0 {
 		fmt.Fprintf(w, "Networks not shown: %d.\n", more)

@@ -56,14 +56,17 @@ rules.`,
 				return err
 			}
 			defer r.file.Close()
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			plan, planned, err := r.send(cmd, conn, &api.RestoreParams{DryRun: true})
 			if err != nil {
 				return err
 			}
+
 			if dryRun {
 				if done, err := g.printStructured(cmd.OutOrStdout(), planned.body); done || err != nil {
 					return err
@@ -75,6 +78,7 @@ rules.`,
 			return r.restore(cmd, g, conn, plan, planned.revision())
 		},
 	}
+
 	r.passphrase.addFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users and OIDC settings; newer tokens and users are kept")
@@ -93,6 +97,7 @@ func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 	} else {
 		r.file, err = os.Open(name)
 	}
+
 	if err != nil {
 		return err
 	}
@@ -109,6 +114,7 @@ func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 		r.file.Close()
 		return fmt.Errorf("%s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -118,6 +124,7 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	os.Remove(f.Name())
 	if _, err = io.Copy(f, in); err == nil {
 		_, err = f.Seek(0, io.SeekStart)
@@ -139,6 +146,7 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *apiClient, params *api.Resto
 		return fmt.Sprintf("uploaded; processing for %d s", seconds)
 	})
 	defer stop()
+
 	body := func() (io.ReadCloser, error) {
 		p.transferred.Store(0)
 		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.size), p)), nil
@@ -155,6 +163,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 	if why := warningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
+
 	out := cmd.OutOrStdout()
 	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
 	if impact := r.confirmationText(plan); impact != "" && !empty {
@@ -162,6 +171,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 			return err
 		}
 	}
+
 	result, answer, err := r.send(cmd, conn, &api.RestoreParams{IfMatch: revision})
 	if isErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change to the cluster after this restore was planned, so nothing was restored; preview again with --dry-run"))
@@ -172,16 +182,19 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 	if done, err := g.printStructured(out, answer.body); done || err != nil {
 		return err
 	}
+
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, "No changes: the cluster already matches the backup %s.\n", r.header)
 		printWarnings(out, result.Warnings)
 		return nil
 	}
+
 	const maxChanges = 20
 	printChanges(out, plan.Changes[:min(len(plan.Changes), maxChanges)])
 	if more := len(plan.Changes) + plan.More - maxChanges; more > 0 {
 		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", countText(more, "more change"))
 	}
+
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	switch {
@@ -192,6 +205,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 	default:
 		printNoUndo(out, "the previous state could not be saved; try meridian rollback")
 	}
+
 	return nil
 }
 
@@ -213,6 +227,7 @@ func countDeletedRRsets(plan api.ConfigResult) (n int) {
 	if plan.Deletes != nil {
 		return plan.Deletes.RecordSets
 	}
+
 	whole := map[string]bool{}
 	for _, e := range plan.Changes {
 		switch {
@@ -223,6 +238,7 @@ func countDeletedRRsets(plan api.ConfigResult) (n int) {
 			n++
 		}
 	}
+
 	return n
 }
 

@@ -29,10 +29,12 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("resuming an endpoint needs a reason: add --reason TEXT for the next person on call")
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) {
 				return conn.ResumeEndpoint(cmd.Context(), args[0], nil, api.ResumeRequest{Reason: reason})
 			}
@@ -44,14 +46,17 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 				_, err = dryRun.preview(cmd, g, conn, call, fmt.Sprintf("%s (measured: %s, effective: %s)", strings.TrimPrefix(h.Endpoint, "endpoint/"), h.Measured, h.Effective))
 				return err
 			}
+
 			result, r, err := decode[api.WriteResult](readResponse(call()))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
+
 			name := strings.TrimPrefix(args[0], "endpoint/")
 			fmt.Fprintf(out, "Resumed %s. It returns to service once the vantages agree it is up. Reason: %s\n", name, reason)
 			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
@@ -60,6 +65,7 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 			return nil
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c

@@ -43,6 +43,7 @@ creates a revision; health verdicts do not.
 			})
 		},
 	}
+
 	c.Flags().IntVarP(&limit, "limit", "n", 20, "number of revisions to show, 1 to 1000")
 	c.Flags().Uint64Var(&before, "before", 0, "show revisions before this one")
 	return c
@@ -70,6 +71,7 @@ func revisionNames(ctx context.Context, c *apiClient) []string {
 	if err != nil {
 		return nil
 	}
+
 	var names []string
 	for _, v := range page.Items {
 		what := v.Kind + " by " + cmp.Or(v.ActorName, v.Actor, "the cluster")

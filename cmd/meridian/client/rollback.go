@@ -33,6 +33,7 @@ func rollbackCommand(g *globalFlags) *cobra.Command {
 		unchanged: "No changes: the configuration and zones already match revision %d.\n",
 		done:      "Rolled back to revision %d. The cluster is now at revision %d.\n",
 	}
+
 	return v.command(g, &cobra.Command{
 		Use:   "rollback REVISION",
 		Short: "Roll the configuration and zones back to a revision",
@@ -55,6 +56,7 @@ func undoCommand(g *globalFlags) *cobra.Command {
 		unchanged: "No changes: revision %d has nothing left to undo.\n",
 		done:      "Undid revision %d. The cluster is now at revision %d.\n",
 	}
+
 	return v.command(g, &cobra.Command{
 		Use:   "undo REVISION",
 		Short: "Revert one revision and keep later changes",
@@ -88,35 +90,43 @@ func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error
 	if err != nil {
 		return err
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	plan, planned, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: a.force})))
 	if err != nil {
 		return err
 	}
+
 	if a.dryRun {
 		if done, err := g.printStructured(out, planned.body); done || err != nil {
 			return err
 		}
+
 		if len(plan.Changes) == 0 {
 			fmt.Fprintf(out, a.unchanged, rev)
 			printWarnings(out, plan.Warnings)
 			return nil
 		}
+
 		printPlan(out, plan)
 		return nil
 	}
+
 	if why := warningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
+
 	if impact := deletionSummary(plan); impact != "" {
 		if err := Confirm(cmd, a.yes, "This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}
+
 	result, r, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.revision()})))
 	if isErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change to the cluster after this command read it, so nothing was changed; preview again with --dry-run"))
@@ -127,21 +137,25 @@ func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, a.unchanged, rev)
 		printWarnings(out, result.Warnings)
 		return nil
 	}
+
 	printChanges(out, plan.Changes)
 	if plan.More > 0 {
 		fmt.Fprintf(out, "and %s\n", countText(plan.More, "more change"))
 	}
+
 	fmt.Fprintf(out, a.done, rev, result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if len(warningsWithCode(message.NoRollback, result)) > 0 {
 		printNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
 		return nil
 	}
+
 	printUndo(out, cmd.Name(), strconv.FormatUint(a.undoArg(result.Revision), 10))
 	return nil
 }

@@ -38,12 +38,14 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	if cmd, _, err := root.Find(args); err != nil || cmd.GroupID != groupRun { // servers write logs, which quote values
 		out, errs = escapingWriter{out}, escapingWriter{errs}
 	}
+
 	root.SetOut(out)
 	root.SetErr(errs)
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return exitOK
 	}
+
 	end := exitCodeError{exitError, err}
 	errors.As(err, &end)
 	if end.cause != nil {
@@ -88,6 +90,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
   meridian undrain region/us-east`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
+
 	g := &globalFlags{}
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		g.dryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
@@ -110,6 +113,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 			root.AddCommand(c)
 		}
 	}
+
 	add(groupRun, "Run:", append(own, externalDNSCommand(g), observeCommand(g))...)
 	add("see", "Inspect:", getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g))
 	add("change", "Change:", planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))

@@ -44,6 +44,7 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 		for _, s := range v.Items {
 			rows = append(rows, []string{s.Rule, string(s.State), strings.Join(s.Wants, "; ")})
 		}
+
 		printTable(out, []string{"RULE", "STATE", "WANTS"}, rows)
 		for _, s := range v.Items {
 			for _, text := range s.Says {
@@ -51,9 +52,11 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 			}
 		}
 	}
+
 	if len(v.Targets) == 0 {
 		return
 	}
+
 	var rows [][]string
 	for _, t := range v.Targets {
 		now := "possible"
@@ -64,6 +67,7 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 		}
 		rows = append(rows, []string{t.Target, now, orDash(cmp.Or(strings.Join(t.Rules, ", "), cmp.Or(t.Problems...), cmp.Or(t.Warnings...)))})
 	}
+
 	fmt.Fprintln(out)
 	printTable(out, []string{"DRAIN OF", "NOW", "AGAINST IT"}, rows)
 }

@@ -45,10 +45,12 @@ it covers only while that switch is on.`,
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) {
 				return conn.PutSwitch(cmd.Context(), args[0], nil, api.SwitchPut{On: on, Reason: reason})
 			}
@@ -60,6 +62,7 @@ it covers only while that switch is on.`,
 				_, err = dryRun.preview(cmd, g, conn, call, impact)
 				return err
 			}
+
 			undoArgs, err := conn.switchUndoCommand(cmd, args[0])
 			if err != nil {
 				return err
@@ -67,6 +70,7 @@ it covers only while that switch is on.`,
 			return sendWrite(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { printUndo(out, undoArgs...) })
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c
@@ -101,12 +105,14 @@ func (c *apiClient) switchImpact(cmd *cobra.Command, name string) (string, error
 	if err != nil {
 		return "", err
 	}
+
 	var rules []string
 	for i := range cfg.SafetyRules {
 		if cfg.SafetyRules[i].Gate == name {
 			rules = append(rules, cfg.SafetyRules[i].Name)
 		}
 	}
+
 	if len(rules) == 0 {
 		return "no safety rule uses switch " + name, nil
 	}
@@ -130,6 +136,7 @@ func printSwitches(out io.Writer, list api.SwitchList) {
 		fmt.Fprintln(out, "No switches have been set, so all are off.")
 		return
 	}
+
 	var rows [][]string
 	for _, v := range list.Items {
 		is := "off"
@@ -154,6 +161,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.DeleteSwitch(cmd.Context(), args[0], nil) }
 			impact, err := conn.switchImpact(cmd, args[0])
 			if err != nil {
@@ -162,6 +170,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
+
 			undoArgs, err := conn.switchUndoCommand(cmd, args[0])
 			if err != nil {
 				return err
@@ -169,6 +178,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 			return sendWrite(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { printUndo(out, undoArgs...) })
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c

@@ -15,22 +15,27 @@ func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequir
 	if err != nil {
 		return err
 	}
+
 	f := s.doc(path, isRequired)
 	required := s.requiredFields(all)
 	for _, p := range s.fields(all) {
 		f.Fields = append(f.Fields, p.doc(path+"."+p.name, slices.Contains(required, p.name)))
 	}
+
 	if done, err := g.printStructuredValue(w, f); done || err != nil {
 		return err
 	}
+
 	need := ""
 	if f.Required {
 		need = ", required"
 	}
+
 	fmt.Fprintf(w, "%s  (%s%s)\n", f.Path, f.Type, need)
 	for _, l := range wrapText(f.Description, maxLineWidth-2) {
 		fmt.Fprintln(w, "  "+l)
 	}
+
 	facts := [][2]string{{"Unit", f.Unit}, {"Range", f.Range}, {"Values", joinValues(f.Values)}, {"Default", flowYAML(f.Default)}, {"Example", strings.ReplaceAll(f.example, "\n", "\n           ")}}
 	blank := true
 	for _, l := range facts {
@@ -43,9 +48,11 @@ func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequir
 		blank = false
 		fmt.Fprintf(w, "  %-8s %s\n", l[0], l[1])
 	}
+
 	if len(f.Fields) == 0 {
 		return nil
 	}
+
 	fmt.Fprintln(w)
 	var rows [][]string
 	for _, c := range f.Fields {
@@ -55,6 +62,7 @@ func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequir
 		}
 		rows = append(rows, []string{strings.TrimPrefix(c.Path, path+"."), c.Type, orDash(what)})
 	}
+
 	printTable(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
 	return nil
 }
@@ -73,14 +81,17 @@ func flowYAML(v any) string {
 	if v == nil {
 		return ""
 	}
+
 	var n yaml.Node
 	if n.Encode(v) != nil {
 		return fmt.Sprint(v)
 	}
+
 	n.Style = yaml.FlowStyle
 	if n.Kind == yaml.ScalarNode {
 		return n.Value
 	}
+
 	text, err := yaml.Marshal(&n)
 	if err != nil {
 		return fmt.Sprint(v)
@@ -97,10 +108,12 @@ func exampleText(n yaml.Node) string {
 			plain(c, 0)
 		}
 	}
+
 	plain(&n, yaml.FlowStyle)
 	if n.Kind == yaml.ScalarNode {
 		return n.Value
 	}
+
 	text, err := yaml.Marshal(&n)
 	if err == nil && len(text) > maxLineWidth-12 {
 		plain(&n, 0)
@@ -110,6 +123,7 @@ func exampleText(n yaml.Node) string {
 		err = e.Encode(&n)
 		text = []byte(b.String())
 	}
+
 	if err != nil {
 		return ""
 	}

@@ -42,6 +42,7 @@ func printSecondaryList(w io.Writer, list api.SecondaryStatusList) {
 		fmt.Fprintln(w, "No secondary zones. Add one: meridian zone secondary add ZONE --primary ADDRESS")
 		return
 	}
+
 	var rows [][]string
 	for _, z := range list.Items {
 		serial := "-"
@@ -68,19 +69,24 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	} else {
 		fmt.Fprintf(w, "%s is %s: serial %d, %s.\n", z.Name, z.State, z.Serial, secondarySizeText(z))
 	}
+
 	var warnings []string
 	if z.State == "bogus" {
 		warnings = append(warnings, "the primary's signatures expired at "+formatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
 	}
+
 	for _, h := range z.Hidden {
 		warnings = append(warnings, fmt.Sprintf("the primary's %s record at %s is hidden by service %s", h.Type, h.Name, h.Service))
 	}
+
 	if len(z.Skipped) > 0 {
 		warnings = append(warnings, "skipped members that already exist here: "+shortList(z.Skipped))
 	}
+
 	warnings = append(warnings, z.Overridden...)
 	warnings = append(warnings, z.Unanswered...)
 	printWarnings(w, warnings)
+
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
 		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", ShellQuote(z.Name))
@@ -103,10 +109,12 @@ func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
 			fmt.Fprintf(w, "%-13s%s\n", label+":", value)
 		}
 	}
+
 	how := "AXFR"
 	if z.Incremental {
 		how = "IXFR"
 	}
+
 	line(z.MemberOf != "", "Catalog", z.MemberOf)
 	line(z.Primary != "", "Transferred", fmt.Sprintf("%s by %s from %s", formatTime(z.TransferredAt), how, z.Primary))
 	line(z.Primary != "", "Refreshed", formatTime(z.RefreshedAt))

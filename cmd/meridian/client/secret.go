@@ -56,23 +56,28 @@ its binding.`,
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			value, err := readSecretValue(cmd, file)
 			if err != nil {
 				return err
 			}
+
 			list, _, err := decode[api.SecretList](readResponse(conn.ListSecrets(cmd.Context())))
 			if err != nil {
 				return err
 			}
+
 			existed := slices.ContainsFunc(list.Items, func(s api.SecretName) bool { return s.Name == args[0] })
 			out := cmd.OutOrStdout()
 			if dryRun.enabled { // the real request would reveal the value
 				return previewSecretWrite(cmd, g, conn, args[0], bindingOrNil(binding), existed)
 			}
+
 			result, r, err := decode[api.WriteResult](readResponse(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: bindingOrNil(binding)})))
 			if err != nil {
 				return withoutPositions(err)
@@ -80,6 +85,7 @@ its binding.`,
 			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintf(out, "Saved secret %s.\n", args[0])
 			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 			if existed {
@@ -90,6 +96,7 @@ its binding.`,
 			return nil
 		},
 	}
+
 	binding, dryRun = addBindingFlags(c), addDryRunFlag(c)
 	addReasonFlag(c, g)
 	c.Flags().StringVarP(&file, "file", "f", "-", "read the value from this file (- for standard input)")
@@ -105,6 +112,7 @@ func readSecretValue(cmd *cobra.Command, file string) (string, error) {
 		fmt.Fprintln(cmd.ErrOrStderr())
 		return string(value), err
 	}
+
 	text, err := readText(cmd, file)
 	value := strings.TrimRight(string(text), "\r\n")
 	if err == nil && !utf8.ValidString(value) {
@@ -122,10 +130,12 @@ func previewSecretWrite(cmd *cobra.Command, g *globalFlags, conn *apiClient, nam
 	if err != nil {
 		return err
 	}
+
 	what := "creates a new secret"
 	if existed {
 		what = "replaces the existing secret"
 	}
+
 	_, err = (&dryRunner{enabled: true}).preview(cmd, g, conn, func() (*http.Response, error) {
 		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: secretPlaceholder, Binding: binding})
 	}, what+"; "+secretUsersText(&cfg, name))
@@ -142,6 +152,7 @@ func secretUsersText(cfg *policy.Config, name string) string {
 			}
 		}
 	}
+
 	if len(monitors) == 0 {
 		return "no monitor uses it"
 	}
@@ -162,10 +173,12 @@ func secretDeleteCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			cfg, err := conn.config(cmd.Context())
 			if err != nil {
 				return err
 			}
+
 			impact := "secret " + args[0] + "; " + secretUsersText(&cfg, args[0])
 			call := func() (*http.Response, error) { return conn.DeleteSecret(cmd.Context(), args[0], nil) }
 			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
@@ -174,11 +187,13 @@ func secretDeleteCommand(g *globalFlags) *cobra.Command {
 			if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 				return err
 			}
+
 			return sendWrite(cmd, g, call, "Deleted secret "+args[0]+".", func(out io.Writer) {
 				printNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)

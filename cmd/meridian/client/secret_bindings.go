@@ -53,19 +53,23 @@ that the name may have.`,
 			if !current && bindingOrNil(binding) == nil {
 				return errors.New("say how the secret may be used: give --use for its purposes, --to for the hosts it may be sent to, or --current to allow only what it does now; to remove all limits, run meridian secret unbind")
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			old, err := fetchSecretAccess(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
+
 			if current {
 				if err := addCurrentUses(binding, old); err != nil {
 					return err
 				}
 			}
+
 			call := func() (*http.Response, error) { return conn.BindSecret(cmd.Context(), args[0], nil, *binding) }
 			if done, err := dryRun.preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
@@ -73,6 +77,7 @@ that the name may have.`,
 			return withoutLineNumbers(sendWrite(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), bindingUndoPrinter(old)))
 		},
 	}
+
 	binding, dryRun = addBindingFlags(c), addDryRunFlag(c)
 	c.Flags().BoolVar(&current, "current", false, "allow the uses and destinations that the secret has now")
 	addReasonFlag(c, g)
@@ -85,6 +90,7 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	if len(secret.Uses) == 0 {
 		return fmt.Errorf("--current limits a secret to its present uses, but nothing uses secret %s yet; list the allowed uses and hosts with --use and --to instead", secret.Name)
 	}
+
 	for _, u := range secret.Uses {
 		if !slices.Contains(b.Uses, u.Use) {
 			b.Uses = append(b.Uses, u.Use)
@@ -93,6 +99,7 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 			b.Destinations = append(b.Destinations, u.Destination)
 		}
 	}
+
 	if len(b.Destinations) == 0 && slices.ContainsFunc(b.Uses, func(use string) bool { return use != "ca" && use != "oidc" }) {
 		return fmt.Errorf("--current limits a secret to the hosts it is sent to now, but secret %s has no destination yet; add --to with the hosts or networks to allow", secret.Name)
 	}
@@ -112,10 +119,12 @@ func secretUnbindCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			old, err := fetchSecretAccess(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.UnbindSecret(cmd.Context(), args[0], nil) }
 			if done, err := dryRun.preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
@@ -123,6 +132,7 @@ func secretUnbindCommand(g *globalFlags) *cobra.Command {
 			return sendWrite(cmd, g, call, "Secret "+args[0]+" has no binding now.", bindingUndoPrinter(old))
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c
@@ -135,6 +145,7 @@ func bindingUndoPrinter(old api.SecretAccess) func(io.Writer) {
 			printUndo(out, "secret", "unbind", old.Name)
 			return
 		}
+
 		words := []string{"secret", "bind", old.Name}
 		for _, use := range old.Binding.Uses {
 			words = append(words, "--use", use)
@@ -180,14 +191,17 @@ func printSecretAccess(w io.Writer, list api.SecretAccessList) {
 	if len(list.Items) == 0 {
 		fmt.Fprintln(w, "No secrets. Add one: meridian secret set NAME")
 	}
+
 	for i, s := range list.Items {
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
+
 		fmt.Fprintf(w, "secret %s\n  Binding: %s\n  Used by:\n", s.Name, bindingText(s.Binding))
 		if len(s.Uses) == 0 {
 			fmt.Fprintln(w, "    nothing")
 		}
+
 		for _, u := range s.Uses {
 			text := u.Use
 			if u.Destination != "" {
@@ -198,11 +212,13 @@ func printSecretAccess(w io.Writer, list api.SecretAccessList) {
 			}
 			fmt.Fprintf(w, "    %s: %s\n", u.Object, text)
 		}
+
 		fmt.Fprintln(w, "  Could redirect it:")
 		for _, h := range s.Holders {
 			fmt.Fprintf(w, "    %s %s: %s\n", h.Kind, h.Name, holderText(h))
 		}
 	}
+
 	if !list.Enforced {
 		printWarnings(w, []string{"scopes and bindings do not protect secrets until the cluster is at feature level 12; see meridian cluster upgrade"})
 	}
@@ -217,6 +233,7 @@ func holderText(h api.SecretHolder) string {
 	case "update-grant":
 		text = "can update a destination's name"
 	}
+
 	if h.Confined {
 		text += ", within the binding"
 	}
@@ -228,6 +245,7 @@ func bindingText(b *api.SecretBinding) string {
 	if b == nil {
 		return "none"
 	}
+
 	uses, destinations := "any use", "any destination"
 	if len(b.Uses) > 0 {
 		uses = strings.Join(b.Uses, ", ")

@@ -37,6 +37,7 @@ func coverageOfService(cfg *policy.Config, target, id string) coverage {
 			}
 		}
 	}
+
 	r := coverageWhere(cfg, target, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return used[p.Name] })
 	if r.services = nil; len(used) > 0 {
 		r.services = []string{id}
@@ -51,6 +52,7 @@ func coverageWhere(cfg *policy.Config, target string, covers func(*policy.Region
 	for i := range cfg.Regions {
 		regions[cfg.Regions[i].Name] = &cfg.Regions[i]
 	}
+
 	for i := range cfg.Pools {
 		p := &cfg.Pools[i]
 		for j := range p.Endpoints {
@@ -65,6 +67,7 @@ func coverageWhere(cfg *policy.Config, target string, covers func(*policy.Region
 			}
 		}
 	}
+
 	for i := range cfg.Services {
 		s := &cfg.Services[i]
 		for pool := range cfg.PoolsOf(s) {

@@ -25,6 +25,7 @@ func openPTY(t *testing.T) (keyboard, tty *os.File) {
 		t.Skip(err)
 	}
 	t.Cleanup(func() { keyboard.Close() })
+
 	n, err := unix.IoctlGetInt(int(keyboard.Fd()), unix.TIOCGPTN)
 	if err == nil {
 		err = unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0)
@@ -45,10 +46,15 @@ func runOnTTY(t *testing.T, addr string, args ...string) string {
 	keyboard, tty := openPTY(t)
 	shown := newSyncBuffer()
 	done := make(chan struct{})
-	go func() { _, _ = io.Copy(shown, keyboard); close(done) }()
+	go func() {
+		_, _ = io.Copy(shown, keyboard)
+		close(done)
+	}()
+
 	if code := execute(t.Context(), append(args, "--addr", addr, "--token", webtest.Token), tty, tty, tty); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
+
 	tty.Close()
 	<-done // wait until all output has been copied
 	return strings.ReplaceAll(shown.String(), "\r\n", "\n")
@@ -58,29 +64,35 @@ func TestColoursOnlyOnTerminals(t *testing.T) {
 	node := loadedNode(t)
 	node.SetVerdict("web-us-east/a@web", policy.Down)
 	addr := apiServer(t, node).URL
+
 	uncoloured, _ := runArgs(t, addr, "get", "health")
 	if strings.Contains(uncoloured, "\x1b") {
 		t.Errorf("colours where there is no terminal: %q", uncoloured)
 	}
+
 	t.Setenv("TERM", "xterm")
 	t.Setenv("NO_COLOR", "")
 	coloured := runOnTTY(t, addr, "get", "health")
 	if !strings.Contains(coloured, "\x1b[31mdown\x1b[0m") {
 		t.Errorf("down has no colour: %q", coloured)
 	}
+
 	sgr := regexp.MustCompile(`\x1b\[3[123]m([a-z-]+)\x1b\[0m`)
 	for _, m := range sgr.FindAllStringSubmatch(coloured, -1) {
 		if statusColours[m[1]] == "" {
 			t.Errorf("%q has a colour and is no status", m[1])
 		}
 	}
+
 	if got := sgr.ReplaceAllString(coloured, "$1"); got != uncoloured {
 		t.Errorf("a terminal shows other than words in colours:\n%q\n%q", got, uncoloured)
 	}
+
 	t.Setenv("NO_COLOR", "1")
 	if got := runOnTTY(t, addr, "get", "health"); got != uncoloured {
 		t.Errorf("NO_COLOR is ignored: %q", got)
 	}
+
 	t.Setenv("NO_COLOR", "")
 	t.Setenv("TERM", "dumb")
 	if got := runOnTTY(t, addr, "get", "health"); got != uncoloured {
@@ -92,10 +104,12 @@ func TestDeleteAsksOnTerminal(t *testing.T) {
 	node := webtest.New()
 	addr := apiServer(t, node).URL
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+
 	var b bytes.Buffer
 	if code := execute(t.Context(), []string{"zone", "import", "-", "--addr", addr, "--token", webtest.Token}, strings.NewReader(webtest.Zone), &b, &b); code != 0 {
 		t.Fatal(b.String())
 	}
+
 	for _, c := range []struct {
 		answer string
 		zones  int
@@ -126,9 +140,11 @@ func TestWatchRedrawsTerminal(t *testing.T) {
 	}()
 	shown.await(t, "\x1b[H", 1)
 	shown.await(t, "There are no controls.", 1)
+
 	if out, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "a test"); code != 0 {
 		t.Fatal(out)
 	}
+
 	shown.await(t, "a test", 1)
 	stop()
 	if code := <-ended; code != 0 {
@@ -144,6 +160,7 @@ func TestEmptyPassphraseIsRejected(t *testing.T) {
 	if _, err := keyboard.WriteString("\n\n"); err != nil {
 		t.Fatal(err)
 	}
+
 	file := filepath.Join(t.TempDir(), "new.backup")
 	var errs bytes.Buffer
 	code := execute(t.Context(), []string{"backup", file, "--passphrase", "--addr", apiServer(t, loadedNode(t)).URL, "--token", webtest.Token}, tty, tty, &errs)

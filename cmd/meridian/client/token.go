@@ -57,6 +57,7 @@ attach that secret to a pool, or to change where a pool sends it.`,
 			if !slices.Contains(policy.TokenRoles, role) {
 				return fmt.Errorf("--role %q is not one of %s", role, strings.Join(policy.TokenRoles, ", "))
 			}
+
 			body := api.TokenWrite{Name: args[0], Role: api.Role(role), Scopes: scopes}
 			if lifetime != "" {
 				var d units.Duration
@@ -65,32 +66,39 @@ attach that secret to a pool, or to change where a pool sends it.`,
 				}
 				body.ExpiresIn = d.String()
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.CreateToken(cmd.Context(), nil, body) }
 			if done, err := dryRun.preview(cmd, g, conn, call); done || err != nil {
 				return err
 			}
+
 			created, r, err := decode[api.TokenMade](readResponse(call()))
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintln(out, created.Token)
 			until := "never expires"
 			if !created.ExpiresAt.IsZero() {
 				until = "expires " + formatTime(created.ExpiresAt)
 			}
+
 			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", created.Id, until)
 			printUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
 			return nil
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node or drain-status")
@@ -138,10 +146,12 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			list, _, err := decode[api.TokenList](readResponse(conn.ListTokens(cmd.Context())))
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), args[0], nil) }
 			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == args[0] })
 			if i < 0 && dryRun.enabled {
@@ -151,6 +161,7 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 				_, err := readResponse(call())
 				return err
 			}
+
 			impact := fmt.Sprintf("token %s (%s, %s) stops working on every node", args[0], cmp.Or(list.Items[i].Name, "unnamed"), list.Items[i].Role)
 			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
@@ -158,11 +169,13 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 			if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
+
 			return sendWrite(cmd, g, call, "Revoked token "+args[0]+".", func(out io.Writer) {
 				printNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)

@@ -31,16 +31,19 @@ func TestTranscripts(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal("no transcripts", err)
 	}
+
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			path, err := filepath.Abs(file)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			archive, err := txtar.ParseFile(path)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got := newTranscriptSession(t, archive).replay(string(archive.Comment))
 			if *updateTranscripts {
 				archive.Comment = []byte(got)
@@ -48,6 +51,7 @@ func TestTranscripts(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			if want := string(archive.Comment); got != want {
 				t.Errorf("%s differs (go test ./cmd/meridian/client -run Transcripts -update-transcripts writes what it is now):\n%s", file, firstDifference(want, got))
 			}
@@ -69,15 +73,18 @@ func newTranscriptSession(t *testing.T, archive *txtar.Archive) *transcriptSessi
 	h := web.New(web.Config{Node: s.node, Log: slog.New(slog.DiscardHandler)})
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
+
 	s.url = server.URL
 	t.Chdir(s.dir)
 	t.Setenv("XDG_CACHE_HOME", s.cache)
 	t.Setenv("MERIDIAN_CONFIG", filepath.Join(s.cache, "config.yaml"))
 	t.Setenv("MERIDIAN_ADDR", s.url)
 	t.Setenv("MERIDIAN_TOKEN", webtest.Token)
+
 	for name, text := range map[string]string{"example.com.zone": webtest.Zone, "meridian.yaml": webtest.Document} {
 		s.writeFile(name, []byte(text))
 	}
+
 	for _, f := range archive.Files {
 		s.writeFile(f.Name, f.Data)
 	}
@@ -109,6 +116,7 @@ func (s *transcriptSession) replay(transcript string) string {
 			b.WriteString(line + "\n")
 		}
 	}
+
 	return b.String()
 }
 
@@ -159,11 +167,13 @@ func (s *transcriptSession) run(line string) string {
 			args = append(args, strings.ReplaceAll(w, "$CACHE", s.cache))
 		}
 	}
+
 	code := execute(s.t.Context(), args, bytes.NewReader(input), &out, &errs)
 	if keep != "" {
 		s.writeFile(keep, out.Bytes())
 		out.Reset()
 	}
+
 	text := out.String() + errs.String()
 	if code != 0 {
 		text += fmt.Sprintf("[exit code %d]\n", code)
@@ -179,16 +189,19 @@ func splitDoubleQuoted(line string) []string {
 			list[len(list)-1] += part
 			continue
 		}
+
 		fields := strings.Fields(part)
 		if i > 0 && len(fields) > 0 && !strings.HasPrefix(part, " ") {
 			list[len(list)-1] += fields[0]
 			fields = fields[1:]
 		}
+
 		list = append(list, fields...)
 		if strings.HasSuffix(part, " ") || len(list) == 0 {
 			list = append(list, "")
 		}
 	}
+
 	var full []string
 	for _, w := range list {
 		if w != "" {

@@ -79,10 +79,12 @@ func findTSIGKey(cmd *cobra.Command, g *globalFlags, name string) (*apiClient, a
 	if err != nil {
 		return nil, api.TSIGKey{}, err
 	}
+
 	list, _, err := decode[api.TSIGKeyList](readResponse(conn.ListTSIGKeys(cmd.Context())))
 	if err != nil {
 		return nil, api.TSIGKey{}, err
 	}
+
 	for _, k := range list.Items {
 		if strings.EqualFold(k.Name, strings.TrimSuffix(name, ".")) {
 			return conn, k, nil
@@ -101,11 +103,13 @@ func tsigSetCommand(g *globalFlags) *cobra.Command {
 		Example: "  meridian tsig set certbot --grant acme:example.com --grant acme:example.net\n  meridian tsig set dhcp --updates-per-minute 600",
 		Args:    exactlyOneArg("NAME", "from meridian tsig list"), ValidArgsFunction: completeArgs(g, tsigNames),
 	}
+
 	dryRun := addDryRunFlag(c)
 	addReasonFlag(c, g)
 	addTSIGPermissionFlags(c, &to)
 	c.Flags().BoolVar(&none, "no-grants", false, "remove all grants")
 	c.MarkFlagsMutuallyExclusive("grant", "no-grants")
+
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		var edit api.TSIGKeyEdit
 		if none || len(to.Grants) > 0 {
@@ -120,10 +124,12 @@ func tsigSetCommand(g *globalFlags) *cobra.Command {
 		if edit == (api.TSIGKeyEdit{}) {
 			return errors.New("nothing to change; pass --grant, --no-grants, --updates-per-minute or --skip-review")
 		}
+
 		conn, old, err := findTSIGKey(cmd, g, args[0])
 		if err != nil {
 			return err
 		}
+
 		call := func() (*http.Response, error) { return conn.EditTSIGKey(cmd.Context(), old.Name, nil, edit) }
 		if done, err := dryRun.preview(cmd, g, conn, call); done || err != nil {
 			return err
@@ -144,6 +150,7 @@ func tsigUndoCommand(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 			words = append(words, "--no-grants")
 		}
 	}
+
 	if edit.UpdatesPerMinute != nil {
 		words = append(words, "--updates-per-minute", strconv.Itoa(old.UpdatesPerMinute))
 	}
@@ -185,11 +192,13 @@ func tsigRemovalCommand(g *globalFlags, c *cobra.Command, what string, remove fu
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
 	c.Args, c.ValidArgsFunction = exactlyOneArg("NAME", "from meridian tsig list"), completeArgs(g, tsigNames)
+
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, key, err := findTSIGKey(cmd, g, args[0])
 		if err != nil {
 			return err
 		}
+
 		impact := what + key.Name + " stops working on every node"
 		call := func() (*http.Response, error) { return remove(cmd.Context(), conn, key) }
 		if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {

@@ -52,6 +52,7 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 	if tsigFormats[w.format] == "" {
 		return fmt.Errorf("--format %q is not one of %s", w.format, strings.Join(slices.Sorted(maps.Keys(tsigFormats)), ", "))
 	}
+
 	conn, err := w.g.connect()
 	if err != nil {
 		return err
@@ -59,18 +60,22 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 	if w.dryRun.enabled && secret != "" {
 		secret = secretPlaceholder
 	}
+
 	call := func() (*http.Response, error) { return send(conn, secret) }
 	if done, err := w.dryRun.preview(cmd, w.g, conn, call); done || err != nil {
 		return err
 	}
+
 	created, r, err := decode[api.TSIGKeyMade](readResponse(call()))
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := w.g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	if created.Secret != "" {
 		fields := strings.NewReplacer(
 			"{name}", created.Name, "{algorithm}", created.Algorithm, "{ALGORITHM}", strings.ToUpper(created.Algorithm), "{secret}", created.Secret)
@@ -79,6 +84,7 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 		}
 		out, done = cmd.ErrOrStderr(), strings.Replace(done, "\n", " Save the secret now: it will not be shown again.\n", 1)
 	}
+
 	printWarnings(out, created.Written.Warnings)
 	fmt.Fprintf(out, done, created.Name)
 	return nil
@@ -110,6 +116,7 @@ func tsigCreateCommand(g *globalFlags) *cobra.Command {
   meridian tsig create certbot --grant acme:example.com --format certbot > rfc2136.ini`,
 		Args: exactlyOneArg("NAME", "such as certbot"),
 	}
+
 	w, key := newTSIGWrite(c, g), addTSIGKeyFlags(c)
 	w.addFormatFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -131,11 +138,13 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 		Example: "  meridian tsig import --key-file /etc/bind/transfer.key\n  meridian tsig import transfer --algorithm hmac-sha512 < secret.txt",
 		Args:    cobra.MaximumNArgs(1),
 	}
+
 	w, key := newTSIGWrite(c, g), addTSIGKeyFlags(c)
 	c.Flags().StringVar(&keyFile, "key-file", "", "read the name, algorithm and secret from this file (- for standard input)")
 	c.Flags().StringVar(&secretFile, "secret-file", "-", "read the base64 secret from this file (- for standard input)")
 	c.MarkFlagsMutuallyExclusive("key-file", "secret-file")
 	c.MarkFlagsMutuallyExclusive("key-file", "algorithm")
+
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		switch key.Name = cmp.Or(args...); {
 		case keyFile != "":
@@ -148,6 +157,7 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 		default:
 			key.Secret, err = readTSIGSecret(cmd, secretFile)
 		}
+
 		if err != nil {
 			return err
 		}
@@ -166,9 +176,11 @@ meridian tsig retire, so you can move clients and peers over one at a time.`,
 		Example: "  meridian tsig roll transfer > transfer.key\n  meridian tsig roll transfer --secret-file from-the-peer.txt",
 		Args:    exactlyOneArg("NAME", "from meridian tsig list"), ValidArgsFunction: completeArgs(g, tsigNames),
 	}
+
 	w := newTSIGWrite(c, g)
 	w.addFormatFlag(c)
 	c.Flags().StringVar(&file, "secret-file", "", "use the base64 secret in this file (- for standard input)")
+
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var secret string
 		if file != "" {
@@ -176,6 +188,7 @@ meridian tsig retire, so you can move clients and peers over one at a time.`,
 				return err
 			}
 		}
+
 		const done = "Rolled TSIG key %[1]s.\nThe old secret works until you run: meridian tsig retire %[1]s\n"
 		return w.run(cmd, secret, done, func(conn *apiClient, secret string) (*http.Response, error) {
 			return conn.RollTSIGKey(cmd.Context(), args[0], nil, api.TSIGKeyRoll{Secret: secret})
@@ -193,6 +206,7 @@ func readTSIGSecret(cmd *cobra.Command, file string) (string, error) {
 	case strings.ContainsAny(secret, "{:"):
 		err = errors.New("this looks like a key file, but only the TSIG secret is expected here; give only its base64 secret")
 	}
+
 	if err != nil && cmd.Flags().Lookup("key-file") != nil {
 		err = fmt.Errorf("%w (for a whole key file, use --key-file)", err)
 	}
@@ -216,6 +230,7 @@ func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 		if strings.Count(m[2], `"`) == 1 {
 			return errors.New("the file has an unclosed quote; check that it was copied whole")
 		}
+
 		last, value := &found[len(found)-1], strings.Trim(m[2], `"'`)
 		switch strings.TrimRight(m[1], ": \t\r\n") {
 		case "":
@@ -233,6 +248,7 @@ func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 			last.Secret = value
 		}
 	}
+
 	found = slices.DeleteFunc(found[1:], func(k api.TSIGKeyWrite) bool {
 		return k.Secret == "" || k.Name == "" || (key.Name != "" && !strings.EqualFold(k.Name, strings.TrimSuffix(key.Name, ".")))
 	})
@@ -242,6 +258,7 @@ func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 	case len(found) == 0:
 		return fmt.Errorf("the file has no %s in the format of BIND, Knot DNS or NSD; for a bare secret, use --secret-file", strings.TrimSpace("key "+key.Name))
 	}
+
 	key.Name, key.Algorithm, key.Secret = found[0].Name, found[0].Algorithm, found[0].Secret
 	return nil
 }

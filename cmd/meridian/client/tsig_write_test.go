@@ -25,6 +25,7 @@ func TestTSIGKeyFiles(t *testing.T) {
 				t.Errorf("%s: got %+v, %v", text, key, err)
 			}
 		}
+
 		if parseTSIGKeyFile(two, &api.TSIGKeyWrite{}) == nil || parseTSIGKeyFile(two, &api.TSIGKeyWrite{Name: "missing"}) == nil {
 			t.Errorf("%s: picked a key without a matching name", two)
 		}

@@ -48,10 +48,12 @@ create --help.`,
 			if roles := policy.Roles[1:]; !slices.Contains(roles, role) {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(roles, ", "))
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: secretPlaceholder}
 			call := func() (*http.Response, error) { return conn.CreateUser(cmd.Context(), nil, user) }
 			if done, err := dryRun.preview(cmd, g, conn, call); done {
@@ -63,6 +65,7 @@ create --help.`,
 			return sendWrite(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { printUndo(out, "user", "remove", args[0]) })
 		},
 	}
+
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
@@ -126,28 +129,34 @@ ends their sessions and blocks login until you enable them again.`,
 			case role != "" && !slices.Contains(policy.Roles[1:], role):
 				return fmt.Errorf("%q is not a user role; choose one of %s", role, strings.Join(policy.Roles[1:], ", "))
 			}
+
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
+
 			old, err := findUser(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
+
 			to, done, undoArgs := api.UserUpdate{}, []string{}, []string{"user", "set", old.Name}
 			if role != "" {
 				to.Role, to.Scopes = api.Role(role), old.Scopes // omitting the scopes would clear them
 				done, undoArgs = append(done, "now has the role "+role), append(undoArgs, "--role", string(old.Role))
 			}
+
 			var impact []string
 			if disable || enable {
 				to.Disabled = &disable
 				done = append(done, map[bool]string{true: "is disabled and logged out", false: "can log in"}[disable])
 				undoArgs = append(undoArgs, map[bool]string{true: "--disable", false: "--enable"}[old.Disabled])
 			}
+
 			if disable {
 				impact = append(impact, userLogoutImpact(old.Name, "loses access"))
 			}
+
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), old.Name, nil, to) }
 			if done, err := dryRun.preview(cmd, g, conn, call, impact...); done {
 				return err
@@ -155,6 +164,7 @@ ends their sessions and blocks login until you enable them again.`,
 			return sendWrite(cmd, g, call, "User "+old.Name+" "+strings.Join(done, ", and ")+".", func(out io.Writer) { printUndo(out, undoArgs...) })
 		},
 	}
+
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().BoolVar(&disable, "disable", false, "block login and end the user's sessions")
 	c.Flags().BoolVar(&enable, "enable", false, "allow login again")
@@ -171,6 +181,7 @@ func findUser(ctx context.Context, conn *apiClient, name string) (api.User, erro
 	if err != nil {
 		return api.User{}, err
 	}
+
 	var names []string
 	for _, u := range list.Items {
 		if u.Name == name {
@@ -193,6 +204,7 @@ func userPasswordCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			to := api.UserUpdate{Password: secretPlaceholder}
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), args[0], nil, to) }
 			if done, err := dryRun.preview(cmd, g, conn, call, userLogoutImpact(args[0], "gets a new password")); done {
@@ -201,11 +213,13 @@ func userPasswordCommand(g *globalFlags) *cobra.Command {
 			if to.Password, err = readPassword(cmd, "New password for "+args[0]); err != nil {
 				return err
 			}
+
 			return sendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
 				printNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+ShellQuote(args[0]))
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c
@@ -229,6 +243,7 @@ func userRemoveCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			call := func() (*http.Response, error) { return conn.DeleteUser(cmd.Context(), args[0], nil) }
 			impact := userLogoutImpact(args[0], "loses access")
 			if done, err := dryRun.preview(cmd, g, conn, call, impact); done {
@@ -237,11 +252,13 @@ func userRemoveCommand(g *globalFlags) *cobra.Command {
 			if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
+
 			return sendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
 				printNoUndo(out, "create the user again with meridian user add "+ShellQuote(args[0])+" --role ROLE")
 			})
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)

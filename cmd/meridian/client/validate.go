@@ -29,6 +29,7 @@ Exits with 2 if the document has errors.`,
 			if err != nil {
 				return err
 			}
+
 			doc, err := document.Decode(text, file)
 			if err == nil {
 				err = document.Locate(text, file, document.CheckNewRecords(doc, nil))
@@ -36,10 +37,12 @@ Exits with 2 if the document has errors.`,
 			if err == nil {
 				err = document.Locate(text, file, doc.Validate())
 			}
+
 			found := validationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
+
 			var warnings []string
 			if doc != nil {
 				warnings = doc.NameWarnings()
@@ -47,11 +50,13 @@ Exits with 2 if the document has errors.`,
 			if done, err := g.printCheckResult(cmd.OutOrStdout(), file, found, warnings); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, countText(len(doc.Regions), "region"), countText(len(doc.Monitors), "monitor"),
 				countText(len(doc.Pools), "pool"), countText(len(doc.Services), "service"), countText(len(doc.SafetyRules), "safety rule"))
 			return nil
 		},
 	}
+
 	c.Flags().StringVarP(&file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")
 	return c
@@ -65,6 +70,7 @@ func (g *globalFlags) printCheckResult(w io.Writer, file string, found, warnings
 	if err != nil {
 		return true, err
 	}
+
 	if !done {
 		for _, line := range warnings {
 			fmt.Fprintln(w, "warning:", line)
@@ -73,6 +79,7 @@ func (g *globalFlags) printCheckResult(w io.Writer, file string, found, warnings
 			fmt.Fprintln(w, line)
 		}
 	}
+
 	if len(found) > 0 {
 		return true, errFound
 	}
@@ -88,6 +95,7 @@ func validationProblems(err error) []string {
 	if len(e.Problems) == 0 {
 		return []string{e.Message}
 	}
+
 	var lines []string
 	for _, p := range e.Problems {
 		lines = append(lines, strings.TrimSpace(p.String()))

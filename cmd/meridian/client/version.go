@@ -20,15 +20,18 @@ func versionCommand(g *globalFlags, version, commit string) *cobra.Command {
 			if g.output != "table" {
 				return writeVersion(out, g, version, commit)
 			}
+
 			full := version
 			if commit != "" {
 				full += " (" + commit + ")"
 			}
+
 			fmt.Fprintf(out, "meridian %s, %s %s/%s\n", full, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			t, err := geo.Embedded()
 			if err != nil {
 				return err
 			}
+
 			s := t.Source()
 			fmt.Fprintf(out, "geographic data: %s of %s, %d networks\n%s, %s (CC BY 4.0); locations: GeoNames, https://www.geonames.org (CC BY 4.0)\n",
 				s.Name, s.Built.Format("2006-01-02"), s.Networks, s.Attribution, s.Link)
@@ -43,6 +46,7 @@ func writeVersion(w io.Writer, g *globalFlags, version, commit string) error {
 	if err != nil {
 		return err
 	}
+
 	s := t.Source()
 	_, err = g.printStructuredValue(w, map[string]any{
 		"version": version, "commit": commit, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,

@@ -50,6 +50,7 @@ func joinWatchArgs(args []string) []string {
 		}
 		list = append(list, args[i])
 	}
+
 	return list
 }
 
@@ -59,19 +60,24 @@ func (w *watcher) run(cmd *cobra.Command, g *globalFlags, draw func() error) err
 	if w.every == "" {
 		return draw()
 	}
+
 	var every units.Duration
 	if err := every.UnmarshalText([]byte(w.every)); err != nil || time.Duration(every) < minWatchInterval {
 		return fmt.Errorf("--watch %q must be an interval of at least %v, such as 2s", w.every, minWatchInterval)
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
+
 	cmd.SetContext(ctx)
 	s := &watchScreen{out: unescapedWriter(cmd.OutOrStdout()), errs: cmd.ErrOrStderr(), format: g.output, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
 	defer cmd.SetOut(cmd.OutOrStdout())
+
 	events := conn.subscribeEvents(ctx, time.Duration(every))
 	for {
 		p := &pageBuffer{colour: supportsColour(s.out)}
@@ -87,6 +93,7 @@ func (w *watcher) run(cmd *cobra.Command, g *globalFlags, draw func() error) err
 		default:
 			s.show(p.String())
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -125,6 +132,7 @@ func (c *apiClient) subscribeEvents(ctx context.Context, retryDelay time.Duratio
 				}
 				res.Body.Close()
 			}
+
 			select {
 			case <-ctx.Done():
 			case <-time.After(retryDelay):
@@ -161,16 +169,19 @@ func (s *watchScreen) show(text string) {
 		s.lastPage, s.lastError = text, ""
 		return
 	}
+
 	s.lastError = ""
 	if s.lastPage != "" && stripVolatile(text) == stripVolatile(s.lastPage) {
 		return
 	}
+
 	switch {
 	case s.format == "yaml":
 		fmt.Fprintln(s.out, "---")
 	case s.lastPage != "" && s.format == "table":
 		fmt.Fprintln(s.out)
 	}
+
 	fmt.Fprint(s.out, text)
 	s.lastPage = text
 }
@@ -191,6 +202,7 @@ func (s *watchScreen) redraw(text, errText string) {
 	if errText != "" {
 		lines = append(lines, strings.Split(errText, "\n")...)
 	}
+
 	lines = append(lines, "")
 	lines = append(lines, strings.Split(strings.TrimSuffix(text, "\n"), "\n")...)
 	if f, ok := s.out.(*os.File); ok {

@@ -120,21 +120,25 @@ func TestWatchPrintsOnlyChanges(t *testing.T) {
 			}
 			web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
 		}))
+
 		out, _, stop := startWatch(t, counted.URL, "cluster", "status", "-w", "200ms", "-o", format)
 		for range 4 {
 			<-polls
 		}
+
 		before := strings.Count(out.String(), "ap-southeast")
 		if code := stop(); code != 0 || before != 1 {
 			t.Errorf("%s: exit code %d, printed %d times:\n%s", format, code, before, out)
 		}
 		counted.Close()
 	}
+
 	out, _, stop := startWatch(t, addr, "get", "controls", "-w", "1h", "-o", "yaml")
 	out.await(t, "items: []", 1)
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "woken"); code != 0 {
 		t.Fatal(text)
 	}
+
 	node.AddEvent(notification.Event{Type: "control", Text: "something happened"})
 	out.await(t, "reason: woken", 1)
 	if code := stop(); code != 0 || strings.Count(out.String(), "---\n") < 2 {
@@ -155,15 +159,18 @@ func TestWatchStopsOnPermanentError(t *testing.T) {
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "x", "-o", "yaml"); code != 0 {
 		t.Fatal(text)
 	}
+
 	var id string
 	for _, c := range node.State().Controls.All {
 		id = c.ID
 	}
+
 	out, errs, stop := startWatch(t, addr, "get", "control", id, "-w", "200ms")
 	out.await(t, id, 1)
 	if text, code := runArgs(t, addr, "undrain", id); code != 0 {
 		t.Fatal(text)
 	}
+
 	errs.await(t, "there is no control", 1)
 	if code := stop(); code != 1 {
 		t.Errorf("exit code %d", code)

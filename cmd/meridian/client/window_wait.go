@@ -44,6 +44,7 @@ type drainWait struct {
 func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
+
 	out := cmd.OutOrStdout()
 	live := isTerminal(out)
 	seen, began := "", time.Now()
@@ -57,12 +58,14 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 		case err != nil:
 			v.Window = api.Window{State: api.WindowStatePublishing}
 		}
+
 		w := v.Window
 		text := windowText(w, live)
 		done := w.State == api.WindowStateDrained || v.GaveWay
 		if done && wait.below > 0 && len(v.Outages) == 0 && !curveOf(v.Tail).Below(wait.below) {
 			done, text = false, trafficWaitText(v.Tail, live)
 		}
+
 		handovers, late := handoverProgress(v, time.Now())
 		text = cmp.Or(handovers, text)
 		if live {
@@ -70,6 +73,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 		} else if text != seen {
 			fmt.Fprintln(out, text)
 		}
+
 		seen = text
 		switch {
 		case late != nil:
@@ -81,6 +85,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 			if live {
 				fmt.Fprintln(out)
 			}
+
 			printTail(out, v)
 			if out == io.Discard && wait.below == 0 && v.Tail != nil && v.Tail.State != tail.Gone {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", v.Tail.Text)
@@ -103,10 +108,12 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 			}
 			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the zone's NS records", strings.Join(unconfirmedNodes(w), ", "))
 		}
+
 		pause := windowPollInterval
 		if left := time.Until(w.ClosesAt); !w.ClosesAt.IsZero() && left > 0 && left < pause {
 			pause = left + 10*time.Millisecond
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
@@ -141,14 +148,17 @@ func windowText(w api.Window, live bool) string {
 		if live {
 			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)
 		}
+
 		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)", formatTime(w.ClosesAt), w.MaxTTL)
 	}
+
 	var behind []string
 	for _, n := range w.Nodes {
 		if n.Reachable && (n.PublishedAt.IsZero() || n.JournalledAt.IsZero()) {
 			behind = append(behind, n.Node)
 		}
 	}
+
 	if len(behind) == 0 {
 		return "publishing"
 	}
@@ -181,9 +191,11 @@ func printWindow(w io.Writer, v api.Control) {
 		}
 		rows = append(rows, []string{n.Node, formatTimeOfDay(n.PublishedAt), fmt.Sprint(n.MaxTTL), formatTimeOfDay(n.LastAnswerAt), formatTimeOfDay(n.ClosesAt), state})
 	}
+
 	if len(rows) > 0 {
 		printTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
 	}
+
 	handovers, _ := handoverProgress(v, time.Now())
 	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, false)))
 	printTail(w, v)

@@ -43,6 +43,7 @@ func TestWindowTexts(t *testing.T) {
 		}
 		return n
 	}
+
 	for _, c := range []struct {
 		w    api.Window
 		live bool

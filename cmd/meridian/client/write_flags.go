@@ -33,6 +33,7 @@ func overrideHint(p []api.Mistake) string {
 		}
 		flags = append(flags, "--override "+m.Rule)
 	}
+
 	if len(flags) == 0 {
 		return ""
 	}
@@ -62,6 +63,7 @@ func Confirm(cmd *cobra.Command, yes bool, impact string) error {
 	if !isTerminal(cmd.InOrStdin()) {
 		return fmt.Errorf("%s\nNothing was changed. To confirm without a terminal, pass --yes (-y)", impact)
 	}
+
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s\nContinue? [y/N] ", impact)
 	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // end of input means no
 	switch strings.ToLower(strings.TrimSpace(answer)) {
@@ -78,10 +80,12 @@ func sendWrite(cmd *cobra.Command, g *globalFlags, call func() (*http.Response, 
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	fmt.Fprintln(out, done)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	printUndoHint(out)

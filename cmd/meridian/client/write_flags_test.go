@@ -80,6 +80,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		api.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
+
 	for line, input := range map[string]string{
 		"drain region/us-east --reason rehearsal": "", "user add anna --role viewer": "correct horse battery\n", "tsig create ipam": "",
 		"zone secondary add example.net --primary 192.0.2.1 --timeout 0": "", "zone transfer enable example.net --allow 192.0.2.53": "",
@@ -89,11 +90,13 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 			t.Fatal(out)
 		}
 	}
+
 	for _, line := range []string{"tsig create rolling", "tsig roll rolling"} {
 		if out, code := runLine(t, s.URL, line, ""); code != 0 {
 			t.Fatal(out)
 		}
 	}
+
 	sent = ""
 	seen := map[string]bool{}
 	lines := writeCommands
@@ -104,6 +107,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	} {
 		lines = append(lines[:len(lines):len(lines)], struct{ line, input string }{line, ""})
 	}
+
 	for _, line := range []string{
 		"zone sign example.com", "zone unsign example.com", "zone override-wait example.com",
 		"zone key roll example.com", "zone key add-foreign example.com -", "zone key remove-foreign example.com -",
@@ -112,6 +116,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	} {
 		lines = append(lines, struct{ line, input string }{line, ""})
 	}
+
 	lines = append(lines, struct{ line, input string }{"zone key import example.com -", "hunter2"})
 	lines = append(lines, struct{ line, input string }{"tsig import other --secret-file -", strings.Repeat("hunter2", 4)})
 	for _, c := range lines {
@@ -125,14 +130,17 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		seen[words[0]], seen[words[0]+" "+words[1]] = true, true
 		seen[strings.Join(words[:min(3, len(words))], " ")] = true
 	}
+
 	if sent != "" {
 		t.Errorf("it was sent all the same:\n%s", sent)
 	}
+
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {
 			walk(sub)
 		}
+
 		path := strings.TrimPrefix(c.CommandPath(), "meridian ")
 		if f := c.Flags().Lookup("dry-run"); f != nil && !seen[path] && !slices.Contains([]string{"rollback", "undo", "restore", "cluster upgrade"}, path) { // these use the API's dry run and have their own tests
 			t.Errorf("%s has --dry-run and is not tried here", path)
@@ -162,10 +170,12 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 			}
 			all += out
 		}
+
 		for _, line := range []string{"zone export example.com", "zone export example.org", "oidc show"} { // these may not exist
 			out, _ := runLine(t, addr, line, "")
 			all += out
 		}
+
 		var stable []string // lines without revisions, times and generated IDs
 		for l := range strings.Lines(all) {
 			if !strings.Contains(l, "revision") {
@@ -174,6 +184,7 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 		}
 		return strings.Join(stable, "")
 	}
+
 	for _, c := range writeCommands {
 		line := c.line
 		if strings.Contains(line, "$TOKEN") {
@@ -183,6 +194,7 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 				}
 			}
 		}
+
 		before := everything()
 		out, code := runLine(t, addr, line, c.input)
 		switch {
@@ -196,10 +208,12 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 		case code != 0:
 			t.Fatalf("meridian %s: exit code %d: %s", line, code, out)
 		}
+
 		after := everything()
 		if after == before && !strings.HasPrefix(line, "user passwd") { // passwords are never shown
 			t.Errorf("meridian %s changes nothing that is compared here", line)
 		}
+
 		undone := false
 		for l := range strings.Lines(out) {
 			undoing, ok := strings.CutPrefix(l, "Undo: meridian ")
@@ -207,6 +221,7 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 				undone = undone || strings.HasPrefix(l, "No undo: ")
 				continue
 			}
+
 			args := shellWords(undoing)
 			var b bytes.Buffer
 			if code := execute(t.Context(), append(args, "--yes", "--addr", addr, "--token", webtest.Token), strings.NewReader(""), &b, &b); code != 0 {
@@ -214,9 +229,11 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 			}
 			undone = true
 		}
+
 		if !undone {
 			t.Errorf("meridian %s says nothing of undoing: %s", line, out)
 		}
+
 		if strings.Contains(out, "Undo: ") {
 			if got := everything(); got != before {
 				t.Errorf("meridian %s is not undone by what it says:\n%s%s", line, out, firstDifference(before, got))
@@ -239,6 +256,7 @@ func TestConfirmationFailsWithoutTerminal(t *testing.T) {
 			t.Fatal(out)
 		}
 	}
+
 	index := node.State().Index
 	for line, impact := range map[string]string{
 		"zone delete example.org":    "zone example.org with 6 records",
@@ -253,6 +271,7 @@ func TestConfirmationFailsWithoutTerminal(t *testing.T) {
 			t.Errorf("meridian %s: exit code %d: %s", line, code, out)
 		}
 	}
+
 	if node.State().Index != index {
 		t.Error("something was changed")
 	}

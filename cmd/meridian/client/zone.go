@@ -23,6 +23,7 @@ func zoneCommand(g *globalFlags) *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(zoneSecondaryCommand(g), zoneTransferCommand(g))
 	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneCompareCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
 	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneOverrideWaitCommand(g), zoneKeyCommand(g))
@@ -48,15 +49,18 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 			if signed {
 				return exportSignedZone(cmd, g, conn, args[0])
 			}
+
 			conn.extendTimeout(cmd.Context(), time.Minute)
 			media := mediaZone
 			if g.output != "table" {
 				media = "application/json"
 			}
+
 			r, err := readResponse(conn.GetZone(cmd.Context(), args[0], withHeader("Accept", media)))
 			if err != nil {
 				return err
 			}
+
 			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
 			if !done && err == nil {
 				_, err = unescapedWriter(cmd.OutOrStdout()).Write(r.body)
@@ -64,6 +68,7 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 			return err
 		},
 	}
+
 	c.Flags().BoolVar(&signed, "signed", false, "include DNSSEC records and steered names")
 	return c
 }
@@ -73,6 +78,7 @@ func exportSignedZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, zone 
 	if g.output != "table" {
 		return fmt.Errorf("--signed prints a zone file; omit -o %s", g.output)
 	}
+
 	conn.extendTimeout(cmd.Context(), 10*time.Minute)
 	res, err := conn.GetSignedZone(cmd.Context(), zone, withHeader("Accept", mediaZone))
 	if err != nil || res.StatusCode != http.StatusOK {
@@ -80,6 +86,7 @@ func exportSignedZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, zone 
 		return err
 	}
 	defer res.Body.Close()
+
 	if _, err := io.Copy(unescapedWriter(cmd.OutOrStdout()), res.Body); err != nil {
 		return fmt.Errorf("the export is incomplete: %w", err)
 	}
@@ -113,6 +120,7 @@ func zoneDeleteCommand(g *globalFlags) *cobra.Command {
 		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, dryRun) },
 	}
+
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
@@ -125,29 +133,35 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	if err != nil {
 		return err
 	}
+
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	conn.extendTimeout(ctx, time.Minute)
 	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
 	if err != nil {
 		return err
 	}
+
 	call := func() (*http.Response, error) {
 		return conn.DeleteZone(ctx, zone, &api.DeleteZoneParams{IfMatch: before.revision()})
 	}
+
 	list, _, err := decode[api.ZoneList](readResponse(conn.ListZones(ctx)))
 	if err != nil {
 		return err
 	}
+
 	cfg, err := conn.config(ctx)
 	if err != nil {
 		return err
 	}
+
 	impact, signed := "zone "+zone, false
 	for _, z := range list.Items {
 		if n, err := dnszone.ParseName(zone); err == nil && z.Name == n.String() {
 			impact, signed = zoneDeletionImpact(z, &cfg), z.Dnssec != "" && z.Dnssec != "unsigned"
 		}
 	}
+
 	if signed {
 		impact += ", and its DNSSEC keys"
 	}
@@ -157,6 +171,7 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 		return err
 	}
+
 	saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body)
 	result, r, err := decode[api.WriteResult](readResponse(call()))
 	if err != nil {
@@ -165,10 +180,12 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	fmt.Fprintf(out, "Deleted zone %s at revision %d.\n", zone, result.Revision)
 	if signed {
 		fmt.Fprintln(out, "Its DNSSEC keys are destroyed. Importing the zone again does not bring them back.")
 	}
+
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if saved != "" {
 		printUndo(out, "zone", "import", saved)
@@ -187,6 +204,7 @@ func zoneDeletionImpact(zone api.ZoneSummary, cfg *policy.Config) string {
 			}
 		}
 	}
+
 	text := "zone " + zone.Name + " with " + countText(zone.Records, "record")
 	if len(steered) > 0 {
 		text += " and " + countText(len(steered), "steered name") + " (" + shortList(steered) + "); the cluster will reject this until those services are deleted"

@@ -52,6 +52,7 @@ completed.`,
 		Args: exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
+
 	c.Flags().StringVar(&f.server, "server", "", "a nameserver of the old provider (host or host:port)")
 	c.Flags().StringVar(&f.file, "file", "", "take the old provider's names from this zone file, instead of a transfer")
 	c.Flags().StringVar(&f.keyFile, "key-file", "", "sign the transfer with the TSIG key in this file")
@@ -72,6 +73,7 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 	case f.rate < 1:
 		return fmt.Errorf("--rate must be at least 1, not %d", f.rate)
 	}
+
 	c := &zonecompare.Comparison{Server: withDNSPort(f.server), Rate: f.rate}
 	if c.Clients, err = parseSubnets(f.clients); err != nil {
 		return err
@@ -79,10 +81,12 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 	if err := cmp.Or(g.validateOutputFormat(), loadMeridianSide(cmd.Context(), g, apex, c)); err != nil {
 		return err
 	}
+
 	unlisted, err := f.loadOldNames(cmd, apex, c)
 	if err != nil {
 		return err
 	}
+
 	_, stop := startProgress(cmd.ErrOrStderr(), func(int64, int) string { return progressBar(c.Progress()) })
 	report, err := c.Run(cmd.Context())
 	stop()
@@ -93,11 +97,13 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 		report.Warnings = append(report.Warnings, fmt.Sprintf("names that Meridian lacks cannot be found, because the zone transfer failed (%v); "+
 			"allow a transfer, or pass the old zone file with --file", unlisted))
 	}
+
 	if done, err := g.printStructuredValue(cmd.OutOrStdout(), report); err != nil {
 		return err
 	} else if !done {
 		printComparison(cmd.OutOrStdout(), report)
 	}
+
 	if len(report.Differences) > 0 {
 		return errFound
 	}
@@ -124,6 +130,7 @@ func loadMeridianSide(ctx context.Context, g *globalFlags, apex dnszone.Name, c 
 	if err != nil {
 		return err
 	}
+
 	conn.extendTimeout(ctx, time.Minute)
 	r, err := readResponse(conn.GetZone(ctx, apex.String(), withHeader("Accept", mediaZone)))
 	if err != nil {
@@ -132,10 +139,12 @@ func loadMeridianSide(ctx context.Context, g *globalFlags, apex dnszone.Name, c 
 	if c.Zone, err = zonefile.ParseExport(bytes.NewReader(r.body), apex, apex.String()); err != nil {
 		return err
 	}
+
 	config, err := conn.config(ctx)
 	if err != nil {
 		return err
 	}
+
 	c.Services = zonecompare.Services(&config, c.Clients)
 	var oneAtATime sync.Mutex // the client keeps the state of its failover between nodes
 	c.Explain = func(ctx context.Context, name dnszone.Name, typ uint16, client netip.Prefix) (zonecompare.Explanation, error) {
@@ -158,10 +167,12 @@ func (f *compareFlags) loadOldNames(cmd *cobra.Command, apex dnszone.Name, c *zo
 		c.Old, unlisted = zonecompare.Transfer(cmd.Context(), c.Server, apex, nil)
 		return unlisted, nil
 	}
+
 	text, err := readText(cmd, cmp.Or(f.file, f.keyFile))
 	if err != nil {
 		return nil, err
 	}
+
 	if f.keyFile != "" {
 		var key api.TSIGKeyWrite
 		if err := parseTSIGKeyFile(string(text), &key); err != nil {
@@ -173,10 +184,12 @@ func (f *compareFlags) loadOldNames(cmd *cobra.Command, apex dnszone.Name, c *zo
 		}
 		return nil, nil
 	}
+
 	old, dynamic, err := migrate.ReadZone(text, f.file, apex)
 	if err != nil {
 		return nil, err
 	}
+
 	c.Old = zonecompare.Listing{}
 	c.Old.AddZone(old)
 	for _, name := range dynamic {
@@ -199,6 +212,7 @@ func printComparison(w io.Writer, r *zonecompare.Report) {
 		if len(d.Clients) > 0 {
 			from = " from " + strings.Join(d.Clients, ", ")
 		}
+
 		fmt.Fprintf(w, "%s %s%s\n", d.Name, d.Type, from)
 		for _, record := range d.Old {
 			fmt.Fprintf(w, "  old       %s\n", record)
@@ -207,11 +221,13 @@ func printComparison(w io.Writer, r *zonecompare.Report) {
 			fmt.Fprintf(w, "  meridian  %s\n", record)
 		}
 	}
+
 	const maxWarnings = 20 // a zone may have another TTL on every record
 	if more := len(r.Warnings) - maxWarnings; more > 1 {
 		fmt.Fprintf(w, "Skipped %d warnings; -o json lists them.\n", more)
 		r.Warnings = r.Warnings[more:]
 	}
+
 	printWarnings(w, r.Warnings)
 	result := "no differences"
 	if len(r.Differences) > 0 {

@@ -24,6 +24,7 @@ func startOldServer(t *testing.T, files map[string]string, program, args string)
 	path := peertest.Program(t, program)
 	addr, dir = peertest.Addr(t, "127.0.0.1"), peertest.Dir(t, "")
 	host, port, _ := net.SplitHostPort(addr)
+
 	fill := strings.NewReplacer("$DIR", dir, "$HOST", host, "$PORT", port)
 	for name, text := range files {
 		file := filepath.Join(dir, name)
@@ -31,6 +32,7 @@ func startOldServer(t *testing.T, files map[string]string, program, args string)
 			t.Fatal(err)
 		}
 	}
+
 	peertest.Start(t, exec.Command(path, strings.Fields(fill.Replace(args))...), os.Kill)
 	for _, network := range []string{"tcp", "udp"} {
 		peertest.Await(t, program+" serves the zone", func() error {
@@ -41,6 +43,7 @@ func startOldServer(t *testing.T, files map[string]string, program, args string)
 			return err
 		})
 	}
+
 	return addr, dir
 }
 
@@ -53,6 +56,7 @@ func compareWith(t *testing.T, zone, document string) func(flags string) (string
 			t.Fatal(out)
 		}
 	}
+
 	return func(flags string) (string, int) {
 		return runLine(t, addr, "zone compare example.com --rate 100000 "+flags, "")
 	}
@@ -66,6 +70,7 @@ func differences(t *testing.T, compare func(string) (string, int), flags string)
 	if err := json.Unmarshal([]byte(out), &r); err != nil || code != min(len(r.Differences), 1)*2 {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
+
 	var b strings.Builder
 	for _, d := range r.Differences {
 		fmt.Fprintln(&b, d.Name, d.Type, d.Clients, d.Old, d.Meridian)
@@ -83,6 +88,7 @@ child NS ns.child
 child DS 1 13 2 ` + strings.Repeat("ab", 32) + `
 moved DNAME example.net.
 big TXT ` + strings.Repeat(strings.Repeat("x", 250)+" ", 8) + "\n"
+
 	const key = `key "k" { algorithm hmac-sha256; secret "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0"; };`
 	server, dir := startOldServer(t, map[string]string{
 		"key": key,
@@ -101,6 +107,7 @@ x.apps A 192.0.2.7
 slow 900 A 192.0.2.5
 `,
 	}, "named", "-g -n 1 -c $DIR/named.conf")
+
 	compare := compareWith(t, shared+"@ SOA ns1.example.net. h 1 2h 1h 2w 5m\n@ NS ns1.example.net.\nns.child A 192.0.2.54\nchanged A 192.0.2.33\nnew A 192.0.2.6\nslow A 192.0.2.5\n",
 		"pools: [{name: p, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2}]}]\nservices: [{name: www.example.com, steer: {pool: p}}]\n")
 	const known = `changed.example.com A [] [A 192.0.2.3] [A 192.0.2.33]
@@ -116,9 +123,11 @@ ns.child.example.com A [] [A 192.0.2.53] [A 192.0.2.54]
 			t.Errorf("%q: got\n%swant\n%s%s", flags, got, want, warnings)
 		}
 	}
+
 	if out, code := compare("--server " + server); code != 2 || !strings.Contains(out, "new.example.com A\n  old       NXDOMAIN\n  meridian  A 192.0.2.6\n") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
+
 	for flags, want := range map[string]string{"": "--server 192.0.2.53", "--server " + server + " --client x": `--client "x"`, "--server " + server + " --rate 0": "--rate must be"} {
 		if out, code := compare(flags); code != 1 || !strings.Contains(out, want) {
 			t.Errorf("%q: exit code %d: %s", flags, code, out)
@@ -134,6 +143,7 @@ plugins = { weighted = { w = { a = [ 192.0.2.1, 1 ], b = [ 192.0.2.2, 1 ] }, c =
 geoip = { maps = { m = { datacenters = [ a, b ], nets = { 203.0.113.0/24 = b } } }, resources = { g = { map = m, dcmap = { a = 192.0.2.1, b = 192.0.2.2 } } } } }`,
 		"zones/example.com": apex + "w DYNA weighted!w\nc DYNC weighted!c\ng DYNA geoip!g\n",
 	}, "gdnsd", "-c $DIR start")
+
 	const document = `pools:
   - {name: a, endpoints: [{name: a, address: 192.0.2.1}]}
   - {name: b, endpoints: [{name: a, address: 192.0.2.2}]}
@@ -144,6 +154,7 @@ services:
   - {name: g.example.com, steer: {geo: [{match: {cidrs: [203.0.113.0/24]}, pool: b}], default: {pool: a}}}
   - {name: w.example.com, steer: {weighted: [{pool: a}, {pool: b}]}}
 `
+
 	for _, c := range []struct{ old, new, want string }{
 		{"", "", ""},
 		{"pool: b}], default", "pool: c}], default", "g.example.com A [203.0.113.0/24] [A 192.0.2.2] [A 192.0.2.3]\n"},

@@ -29,27 +29,33 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 			if chain.enabled {
 				return chain.run(cmd, g, args[0])
 			}
+
 			text, err := readText(cmd, args[0])
 			if err != nil {
 				return err
 			}
+
 			out := cmd.OutOrStdout()
 			zone, warnings, err := parseZoneFile(text, args[0], name)
 			found := validationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
+
 			var noted []string
 			for _, w := range warnings {
 				noted = append(noted, w.String())
 			}
+
 			if done, err := g.printCheckResult(out, args[0], found, noted); done || err != nil {
 				return err
 			}
+
 			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), countText(zone.Records, "record"))
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
 	chain.addFlags(c)
 	return c

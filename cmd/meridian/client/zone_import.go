@@ -46,10 +46,12 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 			if err != nil {
 				return err
 			}
+
 			text, err := readText(cmd, args[0])
 			if err != nil {
 				return err
 			}
+
 			zone, warnings, err := parseZoneFile(text, args[0], name)
 			if err != nil {
 				return err
@@ -57,6 +59,7 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 			return importZone(cmd, g, conn, zone, args[0], text, warnings, dryRun)
 		},
 	}
+
 	addReasonFlag(c, g)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the records that would be added and removed")
 	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
@@ -77,9 +80,11 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 	case !isErrorKind(err, "not-found"):
 		return err
 	}
+
 	if dryRun {
 		return previewZoneImport(cmd, g, zone, before, parsed)
 	}
+
 	r, err := readResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
 	result, r, err := decode[api.WriteResult](r, withFileName(file, err))
 	if err != nil {
@@ -88,6 +93,7 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	for _, w := range warnings { // the node repeats these warnings, but without the file name
 		full := w.String()
 		w.File = ""
@@ -95,6 +101,7 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 			result.Warnings[i] = full
 		}
 	}
+
 	switch {
 	case before == nil:
 		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Display(), result.Revision)
@@ -105,6 +112,7 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 	default:
 		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, unquoteETag(before.revision()))
 	}
+
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
 		printUndo(out, "zone", "delete", zone)
@@ -138,10 +146,12 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 			return err
 		}
 	}
+
 	now, err := recordLines(next)
 	if err != nil {
 		return err
 	}
+
 	d.Adds, d.Removes = append(d.Adds, subtractSorted(now, old)...), append(d.Removes, subtractSorted(old, now)...)
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructuredValue(out, d); done || err != nil {
@@ -151,6 +161,7 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 		fmt.Fprintf(out, "No changes: zone %s already matches the file.\n", zone)
 		return nil
 	}
+
 	const maxLines = 50
 	for _, part := range []struct {
 		sign  string
@@ -163,10 +174,12 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, countText(n, "more record"))
 		}
 	}
+
 	what := "Would replace zone " + zone
 	if before == nil {
 		what = "Would create zone " + zone
 	}
+
 	fmt.Fprintf(out, "%s: %s added, %s removed.\nDry run: nothing was changed. Conflicts with services were not checked.\n", what, countText(len(d.Adds), "record"), countText(len(d.Removes), "record"))
 	return nil
 }
@@ -182,6 +195,7 @@ func recordLines(z *dnszone.Zone) (lines []string, err error) {
 			lines = append(lines, fmt.Sprintf("%s %d %s %s", name, set.TTL, zonefile.TypeString(set.Type), text))
 		}
 	}
+
 	slices.Sort(lines)
 	return lines, nil
 }

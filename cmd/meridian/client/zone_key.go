@@ -24,6 +24,7 @@ add-foreign and remove-foreign.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(zoneKeyListCommand(g), zoneKeyRollCommand(g), zoneKeyImportCommand(g), zoneKeyExportCommand(g), zoneKeyAddForeignCommand(g), zoneKeyRemoveForeignCommand(g))
 	return c
 }
@@ -62,6 +63,7 @@ func zoneKeyListCommand(g *globalFlags) *cobra.Command {
 			})
 		},
 	}
+
 	c.Flags().BoolVar(&records, "dnskey", false, "print Meridian's DNSKEY records, for another signer to publish")
 	return c
 }
@@ -89,14 +91,17 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 			case zsk && !ksk:
 				request.Role = "zsk"
 			}
+
 			if cmd.Flags().Changed("draft") {
 				return sendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
 			}
+
 			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.RollZoneKeys(ctx, args[0], nil, request)
 			})
 		},
 	}
+
 	c.Flags().BoolVar(&ksk, "ksk", false, "replace only the key-signing key")
 	c.Flags().BoolVar(&zsk, "zsk", false, "replace only the zone-signing key")
 	c.Flags().StringVar(&request.Algorithm, "algorithm", "", "change to ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8)")
@@ -157,12 +162,14 @@ func resolveForeignKeys(cmd *cobra.Command, conn *apiClient, zone, which string)
 	if err != nil && which != "all" {
 		return readText(cmd, which)
 	}
+
 	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), zone)))
 	for _, k := range status.Foreign {
 		if which == "all" || k.Tag == tag {
 			text = fmt.Appendln(text, k.Record)
 		}
 	}
+
 	if err == nil && text == nil {
 		err = fmt.Errorf("zone %[1]s has no such foreign key (a DNSSEC key of another provider that signs the same zone); see meridian zone key list %[1]s", status.Zone)
 	}

@@ -52,6 +52,7 @@ For a zone that Meridian already signs, this only restores keys that are still i
 			if in.Files, err = readKeyFiles(cmd, map[string][]string{"": args[1:], "ksk": ksks, "zsk": zsks}); err != nil {
 				return err
 			}
+
 			if w.dryRun.enabled { // the request is printed
 				for i := range in.Files {
 					in.Files[i].Content = "(hidden)"
@@ -59,6 +60,7 @@ For a zone that Meridian already signs, this only restores keys that are still i
 			} else if in.Passphrase, err = secret.read(cmd); err != nil {
 				return err
 			}
+
 			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				var params api.ImportZoneKeysParams
 				if in.Policy, params.IfMatch, err = settings.mergedPolicy(cmd, conn, args[0]); err != nil {
@@ -69,6 +71,7 @@ For a zone that Meridian already signs, this only restores keys that are still i
 			})
 		},
 	}
+
 	settings.addFlags(c)
 	secret.addFileFlag(c)
 	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for the backup's passphrase")
@@ -94,6 +97,7 @@ func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.K
 			files = append(files, api.KeyFile{Name: name, Content: string(text), Role: role})
 		}
 	}
+
 	return files, nil
 }
 
@@ -108,11 +112,13 @@ func expandBINDKeyFiles(names []string) (list []string) {
 			list = append(list, name)
 			continue
 		}
+
 		list = append(list, base+".private")
 		if _, err := os.Stat(base + ".key"); !errors.Is(err, fs.ErrNotExist) {
 			list = append(list, base+".key")
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -138,6 +144,7 @@ Existing files are never overwritten.`,
 			if err != nil {
 				return err
 			}
+
 			conn.extendTimeout(cmd.Context(), time.Minute)
 			var files map[string][]byte
 			switch strings.ToLower(format) {
@@ -148,12 +155,14 @@ Existing files are never overwritten.`,
 			default:
 				err = fmt.Errorf("--format must be backup or bind, not %q", format)
 			}
+
 			if err != nil {
 				return err
 			}
 			return writeKeyFiles(cmd, g, files)
 		},
 	}
+
 	secret.addFileFlag(c)
 	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for a passphrase")
 	c.Flags().StringVar(&format, "format", "backup", "backup (encrypted) or bind (unencrypted)")
@@ -169,6 +178,7 @@ func (c *apiClient) exportKeyBackup(cmd *cobra.Command, zone, file string, secre
 	if text == "" {
 		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + passphraseVariable)
 	}
+
 	r, err := readResponse(c.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
 	if err != nil {
 		return nil, err
@@ -188,11 +198,13 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 	case slices.ContainsFunc(status.Keys, func(k api.ZoneKey) bool { return k.Retiring }):
 		return nil, fmt.Errorf("zone %s is in a rollover (its DNSSEC keys are being replaced), which another server cannot continue safely; export the keys after the rollover ends (meridian zone status shows its progress)", zone)
 	}
+
 	secret := rand.Text()
 	file, r, err := decode[backup.ZoneKeys](readResponse(c.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
 	if err != nil {
 		return nil, err
 	}
+
 	pairs, err := backup.UnlockZoneKeys(file.Zone, r.body, secret)
 	if err != nil {
 		return nil, err
@@ -200,12 +212,14 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 	if len(pairs) != len(status.Keys) {
 		return nil, apierr.Errorf(apierr.Conflict, "the keys of zone %s changed during the export; try again", zone)
 	}
+
 	files := map[string][]byte{}
 	for i, pair := range pairs {
 		base, public, private, err := keyfile.WriteBIND(file.Zone, pair, status.Keys[i].CreatedAt)
 		if err != nil {
 			return nil, err
 		}
+
 		files[filepath.Join(dir, base+".key")], files[filepath.Join(dir, base+".private")] = public, private
 		if status.Keys[i].Role == string(zonesign.KeyCombined) {
 			if files[filepath.Join(dir, base+".state")], err = keyfile.WriteCombinedState(pair, status.Keys[i].CreatedAt); err != nil {
@@ -213,6 +227,7 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 			}
 		}
 	}
+
 	return files, os.MkdirAll(dir, 0o700)
 }
 
@@ -223,6 +238,7 @@ func writeKeyFiles(cmd *cobra.Command, g *globalFlags, files map[string][]byte) 
 		_, err := unescapedWriter(out).Write(text)
 		return err
 	}
+
 	names := slices.Sorted(maps.Keys(files))
 	for i, name := range names {
 		if err := createPrivateFile(name, files[name]); err != nil {
@@ -232,9 +248,11 @@ func writeKeyFiles(cmd *cobra.Command, g *globalFlags, files map[string][]byte) 
 			return err
 		}
 	}
+
 	if done, err := g.printStructuredValue(out, map[string]any{"files": names}); done || err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		fmt.Fprintf(out, "Wrote %s\n", name)
 	}
@@ -249,6 +267,7 @@ func createPrivateFile(name string, text []byte) error {
 	} else if err != nil {
 		return err
 	}
+
 	_, err = f.Write(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		os.Remove(name)

@@ -56,6 +56,7 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 			return editRRset(cmd, g, args[0], update, reason, dryRun)
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	c.ValidArgsFunction = completeArgs(g, zoneNames)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
@@ -80,6 +81,7 @@ func zoneUnsetCommand(g *globalFlags) *cobra.Command {
 			return editRRset(cmd, g, args[0], api.Update{Op: "deleteRRset", Name: args[1], Type: args[2]}, reason, dryRun)
 		},
 	}
+
 	dryRun = addDryRunFlag(c)
 	c.ValidArgsFunction = completeRecord(g)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
@@ -92,6 +94,7 @@ func completeRecord(g *globalFlags) cobra.CompletionFunc {
 		if len(args) > 2 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
+
 		from := zoneNames
 		if len(args) > 0 {
 			from = func(ctx context.Context, c *apiClient) (names []string) {
@@ -106,6 +109,7 @@ func completeRecord(g *globalFlags) cobra.CompletionFunc {
 				return slices.Compact(names)
 			}
 		}
+
 		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
@@ -129,6 +133,7 @@ func validateRData(typ string, texts []string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, text := range texts {
 		if _, err := zonefile.ParseValue(t, text); err != nil {
 			joined := strings.Join(texts, " ")
@@ -148,16 +153,19 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	if err != nil {
 		return err
 	}
+
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	before, _, err := decode[api.RRset](readResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
 	existed := err == nil
 	if err != nil && (update.Op == "deleteRRset" || !isErrorKind(err, "not-found")) {
 		return err
 	}
+
 	must := api.Prerequisite{Require: "rrsetAbsent", Name: update.Name, Type: update.Type}
 	if existed {
 		must.Require, must.Records = "rrsetEquals", before.Records
 	}
+
 	edit := &api.ZoneEdit{Zone: zone, Prerequisites: []api.Prerequisite{must}, Updates: []api.Update{update}}
 	call := func() (*http.Response, error) {
 		return conn.PostChanges(ctx, nil, api.Changes{Reason: reason, Changes: []api.ChangeItem{{EditZone: edit}}})
@@ -169,6 +177,7 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	if done, err := dryRun.preview(cmd, g, conn, call, now); done || err != nil {
 		return err
 	}
+
 	result, answer, err := decode[api.ChangesResult](readResponse(call()))
 	if err != nil {
 		return withoutPositions(err)
@@ -176,6 +185,7 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	if done, err := g.printStructured(out, answer.body); done || err != nil {
 		return err
 	}
+
 	what := update.Name + " " + update.Type
 	switch {
 	case update.Op == "deleteRRset":
@@ -185,16 +195,19 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	default:
 		fmt.Fprintf(out, "Replaced %s in zone %s at revision %d.\n", what, zone, result.Revision)
 	}
+
 	if update.Op != "deleteRRset" {
 		if err := printRRset(ctx, out, conn, zone, update); err != nil {
 			return err
 		}
 	}
+
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if !existed {
 		printUndo(out, "zone", "unset", zone, update.Name, update.Type)
 		return nil
 	}
+
 	printUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
 	return nil
 }
@@ -232,10 +245,12 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 	if len(args) > 1 {
 		params.Name = args[1]
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	var all api.RRsetPage
 	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.RRset, string, error) {
 		params.Limit, params.After = pageSize, after
@@ -245,6 +260,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if g.output != "table" {
 		body, err := json.MarshalIndent(all, "", "  ")
@@ -253,10 +269,12 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 		}
 		return err
 	}
+
 	if len(all.Items) == 0 {
 		fmt.Fprintln(out, "No records found.")
 		return nil
 	}
+
 	printTable(out, recordHeading, recordRows(all.Items))
 	if all.Next != "" {
 		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))

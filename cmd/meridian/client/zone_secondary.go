@@ -27,6 +27,7 @@ under the primary's control, and your services steer names on top of them.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(secondaryAddCommand(g), secondaryStatusCommand(g), secondaryRefreshCommand(g), secondaryApproveCommand(g), secondaryPromoteCommand(g), secondaryRemoveCommand(g))
 	return c
 }
@@ -56,6 +57,7 @@ func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Comm
 		}
 		return withoutLineNumbers(run())
 	}
+
 	w.cmd, w.dryRun = c, addDryRunFlag(c)
 	addReasonFlag(c, w.g)
 	return c
@@ -77,11 +79,13 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 	if shown, err := w.dryRun.preview(w.cmd, w.g, w.conn, call, "secondary zone "+w.zone); shown || err != nil {
 		return err
 	}
+
 	if danger != "" {
 		if err := Confirm(w.cmd, w.yes, danger); err != nil {
 			return err
 		}
 	}
+
 	if err := sendWrite(w.cmd, w.g, call, done, printUndoHint); err != nil || w.timeout <= 0 {
 		return err
 	}
@@ -102,8 +106,10 @@ func (w *secondaryWrite) awaitTransfer() error {
 		case w.g.output == "table":
 			printSecondarySummary(w.cmd.OutOrStdout(), status)
 		}
+
 		return nil
 	}
+
 	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, ShellQuote(w.zone))
 }
 
@@ -122,11 +128,13 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	if spec.Name = dnszone.MustName(zone); len(spec.Primaries) == 0 {
 		return nil, errors.New("name the server to transfer from, such as --primary 192.0.2.1")
 	}
+
 	if f.key != "" {
 		if spec.Key, err = dnszone.ParseName(f.key); err != nil {
 			return nil, fmt.Errorf("--key: %w", err)
 		}
 	}
+
 	if f.tls || f.serverName+f.ca+f.certificate != "" {
 		spec.TLS = &policy.PrimaryTLS{ServerName: f.serverName}
 	}
@@ -136,6 +144,7 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	if f.certificate != "" {
 		spec.TLS.ClientCertificate = &secrets.Ref{Secret: f.certificate}
 	}
+
 	for _, text := range trimEach(f.allowNotify) {
 		prefix, _ := netip.ParsePrefix(text)
 		if addr, err := netip.ParseAddr(text); err == nil {
@@ -146,6 +155,7 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 		}
 		spec.AllowNotify = append(spec.AllowNotify, prefix)
 	}
+
 	return json.Marshal(spec)
 }
 
@@ -166,6 +176,7 @@ cache directory.`,
   meridian zone secondary add example.com --primary 192.0.2.1 --tls-name ns.example.net
   meridian zone secondary add catalog.example --primary 192.0.2.1:5353 --catalog`,
 	}, func() error { return w.add(f) })
+
 	flags := c.Flags()
 	flags.StringSliceVar(&f.Primaries, "primary", nil, "IP or IP:PORT of a primary; repeat for more")
 	flags.StringVar(&f.key, "key", "", "name of the TSIG key (see meridian tsig)")
@@ -188,6 +199,7 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	if err != nil {
 		return err
 	}
+
 	ctx, danger := w.cmd.Context(), ""
 	printUndoHint := func(out io.Writer) { printNoUndo(out, "run the command again with the previous settings") }
 	if _, err := w.status(); isErrorKind(err, "not-found") {
@@ -206,6 +218,7 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	} else if err != nil {
 		return err
 	}
+
 	return w.send(func() (*http.Response, error) {
 		return w.conn.PutSecondaryZoneWithBody(ctx, w.zone, nil, "application/json", bytes.NewReader(body))
 	}, danger, fmt.Sprintf("Meridian is now a secondary for %s.", w.zone), printUndoHint)
@@ -225,6 +238,7 @@ restored from a backup, or changed records without raising the serial.`,
 		return w.send(func() (*http.Response, error) { return w.conn.RefreshSecondaryZone(w.cmd.Context(), w.zone, params) },
 			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { printNoUndo(out, "the records follow the primary") })
 	})
+
 	c.Flags().BoolVar(&params.Full, "full", false, "transfer the whole zone, even if its serial is not newer")
 	w.addTimeoutFlag()
 	return c
@@ -250,6 +264,7 @@ you approve it with --member. Its primary then controls all names at and below i
 		if member != "" {
 			return w.admitMember(member)
 		}
+
 		status, err := w.status()
 		if err != nil {
 			return err
@@ -257,15 +272,18 @@ you approve it with --member. Its primary then controls all names at and below i
 		if status.Hold == "" && len(status.Awaiting) > 0 {
 			return fmt.Errorf("the catalog zone lists new zones that need your approval before Meridian transfers them; name the zone to approve with --member: %s", awaitingMembersText(status))
 		}
+
 		params.Serial = status.Serial
 		zones := countText(len(status.Held), "zone") + ": " + shortList(status.Held)
 		danger, done, undoHint := "This deletes "+zones+".", "Deleted "+zones+".", "list the zones in the catalog again"
 		if params.Keep || status.Hold == "" {
 			danger, done, undoHint = "", "Kept "+zones+".", "to transfer a zone again, run meridian zone secondary add"
 		}
+
 		return w.send(func() (*http.Response, error) { return w.conn.ApproveCatalog(w.cmd.Context(), w.zone, params) },
 			danger, done, func(out io.Writer) { printNoUndo(out, undoHint) })
 	})
+
 	c.Flags().BoolVar(&params.Keep, "keep", false, "keep them as ordinary zones that you edit in Meridian")
 	c.Flags().StringVar(&member, "member", "", "approve this new member instead")
 	c.MarkFlagsMutuallyExclusive("keep", "member")
@@ -319,6 +337,7 @@ func secondaryRemoveCommand(g *globalFlags) *cobra.Command {
 		return w.send(func() (*http.Response, error) { return w.conn.RemoveSecondaryZone(w.cmd.Context(), w.zone, nil) },
 			"This deletes "+what+".", "Deleted "+what+".", printReAddHint)
 	})
+
 	addYesFlag(c, &w.yes)
 	return c
 }

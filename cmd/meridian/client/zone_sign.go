@@ -59,6 +59,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 	if err != nil {
 		return p, "", err
 	}
+
 	p = status.Policy
 	p.Name = status.Zone
 	changed, given := cmd.Flags().Changed, signingPolicyFields(&f.given)
@@ -67,6 +68,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 		if (lifetime || flag.name == "validity") && strings.HasSuffix(text, "M") {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --%s %s means minutes, not months; for months, run this again with days, such as 180d\n", flag.name, text)
 		}
+
 		switch {
 		case !changed(flag.name):
 		case lifetime && text == "unlimited", flag.name == "margin" && text == "10%":
@@ -75,17 +77,20 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 			*flag.field = daysToHours(strings.ToLower(text))
 		}
 	}
+
 	if changed("key-ttl") {
 		if err := (*units.Seconds)(&p.KeyTTL).UnmarshalText([]byte(cmp.Or(f.keyTTL, "0"))); err != nil {
 			return p, "", fmt.Errorf("--key-ttl: %w", err)
 		}
 	}
+
 	if changed("parent") {
 		p.Parent.Servers = trimEach(f.given.Parent.Servers)
 		if p.Parent.None = slices.EqualFunc(p.Parent.Servers, []string{"none"}, strings.EqualFold); p.Parent.None {
 			p.Parent.Servers = nil
 		}
 	}
+
 	if changed("other-signer") {
 		p.OtherSigners = trimEach(f.given.OtherSigners)
 	}
@@ -126,11 +131,13 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 	if err != nil {
 		return err
 	}
+
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	bound := func() (*http.Response, error) { return call(ctx, conn) }
 	if done, err := w.dryRun.preview(cmd, w.g, conn, bound, "the signing of zone "+zone); done || err != nil {
 		return err
 	}
+
 	result, r, err := decode[api.WriteResult](readResponse(bound()))
 	if err != nil {
 		return withoutLineNumbers(err)
@@ -138,10 +145,12 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 	if done, err := w.g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
+
 	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(ctx, zone)))
 	if err != nil {
 		return fmt.Errorf("the change was made, but the zone's status cannot be read: %w", err)
 	}
+
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
@@ -175,6 +184,7 @@ To move in a zone that already has a DS record, see meridian zone key --help.`,
 			})
 		},
 	}
+
 	settings.addFlags(c)
 	return w.addFlags(c)
 }
@@ -198,15 +208,18 @@ the zone after the NS TTL and then the zone's largest TTL have passed.`,
 			if cmd.Flags().Changed("draft") {
 				return sendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
 			}
+
 			question := "This turns DNSSEC off for " + args[0] + " once its parent has removed the DS records."
 			if err := Confirm(cmd, yes || moved || w.dryRun.enabled || !isTerminal(cmd.InOrStdin()), question); err != nil {
 				return err
 			}
+
 			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.UnsignZone(ctx, args[0], &api.UnsignZoneParams{Moved: moved})
 			})
 		},
 	}
+
 	c.Flags().BoolVar(&moved, "moved", false, "another provider serves the zone now; leave its DS records alone")
 	addYesFlag(c, &yes)
 	w.addDraftFlag(c)
@@ -240,6 +253,7 @@ leader. If you are wrong, validating resolvers will reject the zone.`,
 			})
 		},
 	}
+
 	addYesFlag(c, &yes)
 	return w.addFlags(c)
 }

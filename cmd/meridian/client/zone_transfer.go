@@ -26,6 +26,7 @@ zone from another primary instead, use meridian zone secondary.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+
 	c.AddCommand(transferEnableCommand(g), transferDisableCommand(g), transferStatusCommand(g))
 	return c
 }
@@ -58,6 +59,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 		},
 		ValidArgsFunction: completeArgs(g, zoneNames),
 	}
+
 	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		given.Zones, given.Name = args, cmp.Or(given.Name, defaultTransferName(args[0]))
@@ -88,10 +90,12 @@ func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, 
 	if err := apierr.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; these zone transfer settings need a valid name to be saved under, so choose one with --name", err)
 	}
+
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
+
 	revision := `"0"`
 	t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
 	if err == nil {
@@ -99,15 +103,18 @@ func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, 
 	} else if !isErrorKind(err, string(apierr.NotFound)) {
 		return err
 	}
+
 	if err := mergeTransfer(&t, given, cmd.Flags().Changed); err != nil {
 		return err
 	}
+
 	call := func() (*http.Response, error) {
 		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, withHeader("If-Match", revision))
 	}
 	if done, err := dryRun.preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 		return err
 	}
+
 	who := "any address"
 	if listed := slices.Concat(t.Secondaries, t.Allow); len(listed) > 0 {
 		who = shortList(listed)
@@ -115,6 +122,7 @@ func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, 
 	if t.Key != "" {
 		who += " with key " + t.Key
 	}
+
 	return sendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", shortList(t.Zones), who), func(out io.Writer) {
 		if t.FollowHealth {
 			fmt.Fprintln(out, "The secondaries follow failovers and drains.")
@@ -137,6 +145,7 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 			t.Zones = append(t.Zones, name.String())
 		}
 	}
+
 	for flag, take := range map[string]func(){
 		"to":            func() { t.Secondaries = trimEach(given.Secondaries) },
 		"allow":         func() { t.Allow = trimEach(given.Allow) },
@@ -149,6 +158,7 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 			take()
 		}
 	}
+
 	if len(t.Secondaries)+len(t.Allow) == 0 && t.Key == "" {
 		return errors.New("say who may transfer the zones, with --to, --allow or --key (which name secondary nameservers, allowed addresses or a TSIG key)")
 	}
@@ -167,21 +177,25 @@ first. The zones' serials never fall back.`,
 		Example: "  meridian zone transfer disable example.com",
 		Args:    exactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, kindNames("zone-transfers")),
 	}
+
 	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, err := g.connect()
 		if err != nil {
 			return err
 		}
+
 		t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
 		if isErrorKind(err, string(apierr.NotFound)) {
 			t, r, err = decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
 		}
+
 		if isErrorKind(err, string(apierr.NotFound)) {
 			return fmt.Errorf("no transfer settings are named %s; list them with meridian get zone-transfers", args[0])
 		} else if err != nil {
 			return err
 		}
+
 		call := func() (*http.Response, error) {
 			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, withHeader("If-Match", r.revision()))
 		}
@@ -193,6 +207,7 @@ first. The zones' serials never fall back.`,
 		}
 		return sendWrite(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { printUndo(out, transferEnableCommandLine(t)...) })
 	}
+
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
 	return c
@@ -208,6 +223,7 @@ func transferEnableCommandLine(t api.ZoneTransfer) []string {
 			words = append(words, flag...)
 		}
 	}
+
 	if t.RequireTLS {
 		words = append(words, "--require-tls")
 	}
@@ -236,6 +252,7 @@ Nodes forget past transfers when they restart.`,
 			if err != nil {
 				return err
 			}
+
 			all := transferPage{Items: []policy.TransferStatus{}}
 			for more := true; more; more = all.Next != "" {
 				page, _, err := decode[transferPage](readResponse(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
@@ -244,9 +261,11 @@ Nodes forget past transfers when they restart.`,
 				}
 				all = transferPage{append(all.Items, page.Items...), page.Next}
 			}
+
 			if done, err := g.printStructuredValue(cmd.OutOrStdout(), all); done || err != nil {
 				return err
 			}
+
 			printTransfers(cmd.OutOrStdout(), all.Items)
 			return nil
 		},
@@ -259,12 +278,14 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 		fmt.Fprintln(out, "Transfers are not enabled. See meridian zone transfer enable --help.")
 		return
 	}
+
 	var rows [][]string
 	var problems []string
 	for _, z := range zones {
 		if len(z.Secondaries) == 0 {
 			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), "-", "-", "-", "-"})
 		}
+
 		for _, p := range z.Secondaries {
 			has, last := "-", "-"
 			if p.Serial != nil {
@@ -273,12 +294,14 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 			if t := p.LastTransfer; t != nil {
 				last = t.Type + " " + formatTime(t.At)
 			}
+
 			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), p.Address, p.State, has, last})
 			if p.Problem != "" {
 				problems = append(problems, p.Address+": "+p.Problem)
 			}
 		}
 	}
+
 	printTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
 	slices.Sort(problems)
 	printWarnings(out, slices.Compact(problems))

@@ -69,18 +69,21 @@ func Check(ctx context.Context, zone dnszone.Name, options Options) (*Report, er
 		}
 		path = append(path, top)
 	}
+
 	err := c.addLink(ctx, top, c.Anchors[top.FQDN()])
 	for _, name := range slices.Backward(path) {
 		if err == nil && c.report.Result != Bogus {
 			err = c.descend(ctx, name)
 		}
 	}
+
 	if err == nil && c.report.Result != Bogus && len(c.keys) > 0 {
 		err = c.checkAnswers(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	c.report.Chain[len(c.report.Chain)-1].Result = c.report.Result
 	return &c.report, nil
 }
@@ -104,11 +107,13 @@ func (c *checker) descend(ctx context.Context, name dnszone.Name) error {
 	if err != nil {
 		return err
 	}
+
 	if ds := extractRRset(response.Answer, name.FQDN(), dns.TypeDS); len(ds.records) > 0 {
 		_, err := ds.verify(c.keys)
 		c.addProblem(err)
 		return c.addLink(ctx, name, recordsOfType[*dns.DS](ds.records))
 	}
+
 	soa, err := lookupRRset(ctx, c.Resolver, name.FQDN(), dns.TypeSOA)
 	switch {
 	case err != nil:
@@ -119,6 +124,7 @@ func (c *checker) descend(ctx context.Context, name dnszone.Name) error {
 	case name == c.report.Zone:
 		return fmt.Errorf("resolver %s finds no zone %s; check the name and its delegation", c.Resolver, name)
 	}
+
 	return nil
 }
 
@@ -128,14 +134,17 @@ func (c *checker) checkInsecureDelegation(zone dnszone.Name, response *dns.Msg) 
 	if c.report.Result != Secure {
 		return
 	}
+
 	sets := denialRRsets(response)
 	if len(sets) == 0 || response.Rcode == dns.RcodeNameError {
 		c.addProblem(fmt.Errorf("the parent zone is signed but does not prove that %s is an unsigned delegation, so resolvers that validate DNSSEC will reject the child zone; check that the parent zone has NS records for it", zone))
 	}
+
 	for _, set := range sets {
 		_, err := set.verify(c.keys)
 		c.addProblem(err)
 	}
+
 	if c.report.Result == Secure {
 		c.report.Result = Insecure
 		c.addProblem(fmt.Errorf("%s has no DS record at its parent; if you have just added one, %s may have cached its absence, so try again later", zone, c.Resolver))
@@ -151,12 +160,14 @@ func (c *checker) addLink(ctx context.Context, zone dnszone.Name, parent []*dns.
 	if zone == dnszone.Root && len(set.signatures) == 0 {
 		return fmt.Errorf("%s returns no signed root keys; choose a resolver that supports DNSSEC", c.Resolver)
 	}
+
 	c.ds, c.keys = parent, recordsOfType[*dns.DNSKEY](set.records)
 	link := Link{Zone: zone, DS: []uint16{}, Keys: keyTags(c.keys)}
 	if len(parent) > 0 {
 		link.Expires, err = set.verifyKeys(parent)
 		c.addProblem(err)
 	}
+
 	for _, ds := range parent {
 		link.DS = append(link.DS, ds.KeyTag)
 		used := slices.ContainsFunc(c.keys, func(key *dns.DNSKEY) bool { return dsMatchesKey(ds, key) })
@@ -165,6 +176,7 @@ func (c *checker) addLink(ctx context.Context, zone dnszone.Name, parent []*dns.
 				"may have cached its key; meridian zone status says when a rollover is done with it", ds.KeyTag))
 		}
 	}
+
 	slices.Sort(link.DS)
 	link.DS, link.Result = slices.Compact(link.DS), c.report.Result
 	c.report.Chain = append(c.report.Chain, link)

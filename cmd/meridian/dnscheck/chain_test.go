@@ -36,6 +36,7 @@ func signedZone(name, records string, denial zonesign.Denial, offset time.Durati
 	for _, set := range signing.Apex() {
 		must(z, must(z, err).Set(apex, set))
 	}
+
 	var out strings.Builder
 	signer := must(sign.Open(signing, func(string, []byte) ([]byte, error) { return private, nil }))
 	err = signer.SignZone(z, time.Now().Add(offset), func(n dnszone.Name, set dnszone.RRset) bool { return zonefile.WriteRRset(&out, n, set) == nil })

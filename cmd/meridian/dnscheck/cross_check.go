@@ -29,12 +29,15 @@ func (c *checker) checkAnswers(ctx context.Context) error {
 		}
 		samples = append(samples, s)
 	}
+
 	for _, s := range samples {
 		c.addProblem(s.verify(samples))
 	}
+
 	if c.report.Result != Secure {
 		return nil
 	}
+
 	response, err := exchange(ctx, c.Resolver, c.report.Zone.FQDN(), dns.TypeSOA, false)
 	if err == nil && response.Rcode == dns.RcodeServerFailure {
 		c.addProblem(fmt.Errorf("the signatures are valid, but %s answers SERVFAIL; check its cache, clock and trust anchors", c.Resolver))
@@ -63,6 +66,7 @@ func (c *checker) takeSample(ctx context.Context, server string) (s serverSample
 	if s.keys, err = lookupRRset(ctx, server, zone, dns.TypeDNSKEY); err != nil {
 		return s, err
 	}
+
 	below := "." + strings.TrimPrefix(zone, ".")
 	for _, q := range []dns.Question{
 		{Name: zone, Qtype: dns.TypeSOA}, {Name: zone, Qtype: dns.TypeA},
@@ -73,10 +77,12 @@ func (c *checker) takeSample(ctx context.Context, server string) (s serverSample
 		if err != nil {
 			return s, err
 		}
+
 		set := extractRRset(response.Answer, zone, dns.TypeDNAME) // the CNAME synthesized from a DNAME is never signed
 		if len(set.records) == 0 {
 			set = extractRRset(response.Answer, q.Name, q.Qtype)
 		}
+
 		switch {
 		case len(set.records) > 0:
 			s.sets = append(s.sets, set)
@@ -85,5 +91,6 @@ func (c *checker) takeSample(ctx context.Context, server string) (s serverSample
 		}
 		s.sets = append(s.sets, denialRRsets(response)...)
 	}
+
 	return s, nil
 }

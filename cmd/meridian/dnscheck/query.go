@@ -67,6 +67,7 @@ func extractRRset(section []dns.RR, name string, typ uint16) rrset {
 			set.records = append(set.records, rr)
 		}
 	}
+
 	return set
 }
 

@@ -16,6 +16,7 @@ func (s rrset) verify(keys []*dns.DNSKEY) (expires time.Time, err error) {
 	if len(s.signatures) == 0 {
 		return expires, fmt.Errorf("%s has no signature", s)
 	}
+
 	var signers []uint16
 	for _, signature := range s.signatures {
 		signers = append(signers, signature.KeyTag)
@@ -30,6 +31,7 @@ func (s rrset) verify(keys []*dns.DNSKEY) (expires time.Time, err error) {
 			err = fmt.Errorf("the signature of %s by key %d %s", s, signature.KeyTag, fault)
 		}
 	}
+
 	if err == nil {
 		err = fmt.Errorf("%s is signed by keys %v, but DNSSEC validation needs a signature by one of the keys %v", s, signers, keyTags(keys))
 	}
@@ -59,6 +61,7 @@ func (s rrset) verifyKeys(parent []*dns.DS) (expires time.Time, err error) {
 	if len(keys) == 0 {
 		return expires, fmt.Errorf("%s has a DS record but no DNSKEY; sign the zone with that key, or remove the DS", s.name)
 	}
+
 	for _, ds := range parent {
 		entries := slices.DeleteFunc(slices.Clone(keys), func(key *dns.DNSKEY) bool {
 			return key.Algorithm != ds.Algorithm || !slices.ContainsFunc(parent, func(ds *dns.DS) bool { return dsMatchesKey(ds, key) })
@@ -71,6 +74,7 @@ func (s rrset) verifyKeys(parent []*dns.DS) (expires time.Time, err error) {
 			break
 		}
 	}
+
 	return expires, err
 }
 

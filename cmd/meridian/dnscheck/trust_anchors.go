@@ -39,6 +39,7 @@ func bindAnchorsToRecords(text string) string {
 			fmt.Fprintln(&records, zone, typ, strings.Join(strings.Fields(m[3]+m[4]), " "))
 		}
 	}
+
 	return records.String()
 }
 
@@ -52,6 +53,7 @@ func validateAnchor(rr dns.RR) error {
 	if err != nil {
 		return fmt.Errorf("%w; check that it was copied whole", err)
 	}
+
 	switch rr := rr.(type) {
 	case *dns.DNSKEY:
 		return dnskey.CheckPublic(wire[end-int(rr.Hdr.Rdlength) : end])
@@ -68,9 +70,11 @@ func ParseAnchors(text string) (Anchors, error) {
 	if bindClause.MatchString(text) {
 		text = bindAnchorsToRecords(text)
 	}
+
 	anchors := Anchors{}
 	parser := dns.NewZoneParser(strings.NewReader(zonefile.NormalizeKeys(text)), ".", "")
 	parser.SetDefaultTTL(0)
+
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		if err := validateAnchor(rr); err != nil {
 			return nil, fmt.Errorf("the trust anchor record of %s is damaged: %w", rr.Header().Name, err)
@@ -83,6 +87,7 @@ func ParseAnchors(text string) (Anchors, error) {
 			anchors[zone] = append(anchors[zone], ds)
 		}
 	}
+
 	if err := parser.Err(); err != nil {
 		return nil, fmt.Errorf("expected DS or DNSKEY records as in a zone file: %w", err)
 	}

@@ -22,6 +22,7 @@ trust-anchors {
 		//ab";
 	"Example.com." static-ds 3 13 2 "` + exampleDigest + `";
 };`))
+
 	want := must(ParseAnchors(". DNSKEY 257 3 13 " + head + tail + "\n. DNSKEY 257 3 253 AwEA//ab\nExample.com. DS 3 13 2 " + exampleDigest))
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -32,10 +32,12 @@ func (p plan) groupByName() (list []*nameChange) {
 		}
 		return index[name]
 	}
+
 	for _, r := range slices.Concat(p.Delete, p.UpdateOld) {
 		c := of(r)
 		c.remove = append(c.remove, r.adjusted())
 	}
+
 	for _, r := range slices.Concat(p.Create, p.UpdateNew) {
 		c := of(r)
 		c.add = append(c.add, r.adjusted())
@@ -53,24 +55,29 @@ func (p *Provider) apply(ctx context.Context, changes []*nameChange, in planInte
 	if err := p.mirror.refreshOwner(ctx); err != nil {
 		return err
 	}
+
 	b, err := p.mirror.batchFor(changes, in)
 	if err == nil {
 		if err = p.mirror.cluster.Post(ctx, "/changes/plan", b); err != nil && !errors.Is(err, ErrRejected) {
 			return err
 		}
 	}
+
 	switch half := len(changes) / 2; {
 	case err != nil && half == 0:
 		return fmt.Errorf("%s is unchanged, because the change that ExternalDNS requested for it was refused: %w", changes[0].name, err)
 	case err != nil:
 		return errors.Join(p.apply(ctx, changes[:half], in), p.apply(ctx, changes[half:], in))
 	}
+
 	if err := p.mirror.cluster.Post(ctx, "/changes", b); err != nil {
 		return err
 	}
+
 	for _, warning := range b.warnings {
 		p.log.Warn(warning)
 	}
+
 	for _, c := range changes {
 		p.log.Info("changed records", "name", c.name, "removed", len(c.remove), "added", len(c.add))
 	}

@@ -56,6 +56,7 @@ func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
 			}
 		}
 	}
+
 	for _, c := range changes {
 		for _, r := range c.add {
 			if err := b.add(r); err != nil {
@@ -63,6 +64,7 @@ func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
 			}
 		}
 	}
+
 	// A name cannot have a service and records at once, so records leave first and arrive last.
 	items := slices.Concat(b.zoneItems(true), b.configItems(), b.zoneItems(false))
 	return batch{"ExternalDNS", items, b.warnings}, nil
@@ -73,6 +75,7 @@ func (b *batchBuilder) validateRecord(r record) error {
 	if _, err := dnszone.ParseName(r.Name); err != nil {
 		return err
 	}
+
 	switch {
 	case !slices.Contains(managedTypes, r.Type):
 		return fmt.Errorf("the record's type is not one of the types that this provider manages: %s", strings.Join(managedTypes, ", "))
@@ -124,6 +127,7 @@ func (b *batchBuilder) zoneItems(deleted bool) (items []batchItem) {
 		}
 		addUpdate(byZone[z], key, z.rrsets[key], *b.rrsets[key])
 	}
+
 	return items
 }
 
@@ -132,11 +136,13 @@ func (b *batchBuilder) configItems() []batchItem {
 	if len(b.pools) == 0 {
 		return nil
 	}
+
 	put := &configWrite{Merge: true}
 	items := []batchItem{{IfMatch: new(b.mirror.configRevision), Config: put}}
 	drop := func(object string) { items = append(items, batchItem{DeleteObject: &api.ObjectRef{Object: object}}) }
 	pools := maps.Clone(b.mirror.pools)
 	maps.Copy(pools, b.pools)
+
 	members := membersOf(pools)
 	for _, name := range slices.Sorted(maps.Keys(b.steered)) {
 		switch {
@@ -150,6 +156,7 @@ func (b *batchBuilder) configItems() []batchItem {
 			drop("service/" + name)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(b.pools)) {
 		switch pool, old := b.pools[name], b.mirror.pools[name]; {
 		case len(pool.Endpoints) > 0:
@@ -170,6 +177,7 @@ func (b *batchBuilder) configItems() []batchItem {
 			drop("pool/" + name)
 		}
 	}
+
 	return items
 }
 

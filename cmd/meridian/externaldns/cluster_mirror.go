@@ -45,6 +45,7 @@ func (m *mirror) refresh(ctx context.Context) error {
 	if err != nil || (m.zones != nil && revision == m.revision) {
 		return err
 	}
+
 	changed, known := m.changedSince(ctx, revision)
 	zones := make(map[string]*mirroredZone, len(list.Items))
 	for _, item := range list.Items {
@@ -52,6 +53,7 @@ func (m *mirror) refresh(ctx context.Context) error {
 		if zones[name] = nil; item.Secondary || (len(m.zoneFilter) > 0 && !slices.Contains(m.zoneFilter, name)) {
 			continue
 		}
+
 		z := m.zones[name]
 		switch {
 		case z != nil && z.revision == item.Revision:
@@ -61,14 +63,17 @@ func (m *mirror) refresh(ctx context.Context) error {
 			z = &mirroredZone{name: name, rrsets: map[rrsetKey]api.RRset{}}
 			err = m.loadRRsets(ctx, z, url.Values{})
 		}
+
 		if err != nil {
 			return err
 		}
 		z.revision, zones[name] = item.Revision, z
 	}
+
 	if err := m.refreshConfig(ctx); err != nil {
 		return err
 	}
+
 	m.zones, m.revision = zones, revision
 	m.laterRevisions = slices.DeleteFunc(m.laterRevisions, func(at uint64) bool { return at <= revision })
 	return nil
@@ -80,12 +85,14 @@ func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map
 	if m.zones == nil || revision < m.revision {
 		return nil, false
 	}
+
 	changed = map[string][]rrsetKey{}
 	for _, from := range append([]uint64{m.revision}, m.laterRevisions...) {
 		var diff api.RevisionDiff
 		if _, err := m.cluster.Get(ctx, fmt.Sprintf("/revisions/%d?from=%d", revision, from), &diff); err != nil || diff.More > 0 {
 			return nil, false
 		}
+
 		for _, c := range diff.Changes {
 			zone, ok := strings.CutPrefix(c.Object, "zone/")
 			if i := strings.LastIndexByte(c.Field, ' '); ok && i > 0 {
@@ -93,6 +100,7 @@ func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map
 			}
 		}
 	}
+
 	return changed, true
 }
 
@@ -116,12 +124,14 @@ func (m *mirror) loadRRsets(ctx context.Context, z *mirroredZone, filter url.Val
 		if err != nil {
 			return err
 		}
+
 		m.laterRevisions = slices.Compact(append(m.laterRevisions, at))
 		for _, rrset := range page.Items {
 			if slices.Contains(managedTypes, rrset.Type) {
 				z.rrsets[rrsetKey{normalizeName(rrset.Name), rrset.Type}] = rrset
 			}
 		}
+
 		if page.Next == "" {
 			return nil
 		}
@@ -135,19 +145,23 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 	if err != nil || (m.pools != nil && revision == m.configRevision) {
 		return err
 	}
+
 	var config policy.Config
 	if revision, err = m.cluster.Get(ctx, "/config", &config); err != nil {
 		return err
 	}
+
 	m.configRevision, m.pools, m.services = revision, map[string]*policy.Pool{}, map[string]*policy.Service{}
 	for i := range config.Pools {
 		m.pools[config.Pools[i].Name] = &config.Pools[i]
 	}
+
 	for i := range config.Services {
 		for _, name := range config.Services[i].Owners() {
 			m.services[name.String()] = &config.Services[i]
 		}
 	}
+
 	m.members, m.config, m.poolUsers = membersOf(m.pools), &config, nil
 	return nil
 }
@@ -178,6 +192,7 @@ func (m *mirror) records() []record {
 			}
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(m.members)) {
 		if m.zoneFor(name) != nil {
 			list = append(list, steeredRecords(name, m.members[name])...)

@@ -25,6 +25,7 @@ func (*fixedCluster) Get(_ context.Context, path string, into any) (uint64, erro
 	if into == nil || body == "" {
 		return 1, nil
 	}
+
 	return 1, json.Unmarshal([]byte(body), into)
 }
 
@@ -53,12 +54,14 @@ func FuzzRecords(f *testing.F) {
 	if w, writes := post(f, "/records", `{"create":`+plain+`}`); writes == 0 {
 		f.Fatalf("nothing was written: %s", w.Body)
 	}
+
 	f.Add(plain)
 	f.Add(`[{"dnsName":"a.example.org","recordType":"TXT","targets":["\"heritage=external-dns\""],"labels":{"ownedRecord":"a.example.org"}}]`)
 	f.Add(`[{"dnsName":"*.example.org","recordType":"CNAME","targets":["x.example"]},{"dnsName":"example.org","recordType":"MX","targets":["0 ."]}]`)
 	f.Add(`[{"dnsName":"new.example.org","recordType":"AAAA","setIdentifier":"eu","targets":["2001:db8::1"],"providerSpecific":[` +
 		`{"name":"webhook/pool","value":"new"},{"name":"webhook/weight","value":"07"},{"name":"webhook/region","value":"eu"}]}]`)
 	f.Add(`[{"dnsName":"_s._tcp.example.org","recordType":"SRV","targets":["1 2 3 a.example.org"]},null]`)
+
 	f.Fuzz(func(t *testing.T, list string) {
 		post(t, "/adjustendpoints", list)
 		for _, plan := range []string{`{"create":@}`, `{"delete":@}`, `{"updateOld":@,"updateNew":@}`} {

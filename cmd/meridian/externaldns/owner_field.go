@@ -22,6 +22,7 @@ func (m *mirror) refreshOwner(ctx context.Context) error {
 	if m.owner != nil {
 		return nil
 	}
+
 	var status struct{ Feature struct{ Level int } }
 	if _, err := m.cluster.Get(ctx, "/cluster", &status); status.Feature.Level == 0 {
 		return err
@@ -52,11 +53,13 @@ func ImpliedOwners(c *policy.Config) map[string]string {
 				claimed, unmarked = claimed+1, unmarked || e.Owner == nil
 			}
 		}
+
 		// Whoever writes a pool also writes its unmarked endpoints, so one of those is enough.
 		if pool.Owner == nil && (unmarked || (claimed > 0 && claimed == len(pool.Endpoints))) {
 			owners["pool/"+pool.Name] = ownerName
 		}
 	}
+
 	members := membersOf(pools)
 	for _, service := range c.Services {
 		for _, name := range service.Owners() {

@@ -77,6 +77,7 @@ func (b *batchBuilder) addPlain(r record) error {
 	if r.Set != "" && r.Type != "TXT" {
 		return errors.New("only A, AAAA and CNAME records can have a set identifier")
 	}
+
 	var texts []string
 	for _, target := range r.Targets {
 		text, err := targetToRData(r.Type, target)
@@ -88,10 +89,12 @@ func (b *batchBuilder) addPlain(r record) error {
 		}
 		texts = append(texts, text)
 	}
+
 	rrset := b.editableRRset(r)
 	if slices.ContainsFunc(rrset.Records, func(old string) bool { return r.inSet(old) && !slices.Contains(texts, old) }) {
 		return errors.New("the record already exists with other data, so ExternalDNS may not overwrite it; to let ExternalDNS take over, delete the existing record with meridian zone unset")
 	}
+
 	rrset.Records, rrset.Ttl = append(slices.DeleteFunc(rrset.Records, r.inSet), texts...), cmp.Or(r.TTL, defaultTTL)
 	return nil
 }

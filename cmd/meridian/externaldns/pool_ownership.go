@@ -36,6 +36,7 @@ func intentOf(changes []*nameChange) planIntent {
 			in.leaves[poolRequest{name: r.Name, pool: r.property(poolProperty)}] = true
 		}
 	}
+
 	for _, c := range changes {
 		for _, r := range c.add {
 			delete(in.leaves, poolRequest{name: r.Name, pool: r.property(poolProperty)})
@@ -79,11 +80,13 @@ func (b *batchBuilder) authorizeEndpoint(r record, target string, want policy.En
 	if pool == nil {
 		return false, nil
 	}
+
 	names, users := poolOwners(pool), b.mirror.usersOf(pool.Name)
 	guest = !slices.Contains(names, r.Name)
 	if len(names) == 0 {
 		guest = len(users) > 0 && !slices.Contains(users, b.mirror.services[r.Name])
 	}
+
 	exists := slices.ContainsFunc(pool.Endpoints, func(old policy.Endpoint) bool { return canShareEndpoint(old, want, r) })
 	switch {
 	case exists:
@@ -102,6 +105,7 @@ func (b *batchBuilder) authorizeEndpoint(r record, target string, want policy.En
 			}
 		}
 	}
+
 	for _, service := range users {
 		b.warnings = append(b.warnings, fmt.Sprintf("%s adds %s to pool %s, which changes the answers of service %s", r.Name, target, pool.Name, service.ID()))
 	}

@@ -81,11 +81,13 @@ func (r record) adjusted() record {
 		}
 		out.Targets = append(out.Targets, target)
 	}
+
 	slices.Sort(out.Targets)
 	out.Targets = slices.Compact(out.Targets)
 	if !slices.Contains(steeredTypes, r.Type) {
 		return out
 	}
+
 	for _, name := range steeringProperties {
 		value := r.property(name)
 		if n, err := strconv.Atoi(value); err == nil && name == weightProperty {
@@ -93,10 +95,12 @@ func (r record) adjusted() record {
 		}
 		out.addProperty(name, value)
 	}
+
 	if !out.steered() && (out.Set != "" || len(out.Properties) > 0) {
 		pool := objectName(out.Name + "-" + cmp.Or(out.Set, out.property(regionProperty), "default"))
 		out.Properties = slices.Insert(out.Properties, 0, property{poolProperty, pool})
 	}
+
 	out.Set = cmp.Or(out.Set, out.property(poolProperty)) // so that clusters with different pools can share a name
 	return out
 }
@@ -128,6 +132,7 @@ func targetToRData(typ, target string) (string, error) {
 	if slices.Contains(hostTypes, typ) || typ == "SRV" || typ == "NAPTR" {
 		target = strings.TrimSuffix(target, ".") + "."
 	}
+
 	data, err := zonefile.ParseValue(t, target)
 	if err != nil {
 		return "", err

@@ -55,6 +55,7 @@ func (g *removalGuard) doubts(c *nameChange) (doubted, steered bool) {
 	if slices.Contains(g.allowed, "*") || slices.Contains(g.allowed, c.name) {
 		return false, false
 	}
+
 	for _, old := range c.remove {
 		replaces := func(r record) bool { return r.Name == c.name && (r.steered() || !old.steered()) }
 		if old.Name == c.name && g.unclaimed[recordID{old.Name, old.Set}] && !slices.ContainsFunc(c.add, replaces) {
@@ -77,9 +78,11 @@ func (g *removalGuard) filter(changes []*nameChange) ([]*nameChange, error) {
 			pass = append(pass, c)
 		}
 	}
+
 	if !anySteered && len(held) <= min(g.wanted, maxDoubted) {
 		return changes, nil
 	}
+
 	slices.Sort(held)
 	const shown = 20
 	if len(held) > shown {

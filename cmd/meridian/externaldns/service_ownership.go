@@ -25,6 +25,7 @@ func serviceFor(name string, members []member) policy.Service {
 			service.TTL = &policy.TTL{Max: ttl, Min: ttl}
 		}
 	}
+
 	switch {
 	case len(branches) == 1:
 		service.Steer = branches[0].Steering

@@ -62,6 +62,7 @@ func membersOf(pools map[string]*policy.Pool) map[string][]member {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -93,6 +94,7 @@ func steeredRecords(name string, members []member) (list []record) {
 		}
 		list[i].Targets = append(list[i].Targets, target)
 	}
+
 	return list
 }
 
@@ -111,6 +113,7 @@ func (b *batchBuilder) editablePool(r record) *policy.Pool {
 		}
 		b.pools[name] = &pool
 	}
+
 	return b.pools[name]
 }
 
@@ -136,6 +139,7 @@ func (b *batchBuilder) removeSteered(r record) {
 			b.warnOfForeign("endpoint "+pool.Name+"/"+endpoint.Name, endpoint.Owner)
 			return false
 		}
+
 		delete(endpoint.Labels, claimPrefix+r.Name)
 		return !isClaimed(&endpoint)
 	})
@@ -149,10 +153,12 @@ func (b *batchBuilder) addSteered(r record) error {
 		if err != nil {
 			return err
 		}
+
 		guest, err := b.authorizeEndpoint(r, target, want)
 		if err != nil {
 			return err
 		}
+
 		i := slices.IndexFunc(pool.Endpoints, func(old policy.Endpoint) bool { return old.Name == want.Name })
 		switch {
 		case i < 0:
@@ -162,9 +168,11 @@ func (b *batchBuilder) addSteered(r record) error {
 		case !canShareEndpoint(pool.Endpoints[i], want, r):
 			return fmt.Errorf("pool %s already has %s as an endpoint, with other settings or another owner, so this record cannot share it; put this record in another pool", pool.Name, target)
 		}
+
 		pool.Endpoints[i].Owner = b.mirror.owner
 		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, b.mirror.ownsService(r.Name), guest}.String()
 	}
+
 	return nil
 }
 
@@ -186,6 +194,7 @@ func newEndpoint(r record, target string) (e policy.Endpoint, err error) {
 		}
 		e.Weight = &weight
 	}
+
 	if r.Type == "CNAME" {
 		e.Hostname, err = dnszone.ParseName(target)
 	} else if e.Address, err = netip.ParseAddr(target); err != nil || e.Address.Is4() != (r.Type == "A") {

@@ -45,17 +45,20 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 	for _, name := range zones {
 		p.mirror.zoneFilter = append(p.mirror.zoneFilter, normalizeName(name))
 	}
+
 	if err := p.mirror.refresh(ctx); err != nil {
 		return nil, err
 	}
 	if err := p.mirror.refreshScopes(ctx); err != nil {
 		return nil, err
 	}
+
 	for _, name := range p.mirror.zoneFilter {
 		if p.mirror.zones[name] == nil {
 			return nil, fmt.Errorf("there is no zone %s that takes edits (a secondary zone is read-only); see meridian zone list", name)
 		}
 	}
+
 	p.guard = newRemovalGuard(p.mirror.records())
 	return p, nil
 }
@@ -97,28 +100,35 @@ func (p *Provider) handleListRecords(w http.ResponseWriter, r *http.Request) {
 // zones, which another provider may serve.
 func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request) {
 	var wanted []record
+
 	p.mu.Lock() // lock first, so that only one body is in memory
 	defer p.mu.Unlock()
+
 	if !decodeRequest(w, r, &wanted) {
 		return
 	}
+
 	adjusted := []record{}
 	for _, r := range wanted {
 		if r = r.adjusted(); p.mirror.zoneFor(r.Name) != nil {
 			adjusted = append(adjusted, r)
 		}
 	}
+
 	p.guard.noteWanted(adjusted)
 	p.writeJSON(w, adjusted)
 }
 
 func (p *Provider) handleApplyChanges(w http.ResponseWriter, r *http.Request) {
 	var changes plan
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if !decodeRequest(w, r, &changes) {
 		return
 	}
+
 	list, held := p.guard.filter(changes.groupByName())
 	if err := errors.Join(held, p.apply(context.WithoutCancel(r.Context()), list, intentOf(list))); err != nil {
 		p.writeError(w, err)
@@ -138,6 +148,7 @@ func decodeRequest(w http.ResponseWriter, r *http.Request, into any) bool {
 		http.Error(w, "Content-Type must be "+contentType, http.StatusUnsupportedMediaType)
 		return false
 	}
+
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err == nil && bytes.Count(body, []byte(",")) > maxValues {
 		err = fmt.Errorf("this one cannot be decoded, because it has more than %d values (counted by its commas)", maxValues)
@@ -149,6 +160,7 @@ func decodeRequest(w http.ResponseWriter, r *http.Request, into any) bool {
 		http.Error(w, fmt.Sprintf("the body must be JSON of up to %d MiB: %v", maxBody>>20, err), http.StatusBadRequest)
 		return false
 	}
+
 	return true
 }
 

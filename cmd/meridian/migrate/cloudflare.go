@@ -42,6 +42,7 @@ func Cloudflare(files ...File) (*Result, error) {
 			return nil, err
 		}
 	}
+
 	balancers, err1 := decodeElements[cfBalancer](objects.balancers)
 	pools, err2 := decodeElements[cfPool](objects.pools)
 	monitors, err3 := decodeElements[cfMonitor](objects.monitors)
@@ -54,15 +55,19 @@ func Cloudflare(files ...File) (*Result, error) {
 	case len(pools) == 0:
 		return nil, errors.New("the files hold no pool; add the response of GET /accounts/ACCOUNT_ID/load_balancers/pools")
 	}
+
 	for i := range pools {
 		c.poolsByID[pools[i].ID] = &pools[i]
 	}
+
 	for i := range monitors {
 		c.monitorsByID[monitors[i].ID] = &monitors[i]
 	}
+
 	for _, r := range regions {
 		c.readRegions(r)
 	}
+
 	for i := range balancers {
 		c.addBalancer(&balancers[i])
 	}
@@ -96,6 +101,7 @@ func (c *cloudflareImporter) addBalancer(lb *cfBalancer) {
 		c.note(lb.at, "%s is disabled and was skipped", name)
 		return
 	}
+
 	c.balancer, c.name, c.used, c.prefix = lb, name, nil, strings.Replace(name.String(), "*", "wildcard", 1)
 	c.noteBalancerFields()
 	steer, ok := c.policyTree()
@@ -111,6 +117,7 @@ func (c *cloudflareImporter) addBalancer(lb *cfBalancer) {
 	default:
 		c.note(lb.at, "%s has no usable fallback pool; when all pools are down, Meridian answers as if all were up", name)
 	}
+
 	ttl := units.Seconds(cmp.Or(lb.TTL, 30))
 	s := policy.Service{Name: name, TTL: c.serviceTTL(lb.at, ttl, ttl), Steer: steer}
 	if slices.ContainsFunc(c.used, func(p *cfPool) bool { return p.OriginSteering.Policy == "hash" }) {
@@ -133,14 +140,17 @@ func (c *cloudflareImporter) noteBalancerFields() {
 	if lb.SessionAffinity != "" && lb.SessionAffinity != "none" {
 		c.noteSkipped(lb.at, `%s: session_affinity %s needs an HTTP proxy, which Meridian is not; the closest DNS equivalent is to set "sticky: client" on the service, which keeps each client network on one endpoint`, c.name, lb.SessionAffinity)
 	}
+
 	for i, rule := range lb.Rules {
 		if rule["disabled"] != true {
 			c.noteSkipped(lb.at, `%s: rule %d (%v) is skipped, because Cloudflare's custom rules cannot be imported; if the rule depends on the client's address, recreate it as a "geo" branch in the service's steering`, c.name, i+1, cmp.Or(rule["name"], any("unnamed")))
 		}
 	}
+
 	if len(lb.PoolSets) > 0 {
 		c.noteSkipped(lb.at, `%s: Cloudflare's "pool_sets" cannot be imported and are skipped; recreate each set as a "geo" branch (steering by client location) in the service`, c.name)
 	}
+
 	for _, network := range lb.Networks {
 		if network != "cloudflare" {
 			c.note(lb.at, `%s: Cloudflare's "networks" entry %s is ignored, because Meridian has no such setting`, c.name, network)
@@ -161,6 +171,7 @@ func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 	if s := lb.LocationStrategy; (kind == "geo" || kind == "proximity") && s.PreferECS != "always" && cmp.Or(s.PreferECS, "proximity") != kind {
 		c.note(lb.at, `%s: Cloudflare's "location_strategy" (mode %s) is not imported, so some clients may get a different pool. Meridian locates clients by their EDNS client subnet, or else by their resolver's address`, c.name, cmp.Or(s.Mode, "pop"))
 	}
+
 	switch kind {
 	case "", "off":
 	case "geo":
@@ -187,6 +198,7 @@ func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 	default:
 		c.noteSkipped(lb.at, "%s: unknown steering_policy %q; default_pools are used in order", c.name, kind)
 	}
+
 	return c.failoverOver(lb.DefaultPools)
 }
 
@@ -232,6 +244,7 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 	for _, pop := range slices.Sorted(maps.Keys(lb.PopPools)) {
 		c.noteSkipped(lb.at, "%s: pop_pools %s is skipped, because Meridian cannot steer by Cloudflare data centre; those clients get the pools for their country or region, or else the default pools", c.name, pop)
 	}
+
 	tree, taken := policy.Steering{Fence: true}, map[string]bool{}
 	branchOf := map[string]*policy.Match{} // by list of pools, because a branch can have only 64 children
 	add := func(places, ids []string) {
@@ -241,6 +254,7 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 			if taken[country] || taken[place] {
 				continue
 			}
+
 			if taken[place] = true; branchOf[key] == nil {
 				steer, ok := c.failoverOver(ids)
 				if !ok {
@@ -250,9 +264,11 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 					c.noteSkipped(lb.at, "%s: the location %s has no usable pool, so clients there get the load balancer's default pools", c.name, place)
 					continue
 				}
+
 				branchOf[key] = &policy.Match{}
 				tree.Geo = append(tree.Geo, policy.Branch{Steering: steer, Match: branchOf[key]})
 			}
+
 			if m := branchOf[key]; isSubdivision {
 				m.Subdivisions = append(m.Subdivisions, place)
 				c.note(lb.at, "%s: some Cloudflare regions cover only part of a country, so Meridian needs a city-level GeoIP database to tell which clients are in them; set geo.database to such a database in each node's configuration", c.name)
@@ -261,15 +277,18 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 			}
 		}
 	}
+
 	for _, country := range slices.Sorted(maps.Keys(lb.CountryPools)) {
 		add([]string{strings.ToUpper(country)}, lb.CountryPools[country])
 	}
+
 	for _, region := range slices.Sorted(maps.Keys(lb.RegionPools)) {
 		if len(c.places[region]) == 0 {
 			c.noteSkipped(lb.at, "%s: the countries of region %s are unknown; add the response of GET /accounts/ACCOUNT_ID/load_balancers/regions", c.name, region)
 		}
 		add(c.places[region], lb.RegionPools[region])
 	}
+
 	others, ok := c.failoverOver(lb.DefaultPools)
 	if !ok {
 		others, ok = c.poolTree(lb.FallbackPool, false)
@@ -280,5 +299,6 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 	if ok {
 		tree.Default = &others
 	}
+
 	return tree, true
 }

@@ -143,6 +143,7 @@ func (c *cfObjects) add(v jsonValue) error {
 	if v.isObject() {
 		fields = v.children()
 	}
+
 	has := func(keys ...string) bool {
 		return slices.ContainsFunc(fields, func(f jsonValue) bool { return slices.Contains(keys, f.key) })
 	}
@@ -160,6 +161,7 @@ func (c *cfObjects) add(v jsonValue) error {
 	default:
 		return fmt.Errorf("%s:%d: this is not a load balancer, pool, monitor or list of regions from Cloudflare's API", v.at.file, v.at.line)
 	}
+
 	return nil
 }
 
@@ -172,6 +174,7 @@ func (b *builder) readCloudflareFile(f File, c *cfObjects) error {
 	if len(pages) == 0 && strings.TrimSpace(string(textfile.Normalize(f.Text))) != "[]" {
 		return fmt.Errorf("%s: expected a JSON response of Cloudflare's API, with a list under \"result\"", f.Name)
 	}
+
 	before, announced := c.total(), 0
 	for _, page := range pages {
 		results, total, err := b.cloudflareResults(page)
@@ -179,12 +182,14 @@ func (b *builder) readCloudflareFile(f File, c *cfObjects) error {
 		if err != nil {
 			return err
 		}
+
 		for _, v := range results {
 			if err := c.add(v); err != nil {
 				return err
 			}
 		}
 	}
+
 	if n := c.total() - before; n < announced {
 		b.noteSkipped(position{file: f.Name}, "the list is truncated: it has %d of %d entries; append the remaining pages to this file", n, announced)
 	}
@@ -209,10 +214,12 @@ func (b *builder) cloudflareResults(page jsonValue) (list []jsonValue, total int
 	if !slices.ContainsFunc(fields, func(f jsonValue) bool { return f.key == "result" || f.key == "success" }) {
 		return []jsonValue{page}, 0, nil
 	}
+
 	responses, err := decodeElements[cfResponse]([]jsonValue{page})
 	if err != nil {
 		return nil, 0, err
 	}
+
 	r := responses[0]
 	if !enabled(r.Success) {
 		why := "no reason given"
@@ -221,6 +228,7 @@ func (b *builder) cloudflareResults(page jsonValue) (list []jsonValue, total int
 		}
 		return nil, 0, fmt.Errorf("%s:%d: this is an error from Cloudflare's API (%s); check the token's permissions and export it again", r.at.file, r.at.line, why)
 	}
+
 	b.noteUnknown(r.at, "the response", r.unknown...)
 	for _, f := range fields {
 		if f.key == "result" && f.isArray() {
@@ -229,6 +237,7 @@ func (b *builder) cloudflareResults(page jsonValue) (list []jsonValue, total int
 			list = []jsonValue{f}
 		}
 	}
+
 	count, _ := r.ResultInfo["total_count"].(float64)
 	return list, int(count), nil
 }

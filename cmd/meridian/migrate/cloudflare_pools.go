@@ -24,15 +24,18 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		}
 		return tree, false
 	}
+
 	if !enabled(p.Enabled) {
 		c.note(p.at, "pool %s is disabled and was left out", p.Name)
 		return tree, false
 	}
+
 	c.notePoolFields(p)
 	pool := policy.Pool{Name: c.prefix + "-" + p.Name}
 	if !monitored {
 		pool.Name += "-fallback"
 	}
+
 	for _, o := range p.Origins {
 		e, ok := c.translateOrigin(p, o)
 		if !ok {
@@ -46,6 +49,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		}
 		pool.Endpoints = append(pool.Endpoints, e)
 	}
+
 	if len(pool.Endpoints) == 0 || (monitored && len(pool.Endpoints) < p.MinimumOrigins) {
 		c.note(p.at, "pool %s has too few usable origins to get traffic, and was left out", p.Name)
 		return tree, false
@@ -56,6 +60,7 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 	if pool.MinAvailable.Count > 1 {
 		c.note(p.at, `pool %s: Cloudflare switches to the fallback pool once every pool has fewer healthy origins than its "minimum_origins"; Meridian switches only when no healthy origin is left`, p.Name)
 	}
+
 	simplifyEndpoints(&pool)
 	c.used = append(c.used, p)
 	return poolLeaf(c.addPool(pool)), true
@@ -112,12 +117,14 @@ func (c *cloudflareImporter) translateOrigin(p *cfPool, o cfOrigin) (e policy.En
 	default:
 		ok = true
 	}
+
 	if ok && o.Port != 0 {
 		c.note(p.at, "pool %s: DNS cannot send clients to port %d of origin %s, because answers carry only its address; make sure that the origin listens on the port that clients use", p.Name, o.Port, name)
 	}
 	if apex, _ := dnszone.ParseName(c.balancer.ZoneName); e.Hostname != "" && (enabled(o.FlattenCNAME) || apex == c.name) {
 		e.Resolve = flatten
 	}
+
 	e.Weight = &weight
 	return e, ok
 }
@@ -132,9 +139,11 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 		}
 		return ""
 	}
+
 	c.noteUnknown(from.at, "monitor "+from.ID, from.unknown...)
 	kind := strings.ToLower(cmp.Or(from.Type, "http"))
 	interval, timeout := min(cmp.Or(from.Interval, 60), 3600), min(cmp.Or(from.Timeout, 5), 60)
+
 	m := monitor.Monitor{
 		Name: kind, Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(time.Duration(min(timeout, interval)) * time.Second),
 		Fall: max(from.ConsecutiveDown, 1), Rise: max(from.ConsecutiveUp, 1),
@@ -144,6 +153,7 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 	} else if retries > 0 {
 		c.note(from.at, `monitor %s: Cloudflare's "retries" setting is ignored; "consecutive_down" alone decides how many failed probes in a row mark an endpoint down (the imported monitor's "fall" setting)`, from.ID)
 	}
+
 	switch kind {
 	case "http":
 		m.HTTP = c.httpCheck(from, o)
@@ -164,6 +174,7 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 		c.noteSkipped(from.at, "monitor %s of type %s has no equivalent in Meridian; its endpoints are unmonitored", from.ID, from.Type)
 		return ""
 	}
+
 	return c.addMonitor(m)
 }
 
@@ -179,6 +190,7 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 	if web.Path != "" && !strings.HasPrefix(web.Path, "/") {
 		web.Path = "/" + web.Path
 	}
+
 	for _, header := range []map[string][]string{from.Header, o.Header} {
 		for _, name := range slices.Sorted(maps.Keys(header)) {
 			switch value := strings.TrimSpace(strings.Join(header[name], ", ")); {
@@ -196,6 +208,7 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 			}
 		}
 	}
+
 	for code := range strings.FieldsFuncSeq(strings.ToLower(from.ExpectedCodes), func(r rune) bool { return r == ',' || r == ' ' }) {
 		if strings.Contains(code, "x") {
 			code = strings.ReplaceAll(code, "x", "0") + "-" + strings.ReplaceAll(code, "x", "9")
@@ -207,6 +220,7 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 		}
 		web.Status = append(web.Status, status)
 	}
+
 	if from.ExpectedBody != "" {
 		web.Body = &monitor.BodyCheck{Matches: "(?i)" + regexp.QuoteMeta(from.ExpectedBody)}
 	}

@@ -18,6 +18,7 @@ func importCloudflare(t *testing.T, old, new string) (*Result, error) {
 		}
 		files = append(files, File{name, []byte(text)})
 	}
+
 	if old != "" {
 		t.Fatalf("the sample has no %s", old)
 	}
@@ -51,6 +52,7 @@ func TestCloudflareReports(t *testing.T) {
 			wantText(t, err.Error(), c.want)
 			continue
 		}
+
 		checkResult(t, r)
 		wantText(t, notesText(r), c.want)
 		if strings.Contains(notesText(r)+configYAML(t, r), "hunter2") {
@@ -64,6 +66,7 @@ func FuzzCloudflare(f *testing.F) {
 	for _, name := range cloudflareSampleFiles {
 		all = append(all, readSeedFile(f, "cloudflare/"+name)...)
 	}
+
 	f.Add(all)
 	f.Add([]byte(`[{"name":"*.a.example","default_pools":["p","p"],"country_pools":{"x-":[]}},{"id":"p","monitor":"m","origins":[{"address":"b","weight":-1,"port":9}]},{"id":"m","type":"smtp"}]`))
 	f.Fuzz(func(t *testing.T, text []byte) {

@@ -87,6 +87,7 @@ func TestImportedZonesDoNotClash(t *testing.T) {
 			if len(first.Services) != 1 || len(first.Pools) == 0 || len(first.Monitors) != 1 {
 				t.Errorf("%s: %+v", format, first)
 			}
+
 			for _, k := range policy.ObjectKinds {
 				for name, was := range k.In(first) {
 					for other, is := range k.In(second) {
@@ -110,14 +111,17 @@ func TestOctodnsBackupValues(t *testing.T) {
 	if r.LeftOut() || resort == nil || resort.Pool != "www.e.example-backup" {
 		t.Fatalf("%s\n%s", notesText(r), configYAML(t, r))
 	}
+
 	for _, p := range r.Config.Pools {
 		if p.Name == resort.Pool && (p.Monitor != "" || len(p.Endpoints) != 1 || len(p.Endpoints[0].Addrs()) != 3) {
 			t.Errorf("%+v", p)
 		}
 	}
+
 	if r := importOctodns(t, "e.example", head+"  {type: CNAME, value: other.example.net., "+strings.Replace(dynamic, "ONE", "lb.example.net.", 1)+"}\n"); !strings.Contains(configYAML(t, r), "hostname: other.example.net") {
 		t.Error(configYAML(t, r))
 	}
+
 	for text, want := range map[string]string{
 		"  {type: A, value: nonsense., " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n":                                       "field, is not valid:",
 		"  {type: A, value: 192.0.2.1, colour: red}\n":                                                                                   `www.e.example A: unknown field "colour"`,
@@ -142,6 +146,7 @@ func TestPowerDNSDetails(t *testing.T) {
 	if r := importPowerDNS(t, apexRecords+"_dmarc 60 TXT v=DMARC1; p=none\n"); !strings.Contains(notesText(r), "f:4: note: the text ends at the semicolon") {
 		t.Errorf("a text that is cut: %s", notesText(r))
 	}
+
 	r = importPowerDNS(t, "$TTL 60\n"+apexRecords+"a LUA A \"'192.0.2.1'\"\n$TTL 2m\nb LUA A \"'192.0.2.1'\"\n")
 	if a, b := r.Config.Services[0].TTL.Max, r.Config.Services[1].TTL.Max; a != 60 || b != 120 {
 		t.Errorf("TTLs are %d and %d", a, b)
@@ -157,12 +162,14 @@ func TestGdnsdTTLs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	checkResult(t, r)
 	for i, want := range []units.Seconds{100, 200, 300} {
 		if got := r.Config.Services[i].TTL.Max; got != want {
 			t.Errorf("%s has %d, want %d", r.Config.Services[i].Name, got, want)
 		}
 	}
+
 	for name, want := range map[string]uint32{"x.example.com": 100, "y.example.com": 300} {
 		if got := r.Zones[0].Owner(dnszone.MustName(name)).Find(dnszone.TypeA).TTL; got != want {
 			t.Errorf("%s has %d, want %d", name, got, want)
@@ -182,16 +189,19 @@ func TestRoute53Details(t *testing.T) {
 		if r.LeftOut() {
 			t.Errorf("%s: %s", name, notesText(r))
 		}
+
 		for owner, want := range map[string]string{"*.w.e": "\x03a@b\x01e\x00", "x.e": "\x07\xc3\xbc \\052"} {
 			o := r.Zones[0].Owner(dnszone.MustName(owner))
 			if o == nil || string(o.RRsets[0].Data[0]) != want {
 				t.Errorf("%s: %s is %+v, want %q", name, owner, o, want)
 			}
 		}
+
 		if !strings.Contains(configYAML(t, r), "10 mx-a.e.") {
 			t.Error(configYAML(t, r))
 		}
 	}
+
 	for _, text := range []string{first, strings.Replace(first, `"IsTruncated": true`, `"NextToken": "eyJ"`, 1)} {
 		if r := importRoute53(t, text); !r.LeftOut() || !strings.Contains(notesText(r), "ResourceRecordSets is truncated") {
 			t.Errorf("a first page alone: %s", notesText(r))

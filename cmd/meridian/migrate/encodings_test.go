@@ -51,6 +51,7 @@ func TestEncodingsReadTheSame(t *testing.T) {
 		if err != nil {
 			return "", err
 		}
+
 		text, err := document.Encode(r.Config, document.YAML)
 		var b bytes.Buffer
 		b.Write(text)
@@ -59,6 +60,7 @@ func TestEncodingsReadTheSame(t *testing.T) {
 		}
 		return b.String(), err
 	}
+
 	gdnsdWith := func(file string) func([]byte) (string, error) {
 		return func(text []byte) (string, error) {
 			files := map[string]string{"config": string(readTestdata(t, "gdnsd/config")), "zones/shop.example": string(readTestdata(t, "gdnsd/zones/shop.example"))}
@@ -66,6 +68,7 @@ func TestEncodingsReadTheSame(t *testing.T) {
 			return result(Gdnsd(writeFiles(t, files)))
 		}
 	}
+
 	for name, c := range map[string]struct {
 		text string
 		read func([]byte) (string, error)

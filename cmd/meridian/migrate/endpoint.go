@@ -21,6 +21,7 @@ func setAddresses(e *policy.Endpoint, addrs ...netip.Addr) {
 			list = append(list, a)
 		}
 	}
+
 	if len(list) == 1 {
 		e.Address = list[0]
 	} else {

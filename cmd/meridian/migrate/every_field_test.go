@@ -42,6 +42,7 @@ func TestUnknownFieldsAreReported(t *testing.T) {
 	const octo = `a: {type: MX, value: {preference: 1, exchange: m.e.}}
 b: {type: Route53Provider/ALIAS, value: {name: a, type: MX}}
 c: {type: A, octodns: {healthcheck: {port: 1}}, dynamic: {pools: <p: {values: [{value: 192.0.2.1}]}>, rules: [{pool: p}]}}`
+
 	const gdnsd = `options = { listen = any }
 service_types = < t = { plugin = tcp_connect, port = 1 }, h = { plugin = http_status } >
 plugins = < simplefo = { s = { service_types = t, addrs_v4 = { primary = 192.0.2.1, secondary = 192.0.2.2 } } }
@@ -50,6 +51,7 @@ weighted = { w = { g = { a = [ 192.0.2.1, 1 ] } } }
 metafo = { resources = < f = { datacenters = [ a, b ], dcmap = { a = %simplefo!s, b = %weighted!w } } > }
 geoip = { maps = < m = { datacenters = [ a, b ], auto_dc_coords = { a = [ 1, 2 ] }, nets = { 10.0.0.0/8 = a } } >
   resources = < g = { map = m, dcmap = { a = %metafo!f, b = %multifo!m } } > } >`
+
 	for format, c := range map[string]struct {
 		text, field string // < and > enclose maps whose keys the user chooses
 		read        func(string) (*Result, error)
@@ -69,15 +71,18 @@ geoip = { maps = < m = { datacenters = [ a, b ], auto_dc_coords = { a = [ 1, 2 ]
 			if c.text[i] != '{' {
 				continue
 			}
+
 			text := strings.NewReplacer("<", "{", ">", "}").Replace(c.text[:i+1] + c.field + c.text[i+1:])
 			r, err := c.read(text)
 			if err != nil {
 				t.Fatalf("%s: %v", format, err)
 			}
+
 			reported := false
 			for _, n := range r.Notes {
 				reported = reported || (n.Left && strings.Contains(n.Message, "surprise"))
 			}
+
 			if !reported {
 				t.Errorf("%s: the field is not reported in\n%s\n%s", format, text, notesText(r))
 			}
@@ -138,14 +143,17 @@ h: {type: LOC, value: {lat_degrees: 31, lat_minutes: 58, lat_seconds: 52.1, lat_
 i: {type: Route53Provider/ALIAS, value: {name: x.elb.example.net., hosted-zone-id: Z1, type: A, evaluate-target-health: false}}
 j: {type: Route53Provider/ALIAS, values: [{name: i, type: A}, {name: d, type: TXT}]}
 `
+
 	read := func(text string) (*Result, error) {
 		dir := writeFiles(t, map[string]string{"more/spf.txt": "v=spf1 mx -all\n", "more/names.yaml": "k: {type: TXT, value: !include spf.txt}\n", "loop": "!include loop"})
 		return Octodns([]byte(text), filepath.Join(dir, "e.example.yaml"), "")
 	}
+
 	r, err := read(text)
 	if err != nil || r.LeftOut() {
 		t.Fatal(err, r)
 	}
+
 	checkResult(t, r)
 	s := compileSnapshot(t, r)
 	for question, want := range map[string]string{
@@ -155,9 +163,11 @@ j: {type: Route53Provider/ALIAS, values: [{name: i, type: A}, {name: d, type: TX
 		name, typ, _ := strings.Cut(question, " ")
 		wantText(t, strings.Join(possibleAnswers(t, s, name+".e.example", typ, "192.0.2.0/24", nil), "|"), want)
 	}
+
 	if got := configYAML(t, r); strings.Count(got, "hostname: x.elb.example.net, resolve: flatten") != 2 || !strings.Contains(got, "hostname: lb.example.net, resolve: flatten") {
 		t.Error(got)
 	}
+
 	for value, want := range map[string]string{
 		"!include missing": "z.e.example: !include missing: ", "!include loop": "z.e.example: an alias or !include leads back to itself",
 		"!env TOKEN": "z.e.example: the YAML tag !env is not supported", "~": "z.e.example TXT: the record has no value",
@@ -168,6 +178,7 @@ j: {type: Route53Provider/ALIAS, values: [{name: i, type: A}, {name: d, type: TX
 			wantText(t, notesText(r), "not translated: "+want)
 		}
 	}
+
 	x := &yamlExpander{added: maxExpandedNodes}
 	if _, err := x.resolve(yamlValue{indirect: true}); err != errExpansion {
 		t.Errorf("expansion is unbounded: %v", err)

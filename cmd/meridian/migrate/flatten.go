@@ -26,6 +26,7 @@ func (b *builder) flattenIfNeeded(s pendingService) {
 				where = besideRecords
 			}
 		}
+
 		for pool := range poolsOf(&s.spec) {
 			endpoints := b.findPool(pool).Endpoints
 			for i := range endpoints {
@@ -77,6 +78,7 @@ func (b *builder) noteStaticRecords(s pendingService, pools []policy.Pool) {
 			types = append(types, k.Type())
 		}
 	}
+
 	for _, n := range s.spec.Owners() {
 		for _, z := range b.zones {
 			for _, typ := range types {

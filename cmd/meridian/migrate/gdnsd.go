@@ -39,19 +39,23 @@ func Gdnsd(path string) (*Result, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, "config")
 	}
+
 	root, err := readVSCF(path, 0)
 	if err != nil {
 		return nil, err
 	}
+
 	g := &gdnsdImporter{builder: &builder{}, dir: filepath.Dir(path), types: root.get("service_types"), plugins: root.get("plugins")}
 	g.readOptions(root)
 	if root.get("plugins") == nil {
 		g.note(position{file: path}, "the configuration has no plugins, so nothing is steered")
 	}
+
 	zones, err := filepath.Glob(filepath.Join(g.dir, "zones", "*"))
 	if err != nil {
 		return nil, err
 	}
+
 	zones = slices.DeleteFunc(zones, func(z string) bool { // gdnsd skips these too
 		info, err := os.Stat(z)
 		return strings.HasPrefix(filepath.Base(z), ".") || (err == nil && info.IsDir())
@@ -59,17 +63,20 @@ func Gdnsd(path string) (*Result, error) {
 	if len(zones) == 0 {
 		g.noteSkipped(position{file: filepath.Join(g.dir, "zones")}, "no zone files found, so there are no DYNA or DYNC records to turn into services")
 	}
+
 	for _, z := range zones {
 		if n, err := zoneNameOfFile(z); err == nil && g.prefix == "" {
 			g.prefix = n.String() // use the first zone, so that shared resources are translated once
 		}
 	}
+
 	ttl := parseTTLOr(root.get("options").get("zones_default_ttl").str(), maxServiceTTL)
 	for _, z := range zones {
 		if err := g.importZoneFile(z, ttl); err != nil {
 			return nil, err
 		}
 	}
+
 	g.clampZoneTTLs()
 	return g.finish()
 }
@@ -94,11 +101,13 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 	if err != nil {
 		return err
 	}
+
 	apex, err := zoneNameOfFile(file)
 	if err != nil {
 		g.noteSkipped(position{file: file}, "the file name is not a zone name: %v", err)
 		return nil
 	}
+
 	text = expandOriginShortcuts(text, apex)
 	serviceIndex := map[string]int{}
 	for _, r := range g.extractSteeredRecords(text, apex, file, ttl, func(t string) bool { return t == "DYNA" || t == "DYNC" }) {
@@ -107,24 +116,29 @@ func (g *gdnsdImporter) importZoneFile(file string, ttl units.Seconds) error {
 		g.checkTTL(r.at, longest, least)
 		t.Max = g.clampTTL(t.Max)
 		t.Min = g.clampTTL(parseTTLOr(least, t.Max/2))
+
 		if len(r.data) != 1 {
 			g.noteSkipped(r.at, "%s: a %s record needs exactly one value in the form plugin!resource, such as multifo!www, but this one has %d", r.owner, r.typ, len(r.data))
 			continue
 		}
+
 		ref := r.data[0].text
 		key := fmt.Sprint(ref, t)
 		if i, ok := serviceIndex[key]; ok {
 			g.services[i].spec.Names = append(g.services[i].spec.Names, r.owner)
 			continue
 		}
+
 		res, ok := g.translateReference(r.at, ref)
 		if !ok { // translateReference has noted the reason
 			g.noteSkipped(r.at, "%s: this DYNA or DYNC record is left out, because the gdnsd plugin resource that it points to could not be translated; the other messages of this import say why", r.owner)
 			continue
 		}
+
 		serviceIndex[key] = len(g.services)
 		g.addService(r.at, policy.Service{Names: []dnszone.Name{r.owner}, TTL: g.serviceTTL(r.at, t.Max, t.Min), Steer: res.steer, Answers: res.answers})
 	}
+
 	return nil
 }
 
@@ -136,13 +150,16 @@ func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResour
 		g.noteSkipped(at, "%q is not in the form plugin!resource, such as multifo!www", ref)
 		return gdnsdResource{}, false
 	}
+
 	key := plugin + "!" + name
 	if slices.Contains(g.resolving, key) {
 		g.noteSkipped(at, "resources form a loop: %s", strings.Join(append(g.resolving, key), " -> "))
 		return gdnsdResource{}, false
 	}
+
 	g.resolving = append(g.resolving, key)
 	defer func() { g.resolving = g.resolving[:len(g.resolving)-1] }()
+
 	conf := g.plugins.get(plugin)
 	if plugin == "reflect" || plugin == "null" {
 		g.noteSkipped(at, "plugin %s generates its own answers and has no equivalent in Meridian", plugin)
@@ -152,6 +169,7 @@ func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResour
 		g.noteSkipped(at, "plugin %q is not configured", plugin)
 		return gdnsdResource{}, false
 	}
+
 	g.checkPlugin(plugin, conf)
 	if plugin == "metafo" || plugin == "geoip" {
 		name, dc, _ := strings.Cut(name, "/")
@@ -162,6 +180,7 @@ func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResour
 		}
 		return g.translateMetaResource(plugin, name, dc, paramScope{res, conf})
 	}
+
 	res := conf.get(name)
 	if res == nil {
 		g.noteSkipped(at, "plugin %s has no resource %q", plugin, name)
@@ -189,6 +208,7 @@ func (g *gdnsdImporter) translateAddressPlugin(plugin, name string, s paramScope
 		}
 		return gdnsdResource{steer: poolLeaf(g.addPool(policy.Pool{Name: name, Region: region, Endpoints: []policy.Endpoint{e}}))}, true
 	}
+
 	g.noteSkipped(s[0].at, "plugin %q has no equivalent in Meridian", plugin)
 	return gdnsdResource{}, false
 }
@@ -221,6 +241,7 @@ func (g *gdnsdImporter) monitorForScope(s paramScope) string {
 			g.noteSkipped(types.at, `gdnsd's service type "down", which marks addresses as always down, is not imported; to keep them out of answers, drain their pool with meridian drain after you apply the imported configuration`)
 			continue
 		}
+
 		m, ok := g.translateServiceType(t, types.at)
 		switch {
 		case !ok:
@@ -230,6 +251,7 @@ func (g *gdnsdImporter) monitorForScope(s paramScope) string {
 			name = g.builder.addMonitor(m)
 		}
 	}
+
 	return name
 }
 
@@ -240,6 +262,7 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m monito
 		g.noteSkipped(at, "there is no service type %q", name)
 		return m, false
 	}
+
 	g.checkServiceType(name, t)
 	number := func(key string, fallback, limit int) int {
 		v := t.get(key)
@@ -250,12 +273,14 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m monito
 		}
 		return max(n, 1)
 	}
+
 	interval := number("interval", 10, 3600)
 	m = monitor.Monitor{
 		Name: name, Interval: units.Duration(time.Duration(interval) * time.Second),
 		Timeout: units.Duration(time.Duration(interval) * time.Second / 2),
 		Fall:    number("down_thresh", 10, 100), Rise: number("up_thresh", 20, 100),
 	}
+
 	m.Timeout = min(m.Timeout, units.Duration(time.Minute))
 	if v := t.get("timeout"); v != nil {
 		m.Timeout = units.Duration(time.Duration(min(number("timeout", 5, 60), interval)) * time.Second)
@@ -263,6 +288,7 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m monito
 	if v := t.get("ok_thresh"); v != nil {
 		g.note(v.at, `gdnsd's "ok_thresh" setting is ignored: Meridian marks an endpoint down after consecutive failed probes, so a single successful probe resets the failure count`)
 	}
+
 	switch plugin := t.get("plugin").str(); plugin {
 	case "http_status":
 		c := &monitor.HTTPCheck{Port: atoiOr(t.get("port").str(), 0), Path: t.get("url_path").str(), Host: t.get("vhost").str(), Method: t.get("method").str()}
@@ -279,6 +305,7 @@ func (g *gdnsdImporter) translateServiceType(name string, at position) (m monito
 		g.noteSkipped(t.at, "service type %s: plugin %q has no equivalent in Meridian. Its endpoints are unmonitored", name, plugin)
 		return m, false
 	}
+
 	return m, true
 }
 

@@ -17,6 +17,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 		g.noteSkipped(s[0].at, "%s resource %s has no dcmap", plugin, name)
 		return gdnsdResource{}, false
 	}
+
 	if plugin == "geoip" {
 		m.geoMap = s[1].get("maps").get(s[0].get("map").str())
 		if m.geoMap == nil {
@@ -24,10 +25,12 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 			return gdnsdResource{}, false
 		}
 	}
+
 	order := s[0].get("datacenters").strs()
 	if plugin == "geoip" {
 		order = m.geoMap.get("datacenters").strs()
 	}
+
 	m.checkKeys(order)
 	for _, d := range order {
 		if v := dcmap.get(d); v != nil && (dc == "" || dc == d) {
@@ -36,6 +39,7 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 			}
 		}
 	}
+
 	if dc != "" {
 		r, ok := m.datacenters[dc]
 		if !ok {
@@ -43,21 +47,25 @@ func (g *gdnsdImporter) translateMetaResource(plugin, name, dc string, s paramSc
 		}
 		return r, ok
 	}
+
 	if len(m.datacenters) == 0 {
 		return gdnsdResource{}, false // the reasons were noted for each datacenter
 	}
+
 	if v := s.get("skip_first"); v.isTrue() {
 		m.skipFirst = true
 		if plugin == "geoip" && m.geoMap.get("auto_dc_coords") != nil {
 			g.noteSkipped(v.at, `gdnsd's "skip_first" setting in resource %s is only partly imported: Meridian skips the first datacenter in lists that you wrote out, but does not skip the nearest one when it chooses by distance`, name)
 		}
 	}
+
 	r := m.mergeAnswerCounts()
 	if plugin == "metafo" {
 		list, ok := m.failoverOver(s[0].at, order)
 		r.steer = list
 		return r, ok
 	}
+
 	var ok bool
 	r.steer, ok = m.geoTree(order)
 	return r, ok
@@ -92,12 +100,14 @@ func (m *metaResource) translateDatacenter(dc string, v *vscfValue) (gdnsdResour
 	if lat, lon, ok := parseCoordinates(m.geoMap.get("auto_dc_coords").get(dc)); ok {
 		where = placeAt(lat, lon)
 	}
+
 	name := m.name + "-" + dc
 	inner := m.scope.push(v)
 	plugin := "multifo"
 	if p := inner.get("plugin"); p != nil {
 		plugin = p.str()
 	}
+
 	switch {
 	case v.kind == 's' && strings.Contains(v.text, "!"):
 		ref := v.text
@@ -119,6 +129,7 @@ func (m *metaResource) translateDatacenter(dc string, v *vscfValue) (gdnsdResour
 	case plugin == "metafo":
 		return g.translateMetaResource(plugin, name, "", inner)
 	}
+
 	return g.translateAddressPlugin(plugin, name, inner, g.addRegion(g.prefixed(dc), where))
 }
 
@@ -132,6 +143,7 @@ func (m *metaResource) failoverOver(where position, names []string) (policy.Stee
 			m.g.noteSkipped(where, "%s resource %s has no datacenter %q", m.plugin, m.name, n)
 		}
 	}
+
 	if m.skipFirst && len(list) > 1 {
 		list = list[1:]
 	}
@@ -146,16 +158,19 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	g := m.g
 	auto := m.geoMap.get("auto_dc_coords") != nil
 	places := m.geoMap.get("map")
+
 	fallback := &vscfValue{at: m.geoMap.at, kind: '['}
 	for _, o := range order {
 		fallback.list = append(fallback.list, &vscfValue{kind: 's', text: o})
 	}
+
 	if auto {
 		fallback = &vscfValue{at: m.geoMap.at, kind: 's', text: "auto"}
 	}
 	if d := places.get("default"); d != nil {
 		fallback = d
 	}
+
 	geo := policy.Steering{Geo: []policy.Branch{}, Fence: true}
 	found := map[string]int{} // branch index by datacenter list
 	add := func(v *vscfValue, put func(*policy.Match)) {
@@ -163,11 +178,13 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 			g.noteSkipped(v.at, "this geoip map entry is skipped, because it has an empty datacenter list, which Meridian supports only as the map's top-level default; its clients are steered by the rest of the map instead of getting NODATA")
 			return
 		}
+
 		key := strings.Join(v.strs(), "\x00")
 		if i, ok := found[key]; ok {
 			put(geo.Geo[i].Match)
 			return
 		}
+
 		if tree, ok := m.treeForChoice(v, order); ok {
 			b := policy.Branch{Steering: tree, Match: &policy.Match{}}
 			put(b.Match)
@@ -175,6 +192,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 			geo.Geo = append(geo.Geo, b)
 		}
 	}
+
 	m.addNets(add)
 	m.walkMap(places, nil, add)
 	tree, ok := m.treeForChoice(fallback, order)
@@ -188,6 +206,7 @@ func (m *metaResource) geoTree(order []string) (policy.Steering, bool) {
 	case ok:
 		geo.Default = &tree
 	}
+
 	return geo, ok || empty
 }
 
@@ -200,6 +219,7 @@ func (m *metaResource) treeForChoice(v *vscfValue, order []string) (policy.Steer
 	if limit := m.geoMap.get("auto_dc_limit"); limit != nil {
 		m.g.note(limit.at, "gdnsd's setting auto_dc_limit %s is ignored: Meridian tries the three nearest datacenters in order of distance, then all the others", limit.str())
 	}
+
 	near := policy.Steering{Nearest: []policy.Branch{}}
 	for _, o := range order {
 		lat, lon, ok := parseCoordinates(coords.get(o))
@@ -211,6 +231,7 @@ func (m *metaResource) treeForChoice(v *vscfValue, order []string) (policy.Steer
 			near.Nearest = append(near.Nearest, policy.Branch{Steering: r.steer, Place: placeAt(lat, lon)})
 		}
 	}
+
 	if len(near.Nearest) == 0 {
 		m.g.noteSkipped(coords.at, "geoip resource %s: none of its datacenters has coordinates", m.name)
 		return policy.Steering{}, false
@@ -226,6 +247,7 @@ func (m *metaResource) addNets(add func(*vscfValue, func(*policy.Match))) {
 		if !filepath.IsAbs(file) {
 			file = filepath.Join(m.g.dir, "geoip", file)
 		}
+
 		read, err := readVSCF(file, 0)
 		if err != nil {
 			m.g.noteSkipped(nets.at, "nets: %v", err)
@@ -233,9 +255,11 @@ func (m *metaResource) addNets(add func(*vscfValue, func(*policy.Match))) {
 		}
 		nets = read
 	}
+
 	if nets == nil {
 		return
 	}
+
 	for _, k := range nets.keys {
 		p, ok := parseNetwork(k)
 		if !ok {
@@ -255,6 +279,7 @@ func (m *metaResource) walkMap(level *vscfValue, path []string, add func(*vscfVa
 	if level == nil {
 		return
 	}
+
 	for _, k := range level.keys {
 		v := level.items[k]
 		here := append(path[:len(path):len(path)], k)
@@ -264,6 +289,7 @@ func (m *metaResource) walkMap(level *vscfValue, path []string, add func(*vscfVa
 			}
 			continue
 		}
+
 		if v.kind == '{' {
 			m.walkMap(v, here, add)
 			continue
@@ -278,6 +304,7 @@ func (m *metaResource) addLocation(v *vscfValue, path []string, add func(*vscfVa
 	if len(path) <= 2 {
 		code = strings.ToUpper(code)
 	}
+
 	switch {
 	case len(path) == 1:
 		add(v, func(match *policy.Match) { match.Continents = append(match.Continents, code) })

@@ -43,6 +43,7 @@ func readVSCF(file string, depth int) (*vscfValue, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return parseVSCF(bytes.ReplaceAll(textfile.Normalize(text), []byte(noBreakSpace), []byte("  ")), file, func(path string) ([]*vscfValue, error) {
 		if depth >= maxIncludeDepth {
 			return nil, fmt.Errorf("$include is nested more than %d deep", maxIncludeDepth)
@@ -50,11 +51,13 @@ func readVSCF(file string, depth int) (*vscfValue, error) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(file), path)
 		}
+
 		pattern := path
 		info, err := os.Stat(path)
 		if err == nil && info.IsDir() {
 			pattern = filepath.Join(path, "*")
 		}
+
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			return nil, err
@@ -62,6 +65,7 @@ func readVSCF(file string, depth int) (*vscfValue, error) {
 		if len(files) == 0 && pattern == path {
 			return nil, fmt.Errorf("$include{%s}: there is no such file", path)
 		}
+
 		var list []*vscfValue
 		for _, f := range files {
 			v, err := readVSCF(f, depth+1)
@@ -84,6 +88,7 @@ func parseVSCF(text []byte, file string, include func(string) ([]*vscfValue, err
 	} else {
 		v, err = r.parseHash(0, r.position())
 	}
+
 	r.skipSpace()
 	if err == nil && r.pos < len(r.text) {
 		err = r.errorf("expected the end of the file, found %q", r.text[r.pos])
@@ -139,6 +144,7 @@ func (r *vscfParser) parseValue() (*vscfValue, error) {
 		return nil, r.errorf("hashes and arrays are nested more than %d deep", maxNesting)
 	}
 	defer func() { r.depth-- }()
+
 	at := r.position()
 	switch c := r.peek(); {
 	case c == '{':
@@ -159,6 +165,7 @@ func (r *vscfParser) parseValue() (*vscfValue, error) {
 			}
 			v.list = append(v.list, item)
 		}
+
 		r.pos++
 		return v, nil
 	case r.atInclude():
@@ -171,6 +178,7 @@ func (r *vscfParser) parseValue() (*vscfValue, error) {
 		}
 		return list[0], nil
 	}
+
 	text, err := r.parseString()
 	return &vscfValue{at: at, kind: 's', text: text}, err
 }
@@ -186,12 +194,14 @@ func (r *vscfParser) parseHash(closing byte, at position) (*vscfValue, error) {
 		v.items[key] = item
 		return nil
 	}
+
 	for ; r.pos < len(r.text) && (closing == 0 || r.peek() != closing); r.skipComma() {
 		if r.atInclude() {
 			list, err := r.parseInclude()
 			if err != nil {
 				return nil, err
 			}
+
 			for _, in := range list {
 				if in.kind != '{' {
 					return nil, r.errorf("a file that $include merges into a hash must contain a hash (key => value pairs), not an array")
@@ -204,18 +214,22 @@ func (r *vscfParser) parseHash(closing byte, at position) (*vscfValue, error) {
 			}
 			continue
 		}
+
 		key, err := r.parseString()
 		if err != nil {
 			return nil, err
 		}
+
 		r.skipSpace()
 		if r.peek() != '=' {
 			return nil, r.errorf("expected = or => after key %q", key)
 		}
+
 		r.pos++
 		if r.peek() == '>' {
 			r.pos++
 		}
+
 		r.skipSpace()
 		item, err := r.parseValue()
 		if err == nil {
@@ -225,6 +239,7 @@ func (r *vscfParser) parseHash(closing byte, at position) (*vscfValue, error) {
 			return nil, err
 		}
 	}
+
 	if closing != 0 {
 		if r.pos == len(r.text) {
 			r.line = v.at.line
@@ -250,10 +265,12 @@ func (r *vscfParser) parseInclude() ([]*vscfValue, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r.skipSpace()
 	if r.peek() != '}' {
 		return nil, r.errorf("$include{%s is not closed with }", path)
 	}
+
 	r.pos++
 	if r.include == nil {
 		return nil, r.errorf("$include is not allowed here")
@@ -269,6 +286,7 @@ func (r *vscfParser) parseString() (string, error) {
 	if quoted {
 		r.pos++
 	}
+
 	for r.pos < len(r.text) {
 		c := r.text[r.pos]
 		switch {
@@ -291,9 +309,11 @@ func (r *vscfParser) parseString() (string, error) {
 		case c == '\n':
 			r.line++
 		}
+
 		b = append(b, c)
 		r.pos++
 	}
+
 	if quoted || r.pos == start {
 		r.line = line
 		return "", r.errorf("the file ends within a value that begins here; check for a missing value or closing quote")
@@ -312,6 +332,7 @@ func unescape(text []byte) (c byte, n int) {
 	case len(text) < 3 || text[1] < '0' || text[1] > '9' || text[2] < '0' || text[2] > '9':
 		return 0, 0
 	}
+
 	v := int(text[0]-'0')*100 + int(text[1]-'0')*10 + int(text[2]-'0')
 	if v > 255 {
 		return 0, 0

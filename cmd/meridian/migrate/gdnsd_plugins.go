@@ -48,6 +48,7 @@ func (g *gdnsdImporter) translateSimplefo(name string, s paramScope, region stri
 				g.noteSkipped(f[0].at, `simplefo resource %s has no %s address; it needs both a "primary" and a "secondary" setting to be imported`, name, role)
 				return gdnsdResource{}, false
 			}
+
 			a, ok := g.parseAddress(v.at, v.str())
 			if !ok {
 				return gdnsdResource{}, false
@@ -56,6 +57,7 @@ func (g *gdnsdImporter) translateSimplefo(name string, s paramScope, region stri
 		}
 		trees = append(trees, poolLeaf(g.addPool(pool)))
 	}
+
 	return gdnsdResource{steer: failoverTree(trees), answers: 1}, true
 }
 
@@ -71,19 +73,24 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 				n++
 			}
 		}
+
 		for _, label := range items {
 			add(label, f[0].items[label])
 		}
+
 		for i, v := range f[0].list {
 			add(strconv.Itoa(i+1), v)
 		}
+
 		if f[0].kind == 's' {
 			add("1", f[0])
 		}
+
 		least := int(math.Ceil(fractionOr(f.get("up_thresh"), 0.5)*float64(n) - 1e-9))
 		if least > 1 {
 			g.note(f[0].at, "multifo resource %s: when fewer than %d addresses are healthy and there is nothing to fail over to, gdnsd returns all the addresses, but Meridian returns only the healthy ones", name, least)
 		}
+
 		switch {
 		case pool.MinAvailable.Count == 0:
 			pool.MinAvailable.Count = least
@@ -92,6 +99,7 @@ func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region strin
 			pool.MinAvailable.Count = min(least, pool.MinAvailable.Count)
 		}
 	}
+
 	if v := cmp.Or(list[len(list)-1][0].get("ignore_health"), list[0].get("ignore_health")); v.isTrue() {
 		g.noteSkipped(v.at, `resource %s sets "ignore_health", so it was imported without a health check: its endpoints are unmonitored, and their failure never triggers a failover`, name)
 		pool.Monitor = ""
@@ -128,6 +136,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		}
 		return groups[group]
 	}
+
 	for _, f := range list {
 		for _, label := range f[0].keysExcept(resourceKeys["weighted"]...) {
 			switch v := f[0].items[label]; v.kind {
@@ -140,10 +149,12 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 			}
 		}
 	}
+
 	if len(order) == 0 || slices.ContainsFunc(order, func(o string) bool { return len(groups[o].endpoints) == 0 }) {
 		g.noteSkipped(s[0].at, "weighted resource %s has no valid address", name)
 		return gdnsdResource{}, false
 	}
+
 	monitor := g.monitorForFamilies(list)
 	multi := list[0].get("multi").isTrue()
 	thresh := fractionOr(list[0].get("up_thresh"), 0.5)
@@ -153,6 +164,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 	if order[0] != "" {
 		g.note(s[0].at, `weighted resource %s divides its addresses into groups, and Meridian cannot apply "up_thresh" to groups, so that setting is ignored: the resource counts as up while any one of its addresses is up`, name)
 	}
+
 	var branches []policy.Branch
 	for _, o := range order {
 		w := groups[o]
@@ -162,6 +174,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 		}
 		branches = append(branches, policy.Branch{Steering: poolLeaf(g.addPool(pool)), Weight: ptr(w.sum)})
 	}
+
 	res := gdnsdResource{steer: policy.Steering{Weighted: branches}, answers: 1}
 	switch w := groups[order[0]]; {
 	case len(order) == 1:
@@ -176,6 +189,7 @@ func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region stri
 	default:
 		g.note(s[0].at, "weighted resource %s has groups of addresses: Meridian answers with one endpoint from the group that it picks, whereas gdnsd answers with several", name)
 	}
+
 	return res, true
 }
 
@@ -185,6 +199,7 @@ func (g *gdnsdImporter) addWeightedEndpoint(w *weightedGroup, label string, v *v
 		g.noteSkipped(v.at, "%s: expected [address, weight]", label)
 		return
 	}
+
 	e, err := parseEndpoint(label, v.list[0].str())
 	n, err2 := strconv.Atoi(v.list[1].str())
 	if err != nil || err2 != nil {
@@ -204,11 +219,13 @@ func (g *gdnsdImporter) minAvailableFor(at position, name string, w *weightedGro
 	for _, e := range w.endpoints {
 		list = append(list, e.WeightOr1())
 	}
+
 	slices.SortFunc(list, func(a, b int) int { return b - a })
 	need, n := int(math.Ceil(thresh*float64(w.sum)-1e-9)), 0
 	for sum := 0; n < len(list) && sum < need; n++ {
 		sum += list[n]
 	}
+
 	if need > list[len(list)-1]*families {
 		g.note(at, `weighted resource %s: when too few addresses are healthy to meet "up_thresh" and there is nothing to fail over to, gdnsd picks among all addresses, but Meridian picks only among the healthy ones`, name)
 	}

@@ -20,6 +20,7 @@ func writeFiles(t testing.TB, files map[string]string) string {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -38,6 +39,7 @@ func TestVSCF(t *testing.T) {
 			t.Errorf("%s: %v", text, err)
 			continue
 		}
+
 		got := v.get("a").str()
 		if v.get("a").kind == '{' {
 			list := v.get("a").get("x").strs()
@@ -79,15 +81,18 @@ func TestGdnsdIncludesAndErrors(t *testing.T) {
 			" two => { datacenters => [ a ], dcmap => { a => %metafo!one } }\n short => { datacenters => [ a, b ], dcmap => { a => 192.0.2.8 } } } }\n",
 		"zones/example.com": "$TTL 60\n" + apexRecords + "@ DYNA multifo!www\nsub.@Z DYNA multifo!www\nx DYNA multifo!nothing\ny 60 DYNA nobody!www\nz DYNA metafo!one\nbad DYNA multifo!bad\nshort DYNA metafo!short\nc DYNC static!c\n",
 	})
+
 	r, err := Gdnsd(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	checkResult(t, r)
 	var all []string
 	for _, n := range r.Notes {
 		all = append(all, strings.TrimPrefix(n.String(), dir+"/"))
 	}
+
 	text := strings.Join(all, "\n")
 	for _, want := range []string{
 		"zones/example.com:6: not translated: plugin multifo has no resource \"nothing\"",
@@ -101,6 +106,7 @@ func TestGdnsdIncludesAndErrors(t *testing.T) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}
 	}
+
 	s := r.Config.Services[0]
 	if len(s.Names) != 2 || s.Names[1].String() != "sub.example.com" || s.Families != "independent" || r.Config.Monitors[0].HTTP.Status[0].String() != "204" {
 		t.Errorf("got %+v and %+v", s, r.Config.Monitors)
@@ -115,19 +121,23 @@ func FuzzVSCF(f *testing.F) {
 	f.Add("plugins => { multifo => { www => [ 192.0.2.1 ] }, weighted => { w => { a = [ 192.0.2.2, 3 ] } } }", "@ DYNA multifo!www\nw DYNA weighted!w\n")
 	f.Add(`plugins={geoip={maps={m={datacenters=[a b],auto_dc_coords={a=[1 2]},map={EU=[]},nets={::/0=b}}},resources={r={map=m,dcmap={a=192.0.2.1,b=x.}}}}}`, "g 9/3 DYNC geoip!r\n\tTXT x\n")
 	f.Add(`a="\065\"" b=[{},[]]`, "")
+
 	dir := f.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "zones"), 0o700); err != nil {
 		f.Fatal(err)
 	}
+
 	f.Fuzz(func(t *testing.T, config, zone string) {
 		if strings.Contains(config, "include") || (strings.Contains(config, "nets") && strings.Contains(config, "/dev")) {
 			return // never read files outside the test's directory
 		}
+
 		for file, text := range map[string]string{"config": config, "zones/example.com": apexRecords + zone} {
 			if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		if r, err := Gdnsd(dir); err == nil {
 			checkResult(t, r)
 		} else if strings.Contains(err.Error(), "importer bug") {

@@ -54,11 +54,13 @@ func (g *gdnsdImporter) readOptions(root *vscfValue) {
 	g.checkKeys("the configuration", root, "options", "service_types", "plugins")
 	options := root.get("options")
 	g.checkKeys("options", options, slices.Concat(processOptions, []string{"zones_default_ttl", "min_ttl", "max_ttl", "max_ncache_ttl", "edns_client_subnet"})...)
+
 	for _, key := range []string{"zones_default_ttl", "min_ttl", "max_ttl"} {
 		if v := options.get(key); v != nil {
 			g.checkTTL(v.at, v.text)
 		}
 	}
+
 	g.minTTL, g.maxTTL = parseTTLOr(options.get("min_ttl").str(), 5), parseTTLOr(options.get("max_ttl").str(), 3600000)
 	if v := options.get("max_ncache_ttl"); v != nil {
 		g.note(v.at, `gdnsd's "max_ncache_ttl" option is ignored: Meridian takes the TTL of negative answers from each zone's SOA record, without a limit`)
@@ -104,6 +106,7 @@ func (g *gdnsdImporter) checkServiceType(name string, t *vscfValue) {
 	case "tcp_connect":
 		g.checkKeys("service type "+name, t, append(numbers, "plugin")...)
 	}
+
 	for _, key := range numbers {
 		if v := t.get(key); v != nil {
 			if _, err := strconv.ParseUint(v.text, 10, 31); err != nil {
@@ -134,6 +137,7 @@ func (g *gdnsdImporter) checkAddressResource(plugin, name string, s paramScope) 
 	if known == nil {
 		return
 	}
+
 	g.checkSettings(what, s[0])
 	for _, family := range familyScopes(s) {
 		g.checkSettings(what, family[0])
@@ -152,12 +156,14 @@ func (m *metaResource) checkKeys(order []string) {
 	if m.plugin == "geoip" {
 		own = "map"
 	}
+
 	g.checkSettings(what, m.scope[0])
 	g.checkKeys(what, m.scope[0], append([]string{own, "dcmap"}, inheritedKeys...)...)
 	dcmap := m.scope[0].get("dcmap")
 	for _, dc := range dcmap.keysExcept(order...) {
 		g.noteSkipped(dcmap.items[dc].at, `%s: datacenter %q is in dcmap but not in the "datacenters" list, so it is left out`, what, dc)
 	}
+
 	what = "geoip map " + m.scope[0].get("map").str()
 	g.checkKeys(what, m.geoMap, "geoip2_db", "datacenters", "ignore_ecs", "nets", "map", "auto_dc_coords", "auto_dc_limit")
 	g.checkKeys(what+": auto_dc_coords", m.geoMap.get("auto_dc_coords"), order...)

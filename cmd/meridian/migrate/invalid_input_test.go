@@ -45,10 +45,12 @@ func TestRoute53UntranslatedRecords(t *testing.T) {
 {"Name": "r.e.", "Type": "A", "SetIdentifier": "1", "Region": "xx-moon-1", "ResourceRecords": [{"Value": "192.0.2.1"}]},
 {"Name": "n.e.", "Type": "NAPTR", "SetIdentifier": "1", "Weight": 1, "ResourceRecords": [{"Value": "x"}]},
 {"Name": "c.e.", "Type": "A", "SetIdentifier": "1", "CidrRoutingConfig": {"CollectionId": "k", "LocationName": "paris"}, "ResourceRecords": [{"Value": "192.0.2.1"}]}]}`
+
 	r, err := Route53(Route53Files{Records: []byte(text), RecordsName: "f"})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	checkResult(t, r)
 	for _, want := range []string{
 		"f:4: note: e: a CNAME is not allowed at the apex of a zone",
@@ -63,6 +65,7 @@ func TestRoute53UntranslatedRecords(t *testing.T) {
 			t.Errorf("%q is not in\n%s", want, notesText(r))
 		}
 	}
+
 	if n, err := parseRoute53Name(`\052.e.`); err != nil || !n.Wildcard() {
 		t.Errorf(`\052 is %s, %v`, n, err)
 	}
@@ -89,10 +92,12 @@ e:
     pools: {x: {values: [{value: 192.0.2.1, status: down}, {value: 192.0.2.2}]}}
     rules: [{geos: [EUROPE, NA], pool: x}]
 `
+
 	r, err := Octodns([]byte(text), "f", dnszone.MustName("example.com"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	checkResult(t, r)
 	for _, want := range []string{
 		"f:7: not translated: a.example.com: the fallbacks of pool x lead back to x",
@@ -106,11 +111,13 @@ e:
 			t.Errorf("%q is not in\n%s", want, notesText(r))
 		}
 	}
+
 	for in, want := range map[string]string{"- a": "f: expected a mapping of names", "a: [": "f:1: did not find expected node content", "a: {}\nb:\u00a0c\nd: {}": "f:2:3: found a no-break space"} {
 		if _, err := Octodns([]byte(in), "f", dnszone.MustName("example.com")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", in, err, want)
 		}
 	}
+
 	if _, err := Octodns([]byte("{}"), "-", ""); err == nil || !strings.Contains(err.Error(), "--name") {
 		t.Errorf("standard input without a name: %v", err)
 	}
@@ -147,6 +154,7 @@ func FuzzLua(f *testing.F) {
 	f.Add("ifurlup('https://a:99999/ b', {'192.0.2.1'}, {httpcode='7'})")
 	f.Add(";if country{'DE'} then return pickwrandom({{9999999, '192.0.2.1'}}) elseif asnum(0) then return {} end return 'x'")
 	f.Add("pickclosest({'8.8.8.8', '::'})")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		quotable := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ").Replace(text)
 		r, err := PowerDNS([]byte(apexRecords+"www 60 IN LUA A \""+quotable+"\"\n"), "f", dnszone.MustName("example.com"))

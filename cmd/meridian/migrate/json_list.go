@@ -53,6 +53,7 @@ func (v jsonValue) split(d *json.Decoder, keyed bool) (list []jsonValue, err err
 				return nil, err
 			}
 		}
+
 		var raw json.RawMessage
 		if err := d.Decode(&raw); err != nil {
 			rest := v.text[d.InputOffset():]
@@ -61,10 +62,12 @@ func (v jsonValue) split(d *json.Decoder, keyed bool) (list []jsonValue, err err
 			}
 			return nil, fmt.Errorf("%s:%d: invalid JSON: %w", at.file, at.line, err)
 		}
+
 		advance(int(d.InputOffset()) - len(raw))
 		name, _ := key.(string)
 		list = append(list, jsonValue{at, name, raw})
 	}
+
 	return list, nil
 }
 
@@ -85,11 +88,13 @@ func decodeElements[T any, P element[T]](values []jsonValue) ([]T, error) {
 		} else if errors.As(err, &wrong) {
 			err = fmt.Errorf("%s cannot be a JSON %s: the value of this field has the wrong type", wrong.Field, wrong.Value)
 		}
+
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: in the entry that starts here: %w", v.at.file, v.at.line, err)
 		}
 		P(&list[i]).setOrigin(origin{v.at, unknownFields(generic, reflect.TypeFor[T](), "")})
 	}
+
 	return list, nil
 }
 
@@ -99,6 +104,7 @@ func jsonObjects(text []byte, file string) (list []jsonValue, err error) {
 	if start := bytes.TrimSpace(textfile.Normalize(text)); len(start) == 0 || (start[0] != '{' && start[0] != '[') {
 		return nil, nil
 	}
+
 	values, err := jsonValues(text, file)
 	for _, v := range values {
 		if v.isArray() {
@@ -107,6 +113,7 @@ func jsonObjects(text []byte, file string) (list []jsonValue, err error) {
 			list = append(list, v)
 		}
 	}
+
 	for _, v := range list {
 		if !v.isObject() {
 			return nil, nil

@@ -107,6 +107,7 @@ func Octodns(text []byte, file string, name dnszone.Name) (*Result, error) {
 		}
 		name = n
 	}
+
 	root, err := document.RawTree(text, file)
 	if err != nil {
 		return nil, err
@@ -114,12 +115,14 @@ func Octodns(text []byte, file string, name dnszone.Name) (*Result, error) {
 	if root == nil || root.Kind != yaml.MappingNode {
 		return nil, fmt.Errorf("%s: expected a mapping of names to records", file)
 	}
+
 	o := &octodnsImporter{builder: &builder{prefix: name.String()}, apex: name, zone: dnszone.New(name)}
 	steered := map[dnszone.Name]*policy.Service{}
 	order, err := o.readRecords(yamlValue{Node: root, file: file})
 	if err != nil {
 		return nil, err
 	}
+
 	var aliases []octoAlias
 	for _, r := range order {
 		o.noteUnknownKeys(r)
@@ -137,6 +140,7 @@ func Octodns(text []byte, file string, name dnszone.Name) (*Result, error) {
 			o.addStaticRecord(r)
 		}
 	}
+
 	o.addAliases(aliases, steered)
 	o.finishZone(position{file: file})
 	for _, r := range order {
@@ -155,18 +159,21 @@ func (o *octodnsImporter) readRecords(root yamlValue) (list []*octoRecord, err e
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", root.file, err)
 	}
+
 	for _, m := range names {
 		owner, err := absoluteName(cmp.Or(m.key.Value, "@"), o.apex)
 		if err != nil {
 			o.noteSkipped(m.value.position(), "%v", err)
 			continue
 		}
+
 		nodes, positions, err := x.records(m.value)
 		if errors.Is(err, errExpansion) {
 			return nil, fmt.Errorf("%s: %w", root.file, err)
 		} else if err != nil {
 			o.noteSkipped(m.value.position(), "%s: %v", owner, err)
 		}
+
 		for i, n := range nodes {
 			r := &octoRecord{at: positions[i], owner: owner}
 			if err := n.Decode(r); err != nil {
@@ -175,6 +182,7 @@ func (o *octodnsImporter) readRecords(root yamlValue) (list []*octoRecord, err e
 			list = append(list, r)
 		}
 	}
+
 	return list, nil
 }
 
@@ -189,13 +197,16 @@ func (o *octodnsImporter) noteUnknownKeys(r *octoRecord) {
 				o.noteKeys(r.at, r, "dynamic.pools."+name+".values.", v.Others)
 			}
 		}
+
 		if !r.Geo.IsZero() {
 			o.noteSkipped(r.at, `%s: the record has both a "geo" and a "dynamic" field, so "dynamic" is imported and "geo" is skipped`, r.what())
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(r.Octodns.Others)) {
 		o.noteSkipped(r.at, "%s %s: the setting octodns.%s is provider-specific, so it is ignored", r.owner, r.Type, key)
 	}
+
 	if c := r.Octodns.Healthcheck; c != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Others)) {
 			o.noteSkipped(r.at, "%s %s: octodns.healthcheck.%s is not supported", r.owner, r.Type, key)
@@ -216,15 +227,18 @@ func (o *octodnsImporter) finishZone(at position) {
 	if len(o.apex)+4 > dnszone.MaxNameLength {
 		server = o.apex
 	}
+
 	if owner := o.zone.Owner(o.apex); owner != nil && owner.Find(dnszone.TypeNS) != nil {
 		server = dnszone.Name(owner.Find(dnszone.TypeNS).Data[0])
 	} else {
 		o.noteSkipped(at, "zone %s has no NS record: add NS records for your nodes before you import it", o.apex)
 	}
+
 	soa := fmt.Sprintf("%s hostmaster.%s 1 7200 1800 1209600 300", server.FQDN(), o.apex.FQDN())
 	if err := addRecords(o.zone, o.apex, "SOA", 3600, []string{soa}); err != nil {
 		o.noteSkipped(at, "%v", err)
 	}
+
 	o.note(at, "octoDNS has no SOA record, so this one was added: %s", soa)
 	o.addZone(at, o.zone)
 }

@@ -30,15 +30,18 @@ func (o *octodnsImporter) readAliases(r *octoRecord) (list []octoAlias) {
 			Evaluate   any            `yaml:"evaluate-target-health"` // irrelevant: there is no other record to fail over to
 			Others     map[string]any `yaml:",inline"`
 		}
+
 		origin := dnszone.Root
 		if r.Type != route53Alias {
 			err = n.Decode(&v.Name)
 		} else if err = n.Decode(&v); v.Zone == "" {
 			origin, v.Name = o.apex, cmp.Or(v.Name, "@")
 		}
+
 		if err != nil {
 			break
 		}
+
 		o.noteUnknown(r.at, r.what(), slices.Sorted(maps.Keys(v.Others))...)
 		a := octoAlias{record: r, typ: v.Type}
 		if a.target, err = absoluteName(v.Name, origin); err != nil {
@@ -46,6 +49,7 @@ func (o *octodnsImporter) readAliases(r *octoRecord) (list []octoAlias) {
 		}
 		list = append(list, a)
 	}
+
 	if err != nil {
 		o.noteSkipped(r.at, "%s: %v", r.what(), err)
 	}
@@ -66,17 +70,21 @@ func (o *octodnsImporter) addAliases(list []octoAlias, steered map[dnszone.Name]
 			targets[r.owner] = a.target
 			return false
 		}
+
 		return true
 	})
+
 	for _, a := range list {
 		r, target := a.record, a.target
 		for range len(targets) { // a steered name cannot be flattened, so follow aliases to the end
 			target = cmp.Or(targets[target], target)
 		}
+
 		if targets[target] != "" {
 			o.noteSkipped(r.at, "%s is an alias that leads back to itself", r.owner)
 			continue
 		}
+
 		s := &policy.Service{Names: []dnszone.Name{r.owner}, TTL: o.serviceTTL(r.at, r.ttl(), r.ttl())}
 		if dynamic := steered[target]; dynamic != nil {
 			s.Steer, s.TTL = dynamic.Steer, dynamic.TTL
@@ -84,6 +92,7 @@ func (o *octodnsImporter) addAliases(list []octoAlias, steered map[dnszone.Name]
 		} else {
 			s.Steer = o.flattenedTree(r.owner, target)
 		}
+
 		if a.typ != "" {
 			o.note(position{file: r.at.file}, "an alias for only A records, or only AAAA records, becomes an alias for both after the import: it serves both the IPv4 and the IPv6 addresses of its target")
 		}

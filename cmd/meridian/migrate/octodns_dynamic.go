@@ -22,6 +22,7 @@ func (o *octodnsImporter) addDynamicRecord(r *octoRecord, steered map[dnszone.Na
 		o.noteSkipped(r.at, "%s: dynamic %s records are not supported; octoDNS allows A, AAAA and CNAME", r.owner, r.Type)
 		return
 	}
+
 	steer, ok := o.translateRules(r)
 	if !ok {
 		return
@@ -29,6 +30,7 @@ func (o *octodnsImporter) addDynamicRecord(r *octoRecord, steered map[dnszone.Na
 	if !o.setLastResort(r, &steer) {
 		return
 	}
+
 	if s := steered[r.owner]; s != nil {
 		if err := o.mergeTrees(&s.Steer, &steer); err != nil {
 			o.noteSkipped(r.at, "the %s record of %s is steered differently from that name's earlier record of another type, but Meridian uses one set of steering rules for all of a name's record types: %v", r.Type, r.owner, err)
@@ -45,6 +47,7 @@ func (o *octodnsImporter) setLastResort(r *octoRecord, steer *policy.Steering) b
 	if !isSet(&r.Value) && !isSet(&r.Values) {
 		return true
 	}
+
 	values, err := o.rdata(r)
 	all := policy.Endpoint{Name: "all"} // the values form a single answer
 	var addrs []netip.Addr
@@ -55,10 +58,12 @@ func (o *octodnsImporter) setLastResort(r *octoRecord, steer *policy.Steering) b
 		}
 		all.Hostname, addrs = e.Hostname, append(addrs, e.Addrs()...)
 	}
+
 	if err != nil {
 		o.noteSkipped(r.at, `%s: the record is not imported, because its default answer, in the top-level "value" or "values" field, is not valid: %v`, r.owner, err)
 		return false
 	}
+
 	setAddresses(&all, addrs...)
 	if len(values) > 0 {
 		backup := policy.Pool{Name: r.owner.String() + "-backup", Endpoints: []policy.Endpoint{all}}
@@ -79,6 +84,7 @@ func (o *octodnsImporter) translateRules(r *octoRecord) (policy.Steering, bool) 
 			o.noteSkipped(at, "%s: cannot parse the rule: %v", r.owner, err)
 			return policy.Steering{}, false
 		}
+
 		o.noteKeys(at, r, "dynamic.rules.", rule.Others)
 		tree, ok := o.fallbackChain(r, at, rule.Pool)
 		switch {
@@ -91,10 +97,12 @@ func (o *octodnsImporter) translateRules(r *octoRecord) (policy.Steering, bool) 
 			fallback = &tree
 			continue
 		}
+
 		m := &policy.Match{}
 		for _, g := range rule.Geos {
 			o.addGeoCode(at, g, m)
 		}
+
 		for _, s := range rule.Subnets {
 			if p, err := netip.ParsePrefix(s); err == nil {
 				m.CIDRs = append(m.CIDRs, p.Masked())
@@ -104,12 +112,14 @@ func (o *octodnsImporter) translateRules(r *octoRecord) (policy.Steering, bool) 
 		}
 		list = append(list, policy.Branch{Steering: tree, Match: m})
 	}
+
 	switch {
 	case len(list) > 0:
 		return policy.Steering{Geo: list, Default: fallback}, true
 	case fallback != nil:
 		return *fallback, true
 	}
+
 	o.noteSkipped(r.at, "%s: the dynamic record has no rules", r.owner)
 	return policy.Steering{}, false
 }
@@ -141,18 +151,21 @@ func (o *octodnsImporter) fallbackChain(r *octoRecord, at position, name string)
 			o.noteSkipped(at, "%s: the fallbacks of pool %s lead back to %s", r.owner, seen[0], name)
 			return policy.Steering{}, false
 		}
+
 		seen = append(seen, name)
 		p, ok := r.Dynamic.Pools[name]
 		if !ok {
 			o.noteSkipped(at, "%s: there is no pool %q", r.owner, name)
 			return policy.Steering{}, false
 		}
+
 		pool, ok := o.translatePool(r, at, name, p)
 		if !ok {
 			return policy.Steering{}, false
 		}
 		list = append(list, poolLeaf(pool))
 	}
+
 	if len(list) == 0 {
 		o.noteSkipped(at, "%s: the rule names no pool", r.owner)
 		return policy.Steering{}, false
@@ -173,6 +186,7 @@ func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string,
 		if v.Weight != nil && *v.Weight != 1 { // 1 is the default
 			e.Weight = ptr(int(*v.Weight))
 		}
+
 		switch v.Status {
 		case "down":
 			o.noteSkipped(at, "%s: %s has status down and was left out of pool %s", r.owner, v.Value, name)
@@ -185,6 +199,7 @@ func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string,
 		}
 		pool.Endpoints = append(pool.Endpoints, e)
 	}
+
 	switch {
 	case len(pool.Endpoints) == 0:
 		o.noteSkipped(at, "%s: pool %s has no endpoints left (it is empty, or all its values have status down), so the record cannot be imported", r.owner, name)
@@ -195,6 +210,7 @@ func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string,
 		}
 		pool.Monitor = o.monitorFor(r)
 	}
+
 	return o.addPool(pool), true
 }
 
@@ -207,6 +223,7 @@ func (o *octodnsImporter) monitorFor(r *octoRecord) string {
 	} else {
 		o.note(r.at, "%s has no health check; using the octoDNS default, GET https://%s/_dns", r.owner, r.owner)
 	}
+
 	protocol := strings.ToUpper(cmp.Or(c.Protocol, "HTTPS"))
 	port := cmp.Or(int(c.Port), 443)
 	m := monitor.Monitor{Name: strings.ToLower(fmt.Sprintf("%s-%d", protocol, port)), Interval: units.Duration(10 * time.Second)}
@@ -224,5 +241,6 @@ func (o *octodnsImporter) monitorFor(r *octoRecord) string {
 		o.noteSkipped(r.at, "%s: %s health checks cannot be imported; the endpoints are unmonitored", r.owner, protocol)
 		return ""
 	}
+
 	return o.addMonitor(m)
 }

@@ -47,6 +47,7 @@ func (r *octoRecord) valueNodes() ([]*yaml.Node, error) {
 	case isSet(&r.Value):
 		nodes = []*yaml.Node{&r.Value}
 	}
+
 	if len(nodes) == 0 {
 		return nil, errors.New(`the record has no value; set its "value" or "values" field`)
 	}
@@ -79,6 +80,7 @@ func (o *octodnsImporter) rdata(r *octoRecord) (list []string, err error) {
 		}
 		list = append(list, text)
 	}
+
 	return list, err
 }
 
@@ -100,10 +102,12 @@ func (o *octodnsImporter) mappingText(r *octoRecord, n *yaml.Node) (string, erro
 	if err := n.Decode(&values); err != nil {
 		return "", err
 	}
+
 	fields := octoFields[r.Type]
 	if _, legacy := values["public_key"]; legacy && r.Type == "DS" {
 		fields = legacyDSFields
 	}
+
 	var words []string
 	for _, f := range fields {
 		name := strings.Trim(f, `"`)
@@ -114,6 +118,7 @@ func (o *octodnsImporter) mappingText(r *octoRecord, n *yaml.Node) (string, erro
 				delete(values, k)
 			}
 		}
+
 		switch {
 		case !isSet(&v) && f == "flags" && r.Type == "CAA":
 			v.Value = "0"
@@ -124,11 +129,13 @@ func (o *octodnsImporter) mappingText(r *octoRecord, n *yaml.Node) (string, erro
 		case f == `"flags"` || strings.HasSuffix(f, "_direction"):
 			v.Value = strings.ToUpper(v.Value)
 		}
+
 		if f != name {
 			v.Value = quoteString(v.Value)
 		}
 		words = append(words, v.Value)
 	}
+
 	if params, ok := values["svcparams"]; ok && (r.Type == "SVCB" || r.Type == "HTTPS") {
 		text, err := svcParamsText(&params)
 		if err != nil {
@@ -137,6 +144,7 @@ func (o *octodnsImporter) mappingText(r *octoRecord, n *yaml.Node) (string, erro
 		words = append(words, text...)
 		delete(values, "svcparams")
 	}
+
 	o.noteUnknown(r.at, r.what(), slices.Sorted(maps.Keys(values))...)
 	return strings.Join(words, " "), nil
 }
@@ -146,6 +154,7 @@ func svcParamsText(params *yaml.Node) (words []string, err error) {
 	if isSet(params) && params.Kind != yaml.MappingNode {
 		return nil, errors.New("svcparams must be a mapping")
 	}
+
 	for i := 0; i+1 < len(params.Content); i += 2 {
 		word, v := params.Content[i].Value, params.Content[i+1]
 		if isSet(v) {
@@ -157,6 +166,7 @@ func svcParamsText(params *yaml.Node) (words []string, err error) {
 		}
 		words = append(words, word)
 	}
+
 	return words, nil
 }
 

@@ -45,6 +45,7 @@ func (x *yamlExpander) resolve(v yamlValue) (yamlValue, error) {
 	if v.indirect {
 		x.added++
 	}
+
 	switch {
 	case x.added > maxExpandedNodes:
 		return v, errExpansion
@@ -65,6 +66,7 @@ func (x *yamlExpander) resolve(v yamlValue) (yamlValue, error) {
 	case !slices.Contains([]string{"!!str", "!!int", "!!float", "!!bool", "!!null", "!!timestamp", "!!map", "!!seq"}, v.ShortTag()):
 		return v, fmt.Errorf("the YAML tag %s is not supported", v.ShortTag())
 	}
+
 	return v, nil
 }
 
@@ -76,14 +78,17 @@ func (x *yamlExpander) include(file string) (*yaml.Node, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, errors.New("not a regular file")
 	}
+
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
+
 	root, err := document.RawTree(text, file)
 	if err == nil && root == nil {
 		err = errors.New("the file is empty")
 	}
+
 	x.included[file] = root
 	return root, err
 }
@@ -107,6 +112,7 @@ func (x *yamlExpander) members(v yamlValue) (list []yamlMember, err error) {
 			merged = append(merged, more...)
 			continue
 		}
+
 		key, err := x.resolve(v.child(v.Content[i]))
 		switch {
 		case err != nil:
@@ -116,9 +122,11 @@ func (x *yamlExpander) members(v yamlValue) (list []yamlMember, err error) {
 		case seen[key.Value]:
 			return nil, fmt.Errorf("the key %q is repeated on line %d", key.Value, key.Line)
 		}
+
 		seen[key.Value] = true
 		list = append(list, yamlMember{key.Node, v.child(v.Content[i+1])})
 	}
+
 	for _, m := range merged {
 		if !seen[m.key.Value] {
 			seen[m.key.Value] = true
@@ -138,6 +146,7 @@ func (x *yamlExpander) mergedMembers(v yamlValue) (list []yamlMember, err error)
 	case v.Kind != yaml.SequenceNode:
 		return nil, fmt.Errorf("the YAML merge key << needs a mapping, not %q", strings.TrimSpace(v.Value))
 	}
+
 	for _, n := range v.Content {
 		more, err := x.mergedMembers(v.child(n))
 		if err != nil {
@@ -154,10 +163,12 @@ func (x *yamlExpander) expand(v yamlValue, at position) (*yaml.Node, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := &yaml.Node{Kind: v.Kind, Style: v.Style, Tag: v.Tag, Value: v.Value, Line: at.line}
 	if v.file == at.file {
 		out.Line = v.Line
 	}
+
 	var children []yamlMember
 	if v.Kind == yaml.MappingNode {
 		if children, err = x.members(v); err != nil {
@@ -168,6 +179,7 @@ func (x *yamlExpander) expand(v yamlValue, at position) (*yaml.Node, error) {
 			children = append(children, yamlMember{value: v.child(n)})
 		}
 	}
+
 	for _, c := range children {
 		value, err := x.expand(c.value, at)
 		if err != nil {
@@ -178,6 +190,7 @@ func (x *yamlExpander) expand(v yamlValue, at position) (*yaml.Node, error) {
 		}
 		out.Content = append(out.Content, value)
 	}
+
 	return out, nil
 }
 
@@ -186,10 +199,12 @@ func (x *yamlExpander) records(v yamlValue) (nodes []*yaml.Node, positions []pos
 	if v, err = x.resolve(v); err != nil {
 		return nil, nil, err
 	}
+
 	list := []*yaml.Node{v.Node}
 	if v.Kind == yaml.SequenceNode {
 		list = v.Content
 	}
+
 	for _, n := range list {
 		at := v.child(n).position()
 		record, err := x.expand(v.child(n), at)

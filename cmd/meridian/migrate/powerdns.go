@@ -44,12 +44,14 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 	case len(list) > 0:
 		p.prefix = list[0].owner.String()
 	}
+
 	var aliases []steeredRecord
 	for _, r := range list {
 		p.record = r
 		if _, ok := parseTTL(r.ttl); !ok && r.ttl != "" {
 			p.noteSkipped(r.at, "%s: %q is not a TTL; the default is used", r.owner, r.ttl)
 		}
+
 		ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
 		if r.typ == "ALIAS" {
 			aliases = append(aliases, r)
@@ -59,11 +61,13 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 			p.noteSkipped(r.at, "%s: a LUA record needs a type and Lua code", r.owner)
 			continue
 		}
+
 		typ := strings.ToUpper(r.data[0].text)
 		if typ != "A" && typ != "AAAA" && typ != "CNAME" {
 			p.noteSkipped(r.at, "%s: LUA %s: only A, AAAA and CNAME records are supported", r.owner, typ)
 			continue
 		}
+
 		p.poolName = r.owner.String()
 		s, err := p.translateLua(r.data[1:])
 		if err != nil {
@@ -74,12 +78,14 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 			p.noteSkipped(r.at, "%s: PowerDNS combines the answers of several LUA %s records; only the first is translated", r.owner, typ)
 			continue
 		}
+
 		seen[setKey{r.owner, typ}] = true
 		if i, ok := serviceIndex[r.owner]; ok {
 			p.mergeRecord(&p.services[i].spec, s, typ)
 			p.mergeTTL(r.at, &p.services[i].spec, ttl)
 			continue
 		}
+
 		serviceIndex[r.owner] = len(p.services)
 		service := policy.Service{Names: []dnszone.Name{r.owner}, TTL: p.serviceTTL(r.at, ttl, ttl), Steer: s.steer, Answers: s.answers}
 		if s.sticky {
@@ -87,6 +93,7 @@ func PowerDNS(text []byte, file string, name dnszone.Name) (*Result, error) {
 		}
 		p.addService(r.at, service)
 	}
+
 	for _, r := range aliases {
 		p.addAlias(r, serviceIndex)
 	}
@@ -100,16 +107,19 @@ func (p *pdnsImporter) addAlias(r steeredRecord, serviceIndex map[dnszone.Name]i
 		p.noteSkipped(r.at, "%s: an ALIAS record needs one name, not %d words", r.owner, len(r.data))
 		return
 	}
+
 	target, err := absoluteName(r.data[0].text, r.origin)
 	if err != nil {
 		p.noteSkipped(r.at, "%s: ALIAS: %v", r.owner, err)
 		return
 	}
+
 	ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
 	s := policy.Service{TTL: p.serviceTTL(r.at, ttl, ttl), Steer: p.flattenedTree(r.owner, target)}
 	if i, ok := serviceIndex[target]; ok {
 		s = p.services[i].spec
 	}
+
 	s.Names = []dnszone.Name{r.owner}
 	p.addService(r.at, s)
 }
@@ -145,13 +155,16 @@ func (p *pdnsImporter) translateLua(words []zoneToken) (s luaService, err error)
 	for _, w := range words {
 		b.WriteString(w.text)
 	}
+
 	if strings.Contains(b.String(), "ifurlextup") {
 		return s, fmt.Errorf("ifurlextup checks each address at a different URL, which cannot be translated automatically; create a pool and a monitor for each address")
 	}
+
 	prog, err := parseLua(b.String())
 	if err != nil {
 		return s, err
 	}
+
 	s.steer, err = p.translateProgram(prog, &s)
 	return s, err
 }
@@ -161,6 +174,7 @@ func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy
 	if prog.expr != nil {
 		return p.translateExpr(prog.expr, s)
 	}
+
 	tree := policy.Steering{Geo: []policy.Branch{}}
 	for i, a := range prog.branches {
 		var own luaService
@@ -171,20 +185,24 @@ func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy
 		if (own.answers != s.answers || own.sticky != s.sticky) && i > 0 {
 			p.note(p.record.at, `%s: the if/else branches of its Lua code select addresses differently, but Meridian uses one method for all branches; check "answers" (addresses per answer) and "sticky" (same address for a client) in the imported service`, p.record.owner)
 		}
+
 		s.answers, s.sticky = max(s.answers, own.answers), s.sticky || own.sticky
 		if a.condition == nil {
 			tree.Default = &child
 			continue
 		}
+
 		m, err := translateCondition(a.condition)
 		if err != nil {
 			return tree, err
 		}
+
 		tree.Geo = append(tree.Geo, policy.Branch{Steering: child, Match: m})
 		if i > 0 {
 			p.note(p.record.at, "%s: Lua uses the first matching condition, but Meridian uses the most specific one (in the order network, AS number, subdivision, country, continent), so check any conditions that overlap", p.record.owner)
 		}
 	}
+
 	tree.Fence = true // Lua does not try another branch when this one is down
 	if tree.Default == nil {
 		p.note(p.record.at, "%s: there is no else, so clients that match no condition get NODATA, as in Lua", p.record.owner)
@@ -198,10 +216,12 @@ func translateCondition(e *luaExpr) (*policy.Match, error) {
 	if e.kind != 'c' || len(e.items) != 1 {
 		return nil, fmt.Errorf("a condition must be country, continent, asnum or netmask, with one argument")
 	}
+
 	list := e.items[0].items
 	if e.items[0].kind != '{' {
 		list = e.items[:1]
 	}
+
 	m := &policy.Match{}
 	for _, v := range list {
 		text := strings.ToUpper(v.text)
@@ -226,6 +246,7 @@ func translateCondition(e *luaExpr) (*policy.Match, error) {
 			return nil, fmt.Errorf("%s(): the supported conditions are country, continent, asnum and netmask", e.text)
 		}
 	}
+
 	return m, nil
 }
 
@@ -240,12 +261,14 @@ func (p *pdnsImporter) translateExpr(e *luaExpr, s *luaService) (policy.Steering
 	case e.kind != 'c':
 		return policy.Steering{}, fmt.Errorf("%s is not an address", e.text)
 	}
+
 	arg := func(i int) *luaExpr {
 		if i < len(e.items) {
 			return &e.items[i]
 		}
 		return &luaExpr{}
 	}
+
 	p.noteUnusedArguments(e)
 	switch e.text {
 	case "pickrandom", "pickhashed":
@@ -281,6 +304,7 @@ func (p *pdnsImporter) translateExpr(e *luaExpr, s *luaService) (policy.Steering
 		}
 		return p.monitoredTree(m, arg(1), arg(2), s)
 	}
+
 	return policy.Steering{}, fmt.Errorf("the function %s is not supported", e.text)
 }
 
@@ -296,6 +320,7 @@ func (p *pdnsImporter) noteUnusedArguments(call *luaExpr) {
 	if !known {
 		return
 	}
+
 	var walk func([]luaExpr)
 	walk = func(list []luaExpr) {
 		for _, e := range list {
@@ -303,6 +328,7 @@ func (p *pdnsImporter) noteUnusedArguments(call *luaExpr) {
 			walk(e.items)
 		}
 	}
+
 	walk(call.items[:min(n, len(call.items))])
 	if strings.HasPrefix(call.text, "if") {
 		n++
@@ -318,6 +344,7 @@ func (p *pdnsImporter) addressPool(e *luaExpr, monitor string, weights []int) (p
 	if e.kind == 's' {
 		list = []luaExpr{*e}
 	}
+
 	pool := policy.Pool{Name: p.poolName, Monitor: monitor}
 	for i, v := range list {
 		end, err := parseEndpoint(strconv.Itoa(i+1), v.text)
@@ -327,11 +354,13 @@ func (p *pdnsImporter) addressPool(e *luaExpr, monitor string, weights []int) (p
 		case (end.Hostname != "") != isCNAME:
 			return policy.Steering{}, fmt.Errorf("%q is not a valid %s value", v.text, strings.ToUpper(p.record.data[0].text))
 		}
+
 		if weights != nil && weights[i] != 1 {
 			end.Weight = &weights[i]
 		}
 		pool.Endpoints = append(pool.Endpoints, end)
 	}
+
 	if len(pool.Endpoints) == 0 {
 		return policy.Steering{}, fmt.Errorf("there is no address in the Lua code's list of addresses")
 	}
@@ -353,6 +382,7 @@ func (p *pdnsImporter) weightedPool(e *luaExpr) (policy.Steering, error) {
 		weights = append(weights, n)
 		plain.items = append(plain.items, pair.items[1])
 	}
+
 	return p.addressPool(plain, "", weights)
 }
 
@@ -363,12 +393,14 @@ func (p *pdnsImporter) nearestTree(e *luaExpr, monitor string) (policy.Steering,
 	if err != nil {
 		return policy.Steering{}, err
 	}
+
 	s := policy.Steering{Nearest: []policy.Branch{}}
 	for i := range e.items {
 		tree, err := p.addressPool(&e.items[i], monitor, nil)
 		if err != nil {
 			return s, err
 		}
+
 		b := policy.Branch{Steering: tree}
 		a, err := netip.ParseAddr(e.items[i].text)
 		var found geo.Place
@@ -376,6 +408,7 @@ func (p *pdnsImporter) nearestTree(e *luaExpr, monitor string) (policy.Steering,
 			n, _ := table.Lookup(a)
 			found = table.Places()[n]
 		}
+
 		if found.Located {
 			b.Place = placeAt(found.Point.Lat, found.Point.Lon)
 			p.note(p.record.at, `%s: %s was placed at the centre of %s, because only its country is known; set its exact location in the "place" field of its steering branch`, p.record.owner, e.items[i].text, found.Country)
@@ -384,6 +417,7 @@ func (p *pdnsImporter) nearestTree(e *luaExpr, monitor string) (policy.Steering,
 		}
 		s.Nearest = append(s.Nearest, b)
 	}
+
 	if len(s.Nearest) == 0 {
 		return s, fmt.Errorf("there is no address in the Lua code's list of addresses")
 	}

@@ -23,6 +23,7 @@ func (p *pdnsImporter) monitorTimings(options *luaExpr) monitor.Monitor {
 			*to = units.Duration(time.Duration(min(n, 3600)) * time.Second)
 		}
 	}
+
 	m.Timeout = min(m.Timeout, m.Interval)
 	if n, err := strconv.Atoi(options.keys["minimumFailures"].text); err == nil && n > 0 {
 		m.Fall = min(n, 100)
@@ -36,11 +37,13 @@ func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m monitor.Moni
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return m, fmt.Errorf("ifurlup: %q is not an http or https URL", text)
 	}
+
 	m = p.monitorTimings(options)
 	c := &monitor.HTTPCheck{Path: u.RequestURI(), Host: u.Hostname()}
 	if u.Port() != "" {
 		c.Port, _ = strconv.Atoi(u.Port()) // url.Parse accepts only digits
 	}
+
 	m.Name = objectName(u.Scheme + "-" + u.Host)
 	if status, ok := options.keys["httpcode"]; ok {
 		c.Status = monitor.HTTPStatuses(atoiOr(status.text, 200))
@@ -51,6 +54,7 @@ func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m monitor.Moni
 	if u.User != nil {
 		p.noteSkipped(p.record.at, `%s: the credentials in the URL are skipped; put them in a secret and refer to it in the monitor's "authorization" field`, p.record.owner)
 	}
+
 	if u.Scheme == "http" {
 		m.HTTP = c
 	} else {
@@ -75,6 +79,7 @@ func (p *pdnsImporter) monitoredTree(m monitor.Monitor, addrs, options *luaExpr,
 	default:
 		return policy.Steering{}, fmt.Errorf("the selector %q is not supported", selector)
 	}
+
 	var resort *policy.LastResort
 	switch b := options.keys["backupSelector"].text; b {
 	case "", "random", "all":
@@ -86,12 +91,14 @@ func (p *pdnsImporter) monitoredTree(m monitor.Monitor, addrs, options *luaExpr,
 	default:
 		p.noteSkipped(p.record.at, "%s: backupSelector %s is not supported: when all endpoints are down, Meridian answers as if all were up", p.record.owner, b)
 	}
+
 	monitor := p.addMonitor(m)
 	var trees []policy.Steering
 	groups := []luaExpr{*addrs}
 	if len(addrs.items) > 0 && addrs.items[0].kind == '{' {
 		groups = addrs.items
 	}
+
 	for i := range groups {
 		tree, err := p.addressPool(&groups[i], monitor, nil)
 		if selector == "pickclosest" {
@@ -102,6 +109,7 @@ func (p *pdnsImporter) monitoredTree(m monitor.Monitor, addrs, options *luaExpr,
 		}
 		trees = append(trees, tree)
 	}
+
 	tree := failoverTree(trees)
 	tree.LastResort = resort
 	return tree, nil
@@ -113,6 +121,7 @@ func (p *pdnsImporter) noteUnusedOptions(options *luaExpr) {
 	if (options.kind != 0 && options.kind != '{') || len(options.items) > 0 {
 		p.noteSkipped(at, "%s: the options must be a table of names and values, such as {timeout=2}", owner)
 	}
+
 	for _, k := range slices.Sorted(maps.Keys(options.keys)) {
 		switch v := options.keys[k]; k {
 		case "selector", "backupSelector", "stringmatch":

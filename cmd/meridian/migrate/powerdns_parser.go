@@ -49,6 +49,7 @@ func parseLua(text string) (*luaProgram, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &luaParser{tokens: tokens}
 	var p *luaProgram
 	if r.accept(";") {
@@ -58,6 +59,7 @@ func parseLua(text string) (*luaProgram, error) {
 		e, err = r.parseExpr()
 		p = &luaProgram{expr: &e}
 	}
+
 	if err == nil && len(r.tokens) > 0 {
 		err = fmt.Errorf("unsupported Lua at %q", r.tokens[0].text)
 	}
@@ -78,6 +80,7 @@ func tokenizeLua(text string) (list []luaToken, err error) {
 					n += 2
 				}
 			}
+
 			if n < 0 {
 				n = len(rest)
 			}
@@ -94,10 +97,12 @@ func tokenizeLua(text string) (list []luaToken, err error) {
 			for n < len(rest) && (isLuaLetter(rest[n]) || (rest[n] >= '0' && rest[n] <= '9') || (rest[n] == '.' && c <= '9')) {
 				n++
 			}
+
 			kind := byte('a')
 			if c <= '9' {
 				kind = 'n'
 			}
+
 			list = append(list, luaToken{kind, rest[:n]})
 			i += n
 		case strings.IndexByte("(){}[]=,;", c) >= 0:
@@ -107,6 +112,7 @@ func tokenizeLua(text string) (list []luaToken, err error) {
 			return nil, fmt.Errorf("unsupported Lua at %.1q", rest)
 		}
 	}
+
 	return list, nil
 }
 
@@ -143,14 +149,17 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 		return nil, fmt.Errorf("the Lua code is nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
+
 	if r.accept("return") {
 		e, err := r.parseExpr()
 		r.accept(";")
 		return &luaProgram{expr: &e}, err
 	}
+
 	if !r.accept("if") {
 		return nil, fmt.Errorf("only if and return statements are supported, not %s", r.describeNext())
 	}
+
 	p := &luaProgram{}
 	for {
 		bracket := r.accept("(")
@@ -164,10 +173,12 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		result, err := r.parseStatement()
 		if err != nil {
 			return nil, err
 		}
+
 		p.branches = append(p.branches, luaBranch{&test, result})
 		switch {
 		case r.accept("elseif"):
@@ -179,9 +190,11 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 			}
 			p.branches = append(p.branches, luaBranch{nil, result})
 		}
+
 		if err := r.expect("end"); err != nil {
 			return nil, err
 		}
+
 		r.accept(";")
 		if r.accept("return") { // a return after an if without else acts as the else
 			if p.branches[len(p.branches)-1].condition == nil {
@@ -200,9 +213,11 @@ func (r *luaParser) parseExpr() (e luaExpr, err error) {
 		return e, fmt.Errorf("the Lua code is nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
+
 	if len(r.tokens) == 0 {
 		return e, fmt.Errorf("expected a value but the code ends: the Lua code of this record is empty or incomplete")
 	}
+
 	t := r.tokens[0]
 	r.tokens = r.tokens[1:]
 	switch {
@@ -219,9 +234,11 @@ func (r *luaParser) parseExpr() (e luaExpr, err error) {
 			e.items = []luaExpr{arg}
 			return e, err
 		}
+
 		if err := r.expect("("); err != nil {
 			return e, fmt.Errorf("unsupported Lua at %q", t.text)
 		}
+
 		for !r.accept(")") {
 			arg, err := r.parseExpr()
 			if err != nil {
@@ -232,8 +249,10 @@ func (r *luaParser) parseExpr() (e luaExpr, err error) {
 				return e, r.expect(")")
 			}
 		}
+
 		return e, nil
 	}
+
 	return e, fmt.Errorf("unsupported Lua at %q", t.text)
 }
 
@@ -256,9 +275,11 @@ func (r *luaParser) parseTable() (e luaExpr, err error) {
 			}
 			e.items = append(e.items, v)
 		}
+
 		if !r.accept(",") && !r.accept(";") {
 			return e, r.expect("}")
 		}
 	}
+
 	return e, nil
 }

@@ -31,6 +31,7 @@ var backends = []string{"127.77.0.1", "127.77.0.2", "127.77.0.3", "127.77.0.4"}
 func startOutages(t *testing.T) (list []string) {
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ready") })}
 	t.Cleanup(func() { _ = server.Close() })
+
 	for _, down := range append([]string{"none"}, backends...) {
 		port := strconv.Itoa(peertest.CommonPort(t, backends))
 		for _, host := range backends {
@@ -45,6 +46,7 @@ func startOutages(t *testing.T) (list []string) {
 		}
 		list = append(list, port)
 	}
+
 	return list
 }
 
@@ -68,12 +70,14 @@ func failingEndpoints(c *policy.Config) (down map[string][]string) {
 				if m.Name != p.Monitor {
 					continue
 				}
+
 				port := 0
 				if m.TCP != nil {
 					port = m.TCP.Port
 				} else {
 					port = m.HTTP.Port
 				}
+
 				for _, e := range p.Endpoints {
 					if conn, err := net.Dial("tcp", net.JoinHostPort(e.Addrs()[0].String(), strconv.Itoa(port))); err == nil {
 						_ = conn.Close()
@@ -84,6 +88,7 @@ func failingEndpoints(c *policy.Config) (down map[string][]string) {
 			}
 		}
 	}
+
 	return down
 }
 
@@ -97,13 +102,16 @@ func sampleAnswers(server, name, client string) []string {
 		if err != nil {
 			return nil
 		}
+
 		var data []string
 		for _, rr := range response.Answer {
 			data = append(data, dns.Field(rr, 1))
 		}
+
 		slices.Sort(data)
 		seen[strings.Join(data, " ")] = true
 	}
+
 	return slices.Sorted(maps.Keys(seen))
 }
 
@@ -113,6 +121,7 @@ func compareWithServer(t *testing.T, r *Result, server string, services int) {
 	if r.LeftOut() || len(r.Config.Services) != services {
 		t.Fatalf("%d services, want %d\n%s", len(r.Config.Services), services, notesText(r))
 	}
+
 	snap, down := compileSnapshot(t, r), failingEndpoints(r.Config)
 	deadline := time.Now().Add(2 * time.Minute)
 	for _, s := range r.Config.Services {
@@ -120,6 +129,7 @@ func compareWithServer(t *testing.T, r *Result, server string, services int) {
 		if s.Steer.Geo != nil {
 			clients = append(clients, "203.0.113.0")
 		}
+
 		for _, client := range clients {
 			want := possibleAnswers(t, snap, s.ID(), "A", client+"/24", down[s.ID()])
 			for got := sampleAnswers(server, s.ID(), client); !slices.Equal(got, want); got = sampleAnswers(server, s.ID(), client) {
@@ -149,6 +159,7 @@ func TestAnswersMatchRealGdnsd(t *testing.T) {
 			"resources = {" + each("g$P = { map = m, service_types = t$P, dcmap = { a = %simplefo!s$P, b = $4 } }") + "} }\n}\n",
 		"zones/example.com": apexRecords + each("s$P DYNA simplefo!s$P\nm$P DYNA multifo!m$P\nw$P DYNA weighted!w$P\nf$P DYNA metafo!f$P\ng$P DYNA geoip!g$P"),
 	})
+
 	peertest.Start(t, exec.Command(peertest.Program(t, "gdnsd"), "-c", dir, "start"), os.Kill)
 	r, err := Gdnsd(dir)
 	if err != nil {
@@ -166,6 +177,7 @@ a$P 60 IN LUA A "ifportup($P, {'$1', '$2', '$3'}, {selector='all'})"
 u$P 60 IN LUA A "ifurlup('http://example.com:$P/', {{'$1'}, {'$2', '$3'}}, {stringmatch='ready'})"
 g$P 60 IN LUA A ";if netmask({'203.0.113.0/24'}) then return ifportup($P, {'$3', '$4'}) else return pickwrandom({{2, '$1'}, {1, '$2'}}) end"
 `)
+
 	for name, text := range map[string]string{
 		"zone":       zone,
 		"named.conf": fmt.Sprintf("zone \"example.com\" { type master; file \"%s/zone\"; };\n", dir),
@@ -176,14 +188,17 @@ g$P 60 IN LUA A ";if netmask({'203.0.113.0/24'}) then return ifportup($P, {'$3',
 			t.Fatal(err)
 		}
 	}
+
 	peertest.Start(t, exec.Command(peertest.Program(t, "pdns_server"), "--config-dir="+dir), os.Kill)
 	r, err := PowerDNS([]byte(zone), "zone", "")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for deadline := time.Now().Add(time.Minute); sampleAnswers(server, "example.com", "192.0.2.0") == nil && time.Now().Before(deadline); {
 		time.Sleep(100 * time.Millisecond)
 	}
+
 	for _, s := range r.Config.Services { // PowerDNS starts a check at the first query, so start them all together
 		sampleAnswers(server, s.ID(), "203.0.113.0")
 	}

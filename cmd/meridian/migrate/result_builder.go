@@ -99,6 +99,7 @@ func objectName(text string) string {
 		}
 		return '-'
 	}, text)
+
 	name = strings.TrimRight(strings.TrimLeft(name, "-._"), "-._")
 	if len(name) > 56 { // leave space for a numeric suffix; a hash keeps truncated names distinct
 		sum := fnv.New32a()
@@ -117,6 +118,7 @@ func addUnique[T any](list *[]T, spec T, name func(*T) *string) string {
 		if i > 1 {
 			n = fmt.Sprintf("%s-%d", base, i)
 		}
+
 		*name(&spec) = n
 		at := slices.IndexFunc(*list, func(o T) bool { return *name(&o) == n })
 		if at < 0 {
@@ -149,6 +151,7 @@ func (b *builder) addPool(p policy.Pool) string {
 	for _, e := range p.Endpoints {
 		addUnique(&named, e, func(e *policy.Endpoint) *string { return &e.Name })
 	}
+
 	p.Endpoints = named
 	if p.MinAvailable.Count == 1 {
 		p.MinAvailable.Count = 0 // the default
@@ -156,10 +159,12 @@ func (b *builder) addPool(p policy.Pool) string {
 	if !strings.Contains(p.Name, b.prefix) { // a pool named after a name in the zone already contains the prefix
 		p.Name = b.prefixed(p.Name)
 	}
+
 	name := addUnique(&b.pools, p, func(p *policy.Pool) *string { return &p.Name })
 	if b.poolBases == nil {
 		b.poolBases = map[string]string{}
 	}
+
 	b.poolBases[name] = p.Name
 	return name
 }
@@ -202,16 +207,20 @@ func (b *builder) finish() (*Result, error) {
 	for _, s := range b.services {
 		b.flattenIfNeeded(s)
 	}
+
 	for _, s := range b.services {
 		if !b.validateService(s, owners) {
 			continue
 		}
+
 		for _, n := range s.spec.Owners() {
 			owners[n] = true
 		}
+
 		for pool := range poolsOf(&s.spec) {
 			used[pool] = true
 		}
+
 		if v4, v6 := b.addressFamilies(&s.spec); v4 && v6 {
 			b.noteSharedVerdicts(s)
 			s.spec.Families = "independent" // all source servers steer IPv4 and IPv6 independently
@@ -221,6 +230,7 @@ func (b *builder) finish() (*Result, error) {
 		}
 		c.Services = append(c.Services, s.spec)
 	}
+
 	monitors, regions := map[string]bool{}, map[string]bool{}
 	renamed := map[string]string{} // so that unused pools leave no gaps among the suffixes
 	for _, p := range b.pools {
@@ -233,22 +243,27 @@ func (b *builder) finish() (*Result, error) {
 			}
 		}
 	}
+
 	for i := range c.Services {
 		c.Services[i].Steer = replacePools(c.Services[i].Steer, func(name string) string { return renamed[name] })
 	}
+
 	for _, m := range b.monitors {
 		if monitors[m.Name] {
 			c.Monitors = append(c.Monitors, m)
 		}
 	}
+
 	for _, r := range b.regions {
 		if regions[r.Name] {
 			c.Regions = append(c.Regions, r)
 		}
 	}
+
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("importer bug: the translated document is invalid: %w", err)
 	}
+
 	slices.SortStableFunc(b.notes, func(x, y Note) int {
 		return cmp.Or(strings.Compare(x.File, y.File), x.Line-y.Line)
 	})
@@ -286,16 +301,19 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 			return false
 		}
 	}
+
 	trial := policy.Config{Regions: b.regions, Monitors: b.monitors, Services: []policy.Service{s.spec}}
 	for pool := range poolsOf(&s.spec) {
 		if p := b.findPool(pool); p != nil && !slices.ContainsFunc(trial.Pools, func(o policy.Pool) bool { return o.Name == pool }) {
 			trial.Pools = append(trial.Pools, *p)
 		}
 	}
+
 	if target := b.steeredTarget(trial.Pools); target != "" {
 		b.noteSkipped(s.at, `service %s is not imported: it would answer with the addresses of %s, but that name is also a Meridian service, and one service cannot look up another; give both names the same "steer" rules, or a shared template`, name, target)
 		return false
 	}
+
 	var e *apierr.Error
 	if errors.As(trial.Validate(), &e) {
 		for _, p := range e.Problems {
@@ -303,6 +321,7 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		}
 		return false
 	}
+
 	b.noteStaticRecords(s, trial.Pools)
 	return true
 }

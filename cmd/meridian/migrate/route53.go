@@ -98,6 +98,7 @@ func Route53(f Route53Files) (*Result, error) {
 	if err := r.readChecksAndCIDRs(); err != nil {
 		return nil, err
 	}
+
 	var order []dnszone.Name
 	for i := range list {
 		s := &list[i]
@@ -105,15 +106,18 @@ func Route53(f Route53Files) (*Result, error) {
 		if s.owner, err = parseRoute53Name(s.Name); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", s.at.file, s.at.line, err)
 		}
+
 		r.noteUnusedFields(s)
 		if r.sets[s.owner] == nil {
 			order = append(order, s.owner)
 		}
 		r.sets[s.owner] = append(r.sets[s.owner], s)
 	}
+
 	if len(order) > 0 {
 		r.prefix = commonAncestor(order).String()
 	}
+
 	r.copyStaticTargets(list)
 	r.addStaticZone(list)
 	for _, n := range order {
@@ -127,6 +131,7 @@ func Route53(f Route53Files) (*Result, error) {
 			r.addService(first.at, policy.Service{Name: n, TTL: r.serviceTTL(first.at, ttl, ttl), Steer: t.steer, Answers: t.answers})
 		}
 	}
+
 	return r.finish()
 }
 
@@ -139,9 +144,11 @@ func (r *route53Importer) noteUnusedFields(s *recordSet) {
 			policies++
 		}
 	}
+
 	if s.MultiValueAnswer {
 		policies++
 	}
+
 	for _, c := range []struct {
 		is   bool
 		text string
@@ -167,6 +174,7 @@ func (r *route53Importer) addStaticZone(list []recordSet) {
 		r.noteSkipped(position{file: r.files.RecordsName}, "there is no SOA record, so the zone is not written; export all record sets of the hosted zone")
 		return
 	}
+
 	zone := dnszone.New(list[i].owner)
 	for _, s := range list {
 		if s.needsService() {
@@ -192,6 +200,7 @@ func octalToDecimalEscapes(text string) string {
 		if text[i] != '\\' || i+1 == len(text) {
 			continue
 		}
+
 		if i+3 < len(text) {
 			if n, err := strconv.ParseUint(text[i+1:i+4], 8, 8); err == nil {
 				fmt.Fprintf(&b, "%03d", n)
@@ -199,9 +208,11 @@ func octalToDecimalEscapes(text string) string {
 				continue
 			}
 		}
+
 		i++
 		b.WriteByte(text[i])
 	}
+
 	return b.String()
 }
 
@@ -214,6 +225,7 @@ func commonAncestor(names []dnszone.Name) dnszone.Name {
 			zone = zone.Parent()
 		}
 	}
+
 	if zone == dnszone.Root {
 		return names[0]
 	}
@@ -237,6 +249,7 @@ func (r *route53Importer) treeForName(n dnszone.Name) *route53Tree {
 		if !slices.ContainsFunc(group, (*recordSet).needsService) {
 			continue
 		}
+
 		t := r.treeFor(setKey{n, typ})
 		switch {
 		case t == nil:
@@ -254,6 +267,7 @@ func (r *route53Importer) treeForName(n dnszone.Name) *route53Tree {
 			whole.answers = max(whole.answers, t.answers)
 		}
 	}
+
 	for _, s := range r.sets[n] {
 		if s.needsService() && !slices.Contains(steerableTypes, s.Type) {
 			r.noteSkipped(s.at, "%s: %s records cannot be steered", n, s.Type)
@@ -277,11 +291,13 @@ func (r *route53Importer) treeFor(key setKey) *route53Tree {
 	if t, ok := r.trees[key]; ok {
 		return t
 	}
+
 	group := r.setsOf(key)
 	if slices.Contains(r.resolving, key) {
 		r.noteSkipped(group[0].at, "%s is an alias that leads back to itself", key.name)
 		return nil
 	}
+
 	r.resolving = append(r.resolving, key)
 	t := r.treeForType(key.name, key.typ, group)
 	r.resolving = r.resolving[:len(r.resolving)-1]
@@ -300,25 +316,30 @@ func (r *route53Importer) treeForType(n dnszone.Name, typ string, group []*recor
 		if child == nil {
 			continue
 		}
+
 		if child.ttl != 0 {
 			if t.ttl != 0 && t.ttl != child.ttl {
 				r.note(s.at, "%s: its record sets have TTLs of %d and %d s, but a service has only one TTL; using the smaller", n, t.ttl, child.ttl)
 			}
 			t.ttl = min(cmp.Or(t.ttl, child.ttl), child.ttl)
 		}
+
 		t.answers = max(t.answers, child.answers)
 		t.evaluated = append(t.evaluated, child.evaluated...)
 		branches = append(branches, policy.Branch{Steering: child.steer})
 		from = append(from, s)
 	}
+
 	if len(branches) == 0 {
 		r.noteSkipped(group[0].at, "%s %s: none of its record sets can be translated", n, typ)
 		return nil
 	}
+
 	first := from[0]
 	if first.hasRoutingPolicy() {
 		r.noteTargetHealth(t.evaluated)
 	}
+
 	switch {
 	case !first.hasRoutingPolicy():
 		for _, s := range from[1:] {
@@ -349,6 +370,7 @@ func (r *route53Importer) treeForType(n dnszone.Name, typ string, group []*recor
 		r.noteSkipped(first.at, "%s %s: its routing policy has no equivalent in Meridian", n, typ)
 		return nil
 	}
+
 	if len(branches) == 1 && (first.Weight != nil || first.Failover != "") {
 		t.steer = branches[0].Steering
 	}

@@ -34,16 +34,19 @@ func (r *route53Importer) aliasTree(s *recordSet, target dnszone.Name) *route53T
 	if s.HealthCheckId != "" {
 		r.noteSkipped(s.at, "%s: the health check set on this alias is not imported; Meridian uses only the health checks of the alias's target records", s.owner)
 	}
+
 	t := r.treeFor(key)
 	if t == nil {
 		r.noteSkipped(s.at, "%s: this alias is skipped, because its target %s is not translated", s.owner, target)
 		return nil
 	}
+
 	for _, other := range r.sets[target] {
 		if other.needsService() && len(r.setsOf(setKey{s.owner, other.Type})) == 0 {
 			r.note(s.at, "alias %[1]s gets separate copies of the endpoints of its target %[3]s, because the target also has %[2]s records and the alias does not; to take an endpoint out of service, drain both the original and its copy", s.owner, other.Type, target)
 		}
 	}
+
 	if s.AliasTarget.EvaluateTargetHealth {
 		return t
 	}

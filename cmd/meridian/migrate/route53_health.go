@@ -21,6 +21,7 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 	if s.HealthCheckId == "" {
 		return
 	}
+
 	h := r.checks[s.HealthCheckId]
 	if h == nil {
 		how := "it is not in " + r.files.ChecksName
@@ -30,12 +31,14 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 		r.noteSkipped(s.at, "%s: health check %s: %s. The endpoint is unmonitored", s.owner, s.HealthCheckId, how)
 		return
 	}
+
 	r.noteUnknown(h.at, "health check "+h.Id, h.unknown...)
 	c := &h.HealthCheckConfig
 	m, ok := r.monitorFor(h)
 	if !ok {
 		return
 	}
+
 	pool.Monitor = r.addMonitor(m)
 	e := &pool.Endpoints[0]
 	probed, err := netip.ParseAddr(c.IPAddress)
@@ -66,11 +69,13 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 		r.note(h.at, "health check %s is disabled; its endpoints are unmonitored", h.Id)
 		return m, false
 	}
+
 	kind, match, _ := strings.Cut(c.Type, "_")
 	web := &monitor.HTTPCheck{Port: c.Port, Path: c.ResourcePath, Host: c.FullyQualifiedDomainName, Status: monitor.HTTPStatuses(healthyStatuses...)}
 	if web.Path != "" && !strings.HasPrefix(web.Path, "/") {
 		web.Path = "/" + web.Path
 	}
+
 	switch kind {
 	case "TCP":
 		m.TCP = &monitor.TCPCheck{Port: c.Port}
@@ -87,12 +92,14 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 		r.noteSkipped(h.at, "health check %s of type %s has no equivalent in Meridian; its endpoints are unmonitored", h.Id, c.Type)
 		return m, false
 	}
+
 	if match != "" {
 		web.Body = &monitor.BodyCheck{Contains: c.SearchString}
 	}
 	if len(c.Regions) > 0 {
 		r.note(h.at, `health check %s runs from %s; in Meridian all nodes probe, unless you choose which ones do with the monitor's "vantages" setting`, h.Id, strings.Join(c.Regions, ", "))
 	}
+
 	m.Name = fmt.Sprintf("%s-%d", strings.ToLower(kind), c.Port)
 	if c.Port == 0 {
 		m.Name = strings.ToLower(kind)
@@ -130,13 +137,16 @@ func (r *route53Importer) readChecksAndCIDRs() error {
 			r.checks[list[i].Id] = &list[i]
 		}
 	}
+
 	if r.files.CIDRBlocks == nil {
 		return nil
 	}
+
 	type block struct {
 		CidrBlock, LocationName string
 		origin
 	}
+
 	list, err := readAWSList[block](r.builder, r.files.CIDRBlocks, r.files.CIDRName, "CidrBlocks")
 	for _, b := range list {
 		r.noteUnknown(b.at, "CIDR block "+b.CidrBlock, b.unknown...)

@@ -18,6 +18,7 @@ func readAWSList[T any, P element[T]](b *builder, text []byte, file, key string)
 	if len(pages) == 0 {
 		return nil, fmt.Errorf("%s: expected a JSON object with %q, as printed by the aws command", file, key)
 	}
+
 	var elements []jsonValue
 	found, moreKey := false, "" // moreKey is the key by which the last page announced more pages
 	for _, page := range pages {
@@ -37,6 +38,7 @@ func readAWSList[T any, P element[T]](b *builder, text []byte, file, key string)
 			}
 		}
 	}
+
 	if !found {
 		return nil, fmt.Errorf("%s: no %q list found; use the output of the aws command", file, key)
 	}

@@ -20,11 +20,13 @@ func (r *route53Importer) translateRecordSet(s *recordSet) *route53Tree {
 	if s.hasRoutingPolicy() {
 		name += "-" + s.SetIdentifier
 	}
+
 	pool := policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: objectName(cmp.Or(s.SetIdentifier, "all"))}}}
 	e := &pool.Endpoints[0]
 	if s.Region != "" {
 		pool.Region = r.addRegion("aws-"+s.Region, r.awsRegionPlace(s.at, s.Region))
 	}
+
 	switch {
 	case s.AliasTarget != nil:
 		target, err := parseRoute53Name(s.AliasTarget.DNSName)
@@ -72,12 +74,14 @@ func (r *route53Importer) translateRecordSet(s *recordSet) *route53Tree {
 			text, _ := zonefile.FormatRData(typ, data) // cannot fail for data that was just parsed
 			list = append(list, text)
 		}
+
 		if err != nil {
 			r.noteSkipped(s.at, "%s %s: %v", s.owner, s.Type, err)
 			return nil
 		}
 		e.Records = map[string][]string{s.Type: list}
 	}
+
 	r.attachHealthCheck(s, &pool)
 	t.steer = poolLeaf(r.addPool(pool))
 	return t
@@ -154,6 +158,7 @@ func (r *route53Importer) geoproximityTree(branches []policy.Branch, from []*rec
 			r.noteSkipped(f.at, `cannot locate the local zone group %q; set its location yourself, in the "place" field of its steering branch`, g.LocalZoneGroup)
 		}
 	}
+
 	return policy.Steering{Nearest: branches}
 }
 
@@ -188,6 +193,7 @@ func (r *route53Importer) geolocationTree(branches []policy.Branch, from []*reco
 		}
 		list = append(list, b)
 	}
+
 	if len(list) == 0 && fallback != nil {
 		return *fallback
 	}
@@ -204,6 +210,7 @@ func (r *route53Importer) cidrTree(branches []policy.Branch, from []*recordSet) 
 			fallback = &branches[i].Steering
 			continue
 		}
+
 		b := branches[i]
 		b.Match = &policy.Match{}
 		for _, text := range r.cidrs[where] {
@@ -213,12 +220,14 @@ func (r *route53Importer) cidrTree(branches []policy.Branch, from []*recordSet) 
 				r.noteSkipped(f.at, "%s: %v", where, err)
 			}
 		}
+
 		if len(b.Match.CIDRs) == 0 {
 			r.noteSkipped(f.at, "%s: the networks of CIDR location %q are missing; pass --cidr-blocks with the output of aws route53 list-cidr-blocks --collection-id %s", f.owner, where, f.CidrRoutingConfig.CollectionId)
 			continue
 		}
 		list = append(list, b)
 	}
+
 	if len(list) == 0 && fallback != nil {
 		return *fallback
 	}

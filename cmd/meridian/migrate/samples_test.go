@@ -59,6 +59,7 @@ func checkResult(t *testing.T, r *Result) {
 	if err := r.Config.Validate(); err != nil {
 		t.Fatal(err)
 	}
+
 	text, err := document.Encode(r.Config, document.YAML)
 	if err != nil {
 		t.Fatal(err)
@@ -66,6 +67,7 @@ func checkResult(t *testing.T, r *Result) {
 	if string(text) == "{}\n" { // Decode rejects this as an empty document
 		return
 	}
+
 	again, err := document.Decode(text, "out.yaml")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
@@ -76,6 +78,7 @@ func checkResult(t *testing.T, r *Result) {
 	if second, err := document.Encode(again, document.YAML); err != nil || !bytes.Equal(text, second) {
 		t.Errorf("%v; it is written in two ways:\n%s\n%s", err, text, second)
 	}
+
 	for _, z := range r.Zones {
 		var b bytes.Buffer
 		if err := zonefile.Write(&b, z); err != nil {
@@ -128,6 +131,7 @@ func TestNotes(t *testing.T) {
 				got = append(got, n.String())
 			}
 		}
+
 		if !slices.EqualFunc(got, want, strings.HasPrefix) {
 			t.Errorf("%s: got\n%s\nwant\n%s", format, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
@@ -145,9 +149,11 @@ func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 	for _, z := range r.Zones {
 		s.Zones.Set(z.Name.Key(), z)
 	}
+
 	for _, o := range r.Config.Regions {
 		s.Regions.Set(o.Name, policy.Object[policy.Region]{Rev: 1, Spec: o})
 	}
+
 	for _, o := range r.Config.Pools {
 		o.Monitor = "" // unmonitored endpoints count as up
 		o.Endpoints = slices.Clone(o.Endpoints)
@@ -156,13 +162,16 @@ func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 		}
 		s.Pools.Set(o.Name, policy.Object[policy.Pool]{Rev: 1, Spec: o})
 	}
+
 	for _, o := range r.Config.Services {
 		s.Services.Set(o.ID(), policy.Object[policy.Service]{Rev: 1, Spec: o})
 	}
+
 	table, err := geo.Embedded()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c, err := snapshot.Compile(nil, s, snapshot.Local{Geo: table})
 	if err != nil {
 		t.Fatal(err)
@@ -177,13 +186,16 @@ func possibleAnswers(t *testing.T, s *snapshot.Snapshot, name, typ, client strin
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	x, err := s.Explain(snapshot.ExplainQuery{Name: dnszone.MustName(name), Type: number, Client: netip.MustParsePrefix(client), Assume: assume})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, d := range x.Distribution {
 		list = append(list, strings.Join(slices.Sorted(slices.Values(d.Answers)), " "))
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -195,6 +207,7 @@ func TestAnswersMatchSourceServer(t *testing.T) {
 		name, typ, client, assume string
 		want                      string // the possible answers, separated by |
 	}
+
 	for format, list := range map[string][]question{
 		"gdnsd": {
 			{"www.shop.example", "A", german, "", "198.51.100.1 198.51.100.2"},
@@ -249,25 +262,30 @@ func TestAnswersMatchSourceServer(t *testing.T) {
 		if len(r.Zones) == 0 {
 			r.Zones = importSample(t, "route53").Zones
 		}
+
 		s := compileSnapshot(t, r)
 		for _, q := range list {
 			typ, err := zonefile.ParseType(q.typ)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			query := snapshot.ExplainQuery{Name: dnszone.MustName(q.name), Type: typ, Client: netip.PrefixFrom(netip.MustParseAddr(q.client), 32)}
 			if q.assume != "" {
 				query.Assume = []string{q.assume}
 			}
+
 			x, err := s.Explain(query)
 			if err != nil {
 				t.Fatalf("%s %+v: %v", format, q, err)
 			}
+
 			var got []string
 			for _, d := range x.Distribution {
 				slices.Sort(d.Answers)
 				got = append(got, strings.Join(d.Answers, " "))
 			}
+
 			if strings.Join(got, "|") != q.want {
 				t.Errorf("%s: %+v: got %q\n%s", format, q, got, x.Text())
 			}

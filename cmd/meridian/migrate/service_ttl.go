@@ -21,10 +21,12 @@ func parseTTL(text string) (units.Seconds, bool) {
 		default:
 			return 0, false
 		}
+
 		if n > dnszone.MaxTTL || total > dnszone.MaxTTL {
 			return 0, false
 		}
 	}
+
 	total += n
 	return units.Seconds(total), text != "" && total <= dnszone.MaxTTL
 }

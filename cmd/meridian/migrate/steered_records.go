@@ -87,6 +87,7 @@ func scanEntry(text []byte) (e zoneEntry, n int) {
 			n += size
 		}
 	}
+
 	return e, n
 }
 
@@ -96,6 +97,7 @@ func scanToken(text []byte) (w zoneToken, n int) {
 	if text[0] == '"' {
 		w.quoted, n = true, 1
 	}
+
 	for n < len(text) {
 		c := text[n]
 		switch {
@@ -114,9 +116,11 @@ func scanToken(text []byte) (w zoneToken, n int) {
 			n += 2
 			continue
 		}
+
 		b.WriteByte(c)
 		n++
 	}
+
 	w.text = b.String()
 	return w, n
 }
@@ -152,17 +156,21 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 					origin = n
 				}
 			}
+
 			if strings.EqualFold(e.tokens[0].text, "$TTL") && len(e.tokens) > 1 {
 				defaultTTL = e.tokens[1].text
 			}
+
 			rest.Write(e.raw)
 			continue
 		}
+
 		words := e.tokens
 		if !e.inheritsOwner {
 			owner, _ = absoluteName(words[0].text, origin) // errors are reported when the zone is parsed or the owner is used
 			words = words[1:]
 		}
+
 		r := steeredRecord{at: at, owner: owner, origin: origin, defaultTTL: defaultTTL}
 		for len(words) > 0 && !words[0].quoted && (ttlWord.MatchString(words[0].text) || classWord.MatchString(words[0].text)) {
 			if !classWord.MatchString(words[0].text) {
@@ -170,6 +178,7 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 			}
 			words = words[1:]
 		}
+
 		if len(words) > 0 && steered(strings.ToUpper(words[0].text)) {
 			r.typ, r.data = strings.ToUpper(words[0].text), words[1:]
 			if r.owner == "" {
@@ -181,9 +190,11 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 			rest.Write(blankLines)
 			continue
 		}
+
 		if e.inheritsOwner && ownerRemoved && owner != "" {
 			rest.WriteString(owner.FQDN())
 		}
+
 		ownerRemoved = ownerRemoved && e.inheritsOwner
 		if len(words) > 0 && (strings.EqualFold(words[0].text, "TXT") || strings.EqualFold(words[0].text, "SPF")) {
 			for _, w := range words[1:] {
@@ -192,6 +203,7 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 		}
 		rest.Write(e.raw)
 	}
+
 	b.parseZone(rest.Bytes(), apex, file, ttl)
 	return list
 }
@@ -204,10 +216,12 @@ func splitLongString(w zoneToken) []byte {
 	if len(w.raw) <= 255 || (w.quoted && !bytes.HasSuffix(w.raw, []byte(`"`))) {
 		return w.raw
 	}
+
 	text := w.raw
 	if w.quoted {
 		text = text[1 : len(text)-1]
 	}
+
 	out, n := []byte{'"'}, 0
 	add := func(format string, arg any) {
 		if n++; n > 255 {
@@ -215,6 +229,7 @@ func splitLongString(w zoneToken) []byte {
 		}
 		out = fmt.Appendf(out, format, arg)
 	}
+
 	for _, unit := range stringByte.FindAll(text, -1) {
 		if unit[0] < utf8.RuneSelf {
 			add("%s", unit)
@@ -235,6 +250,7 @@ func ReadZone(text []byte, file string, apex dnszone.Name) (zone *dnszone.Zone, 
 	for _, r := range b.extractSteeredRecords(expandOriginShortcuts(text, apex), apex, file, defaultRecordTTL, isDynamic) {
 		dynamic = append(dynamic, r.owner)
 	}
+
 	for _, n := range b.notes {
 		if n.Left {
 			return nil, nil, errors.New(apierr.Problem{File: n.File, Line: n.Line, Message: strings.TrimPrefix(n.Message, zoneNotWritten)}.String())
@@ -253,6 +269,7 @@ func (b *builder) parseZone(text []byte, apex dnszone.Name, file string, ttl uni
 	if ttl > 0 {
 		text, before = append(fmt.Appendf(nil, "$TTL %d\n", ttl), text...), 1
 	}
+
 	zone, warnings, err := zonefile.Parse(bytes.NewReader(text), apex, file, zonefile.Limits{})
 	var e *apierr.Error
 	switch {
@@ -297,6 +314,7 @@ func addRecords(zone *dnszone.Zone, owner dnszone.Name, typ string, ttl uint32, 
 	if o := zone.Owner(owner); o != nil && o.Find(t) != nil {
 		return errors.New("this record set is skipped, because an earlier entry has the same name and type; merge the two entries into one")
 	}
+
 	set := dnszone.RRset{Type: t, TTL: ttl}
 	for _, text := range data {
 		rdata, err := zonefile.ParseRData(t, text, dnszone.Root)
@@ -305,6 +323,7 @@ func addRecords(zone *dnszone.Zone, owner dnszone.Name, typ string, ttl uint32, 
 		}
 		set.Data = append(set.Data, rdata)
 	}
+
 	slices.SortFunc(set.Data, bytes.Compare)
 	set.Data = slices.CompactFunc(set.Data, bytes.Equal)
 	return zone.Set(owner, set)

@@ -32,6 +32,7 @@ func eachPool(s *policy.Steering, yield func(string) bool) bool {
 	if s.Pool != "" {
 		return yield(s.Pool)
 	}
+
 	_, children := s.Kind()
 	for i := range children {
 		if !eachPool(&children[i].Steering, yield) {
@@ -46,12 +47,14 @@ func replacePools(s policy.Steering, replace func(string) string) policy.Steerin
 	if s.Pool != "" {
 		s.Pool = replace(s.Pool)
 	}
+
 	for _, children := range []*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo} {
 		*children = slices.Clone(*children)
 		for i, c := range *children {
 			(*children)[i].Steering = replacePools(c.Steering, replace)
 		}
 	}
+
 	if s.Default != nil {
 		s.Default = ptr(replacePools(*s.Default, replace))
 	}

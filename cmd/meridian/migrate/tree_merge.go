@@ -18,6 +18,7 @@ func (b *builder) mergeTrees(first, second *policy.Steering) error {
 	if err := pairPools(first, second, pairs); err != nil {
 		return err
 	}
+
 	merged := map[string]policy.Pool{}
 	for _, other := range slices.Sorted(maps.Keys(pairs)) {
 		own := pairs[other]
@@ -27,12 +28,14 @@ func (b *builder) mergeTrees(first, second *policy.Steering) error {
 		if _, twice := merged[own]; twice {
 			return fmt.Errorf("the name's two record types, such as A and AAAA, group their endpoints differently: one type has the single pool %s where the other has two pools, so the pools cannot be merged", own)
 		}
+
 		p, err := mergePools(*b.findPool(own), b.findPool(other))
 		if err != nil {
 			return err
 		}
 		merged[own] = p
 	}
+
 	*first = replacePools(*first, func(name string) string {
 		p, ok := merged[name]
 		if !ok {
@@ -54,6 +57,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 			return err
 		}
 	}
+
 	switch {
 	case kind != kind2:
 		return fmt.Errorf(`one of the name's record types (such as A) chooses its answer by the method "%s", but another (such as AAAA) by the method "%s"`, kind, kind2)
@@ -70,6 +74,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 		pairs[second.Pool] = first.Pool
 		return nil
 	}
+
 	for i := range own {
 		x, y := own[i], others[i]
 		x.Steering, y.Steering = policy.Steering{}, policy.Steering{}
@@ -80,6 +85,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -91,12 +97,14 @@ func mergePools(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
 	if p.Monitor != q.Monitor {
 		return p, fmt.Errorf("pools %s and %s have different monitors (health checks), so they cannot be merged into one pool for both record types", p.Name, q.Name)
 	}
+
 	p.Endpoints = slices.Clone(p.Endpoints)
 	for i := range p.Endpoints {
 		e, other := &p.Endpoints[i], &q.Endpoints[i]
 		if e.Hostname != other.Hostname || e.WeightOr1() != other.WeightOr1() {
 			return p, fmt.Errorf("endpoint number %d has a different weight or host name in pools %s and %s, so they cannot be merged into one pool for both record types", i+1, p.Name, q.Name)
 		}
+
 		addrs := append(slices.Clone(e.Addrs()), other.Addrs()...)
 		records := maps.Clone(e.Records)
 		for typ, list := range other.Records {
@@ -105,11 +113,13 @@ func mergePools(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
 			}
 			records[typ] = list
 		}
+
 		e.Records = records
 		if e.Probe == nil {
 			e.Probe = other.Probe
 		}
 		setAddresses(e, addrs...)
 	}
+
 	return p, nil
 }

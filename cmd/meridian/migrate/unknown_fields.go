@@ -27,6 +27,7 @@ func unknownFields(value any, t reflect.Type, path string) (list []string) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
+
 	switch v := value.(type) {
 	case []any:
 		if t.Kind() == reflect.Slice {
@@ -47,6 +48,7 @@ func unknownFields(value any, t reflect.Type, path string) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 

@@ -22,6 +22,7 @@ func (n *Node) openACME() (err error) {
 	if n.cfg.ACME == nil {
 		return nil
 	}
+
 	cert := new(reload.Certificate)
 	n.acme, err = acme.New(n.cfg.ACME, acme.Node{
 		Label: n.cfg.Node, Log: n.log, State: n.State, Propose: n.Propose, Seal: n.dir.Seal, Open: n.dir.Unseal, Behind: n.serversBehind,
@@ -44,10 +45,12 @@ func (n *Node) openACME() (err error) {
 	if n.journal.Initial != nil && n.acme.LoadCertificate(n.journal.Initial) == nil && cert.Current() != nil {
 		return nil
 	}
+
 	temporary, err := n.acme.TemporaryCertificate()
 	if err != nil {
 		return err
 	}
+
 	cert.Set(temporary)
 	n.log.Info("serving a self-signed certificate until ACME issues one; pass its file to --ca", "file", n.dir.Path(datadir.TemporaryCertFile))
 	return n.dir.Write(datadir.TemporaryCertFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw}))

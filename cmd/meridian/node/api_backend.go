@@ -38,6 +38,7 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	if err := change.CheckProposal(n.State(), c.Body); err != nil {
 		return policy.Outcome{}, err
 	}
+
 	store := n.members.AwaitStore(ctx)
 	if store == nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "this node cannot take writes: %s", n.members.Problem())
@@ -48,6 +49,7 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	if err := n.hostnames.ResolveNewNames(ctx, c, store.Propose); err != nil {
 		return policy.Outcome{}, err
 	}
+
 	out, err := store.Propose(ctx, c)
 	if err == nil && !store.Held() {
 		n.awaitIndex(ctx, out.Index)
@@ -121,6 +123,7 @@ func (n *Node) Ready() error {
 	case store != nil && store.Held():
 		return fmt.Errorf("this node is catching up with the others, and is at change %d; try again shortly, or use another node", store.ReplicatedPosition().Index)
 	}
+
 	return fmt.Errorf("this node has no data to serve yet: %s", n.members.Problem())
 }
 
@@ -265,6 +268,7 @@ func (n *Node) tsigKey(name dnszone.Name) *tsig.Key {
 	if stored == nil {
 		return nil
 	}
+
 	key := &tsig.Key{Name: name, Algorithm: stored.Algorithm}
 	for _, sealed := range [][]byte{stored.Sealed, stored.Previous} {
 		if len(sealed) == 0 {
@@ -276,5 +280,6 @@ func (n *Node) tsigKey(name dnszone.Name) *tsig.Key {
 		}
 		key.Secrets = append(key.Secrets, secret)
 	}
+
 	return key
 }

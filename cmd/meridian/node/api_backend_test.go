@@ -34,17 +34,20 @@ func TestSettleNamesUnreachableNodes(t *testing.T) {
 		_, ok := nodetest.MemberOf(n2, "ns2")
 		return ok && n1.State().Members.Len() == 2
 	})
+
 	index := n2.State().Index
 	for _, p := range n1.Settle(t.Context(), index) {
 		if !p.Reachable || p.Error != "" || p.PublishedAt.IsZero() || p.JournalledAt.IsZero() {
 			t.Errorf("%s has change %d: %+v", p.Node, index, p)
 		}
 	}
+
 	for _, p := range n1.Settle(t.Context(), index+1000) {
 		if p.Reachable && !strings.Contains(p.Error, "not published yet") {
 			t.Errorf("nobody has that change: %+v", p)
 		}
 	}
+
 	stop()
 	found := map[string]bool{}
 	for _, p := range n1.Settle(t.Context(), index) {
@@ -53,6 +56,7 @@ func TestSettleNamesUnreachableNodes(t *testing.T) {
 			t.Errorf("one node is gone: %+v", p)
 		}
 	}
+
 	if len(found) != 2 {
 		t.Errorf("reported %v", found)
 	}

@@ -28,6 +28,7 @@ func (n *Node) openSocket() net.Listener {
 		}
 		l.Close()
 	}
+
 	n.log.Warn("the API has no Unix socket; the break-glass token is accepted only over loopback", "socket", path, "error", err)
 	return nil
 }
@@ -39,6 +40,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
 		Validated: &n.validated,
 	})
+
 	server := web.NewServer(handler)
 	web.LimitConns(server, web.ConnLimit(), n.registry)
 	stop := context.AfterFunc(ctx, func() {
@@ -49,11 +51,13 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		}
 	})
 	defer stop()
+
 	if n.apiCert != nil {
 		server.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS12,
 			NextProtos:     []string{"h2", "http/1.1"}, // or HTTP/2 is offered but not set up, if the socket is served first
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return n.apiCert.Current(), nil }}
 	}
+
 	var all errgroup.Group
 	serve := func(f func() error) {
 		all.Go(func() error {
@@ -64,12 +68,14 @@ func (n *Node) serveAPI(ctx context.Context) error {
 			return nil
 		})
 	}
+
 	serve(func() error {
 		if n.apiCert != nil {
 			return server.ServeTLS(n.apiListener, "", "")
 		}
 		return server.Serve(n.apiListener)
 	})
+
 	if n.unixListener != nil {
 		serve(func() error { return server.Serve(n.unixListener) })
 	}

@@ -35,10 +35,12 @@ func TestBenchChange(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
+
 	sizes := strings.Fields(os.Getenv("MERIDIAN_BENCH_SERVICES"))
 	if len(sizes) == 0 {
 		sizes = []string{"1000", "10000", "100000"}
 	}
+
 	fmt.Println("| pools | change | services | median, ms | slowest, ms | times the services | times the median |")
 	fmt.Println("|---|---|---|---|---|---|---|")
 	for _, pools := range []string{"own", "shared"} {
@@ -84,6 +86,7 @@ func printGrowth(pools string, runs []*timings) {
 			fmt.Printf("| %s | %s | %d | %.2f | %.2f | %s |\n", pools, kind, m.services, m.median(kind), slices.Max(m.ms[kind]), growth)
 		}
 	}
+
 	for _, m := range runs {
 		fmt.Printf("| %s | live heap | %d | %d MiB | | | |\n", pools, m.services, m.heap)
 	}
@@ -94,6 +97,7 @@ func steeredConfig(n int, shared bool) (c policy.Config) {
 	for i, iata := range []string{"IAD", "FRA", "SIN", "SFO", "GRU", "NRT"} {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Place: &location.Place{IATA: iata}})
 	}
+
 	c.Monitors = []monitor.Monitor{{Name: "m", TCP: &monitor.TCPCheck{Port: 1}}}
 	a := netip.MustParseAddr("10.0.0.0")
 	pool := func(name string, region, endpoints int) policy.Branch {
@@ -105,12 +109,14 @@ func steeredConfig(n int, shared bool) (c policy.Config) {
 		c.Pools = append(c.Pools, p)
 		return policy.Branch{Steering: policy.Steering{Pool: name}}
 	}
+
 	var all []policy.Branch
 	if shared {
 		for i := range 50 {
 			all = append(all, pool(fmt.Sprintf("p%d", i), i, 5))
 		}
 	}
+
 	for i := range n {
 		b := slices.Clone(all)
 		for k := range 3 {
@@ -140,6 +146,7 @@ func (b *bench) apply(body change.Body) time.Duration {
 	if err != nil || out.Refused != nil {
 		b.t.Fatal(err, out.Refused)
 	}
+
 	b.state = next
 	b.p.SetState(next)
 	for b.p.Snapshot() == nil || b.p.Snapshot().Position.Index < next.Index {
@@ -155,15 +162,18 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	log := slog.New(slog.DiscardHandler)
 	server, err := dnsserver.New(cfg, sockets, log, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	table, err := geo.Embedded()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := publish.New("ns1", server, events.New("ns1"), log)
 	left := window.NewTracker(time.Now)
 	p.OnSwap(func(l publish.Swap) { window.GroupByDecision(left.Record(l)) })
@@ -177,12 +187,14 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		<-done
 		<-done
 	}()
+
 	b := &bench{t: t, state: nodetest.StateWithZone(t, 1), p: p}
 	b.state.Feature = feature.Drill
 	z := dnszone.New(dnszone.MustName("example.com"))
 	b.state.Zones.Set(z.Name.Key(), z)
 	m := &timings{services: n, ms: map[string][]float64{}}
 	m.add("first document", b.apply(change.PutConfig{Config: steeredConfig(n, shared)}))
+
 	settled := func() {
 		if _, err := p.Wait(ctx, b.state.Index); err != nil {
 			t.Fatal(err)
@@ -191,6 +203,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 			continue
 		}
 	}
+
 	settled()
 	poolName := map[bool]string{false: "p1-1", true: "p1"}[shared]
 	edge := func(s policy.Status) change.Body {
@@ -198,6 +211,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		return change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: v}}}
 	}
 	b.apply(edge(policy.Up))
+
 	measure := func(kind string, body change.Body) {
 		m.add(kind, b.apply(body))
 		settled()
@@ -211,6 +225,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		}
 		settled()
 	}
+
 	for i := range benchRounds() {
 		svc := b.state.Services.Ref("s1.example.com").Spec
 		svc.TTL = &policy.TTL{Min: units.Seconds(30 + i), Max: units.Seconds(30 + i)}
@@ -219,9 +234,11 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		measure("add a service", change.PutObject{Config: policy.Config{Services: []policy.Service{svc}}})
 		measure("delete a service", change.DeleteObject{Object: fmt.Sprintf("service/s%d.example.com", 2+i)})
 	}
+
 	for i := range benchRounds() {
 		measure("verdict", edge([]policy.Status{policy.Down, policy.Up}[i%2]))
 	}
+
 	for i := range benchRounds() {
 		pool := b.state.Pools.Ref(poolName).Spec
 		pool.Endpoints = slices.Clone(pool.Endpoints)
@@ -230,6 +247,7 @@ func benchChange(t *testing.T, n int, shared bool) *timings {
 		pool.Name = fmt.Sprint("new", i)
 		measure("add a pool", change.PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
 	}
+
 	runtime.GC()
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)

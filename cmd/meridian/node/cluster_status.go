@@ -33,6 +33,7 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	} else {
 		c.Problem = n.members.Problem()
 	}
+
 	able, behind := s.SupportedFeatureLevel()
 	var raisedIn *units.Duration
 	ages, reached := n.vantage.Reports.Ages(), map[string]bool{}
@@ -41,23 +42,28 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		sum, _ := store.StableHash()
 		req.Sum = sum.At
 	}
+
 	secondaries := make(chan []string, 1)
 	go func() { secondaries <- n.outgoing.SecondaryProblems(ctx, s) }()
 	var hashes []alarms.MemberHash
+
 	localStatus := func(context.Context) (rpc.StatusReply, error) {
 		reply := n.statusReply(req)
 		reply.At = time.Time{} // no need to compare this node's clock with itself
 		return reply, nil
 	}
+
 	for _, r := range rpc.Broadcast(ctx, n.peers, find.Vantages(s), time.Second, "status", req, localStatus) {
 		st := r.Value.MemberStatus
 		if !r.Value.At.IsZero() {
 			st.Clock = rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At)
 		}
+
 		st.Member, st.LastHeard = r.Member, units.Duration(time.Since(n.started))
 		if age, ok := ages[r.ID]; ok {
 			st.LastHeard = age
 		}
+
 		reached[r.ID] = st.Reachable
 		c.Members = append(c.Members, st)
 		hashes = append(hashes, alarms.MemberHashOf(r.Member, r.Value))
@@ -68,14 +74,17 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 			raisedIn = r.Value.RaisedIn
 		}
 	}
+
 	if s.Cluster.ID != "" {
 		c.Feature = &policy.FeatureStatus{Level: s.Feature, Able: able, Behind: behind, RaisedIn: raisedIn}
 	}
+
 	c.Spare = n.vantage.FailureTolerance(func(id string) bool { return reached[id] })
 	c.Amiss, c.Notes = alarms.ForCluster(c, time.Now()), n.vantage.Checks(s).LossNotes(s)
 	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
 		n.vantage.AddStalledAlarms(s, &c.Amiss)
 	}
+
 	local := n.publisher.LocalInputs()
 	alarms.PrependOutages(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
 	alarms.AddHashMismatches(hashes, &c.Amiss)
@@ -83,9 +92,11 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	alarms.AddSecondaryZones(s, &c.Amiss)
 	transfers.AddExpiredSignatures(s, n.dns.SigningTime(), &c.Amiss)
 	dnssec.AddAlarms(s, &c.Amiss)
+
 	for _, text := range <-secondaries {
 		c.Amiss.AddWarning("%s", text)
 	}
+
 	alarms.AddUnresolvedHostnames(s, &c.Amiss)
 	return c
 }
@@ -122,6 +133,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	} else if st.Unsaved {
 		a.AddWarning("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}
+
 	alarms.AddCrashLoop(&a, n.crashes)
 	if _, _, err := n.journal.Durable(); err != nil {
 		a.AddCritical("the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
@@ -132,6 +144,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	if err := n.dns.CheckSigning(); err != nil {
 		a.AddCritical("cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
 	}
+
 	alarms.AddLowDisk(&a, n.cfg.DataDir)
 	if n.dnsCert != nil {
 		alarms.AddCertificateExpiry(&a, "dns.tls", n.dnsCert.Current().Leaf, now)
@@ -139,6 +152,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	if n.apiCert != nil {
 		alarms.AddCertificateExpiry(&a, "api.tls", n.apiCert.Current().Leaf, now)
 	}
+
 	local := n.publisher.LocalInputs()
 	island.AddWriterAlarms(&a, n.State(), local.Writers)
 	alarms.AddAbstention(&a, n.vantage.References.Abstaining(), len(find.Nodes(n.State(), n.id.Get())) == 0)
@@ -146,6 +160,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	if s := n.State(); len(find.Nodes(s, n.id.Get())) > 0 {
 		alarms.AddMissingReferences(&a, s, n.cfg.Cluster.Advertise, n.cfg.Probing.Reference)
 	}
+
 	for _, text := range slices.Concat(n.breakGlass.Warnings(), n.backups.Warnings(), n.acmeWarnings()) {
 		a.AddWarning("%s", text)
 	}

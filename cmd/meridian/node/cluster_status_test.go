@@ -20,10 +20,12 @@ func TestStatusHasVersionAndClock(t *testing.T) {
 	if err := second.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	n2, err := New(second, Options{Token: nodetest.Token, Version: "v9", Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n2.wall = func() time.Time { return time.Now().Add(-time.Hour) }
 	nodetest.RunInBackground(t, n2)
 	var c policy.ClusterStatus
@@ -31,6 +33,7 @@ func TestStatusHasVersionAndClock(t *testing.T) {
 		c = n1.Cluster(t.Context())
 		return len(c.Members) == 2 && c.Members[0].Reachable && c.Members[1].Reachable
 	})
+
 	for _, m := range c.Members {
 		if m.Certificate == nil || m.Certificate.Soon || time.Until(m.Certificate.Expires) < membership.RenewWhenLeft {
 			t.Errorf("%s has the certificate %+v", m.Node, m.Certificate)
@@ -42,6 +45,7 @@ func TestStatusHasVersionAndClock(t *testing.T) {
 			t.Errorf("ns2, an hour behind, of v9: %+v, version %q", m.Clock, m.Version)
 		}
 	}
+
 	if c.Authority == nil || c.Authority.Soon {
 		t.Errorf("the authority of a new cluster: %+v", c.Authority)
 	}

@@ -43,6 +43,7 @@ func TestDivergedNodeRejoins(t *testing.T) {
 		return slices.ContainsFunc(nodes[0].Cluster(t.Context()).Warnings, func(w string) bool { return strings.Contains(w, "wrong: ns2.") })
 	})
 	nodetest.Eventually(t, "it votes under another id", rejoinedAs(nodes[0], "ns2", old))
+
 	same := func() bool {
 		hashes := map[string]bool{}
 		for _, m := range nodes[0].Cluster(t.Context()).Members {
@@ -50,15 +51,18 @@ func TestDivergedNodeRejoins(t *testing.T) {
 		}
 		return len(hashes) == 1
 	}
+
 	nodetest.Eventually(t, "all have the same", same)
 	if n2.State().Secrets.Has("wrong") {
 		t.Error("it still has what was wrong")
 	}
+
 	nodetest.Eventually(t, "it is ready", func() bool { return n2.Ready() == nil })
 	at := n2.State().Index
 	if _, err := n2.journal.Wait(t.Context(), at); err != nil {
 		t.Fatal(err)
 	}
+
 	stop()
 	if _, s, err := journal.Open(n2.dir.Path(datadir.JournalDir), nodetest.DiscardLog()); err != nil || s == nil || s.Index < at || s.Secrets.Has("wrong") {
 		t.Errorf("its journal still has what was wrong, or nothing: %v", err)

@@ -28,9 +28,11 @@ func TestOneDamagedFile(t *testing.T) {
 		}
 		return err
 	}))
+
 	if len(files) < 9 {
 		t.Fatalf("the node has %q", files)
 	}
+
 	for _, file := range files {
 		for how, damage := range nodetest.Damages {
 			stop()
@@ -38,6 +40,7 @@ func TestOneDamagedFile(t *testing.T) {
 			n2, stop = restartNode(t, cfgs[1])
 			what := file + " " + how
 			nodetest.Eventually(t, what+": it is ready", func() bool { return n2.Ready() == nil })
+
 			nodetest.Eventually(t, what+": it votes as before", func() bool {
 				store := n2.members.RaftStore()
 				m, _ := nodetest.MemberOf(n1, "ns2")
@@ -54,6 +57,7 @@ func TestAloneWithoutItsLog(t *testing.T) {
 	n, stop := startNode(t, cfg)
 	nodetest.Eventually(t, "it is ready", func() bool { return n.Ready() == nil })
 	commitChanges(t, n, 1)
+
 	for _, how := range []string{"missing", "cut off"} {
 		stop()
 		nodetest.Damages[how](t, n.dir.Path(datadir.RaftDir+"/raft.db"))
@@ -92,21 +96,25 @@ func TestDamagedJournalIsRecoveredFromRaft(t *testing.T) {
 		m, ok := nodetest.MemberOf(n2, "ns2")
 		return ok && m.Voter
 	})
+
 	at := n2.State().Index
 	if _, err := n2.journal.Wait(t.Context(), at); err != nil {
 		t.Fatal(err)
 	}
+
 	stop()
 	stop2()
 	bases, err := filepath.Glob(n2.dir.Path(datadir.JournalDir + "/base-*"))
 	if err != nil || len(bases) == 0 {
 		t.Fatal(bases, err)
 	}
+
 	for _, base := range bases {
 		if err := os.WriteFile(base, []byte("damaged"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	n2, _ = startNode(t, second)
 	nodetest.Eventually(t, "it answers", func() bool { return n2.Ready() == nil })
 	if s := n2.State(); s.Index < at || s.Cluster.ID != n1.State().Cluster.ID {
@@ -123,11 +131,13 @@ func TestEmptiedJournal(t *testing.T) {
 		if _, err := n.journal.Wait(t.Context(), n.State().Index); err != nil {
 			t.Fatal(err)
 		}
+
 		stop()
 		logs, err := filepath.Glob(n.dir.Path(datadir.JournalDir + "/log-*"))
 		if err != nil || len(logs) == 0 {
 			t.Fatal(logs, err)
 		}
+
 		for _, log := range logs {
 			if err := os.Truncate(log, 0); err != nil {
 				t.Fatal(err)

@@ -41,6 +41,7 @@ func (n *Node) lameDuck(ctx context.Context, end func()) error {
 		n.log.Info("the new process has taken over")
 		return nil
 	}
+
 	for ctx.Err() == nil {
 		n.log.Error("the new process exited before it was ready; restarting the node in this process, which keeps serving its last state")
 		conn, ended := n.restartInProcess(ctx)
@@ -49,12 +50,14 @@ func (n *Node) lameDuck(ctx context.Context, end func()) error {
 		if answered || ctx.Err() != nil {
 			return err
 		}
+
 		n.log.Error("the node failed to start; retrying", "error", err, "in", restartRetryDelay)
 		select {
 		case <-time.After(restartRetryDelay):
 		case <-ctx.Done():
 		}
 	}
+
 	return nil
 }
 
@@ -68,18 +71,21 @@ func (n *Node) restartInProcess(ctx context.Context) (conn io.ReadWriteCloser, e
 	done := make(chan error, 1)
 	go func() {
 		defer successorEnd.Close()
+
 		opts, err := n.opts, error(nil)
 		opts.Before = successorEnd
 		if opts.Sockets, err = n.sockets.Files(); err != nil {
 			done <- err
 			return
 		}
+
 		next, err := New(n.cfg, opts)
 		if err == nil {
 			err = next.Run(ctx)
 		}
 		done <- err
 	}()
+
 	_ = restart.AwaitStep(localEnd) // its request to take over; a failure shows in the handover
 	return localEnd, done
 }

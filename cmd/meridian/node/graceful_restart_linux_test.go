@@ -97,6 +97,7 @@ func TestGracefulRestart(t *testing.T) {
 			}
 			opts.Sockets = append(opts.Sockets, os.NewFile(uintptr(fd), "dns"))
 		}
+
 		go func() {
 			defer theirs.Close()
 			next, err := New(cfg, opts)

@@ -47,10 +47,12 @@ func runUntilError(t *testing.T, cfg Config, token string) error {
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	n, err := New(cfg, Options{Token: token, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), nodetest.Patience)
 	defer cancel()
 	if err := n.Run(ctx); err == nil {
@@ -72,6 +74,7 @@ func startThreeNodes(t *testing.T) (nodes []*Node, cfgs []Config, stops []func()
 		n, stop := startNode(t, cfg)
 		nodes, cfgs, stops = append(nodes, n), append(cfgs, cfg), append(stops, stop)
 	}
+
 	nodetest.Eventually(t, "all vote and answer", func() bool {
 		for _, n := range nodes {
 			if !isVoter(nodes[0], n.cfg.Node)() || n.Ready() != nil {
@@ -98,7 +101,10 @@ func commitChanges(t *testing.T, n *Node, many int) (index uint64) {
 
 // isVoter returns a condition that holds when n sees the member with the given label as a voter.
 func isVoter(n *Node, label string) func() bool {
-	return func() bool { m, _ := nodetest.MemberOf(n, label); return m.Voter }
+	return func() bool {
+		m, _ := nodetest.MemberOf(n, label)
+		return m.Voter
+	}
 }
 
 // rejoinedAs returns a condition that holds when the member with the given label votes under a new ID, and old has been

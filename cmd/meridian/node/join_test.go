@@ -23,15 +23,20 @@ func TestMisconfiguredStarts(t *testing.T) {
 		m, ok := nodetest.MemberOf(n1, "ns1")
 		return ok && n1.members.ReportedRecently(m.ID)
 	})
+
 	for name, c := range map[string]struct {
 		cfg   func() Config
 		token string
 		kind  apierr.Kind
 		want  string
 	}{
-		"another token":     {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "wrong-token-0123456789", apierr.Invalid, "does not accept this join token"},
-		"no token":          {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "", apierr.Invalid, "MERIDIAN_TOKEN"},
-		"neither way":       {func() Config { c := nodetest.NodeConfig(t, "ns2"); c.Cluster.Bootstrap = false; return c }, nodetest.Token, apierr.Invalid, "set cluster.bootstrap: true"},
+		"another token": {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "wrong-token-0123456789", apierr.Invalid, "does not accept this join token"},
+		"no token":      {func() Config { return nodetest.NodeConfig(t, "ns2", first.Cluster.Listen) }, "", apierr.Invalid, "MERIDIAN_TOKEN"},
+		"neither way": {func() Config {
+			c := nodetest.NodeConfig(t, "ns2")
+			c.Cluster.Bootstrap = false
+			return c
+		}, nodetest.Token, apierr.Invalid, "set cluster.bootstrap: true"},
 		"a token too short": {func() Config { return nodetest.NodeConfig(t, "ns9") }, "x7Qz1", "", "at least 8"},
 		"a directory not empty": {func() Config {
 			c := nodetest.NodeConfig(t, "ns9")
@@ -50,6 +55,7 @@ func TestMisconfiguredStarts(t *testing.T) {
 			if c.token != "" && strings.Contains(err.Error(), c.token) {
 				t.Error("the reason repeats the token")
 			}
+
 			for _, f := range []string{datadir.ServerIDFile, datadir.ClusterIDFile, datadir.ClusterKeyFile} {
 				if _, err := os.Stat(filepath.Join(cfg.DataDir, f)); !errors.Is(err, os.ErrNotExist) {
 					t.Errorf("it has left %s behind", f)
@@ -57,11 +63,13 @@ func TestMisconfiguredStarts(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("a label in use", func(t *testing.T) {
 		n, stop := startNode(t, nodetest.NodeConfig(t, "ns1", first.Cluster.Listen)) // it could be ns1 with a wiped disk, so it keeps trying for a while
 		nodetest.Eventually(t, "it says why it does not join", func() bool {
 			return strings.Contains(n.Cluster(t.Context()).Problem, `a node "ns1" is in the cluster and alive`)
 		})
+
 		err := apierr.Errorf(apierr.Conflict, "in use")
 		if n.members.ShouldStopJoining(err, time.Now()) || !n.members.ShouldStopJoining(err, time.Now().Add(-membership.LabelConflictTimeout-time.Second)) {
 			t.Error("it gives up at once, or never")
@@ -71,6 +79,7 @@ func TestMisconfiguredStarts(t *testing.T) {
 		}
 		stop()
 	})
+
 	if s := n1.State(); s.Members.Len() != 1 {
 		t.Errorf("the cluster has %d members after that", s.Members.Len())
 	}
@@ -83,23 +92,28 @@ func TestSecondClusterIsRefused(t *testing.T) {
 	n2, _ := startNode(t, second)
 	nodetest.Eventually(t, "both clusters are there", func() bool { return n1.Ready() == nil && n2.Ready() == nil && n1.State().Cluster.ID != "" })
 	was := n1.State()
+
 	at := was.Index
 	if _, err := n1.journal.Wait(t.Context(), at); err != nil {
 		t.Fatal(err)
 	}
+
 	stop()
 	if err := os.RemoveAll(n1.dir.Path(datadir.RaftDir)); err != nil {
 		t.Fatal(err)
 	}
+
 	first.Cluster.Bootstrap, first.Cluster.Join = false, []string{second.Cluster.Listen}
 	n1, _ = startNode(t, first)
 	nodetest.Eventually(t, "it says why it does not join", func() bool {
 		return strings.Contains(n1.Cluster(t.Context()).Problem, "the data on this node's disk belongs to cluster "+was.Cluster.ID)
 	})
 	nodetest.Eventually(t, "it answers by what it has, which nobody calls out of date", func() bool { return n1.Ready() == nil })
+
 	if s := n1.State(); s.Cluster.ID != was.Cluster.ID || s.Index < at {
 		t.Errorf("it serves cluster %s at %d", s.Cluster.ID, s.Index)
 	}
+
 	b, err := n1.dir.Read(datadir.ClusterIDFile)
 	if err != nil || string(b) != was.Cluster.ID {
 		t.Errorf("its keys are of cluster %s now, %v", b, err)
@@ -113,6 +127,7 @@ func TestStartingNodeServesNoStaleState(t *testing.T) {
 	n1, _ := startNode(t, first)
 	startNode(t, nodetest.NodeConfig(t, "ns3", first.Cluster.Listen))
 	nodetest.Eventually(t, "there are two voters", isVoter(n1, "ns3"))
+
 	second := nodetest.NodeConfig(t, "ns2", first.Cluster.Listen)
 	for _, how := range []string{"new", "away"} {
 		was := commitChanges(t, n1, 200)
@@ -121,6 +136,7 @@ func TestStartingNodeServesNoStaleState(t *testing.T) {
 		nodetest.Eventually(t, "it is ready", func() bool { return n2.Ready() == nil })
 		began, err := n2.publisher.Wait(t.Context(), 0) // the first publication
 		nodetest.Must(t, err)
+
 		// On a slow machine, a returning node rightly stops waiting and serves its stored state. TestCatchUp covers that.
 		gaveUp := how == "away" && began.Sub(started) >= time.Second
 		if current, err := n2.publisher.Wait(t.Context(), was); err != nil || (!current.Equal(began) && !gaveUp) {
@@ -129,16 +145,19 @@ func TestStartingNodeServesNoStaleState(t *testing.T) {
 		if _, err := n2.journal.Wait(t.Context(), was); err != nil {
 			t.Fatal(err)
 		}
+
 		files, err := os.ReadDir(n2.dir.Path(datadir.JournalDir))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, f := range files {
 			var index uint64
 			if _, err := fmt.Sscanf(f.Name(), "base-%016x", &index); err == nil && how == "new" && index < was {
 				t.Errorf("its journal has a state of change %d", index)
 			}
 		}
+
 		nodetest.Eventually(t, "it votes", isVoter(n1, "ns2"))
 		stop()
 	}

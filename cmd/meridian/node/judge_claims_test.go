@@ -33,6 +33,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 		if !ok || !j.state().Controls.Has(id) {
 			continue
 		}
+
 		q := s.WindowOf(c, j.drains[id])
 		w := v.windows.QueryNodes(j.ctx, []policy.WindowQuery{q}, false)[0]
 		for _, name := range q.Endpoints {
@@ -54,6 +55,7 @@ func (j *simJudge) checkOutages(v *simVantage) {
 		if svc.writers || svc.fenced != nil {
 			continue
 		}
+
 		var working *simEndpoint
 		hopeless := true
 		for _, p := range svc.all {
@@ -66,6 +68,7 @@ func (j *simJudge) checkOutages(v *simVantage) {
 				}
 			}
 		}
+
 		switch {
 		case hopeless && at < 0:
 			j.fault("outage unreported", "%s does not say that %s has no working endpoint", v.name, svc.name)
@@ -81,12 +84,14 @@ func (j *simJudge) checkReports() {
 		if drill.ResidualOf(&r) != nil {
 			j.fault("report of traffic", "%s counts the clients after the window, but nobody sent logs", r.ID)
 		}
+
 		var targets []*simEndpoint
 		for _, e := range j.endpoints {
 			if slices.Contains(r.Targets, e.String()) || slices.Contains(r.Targets, "region/r"+string(rune('0'+e.region))) {
 				targets = append(targets, e)
 			}
 		}
+
 		if r.At.Published != 0 {
 			j.checkPublication(&r, targets)
 		}
@@ -108,10 +113,12 @@ func (j *simJudge) checkPublication(r *policy.EvacuationReport, targets []*simEn
 	if to >= len(j.history) || j.history[to].withheld == nil {
 		return
 	}
+
 	for service, svc := range j.services {
 		if svc.writers && !strings.HasPrefix(r.ID, "p") {
 			continue // writers leave by a promotion, which has its own report
 		}
+
 		for _, e := range targets {
 			if j.history[to].withheld[service]&(1<<e.index) == 0 {
 				continue
@@ -119,6 +126,7 @@ func (j *simJudge) checkPublication(r *policy.EvacuationReport, targets []*simEn
 			if before := j.history[from].withheld; before != nil && before[service]&(1<<e.index) != 0 {
 				continue // the failure did not take it from this service
 			}
+
 			for i, v := range j.servers {
 				var until time.Time
 				last := from
@@ -129,6 +137,7 @@ func (j *simJudge) checkPublication(r *policy.EvacuationReport, targets []*simEn
 					}
 					until = timing.Later(until, j.history[last].at.Add(ttl))
 				}
+
 				switch {
 				case j.history[to-1].led[i] && j.history[to-1].truth.works(e): // it may have published, and then seen the recovery
 				case last > to:
@@ -150,16 +159,19 @@ func (j *simJudge) checkOnset(r *policy.EvacuationReport, targets []*simEndpoint
 			return m.truth.works(e) || slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return m.truth.vanished[v.region] && v.region != e.region })
 		})
 	}
+
 	onset := j.moment(r.At.Decided) + 1
 	for onset > 0 && onset <= len(j.history) && failed(j.history[onset-1]) {
 		onset--
 	}
+
 	if onset >= len(j.history) {
 		return
 	}
 	if began := j.history[onset].at; failed(j.history[onset]) && time.Unix(0, r.At.First).Sub(began) > j.probing+3*simTick {
 		j.fault("report of the outage", "%s dates the failure of %v at %v, but it began at %v", r.ID, r.Targets, simSince(r.At.First), simSince(began.UnixNano()))
 	}
+
 	first := j.moment(r.At.First)
 	if !slices.ContainsFunc(j.history[first:min(first+3, len(j.history))], func(m simMoment) bool {
 		return slices.ContainsFunc(targets, func(e *simEndpoint) bool {

@@ -132,16 +132,19 @@ func (j *simJudge) hasMajority(v *simVantage) bool {
 func (j *simJudge) elect() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	if j.leader != nil && !j.hasMajority(j.leader) {
 		j.leader, j.vacant = nil, time.Now()
 		j.resign()
 	}
+
 	for _, i := range j.rand.Perm(len(j.servers)) {
 		if v := j.servers[i]; j.leader == nil && time.Since(j.vacant) >= simElection && j.hasMajority(v) {
 			j.logf("%s leads", v.name)
 			j.lead(v)
 		}
 	}
+
 	j.replicate()
 	for _, v := range j.servers {
 		var st raftstore.Status
@@ -182,6 +185,7 @@ func (j *simJudge) work(tick int) {
 			if !j.connected(from, to) {
 				continue
 			}
+
 			if to.vantage.AddReport(r); from.agent {
 				from.vantage.Prober.Suspect(vantage.DecodeSuspicions(to.vantage.TakeSuspicions(from.name)))
 				if list := to.vantage.Checks(to.State()); to.led && list != from.list && to == j.leader {
@@ -191,6 +195,7 @@ func (j *simJudge) work(tick int) {
 			}
 		}
 	}
+
 	if d, ctx := j.duties, j.leading; j.leader != nil {
 		d.DecideVerdicts(ctx)
 		d.MarkAbsentAgents(ctx)
@@ -200,6 +205,7 @@ func (j *simJudge) work(tick int) {
 			j.drills.ReportFailovers(ctx)
 		}
 	}
+
 	for _, v := range j.servers {
 		v.health.Update()
 	}
@@ -211,6 +217,7 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 	if !j.connected(from, to) {
 		return errSimNetwork
 	}
+
 	var reply any
 	switch name {
 	case "window":
@@ -229,6 +236,7 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 		j.t.Errorf("the simulation does not know the call %q", name)
 		return errSimNetwork
 	}
+
 	reflect.ValueOf(out).Elem().Set(reflect.ValueOf(reply))
 	return nil
 }
@@ -249,9 +257,11 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 		ID: name, Node: name, Cluster: name + ":7300", Region: fmt.Sprint("r", region), Agent: agent, Voter: !agent, Feature: feature.Latest,
 	}}})
 	simCheck(err)
+
 	if agent {
 		return
 	}
+
 	j.servers = append(j.servers, v)
 	n.id.Set(name)
 	n.journal, err = datadir.OpenJournal(n.dir, log)
@@ -284,6 +294,7 @@ func (j *simJudge) openProber(v *simVantage) {
 			return r.Float64()
 		}
 	}
+
 	cfg := probes.ReferencesConfig{
 		Rand: random(), Answers: func() (int, int) { return v.vantage.Prober.ReplyCounts() },
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -298,15 +309,18 @@ func (j *simJudge) openProber(v *simVantage) {
 			return simConnection{}, nil
 		},
 	}
+
 	if j.references {
 		cfg.Targets = []string{"tcp://outside:443"}
 	}
 	if !v.agent {
 		cfg.Standbys = func(ctx context.Context) bool { return v.vantage.Prober.AnyReplies(ctx, health.Standbys(v.State())) }
 	}
+
 	var err error
 	v.vantage.References, err = probes.NewReferences(cfg)
 	simCheck(err)
+
 	if v.agent {
 		var nodes []string
 		for i := range j.nodes {
@@ -314,6 +328,7 @@ func (j *simJudge) openProber(v *simVantage) {
 		}
 		v.vantage.References.SetTargets(nodes)
 	}
+
 	v.vantage.Prober, err = probes.New(probes.Config{
 		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.References.Abstaining, Unanswered: v.vantage.References.TryStandbys,
 		Kinds: map[string]probes.Kind{"tcp": j.probe(v.region), "redis": j.probe(v.region)},

@@ -94,6 +94,7 @@ func simZones(ttl, negativeTTL int) (zones []*dnszone.Zone) {
 	for i := range simMaxEndpoints {
 		hosts += fmt.Sprintf("h%d A %s\nh%[1]d AAAA %[3]s\n", i, simAddress(i, 0), simAddress(i, 1))
 	}
+
 	for _, z := range [][2]string{{"example.com", head}, {"example.net", hosts}} {
 		zone, _, err := zonefile.Parse(strings.NewReader(z[1]), dnszone.MustName(z[0]), z[0], zonefile.Limits{})
 		simCheck(err)
@@ -133,15 +134,19 @@ func drawSimConfig(r *rand.Rand) *simConfig {
 		d.add("regions", "name: r%d, provider: p%d, place: {iata: %s}%s", i, c.providers[i], airport, when)
 		d.add("places", "cidr: %s, place: {iata: %s}", netip.PrefixFrom(simClient(i), 24).Masked(), airport)
 	}
+
 	for i := range simPick(r, 1, 1, 2, 3, 3, 3, 3, 4, 5) {
 		c.nodes = append(c.nodes, i%c.regions)
 	}
+
 	for range simPick(r, 0, 0, 0, 1, 2, 3) {
 		c.agents = append(c.agents, r.IntN(c.regions))
 	}
+
 	for range 1 + r.IntN(2) {
 		d.monitor()
 	}
+
 	forms := simPick(r, []string{"4"}, []string{"4"}, []string{"46"}, []string{"4", "6", "46"}, []string{"4", "4", "alias"}, []string{"4", "6", "46", "alias"}, []string{"4", "flatten"})
 	for i := range simPick(r, 2, 2, 3, 4) {
 		d.pool(i%c.regions, forms)
@@ -149,12 +154,15 @@ func drawSimConfig(r *rand.Rand) *simConfig {
 	for range 1 + r.IntN(2) {
 		d.service()
 	}
+
 	if r.IntN(3) == 0 {
 		d.databasePool()
 	}
+
 	for i := range min(c.regions, len(c.pools)) {
 		d.add("drillPlans", "name: r%d, hold: 5s, %s", i, fmt.Sprintf(simPick(r, "evacuate: [region/r%d]", "simulate: {down: [region/r%d]}"), i))
 	}
+
 	for _, section := range []string{"regions", "places", "monitors", "pools", "templates", "services", "drillPlans"} {
 		if list := d.sections[section]; len(list) > 0 {
 			c.document += section + ":\n" + strings.Join(list, "")
@@ -179,12 +187,14 @@ func (d *simDraw) monitor() {
 			monitor.Quorum{Regions: 2}, monitor.Quorum{Regions: 3}, monitor.Quorum{Providers: 2})
 		text += ", quorum: " + m.quorum.String()
 	}
+
 	if d.IntN(10) == 0 {
 		m.holdDown, text = 15*time.Second, text+", holdDown: 15s"
 	}
 	if m.manual {
 		text += ", resume: manual"
 	}
+
 	d.monitors = append(d.monitors, m)
 	d.add("monitors", "name: %s, tcp: {port: %d}, %s", m.name, 80+len(d.monitors), text)
 }
@@ -205,6 +215,7 @@ func (d *simDraw) pool(region int, forms []string) {
 	for range simPick(d.Rand, 1, 1, 2, 3) {
 		endpoints = append(endpoints, d.endpoint(p, region, simPick(d.Rand, forms...)))
 	}
+
 	text := d.sometimes(5, "minAvailable: 100%", "minAvailable: 50%") + d.sometimes(10, "capacity: 100")
 	switch n := d.IntN(6); {
 	case n == 0 && len(d.pools) > 0: // unmonitored
@@ -215,6 +226,7 @@ func (d *simDraw) pool(region int, forms []string) {
 		panics := d.sometimes(12, "panicThreshold: 50%")
 		p.panics, text = panics != "", text+", monitor: "+p.monitors[0].name+panics
 	}
+
 	d.pools = append(d.pools, p)
 	d.add("pools", "name: %s%s, endpoints: [%s]", p.name, text, strings.Join(endpoints, ", "))
 }
@@ -224,6 +236,7 @@ func (d *simDraw) branch(svc *simService, pools []*simPool) string {
 	if len(pools) == 1 {
 		return "pool: " + pools[0].name
 	}
+
 	kind := simPick(d.Rand, "failover", "failover", "weighted", "nearest", "nearest", "latency", "geo")
 	var children []string
 	for len(pools) > 0 {
@@ -231,6 +244,7 @@ func (d *simDraw) branch(svc *simService, pools []*simPool) string {
 		if len(pools) > 2 && d.IntN(3) == 0 {
 			n = 2
 		}
+
 		child := d.branch(svc, pools[:n])
 		switch kind {
 		case "weighted":
@@ -238,12 +252,14 @@ func (d *simDraw) branch(svc *simService, pools []*simPool) string {
 		case "geo":
 			child += fmt.Sprintf(", match: {cidrs: [%s]}", netip.PrefixFrom(simClient(len(children)), 24).Masked())
 		}
+
 		if d.IntN(10) == 0 {
 			other := simPick(d.Rand, d.pools...)
 			child, svc.all = child+", lastResort: "+simPick(d.Rand, "lastGood", "nodata", "{pool: "+other.name+"}"), append(svc.all, other)
 		}
 		children, pools = append(children, "{"+child+"}"), pools[n:]
 	}
+
 	text := kind + ": [" + strings.Join(children, ", ") + "]"
 	if kind != "geo" {
 		text += d.sometimes(10, "minAvailable: 2")
@@ -261,11 +277,13 @@ func (d *simDraw) service() {
 	} else {
 		options += d.sometimes(3, "lastResort: lastGood", "lastResort: nodata", "lastResort: all")
 	}
+
 	if slices.ContainsFunc(d.endpoints, func(e *simEndpoint) bool { return e.alias }) {
 		options += d.sometimes(4, "sticky: client")
 	} else {
 		options += d.sometimes(3, "sticky: client", "answers: 2")
 	}
+
 	var tree string
 	if d.IntN(10) == 0 {
 		var children []string
@@ -277,6 +295,7 @@ func (d *simDraw) service() {
 	} else {
 		tree = d.branch(svc, svc.tree)
 	}
+
 	if d.IntN(6) == 0 {
 		d.add("templates", "name: t%d, steer: {%s}", len(d.services), tree)
 		tree = fmt.Sprint("template: t", len(d.services))
@@ -297,6 +316,7 @@ func (d *simDraw) databasePool() {
 	for i := range 3 {
 		endpoints = append(endpoints, d.endpoint(p, i%d.regions, "4"))
 	}
+
 	refuse := d.sometimes(2, "unconfirmed: refuse")
 	d.database, d.managed, d.refuses = p, d.IntN(4) > 0, refuse != ""
 	d.add("monitors", "name: db, redis: {role: observe}, %s", d.timing())

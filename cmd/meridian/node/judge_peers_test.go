@@ -104,10 +104,12 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 	for i, c := range resolverCases {
 		text += fmt.Sprintf("  - {name: s%d.example.com, ttl: 600, %s}\n", i, c.service)
 	}
+
 	config, err := document.Decode([]byte(text), "document")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := policy.NewState()
 	for _, z := range simZones(600, 600) {
 		s.Zones.Set(z.Name.Key(), z)
@@ -115,18 +117,22 @@ func resolverViews(t *testing.T) (healthy, failed, declining *dnsserver.View) {
 	for _, m := range config.Monitors {
 		s.Monitors.Set(m.Name, policy.Object[monitor.Monitor]{Spec: m})
 	}
+
 	for _, p := range config.Pools {
 		s.Pools.Set(p.Name, policy.Object[policy.Pool]{Spec: p})
 	}
+
 	for _, svc := range config.Services {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}
+
 	s = nodetest.WithVerdicts(s, map[string]policy.Status{"four/a@m": policy.Up})
 	view := func(local snapshot.Local) *dnsserver.View {
 		snap, err := snapshot.Compile(nil, s, local)
 		simCheck(err)
 		return dnsserver.NewView(nil, snap)
 	}
+
 	return view(snapshot.Local{}), view(snapshot.Local{Down: map[string]bool{"four/a@m": true}}),
 		view(snapshot.Local{Writers: map[string]steer.Writers{"db": {Unconfirmed: true}}})
 }
@@ -140,12 +146,14 @@ func TestResolverModel(t *testing.T) {
 			program := peertest.Program(t, peer.program)
 			var current atomic.Pointer[dnsserver.View]
 			current.Store(healthy)
+
 			viewFor := func(server int, name string) *dnsserver.View {
 				if server == 0 && strings.EqualFold(name, fmt.Sprintf("s%d.example.com.", len(resolverCases)-1)) {
 					return declining
 				}
 				return current.Load()
 			}
+
 			hosts := []string{"127.69.8.1", "127.69.8.2"}
 			port, listen, dir := fmt.Sprint(peertest.CommonPort(t, hosts)), fmt.Sprint(peertest.Port(t)), peertest.Dir(t, "")
 			source := netip.MustParseAddr("127.0.0.1") // so that every resolver is the same client
@@ -156,6 +164,7 @@ func TestResolverModel(t *testing.T) {
 					return simAsk(&answer.Responder{Options: answer.Options{UDPSize: 1232}}, viewFor(i, q.name), q, answer.Request{Client: from})
 				})
 			}
+
 			fill := strings.NewReplacer("DIR", dir, "ADDR", source.String(), "LISTEN", listen, "ONE", hosts[0], "TWO", hosts[1], "PORT", port).Replace
 			simCheck(os.WriteFile(filepath.Join(dir, "conf"), []byte(fill(peer.config)), 0o644))
 			simCheck(os.WriteFile(filepath.Join(dir, "hints"), []byte(fill(". 600 NS root.\nroot. 600 A ONE\n")), 0o644))
@@ -171,10 +180,12 @@ func TestResolverModel(t *testing.T) {
 				}
 				return err
 			})
+
 			for i, c := range resolverCases {
 				if peer.program == "kresd" && i == len(resolverCases)-1 {
 					continue // it can only forward to a port other than 53, and then passes SERVFAIL on
 				}
+
 				current.Store(healthy)
 				subnets := peer.subnets && strings.Contains(c.steps, "@")
 				models := []*simResolver{{address: source, subnets: subnets}, {address: source, subnets: subnets, aliasFirst: true}}
@@ -185,22 +196,26 @@ func TestResolverModel(t *testing.T) {
 						current.Store(view)
 						continue
 					}
+
 					typ, region, _ := strings.Cut(step, "@")
 					q, client := simQuestion{name: fmt.Sprintf("s%d.example.com.", i), typ: dns.StringToType[typ]}, simClient(0)
 					if subnets {
 						client = simClient(int(region[0] - '0'))
 						q.subnet = netip.PrefixFrom(client, 24).Masked()
 					}
+
 					m, err := exchange(q)
 					if err != nil {
 						t.Fatal(err)
 					}
+
 					got += fmt.Sprintln(simAddresses(m), m.Rcode == dns.RcodeSuccess)
 					for k, model := range models {
 						model.rand = rand.New(rand.NewPCG(1, 1))
 						want[k] += fmt.Sprintln(model.resolve(upstreams, q.name, q.typ, client, time.Time{}))
 					}
 				}
+
 				if got != want[0] && got != want[1] {
 					t.Errorf("%s; %s:\n%sthe model:\n%sor:\n%s", c.service, c.steps, got, want[0], want[1])
 				}
@@ -216,6 +231,7 @@ func serveViews(t *testing.T, addr string, source netip.Addr, view func(name str
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
+
 	go func() {
 		r, packet := answer.Responder{Options: answer.Options{UDPSize: 1232}}, make([]byte, 1500)
 		for {

@@ -28,6 +28,7 @@ func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *vantage.CheckLis
 	if slices.ContainsFunc(j.servers, func(other *simVantage) bool { return other != v && j.connected(v, other) }) {
 		return false
 	}
+
 	for _, e := range j.endpoints {
 		standby := len(e.pool.monitors) == 0 && !v.agent && j.services[0].fenced == nil
 		if t.replies(v.region, e) && (standby || j.probes(v, e, list)) {
@@ -54,6 +55,7 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 	if slices.ContainsFunc(reporting, func(v *simVantage) bool { return t.passes(v.region, e) != t.works(e) }) {
 		return false
 	}
+
 	lost, alone := t.onlyLoss(j.regions)
 	for _, m := range e.pool.monitors {
 		if alone && lost != j.leader.region && slices.ContainsFunc(j.losses, func(l health.Loss) bool {
@@ -61,6 +63,7 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 		}) && !slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return v.region != lost && !slices.Contains(reporting, v) }) {
 			continue
 		}
+
 		assigned, votes, regions, providers := 0, 0, map[int]bool{}, map[int]bool{}
 		check := list.PositionOf(e.pool.name + "/" + e.name + "@" + m.name)
 		for _, v := range j.vantages {
@@ -71,10 +74,12 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 				votes, regions[v.region], providers[j.providers[v.region]] = votes+1, true, true
 			}
 		}
+
 		if 2*votes <= assigned || votes < min(m.quorum.Need(votes), assigned) || len(regions) < m.quorum.Regions || len(providers) < m.quorum.Providers {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -157,6 +162,7 @@ func (j *simJudge) goodEndpointFor(d *simExpectation, svc *simService, region, f
 	} else if svc.resort != nil {
 		pools = append(pools[:len(pools):len(pools)], svc.resort)
 	}
+
 	for _, p := range pools {
 		for _, e := range p.endpoints {
 			if d.good[e.index] && e.has[family] && (!e.alias || j.aliasServes(svc, e, family)) {
@@ -175,6 +181,7 @@ func (j *simJudge) aliasServes(svc *simService, alias *simEndpoint, family int) 
 			has[0], has[1] = has[0] || (e.has[0] && !e.alias), has[1] || (e.has[1] && !e.alias)
 		}
 	}
+
 	if has == [2]bool{true, true} && svc.fenced != nil {
 		return false // the fenced branch may have only one family
 	}
@@ -190,6 +197,7 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 			got, wrong = "the failed "+e.String(), true
 		}
 	}
+
 	if !wrong || svc.writers {
 		return
 	}
@@ -217,6 +225,7 @@ func (j *simJudge) checkNodes() {
 		case !v.led:
 			d = &simExpectation{}
 		}
+
 		for s, svc := range j.services {
 			for region := range j.regions {
 				for family, reply := range (*answers)[s][region] {
@@ -226,6 +235,7 @@ func (j *simJudge) checkNodes() {
 					}
 				}
 			}
+
 			if svc.writers && j.stableFor(max(j.grace, island.LeaderReturnGrace)) {
 				j.checkWriters(v, svc, (*answers)[s][0][0])
 			}
@@ -238,6 +248,7 @@ func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) 
 	local := v.publisher.LocalInputs()
 	var alarms policy.Alarms
 	island.AddWriterAlarms(&alarms, v.State(), local.Writers)
+
 	switch right := reply.endpoints == 1<<t.primary.index; {
 	case j.named(t, v.region) && !right:
 		j.fault("writers", "%s does not give writers %s, which it sees the manager name", v.name, t.primary)
@@ -257,6 +268,7 @@ func (j *simJudge) checkResolvers() {
 	if len(answering) > 0 && j.stableFor(j.ttl) && !slices.ContainsFunc(answering, func(v *simVantage) bool { return !v.led }) {
 		d = j.expectation()
 	}
+
 	for region := range j.regions {
 		r, svc := j.resolvers[simPick(j.rand, region, j.regions)], simPick(j.rand, j.services...)
 		for _, family := range j.rand.Perm(3) {

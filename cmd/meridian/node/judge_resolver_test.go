@@ -38,6 +38,7 @@ func simAsk(r *answer.Responder, view *dnsserver.View, q simQuestion, req answer
 		simCheck(err)
 		packet, _ = simPackets.LoadOrStore(q, b)
 	}
+
 	req.Packet = packet.([]byte)
 	m := new(dns.Msg)
 	simCheck(m.Unpack(r.Respond(view, nil, &req)))
@@ -77,16 +78,19 @@ func (r *simResolver) resolve(servers []simUpstream, name string, typ uint16, cl
 		if alias, ok := r.lookup(simCacheKey{name, dns.TypeCNAME}, client, now); ok && (!known || r.aliasFirst) {
 			own, known = alias, true
 		}
+
 		if !known {
 			if own, known = r.fetch(servers, name, typ, client, now); !known {
 				return nil, false
 			}
 		}
+
 		if own.target == "" {
 			return own.addresses, true
 		}
 		name = own.target
 	}
+
 	return nil, false
 }
 
@@ -106,17 +110,20 @@ func (r *simResolver) fetch(servers []simUpstream, name string, typ uint16, clie
 	if r.subnets {
 		q.subnet = netip.PrefixFrom(client, 24).Masked()
 	}
+
 	for _, i := range r.rand.Perm(len(servers)) {
 		m := servers[i](q, r.address)
 		if m == nil || m.Rcode == dns.RcodeServerFailure {
 			continue
 		}
+
 		c.scope = netip.PrefixFrom(client, 0)
 		for _, o := range m.IsEdns0().Option {
 			if subnet, ok := o.(*dns.EDNS0_SUBNET); ok {
 				c.scope = netip.PrefixFrom(client, min(24, int(subnet.SourceScope)))
 			}
 		}
+
 		first, key := append(m.Answer, m.Ns...)[0], simCacheKey{name, typ}
 		c.until = now.Add(time.Duration(first.Header().Ttl) * time.Second)
 		if alias, ok := first.(*dns.CNAME); ok {
@@ -124,12 +131,15 @@ func (r *simResolver) fetch(servers []simUpstream, name string, typ uint16, clie
 		} else {
 			c.addresses = simAddresses(m)
 		}
+
 		if r.cache == nil {
 			r.cache = map[simCacheKey][]simCached{}
 		}
+
 		r.cache[key] = append(r.cache[key], c)
 		return c, true
 	}
+
 	return c, false
 }
 

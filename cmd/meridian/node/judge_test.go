@@ -109,6 +109,7 @@ func judgeSchedule(t *testing.T, seed uint64) {
 				seed, j.nodes, j.agents, j.references, j.grace, j.managed, j.document, strings.Join(j.story, "\n"))
 		}
 	}()
+
 	j.start()
 	j.run(j.probing + 3*simTick)
 	for range 2 + r.IntN(2) {
@@ -120,9 +121,11 @@ func judgeSchedule(t *testing.T, seed uint64) {
 			j.run(simTick)
 		}
 	}
+
 	for region := range j.regions { // reports are written when a failure is over
 		j.restore(region)
 	}
+
 	j.restoreNetwork(0)
 	j.run(j.probing + j.ttl + 12*time.Second)
 	j.checkReports()
@@ -133,36 +136,44 @@ func (j *simJudge) start() {
 	if j.database != nil {
 		truth.primary = j.database.endpoints[0]
 	}
+
 	j.truth.Store(truth)
 	j.changed, j.responder.UDPSize = time.Now(), 1232
 	for _, e := range j.endpoints {
 		j.byID[e.String()] = e
 	}
+
 	config, err := document.Decode([]byte(j.document), "document")
 	if err != nil {
 		j.t.Fatal(err)
 	}
+
 	founder := policy.Member{ID: "ns1", Node: "ns1", Feature: feature.Latest}
 	bodies := []change.Body{change.InitCluster{Cluster: policy.Cluster{ID: "c1"}, Member: founder, Token: policy.Token{ID: "t", Hash: []byte{1}, Role: "admin"}, Feature: feature.Latest}}
 	for _, z := range simZones(int(simHostTTL/time.Second), 10) {
 		bodies = append(bodies, change.PutZone{Zone: z})
 	}
+
 	j.states = []*policy.State{policy.NewState()}
 	for _, b := range append(bodies, change.PutConfig{Config: *config}) {
 		if _, err := j.commit(change.Change{Actor: "test", Body: b}); err != nil {
 			j.t.Fatal(err)
 		}
 	}
+
 	for i, region := range j.nodes {
 		j.addVantage(fmt.Sprint("ns", i+1), region, false)
 	}
+
 	for i, region := range j.agents {
 		j.addVantage(fmt.Sprint("agent", i+1), region, true)
 	}
+
 	j.losses = health.Losses(j.state())
 	for region := range j.regions + 1 {
 		j.resolvers = append(j.resolvers, &simResolver{address: simClient(region), subnets: region == j.regions, aliasFirst: j.rand.IntN(2) == 0, rand: j.rand})
 	}
+
 	for _, v := range j.servers {
 		v.applied = 1
 		j.upstreams = append(j.upstreams, func(q simQuestion, from netip.Addr) *dns.Msg {
@@ -186,11 +197,13 @@ func (j *simJudge) run(d time.Duration) {
 		if j.database != nil {
 			j.manage()
 		}
+
 		j.work(len(j.history))
 		synctest.Wait()
 		if sum := j.state().Controls.Sum(); sum != j.controls {
 			j.controls, j.changed = sum, time.Now()
 		}
+
 		j.observe()
 		j.checkNodes()
 		j.checkResolvers()
@@ -205,6 +218,7 @@ func (j *simJudge) observe() {
 		if v == j.leader {
 			m.withheld = j.withheld(v)
 		}
+
 		m.led = append(m.led, v.led)
 		if m.truth.vanished[v.region] {
 			continue
@@ -212,6 +226,7 @@ func (j *simJudge) observe() {
 		if view := v.dns.View(); view != v.view {
 			v.view, v.answers = view, j.sample(v)
 		}
+
 		m.answers[i] = v.answers
 		for service := range j.services {
 			for _, e := range j.endpoints {
@@ -256,6 +271,7 @@ func (j *simJudge) sample(v *simVantage) *simAnswers {
 			}
 		}
 	}
+
 	return &answers
 }
 
@@ -264,6 +280,7 @@ func (a *simAnswers) serves(service int, e *simEndpoint) (ttl time.Duration, ok 
 	if a == nil {
 		return 0, false
 	}
+
 	for region := range simMaxRegions {
 		for _, reply := range &(*a)[service][region] {
 			if reply.endpoints == 1<<e.index { // else the TTL may be another endpoint's

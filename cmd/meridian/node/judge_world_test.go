@@ -72,6 +72,7 @@ func (t *simTruth) onlyLoss(n int) (region int, ok bool) {
 			break
 		}
 	}
+
 	return region, ok
 }
 
@@ -97,6 +98,7 @@ func (j *simJudge) probe(from int) probes.Kind {
 		case e == t.primary || t.deposed[e.index]:
 			return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}
 		}
+
 		return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	}
 }
@@ -108,6 +110,7 @@ func (j *simJudge) alter(edit func(*simTruth), format string, args ...any) {
 	if edit(&next); next == *old {
 		return
 	}
+
 	j.truth.Store(&next)
 	if j.changed = time.Now(); next.cut != old.cut || next.vanished != old.vanished {
 		j.rewired = time.Now()
@@ -184,6 +187,7 @@ func (j *simJudge) flap(region int) {
 			j.failRegion(other)
 		}
 	}
+
 	for _, penalty := range []time.Duration{0, 5, 10, 20} {
 		j.setBackends(region, simRefuses)
 		j.run(j.probing)
@@ -219,6 +223,7 @@ func (j *simJudge) drain(region int) {
 			return
 		}
 	}
+
 	if out, ok := j.operate(change.PutControl{Target: target, Action: policy.Drain, GiveWay: j.rand.IntN(4) == 0}); ok {
 		j.drains[out.Made] = out.Index
 	}

@@ -81,25 +81,36 @@ func TestCertificatesUnderAWrongClock(t *testing.T) {
 	if err := second.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	n2, err := New(second, Options{Token: nodetest.Token, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var ahead atomic.Int64
 	n2.wall = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	ahead.Store(int64(-48 * time.Hour)) // to ns1, this looks the same as being ahead itself
 	stop := nodetest.RunInBackground(t, n2)
-	nodetest.Eventually(t, "ns2 is a member", func() bool { m, ok := nodetest.MemberOf(n1, "ns2"); return ok && m.Voter })
+	nodetest.Eventually(t, "ns2 is a member", func() bool {
+		m, ok := nodetest.MemberOf(n1, "ns2")
+		return ok && m.Voter
+	})
 	before := n1.port.Identity()
 	due := before.Expires().Add(-membership.RenewWhenLeft + time.Hour)
-	nodetest.Eventually(t, "ns2 is asked", func() bool { checked, err := n1.members.CheckClock(t.Context()); return checked || err != nil })
+	nodetest.Eventually(t, "ns2 is asked", func() bool {
+		checked, err := n1.members.CheckClock(t.Context())
+		return checked || err != nil
+	})
+
 	if err := n1.members.RenewCertificate(t.Context(), due); err == nil || !strings.Contains(err.Error(), "the clock of ns1 is off by 48h") || n1.port.Identity() != before {
 		t.Errorf("with a clock that is off by two days: %v", err)
 	}
+
 	ahead.Store(0)
 	if err := n1.members.RenewCertificate(t.Context(), due); err != nil || n1.port.Identity() == before {
 		t.Errorf("with the right clock: %v", err)
 	}
+
 	future := n1.port.Identity()
 	stop()
 	if err := n1.members.RenewCertificate(t.Context(), future.Expires().Add(-membership.RenewWhenLeft+time.Hour)); err == nil || n1.port.Identity() != future {
@@ -120,10 +131,12 @@ func TestAllHaveMoved(t *testing.T) {
 	for i := len(stops) - 1; i >= 0; i-- {
 		stops[i]()
 	}
+
 	was := []string{cfgs[0].Cluster.Listen, cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen}
 	for i := range cfgs {
 		cfgs[i].Cluster.Listen, cfgs[i].Cluster.Advertise, cfgs[i].Cluster.Bootstrap = nodetest.FreeAddr(t), "", false
 	}
+
 	cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen = was[2], was[1] // two swap theirs
 	for i := range cfgs {
 		cfgs[i].Cluster.Join = []string{cfgs[0].Cluster.Listen} // the minimum that can work: the first node knows no other address
@@ -131,6 +144,7 @@ func TestAllHaveMoved(t *testing.T) {
 	for i := range cfgs {
 		nodes[i], _ = restartNode(t, cfgs[i])
 	}
+
 	for i, n := range nodes {
 		nodetest.Eventually(t, "it is ready, and all are recorded where they are", func() bool {
 			for _, cfg := range cfgs {
@@ -142,6 +156,7 @@ func TestAllHaveMoved(t *testing.T) {
 		})
 		commitChanges(t, nodes[i], 1)
 	}
+
 	nodetest.Eventually(t, "the new addresses are recorded", func() bool {
 		for _, n := range nodes {
 			for id := range n.State().Members.All {

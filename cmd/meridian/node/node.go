@@ -133,10 +133,12 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 			restart.CloseAll(opts.Sockets)
 		}
 	}()
+
 	n.oldProcess = restart.NewOldProcess(opts.Before, n.announceServing)
 	if err := n.oldProcess.AwaitRelease(); err != nil {
 		return nil, err
 	}
+
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("cannot create the data directory: %w", err)
@@ -159,6 +161,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	if err := n.openDNS(); err != nil {
 		return nil, err
 	}
+
 	n.cookieKeys = leader.CookieLoader{Unseal: n.dir.Unseal, SetKeys: n.dns.SetCookieKeys, Log: n.log}
 	n.publisher = publish.New(cfg.Node, n.dns, n.events, n.log)
 	n.publisher.UseValidationCache(&n.validated)
@@ -170,10 +173,12 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	}
 	n.breakGlass.Load()
 	n.publisher.UpdateLocal(func(l *snapshot.Local) { l.Controls = n.breakGlass.Controls() })
+
 	files, err := reload.OpenGeo(cfg.Geo, n.publisher.SetGeo, n.log)
 	if err != nil {
 		return nil, err
 	}
+
 	n.watchers = append(n.watchers, files...)
 	if t := cfg.API.TLS; t != nil {
 		var w *reload.Watcher
@@ -182,12 +187,14 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 		}
 		n.watchers = append(n.watchers, w)
 	}
+
 	if n.apiListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
 		return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.listen wrong?", err)
 	}
 	if n.clusterListener, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
 		return nil, fmt.Errorf("cannot listen on the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
 	}
+
 	n.unixListener = n.openSocket()
 	if n.port, err = peer.New(peer.Config{
 		Listener: n.clusterListener, Logger: n.log,
@@ -197,11 +204,13 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	}); err != nil {
 		return nil, err
 	}
+
 	n.crashes = crashloop.New(cfg.DataDir, n.log)
 	v := n.vantage
 	if v.Prober, v.References, err = vantage.NewProber(cfg, n.crashes, n.secret, v.SteeredNames, v.Standbys, n.recordSample, n.log, n.registry); err != nil {
 		return nil, err
 	}
+
 	n.notifier = n.newNotifier()
 	n.connectCluster()
 	n.connectReporting()
@@ -211,6 +220,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.registerMetrics()
 	n.evidence.Store = history.Open(n.dir.Path(datadir.HistoryDir), n.log)
 	n.events.SaveVerdictChange = n.evidence.Store.AddVerdictChange
+
 	if n.members.RemovalRecorded() {
 		n.members.Withdraw()
 	}
@@ -232,9 +242,11 @@ func (n *Node) openDNS() error {
 		n.watchers = append(n.watchers, w)
 		cfg.TLS.Certificate = n.dnsCert.Current
 	}
+
 	if n.sockets, err = dnsserver.Listen(cfg, n.opts.Sockets...); err != nil {
 		return fmt.Errorf("DNS: %w", err)
 	}
+
 	n.dns, err = dnsserver.New(cfg, n.sockets, n.log, n.registry)
 	return err
 }

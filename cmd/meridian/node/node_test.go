@@ -31,14 +31,17 @@ dns:
 api: {listen: %q}
 cluster: {listen: %q, bootstrap: true}
 `, filepath.Join(dir, "data"), secure, cert, key, nodetest.FreeAddr(t), nodetest.FreeAddr(t))
+
 	cfg, err := ParseConfig([]byte(text), "node.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n, err := New(*cfg, Options{Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- n.Run(ctx) }()
@@ -48,6 +51,7 @@ cluster: {listen: %q, bootstrap: true}
 			t.Error(err)
 		}
 	}()
+
 	client := dns.Client{Net: "tcp-tls", Timeout: nodetest.Patience, TLSConfig: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"dot"}}}
 	serial := func() int64 {
 		conn, err := client.Dial(secure)
@@ -55,12 +59,14 @@ cluster: {listen: %q, bootstrap: true}
 			return 0
 		}
 		defer conn.Close()
+
 		m, _, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion("example.test.", dns.TypeSOA), conn)
 		if err != nil || m.Rcode != dns.RcodeRefused { // a new node has no zone
 			return 0
 		}
 		return conn.Conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64()
 	}
+
 	nodetest.Eventually(t, "DNS over TLS is served", func() bool { return serial() == 1 })
 	nodetest.WriteCertificate(t, cert, key, 2, end, true)
 	nodetest.Eventually(t, "the new certificate is shown", func() bool { return serial() == 2 })
@@ -73,6 +79,7 @@ func TestNewWithTakenAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	secure := nodetest.FreeAddr(t)
 	cfg := Config{Node: "ns1", DataDir: t.TempDir(), DNS: DNS{Listen: []string{secure}}, API: API{Listen: l.Addr().String()}}
 	if err := cfg.Complete(); err != nil {
@@ -81,6 +88,7 @@ func TestNewWithTakenAddress(t *testing.T) {
 	if _, err := New(cfg, Options{Log: slog.New(slog.DiscardHandler)}); err == nil || !strings.Contains(err.Error(), "api.listen") {
 		t.Errorf("%v", err)
 	}
+
 	again, err := net.Listen("tcp", secure)
 	if err != nil {
 		t.Fatalf("the DNS listener is still open: %v", err)

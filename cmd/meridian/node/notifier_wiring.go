@@ -24,6 +24,7 @@ func (n *Node) newNotifier() *notify.Notifier {
 		Name: "meridian_webhook_failures_total", Help: "Failed attempts to send a notification, or to call a drill's or switchover's webhook.",
 	})
 	n.registry.MustRegister(failures)
+
 	return notify.New(notify.Config{
 		Failed: failures.Inc,
 		Node:   n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
@@ -100,6 +101,7 @@ func (n *Node) TestNotification(ctx context.Context, name string) (d notificatio
 	if !n.State().Receivers.Has(name) {
 		return d, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
+
 	m, self, err := n.notifyingMember()
 	if err != nil {
 		return d, err
@@ -107,6 +109,7 @@ func (n *Node) TestNotification(ctx context.Context, name string) (d notificatio
 	if self {
 		return n.notifier.Test(ctx, name)
 	}
+
 	err = n.peers.Call(ctx, m.Cluster, "notify", name, &d)
 	return d, err
 }

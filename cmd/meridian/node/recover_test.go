@@ -23,11 +23,13 @@ func recoverCluster(t *testing.T, cfg Config) {
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := NewRecovery(t.Context(), cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
+
 	if err := r.Run(); err != nil {
 		t.Fatal(err)
 	}
@@ -39,6 +41,7 @@ func expectRecoveryRefused(t *testing.T, cfg Config, why string) {
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := NewRecovery(t.Context(), cfg, slog.New(slog.DiscardHandler))
 	if err == nil {
 		r.Close()
@@ -90,10 +93,12 @@ func TestRecoveryIsCutOff(t *testing.T) {
 	nodetest.Eventually(t, "it is ready", func() bool { return n.Ready() == nil })
 	commitChanges(t, n, 3)
 	stop()
+
 	k := datadir.New(cfg.DataDir)
 	if err := os.MkdirAll(k.Path(filepath.Join(datadir.RecoveringDir, datadir.RaftDir)), 0o700); err != nil { // an incomplete recovery
 		t.Fatal(err)
 	}
+
 	for cut := range 7 {
 		was := n.State().Epoch
 		recoverCluster(t, cfg)
@@ -106,6 +111,7 @@ func TestRecoveryIsCutOff(t *testing.T) {
 				nodetest.Must(t, os.Rename(made.Path(part), k.Path(part)))
 			}
 		}
+
 		n, stop = startNode(t, cfg)
 		nodetest.Eventually(t, "it leads", func() bool { return n.members.RaftStore() != nil && n.leaders.Leaderless() == 0 })
 		commitChanges(t, n, 1)
@@ -121,6 +127,7 @@ func TestRecoveredFilesAreTheNodes(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root gives files away")
 	}
+
 	const nobody = 65534
 	cfg := nodetest.NodeConfig(t, "ns1")
 	n, stop := startNode(t, cfg)
@@ -131,6 +138,7 @@ func TestRecoveredFilesAreTheNodes(t *testing.T) {
 	}
 	nodetest.Must(t, filepath.WalkDir(cfg.DataDir, give))
 	recoverCluster(t, cfg)
+
 	nodetest.Must(t, filepath.WalkDir(cfg.DataDir, func(path string, d fs.DirEntry, err error) error {
 		nodetest.Must(t, err)
 		info, err := d.Info()
@@ -169,14 +177,17 @@ func TestOthersJoinWhatWasRecovered(t *testing.T) {
 		n, stop := startNode(t, cfg)
 		nodes, cfgs, stops = append(nodes, n), append(cfgs, cfg), append(stops, stop)
 	}
+
 	for i := range 4 {
 		nodetest.Eventually(t, "all vote", isVoter(nodes[0], cfgs[i+1].Node))
 	}
+
 	commitChanges(t, nodes[0], 3)
 	nodetest.Eventually(t, "the second has them", func() bool { return nodes[1].State().Secrets.Has("s2") && nodes[1].Ready() == nil })
 	for i := 4; i >= 2; i-- {
 		stops[i]()
 	}
+
 	stops[0]()
 	recoverCluster(t, first)
 	n1, _ := startNode(t, first)
@@ -187,14 +198,17 @@ func TestOthersJoinWhatWasRecovered(t *testing.T) {
 		}
 		return isVoter(n1, "ns2")() && nodes[1].State().Position() == n1.State().Position()
 	})
+
 	for i := 2; i < 5; i++ {
 		nodes[i], _ = restartNode(t, cfgs[i])
 	}
+
 	for i := 2; i < 5; i++ {
 		nodetest.Eventually(t, "it has come back", func() bool {
 			return isVoter(n1, cfgs[i].Node)() && nodes[i].Ready() == nil && nodes[i].State().Epoch == 2
 		})
 	}
+
 	if s := n1.State(); s.Members.Len() != 5 || !s.Secrets.Has("s2") {
 		t.Errorf("%d members", s.Members.Len())
 	}
@@ -208,6 +222,7 @@ func TestRecoveredTwice(t *testing.T) {
 	for i := len(stops) - 1; i >= 0; i-- {
 		stops[i]()
 	}
+
 	recoverCluster(t, cfgs[0])
 	recoverCluster(t, cfgs[1])
 	var two []*Node
@@ -215,13 +230,16 @@ func TestRecoveredTwice(t *testing.T) {
 		n, _ := restartNode(t, cfgs[i])
 		two = append(two, n)
 	}
+
 	for i, n := range two {
 		nodetest.Eventually(t, "it is ready", func() bool { return n.Ready() == nil })
 		commitChanges(t, n, 4+i)
 	}
+
 	nodetest.Eventually(t, "the second says that there is another cluster", func() bool {
 		return strings.Contains(strings.Join(two[1].Cluster(t.Context()).Warnings, "\n"), "ns1 at "+cfgs[0].Cluster.Listen+" is in another cluster")
 	})
+
 	for i, n := range two {
 		if s := n.State(); s.Members.Len() != 1 || s.Secrets.Len() != 4+i {
 			t.Errorf("%s has %d members and %d secrets", n.cfg.Node, s.Members.Len(), s.Secrets.Len())

@@ -33,16 +33,19 @@ func TestMemberRejoinsWithCertificate(t *testing.T) {
 			gone = nil
 			nodetest.Damages["cut off"](t, n2.dir.Path(datadir.RaftDir+"/raft.db"))
 		}
+
 		for _, dir := range gone {
 			if err := os.RemoveAll(n2.dir.Path(dir)); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		if how == "the answer was lost" {
 			id, err := n2.dir.ReserveID()
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			_, csr, err := n2.dir.CertificateRequest(id)
 			if err != nil {
 				t.Fatal(err)
@@ -51,6 +54,7 @@ func TestMemberRejoinsWithCertificate(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		n2, stop = restartNode(t, cfgs[1])
 		nodetest.Eventually(t, how+": it votes under another id", rejoinedAs(n1, "ns2", old.ID))
 		nodetest.Eventually(t, how+": it is ready", func() bool { return n2.Ready() == nil })
@@ -74,6 +78,7 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 			}
 			return rejoinedAs(other, n.cfg.Node, old)() && rejoinedAs(n, n.cfg.Node, old)()
 		})
+
 		if _, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutSecret{Secret: secrets.Secret{Name: "after", Sealed: []byte("x")}}}); err != nil {
 			t.Errorf("%s takes no writes: %v", n.cfg.Node, err)
 		}
@@ -85,8 +90,12 @@ func TestARunningNodeJoinsAgain(t *testing.T) {
 func TestRejoinIsRefused(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
 	n1, n2 := nodes[0], nodes[1]
-	nodetest.Eventually(t, "the third has reported", func() bool { m, _ := nodetest.MemberOf(n1, "ns3"); return n1.members.ReportedRecently(m.ID) })
+	nodetest.Eventually(t, "the third has reported", func() bool {
+		m, _ := nodetest.MemberOf(n1, "ns3")
+		return n1.members.ReportedRecently(m.ID)
+	})
 	old := n2.id.Get()
+
 	_, csr, err := datadir.NewKeyAndRequest("x1")
 	if err != nil {
 		t.Fatal(err)
@@ -100,6 +109,7 @@ func TestRejoinIsRefused(t *testing.T) {
 	if m, _ := nodetest.MemberOf(n1, "ns2"); m.ID != old || !m.Voter {
 		t.Errorf("a refusal changed it: %+v", m)
 	}
+
 	stops[1]()
 	m, _ := nodetest.MemberOf(n1, "ns2")
 	if _, err := n1.members.ForceRemove(t.Context(), m, change.Change{Actor: "test"}); err != nil {
@@ -108,6 +118,7 @@ func TestRejoinIsRefused(t *testing.T) {
 	if err := os.RemoveAll(n2.dir.Path(datadir.RaftDir)); err != nil {
 		t.Fatal(err)
 	}
+
 	n2, _ = restartNode(t, cfgs[1])
 	nodetest.Eventually(t, "it learns that it was removed", n2.members.IsRemoved)
 	if _, ok := nodetest.MemberOf(n1, "ns2"); ok {

@@ -23,10 +23,16 @@ func TestARemovedNodeStops(t *testing.T) {
 	nodetest.Eventually(t, "the second answers", func() bool { return n2.Ready() == nil })
 	m, _ := nodetest.MemberOf(n1, "ns2")
 	stop()
+
 	if out, err := n1.members.ForceRemove(t.Context(), m, change.Change{Actor: "test"}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
-	nodetest.Eventually(t, "the third has applied the removal", func() bool { _, ok := nodetest.MemberOf(third, "ns2"); return !ok })
+
+	nodetest.Eventually(t, "the third has applied the removal", func() bool {
+		_, ok := nodetest.MemberOf(third, "ns2")
+		return !ok
+	})
+
 	for _, when := range []string{"told", "after another start, alone"} {
 		n2, stop = startNode(t, second)
 		nodetest.Eventually(t, when+": it knows that it was removed", n2.members.IsRemoved)
@@ -39,6 +45,7 @@ func TestARemovedNodeStops(t *testing.T) {
 		if n2.dns.View() != nil {
 			t.Errorf("%s: it answers", when)
 		}
+
 		stop()
 		stopThird()
 	}
@@ -50,10 +57,12 @@ func TestARemovedNodeStopsWhileItRuns(t *testing.T) {
 	n1, _ := startNode(t, first)
 	n2, _ := startNode(t, nodetest.NodeConfig(t, "ns2", first.Cluster.Listen))
 	nodetest.Eventually(t, "it votes and answers", func() bool { return isVoter(n1, "ns2")() && n2.Ready() == nil })
+
 	m, _ := nodetest.MemberOf(n1, "ns2")
 	if _, err := n1.members.ForceRemove(t.Context(), m, change.Change{Actor: "test"}); err != nil {
 		t.Fatal(err)
 	}
+
 	nodetest.Eventually(t, "it knows that it was removed", n2.members.IsRemoved)
 	client := &dns.Client{Timeout: 100 * time.Millisecond}
 	nodetest.Eventually(t, "nobody is answered", func() bool {

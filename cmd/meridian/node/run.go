@@ -33,8 +33,10 @@ func (n *Node) Run(ctx context.Context) error {
 		dnsDone.Wait()
 	}
 	defer stopDNS()
+
 	outer, stopOuter := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOuter()
+
 	// The journal outlives everything that may still change the state.
 	longLived, longLivedCtx := errgroup.WithContext(outer)
 	longLived.Go(func() error { return n.journal.Run(longLivedCtx) })
@@ -43,12 +45,15 @@ func (n *Node) Run(ctx context.Context) error {
 	longLived.Go(func() error { return n.traffic.Rates.Run(longLivedCtx) })
 	longLived.Go(func() error { return n.traffic.Sampler.Run(longLivedCtx) })
 	longLived.Go(func() error { return n.telemetry.Run(longLivedCtx) })
+
 	if n.journal.Initial != nil {
 		n.applyState(n.journal.Initial)
 	}
+
 	work, workCtx := errgroup.WithContext(ctx)
 	portCtx, closePort := context.WithCancel(outer)
 	defer closePort()
+
 	raftStopped := make(chan struct{})
 	context.AfterFunc(workCtx, func() {
 		<-raftStopped // transferring leadership needs the cluster port
@@ -57,11 +62,16 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.port.Run(portCtx) })
 	work.Go(func() error { return n.serveAPI(workCtx) })
 	work.Go(func() error { return n.runACME(workCtx) })
+
 	for _, w := range n.watchers {
 		work.Go(func() error { return w.Run(workCtx) })
 	}
+
 	cleanStop := func() bool { return ctx.Err() != nil || errors.Is(context.Cause(workCtx), restart.ErrReplaced) }
-	work.Go(func() error { n.crashes.Run(workCtx, cleanStop); return nil })
+	work.Go(func() error {
+		n.crashes.Run(workCtx, cleanStop)
+		return nil
+	})
 	work.Go(func() error { return n.crashes.Do(workCtx, n.vantage.Prober.Run) })
 	work.Go(func() error { return n.vantage.References.Run(workCtx) })
 	work.Go(func() error { return n.resolver.Run(workCtx) })
@@ -85,6 +95,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
 	work.Go(func() error { return n.awaitRestart(workCtx) })
+
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
 		case <-longLivedCtx.Done():
@@ -93,11 +104,13 @@ func (n *Node) Run(ctx context.Context) error {
 			return nil
 		}
 	})
+
 	err := work.Wait()
 	replaced := errors.Is(err, restart.ErrReplaced)
 	if ctx.Err() != nil || replaced {
 		err = nil
 	}
+
 	stopOuter()
 	if e := longLived.Wait(); e != nil && err == nil && ctx.Err() == nil {
 		err = e
@@ -113,12 +126,14 @@ func (n *Node) applyState(s *policy.State) {
 	if s.Index == 0 {
 		return // this node has no state yet
 	}
+
 	before := n.State()
 	n.publisher.SetState(s)
 	n.dns.SetHandOff(needsHandOff(n.State()))
 	if s = n.State(); s != before {
 		n.notifier.ObserveState(before, s)
 	}
+
 	n.cookieKeys.Load(s.Cluster.Cookies)
 	n.vantage.UpdateProbes()
 	var others []string
@@ -179,6 +194,7 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	}
 	var duties sync.WaitGroup
 	defer duties.Wait()
+
 	duties.Go(func() { n.incoming.RunRefresh(ctx, term) })
 	duties.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
 	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime) })

@@ -30,42 +30,54 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 	stops := []func(){stop}
 	nodetest.Eventually(t, "ns1 can sign zones", func() bool { return n1.State().Feature >= feature.Zones })
 	apex := dnszone.MustName("example.test")
+
 	zone, _, err := zonefile.Parse(strings.NewReader("@ 60 SOA ns.test. h.test. 1 3600 600 86400 60\n@ 60 NS ns.test.\n"), apex, "zone", zonefile.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	signing := zonesign.Policy{Name: apex, Parent: &zonesign.ParentSettings{None: true}}
 	order, err := rollover.FirstKeys(zone, signing)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	keys, err := order.Generate(n1)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, body := range []change.Body{change.PutZone{Zone: zone}, change.SignZone{Policy: signing, Keys: keys}} {
 		if out, err := n1.Propose(t.Context(), change.Change{Actor: "test", Body: body}); err != nil || out.Refused != nil {
 			t.Fatal(err, out.Refused)
 		}
 	}
+
 	nodetest.Eventually(t, "ns1 signs by its own clock", func() bool { return signsAt(n1, 0) })
 	for _, name := range []string{"ns2", "ns3"} {
 		cfg := nodetest.NodeConfig(t, name, first.Cluster.Listen)
 		if err := cfg.Complete(); err != nil {
 			t.Fatal(err)
 		}
+
 		n, err := New(cfg, Options{Token: nodetest.Token, Log: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n.wall = func() time.Time { return time.Now().Add(ahead) }
 		stops = append(stops, nodetest.RunInBackground(t, n))
-		nodetest.Eventually(t, name+" votes", func() bool { m, ok := nodetest.MemberOf(n1, name); return ok && m.Voter })
+		nodetest.Eventually(t, name+" votes", func() bool {
+			m, ok := nodetest.MemberOf(n1, name)
+			return ok && m.Voter
+		})
 	}
+
 	nodetest.Eventually(t, "ns1 signs by its peers' clocks", func() bool { return signsAt(n1, ahead) })
 	for _, stop := range stops {
 		stop()
 	}
+
 	n1, _ = restartNode(t, first)
 	nodetest.Eventually(t, "ns1 signs after a restart alone", func() bool { return signsAt(n1, 0) && n1.Ready() == nil })
 }

@@ -42,6 +42,7 @@ func (l *simLedger) lastAcknowledged() uint64 {
 func (l *simLedger) checkServed(m *simMachine, s *policy.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	at, hash := s.Position(), s.Hash()
 	if s.Cluster.ID == "" {
 		l.w.violation("%s answers by an empty state, of change %d", m.name, s.Index)
@@ -63,12 +64,14 @@ func (l *simLedger) checkServed(m *simMachine, s *policy.State) {
 func (l *simLedger) recordWrite(last uint64, based *uint64, o policy.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if o.Index <= last {
 		l.w.violation("%s was taken as change %d, and %d had been acknowledged when it was begun", o.Request, o.Index, last)
 	}
 	if based != nil && o.Revision != *based+1 {
 		l.w.violation("%s was based on revision %d, and made %d", o.Request, *based, o.Revision)
 	}
+
 	l.acked[o.Request] = o
 	l.newest = max(l.newest, o.Index)
 }
@@ -94,6 +97,7 @@ func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 		if len(nodes) == 0 {
 			continue
 		}
+
 		n := nodes[r.IntN(len(nodes))]
 		if n.state().Cluster.ID == "" {
 			continue
@@ -102,11 +106,13 @@ func (w *simWorld) write(ctx context.Context, r *rand.Rand, request string) {
 			revision := n.state().Revision
 			c.IfMatch = &revision
 		}
+
 		limit, cancel := context.WithCancel(ctx)
 		stop := context.AfterFunc(n.port.up, cancel)
 		o, err := n.store.Load().Propose(limit, c)
 		stop()
 		cancel()
+
 		switch {
 		case n.port.up.Err() != nil: // a killed node returns no response
 		case err == nil:

@@ -74,6 +74,7 @@ func (n *simNet) travel(ctx context.Context, from, to string) error {
 				return ctx.Err()
 			}
 		}
+
 		select {
 		case <-news:
 		case <-ctx.Done():
@@ -132,21 +133,25 @@ func (p *simPort) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 	p.mu.Lock()
 	intact := p.whole
 	p.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(intact, min(timeout, 3*time.Second))
 	defer cancel()
 	if err := errors.Join(p.net.travel(ctx, p.addr, addr), p.net.travel(ctx, addr, p.addr)); err != nil {
 		return nil, err
 	}
+
 	other := p.net.at(addr)
 	if other == nil || other.id != id || other.refuse(p.id) {
 		return nil, errors.New("connection refused")
 	}
+
 	there, back := newSimPipe(p.net, p.addr, addr), newSimPipe(p.net, addr, p.addr)
 	local, far := &simConn{port: p, in: back, out: there}, &simConn{port: other, in: there, out: back}
 	if !p.add(local) || !other.add(far) {
 		_ = local.Close()
 		return nil, peer.ErrCut
 	}
+
 	go func() {
 		late := time.NewTimer(5 * time.Second)
 		defer late.Stop()
@@ -203,9 +208,11 @@ func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]b
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(p.up, cancel)()
+
 	if err := p.net.travel(ctx, p.addr, addr); err != nil {
 		return nil, lost(err)
 	}
+
 	other := p.net.at(addr)
 	if other == nil {
 		return nil, apierr.Errorf(apierr.NotFound, "connection to %s refused", addr)
@@ -213,12 +220,14 @@ func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]b
 	if other.refuse(p.id) {
 		return nil, apierr.Errorf(apierr.Conflict, "%s", simRemoved)
 	}
+
 	other.mu.Lock()
 	fn := other.handlers[name]
 	other.mu.Unlock()
 	if fn == nil {
 		return nil, apierr.Errorf(apierr.NotFound, "there is no call %s at %s", name, addr)
 	}
+
 	type result struct {
 		answer []byte
 		err    error
@@ -233,6 +242,7 @@ func (p *simPort) Call(ctx context.Context, addr, name string, body []byte) ([]b
 			done <- result{answer, err}
 		}
 	}()
+
 	select {
 	case r := <-done:
 		return r.answer, r.err
@@ -288,8 +298,10 @@ func (p *simPipe) send(data []byte) {
 // take reads data that has arrived. If it returns neither data nor an error, more may arrive at due.
 func (p *simPipe) take(b []byte) (n int, due time.Time, news <-chan struct{}, err error) {
 	cut, news := p.net.isCut(p.from, p.to)
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	switch {
 	case p.closed:
 		return 0, due, news, net.ErrClosed
@@ -300,6 +312,7 @@ func (p *simPipe) take(b []byte) (n int, due time.Time, news <-chan struct{}, er
 	case p.packets[0].data == nil:
 		return 0, due, news, io.EOF
 	}
+
 	n = copy(b, p.packets[0].data)
 	if p.packets[0].data = p.packets[0].data[n:]; len(p.packets[0].data) == 0 {
 		p.packets = p.packets[1:]
@@ -319,11 +332,13 @@ func (c *simConn) Read(b []byte) (int, error) {
 	c.mu.Lock()
 	limit := c.limit
 	c.mu.Unlock()
+
 	for {
 		n, due, news, err := c.in.take(b)
 		if n > 0 || err != nil {
 			return n, err
 		}
+
 		if !limit.IsZero() {
 			if !time.Now().Before(limit) {
 				return 0, os.ErrDeadlineExceeded
@@ -332,10 +347,12 @@ func (c *simConn) Read(b []byte) (int, error) {
 				due = limit
 			}
 		}
+
 		var late <-chan time.Time
 		if !due.IsZero() {
 			late = time.After(time.Until(due))
 		}
+
 		select {
 		case <-c.in.more:
 		case <-late:

@@ -77,6 +77,7 @@ func (m *simMachine) run(found bool) *simNode {
 		n.id = fmt.Sprintf("%s-%d", m.name, m.w.ids.Add(1))
 		simWrite(m.dir, map[bool]string{true: simNext, false: datadir.ServerIDFile}[joins], n.id)
 	}
+
 	n.data, n.log = datadir.New(m.dir), m.log.With("id", n.id)
 	var err error
 	n.journal, err = datadir.OpenJournal(n.data, n.log)
@@ -89,6 +90,7 @@ func (m *simMachine) run(found bool) *simNode {
 	written.Go(func() { _ = n.journal.Run(lasting) })
 	all.Go(func() { n.runStore(joins, found) })
 	all.Go(n.runCatchUp)
+
 	go func() {
 		all.Wait()
 		stop()
@@ -120,6 +122,7 @@ func (n *simNode) runStore(joins, found bool) {
 	} else if joins && !n.join() {
 		return
 	}
+
 	cfg := raftstore.Config{
 		Dir: n.data.Path(datadir.RaftDir), ServerID: n.id, LocalAddr: n.m.name, Streams: n.port, Calls: n.port, Logger: n.log, Clocks: n.m.clocks,
 		Bootstrap: first, Initial: n.journal.Initial, Joined: joins, Hold: !found,
@@ -127,27 +130,32 @@ func (n *simNode) runStore(joins, found bool) {
 		OnRestore:     n.journal.Replace,
 		PromoteStable: 300 * time.Millisecond,
 	}
+
 	if n.m.w.compacts { // so often that returning nodes need a snapshot
 		cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = 2*time.Second, 20, 10
 	}
+
 	store, err := raftstore.Open(cfg)
 	simCheck(err)
 	n.store.Store(store)
 	done := make(chan error, 1)
 	var hasLeader sync.WaitGroup
 	defer hasLeader.Wait()
+
 	hasLeader.Go(func() { _ = store.RunAsLeader(n.ctx, n.lead) })
 	hasLeader.Go(func() {
 		for ; n.ctx.Err() == nil; simSleep(n.ctx, 5*time.Second) {
 			_ = store.SyncClock(n.ctx)
 		}
 	})
+
 	go func() { done <- store.Run(n.ctx) }()
 	changed := store.Watch(n.ctx)
 	for {
 		if !store.Held() {
 			n.begin()
 		}
+
 		n.answer()
 		select {
 		case <-changed:
@@ -173,9 +181,11 @@ func (n *simNode) join() bool {
 			if m == n.m {
 				continue
 			}
+
 			ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 			_, err := n.port.Call(ctx, m.name, "join", body)
 			cancel()
+
 			if err == nil {
 				simWrite(n.dir, datadir.ServerIDFile, n.id)
 				_ = os.Remove(n.data.Path(simNext))
@@ -183,6 +193,7 @@ func (n *simNode) join() bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -192,10 +203,12 @@ func (n *simNode) handleJoin(ctx context.Context, _ string, body []byte) ([]byte
 	if store == nil {
 		return nil, apierr.Errorf(apierr.Unavailable, "it has not joined itself")
 	}
+
 	var next policy.Member
 	if err := json.Unmarshal(body, &next); err != nil {
 		return nil, err
 	}
+
 	for id, m := range store.State().Members.All {
 		if m.Node == next.Node && id != next.ID {
 			if err := n.expel(ctx, id); err != nil {
@@ -203,6 +216,7 @@ func (n *simNode) handleJoin(ctx context.Context, _ string, body []byte) ([]byte
 			}
 		}
 	}
+
 	if _, err := store.Propose(ctx, change.Change{Actor: "test", Body: change.PutMember{Member: next}}); err != nil {
 		return nil, err
 	}
@@ -243,6 +257,7 @@ func (n *simNode) begin() {
 func (n *simNode) answer() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	s := n.state()
 	last := len(n.answers) - 1
 	if !n.begun || s.Index == 0 || n.removed.Load() || n.port.up.Err() != nil || (last >= 0 && n.answers[last].at == s.Position()) {
@@ -251,6 +266,7 @@ func (n *simNode) answer() {
 	if last < 0 && n.journal.Initial == nil && s.Index < n.least {
 		n.m.w.violation("%s is new, and begins to answer by change %d; %d was acknowledged when it started", n.m.name, s.Index, n.least)
 	}
+
 	n.answers = append(n.answers, simAnswer{s.Position(), time.Now()})
 	n.m.w.ledger.checkServed(n.m, s)
 }
@@ -276,12 +292,15 @@ func (n *simNode) handleProgress(_ context.Context, _ string, body []byte) ([]by
 	if err := json.Unmarshal(body, &from); err != nil {
 		return nil, err
 	}
+
 	p := simProgress{At: n.state().Position()}
 	if p.At.Index == 0 {
 		return nil, apierr.Errorf(apierr.Unavailable, "it has no state yet")
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if i := slices.IndexFunc(n.answers, func(a simAnswer) bool { return from.Before(a.at) }); i >= 0 {
 		p.Beyond = time.Since(n.answers[i].since)
 	}
@@ -299,6 +318,7 @@ func (n *simNode) fetchProgress(ctx context.Context, addr string) (membership.Pr
 		}
 		return membership.Progress{}, err
 	}
+
 	var p simProgress
 	err = json.Unmarshal(reply, &p)
 	return membership.Progress{At: p.At, AheadFor: p.Beyond}, err
@@ -308,7 +328,10 @@ func (n *simNode) fetchProgress(ctx context.Context, addr string) (membership.Pr
 func (n *simNode) runCatchUp() {
 	a := membership.CatchUp{
 		HasStoredState: n.journal.Complete, PeerAddrs: n.peerAddrs, FetchProgress: n.fetchProgress, StartServing: n.begin,
-		HasLeader: func() bool { store := n.store.Load(); return store != nil && store.Status().Leader != "" },
+		HasLeader: func() bool {
+			store := n.store.Load()
+			return store != nil && store.Status().Leader != ""
+		},
 		Position: func() policy.Position {
 			if store := n.store.Load(); store != nil {
 				return n.journal.RecoveredPosition(store.ReplicatedPosition())
@@ -322,8 +345,12 @@ func (n *simNode) runCatchUp() {
 				n.begin()
 			}
 		},
-		Finished: func() bool { store := n.store.Load(); return n.removed.Load() || (store != nil && !store.Held()) },
+		Finished: func() bool {
+			store := n.store.Load()
+			return n.removed.Load() || (store != nil && !store.Held())
+		},
 	}
+
 	a.Run(n.ctx)
 	for ; n.ctx.Err() == nil && !n.removed.Load(); simSleep(n.ctx, membership.CutOffPoll) {
 		store := n.store.Load()

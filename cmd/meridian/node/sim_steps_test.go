@@ -41,9 +41,11 @@ func (w *simWorld) pickDamageable(m *simMachine, r *rand.Rand) *simMachine {
 			harmed = append(harmed, other)
 		}
 	}
+
 	if len(harmed) == 2 && !m.harmed {
 		m = harmed[r.IntN(2)]
 	}
+
 	m.harmed = true
 	m.kill()
 	return m
@@ -119,6 +121,7 @@ func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
 	default:
 		what = m.flipFile(r)
 	}
+
 	m.start(false)
 	return fmt.Sprintf("%s starts with a flipped bit in %s", m.name, what)
 }
@@ -130,20 +133,27 @@ func (m *simMachine) flipEntry(r *rand.Rand) (what string) {
 	if _, err := os.Stat(path); err != nil {
 		return what
 	}
+
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{NoSync: true})
 	simCheck(err)
 	simCheck(db.Update(func(tx *bbolt.Tx) error {
 		logs := tx.Bucket([]byte("logs"))
 		var keys [][]byte
-		simCheck(logs.ForEach(func(key, _ []byte) error { keys = append(keys, slices.Clone(key)); return nil }))
+		simCheck(logs.ForEach(func(key, _ []byte) error {
+			keys = append(keys, slices.Clone(key))
+			return nil
+		}))
+
 		if len(keys) == 0 {
 			return nil
 		}
+
 		key := keys[r.IntN(len(keys))]
 		value := slices.Clone(logs.Get(key))
 		what = fmt.Sprintf("%s of entry %d of Raft's log", simFlipIn(value, r), binary.BigEndian.Uint64(key))
 		return logs.Put(key, value)
 	}))
+
 	simCheck(db.Close())
 	return what
 }
@@ -159,14 +169,17 @@ func (m *simMachine) flipFile(r *rand.Rand) string {
 			return nil
 		})
 	}
+
 	if len(files) == 0 {
 		return "nothing"
 	}
+
 	path := files[r.IntN(len(files))]
 	b, err := os.ReadFile(path)
 	if len(b) == 0 {
 		return "nothing"
 	}
+
 	what := simFlipIn(b, r)
 	simCheck(errors.Join(err, os.WriteFile(path, b, 0o600)))
 	return what + " of " + strings.TrimPrefix(path, m.dir+"/")
@@ -190,9 +203,11 @@ func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
 			break
 		}
 	}
+
 	if r.IntN(2) == 0 {
 		m.wipe()
 	}
+
 	m.start(false)
 	return fmt.Sprintf("%s is removed (%s) and started", m.name, why)
 }

@@ -115,6 +115,7 @@ func (m *simMachine) kill() {
 	if n == nil {
 		return
 	}
+
 	synctest.Wait()
 	old := m.dir
 	m.wipe()
@@ -148,6 +149,7 @@ func (w *simWorld) checkHealthy() error {
 	if len(nodes) < len(w.machines) {
 		return fmt.Errorf("%d nodes run", len(nodes))
 	}
+
 	want := nodes[0].state().Index
 	for _, n := range nodes {
 		st := n.store.Load().Status()
@@ -157,11 +159,13 @@ func (w *simWorld) checkHealthy() error {
 				voters++
 			}
 		}
+
 		if st.Problem != "" || voters != len(nodes) || len(st.Servers) != voters || n.state().Index != want || n.servedIndex() != want {
 			return fmt.Errorf("%s is at %d and answers by %d, %s is at %d; %d of %d vote, and the leader is %q; %s",
 				n.m.name, n.state().Index, n.servedIndex(), nodes[0].m.name, want, voters, len(st.Servers), st.Leader, st.Problem)
 		}
 	}
+
 	return nil
 }
 
@@ -171,6 +175,7 @@ func (w *simWorld) repair() error {
 	for _, m := range w.machines {
 		m.ahead.Store(0)
 	}
+
 	since := map[*simMachine]time.Time{} // when each lost its leader
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		err := w.checkHealthy()
@@ -180,12 +185,14 @@ func (w *simWorld) repair() error {
 		if time.Now().After(deadline) {
 			return errors.Join(errors.New("the cluster does not become whole"), err)
 		}
+
 		for _, m := range w.machines {
 			n := m.node.Load()
 			if n == nil {
 				m.start(false)
 				continue
 			}
+
 			store := n.store.Load()
 			if store == nil || (store.Status().Leader != "" && !n.removed.Load()) {
 				delete(since, m)
@@ -197,10 +204,12 @@ func (w *simWorld) repair() error {
 			if time.Since(since[m]) < 6*time.Second && !n.removed.Load() {
 				continue
 			}
+
 			problem, _, _ := strings.Cut(store.Status().Problem, "\n")
 			if !m.harmed {
 				return fmt.Errorf("%s, whose disk was never harmed, has no part in Raft: %s", m.name, problem)
 			}
+
 			m.log.Info("this machine joins again", "removed", n.removed.Load(), "problem", problem)
 			m.kill()
 			if n.removed.Load() {
@@ -208,6 +217,7 @@ func (w *simWorld) repair() error {
 			} else {
 				m.deleteRaftDir()
 			}
+
 			m.start(false)
 			delete(since, m)
 		}

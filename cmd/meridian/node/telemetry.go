@@ -33,6 +33,7 @@ func (n *Node) registerMetrics() {
 		at, _, _ := n.publisher.Position()
 		return float64(at.Index)
 	})
+
 	gauge("published_timestamp_seconds", "When the view that queries are answered from was published.", func() float64 {
 		_, on, _ := n.publisher.Position()
 		if on.IsZero() {
@@ -40,22 +41,26 @@ func (n *Node) registerMetrics() {
 		}
 		return float64(on.UnixNano()) / float64(time.Second)
 	})
+
 	gauge("journal_index", "Raft index up to which this node's own journal is on disk.", func() float64 {
 		at, _, _ := n.journal.Durable()
 		return float64(at.Index)
 	})
+
 	gauge("journal_failed", "1 while the journal cannot be written: a restart without peers would serve older data.", func() float64 {
 		if _, _, err := n.journal.Durable(); err != nil {
 			return 1
 		}
 		return 0
 	})
+
 	gauge("compile_failed", "1 while the newest state cannot be compiled and an older one is served.", func() float64 {
 		if _, _, err := n.publisher.Position(); err != nil {
 			return 1
 		}
 		return 0
 	})
+
 	gauge("backup_timestamp_seconds", "Time of this node's latest scheduled backup; 0 if there is none.", n.backups.LatestUnix)
 	gauge("backup_failed", "1 while this node's scheduled backups are failing.", func() float64 {
 		if n.backups.LastError() != nil {
@@ -63,6 +68,7 @@ func (n *Node) registerMetrics() {
 		}
 		return 0
 	})
+
 	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
 		func() float64 { return float64(n.State().StaleSignals(time.Now().UnixNano())) })
 	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
@@ -72,6 +78,7 @@ func (n *Node) registerMetrics() {
 	n.registry.MustRegister(n.evidence.Collector())
 	n.registry.MustRegister(dnssec.NewCollector(n.State))
 	n.openTelemetry()
+
 	n.registry.MustRegister(reload.ExpiryGauge("cluster", func() time.Time {
 		if id := n.port.Identity(); id != nil {
 			return id.Expires()
@@ -104,6 +111,7 @@ func (n *Node) openTelemetry() {
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",
 		ConstLabels: prometheus.Labels{"node": n.cfg.Node, "region": n.cfg.Region, "version": n.opts.Version},
 	}, func() float64 { return 1 }))
+
 	t.demand = &traffic.Demand{
 		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log,
 		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
@@ -112,10 +120,12 @@ func (n *Node) openTelemetry() {
 			return err
 		},
 	}
+
 	t.demand.RegisterHandlers(n.port)
 	n.registry.MustRegister(t.demand)
 	n.drillEnv.Demand, n.drillEnv.WithObserved = t.demand.Merged, t.demand.WithObserved
 	t.loads = n.residual
+
 	if n.cfg.Dnstap != nil {
 		t.dnstap = dnstap.New(*n.cfg.Dnstap, n.dns, n.cfg.Node, n.opts.Version, n.log)
 		n.registry.MustRegister(t.dnstap)

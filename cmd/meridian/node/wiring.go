@@ -42,6 +42,7 @@ func newNode(cfg Config, opts Options) *Node {
 		dir: datadir.New(cfg.DataDir), events: events.New(cfg.Node), resolver: hostnames.NewResolver(cfg.Probing.Resolvers),
 		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
 	}
+
 	n.vantage = &vantage.Vantage{State: n.State, ID: n.id.Get, Removed: func() bool { return n.members.IsRemoved() }, Reports: vantage.NewReportTable()}
 	n.peers = &rpc.Client{
 		Self: n.id.Get, Silence: n.vantage.Reports.Silence,
@@ -49,6 +50,7 @@ func newNode(cfg Config, opts Options) *Node {
 			return rpc.CallJSON(ctx, n.port, addr, name, in, out)
 		},
 	}
+
 	n.leaders = membership.NewLeaderTracker(membership.LeaderDeps{
 		State: n.State, ID: n.id.Get, Emit: n.events.Emit,
 		OnElected: func(previous string, term uint64) { n.notifier.LeaderChanged(previous, term) },
@@ -83,6 +85,7 @@ func (n *Node) connectCluster() {
 		Publisher: n.publisher, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.RecordState(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})
+
 	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}
 	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver}
 	n.beacons = &traffic.BeaconAggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}

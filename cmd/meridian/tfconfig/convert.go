@@ -78,6 +78,7 @@ func (s *Shape) ToAPI(v any, at string, p *apierr.Problems) any {
 				out[name] = v[name]
 			}
 		}
+
 		return out
 	case []any:
 		if s.ListItems == nil {
@@ -103,6 +104,7 @@ func (s *Shape) ToAPI(v any, at string, p *apierr.Problems) any {
 			return strconv.FormatBool(v)
 		}
 	}
+
 	return v
 }
 
@@ -111,10 +113,12 @@ func (s *Shape) suggest(name string) string {
 	if f := s.Field(name); f != nil {
 		return "write " + f.Name
 	}
+
 	var names []string
 	for _, f := range s.Fields {
 		names = append(names, f.Name)
 	}
+
 	if names == nil {
 		return "this object takes none"
 	}
@@ -138,6 +142,7 @@ func (s *Shape) FromAPI(v any) any {
 		}
 		return out
 	}
+
 	return v
 }
 
@@ -167,6 +172,7 @@ func (s *Shape) Locate(pointer string) (attribute, path string) {
 	if f == nil {
 		return "", ""
 	}
+
 	path, s = f.Name, f.Shape
 	for _, key := range keys[1:] {
 		key = strings.NewReplacer("~1", "/", "~0", "~").Replace(key)
@@ -180,5 +186,6 @@ func (s *Shape) Locate(pointer string) (attribute, path string) {
 			path += "." + key
 		}
 	}
+
 	return f.Name, path
 }

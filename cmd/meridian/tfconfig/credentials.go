@@ -31,6 +31,7 @@ func canonicalTSIGKey(o Object) (Object, error) {
 	if err := Decode(o, &k); err != nil {
 		return nil, err
 	}
+
 	k.Algorithm = strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(k.Algorithm), "."), ".sig-alg.reg.int")
 	if k.Algorithm == tsigkey.DefaultAlgorithm {
 		k.Algorithm = ""
@@ -38,6 +39,7 @@ func canonicalTSIGKey(o Object) (Object, error) {
 	if k.UpdatesPerMinute == tsigkey.DefaultUpdateRate {
 		k.UpdatesPerMinute = 0
 	}
+
 	var grants []tsigkey.Grant
 	for i, text := range k.Grants {
 		g, err := zonefile.ParseGrant(text)
@@ -46,6 +48,7 @@ func canonicalTSIGKey(o Object) (Object, error) {
 		}
 		grants = append(grants, g)
 	}
+
 	k.Grants = zonefile.FormatGrants(grants)
 	return ObjectOf(k), nil
 }

@@ -36,10 +36,12 @@ func Write(blocks []Block) string {
 		for n := 2; taken[address]; n++ {
 			address = fmt.Sprint(base, "_", n)
 		}
+
 		taken[address], addresses[i], w.addresses[Target{b.Resource.Name, id}] = true, address, address
 		if provider, ok := b.Object["provider"].(string); ok && b.Resource.Name == "region" {
 			w.regions[provider] = append(w.regions[provider], Target{"region", id})
 		}
+
 		if b.Resource.Name == "pool" {
 			Walk(b.Object, "", func(key string, leaf any) {
 				if region, ok := leaf.(string); ok && key == "region" {
@@ -48,17 +50,21 @@ func Write(blocks []Block) string {
 			})
 		}
 	}
+
 	bodies := make([]string, len(blocks))
 	for i, b := range blocks {
 		bodies[i] = w.body(b)
 	}
+
 	var out strings.Builder
 	for i, b := range blocks {
 		if b.Import {
 			fmt.Fprintf(&out, "\nimport {\n  to = %s\n  id = %s\n}\n", addresses[i], Quote(b.Resource.ID(b.Object)))
 		}
+
 		typ, name, _ := strings.Cut(addresses[i], ".")
 		fmt.Fprintf(&out, "\nresource %q %q {\n%s", typ, name, bodies[i])
+
 		// Its users must let go of an object before it is deleted. But a CNAME cannot be created beside the records that
 		// it replaces.
 		if w.used[addresses[i]] && b.Resource.Name != "zone" && b.Resource.Name != "record_set" {
@@ -66,6 +72,7 @@ func Write(blocks []Block) string {
 		}
 		out.WriteString("}\n")
 	}
+
 	return out.String()
 }
 
@@ -103,22 +110,26 @@ func (w *writer) body(b Block) string {
 	w.resource, w.referred = b.Resource, map[string]bool{}
 	text := alignMembers(w.members(b.Resource.Shape, b.Object, "  "), "  ")
 	var others []string
+
 	targets := b.Resource.Targets(b.Object)
 	for _, t := range append(slices.Clone(targets), Target{b.Resource.Name, b.Resource.ID(b.Object)}) {
 		if t.Resource == "provider" { // it exists only as long as a region names it
 			targets = append(targets, w.regions[t.ID]...)
 		}
 	}
+
 	for _, t := range slices.Clone(targets) {
 		if t.Resource == "region" && b.Resource.Name != "provider" { // the targets of drills and rules must have endpoints
 			targets = append(targets, w.pools[t.ID]...)
 		}
 	}
+
 	for _, t := range targets {
 		if address := w.addresses[t]; address != "" && !w.referred[address] {
 			others, w.referred[address] = append(others, address), true
 		}
 	}
+
 	maps.Copy(w.used, w.referred)
 	if slices.Sort(others); others != nil {
 		text += "\n  depends_on = [" + strings.Join(others, ", ") + "]\n"
@@ -137,6 +148,7 @@ func (w *writer) members(s *Shape, o Object, indent string) (list []member) {
 			list = append(list, member{f.Name, w.value(f.Shape, f.Key, v, indent)})
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		if s.Field(key) == nil {
 			name, shape := s.member(key)
@@ -157,16 +169,19 @@ func alignMembers(list []member, indent string) string {
 		if n < 0 {
 			n = len(list)
 		}
+
 		n = max(n, 1)
 		width := 0
 		for _, m := range list[:n] {
 			width = max(width, len([]rune(m.name)))
 		}
+
 		for _, m := range list[:n] {
 			fmt.Fprintf(&out, "%s%-*s = %s\n", indent, width, m.name, m.value)
 		}
 		list = list[n:]
 	}
+
 	return out.String()
 }
 
@@ -184,6 +199,7 @@ func (w *writer) value(s *Shape, key string, v any, indent string) string {
 		for _, m := range list {
 			parts = append(parts, m.name+" = "+m.value)
 		}
+
 		if len(list) == 0 {
 			return "{}"
 		} else if line := "{ " + strings.Join(parts, ", ") + " }"; fits(line) {
@@ -209,6 +225,7 @@ func (w *writer) value(s *Shape, key string, v any, indent string) string {
 	case nil:
 		return "null"
 	}
+
 	return fmt.Sprint(v)
 }
 
@@ -232,5 +249,6 @@ func Quote(text string) string {
 			out.WriteRune(c)
 		}
 	}
+
 	return `"` + out.String() + `"`
 }

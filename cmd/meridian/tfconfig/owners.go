@@ -28,6 +28,7 @@ func SplitOwner(o Object) Owned {
 	out := Owned{Object: maps.Clone(o)}
 	out.Owner, _ = o[ownerKey].(string)
 	delete(out.Object, ownerKey)
+
 	if list, ok := o["endpoints"].([]any); ok {
 		own := []any{}
 		for _, item := range list {
@@ -41,5 +42,6 @@ func SplitOwner(o Object) Owned {
 		}
 		out.Object["endpoints"] = own
 	}
+
 	return out
 }

@@ -68,6 +68,7 @@ var resources = sync.OnceValue(func() []*Resource {
 		}
 		list = append(list, r)
 	}
+
 	derive := func(description, schema, without string, first ...Field) *Shape {
 		fields := slices.DeleteFunc(slices.Concat(first, schemas.named(schema).Fields), func(f Field) bool { return f.Key == without })
 		return &Shape{Description: description, Object: true, Fields: fields}
@@ -112,6 +113,7 @@ func (r *Resource) ID(o Object) string {
 				v = list[0]
 			}
 		}
+
 		switch {
 		case v == nil:
 			continue
@@ -124,6 +126,7 @@ func (r *Resource) ID(o Object) string {
 		}
 		parts = append(parts, fmt.Sprint(v))
 	}
+
 	id, _ := r.ParseID(strings.Join(parts, "/"))
 	return id
 }
@@ -150,6 +153,7 @@ func (r *Resource) ParseID(id string) (string, error) {
 			return "", fmt.Errorf("%q does not name an endpoint; write POOL/NAME", id)
 		}
 	}
+
 	if id == "" {
 		return "", errors.New("the name is empty")
 	}
@@ -188,14 +192,17 @@ func canonicalObject(kind policy.ObjectKind, o Object) (Object, error) {
 	if err := Decode(o, v); err != nil {
 		return nil, err
 	}
+
 	var c policy.Config
 	kind.Add(&c, v)
 	if err := document.CheckObjects(&c); err != nil {
 		return nil, trimPointers(err, "/"+kind.List+"/0")
 	}
+
 	for _, normalized := range kind.In(&c) {
 		o = ObjectOf(normalized)
 	}
+
 	if list, _ := o["endpoints"].([]any); len(list) == 0 {
 		delete(o, "endpoints")
 	}
@@ -209,10 +216,12 @@ func canonicalEndpoint(o Object) (Object, error) {
 	endpoint := maps.Clone(o)
 	delete(endpoint, "pool")
 	kind, _ := policy.FindObjectKind("pool")
+
 	pool, err := canonicalObject(kind, Object{"endpoints": []any{endpoint}})
 	if err != nil {
 		return nil, trimPointers(err, "/endpoints/0")
 	}
+
 	endpoint = pool["endpoints"].([]any)[0].(Object)
 	endpoint["pool"] = o["pool"]
 	return endpoint, nil

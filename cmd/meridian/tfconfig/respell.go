@@ -24,6 +24,7 @@ func respell(current, meaning, spelling any) any {
 	if reflect.DeepEqual(current, meaning) {
 		return spelling
 	}
+
 	switch current := current.(type) {
 	case Object:
 		meaning, _ := meaning.(Object)
@@ -44,5 +45,6 @@ func respell(current, meaning, spelling any) any {
 		}
 		return out
 	}
+
 	return current
 }

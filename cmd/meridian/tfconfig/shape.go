@@ -112,6 +112,7 @@ func (r *shapeReader) read(text json.RawMessage) (*Shape, string) {
 	} else {
 		r.add(s, text)
 	}
+
 	return s, cmp.Or(in.Description, s.Description)
 }
 
@@ -123,9 +124,11 @@ func (r *shapeReader) add(s *Shape, text json.RawMessage) {
 	if in.Ref != "" {
 		r.add(s, r.schemas[path.Base(in.Ref)])
 	}
+
 	for _, part := range slices.Concat(in.OneOf, in.AnyOf, in.AllOf) {
 		r.add(s, part)
 	}
+
 	is := func(name string) bool { return bytes.Contains(in.Type, []byte(name)) }
 	s.String = s.String || is("string")
 	s.Number = s.Number || is("integer") || is("number")
@@ -133,14 +136,17 @@ func (r *shapeReader) add(s *Shape, text json.RawMessage) {
 	if in.Items != nil {
 		s.ListItems, _ = r.read(in.Items)
 	}
+
 	if bytes.HasPrefix(in.AdditionalProperties, []byte("{")) {
 		s.MapEntries, _ = r.read(in.AdditionalProperties)
 	} else if is("object") {
 		s.Object = true
 	}
+
 	if in.Properties == nil {
 		return
 	}
+
 	d := json.NewDecoder(bytes.NewReader(in.Properties)) // a map would lose the order
 	_, err := d.Token()
 	for must(err); d.More(); {
@@ -148,10 +154,12 @@ func (r *shapeReader) add(s *Shape, text json.RawMessage) {
 		must(err)
 		var property json.RawMessage
 		must(d.Decode(&property))
+
 		f := Field{Key: key.(string)}
 		if f.Key == ownerKey { // the provider sets it
 			continue
 		}
+
 		f.Name, f.Required = attributeName(f.Key), slices.Contains(in.Required, f.Key)
 		f.Shape, f.Description = r.read(property)
 		s.Fields = append(s.Fields, f)

@@ -61,6 +61,7 @@ func DecodeZone(o Object) (Zone, error) {
 	if len(z.Nameservers) == 0 {
 		return z, invalid("/nameservers", "a zone needs at least one nameserver")
 	}
+
 	slices.SortFunc(z.Nameservers, func(a, b dnszone.Name) int { return cmp.Compare(a.String(), b.String()) })
 	z.Nameservers = slices.Compact(z.Nameservers)
 	d := z.defaults()
@@ -134,14 +135,17 @@ func canonicalRecordSet(o Object) (Object, error) {
 	if err := Decode(o, &set); err != nil {
 		return nil, err
 	}
+
 	name, err := nameInZone(set.Zone, set.Name)
 	if err != nil {
 		return nil, invalid("/name", "%v", err)
 	}
+
 	typ, err := zonefile.ParseType(set.Type)
 	if err == nil {
 		err = zonefile.CheckStorable(typ)
 	}
+
 	switch {
 	case err != nil:
 		return nil, invalid("/type", "%v", err)
@@ -150,6 +154,7 @@ func canonicalRecordSet(o Object) (Object, error) {
 	case len(set.Records) == 0:
 		return nil, invalid("/records", "a record set needs at least one record")
 	}
+
 	for i, text := range set.Records {
 		data, err := zonefile.ParseValue(typ, text)
 		if err == nil {
@@ -159,6 +164,7 @@ func canonicalRecordSet(o Object) (Object, error) {
 			return nil, invalid(fmt.Sprint("/records/", i), "%v", err)
 		}
 	}
+
 	slices.Sort(set.Records)
 	set.Name, set.Type, set.Records = name.String(), zonefile.TypeString(typ), slices.Compact(set.Records)
 	return ObjectOf(set), nil
@@ -190,5 +196,6 @@ func SplitRecordSetID(id string) (zone, name, typ string, err error) {
 			return apex.String(), n.String(), zonefile.TypeString(t), nil
 		}
 	}
+
 	return "", "", "", fmt.Errorf("%q does not name a record set; write ZONE/NAME/TYPE, as in example.com/www.example.com/A", id)
 }

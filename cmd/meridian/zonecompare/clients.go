@@ -31,6 +31,7 @@ func Services(c *policy.Config, clients []netip.Prefix) map[dnszone.Name]Service
 	for i := range c.Templates {
 		templates[c.Templates[i].Name] = &c.Templates[i].Steer
 	}
+
 	services := map[dnszone.Name]Service{}
 	for i := range c.Services {
 		spec, s := &c.Services[i], Service{Clients: clients}
@@ -40,23 +41,28 @@ func Services(c *policy.Config, clients []netip.Prefix) map[dnszone.Name]Service
 			if p == nil {
 				continue
 			}
+
 			for _, e := range p.Endpoints {
 				hostnames, addresses = hostnames || e.IsCNAME(), addresses || !e.IsCNAME()
 			}
+
 			for k := range policy.AnswerKinds {
 				if !slices.Contains(s.Types, k.Type()) && slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.Has(k) }) {
 					s.Types = append(s.Types, k.Type())
 				}
 			}
 		}
+
 		s.Mixed = hostnames && addresses
 		if len(clients) == 0 {
 			s.Clients = appendMatched(worldClients(), &spec.Steer, templates)
 		}
+
 		for _, name := range spec.Owners() {
 			services[name] = s
 		}
 	}
+
 	return services
 }
 
@@ -73,6 +79,7 @@ func appendMatched(list []netip.Prefix, tree *policy.Steering, templates map[str
 	if t := templates[tree.Template]; t != nil {
 		return appendMatched(list, t, templates)
 	}
+
 	_, children := tree.Kind()
 	for i, b := range children {
 		if b.Match != nil && len(b.Match.CIDRs) > 0 {
@@ -82,11 +89,13 @@ func appendMatched(list []netip.Prefix, tree *policy.Steering, templates map[str
 			}
 			list = appendClient(list, netip.PrefixFrom(p.Addr(), max(p.Bits(), usual)))
 		}
+
 		if b.Match != nil && len(b.Match.Countries) > 0 {
 			list = appendClient(list, countrySubnets()[b.Match.Countries[0]])
 		}
 		list = appendMatched(list, &children[i].Steering, templates)
 	}
+
 	return list
 }
 
@@ -111,5 +120,6 @@ var countrySubnets = sync.OnceValue(func() map[string]netip.Prefix {
 			subnets[country], widest[country] = netip.PrefixFrom(a, 24), bits
 		}
 	}
+
 	return subnets
 })

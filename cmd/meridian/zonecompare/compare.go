@@ -104,27 +104,32 @@ const concurrentNames = 8
 func (c *Comparison) Run(ctx context.Context) (*Report, error) {
 	ticker := time.NewTicker(max(time.Second/time.Duration(c.Rate), time.Microsecond))
 	defer ticker.Stop()
+
 	c.turns = ticker.C
 	if soa, err := c.ask(ctx, c.Zone.Name, dns.TypeSOA, netip.Prefix{}); err != nil {
 		return nil, err
 	} else if len(soa.records) == 0 {
 		return nil, fmt.Errorf("%s is not authoritative for %s; give one of the old provider's nameservers, not a resolver", c.Server, c.Zone.Name)
 	}
+
 	listing := c.listing()
 	names := slices.SortedFunc(maps.Keys(listing), func(a, b dnszone.Name) int { return cmp.Compare(a.Key(), b.Key()) })
 	c.total.Store(int64(len(names)))
 	found := make([]findings, len(names))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentNames)
+
 	for i, name := range names {
 		group.Go(func() error {
 			defer c.done.Add(1)
 			return c.compareName(ctx, name, listing[name], &found[i])
 		})
 	}
+
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+
 	r := &Report{
 		Zone: c.Zone.Name.String(), Server: c.Server, Names: len(names), Queries: int(c.queries.Load()), Complete: c.Old != nil,
 		Differences: []Difference{}, Warnings: []string{},
@@ -147,11 +152,13 @@ func (c *Comparison) listing() Listing {
 			l.Add(name, typ)
 		}
 	}
+
 	for name, types := range c.Old {
 		for _, typ := range types {
 			l.Add(name, typ)
 		}
 	}
+
 	maps.DeleteFunc(l, func(name dnszone.Name, _ []uint16) bool { return !name.Under(c.Zone.Name) })
 	for name, types := range l {
 		more := commonTypes[:2] // a provider's file or transfer may omit steered addresses
@@ -164,6 +171,7 @@ func (c *Comparison) listing() Listing {
 			}
 		}
 	}
+
 	return l
 }
 
@@ -176,6 +184,7 @@ func (c *Comparison) compareName(ctx context.Context, name dnszone.Name, types [
 			service.Clients = worldClients()
 		}
 	}
+
 	for _, typ := range slices.Sorted(slices.Values(types)) {
 		address := typ == dns.TypeA || typ == dns.TypeAAAA
 		switch {
@@ -190,10 +199,12 @@ func (c *Comparison) compareName(ctx context.Context, name dnszone.Name, types [
 		default:
 			err = c.compareStatic(ctx, name, typ, f)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -220,10 +231,12 @@ func (c *Comparison) compareStatic(ctx context.Context, name dnszone.Name, typ u
 	if err != nil {
 		return err
 	}
+
 	own, err := c.staticAnswer(ctx, name, typ)
 	if err != nil {
 		return err
 	}
+
 	switch same := slices.Equal(old.records, own.records) && !old.failed; {
 	case own.steered && c.isSteered(name):
 		// A service that answers with a CNAME does so for every type, and has been compared under type A.
@@ -235,6 +248,7 @@ func (c *Comparison) compareStatic(ctx context.Context, name dnszone.Name, typ u
 	case own.ttl != 0 && old.ttl != own.ttl:
 		f.warn("%s %s has a TTL of %d s at the old server and %d s in Meridian", name, strings.Fields(own.records[0])[0], old.ttl, own.ttl)
 	}
+
 	return nil
 }
 
@@ -267,16 +281,19 @@ func (c *Comparison) staticAnswer(ctx context.Context, name dnszone.Name, typ ui
 	if (o == nil && c.delegation(name) == "") || c.isSteered(name) {
 		return c.possibleAnswers(ctx, name, typ, netip.Prefix{})
 	}
+
 	own := possible{reply: reply{status: "NODATA"}}
 	if o == nil {
 		return own, nil
 	}
+
 	if set := cmp.Or(o.Find(typ), o.Find(dns.TypeCNAME)); set != nil {
 		for _, data := range set.Data {
 			own.records = append(own.records, recordText(set.Type, data))
 		}
 		own.ttl = set.TTL
 	}
+
 	slices.Sort(own.records)
 	return own, nil
 }

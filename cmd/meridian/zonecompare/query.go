@@ -34,17 +34,20 @@ func (c *Comparison) exchange(ctx context.Context, query *dns.Msg) (response *dn
 		if truncated && network == "udp" {
 			continue
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-c.turns:
 		}
+
 		c.queries.Add(1)
 		response, _, err = (&dns.Client{Net: network, Timeout: queryTimeout}).ExchangeContext(ctx, query, c.Server)
 		if truncated = response != nil && response.Truncated; err == nil && !truncated {
 			break
 		}
 	}
+
 	if q := query.Question[0]; err != nil {
 		return nil, fmt.Errorf("%s did not answer %s %s (%w); check the address, or try a lower --rate", c.Server, q.Name, dns.Type(q.Qtype), err)
 	}
@@ -63,10 +66,12 @@ func (c *Comparison) ask(ctx context.Context, name dnszone.Name, typ uint16, cli
 		}
 		query.IsEdns0().Option = []dns.EDNS0{subnet}
 	}
+
 	response, err := c.exchange(ctx, query)
 	if err != nil {
 		return r, err
 	}
+
 	records := response.Answer
 	switch r.status = dns.RcodeToString[response.Rcode]; {
 	case response.Rcode == dns.RcodeSuccess && !response.Authoritative && len(records) == 0:
@@ -76,14 +81,17 @@ func (c *Comparison) ask(ctx context.Context, name dnszone.Name, typ uint16, cli
 	case response.Rcode != dns.RcodeNameError && len(records) == 0:
 		r.failed = true
 	}
+
 	if typ == dns.TypeSOA && !response.Authoritative {
 		return r, nil
 	}
+
 	for _, rr := range records {
 		h := rr.Header()
 		if owner, _ := dnszone.ParseName(h.Name); owner != name || (h.Rrtype != typ && h.Rrtype != dns.TypeCNAME) {
 			continue
 		}
+
 		wire := make([]byte, dns.Len(rr)+1)
 		n, err := dns.PackRR(rr, wire, 0, nil, false) // updates h.Rdlength
 		if err != nil {
@@ -91,12 +99,14 @@ func (c *Comparison) ask(ctx context.Context, name dnszone.Name, typ uint16, cli
 		}
 		r.records, r.ttl = append(r.records, recordText(h.Rrtype, wire[n-int(h.Rdlength):n])), h.Ttl
 	}
+
 	if opt := response.IsEdns0(); opt != nil {
 		r.scoped = slices.ContainsFunc(opt.Option, func(o dns.EDNS0) bool {
 			subnet, ok := o.(*dns.EDNS0_SUBNET)
 			return ok && subnet.SourceScope > 0
 		})
 	}
+
 	slices.Sort(r.records)
 	return r, nil
 }
@@ -121,16 +131,19 @@ func Transfer(ctx context.Context, server string, zone dnszone.Name, key *Key) (
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	transfer, query := &dns.Transfer{Conn: &dns.Conn{Conn: conn}, ReadTimeout: 10 * time.Second}, new(dns.Msg).SetAxfr(zone.FQDN())
 	if key != nil {
 		name := dns.CanonicalName(key.Name)
 		transfer.TsigSecret = map[string]string{name: key.Secret}
 		query.SetTsig(name, dns.CanonicalName(key.Algorithm), 300, time.Now().Unix())
 	}
+
 	messages, err := transfer.In(query, server)
 	if err != nil {
 		return nil, err
 	}
+
 	listing := Listing{}
 	for m := range messages {
 		if m.Error != nil {
@@ -142,6 +155,7 @@ func Transfer(ctx context.Context, server string, zone dnszone.Name, key *Key) (
 			}
 		}
 	}
+
 	if err != nil && strings.Contains(err.Error(), "rcode") { // the library has no error value for this
 		return nil, fmt.Errorf("%s refused it", server)
 	} else if err != nil {

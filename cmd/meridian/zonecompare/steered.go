@@ -37,6 +37,7 @@ func (c *Comparison) possibleAnswers(ctx context.Context, name dnszone.Name, typ
 	if x.Result == "answer" || x.Result == "static" {
 		p.status = "NODATA"
 	}
+
 	for _, share := range x.Distribution {
 		for _, text := range share.Answers {
 			typ := typ
@@ -48,6 +49,7 @@ func (c *Comparison) possibleAnswers(ctx context.Context, name dnszone.Name, typ
 			}
 		}
 	}
+
 	p.records = slices.Sorted(maps.Keys(p.chance))
 	p.mayBeEmpty = c.Services[name].Mixed && typ != dns.TypeA && !slices.ContainsFunc(p.records, func(r string) bool { return !isCNAME(r) })
 	return p, err
@@ -86,15 +88,18 @@ func (c *Comparison) compareSteered(ctx context.Context, name dnszone.Name, typ 
 		if i == 0 {
 			first = own.records
 		}
+
 		varies = varies || !slices.Equal(first, own.records)
 		old, err := c.sampleOld(ctx, name, typ, client, own, &unscoped)
 		if err != nil {
 			return err
 		}
+
 		scoped = scoped || old != &unscoped
 		if agree(name, old, own, f) {
 			continue
 		}
+
 		d := newDifference(name, typ, old.reply, own.reply)
 		at := slices.IndexFunc(found, func(e Difference) bool { return slices.Equal(e.Old, d.Old) && slices.Equal(e.Meridian, d.Meridian) })
 		if at < 0 {
@@ -102,12 +107,14 @@ func (c *Comparison) compareSteered(ctx context.Context, name dnszone.Name, typ 
 		}
 		found[at].Clients = append(found[at].Clients, client.String())
 	}
+
 	for _, d := range found {
 		if len(d.Clients) == len(clients) {
 			d.Clients = nil
 		}
 		f.add(d)
 	}
+
 	if len(found) > 0 && varies && !scoped {
 		f.warn("the old server did not use the client subnet (ECS) for %s; if it steers by location, it answered for this machine's location, so the differences found may not be real", name)
 	}
@@ -126,6 +133,7 @@ func (c *Comparison) sampleOld(ctx context.Context, name dnszone.Name, typ uint1
 		if asked == 1 && r.scoped {
 			old = &sample{}
 		}
+
 		old.add(r)
 		undecided := func(record string) bool {
 			return !own.sticky && !slices.Contains(old.records, record) && float64(old.count) < min(samplesNeeded(own.chance[record]), maxSamples)
@@ -142,6 +150,7 @@ func agree(name dnszone.Name, old *sample, own possible, f *findings) bool {
 	if old.failed || !isSubset(old.records, own.records) {
 		return false
 	}
+
 	for _, record := range own.records {
 		switch {
 		case slices.Contains(old.records, record), own.sticky && (len(old.records) > 0 || own.mayBeEmpty):

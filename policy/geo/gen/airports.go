@@ -19,16 +19,19 @@ func readAirports(dir string) (map[string][2]float64, error) {
 	if err := readJSON(filepath.Join(dir, "airports.json"), &list); err != nil {
 		return nil, err
 	}
+
 	code := regexp.MustCompile(`^[A-Z]{3}$`)
 	airports := map[string][2]float64{}
 	for _, a := range list {
 		if !code.MatchString(a.IATA) {
 			continue
 		}
+
 		lat, err := strconv.ParseFloat(a.Lat, 64)
 		if err != nil {
 			return nil, fmt.Errorf("airport %s: %w", a.IATA, err)
 		}
+
 		lon, err := strconv.ParseFloat(a.Lon, 64)
 		if err != nil {
 			return nil, fmt.Errorf("airport %s: %w", a.IATA, err)
@@ -38,6 +41,7 @@ func readAirports(dir string) (map[string][2]float64, error) {
 		}
 		airports[a.IATA] = [2]float64{lat, lon}
 	}
+
 	return airports, nil
 }
 

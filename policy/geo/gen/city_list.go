@@ -24,13 +24,16 @@ func writeCityList(file string, cities []city) error {
 		if c.country != "US" { // elsewhere, most of GeoNames' division codes are not ISO 3166-2
 			c.admin = ""
 		}
+
 		id := c.name + "\t" + c.country + "\t" + c.admin
 		if listed[id] || (c.population < minPopulation && perCountry[c.country] >= minPerCountry) {
 			continue
 		}
+
 		listed[id] = true
 		perCountry[c.country]++
 		fmt.Fprintf(&out, "%s\t%.2f %.2f %d\n", id, c.lat, c.lon, c.population)
 	}
+
 	return os.WriteFile(file, out.Bytes(), 0o644)
 }

@@ -20,18 +20,21 @@ func cloudRegions(cities []city, airports map[string][2]float64) (map[string][2]
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
+
 		point, key, err := cloudRegion(strings.Split(line, "\t"), cities, airports)
 		if err == nil {
 			if _, twice := regions[key]; twice {
 				err = fmt.Errorf("%s is there twice", key)
 			}
 		}
+
 		if err != nil {
 			problems = append(problems, fmt.Sprintf("clouds.tsv:%d: %v", i+1, err))
 			continue
 		}
 		regions[key] = point
 	}
+
 	if problems != nil {
 		return nil, fmt.Errorf("%s", strings.Join(problems, "\n"))
 	}
@@ -44,6 +47,7 @@ func cloudRegion(fields []string, cities []city, airports map[string][2]float64)
 	if key != strings.ToLower(key) || strings.Count(key, "/") != 1 {
 		return point, key, fmt.Errorf("%q is not provider/region in lower case", key)
 	}
+
 	switch {
 	case len(fields) == 2 && strings.HasPrefix(fields[1], "IATA:"):
 		point, ok := airports[fields[1][len("IATA:"):]]
@@ -56,5 +60,6 @@ func cloudRegion(fields []string, cities []city, airports map[string][2]float64)
 		c, err := findCity(cities, fields[1], admin, fields[3])
 		return [2]float64{c.lat, c.lon}, key, err
 	}
+
 	return point, key, fmt.Errorf("%q: want provider/region, country, division, city, or provider/region, IATA:code", strings.Join(fields, " "))
 }

@@ -44,6 +44,7 @@ func writeCountries(file string, points map[string][2]float64, continents map[st
 		"// countries are in order of their codes: continent, and the population-weighted\n",
 		"// middle (degrees north, degrees east) of the places that GeoNames has in them.\n",
 		"var countries = []country{\n")
+
 	for _, code := range sortedKeys(points) {
 		continent := continents[code]
 		if by, ok := continentByHand[code]; ok {
@@ -54,6 +55,7 @@ func writeCountries(file string, points map[string][2]float64, continents map[st
 		}
 		fmt.Fprintf(&b, "{%q, %q, Point{%s, %s}},\n", code, continent, formatDegrees(points[code][0], 2), formatDegrees(points[code][1], 2))
 	}
+
 	fmt.Fprint(&b, "}\n")
 	return writeGo(file, b.Bytes())
 }
@@ -65,30 +67,36 @@ func writeCountryData(dir, dbip string, points map[string][2]float64) error {
 	if err != nil {
 		return err
 	}
+
 	table, err := geo.Load(b, filepath.Base(dbip))
 	if err != nil {
 		return err
 	}
+
 	data, err := table.EncodeCountries()
 	if err != nil {
 		return err
 	}
+
 	var unlocated []string
 	for _, p := range table.Places()[1:] {
 		if _, ok := points[p.Country]; !ok {
 			unlocated = append(unlocated, p.Country)
 		}
 	}
+
 	if unlocated != nil {
 		return fmt.Errorf("no place for %s: put them into byHand", strings.Join(unlocated, " "))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "country.bin.gz"), data, 0o644); err != nil {
 		return err
 	}
+
 	sum := fmt.Sprintf("%s\npackage geo\n\n// countryDataSum is the SHA-256 of country.bin.gz.\nconst countryDataSum = \"%x\"\n", generatedHeader, sha256.Sum256(data))
 	if err := writeGo(filepath.Join(dir, "country_sum.gen.go"), []byte(sum)); err != nil {
 		return err
 	}
+
 	fmt.Printf("%d networks of %s in %d countries, %d bytes\n", table.Source().Networks,
 		table.Source().Built.Format("2006-01-02"), len(table.Places())-1, len(data))
 	return nil

@@ -27,6 +27,7 @@ func TestCountryCentroids(t *testing.T) {
 	if got := points["AA"]; math.Abs(math.Abs(got[1])-180) > 0.01 || math.Abs(got[0]) > 0.01 {
 		t.Errorf("a country across the antimeridian is at %v", got)
 	}
+
 	checkNear(t, "a country with one peopled city", points["BB"], [2]float64{10, 20})
 	checkNear(t, "a country of unknown populations", points["CC"], [2]float64{0, 15})
 	checkNear(t, "a country with people in the west", points["DD"], [2]float64{0, 0.25})
@@ -53,10 +54,12 @@ func TestReadCities(t *testing.T) {
 	if err := os.WriteFile(file, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	cities, err := readCities(file)
 	if err != nil || len(cities) != 2 {
 		t.Fatalf("%v, %v", cities, err)
 	}
+
 	checkNear(t, "Köln", [2]float64{cities[0].lat, cities[0].lon}, [2]float64{50.93, 6.95})
 	checkNear(t, "Quito", [2]float64{cities[1].lat, cities[1].lon}, [2]float64{-0.22, -78.49})
 	if c, err := findCity(cities, "DE", "", "köln"); err != nil || c.population != 1_000_000 {
@@ -65,6 +68,7 @@ func TestReadCities(t *testing.T) {
 	if _, err := findCity(cities, "DE", "", "Quito"); err == nil {
 		t.Error("Quito is found in Germany")
 	}
+
 	for n := 1; n < len(b); n++ {
 		if err := os.WriteFile(file, b[:n], 0o600); err != nil {
 			t.Fatal(err)
@@ -81,6 +85,7 @@ func TestCloudRegion(t *testing.T) {
 		{name: "Columbus", country: "US", admin: "OH", population: 800_000, lat: 40, lon: -83},
 		{name: "Columbus", country: "US", admin: "OH", population: 1, lat: 41, lon: -80},
 	}
+
 	airports := map[string][2]float64{"AMS": {52.31, 4.76}}
 	for line, want := range map[string][2]float64{
 		"aws/us-east-2\tUS\tOH\tColumbus": {40, -83},
@@ -93,6 +98,7 @@ func TestCloudRegion(t *testing.T) {
 		}
 		checkNear(t, line, point, want)
 	}
+
 	for _, line := range []string{"aws\tIATA:AMS", "AWS/x\tIATA:AMS", "fly/xyz\tIATA:XYZ", "aws/x\tUS\tOH\tParis", "aws/x\tUS"} {
 		if point, _, err := cloudRegion(strings.Split(line, "\t"), cities, airports); err == nil {
 			t.Errorf("%q is at %v", line, point)

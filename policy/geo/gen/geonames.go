@@ -32,6 +32,7 @@ func readCities(file string) ([]city, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var cities []city
 	var lat, lon int64
 	for len(b) > 0 {
@@ -39,6 +40,7 @@ func readCities(file string) ([]city, error) {
 		if n <= 0 || size > uint64(len(b)-n) {
 			return nil, fmt.Errorf("%s: city %d ends after the file", file, len(cities))
 		}
+
 		message := b[n : n+int(size)]
 		b = b[n+int(size):]
 		var c city
@@ -49,6 +51,7 @@ func readCities(file string) ([]city, error) {
 			if number, value, text, message, err = protoField(message); err != nil {
 				return nil, fmt.Errorf("%s: city %d: %w", file, len(cities), err)
 			}
+
 			switch number {
 			case fieldName:
 				c.name = string(text)
@@ -64,9 +67,11 @@ func readCities(file string) ([]city, error) {
 				lat += int64(value>>1) ^ -int64(value&1)
 			}
 		}
+
 		c.lat, c.lon = float64(lat)/1e5, float64(lon)/1e5
 		cities = append(cities, c)
 	}
+
 	return cities, nil
 }
 
@@ -76,11 +81,13 @@ func protoField(b []byte) (number int, value uint64, data, rest []byte, err erro
 	if n <= 0 {
 		return 0, 0, nil, nil, fmt.Errorf("a field without a key")
 	}
+
 	b = b[n:]
 	value, n = binary.Uvarint(b)
 	if n <= 0 {
 		return 0, 0, nil, nil, fmt.Errorf("field %d has no value", key>>3)
 	}
+
 	b = b[n:]
 	switch key & 7 {
 	case 0:
@@ -91,6 +98,7 @@ func protoField(b []byte) (number int, value uint64, data, rest []byte, err erro
 		}
 		return int(key >> 3), 0, b[:value], b[value:], nil
 	}
+
 	return 0, 0, nil, nil, fmt.Errorf("field %d has the unknown wire type %d", key>>3, key&7)
 }
 
@@ -124,6 +132,7 @@ func countryCentroids(cities []city) map[string][2]float64 {
 		weighted[c.country].add(c.lat, c.lon, float64(c.population))
 		plain[c.country].add(c.lat, c.lon, 1)
 	}
+
 	points := map[string][2]float64{}
 	for country, m := range weighted {
 		if m.weight == 0 {
@@ -145,6 +154,7 @@ func findCity(cities []city, country, admin, name string) (city, error) {
 			best = c
 		}
 	}
+
 	if best.name == "" {
 		return city{}, fmt.Errorf("GeoNames has no %s in %s %s", name, country, admin)
 	}

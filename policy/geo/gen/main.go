@@ -18,6 +18,7 @@ func main() {
 	cldr := flag.String("subdivisions", "", "`file` en.json of the cldr-subdivisions-full package")
 	policy := flag.String("policy", "policy", "`folder` of the policy package, which is written to")
 	flag.Parse()
+
 	err := writeSubdivisions(*policy+"/geo/subdivisions.gen.tsv", *cldr)
 	if err == nil {
 		err = run(*dbip, *cityFile, *airportDir, *policy)
@@ -37,10 +38,12 @@ func run(dbip, cityFile, airportDir, policy string) error {
 	if err := writeCityList(policy+"/geo/cities.gen.tsv", cities); err != nil {
 		return err
 	}
+
 	airports, err := readAirports(airportDir)
 	if err != nil {
 		return err
 	}
+
 	regions, err := cloudRegions(cities, airports)
 	if err != nil {
 		return err
@@ -48,11 +51,13 @@ func run(dbip, cityFile, airportDir, policy string) error {
 	if err := writePlaceTable(policy+"/location/place_table.gen.go", airports, regions); err != nil {
 		return err
 	}
+
 	fmt.Printf("%d airports, %d cloud regions\n", len(airports), len(regions))
 	continents, err := readContinents(airportDir)
 	if err != nil {
 		return err
 	}
+
 	points, err := countryPoints(cities)
 	if err != nil {
 		return err

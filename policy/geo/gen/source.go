@@ -15,6 +15,7 @@ func writePlaceTable(file string, airports, regions map[string][2]float64) error
 	var b bytes.Buffer
 	fmt.Fprint(&b, generatedHeader+"\n")
 	fmt.Fprintln(&b, "package location")
+
 	table := func(comment, name string, decimals int, points map[string][2]float64) {
 		fmt.Fprintf(&b, "\n// %s\nvar %s = map[string][2]float64{\n", comment, name)
 		for _, key := range sortedKeys(points) {
@@ -22,6 +23,7 @@ func writePlaceTable(file string, airports, regions map[string][2]float64) error
 		}
 		fmt.Fprintln(&b, "}")
 	}
+
 	table("airports are the coordinates (degrees north, degrees east) of airports by IATA code, from OurAirports.", "airports", 3, airports)
 	table("cloudRegions are the coordinates (degrees north, degrees east) of cloud regions by provider/region: those of\n// the cities the providers publish, from GeoNames.", "cloudRegions", 2, regions)
 	return writeGo(file, b.Bytes())

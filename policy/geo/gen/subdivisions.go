@@ -16,6 +16,7 @@ func writeSubdivisions(file, source string) error {
 	if err != nil {
 		return err
 	}
+
 	var cldr struct {
 		Subdivisions struct {
 			LocaleDisplayNames struct{ Subdivisions map[string]string }
@@ -24,6 +25,7 @@ func writeSubdivisions(file, source string) error {
 	if err := json.Unmarshal(data, &cldr); err != nil {
 		return fmt.Errorf("%s: %w", source, err)
 	}
+
 	names := cldr.Subdivisions.LocaleDisplayNames.Subdivisions
 	var out bytes.Buffer
 	for _, id := range slices.Sorted(maps.Keys(names)) {

@@ -11,6 +11,7 @@ func Bytes(key string, parts ...[]byte) uint64 {
 	for i := range len(key) {
 		h = (h ^ uint64(key[i])) * fnvPrime
 	}
+
 	for _, p := range parts {
 		h = (h ^ 0xff) * fnvPrime
 		for _, c := range p {

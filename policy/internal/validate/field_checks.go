@@ -24,6 +24,7 @@ func UniqueNames[T any](p *apierr.Problems, at string, list []T, name func(T) st
 		}
 		m[n] = i
 	}
+
 	return m
 }
 

@@ -45,10 +45,12 @@ func convertToJSON(from, to string) {
 	if err != nil {
 		log.Fatal(err)
 	}
+
 	var doc yaml.Node
 	if err := yaml.Unmarshal(data, &doc); err != nil {
 		log.Fatal(err)
 	}
+
 	var b bytes.Buffer
 	writeNode(&b, doc.Content[0])
 	b.WriteByte('\n')

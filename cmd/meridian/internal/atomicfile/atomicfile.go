@@ -40,6 +40,7 @@ func Write(path string, opts Options, fill func(f *os.File) error) error {
 	if opts.Durable {
 		return SyncDir(filepath.Dir(path))
 	}
+
 	return nil
 }
 

@@ -17,6 +17,7 @@ func TestWrite(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		failure := errors.New("disk full")
 		err := Write(path, opts, func(f *os.File) error {
 			_, err := f.WriteString("partial")

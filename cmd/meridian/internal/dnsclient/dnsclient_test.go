@@ -26,12 +26,14 @@ func startServer(t *testing.T) string {
 			}
 			_ = w.WriteMsg(r)
 		})
+
 		go func() { ready <- server.ListenAndServe() }()
 		if err := <-ready; err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = server.Shutdown() })
 	}
+
 	return addr
 }
 

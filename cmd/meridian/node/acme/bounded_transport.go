@@ -23,6 +23,7 @@ func (t boundedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	defer res.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(res.Body, maxBodyBytes+1))
 	if err != nil {
 		return nil, err
@@ -30,6 +31,7 @@ func (t boundedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if len(body) > maxBodyBytes {
 		return nil, fmt.Errorf("the response is over the limit of %d MiB", maxBodyBytes>>20)
 	}
+
 	res.Body = io.NopCloser(bytes.NewReader(body))
 	return res, nil
 }

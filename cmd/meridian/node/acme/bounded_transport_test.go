@@ -21,10 +21,12 @@ func TestLongResponsesFail(t *testing.T) {
 		io.WriteString(packed, strings.Repeat(" ", 2*maxBodyBytes))
 	}))
 	defer ca.Close()
+
 	m, err := New(&Config{Names: []string{"example.org"}}, Node{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for path, want := range map[string]string{"/header": "exceeded", "/body": "over the limit of 1 MiB"} {
 		if _, err := m.http.Get(ca.URL + path); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)

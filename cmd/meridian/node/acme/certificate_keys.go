@@ -31,6 +31,7 @@ func (m *Manager) openKey(sealed []byte) (*ecdsa.PrivateKey, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	parsed, err := x509.ParsePKCS8PrivateKey(der)
 	key, ok := parsed.(*ecdsa.PrivateKey)
 	if err == nil && !ok {
@@ -46,6 +47,7 @@ func (m *Manager) TemporaryCertificate() (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	template := &x509.Certificate{
 		Subject:     pkix.Name{CommonName: "Meridian temporary certificate"},
 		DNSNames:    append([]string{"localhost"}, m.want.Names...),
@@ -54,10 +56,12 @@ func (m *Manager) TemporaryCertificate() (*tls.Certificate, error) {
 		NotAfter:    time.Now().AddDate(1, 0, 0),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
+
 	leaf, err := x509.ParseCertificate(der)
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, err
 }

@@ -58,11 +58,13 @@ func (c *Config) Validate(p *apierr.Problems) {
 	if len(c.Names) == 0 || len(c.Names) > maxNames {
 		p.Add("/acme/names", "list 1 to %d names for the certificate (names: [ns1.example.com])", maxNames)
 	}
+
 	for i, name := range c.Names {
 		if _, err := challengeName(name); err != nil || !hostNamePattern.MatchString(normalizeName(name)) {
 			p.Add(fmt.Sprintf("/acme/names/%d", i), "%q is not a host name, such as ns1.example.com or *.ns.example.com", name)
 		}
 	}
+
 	if !c.AgreeTerms {
 		p.Add("/acme/agreeTerms", "read the certificate authority's terms of service, then set agreeTerms: true")
 	}
@@ -72,11 +74,13 @@ func (c *Config) Validate(p *apierr.Problems) {
 	if u, err := url.Parse(c.directory()); err != nil || u.Scheme != "https" || u.Host == "" {
 		p.Add("/acme/directory", "%q is not an https URL", c.Directory)
 	}
+
 	for i, listener := range c.For {
 		if listener != API && listener != DNS {
 			p.Add(fmt.Sprintf("/acme/for/%d", i), "%q is not a listener that can use the certificate; it must be api or dns", listener)
 		}
 	}
+
 	if c.EAB != nil && (c.EAB.ID == "" || c.EAB.KeyFile == "") {
 		p.Add("/acme/eab", `the "eab" section (external account binding) needs both "id" and "keyFile"`)
 	}

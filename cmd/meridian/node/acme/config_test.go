@@ -17,6 +17,7 @@ func TestConfig(t *testing.T) {
 	if good.Validate(&p); len(p) > 0 || good.wantedCertificate().ID != same.wantedCertificate().ID {
 		t.Fatal(p, good.wantedCertificate())
 	}
+
 	bad := Config{Names: []string{"192.0.2.1", "a.*.example", ""}, Email: "ops", Directory: "http://ca.example", For: []string{"ui"}, EAB: &EAB{}}
 	if bad.Validate(&p); len(p) != 8 {
 		t.Errorf("want 8 problems, got %v", p)
@@ -36,6 +37,7 @@ func TestProofLocation(t *testing.T) {
 		}
 		s.Zones.Set(z.Name.Key(), z)
 	}
+
 	s.Fetched.Set(dnszone.MustName("fetched.test").Key(), policy.SecondaryZoneState{})
 	for host, want := range map[string]string{
 		"*.own.test": "_acme-challenge.own.test", "alias.fetched.test": "proof.own.test", "fetched.test": "", "away.own.test": "",

@@ -35,10 +35,12 @@ func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCert
 		}
 	}()
 	defer m.http.CloseIdleConnections()
+
 	client, err := m.login(ctx)
 	if err != nil {
 		return fmt.Errorf("registering an ACME account at %s: %w", m.want.Directory, err)
 	}
+
 	order, err := client.AuthorizeOrder(ctx, acme.DomainIDs(m.want.Names...))
 	if err != nil {
 		return fmt.Errorf("placing the order for the certificate: %w", err)
@@ -46,26 +48,32 @@ func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCert
 	if err := m.solveChallenges(ctx, c, client, order); err != nil {
 		return fmt.Errorf("proving control of the certificate's names to the CA: %w", err)
 	}
+
 	key, sealed, err := m.newKey()
 	if err != nil {
 		return err
 	}
+
 	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: m.want.Names}, key)
 	if err != nil {
 		return err
 	}
+
 	chain, _, err := client.CreateCertFromOrder(ctx, order, csr, true)
 	if err != nil {
 		return fmt.Errorf("fetching the certificate: %w", err)
 	}
+
 	leaf, err := x509.ParseCertificate(chain[0])
 	if err != nil {
 		return err
 	}
+
 	missing := slices.ContainsFunc(m.want.Names, func(name string) bool { return !slices.Contains(leaf.DNSNames, name) })
 	if missing || !key.PublicKey.Equal(leaf.PublicKey) {
 		return errors.New("the certificate that the CA issued is for other names or another key than this node requested")
 	}
+
 	result.Chain, result.Sealed, result.Expires = chain, sealed, leaf.NotAfter.UnixNano()
 	return nil
 }
@@ -77,6 +85,7 @@ func (m *Manager) login(ctx context.Context) (*acme.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	client := &acme.Client{Key: key, HTTPClient: m.http, DirectoryURL: m.want.Directory, UserAgent: "meridian", RetryBackoff: retryBackoff}
 	if _, err = client.GetReg(ctx, ""); errors.Is(err, acme.ErrNoAccount) { // an account binding may work only once
 		_, err = client.Register(ctx, &m.account, acme.AcceptTOS)
@@ -90,6 +99,7 @@ func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Cl
 	if len(order.AuthzURLs) > len(m.want.Names) { // each would add a proof to the state
 		return fmt.Errorf("the CA asks for %d proofs of domain control, but the certificate order has only %d names", len(order.AuthzURLs), len(m.want.Names))
 	}
+
 	var pending []*acme.Challenge
 	zones := map[dnszone.Name]bool{}
 	for _, url := range order.AuthzURLs {
@@ -100,23 +110,27 @@ func (m *Manager) solveChallenges(ctx context.Context, c *claim, client *acme.Cl
 		if auth.Status == acme.StatusValid {
 			continue
 		}
+
 		challenge, zone, err := m.publishProof(ctx, c, client, auth)
 		if err != nil {
 			return err
 		}
 		pending, zones[zone] = append(pending, challenge), true
 	}
+
 	m.awaitPropagation(ctx, zones)
 	for _, challenge := range pending {
 		if _, err := client.Accept(ctx, challenge); err != nil {
 			return err
 		}
 	}
+
 	for _, url := range order.AuthzURLs {
 		if _, err := client.WaitAuthorization(ctx, url); err != nil {
 			return err
 		}
 	}
+
 	_, err := client.WaitOrder(ctx, order.URI)
 	return err
 }
@@ -127,14 +141,17 @@ func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Clien
 	if !slices.Contains(m.want.Names, host) && !slices.Contains(m.want.Names, "*."+host) {
 		return nil, "", fmt.Errorf("the CA asks for proof of control over %q, which is not in acme.names", host)
 	}
+
 	i := slices.IndexFunc(auth.Challenges, func(c *acme.Challenge) bool { return c.Type == "dns-01" })
 	if i < 0 {
 		return nil, "", fmt.Errorf("the CA offers no dns-01 challenge for %s", host)
 	}
+
 	text, err := client.DNS01ChallengeRecord(auth.Challenges[i].Token)
 	if err != nil {
 		return nil, "", err
 	}
+
 	name, zone, err := proofLocation(m.node.State(), host)
 	if err != nil {
 		return nil, "", err
@@ -146,6 +163,7 @@ func (m *Manager) publishProof(ctx context.Context, c *claim, client *acme.Clien
 func (m *Manager) awaitPropagation(ctx context.Context, zones map[dnszone.Name]bool) {
 	ctx, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
+
 	for zone := range zones {
 		if warning := change.NegativeTTLWarning(m.node.State(), zone); warning != "" {
 			m.node.Log.Warn(warning)
@@ -164,6 +182,7 @@ func proofLocation(s *policy.State, host string) (name, zone dnszone.Name, err e
 	if name, err = challengeName(host); err != nil {
 		return "", "", err
 	}
+
 	for range maxAliases {
 		z := s.ZoneFor(name)
 		if z == nil {
@@ -176,7 +195,9 @@ func proofLocation(s *policy.State, host string) (name, zone dnszone.Name, err e
 		if s.Fetched.Has(z.Name.Key()) {
 			return "", "", fmt.Errorf("%s is a secondary zone, so Meridian cannot add the ACME challenge record to it; on its primary, make %s a CNAME into a zone that Meridian owns", z.Name, name)
 		}
+
 		return name, z.Name, nil
 	}
+
 	return "", "", fmt.Errorf("the CNAME records at %s form a loop, or a chain of more than %d", name, maxAliases)
 }

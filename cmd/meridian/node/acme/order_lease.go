@@ -33,10 +33,12 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 			return err
 		}
 	}
+
 	_, account, err := m.newKey()
 	if err != nil {
 		return err
 	}
+
 	c := &claim{m: m, body: change.ClaimCertificate{
 		ID: m.want.ID, Directory: m.want.Directory, Names: m.want.Names, Holder: m.node.Label, Replaces: replaces, Account: account,
 	}}
@@ -45,6 +47,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	} else if err != nil {
 		return err
 	}
+
 	finish := change.FinishCertificate{ID: m.want.ID, Holder: m.node.Label}
 	failure := c.hold(ctx, func(ctx context.Context) error { return m.order(ctx, c, &finish) })
 	if wait := retryAfter(failure); wait > 0 {
@@ -54,6 +57,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 			finish.RetryAfter = wait
 		}
 	}
+
 	_, err = m.propose(ctx, finish)
 	return errors.Join(failure, err)
 }
@@ -77,6 +81,7 @@ func (c *claim) hold(ctx context.Context, work func(context.Context) error) erro
 	var renewer sync.WaitGroup
 	defer renewer.Wait()
 	defer cancel()
+
 	renewer.Go(func() {
 		for sleep(ctx, change.CertificateLease/3) {
 			if errors.Is(c.extend(ctx), errClaimTaken) {

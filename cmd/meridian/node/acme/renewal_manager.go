@@ -64,6 +64,7 @@ func New(c *Config, node Node) (*Manager, error) {
 	if c.Email != "" {
 		m.account.Contact = []string{"mailto:" + c.Email}
 	}
+
 	if c.CA != "" {
 		text, err := os.ReadFile(c.CA)
 		if err != nil {
@@ -74,6 +75,7 @@ func New(c *Config, node Node) (*Manager, error) {
 			return nil, fmt.Errorf("acme.ca: %s has no PEM certificate", c.CA)
 		}
 	}
+
 	if c.EAB != nil {
 		key, err := os.ReadFile(c.EAB.KeyFile)
 		if err == nil {
@@ -84,6 +86,7 @@ func New(c *Config, node Node) (*Manager, error) {
 		}
 		m.account.ExternalAccountBinding = &acme.ExternalAccountBinding{KID: c.EAB.ID, Key: key}
 	}
+
 	return m, nil
 }
 
@@ -112,18 +115,22 @@ func (m *Manager) Problem() error {
 func (m *Manager) LoadCertificate(s *policy.State) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	stored, _ := s.Certificates.Get(m.want.ID)
 	if len(stored.Chain) == 0 || (m.leaf != nil && bytes.Equal(m.leaf.Raw, stored.Chain[0])) {
 		return nil
 	}
+
 	key, err := m.openKey(stored.Sealed)
 	if err != nil {
 		return err
 	}
+
 	leaf, err := x509.ParseCertificate(stored.Chain[0])
 	if err != nil {
 		return err
 	}
+
 	m.leaf, m.problem = leaf, nil
 	m.node.Use(&tls.Certificate{Certificate: stored.Chain, PrivateKey: key, Leaf: leaf})
 	m.node.Log.Info("using a certificate from ACME", "names", stored.Names, "expires", leaf.NotAfter)

@@ -45,6 +45,7 @@ func parseRetryAfter(h http.Header, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(text, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
 		return time.Duration(min(seconds, uint64(change.MaxRetryAfter/time.Second))) * time.Second
 	}
+
 	at, err := http.ParseTime(text)
 	if err != nil {
 		return 0

@@ -47,11 +47,13 @@ func TestOrdersWaitForRetryAfter(t *testing.T) {
 			fmt.Fprintf(w, `{"newNonce": "http://%s/nonce", "newAccount": "http://%[1]s/account", "newOrder": "http://%[1]s/order"}`, r.Host)
 		}))
 		defer ca.Close()
+
 		start := time.Now()
 		state, zone := policy.NewState(), dnszone.New(dnszone.MustName("example.org"))
 		state.Feature, state.Clock = c.level, start.UnixNano()
 		state.Zones.Set(zone.Name.Key(), zone)
 		plain := func(_ string, value []byte) ([]byte, error) { return value, nil }
+
 		m, err := New(&Config{Names: []string{"example.org"}, Directory: ca.URL + "/directory"}, Node{
 			Label: "a", Log: slog.New(slog.DiscardHandler), Seal: plain, Open: plain, State: func() *policy.State { return state },
 			Propose: func(_ context.Context, ch change.Change) (out policy.Outcome, err error) {
@@ -65,6 +67,7 @@ func TestOrdersWaitForRetryAfter(t *testing.T) {
 		if err := m.renew(t.Context(), 0); err == nil {
 			t.Fatalf("%+v: the order succeeded", c)
 		}
+
 		stored, _ := state.Certificates.Get(m.want.ID)
 		if m.renewalDue(stored, start.Add(59*time.Minute).UnixNano()) || !m.renewalDue(stored, time.Now().Add(time.Hour).UnixNano()) {
 			t.Errorf("%+v: this node does not wait for an hour", c)

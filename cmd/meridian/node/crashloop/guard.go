@@ -74,6 +74,7 @@ func (g *Guard) Run(ctx context.Context, clean func() bool) {
 	if err := g.record(g.crashes + 1); err != nil {
 		g.log.Warn("cannot record this start, so a crash loop would go unnoticed", "error", err)
 	}
+
 	if until := g.pausedUntil.Load(); until != nil {
 		g.log.Error(g.Err().Error())
 		if sleep(ctx, time.Until(*until)) {
@@ -81,11 +82,13 @@ func (g *Guard) Run(ctx context.Context, clean func() bool) {
 			g.log.Warn("resuming probes and incoming transfers after a crash loop")
 		}
 	}
+
 	stable := false
 	if ctx.Err() == nil {
 		close(g.released)
 		stable = sleep(ctx, stableAfter)
 	}
+
 	crashes := g.crashes
 	if stable || clean() {
 		crashes = 0

@@ -23,10 +23,12 @@ const never = -1
 func (r processRun) simulate(t *testing.T, dir string) time.Duration {
 	ctx, stop := context.WithTimeout(t.Context(), r.lasts+time.Second)
 	defer stop()
+
 	g, start, waited := New(dir, slog.New(slog.DiscardHandler)), time.Now(), make(chan time.Duration, 1)
 	if paused := r.wait != 0; g.Paused() != paused || (g.Err() != nil) != paused {
 		t.Errorf("at the start, Paused = %v and Err = %v", g.Paused(), g.Err())
 	}
+
 	go g.Run(ctx, func() bool { return !r.fails })
 	go g.Do(ctx, func(context.Context) error {
 		waited <- time.Since(start)
@@ -34,17 +36,21 @@ func (r processRun) simulate(t *testing.T, dir string) time.Duration {
 	})
 	<-time.After(r.lasts)
 	synctest.Wait()
+
 	if g.Paused() != (r.wait == never) {
 		t.Errorf("at the end, Paused = %v", g.Paused())
 	}
+
 	onDisk, err := os.ReadFile(g.path)
 	stop()
 	synctest.Wait()
+
 	if !r.clean && !r.fails && err == nil { // a crash leaves the directory as it was
 		if err := os.WriteFile(g.path, onDisk, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if len(waited) == 0 {
 		return never
 	}

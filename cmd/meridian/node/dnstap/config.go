@@ -28,6 +28,7 @@ func (c *Config) Validate(p *apierr.Problems) {
 	if n := c.sampleEvery(); n < 1 || n > maxEvery {
 		p.Add("/dnstap/every", "dnstap logs one query in every N, and N must be between 1 (every query) and %[2]d, not %[1]d; to turn dnstap off, remove the section", n, maxEvery)
 	}
+
 	const at = "/dnstap/address"
 	network, address := c.collectorAddr()
 	host, port, _ := net.SplitHostPort(address)

@@ -59,7 +59,10 @@ func newFixture(t *testing.T) *fixture {
 	var running sync.WaitGroup
 	running.Go(func() { _ = server.Run(t.Context()) })
 	running.Go(func() { r.sender.Run(t.Context()) })
-	t.Cleanup(func() { running.Wait(); r.listener.Close() })
+	t.Cleanup(func() {
+		running.Wait()
+		r.listener.Close()
+	})
 	return r
 }
 
@@ -116,6 +119,7 @@ func TestCollectorHangsAndRestarts(t *testing.T) {
 	for r.sender.tap.Dropped()+r.sender.lost.Load() == 0 {
 		r.query("udp", "before.test.")
 	}
+
 	hung.Close()
 	peertest.Await(t, "the sender notices", func() error {
 		if r.query("udp", "before.test."); r.sender.connected.Load() == 1 {
@@ -123,6 +127,7 @@ func TestCollectorHangsAndRestarts(t *testing.T) {
 		}
 		return nil
 	})
+
 	_, reader := r.accept()
 	r.query("udp", "after.test.")
 	for _, m := r.readResponse(reader); m.Question[0].Name != "after.test."; {

@@ -39,12 +39,14 @@ func (e *encoder) write(w pb.Writer, t *dnsserver.TapSample) error {
 		QueryAddress: t.Client.AsSlice(), QueryMessage: trimToQuestion(t.Query, t.QuerySize),
 		QueryTimeSec: new(uint64(t.At.Unix())), QueryTimeNsec: new(uint32(t.At.Nanosecond())),
 	}
+
 	if t.Client.Is6() {
 		m.SocketFamily = pb.SocketFamily_INET6.Enum()
 	}
 	if err := e.writeFrame(w, m, nil); err != nil {
 		return err
 	}
+
 	m.Type, m.QueryMessage, m.ResponseMessage = pb.Message_AUTH_RESPONSE.Enum(), nil, trimToQuestion(t.Response, t.ResponseSize)
 	m.ResponseTimeSec, m.ResponseTimeNsec = m.QueryTimeSec, m.QueryTimeNsec
 	decision, err := json.Marshal(e.describe(t))
@@ -69,10 +71,12 @@ func (e *encoder) describe(t *dnsserver.TapSample) steeringExtra {
 	if t.ResponseSize > len(t.Response) {
 		x.ResponseSize = t.ResponseSize
 	}
+
 	service := t.Pick.Service
 	if service == nil {
 		return x
 	}
+
 	x.Service, x.Reason = service.ID, e.reasons.For(t.Snapshot, service, t.Type, t.Asked)
 	if t.Asked.Told {
 		x.Subnet = netip.PrefixFrom(t.Asked.Client, t.Asked.Bits)
@@ -99,11 +103,13 @@ func trimToQuestion(message []byte, size int) []byte {
 	if len(message) == size {
 		return message
 	}
+
 	const recordCounts, typeAndClass = 6, 4
 	_, end, err := dns.UnpackDomainName(message, wire.HeaderLen)
 	if err != nil {
 		return message
 	}
+
 	clear(message[recordCounts:wire.HeaderLen])
 	return message[:min(end+typeAndClass, len(message))]
 }

@@ -72,16 +72,20 @@ func (s *Sender) stream(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
+
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(shutdownTimeout, func() { conn.Close() }) })
 	defer stop()
+
 	stream, err := framestream.NewWriter(conn, &framestream.WriterOptions{
 		ContentTypes: [][]byte{pb.FSContentType}, Bidirectional: true, Timeout: ioTimeout,
 	})
 	if err != nil {
 		return fmt.Errorf("the collector did not accept a bidirectional dnstap stream: %w", err)
 	}
+
 	s.connected.Store(1)
 	defer s.connected.Store(0)
+
 	for {
 		began, last := time.Now(), ctx.Err() != nil
 		if err := s.drain(stream); err != nil {
@@ -102,6 +106,7 @@ func (s *Sender) drain(stream *framestream.Writer) (err error) {
 			err = s.encoder.write(stream, t)
 		}
 	})
+
 	if err == nil {
 		err = stream.Flush()
 	}
@@ -109,6 +114,7 @@ func (s *Sender) drain(stream *framestream.Writer) (err error) {
 		s.lost.Add(taken)
 		return err
 	}
+
 	s.sent.Add(taken)
 	return nil
 }

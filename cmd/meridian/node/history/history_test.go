@@ -47,6 +47,7 @@ func near(a, b time.Duration) bool { return math.Abs(float64(a-b)) <= float64(b)
 func TestRollups(t *testing.T) {
 	s := Open(t.TempDir(), discardLogger())
 	defer s.close()
+
 	s.SetChecks([]string{"p/a@m", "p/b@m"})
 	now := start.Add(3 * time.Hour)
 	fill(s, start, now, func(at time.Time) policy.Status {
@@ -55,6 +56,7 @@ func TestRollups(t *testing.T) {
 		}
 		return policy.Down
 	})
+
 	for _, c := range []struct {
 		ago, step time.Duration
 		points    int
@@ -69,10 +71,12 @@ func TestRollups(t *testing.T) {
 		if step := Step(c.ago, 0, c.step); step != c.step {
 			t.Errorf("%v of %v are given in steps of %v", c.step, c.ago, step)
 		}
+
 		points, err := s.Read("p/a@m", now, now.Add(-c.ago), now.Add(-1), c.step)
 		if err != nil || len(points) != c.points {
 			t.Fatalf("%v of %v: %d points, %v", c.step, c.ago, len(points), err)
 		}
+
 		down, most := 0, 0.0
 		for _, p := range points {
 			if p.Down > 0 {
@@ -83,10 +87,12 @@ func TestRollups(t *testing.T) {
 				t.Fatalf("%v of %v: %+v", c.step, c.ago, p)
 			}
 		}
+
 		if down != c.down || math.Abs(most-c.most) > 0.005 {
 			t.Errorf("%v of %v: %d points are down, %v of one at the most", c.step, c.ago, down, most)
 		}
 	}
+
 	if b, err := s.Read("p/b@m", now, now.Add(-time.Minute), now.Add(-1), Resolution); err != nil || len(b) != 6 || b[0].Probed || !b[0].Judged {
 		t.Errorf("of a check that this node does not probe: %+v %v", b, err)
 	}
@@ -105,13 +111,16 @@ func TestSurvivesKill(t *testing.T) {
 	fill(s, start, now, constantStatus(policy.Down)) // simulate a kill: no close
 	s = Open(dir, discardLogger())
 	defer s.close()
+
 	s.SetChecks([]string{"p/a@m"})
 	fill(s, now, now.Add(30*time.Second), constantStatus(policy.Up))
 	now = now.Add(30 * time.Second)
+
 	points, err := s.Read("p/a@m", now, now.Add(-time.Hour), now.Add(-1), Resolution)
 	if err != nil || len(points) != 360 || points[356].Status() != policy.Down || points[357].Status() != policy.Up {
 		t.Fatalf("%d points, %v", len(points), err)
 	}
+
 	minutes, err := s.Read("p/a@m", now, now.Add(-90*time.Minute), now.Add(-1), time.Minute)
 	if err != nil || len(minutes) != 90 || math.Abs(minutes[89].Down-0.5) > 0.01 || minutes[88].Down != 1 {
 		t.Errorf("%d minutes, the last %+v, %v", len(minutes), minutes[len(minutes)-1], err)
@@ -122,10 +131,12 @@ func TestSurvivesKill(t *testing.T) {
 func TestRingsWrapAround(t *testing.T) {
 	s := Open(t.TempDir(), discardLogger())
 	defer s.close()
+
 	s.SetChecks([]string{"p/a@m"})
 	fill(s, start, start.Add(2*time.Hour), constantStatus(policy.Down))
 	later := start.Add(2*time.Hour + 100*rings[0].span()) // the same cells, many laps later
 	fill(s, later.Add(-time.Minute), later, constantStatus(policy.Up))
+
 	points, err := s.Read("p/a@m", later, later.Add(-rings[0].span()+rings[0].resolution), later.Add(-1), Resolution)
 	if err != nil || len(points) != 6 || points[0].Status() != policy.Up {
 		t.Errorf("%d points, %v", len(points), err)
@@ -152,6 +163,7 @@ func TestDamagedPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	read := func(log *slog.Logger) []Point {
 		s := Open(dir, log)
 		defer s.close()
@@ -162,10 +174,12 @@ func TestDamagedPage(t *testing.T) {
 		}
 		return points
 	}
+
 	corrupt(headerPrefixSize) // the older copy
 	if n := len(read(discardLogger())); n != 6 {
 		t.Errorf("with one bad copy there are %d points", n)
 	}
+
 	corrupt(headerPrefixSize)
 	corrupt(headerSize + headerPrefixSize)
 	var log bytes.Buffer
@@ -183,11 +197,13 @@ func TestUnwritableDirectory(t *testing.T) {
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	var log bytes.Buffer
 	s := Open(dir, slog.New(slog.NewTextHandler(&log, nil)))
 	s.SetChecks([]string{"p/a@m"})
 	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
 	s.writeVerdictChange(policy.VerdictEvent{})
+
 	if n := strings.Count(log.String(), "cannot save the health history"); n != 1 {
 		t.Errorf("it was logged %d times: %s", n, &log)
 	}
@@ -197,6 +213,7 @@ func TestUnwritableDirectory(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	fill(s, start, start.Add(time.Minute), constantStatus(policy.Up))
 	if points, err := s.Read("p/a@m", start.Add(time.Minute), start, start.Add(time.Minute-1), Resolution); err != nil || len(points) == 0 {
 		t.Errorf("once the disk is back: %d points, %v", len(points), err)
@@ -208,10 +225,12 @@ func TestUnwritableDirectory(t *testing.T) {
 func TestColumnsAreReused(t *testing.T) {
 	s := Open(t.TempDir(), discardLogger())
 	defer s.close()
+
 	var ids []string
 	for i := range MaxChecks / columns * columns {
 		ids = append(ids, fmt.Sprintf("p/%d@m", i))
 	}
+
 	ids[70] = "p/a@m"
 	s.SetChecks(ids)
 	fill(s, start, start.Add(time.Minute), constantStatus(policy.Down))
@@ -219,6 +238,7 @@ func TestColumnsAreReused(t *testing.T) {
 	if _, ok := s.locations["p/more@m"]; ok || !s.full {
 		t.Error("there is room for more than there may be")
 	}
+
 	ids[70] = "p/new@m"
 	s.SetChecks(ids)
 	if points, err := s.Read("p/new@m", start.Add(time.Minute), start, start.Add(time.Minute), Resolution); err != nil || len(points) != 0 {
@@ -238,20 +258,25 @@ func TestVerdictLog(t *testing.T) {
 		e.Check, e.Status, e.Ballots = check, policy.Down, []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}
 		s.writeVerdictChange(e)
 	}
+
 	edge("p/a@m", 1)
 	edge("p/b@m", 2)
 	edge("p/a@m", 3)
+
 	f, err := os.OpenFile(filepath.Join(dir, "edges-new"), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	fmt.Fprintln(f, `{"check":"p/a@m","sta`)
 	f.Close()
 	edge("p/a@m", 4)
+
 	list, err := s.VerdictChanges("p/a@m", start.Add(2*time.Second).UnixNano(), start.Add(time.Hour).UnixNano())
 	if err != nil || len(list) != 2 || list[0].Index != 4 || list[1].Index != 3 || list[0].Ballots[0].Error != "why" {
 		t.Errorf("%+v %v", list, err)
 	}
+
 	s.verdicts.size = maxVerdictLogBytes
 	edge("p/a@m", 5)
 	edge("p/a@m", 6)
@@ -268,9 +293,11 @@ func TestPropertyCells(t *testing.T) {
 			Down: rapid.Float64Range(0, 1).Draw(t, "down"), Loss: rapid.Float64Range(0, 1).Draw(t, "loss"),
 			Latency: time.Duration(rapid.Int64Range(0, int64(30*time.Minute)).Draw(t, "latency")),
 		}
+
 		lap := rapid.Int64Range(0, 1<<40).Draw(t, "turn")
 		var b [cellSize]byte
 		c.encode(b[:], lap)
+
 		got := decodeCell(b[:], lap)
 		if got.Judged != c.Judged || got.Unknown != c.Unknown || !got.Probed || math.Abs(got.Down-c.Down) > 0.003 || math.Abs(got.Loss-c.Loss) > 0.003 ||
 			math.Abs(float64(got.Latency-c.Latency)) > 1000+float64(c.Latency)/1000 {
@@ -286,10 +313,12 @@ func TestPropertyCells(t *testing.T) {
 func BenchmarkTick(b *testing.B) {
 	s := Open(b.TempDir(), discardLogger())
 	defer s.close()
+
 	var ids []string
 	for i := range 10_000 {
 		ids = append(ids, fmt.Sprintf("pool%d/endpoint@monitor", i))
 	}
+
 	s.SetChecks(ids)
 	at := start
 	for b.Loop() {

@@ -87,14 +87,17 @@ func openPage(path string) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &page{file: f}
 	for i := range p.open {
 		p.open[i] = openBlock{block: -1, data: make([]byte, rings[i].blockSlots*columns*cellSize)}
 	}
+
 	info, err := f.Stat()
 	if err == nil && info.Size() > 0 {
 		err = p.readNames()
 	}
+
 	last := &rings[len(rings)-1]
 	if size := last.start + last.slots*columns*cellSize; err == nil && info.Size() != size {
 		err = f.Truncate(size) // sparse until it is written
@@ -114,11 +117,13 @@ func (p *page) readNames() error {
 		if _, err := p.file.ReadAt(buf, copy*headerSize); err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
+
 		size := binary.LittleEndian.Uint32(buf[16:])
 		seq := binary.LittleEndian.Uint64(buf[8:])
 		if string(buf[:8]) != magic || size > headerSize-headerPrefixSize || (found && seq < p.seq) {
 			continue
 		}
+
 		body := buf[headerPrefixSize : headerPrefixSize+size]
 		var h pageHeader
 		if crc32.ChecksumIEEE(body) != binary.LittleEndian.Uint32(buf[20:]) || json.Unmarshal(body, &h) != nil || len(h.Names) != columns {
@@ -126,6 +131,7 @@ func (p *page) readNames() error {
 		}
 		p.names, p.seq, found = [columns]string(h.Names), seq, true
 	}
+
 	if !found {
 		return errDamaged
 	}
@@ -139,26 +145,32 @@ func (p *page) assignColumns(checks map[int]string) error {
 	for col, check := range checks {
 		names[col] = check
 	}
+
 	body, err := json.Marshal(pageHeader{names[:]})
 	if err == nil && len(body) > headerSize-headerPrefixSize {
 		err = fmt.Errorf("cannot add more health checks to this history file: the list of their names would take %d bytes, which does not fit in the file's header", len(body))
 	}
+
 	for col := range checks {
 		if err == nil {
 			err = p.wipe(col)
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	buf := make([]byte, headerPrefixSize, headerPrefixSize+len(body))
 	copy(buf, magic)
 	binary.LittleEndian.PutUint64(buf[8:], p.seq+1)
 	binary.LittleEndian.PutUint32(buf[16:], uint32(len(body)))
 	binary.LittleEndian.PutUint32(buf[20:], crc32.ChecksumIEEE(body))
+
 	if _, err := p.file.WriteAt(append(buf, body...), int64((p.seq+1)%2)*headerSize); err != nil {
 		return err
 	}
+
 	p.names, p.seq = names, p.seq+1
 	return nil
 }
@@ -168,6 +180,7 @@ func (p *page) wipe(col int) error {
 	if p.names[col] == "" {
 		return nil // an unused column is already empty
 	}
+
 	for i := range rings {
 		r := &rings[i]
 		empty := make([]byte, r.blockSlots*cellSize)
@@ -176,10 +189,12 @@ func (p *page) wipe(col int) error {
 				return err
 			}
 		}
+
 		if o := &p.open[i]; o.block >= 0 {
 			clear(o.data[int64(col)*r.blockSlots*cellSize:][:r.blockSlots*cellSize])
 		}
 	}
+
 	return nil
 }
 
@@ -197,6 +212,7 @@ func (p *page) cellBytes(level, col int, slot int64) ([]byte, error) {
 		}
 		o.block = b
 	}
+
 	return o.data[(int64(col)*r.blockSlots+slot%r.blockSlots)*cellSize:][:cellSize], nil
 }
 
@@ -234,6 +250,7 @@ func (p *page) rollUp(level, col int, slot int64) error {
 		}
 		m.add(decodeCell(from, fine.lap(s)))
 	}
+
 	return p.put(level+1, col, into, m.result())
 }
 
@@ -250,9 +267,11 @@ func (p *page) read(level, col int, from, to int64) ([]Cell, error) {
 		} else if _, err := p.file.ReadAt(buf, r.offset(b)+int64(col)*r.blockSlots*cellSize); err != nil {
 			return nil, err
 		}
+
 		for ; s <= to && floorDiv(s, r.blockSlots) == b; s++ {
 			cells = append(cells, decodeCell(part[s%r.blockSlots*cellSize:], r.lap(s)))
 		}
 	}
+
 	return cells, nil
 }

@@ -45,6 +45,7 @@ func (c Cell) encode(to []byte, lap int64) {
 	if c.Probed {
 		flags |= flagProbed
 	}
+
 	binary.LittleEndian.PutUint16(to, encodeLatency(c.Latency))
 	binary.LittleEndian.PutUint16(to[2:], encodeLatency(c.Max))
 	to[4], to[5] = byte(math.Round(c.Loss*fractionSteps)), byte(math.Round(c.Down*fractionSteps))
@@ -99,6 +100,7 @@ func (m *cellMerger) add(c Cell) {
 		m.cell.Judged, m.cell.Unknown = true, m.cell.Unknown || c.Unknown
 		m.cell.Down += c.Down
 	}
+
 	if c.Probed {
 		m.probed++
 		m.cell.Probed = true
@@ -123,5 +125,6 @@ func (m *cellMerger) result() Cell {
 	if m.latency > 0 {
 		c.Latency = m.sum / time.Duration(m.latency)
 	}
+
 	return c
 }

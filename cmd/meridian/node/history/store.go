@@ -59,11 +59,13 @@ func Open(dir string, log *slog.Logger) *Store {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		s.logWriteFailure(err)
 	}
+
 	for i := range MaxChecks / columns {
 		if _, err := os.Stat(s.path(i)); err != nil || !s.openNextPage() {
 			break
 		}
 	}
+
 	s.verdicts.dir = dir
 	return s
 }
@@ -82,10 +84,12 @@ func (s *Store) openNextPage() bool {
 			p, err = openPage(s.path(i))
 		}
 	}
+
 	if err != nil {
 		s.logWriteFailure(err)
 		return false
 	}
+
 	s.pages = append(s.pages, p)
 	for col, check := range p.names {
 		if check != "" {
@@ -118,6 +122,7 @@ func (s *Store) placeChecks() {
 	for _, id := range s.checks {
 		wanted[id] = true
 	}
+
 	unplaced := s.unplacedChecks()
 	for i := 0; len(unplaced) > 0 && (i < len(s.pages) || (i+1)*columns <= MaxChecks); i++ {
 		if i == len(s.pages) {
@@ -128,13 +133,17 @@ func (s *Store) placeChecks() {
 		}
 		unplaced = s.placeInPage(i, func(name string) bool { return name == "" }, unplaced)
 	}
+
 	for i := 0; len(unplaced) > 0 && i < len(s.pages); i++ {
 		unplaced = s.placeInPage(i, func(name string) bool { return !wanted[name] }, unplaced)
 	}
+
 	if len(unplaced) > 0 && len(s.pages) == MaxChecks/columns && !s.full {
 		s.log.Warn("too many checks: some have no health history", "most", MaxChecks/columns*columns, "without", len(unplaced))
 	}
+
 	s.full = len(unplaced) > 0 && len(s.pages) == MaxChecks/columns
+
 	s.totalsMu.Lock()
 	for id := range s.totals {
 		if !wanted[id] {
@@ -163,14 +172,17 @@ func (s *Store) placeInPage(i int, free func(name string) bool, checks []string)
 			assigned[col] = checks[len(assigned)]
 		}
 	}
+
 	if len(assigned) == 0 {
 		return checks
 	}
+
 	was := p.names
 	if err := p.assignColumns(assigned); err != nil {
 		s.logWriteFailure(err)
 		return checks
 	}
+
 	for col, check := range assigned {
 		delete(s.locations, was[col])
 		s.locations[check] = location{i, col}
@@ -182,16 +194,19 @@ func (s *Store) placeInPage(i int, free func(name string) bool, checks []string)
 func (s *Store) AddSample(check string, ok bool, took time.Duration) {
 	s.totalsMu.Lock()
 	defer s.totalsMu.Unlock()
+
 	a := s.totals[check]
 	if a == nil {
 		a = &sampleTotals{}
 		s.totals[check] = a
 	}
+
 	a.sent++
 	if !ok {
 		a.lost++
 		return
 	}
+
 	a.took += took
 	a.longest = max(a.longest, took)
 }
@@ -201,6 +216,7 @@ func (s *Store) AddSample(check string, ok bool, took time.Duration) {
 // check, if it has one.
 func (s *Store) Run(ctx context.Context, current func() (checks []string, verdict func(check string) (policy.Status, bool))) error {
 	defer s.close()
+
 	for {
 		next := time.Now().Truncate(Resolution).Add(Resolution)
 		timer := time.NewTimer(time.Until(next))
@@ -215,6 +231,7 @@ func (s *Store) Run(ctx context.Context, current func() (checks []string, verdic
 				waiting = false
 			}
 		}
+
 		checks, verdict := current()
 		if checks != nil {
 			s.SetChecks(checks)
@@ -229,8 +246,10 @@ func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, b
 	sums := s.totals
 	s.totals = make(map[string]*sampleTotals, len(sums))
 	s.totalsMu.Unlock()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	slot := rings[0].slot(end) - 1
 	minute := floorDiv(slot, int64(rings[1].resolution/rings[0].resolution))
 	var failure error
@@ -244,9 +263,11 @@ func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, b
 			failure = fmt.Errorf("page %d: %w", i, err)
 		}
 	}
+
 	if s.lastMinute = minute; len(s.unplacedChecks()) > 0 && !s.full {
 		s.placeChecks() // retry after an earlier failure
 	}
+
 	if failure != nil {
 		s.logWriteFailure(failure)
 	} else if s.failed && len(s.unplacedChecks()) == 0 {
@@ -261,6 +282,7 @@ func (s *Store) recordSlot(p *page, slot int64, sums map[string]*sampleTotals, v
 		if check == "" {
 			continue
 		}
+
 		var c Cell
 		if status, ok := verdict(check); ok {
 			c.Judged, c.Unknown = true, status == policy.Unknown
@@ -268,12 +290,14 @@ func (s *Store) recordSlot(p *page, slot int64, sums map[string]*sampleTotals, v
 				c.Down = 1
 			}
 		}
+
 		if a := sums[check]; a != nil {
 			c.Probed, c.Loss, c.Max = true, float64(a.lost)/float64(a.sent), a.longest
 			if n := a.sent - a.lost; n > 0 {
 				c.Latency = max(time.Microsecond, a.took/time.Duration(n)) // 0 means no success
 			}
 		}
+
 		if c == (Cell{}) {
 			continue
 		}
@@ -284,18 +308,21 @@ func (s *Store) recordSlot(p *page, slot int64, sums map[string]*sampleTotals, v
 			return err
 		}
 	}
+
 	return nil
 }
 
 func (s *Store) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, p := range s.pages {
 		for level := range rings {
 			_ = p.flush(level) // losing history is harmless
 		}
 		p.file.Close()
 	}
+
 	s.pages, s.locations = nil, map[string]location{}
 	s.verdicts.close()
 }

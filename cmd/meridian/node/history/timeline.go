@@ -40,6 +40,7 @@ func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) 
 	if oldest := r.slot(now) - r.slots + 1; first < oldest {
 		first = oldest
 	}
+
 	s.mu.Lock()
 	at, ok := s.locations[check]
 	var cells []Cell
@@ -48,9 +49,11 @@ func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) 
 		cells, err = s.pages[at.page].read(level, at.col, first, last)
 	}
 	s.mu.Unlock()
+
 	if err != nil {
 		return nil, err
 	}
+
 	var list []Point
 	var m cellMerger
 	flush := func(begin int64) {
@@ -59,6 +62,7 @@ func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) 
 		}
 		m = cellMerger{}
 	}
+
 	bucket := int64(0)
 	for i, c := range cells {
 		b := floorDiv((first+int64(i))*int64(r.resolution), int64(step))
@@ -68,6 +72,7 @@ func (s *Store) Read(check string, now, from, to time.Time, step time.Duration) 
 		bucket = b
 		m.add(c)
 	}
+
 	if len(cells) > 0 {
 		flush(bucket * int64(step))
 	}

@@ -46,11 +46,13 @@ func (l *verdictLog) close() {
 func (l *verdictLog) append(line []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.file == nil {
 		f, err := os.OpenFile(l.path("new"), os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 		if err != nil {
 			return err
 		}
+
 		info, err := f.Stat()
 		if err != nil {
 			f.Close()
@@ -58,6 +60,7 @@ func (l *verdictLog) append(line []byte) error {
 		}
 		l.file, l.size = f, info.Size()
 	}
+
 	n, err := l.file.Write(line)
 	l.size += int64(n)
 	if err != nil { // end a partial line, so that the next one is readable
@@ -67,6 +70,7 @@ func (l *verdictLog) append(line []byte) error {
 	if l.size < maxVerdictLogBytes {
 		return nil
 	}
+
 	err = errors.Join(l.file.Close(), os.Rename(l.path("new"), l.path("old")))
 	l.file = nil
 	return err
@@ -85,6 +89,7 @@ func (l *verdictLog) grep(text []byte, yield func(line []byte)) error {
 		}
 	}
 	l.mu.Unlock()
+
 	var failure error
 	for _, f := range files {
 		r := bufio.NewReaderSize(f, 64<<10)
@@ -93,6 +98,7 @@ func (l *verdictLog) grep(text []byte, yield func(line []byte)) error {
 			if bytes.Contains(line, text) {
 				yield(line)
 			}
+
 			if err != nil {
 				if !errors.Is(err, io.EOF) {
 					failure = err
@@ -102,6 +108,7 @@ func (l *verdictLog) grep(text []byte, yield func(line []byte)) error {
 		}
 		f.Close()
 	}
+
 	return failure
 }
 
@@ -139,6 +146,7 @@ func (s *Store) VerdictChanges(check string, from, to int64) ([]policy.VerdictEv
 			list = slices.Delete(list, 0, maxVerdictChanges)
 		}
 	})
+
 	slices.Reverse(list)
 	return list[:min(len(list), maxVerdictChanges)], err
 }

@@ -33,6 +33,7 @@ func parseEntry(b []byte) (entry, []byte, error) {
 	if len(b) < entryHeaderSize {
 		return entry{}, nil, io.ErrUnexpectedEOF
 	}
+
 	n := int(binary.BigEndian.Uint32(b))
 	if n > len(b)-entryHeaderSize {
 		return entry{}, nil, io.ErrUnexpectedEOF

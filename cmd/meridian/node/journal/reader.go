@@ -23,6 +23,7 @@ func (j *Journal) read() (*policy.State, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var newest uint64
 	if len(bases) > 0 {
 		newest = bases[0]
@@ -30,6 +31,7 @@ func (j *Journal) read() (*policy.State, error) {
 	if j.highestIndex, err = j.highestOrphanedIndex(newest); err != nil {
 		return nil, err
 	}
+
 	j.highestIndex = max(j.highestIndex, newest)
 	for i, base := range bases {
 		s, err := j.readBase(base)
@@ -38,6 +40,7 @@ func (j *Journal) read() (*policy.State, error) {
 			j.highestIndex = max(j.highestIndex, j.highestLoggedIndex(base))
 			continue
 		}
+
 		for k := i; k >= 0; k-- { // replay its log, then later logs while there is no gap
 			if s.Index != bases[k] {
 				break
@@ -46,6 +49,7 @@ func (j *Journal) read() (*policy.State, error) {
 				j.log.Warn("the journal ends early", "file", j.path("log", bases[k]), "index", s.Index, "error", err)
 			}
 		}
+
 		j.highestIndex = max(j.highestIndex, s.Index)
 		if s.Index == newest {
 			info, err := os.Stat(j.path("log", newest))
@@ -53,6 +57,7 @@ func (j *Journal) read() (*policy.State, error) {
 		}
 		return s, nil
 	}
+
 	return nil, nil
 }
 
@@ -63,6 +68,7 @@ func (j *Journal) highestOrphanedIndex(newest uint64) (reached uint64, _ error) 
 	if err != nil {
 		return 0, fmt.Errorf("journal: %w", err)
 	}
+
 	for _, n := range names {
 		var base uint64
 		if _, err := fmt.Sscanf(n.Name(), "log-%016x", &base); err != nil || base <= newest {
@@ -104,6 +110,7 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 	if err != nil {
 		return s, err
 	}
+
 	var validated change.ValidationCache
 	for len(b) > 0 {
 		e, rest, err := parseEntry(b)
@@ -111,19 +118,23 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 			j.highestIndex = max(j.highestIndex, highestIntactIndex(b), s.Index+1) // there was at least one more
 			return s, err
 		}
+
 		b = rest
 		if e.index <= s.Index {
 			continue
 		}
+
 		c, err := change.Decode(e.data)
 		if err != nil {
 			return s, err
 		}
+
 		next, _, err := validated.Apply(s, e.index, c)
 		if err != nil {
 			return s, err
 		}
 		s = next
 	}
+
 	return s, nil
 }

@@ -63,6 +63,7 @@ func Open(dir string, log *slog.Logger) (*Journal, *policy.State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, fmt.Errorf("journal: %w", err)
 	}
+
 	j := &Journal{dir: dir, log: log, wake: make(chan struct{}, 1), advanced: make(chan struct{}), rebase: true}
 	s, err := j.read()
 	if err != nil {
@@ -93,6 +94,7 @@ func (j *Journal) generations() ([]uint64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
+
 	var list []uint64
 	for _, n := range names {
 		var index uint64
@@ -100,6 +102,7 @@ func (j *Journal) generations() ([]uint64, error) {
 			list = append(list, index)
 		}
 	}
+
 	slices.Sort(list)
 	slices.Reverse(list)
 	return list, nil
@@ -158,12 +161,14 @@ func (j *Journal) Run(ctx context.Context) error {
 			j.file.Close()
 		}
 	}()
+
 	for {
 		var retry <-chan time.Time
 		if err := j.flush(); err != nil {
 			j.log.Error("the journal cannot be written; DNS is still served, but a restart without peers would serve older data", "error", err)
 			retry = time.After(retryAfter)
 		}
+
 		select {
 		case <-ctx.Done():
 			return j.flush()
@@ -222,6 +227,7 @@ func (j *Journal) appendToLog(queue []entry) error {
 	for _, e := range queue {
 		b = appendEntry(b, e)
 	}
+
 	n, err := j.file.Write(b)
 	j.written += int64(n)
 	if err != nil {
@@ -237,12 +243,14 @@ func (j *Journal) startGeneration(s *policy.State) error {
 		j.file.Close()
 		j.file = nil
 	}
+
 	var log *os.File
 	var n int
 	err := atomicfile.Write(j.path("base", s.Index), atomicfile.Options{}, func(base *os.File) (err error) {
 		if err := errors.Join(change.WriteState(base, s), base.Sync()); err != nil {
 			return err
 		}
+
 		// The log must be on disk before the base gets its name.
 		if log, err = os.OpenFile(j.path("log", s.Index), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
 			return err
@@ -255,12 +263,14 @@ func (j *Journal) startGeneration(s *policy.State) error {
 	if err == nil {
 		err = atomicfile.SyncDir(j.dir)
 	}
+
 	if err != nil {
 		if log != nil {
 			log.Close()
 		}
 		return err
 	}
+
 	j.file, j.written = log, int64(n)
 	return j.prune(keepGenerations)
 }
@@ -271,6 +281,7 @@ func (j *Journal) prune(keep int) error {
 	if err != nil {
 		return err
 	}
+
 	for _, old := range bases[min(len(bases), keep):] {
 		if err := errors.Join(removeIfExists(j.path("base", old)), removeIfExists(j.path("log", old))); err != nil {
 			return err
@@ -302,6 +313,7 @@ func (j *Journal) Wait(ctx context.Context, index uint64) (time.Time, error) {
 		if durable.Index >= index {
 			return at, nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return time.Time{}, errors.Join(err, ctx.Err())

@@ -28,6 +28,7 @@ func makeChanges(t *testing.T, s *policy.State, n int) (states []*policy.State, 
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c, err := change.Decode(b)
 		if err != nil {
 			t.Fatal(err)
@@ -37,6 +38,7 @@ func makeChanges(t *testing.T, s *policy.State, n int) (states []*policy.State, 
 		}
 		states, data = append(states, s), append(data, b)
 	}
+
 	return states, data
 }
 
@@ -57,6 +59,7 @@ func withRunning(t *testing.T, j *Journal, fn func(ctx context.Context)) {
 	go func() { done <- j.Run(ctx) }()
 	limit, stop := context.WithTimeout(t.Context(), 30*time.Second)
 	defer stop()
+
 	fn(limit)
 	cancel()
 	if err := <-done; err != nil {
@@ -77,6 +80,7 @@ func TestReopenGivesTheLastCommitted(t *testing.T) {
 	if s != nil {
 		t.Fatal("a state from an empty directory")
 	}
+
 	states, data := makeChanges(t, policy.NewState(), 50)
 	withRunning(t, j, func(ctx context.Context) {
 		for i, s := range states {
@@ -88,6 +92,7 @@ func TestReopenGivesTheLastCommitted(t *testing.T) {
 			}
 		}
 	})
+
 	for range 3 { // each start begins a new generation
 		j, s = mustOpen(t, dir)
 		wantState(t, s, states[49])
@@ -108,10 +113,12 @@ func TestTornTail(t *testing.T) {
 			}
 		}
 	})
+
 	logs, err := filepath.Glob(filepath.Join(dir, "log-*"))
 	if err != nil || len(logs) != 1 {
 		t.Fatal(logs, err)
 	}
+
 	whole, err := os.ReadFile(logs[0])
 	if err != nil {
 		t.Fatal(err)
@@ -119,6 +126,7 @@ func TestTornTail(t *testing.T) {
 	if err := os.WriteFile(logs[0], whole[:len(whole)-1], 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	_, s := mustOpen(t, dir)
 	wantState(t, s, states[1])
 	flipped := bytes.Clone(whole)
@@ -126,6 +134,7 @@ func TestTornTail(t *testing.T) {
 	if err := os.WriteFile(logs[0], flipped, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	_, s = mustOpen(t, dir)
 	wantState(t, s, states[1])
 }
@@ -143,6 +152,7 @@ func TestDamagedBase(t *testing.T) {
 			}
 		}
 	})
+
 	j, _ = mustOpen(t, dir)
 	more, data := makeChanges(t, first[4], 5)
 	withRunning(t, j, func(ctx context.Context) {
@@ -153,9 +163,11 @@ func TestDamagedBase(t *testing.T) {
 			j.Append(s.Index, data[i], s)
 		}
 	})
+
 	if err := os.WriteFile(j.path("base", first[4].Index), []byte("not a state"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	_, s := mustOpen(t, dir)
 	if s == nil || s.Index < first[4].Index {
 		t.Fatalf("fell back too far: %+v", s)
@@ -174,17 +186,20 @@ func TestNoReplayAcrossReplace(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		j.Replace(states[7])
 		if _, err := j.Wait(ctx, states[7].Index); err != nil {
 			t.Fatal(err)
 		}
 		j.Append(states[8].Index, data[8], states[8])
 	})
+
 	_, s := mustOpen(t, dir)
 	wantState(t, s, states[8])
 	if err := os.Truncate(j.path("base", states[7].Index), 10); err != nil {
 		t.Fatal(err)
 	}
+
 	_, s = mustOpen(t, dir)
 	wantState(t, s, states[2])
 }
@@ -197,6 +212,7 @@ func TestRecoversFromWriteFailure(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
+
 	withRunning(t, j, func(ctx context.Context) {
 		j.Append(states[0].Index, data[0], states[0])
 		for {
@@ -207,14 +223,17 @@ func TestRecoversFromWriteFailure(t *testing.T) {
 				t.Fatal("the journal did not say that it cannot write")
 			}
 		}
+
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		j.Append(states[1].Index, data[1], states[1])
 		if _, err := j.Wait(ctx, states[1].Index); err != nil {
 			t.Fatal(err)
 		}
 	})
+
 	_, s := mustOpen(t, dir)
 	wantState(t, s, states[1])
 }
@@ -232,6 +251,7 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 			}
 		}
 	})
+
 	base, log := j.path("base", states[0].Index), j.path("log", states[0].Index)
 	whole, err := os.ReadFile(log)
 	if err != nil {
@@ -240,6 +260,7 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 	if j, s := mustOpen(t, dir); j.HighestIndex() != states[5].Index || s.Index != states[5].Index {
 		t.Errorf("an undamaged journal reached %d, and gives %d", j.HighestIndex(), s.Index)
 	}
+
 	for at := range whole { // including the length fields
 		harmed := bytes.Clone(whole)
 		harmed[at] ^= 1 << (at % 8)
@@ -250,12 +271,14 @@ func TestHighestIndexAfterDamage(t *testing.T) {
 			t.Fatalf("with byte %d damaged it reached %d, and gives %+v", at, j.HighestIndex(), s)
 		}
 	}
+
 	if err := errors.Join(os.WriteFile(log, whole, 0o600), os.Truncate(base, 100)); err != nil {
 		t.Fatal(err)
 	}
 	if j, s := mustOpen(t, dir); j.HighestIndex() != states[5].Index || s != nil {
 		t.Errorf("without its base it reached %d, and gives %+v", j.HighestIndex(), s)
 	}
+
 	older := new(bytes.Buffer)
 	if err := errors.Join(change.WriteState(older, policy.NewState()), os.WriteFile(j.path("base", 0), older.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
@@ -278,6 +301,7 @@ func TestLostFiles(t *testing.T) {
 			}
 		}
 	})
+
 	base, log := j.path("base", states[0].Index), j.path("log", states[0].Index)
 	if j, _ := mustOpen(t, dir); j.LogLost() {
 		t.Error("a whole journal counts as emptied")
@@ -297,10 +321,12 @@ func TestLostFiles(t *testing.T) {
 	if err := os.Remove(log); err != nil {
 		t.Fatal(err)
 	}
+
 	j, s := mustOpen(t, dir)
 	if s.Index != states[0].Index || !j.LogLost() {
 		t.Errorf("without its log it is at %d, and emptied is %v", s.Index, j.LogLost())
 	}
+
 	j.Replace(states[5]) // a new generation without further changes
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -326,9 +352,11 @@ func TestDiscard(t *testing.T) {
 		}
 		j.Discard()
 	})
+
 	if _, s := mustOpen(t, dir); s != nil {
 		t.Fatalf("it still has the state at %d", s.Index)
 	}
+
 	withRunning(t, j, func(ctx context.Context) {
 		j.Replace(states[1]) // older than the discarded state
 		j.Append(states[2].Index, data[2], states[2])
@@ -336,6 +364,7 @@ func TestDiscard(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+
 	if _, s := mustOpen(t, dir); s == nil || s.Hash() != states[2].Hash() {
 		t.Errorf("it has %v", s)
 	}

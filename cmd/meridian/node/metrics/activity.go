@@ -28,27 +28,32 @@ func (s sink) sendControls(state *policy.State) {
 		kept   int
 		paused bool
 	}
+
 	counts := map[policy.Action]int{policy.Drain: 0, policy.Share: 0, policy.ForceUp: 0, policy.ForceDown: 0}
 	series := map[[3]string]merged{}
 	for _, c := range state.Controls.Refs {
 		if !c.Active() {
 			continue
 		}
+
 		counts[c.Action]++
 		labels := [3]string{string(c.Action), c.Target, cmp.Or(string(c.Source), "operator")}
 		m := merged{c.Since(), c.KeptPercent(), c.Phase == policy.Paused}
 		if c.Action == policy.ForceDown {
 			m.kept = 0
 		}
+
 		if other, ok := series[labels]; ok {
 			series[labels] = merged{min(m.since, other.since), min(m.kept, other.kept), m.paused || other.paused}
 		} else if len(series) < maxControls {
 			series[labels] = m
 		}
 	}
+
 	for action, n := range counts {
 		s.gauge(controlsDesc, float64(n), string(action))
 	}
+
 	for labels, m := range series {
 		s.gauge(controlStartDesc, time.Duration(m.since).Seconds(), labels[:]...)
 		s.gauge(controlKeptDesc, float64(m.kept)/100, labels[:]...)
@@ -62,6 +67,7 @@ func (s sink) sendDrills(state *policy.State) {
 	for plan := range state.DrillPlans.Refs {
 		running[plan] = false
 	}
+
 	for _, run := range state.Drills.Refs {
 		switch plan := run.Plan.Name; {
 		case run.Practice, run.Phase == policy.DrillApproval:
@@ -71,9 +77,11 @@ func (s sink) sendDrills(state *policy.State) {
 			last[plan] = run
 		}
 	}
+
 	for plan, runs := range running {
 		s.gauge(drillRunningDesc, boolToFloat(runs), plan)
 	}
+
 	for plan, run := range last {
 		s.gauge(drillEndDesc, time.Duration(run.EndedAt).Seconds(), plan, run.Phase)
 	}

@@ -130,18 +130,22 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	if p == nil {
 		return
 	}
+
 	out, found, windows := sink(ch), p.summary(), c.sources.Windows()
 	out.sendTotals(found, windows)
 	shares := c.shares.get(p, c.sources.Demand)
 	for i, service := range found.services {
 		out.sendService(service, shares[i], c.sources.DNS, p.failovers[service.id], windows)
 	}
+
 	for _, pool := range found.pools {
 		out.sendPool(pool)
 	}
+
 	for _, endpoint := range found.endpoints {
 		out.sendEndpoint(endpoint, windows)
 	}
+
 	out.sendCertificates(c.sources.Certificates(), limitOrDefault(c.config.MaxEndpoints))
 	out.sendControls(p.snap.State)
 	out.sendDrills(p.snap.State)

@@ -30,9 +30,11 @@ func (c *Config) Validate(p *apierr.Problems) {
 			p.Add(at, "this limit on per-object metrics is %d, but must be between 0 and %d; with 0, only totals are exported", n, maxLimit)
 		}
 	}
+
 	check("/metrics/maxServices", c.MaxServices)
 	check("/metrics/maxEndpoints", c.MaxEndpoints)
 	check("/metrics/maxZones", c.MaxZones)
+
 	for i, name := range c.Services {
 		if slices.Index(c.Services, name) < i {
 			p.Add(fmt.Sprintf("/metrics/services/%d", i), "%s is listed twice", name)

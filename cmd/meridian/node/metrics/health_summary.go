@@ -87,9 +87,11 @@ func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[stri
 			listed[pool.Name] = true
 		}
 	}
+
 	for _, pool := range snap.Pools() {
 		endpoints += len(pool.Members)
 	}
+
 	most, impaired := limitOrDefault(c.MaxEndpoints), impairedEndpoints(snap.State)
 	failing = map[string]bool{}
 	for _, pool := range snap.Pools() {
@@ -103,6 +105,7 @@ func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[stri
 			s.pools = append(s.pools, poolRow{pool.Name, state, pool.Panic != "", counts})
 		}
 	}
+
 	return failing
 }
 
@@ -114,6 +117,7 @@ func (s *summary) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows 
 		if s.regions[m.Region] == nil {
 			s.regions[m.Region] = new(stateCounts)
 		}
+
 		counts[state]++
 		s.allEndpoints[state]++
 		s.regions[m.Region][state]++
@@ -121,6 +125,7 @@ func (s *summary) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows 
 			s.endpoints = append(s.endpoints, endpointRow{m.ID, m.Region, state})
 		}
 	}
+
 	return counts
 }
 
@@ -150,6 +155,7 @@ func endpointState(m *steer.Member, impaired bool) healthState {
 	case impaired:
 		return stateDegraded
 	}
+
 	return stateUp
 }
 

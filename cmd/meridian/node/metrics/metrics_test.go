@@ -38,6 +38,7 @@ func newFixture(t testing.TB, config Config, services int) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.Zones.Set(zone.Name.Key(), zone)
 	s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us"}})
 	w := &fixture{t, New(config, Sources{
@@ -47,6 +48,7 @@ func newFixture(t testing.TB, config Config, services int) *fixture {
 			return []policy.SeenCertificate{{Endpoint: "endpoint/p0/a", Expires: time.Unix(9, 0)}, {Endpoint: "endpoint/p0/a", Expires: time.Unix(7, 0)}}
 		},
 	}), s, nil}
+
 	for i := range services {
 		pool, name := fmt.Sprint("p", i), fmt.Sprintf("s%d.test", i)
 		s.Pools.Set(pool, policy.Object[policy.Pool]{Spec: policy.Pool{Name: pool, Monitor: "m", Endpoints: []policy.Endpoint{
@@ -57,6 +59,7 @@ func newFixture(t testing.TB, config Config, services int) *fixture {
 		w.setVerdict(pool+"/a", policy.Up, 100)
 		w.setVerdict(pool+"/b", policy.Up, 100)
 	}
+
 	return w
 }
 
@@ -88,6 +91,7 @@ func (f *fixture) expect(lines ...string) {
 	if problems, err := promlint.New(strings.NewReader(text)).Lint(); err != nil || len(problems) > 0 {
 		f.Error("promlint:", err, problems)
 	}
+
 	for _, line := range lines {
 		unwanted, negated := strings.CutPrefix(line, "!")
 		if (negated && strings.Contains(text, unwanted)) || (!negated && !strings.Contains(text, "\nmeridian_"+line+"\n")) {
@@ -119,6 +123,7 @@ func TestStates(t *testing.T) {
 			if c.drain != "" {
 				w.state.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.Drain, Target: c.drain})
 			}
+
 			w.publish(nil)
 			w.expect(
 				`endpoint_state{endpoint="a",pool="p0",region="us",state="`+c.endpoint+`"} 1`,
@@ -136,13 +141,16 @@ func TestSharesFollowTheDemand(t *testing.T) {
 	if w.geo, err = geo.Embedded(); err != nil {
 		t.Fatal(err)
 	}
+
 	for region, airport := range map[string]string{"us": "IAD", "eu": "FRA"} {
 		w.state.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Place: &location.Place{IATA: airport}}})
 		w.state.Pools.Set(region, policy.Object[policy.Pool]{Spec: policy.Pool{Name: region, Region: region, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}})
 	}
+
 	nearest := policy.Steering{Nearest: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}
 	w.state.Services.Set("s0.test", policy.Object[policy.Service]{Spec: policy.Service{Name: dnszone.MustName("s0.test"), Steer: nearest}})
 	w.publish(nil)
+
 	for network, region := range map[string]string{"91.10.0.0/24": "eu", "12.0.0.0/24": "us"} {
 		demand := &capacity.Demand{Requests: map[string][]capacity.NetworkCount{"service/s0.test": {{Network: netip.MustParsePrefix(network), Count: 1e6}}}}
 		w.sources.Demand = func() *capacity.Demand { return demand }
@@ -188,6 +196,7 @@ func TestVerdictLatencyStartsWithTheLastRunOfFailures(t *testing.T) {
 		w.ObserveProbe("p0/a@m", policy.Sample{OK: ok, Took: units.Duration(time.Second / 2)}, time.Unix(95+int64(i), 0))
 		w.publish(nil)
 	}
+
 	w.setVerdict("p0/a", policy.Down, 100)
 	w.publish(nil)
 	w.publish(nil)

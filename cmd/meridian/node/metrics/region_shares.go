@@ -23,8 +23,10 @@ func (c *shareCache) get(p *published, currentDemand func() *capacity.Demand) []
 	if currentDemand != nil && len(rows) > 0 {
 		demand = currentDemand()
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.of != p || c.demand != demand {
 		c.of, c.demand, c.shares = p, demand, nil
 		clients := p.snap.Compare(p.snap, demand)

@@ -86,9 +86,11 @@ func (s sink) sendTotals(found *summary, w Windows) {
 	for region, counts := range found.regions {
 		s.sendByState(regionDesc, counts[:], region)
 	}
+
 	s.gauge(omittedDesc, float64(found.allServices.sum()-len(found.services)), "service")
 	s.gauge(omittedDesc, float64(found.allPools.sum()-len(found.pools)), "pool")
 	s.gauge(omittedDesc, float64(found.allEndpoints.sum()-len(found.endpoints)), "endpoint")
+
 	longest := w.Untracked
 	for _, left := range w.Endpoints {
 		longest = max(longest, left)

@@ -40,15 +40,19 @@ func newVerdictTimer() *verdictTimer {
 // ObserveProbe records one of the node's own probes when it ends, for the verdict latency metric.
 func (c *Collector) ObserveProbe(check string, s policy.Sample, now time.Time) {
 	v := c.verdicts
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if v.served == nil {
 		return
 	}
+
 	found := policy.Down
 	if s.OK {
 		found = policy.Up
 	}
+
 	verdict := v.served.Ref(check)
 	switch {
 	case s.Refused || (s.Blind && !s.OK), verdict == nil, verdict.Status == policy.Unknown, verdict.Status == found:
@@ -63,6 +67,7 @@ func (c *Collector) ObserveProbe(check string, s policy.Sample, now time.Time) {
 func (v *verdictTimer) observeState(s *policy.State, at time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	v.served = s.Verdicts
 	for check, d := range v.streaks {
 		switch verdict := v.served.Ref(check); {

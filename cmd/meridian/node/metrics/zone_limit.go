@@ -25,6 +25,7 @@ func (c *Config) LimitZones(all prometheus.Gatherer) prometheus.Gatherer {
 				})
 			}
 		}
+
 		return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return len(f.Metric) == 0 }), err
 	})
 }
@@ -35,6 +36,7 @@ func omittedZones(urgencies map[string]int, most int) map[string]bool {
 	if len(urgencies) <= most {
 		return nil
 	}
+
 	ranked := slices.SortedFunc(maps.Keys(urgencies), func(a, b string) int {
 		return cmp.Or(cmp.Compare(urgencies[b], urgencies[a]), cmp.Compare(a, b))
 	})
@@ -87,6 +89,7 @@ func urgency(name string, value float64, now time.Time) int {
 	case name == "meridian_secondary_zone_expiry_timestamp_seconds" && left < 24*time.Hour:
 		return zoneExpiring
 	}
+
 	return 0
 }
 

@@ -16,6 +16,7 @@ func TestTheMostUrgentZonesKeepTheirSeries(t *testing.T) {
 	w, registry := newFixture(t, Config{}, 1), prometheus.NewRegistry()
 	w.publish(nil)
 	registry.MustRegister(w.Collector)
+
 	nextWeek := float64(time.Now().AddDate(0, 0, 7).Unix())
 	for name, values := range map[string]map[string]float64{
 		"secondary_zone_refresh_failing":          {"a": 0, "c": 1, "d": 1, "e": 1},
@@ -29,11 +30,13 @@ func TestTheMostUrgentZonesKeepTheirSeries(t *testing.T) {
 			gauges.WithLabelValues(zone).Set(value)
 		}
 	}
+
 	for most, want := range []string{"", "f", "ef", "cef", "cdef", "cdefg", "cdefg", "abcdefg"} {
 		families, err := (&Config{MaxZones: &most}).LimitZones(registry).Gather()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		omitted := -1
 		for _, f := range families {
 			if len(f.Metric) == 0 {
@@ -43,6 +46,7 @@ func TestTheMostUrgentZonesKeepTheirSeries(t *testing.T) {
 				omitted = int(f.Metric[len(f.Metric)-1].GetGauge().GetValue())
 			}
 		}
+
 		got := strings.Join(slices.Sorted(maps.Keys(zoneUrgencies(families, time.Now()))), "")
 		if got != want || omitted != 7-len(want) {
 			t.Errorf("maxZones %d keeps %q and reports %d omitted, want %q", most, got, omitted, want)
@@ -55,10 +59,12 @@ func TestZoneAlertsSurviveTheLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	used := regexp.MustCompile(`\((meridian_(?:dnssec|secondary|transfer)_\w+)[ )]`).FindAllStringSubmatch(string(rules), -1)
 	if len(used) == 0 {
 		t.Fatal("found no alerts about zones")
 	}
+
 	for _, match := range used {
 		if name := match[1]; urgency(name, 1, time.Now())+urgency(name, 600, time.Now()) == 0 {
 			t.Errorf("an alert reads %s, but urgency ignores it", name)

@@ -24,6 +24,7 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 		StartsAt    string            `json:"startsAt,omitempty"`
 		EndsAt      string            `json:"endsAt,omitempty"`
 	}
+
 	for part := range slices.Chunk(list, maxAlerts) {
 		var alerts []alert
 		for _, v := range part {
@@ -32,6 +33,7 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 					"region": strings.Join(v.Regions, ","), "service": strings.Join(v.Services, ",")},
 				Annotations: map[string]string{"summary": v.Text},
 			}
+
 			switch {
 			case v.Firing:
 				a.StartsAt, a.EndsAt = v.At.Format(time.RFC3339Nano), now.Add(4*resendEvery).Format(time.RFC3339Nano)
@@ -47,12 +49,14 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 			}
 			alerts = append(alerts, a)
 		}
+
 		m, e := newMessage(messageID(r.Name, part), strings.TrimSuffix(r.Alertmanager.URL, "/")+"/api/v2/alerts", alerts, part)
 		if e != nil {
 			return nil, e
 		}
 		messages = append(messages, m)
 	}
+
 	return messages, nil
 }
 
@@ -68,14 +72,17 @@ func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.
 			list = append(list, v)
 		}
 	}
+
 	for _, v := range now {
 		add(v)
 	}
+
 	for _, v := range slices.Backward(append(n.recentlyResolved(), fresh...)) {
 		if v.Resolves {
 			add(v)
 		}
 	}
+
 	for _, v := range fresh {
 		if !v.Firing && !v.Resolves && !added[v.Key] {
 			list = append(list, v)

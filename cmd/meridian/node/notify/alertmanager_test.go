@@ -22,11 +22,13 @@ func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 	if err != nil {
 		t.Skip("prometheus-alertmanager is not installed (Debian: prometheus-alertmanager)")
 	}
+
 	addr := peertest.Addr(t, "127.0.0.1")
 	file := filepath.Join(t.TempDir(), "am.yml")
 	if err := os.WriteFile(file, []byte("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	am := exec.Command(program, "--config.file="+file, "--storage.path="+t.TempDir(), "--web.listen-address="+addr, "--cluster.listen-address=")
 	if err := am.Start(); err != nil {
 		t.Fatal(err)
@@ -35,22 +37,26 @@ func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 		_ = am.Process.Kill()
 		_ = am.Wait()
 	})
+
 	fires = func() (list []string) {
 		res, err := http.Get("http://" + addr + "/api/v2/alerts?active=true")
 		if err != nil {
 			return nil
 		}
 		defer res.Body.Close()
+
 		var alerts []struct{ Labels map[string]string }
 		if json.NewDecoder(res.Body).Decode(&alerts) != nil {
 			return nil
 		}
+
 		list = []string{}
 		for _, a := range alerts {
 			list = append(list, a.Labels["object"])
 		}
 		return list
 	}
+
 	eventually(t, "it runs", func() bool { return fires() != nil })
 	return "http://" + addr, fires
 }
@@ -62,9 +68,16 @@ func TestRealAlertmanager(t *testing.T) {
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
-	eventually(t, "it fires", func() bool { f := fires(); return len(f) == 1 && f[0] == "pool/eu" })
+	eventually(t, "it fires", func() bool {
+		f := fires()
+		return len(f) == 1 && f[0] == "pool/eu"
+	})
 	w.setVerdicts(policy.Up, "eu/a@web")
-	eventually(t, "it ends", func() bool { f := fires(); return f != nil && len(f) == 0 })
+	eventually(t, "it ends", func() bool {
+		f := fires()
+		return f != nil && len(f) == 0
+	})
+
 	if d, err := n.Test(t.Context(), "am"); err != nil || d.Status != notification.Delivered || d.Code != 200 {
 		t.Errorf("%+v %v", d, err)
 	}
@@ -75,6 +88,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 	url, fires := startAlertmanager(t)
 	r := notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}}
 	n := newTestCluster(t, 1, r).addNotifier()
+
 	post := func(now time.Time, v notification.Notice) {
 		t.Helper()
 		messages, err := alertmanagerMessages(&r, []notification.Notice{v}, "test", now)
@@ -85,12 +99,14 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, behind := range []time.Duration{300 * time.Millisecond, 4 * time.Second} {
 		down := notification.Notice{Event: "pool", Key: "pool/" + behind.String(), Firing: true, Severity: notification.Critical, Text: "down", At: time.Now().Add(behind)}
 		post(time.Now().Add(behind), down)
 		if f := fires(); len(f) != 1 || f[0] != down.Key {
 			t.Fatalf("%v behind: %v fires", behind, f)
 		}
+
 		up := down
 		up.Firing, up.Resolves, up.At = false, true, time.Now().Add(behind)
 		post(time.Now().Add(behind), up)
@@ -98,6 +114,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 			t.Errorf("%v behind: %v fires", behind, f)
 		}
 	}
+
 	// With a larger skew, the repeated resolution ends the alert.
 	const behind = time.Minute
 	down := notification.Notice{Event: "pool", Key: "pool/x", Firing: true, Severity: notification.Critical, Text: "down", At: time.Now().Add(behind)}
@@ -107,6 +124,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 	post(time.Now().Add(behind), up)
 	up.At = up.At.Add(-behind) // for Alertmanager, a minute has passed
 	post(time.Now().Add(behind), up)
+
 	if f := fires(); f == nil || len(f) != 0 {
 		t.Errorf("%v behind: %v fires", behind, f)
 	}

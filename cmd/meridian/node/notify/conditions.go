@@ -43,6 +43,7 @@ func evaluate(s *policy.State) conditions {
 			}
 		}
 	}
+
 	type count struct {
 		all, down int
 		drained   int // among the down endpoints
@@ -51,6 +52,7 @@ func evaluate(s *policy.State) conditions {
 		listed    map[string]bool // the set of services
 		pool      string          // the last pool whose services were added
 	}
+
 	inRegion, forces := map[string]*count{}, s.ActiveControls("")
 	unplanned := map[string]bool{} // pools that are down without a drain
 	for _, o := range s.Pools.Refs {
@@ -64,21 +66,25 @@ func evaluate(s *policy.State) conditions {
 			if region != "" && !slices.Contains(regions, region) {
 				regions = append(regions, region)
 			}
+
 			total++
 			if len(h.Checks) == 0 {
 				continue
 			}
+
 			isDown := h.Status == policy.Down
 			isDrained := isDown && forces.EffectOn(pool, e).Drained != ""
 			if isDrained {
 				drained++
 			}
+
 			c := condition{down: isDown, since: h.Since, severity: notification.Warning, services: services[pool.Name]}
 			if region != "" {
 				c.regions = []string{region}
 				if inRegion[region] == nil {
 					inRegion[region] = &count{listed: map[string]bool{}}
 				}
+
 				r := inRegion[region]
 				r.all++
 				if isDown && !isHealthyStandby(s, pool, e, h) {
@@ -87,6 +93,7 @@ func evaluate(s *policy.State) conditions {
 					}
 					r.since = max(r.since, h.Since)
 				}
+
 				for _, svc := range services[pool.Name] {
 					if r.pool != pool.Name && !r.listed[svc] {
 						r.services, r.listed[svc] = append(r.services, svc), true
@@ -94,6 +101,7 @@ func evaluate(s *policy.State) conditions {
 				}
 				r.pool = pool.Name
 			}
+
 			if isDown {
 				down++
 				since = max(since, h.Since)
@@ -103,9 +111,11 @@ func evaluate(s *policy.State) conditions {
 			}
 			conds[policy.EndpointID(pool.Name, e.Name)] = c
 		}
+
 		if total == 0 {
 			continue
 		}
+
 		c := condition{
 			down: down > 0 && total-down < pool.MinAvailable.Of(total), since: since, severity: notification.Critical, regions: regions, services: services[pool.Name],
 			text: fmt.Sprintf("%d of its %d endpoints are down", down, total),
@@ -115,6 +125,7 @@ func evaluate(s *policy.State) conditions {
 		}
 		conds["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == notification.Critical
 	}
+
 	domains := health.DownDomains(s, nil)
 	for name, r := range inRegion {
 		why, ruled := domains["region/"+name]
@@ -128,6 +139,7 @@ func evaluate(s *policy.State) conditions {
 		}
 		conds["region/"+name] = c
 	}
+
 	addPrimaries(s, services, conds)
 	addSignings(s, conds)
 	for _, o := range s.Services.All {
@@ -144,6 +156,7 @@ func evaluate(s *policy.State) conditions {
 				}
 			}
 		}
+
 		if c.down && !urgent {
 			c.markPlanned()
 		}
@@ -151,6 +164,7 @@ func evaluate(s *policy.State) conditions {
 			conds["service/"+o.Spec.ID()] = c
 		}
 	}
+
 	addOutages(s, conds)
 	return conds
 }
@@ -166,6 +180,7 @@ func describeDownVotes(v policy.Verdict) string {
 			}
 		}
 	}
+
 	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
 	if observed != "" {
 		text += ": " + observed
@@ -193,6 +208,7 @@ func (c condition) notice(s *policy.State, key string) notification.Notice {
 		n.What, n.Firing, n.Resolves = "up", false, true
 		n.Text = fmt.Sprintf("%s %s is up again", event, name)
 	}
+
 	if c.downText != "" {
 		n.Event, n.Text = cmp.Or(c.event, "pool"), c.downText
 		if !c.down {
@@ -236,10 +252,12 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 				nextConds[key] = c
 			}
 		}
+
 		if c.down != before.down && (ok || c.down) {
 			list = append(list, c.notice(next, key))
 		}
 	}
+
 	for key, before := range oldConds {
 		if _, ok := nextConds[key]; !ok && before.down { // no longer monitored
 			before.down, before.since = false, 0
@@ -250,6 +268,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			list = append(list, n)
 		}
 	}
+
 	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
 	add := func(event, what, key, severity, text string, at int64) {
 		list = append(list, stampNotice(next, notification.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}, at))
@@ -271,10 +290,12 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.Since())
 		}
 	}
+
 	for id, c := range old.Controls.All {
 		if next.Controls.Has(id) {
 			continue
 		}
+
 		what := "lifted"
 		if c.ExpiresAt != 0 && c.ExpiresAt <= next.Clock {
 			what = "expired"
@@ -283,6 +304,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
 		}
 	}
+
 	next.RequestLog.Ascend(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
 		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == apierr.Unsafe {
 			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), notification.Warning, describeRejection(next, o.Refused), int64(o.Index))
@@ -290,6 +312,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		}
 		return true
 	})
+
 	for id, r := range next.Drills.All {
 		before, known := old.Drills.Get(id)
 		text := fmt.Sprintf("drill %s (%s)", id, r.Plan.Name)
@@ -308,6 +331,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			add("drill", "put", "drill/"+id, notification.Info, fmt.Sprintf("%s was started by %s", text, wording.Actor(next, r.Actor)), r.CreatedAt)
 		}
 	}
+
 	for _, id := range next.Reports.Touched(old.Reports) { // only the report has the recovery time that the nodes measured
 		if v, _ := next.Reports.Get(id); v.Met != nil && !*v.Met && !old.Reports.Has(id) && next.Drills.Has(v.Drill) {
 			took := drill.RecoveryText(v.Reached, v.RTO)
@@ -315,15 +339,18 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			add("drill", "missed-rto", "drill/"+v.Drill, notification.Warning, text, v.At.Ended)
 		}
 	}
+
 	list = append(list, leaderlessFailures(old, next)...)
 	if old.ConfigRevision != next.ConfigRevision {
 		add("config", "changed", "config", notification.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
 	}
+
 	for id, m := range next.Members.All {
 		if !old.Members.Has(id) {
 			add("member", "joined", "member/"+m.Node, notification.Info, fmt.Sprintf("%s has joined", m.Node), 0)
 		}
 	}
+
 	for id, m := range old.Members.All {
 		if !next.Members.Has(id) {
 			n := notification.Notice{Event: "member", What: "removed", Resolves: true, Severity: notification.Critical, Key: "member/" + m.Node, Text: m.Node + " was removed"}

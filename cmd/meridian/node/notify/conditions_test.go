@@ -15,6 +15,7 @@ func TestNoticesNameTokens(t *testing.T) {
 	next := old.Clone()
 	next.Controls.Set("c1", policy.Control{Target: "region/eu", Action: policy.Drain, Actor: "3fa9c1", Reason: "work goes on"})
 	next.Drills.Set("d2", policy.Drill{Plan: policy.DrillPlan{Name: "weekly"}, Phase: policy.DrillAborted, Code: "operator", Problem: "aborted by 3fa9c1: enough"})
+
 	got := diffNotices(old, next, nil, nil)
 	if len(got) != 2 || got[0].Text != "deploy drained region/eu: work goes on" ||
 		got[1].Text != "drill d2 (weekly) was aborted (operator): aborted by deploy: enough" {
@@ -33,6 +34,7 @@ func TestMissedRecoveryTargetWarns(t *testing.T) {
 	if got := reported(29 * time.Second); len(got) != 0 {
 		t.Errorf("a target that was met: %+v", got)
 	}
+
 	got := reported(31 * time.Second)
 	if len(got) != 1 || got[0].Severity != notification.Warning || got[0].Text != "drill d2 (weekly) missed its recovery target of 30s: recovery took 31s" {
 		t.Errorf("%+v", got)

@@ -52,12 +52,14 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 	}
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	workers := map[string]running{}
 	defer func() {
 		for _, w := range workers {
 			w.stop()
 		}
 	}()
+
 	all.Go(func() { n.replicateProgress(ctx) })
 	for {
 		next := changed()
@@ -68,10 +70,12 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 				delete(workers, name)
 			}
 		}
+
 		for name, o := range s.Receivers.All {
 			if _, ok := workers[name]; ok {
 				continue
 			}
+
 			n.mu.Lock()
 			lastIndex, known := s.Notified.Get(name)
 			if local := n.delivered[name]; local > lastIndex {
@@ -82,11 +86,13 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 				lastIndex = s.Index
 			}
 			n.mu.Unlock()
+
 			inner, stop := context.WithCancel(ctx)
 			workers[name] = running{o.Spec, stop}
 			r := o.Spec
 			all.Go(func() { n.runReceiver(inner, &r, lastIndex) })
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -99,14 +105,17 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 func (n *Notifier) replicateProgress(ctx context.Context) {
 	tick := time.NewTicker(progressInterval)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
+
 		s := n.cfg.State()
 		progress := map[string]uint64{}
+
 		n.mu.Lock()
 		for name, index := range n.delivered {
 			if !s.Receivers.Has(name) {
@@ -116,6 +125,7 @@ func (n *Notifier) replicateProgress(ctx context.Context) {
 			}
 		}
 		n.mu.Unlock()
+
 		if len(progress) == 0 {
 			continue
 		}
@@ -134,8 +144,10 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 			open[key] = true
 		}
 	}
+
 	resend := time.NewTicker(resendEvery)
 	defer resend.Stop()
+
 	for {
 		_, next, _, more := n.noticesSince(seq)
 		again := false
@@ -151,24 +163,29 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 				again = true
 			}
 		}
+
 		if !sleep(ctx, batchWindow) {
 			return
 		}
+
 		list, next, forgotten, _ := n.noticesSince(seq)
 		var index uint64
 		for i := range list {
 			index = max(index, list[i].Index)
 		}
+
 		list = slices.DeleteFunc(list, func(v notification.Notice) bool { return !r.Wants(&v) })
 		if forgotten > 0 {
 			n.cfg.Log.Warn("notifications were dropped before they could be delivered", "receiver", r.Name, "notices", forgotten)
 		}
+
 		switch {
 		case r.Alertmanager != nil:
 			list = n.currentAlerts(r, list)
 		case again && len(list) == 0:
 			list = n.resolveStale(r, open, next)
 		}
+
 		if len(list) > 0 && !n.deliver(ctx, r, list, open) {
 			return
 		}
@@ -199,16 +216,19 @@ func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list [
 		n.recordDelivery(notification.Delivery{ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Status: notification.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
 		return true
 	}
+
 	union := maps.Clone(before) // the union, until it is known which messages arrived
 	maps.Copy(union, open)
 	if !maps.Equal(union, before) {
 		n.replicateIncidents(ctx, r, union)
 	}
+
 	for _, m := range messages {
 		if !n.sendWithRetry(ctx, r, m) {
 			return false
 		}
 	}
+
 	if !maps.Equal(open, union) {
 		n.replicateIncidents(ctx, r, open)
 	}
@@ -225,6 +245,7 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 		}
 		return v, nil
 	}
+
 	switch {
 	case r.Webhook != nil:
 		return n.webhookMessages(r, list, cluster)
@@ -244,6 +265,7 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 		}
 		return n.pagerDutyMessages(r, key, list, cluster, open)
 	}
+
 	messages, err := alertmanagerMessages(r, list, cluster, time.Now())
 	if ref := r.Alertmanager.Authorization; ref != nil && err == nil {
 		value, err := secret(ref)
@@ -254,6 +276,7 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 			messages[i].header.Set("Authorization", value)
 		}
 	}
+
 	return messages, err
 }
 
@@ -267,6 +290,7 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, 
 		if ctx.Err() != nil {
 			return false
 		}
+
 		d.At, d.Code, d.Error = time.Now(), code, ""
 		d.Attempts++
 		switch {
@@ -277,6 +301,7 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, 
 		default:
 			d.Status, d.Error = notification.Retrying, err.Error()
 		}
+
 		n.recordDelivery(d)
 		if d.Status != notification.Retrying {
 			if d.Status == notification.Failed {
@@ -284,6 +309,7 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, 
 			}
 			return true
 		}
+
 		if !sleep(ctx, max(after, time.Duration(rand.Int64N(int64(longest))))) {
 			return false
 		}
@@ -299,12 +325,15 @@ func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message
 			n.cfg.Failed()
 		}
 	}()
+
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
 	if err != nil {
 		return 0, 0, errors.New("the receiver's URL is not valid")
 	}
+
 	req.Header = m.header.Clone()
 	if r.Webhook != nil && r.Webhook.Secret != nil {
 		key, err := n.cfg.Secret(r.Webhook.Secret.Secret)
@@ -313,8 +342,10 @@ func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message
 		}
 		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
 	}
+
 	client := n.newHTTPClient(req.URL.Scheme == "http")
 	defer client.CloseIdleConnections()
+
 	res, err := client.Do(req)
 	if err != nil {
 		var u *url.Error
@@ -327,6 +358,7 @@ func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message
 		return 0, 0, err
 	}
 	defer res.Body.Close()
+
 	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, maxReplyBytes))
 	after = retryAfter(res.Header.Get("Retry-After"), time.Now())
 	if res.StatusCode/100 != 2 {
@@ -360,6 +392,7 @@ func (n *Notifier) newHTTPClient(plain bool) *http.Client {
 		}
 		return n.cfg.Check(to)
 	}}
+
 	return &http.Client{
 		Transport:     &http.Transport{DialContext: d.DialContext, TLSHandshakeTimeout: attemptTimeout, MaxResponseHeaderBytes: maxReplyBytes, ForceAttemptHTTP2: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -373,6 +406,7 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 	if !ok {
 		return notification.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
 	}
+
 	v := stampNotice(s, notification.Notice{Event: "config", What: "test", Firing: true, Severity: notification.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
 	d := notification.Delivery{Receiver: name, At: time.Now(), Status: notification.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []notification.Notice{v})}
 	fail := func(err error) (notification.Delivery, error) {
@@ -380,16 +414,19 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 		n.recordDelivery(d)
 		return d, nil
 	}
+
 	end := v
 	end.Firing, end.Resolves = false, true // resolve the test's incident at once
 	for _, one := range []notification.Notice{v, end} {
 		if one.Resolves && o.Spec.PagerDuty == nil && o.Spec.Alertmanager == nil {
 			break
 		}
+
 		messages, err := n.buildMessages(&o.Spec, []notification.Notice{one}, incidents{})
 		if err != nil {
 			return fail(err)
 		}
+
 		for _, m := range messages {
 			code, _, err := n.send(ctx, &o.Spec, m)
 			if d.Code = code; err != nil {
@@ -397,6 +434,7 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 			}
 		}
 	}
+
 	n.recordDelivery(d)
 	return d, nil
 }

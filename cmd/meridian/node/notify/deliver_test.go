@@ -16,6 +16,7 @@ func TestOversizedReplyFailsOneAttempt(t *testing.T) {
 		w.Header().Set("X-Long", strings.Repeat("x", 2*maxReplyBytes))
 	}))
 	defer receiver.Close()
+
 	failures := 0
 	n := New(Config{
 		Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Check: func(netip.AddrPort) error { return nil }, Failed: func() { failures++ },

@@ -36,10 +36,12 @@ func (conds conditions) setSigning(zone dnszone.Name, s *zonesign.Signing) {
 	routine, failing := "dnssec/"+zone.String(), "dnssec-bogus/"+zone.String()
 	delete(conds, routine)
 	delete(conds, failing)
+
 	status := rollover.Describe(s)
 	if status.Action == "" {
 		return
 	}
+
 	prefix := "zone " + zone.String() + ": "
 	c := condition{event: notification.EventDNSSEC, down: true, since: max(s.Wait.Began, s.Parent.Since), downText: prefix + status.Action}
 	if status.DSWithoutKey {

@@ -32,6 +32,7 @@ func TestSigningNotices(t *testing.T) {
 		for _, n := range diffNotices(old, next, was, is) {
 			got = append(got, fmt.Sprintf("%s %s %s", n.Event, n.Severity, n.What))
 		}
+
 		if !slices.Equal(got, c.want) {
 			t.Errorf("step %d: got %q, want %q", i, got, c.want)
 		}

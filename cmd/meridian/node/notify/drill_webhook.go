@@ -16,6 +16,7 @@ const callTimeout = 2 * time.Minute
 func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (code int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+
 	r, m := callMessage(call)
 	wait := initialBackoff
 	for {

@@ -112,9 +112,11 @@ func slackMessages(r *notification.Receiver, url string, list []notification.Not
 		}
 		lines = append(lines, sign+" "+slackText(v.Text, 250))
 	}
+
 	if more := len(all) - maxSlackLines; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
+
 	m, err := newMessage(messageID(r.Name, list), url, map[string]any{
 		"text": slackText(summary(list), 300),
 		// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.

@@ -15,10 +15,12 @@ func TestSlackTextLimit(t *testing.T) {
 	for i := range 2 * maxSlackLines {
 		list = append(list, notification.Notice{Event: "control", Text: strings.Repeat("<&>é"[i%3:], 300)})
 	}
+
 	messages, err := slackMessages(&notification.Receiver{Name: "chat"}, "https://hooks.example.com", list)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var m struct {
 		Text   string
 		Blocks []struct{ Text struct{ Text string } }
@@ -26,6 +28,7 @@ func TestSlackTextLimit(t *testing.T) {
 	if err := json.Unmarshal(messages[0].body, &m); err != nil {
 		t.Fatal(err)
 	}
+
 	text := m.Blocks[0].Text.Text
 	if n := utf8.RuneCountInString(text); n > 3000 || !strings.HasSuffix(text, "and 10 more") {
 		t.Errorf("%d characters: %s", n, text)

@@ -61,6 +61,7 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 		n.mu.Unlock()
 		return
 	}
+
 	n.mu.Lock()
 	oldConds := n.conds
 	n.mu.Unlock()
@@ -70,16 +71,21 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 		n.mu.Unlock()
 		return
 	}
+
 	if oldConds == nil {
 		oldConds = evaluate(old)
 	}
+
 	nextConds := oldConds.withSignings(old, next)
 	if old.Verdicts.Sum() != next.Verdicts.Sum() || old.ConfigRevision != next.ConfigRevision || n.condsState == nil || oldConds.outdated(old, next) {
 		nextConds = evaluate(next)
 	}
+
 	list := diffNotices(old, next, oldConds, nextConds)
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	n.conds, n.condsState = nextConds, next
 	n.appendLocked(list) // under the same lock, so conditions and notices stay consistent
 }
@@ -96,11 +102,13 @@ func (n *Notifier) appendLocked(list []notification.Notice) {
 	if len(list) == 0 {
 		return
 	}
+
 	n.notices = append(n.notices, list...)
 	if over := len(n.notices) - maxNotices; over > maxNotices/4 { // trim in batches
 		n.notices = append(n.notices[:0:0], n.notices[over:]...)
 		n.first += over
 	}
+
 	close(n.more)
 	n.more = make(chan struct{})
 }
@@ -110,12 +118,14 @@ func (n *Notifier) appendLocked(list []notification.Notice) {
 func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.Duration, tolerance func() policy.FailureTolerance) {
 	s := n.cfg.State()
 	key := "member/" + node
+
 	n.mu.Lock()
 	_, was := n.lost[key]
 	n.mu.Unlock()
 	if was == lost || s.Receivers.Len() == 0 {
 		return
 	}
+
 	v := notification.Notice{Event: "member", What: "lost", Firing: true, Severity: notification.Critical, Key: key}
 	if lost {
 		v.Text = fmt.Sprintf("%s has not responded for %v; %s", node, silent.Round(time.Second), tolerance())
@@ -123,7 +133,9 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 	if !lost {
 		v.What, v.Firing, v.Resolves, v.Text = "back", false, true, node+" is responding again"
 	}
+
 	v = stampNotice(s, v, 0)
+
 	n.mu.Lock()
 	if lost {
 		n.lost[key] = v
@@ -131,6 +143,7 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 		delete(n.lost, key)
 	}
 	n.mu.Unlock()
+
 	if isLeader {
 		n.add(v)
 	}
@@ -176,6 +189,7 @@ func (n *Notifier) firing() (list []notification.Notice, known bool) {
 		list = append(list, v)
 	}
 	n.mu.Unlock()
+
 	if of != nil {
 		list = append(list, pic.firing(of)...)
 	}
@@ -194,6 +208,7 @@ func (n *Notifier) markDelivered(receiver string, index uint64) {
 func (n *Notifier) recordDelivery(d notification.Delivery) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	st := n.receivers[d.Receiver]
 	st.Name = d.Receiver
 	switch d.Status {
@@ -202,6 +217,7 @@ func (n *Notifier) recordDelivery(d notification.Delivery) {
 	case notification.Failed, notification.Retrying:
 		st.LastFailure, st.Failing = d.At, d.Error
 	}
+
 	n.receivers[d.Receiver] = st
 	for i := len(n.deliveries) - 1; i >= 0; i-- {
 		if n.deliveries[i].ID == d.ID && n.deliveries[i].Receiver == d.Receiver { // a retry, or a resent alert
@@ -209,6 +225,7 @@ func (n *Notifier) recordDelivery(d notification.Delivery) {
 			return
 		}
 	}
+
 	if n.deliveries = append(n.deliveries, d); len(n.deliveries) > maxDeliveries {
 		n.deliveries = append(n.deliveries[:0:0], n.deliveries[1:]...)
 	}
@@ -217,14 +234,17 @@ func (n *Notifier) recordDelivery(d notification.Delivery) {
 // Status returns the status of each receiver, and this node's deliveries, newest first.
 func (n *Notifier) Status() notification.Notifications {
 	s := n.cfg.State()
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	out := notification.Notifications{Node: n.cfg.Node, Receivers: []notification.ReceiverStatus{}, Deliveries: []notification.Delivery{}}
 	for name, o := range s.Receivers.All {
 		st := n.receivers[name]
 		st.Name, st.Kind = name, o.Spec.Kind()
 		out.Receivers = append(out.Receivers, st)
 	}
+
 	for i := len(n.deliveries) - 1; i >= 0; i-- {
 		out.Deliveries = append(out.Deliveries, n.deliveries[i])
 	}

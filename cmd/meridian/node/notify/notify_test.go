@@ -83,6 +83,7 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 	for _, name := range []string{"key", "url", "hook"} {
 		w.apply(change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}})
 	}
+
 	c := policy.Config{Regions: []policy.Region{{Name: "us"}, {Name: "eu"}}, Monitors: []monitor.Monitor{{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}}}
 	for i := 0; i < endpoints; i++ {
 		pool, region := fmt.Sprintf("us%d", i/200), "us"
@@ -92,6 +93,7 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 		p := &c.Pools[len(c.Pools)-1]
 		p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%d", i), Address: netip.AddrFrom4([4]byte{198, 51, byte(i >> 8), byte(i)})})
 	}
+
 	c.Pools = append(c.Pools, policy.Pool{Name: "eu", Region: "eu", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("203.0.113.1")}}})
 	c.Notifications = receivers
 	w.apply(change.PutConfig{Config: c})
@@ -113,8 +115,10 @@ func (w *testCluster) changed() <-chan struct{} {
 // apply commits a change and passes the new state to the notifiers.
 func (w *testCluster) apply(b change.Body) {
 	w.t.Helper()
+
 	w.applyMu.Lock()
 	defer w.applyMu.Unlock()
+
 	w.mu.Lock()
 	old := w.state
 	next, out, err := change.Apply(old, old.Index+1, change.Change{Actor: "t", Reason: "why", Clock: int64(old.Index+1) * int64(time.Second), Body: b})
@@ -122,11 +126,13 @@ func (w *testCluster) apply(b change.Body) {
 		w.mu.Unlock()
 		w.t.Fatal(err, out.Refused)
 	}
+
 	w.state = next
 	close(w.moved)
 	w.moved = make(chan struct{})
 	list := w.notifiers
 	w.mu.Unlock()
+
 	for _, n := range list {
 		n.ObserveState(old, next)
 	}
@@ -162,9 +168,11 @@ func (w *testCluster) addNotifier() *Notifier {
 			w.apply(change.PutNotified{Upto: upto})
 			return nil
 		}})
+
 	w.mu.Lock()
 	w.notifiers = append(w.notifiers, n)
 	w.mu.Unlock()
+
 	w.apply(change.ExpireControls{}) // give it a first state
 	return n
 }
@@ -173,9 +181,16 @@ func (w *testCluster) addNotifier() *Notifier {
 func (w *testCluster) lead(n *Notifier) (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	done := make(chan struct{})
-	go func() { n.RunDelivery(ctx, w.changed); close(done) }()
-	stop = sync.OnceFunc(func() { cancel(); <-done })
+	go func() {
+		n.RunDelivery(ctx, w.changed)
+		close(done)
+	}()
+	stop = sync.OnceFunc(func() {
+		cancel()
+		<-done
+	})
 	w.t.Cleanup(stop)
+
 	eventually(w.t, "it delivers", func() bool {
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -206,6 +221,7 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 	eventually(t, "three attempts", func() bool {
 		return len(p.received()) >= 3 && len(n.Status().Deliveries) == 1 && n.Status().Deliveries[0].Status == notification.Delivered
 	})
+
 	var body webhookBody
 	if err := json.Unmarshal([]byte(p.received()[2]), &body); err != nil {
 		t.Fatal(err)
@@ -216,11 +232,13 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 	if a, b := p.received()[0], p.received()[2]; a != b {
 		t.Errorf("a retry is another message:\n%s\n%s", a, b)
 	}
+
 	var at int64
 	sig := p.heads[2].Get("X-Meridian-Signature")
 	if _, err := fmt.Sscanf(sig, "t=%d,", &at); err != nil || sig != Sign("s3cret", time.Unix(at, 0), []byte(p.received()[2])) || sig == Sign("other", time.Unix(at, 0), []byte(p.received()[2])) {
 		t.Errorf("the signature is %q", sig)
 	}
+
 	d := n.Status().Deliveries[0]
 	if d.Attempts != 3 || d.Code != 202 || d.ID != body.ID || p.heads[2].Get("X-Meridian-Id") != body.ID {
 		t.Errorf("%+v", d)
@@ -235,14 +253,17 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 	w.secrets["key"] = "k3y"
 	n := w.addNotifier()
 	w.lead(n)
+
 	var all []string
 	for i := range 2000 {
 		all = append(all, fmt.Sprintf("us%d/e%d@web", i/200, i))
 	}
+
 	w.setVerdicts(policy.Down, all...)
 	eventually(t, "both are notified", func() bool {
 		return strings.Contains(allBodies(hook), "endpoint/us") && strings.Contains(allBodies(duty), "/many")
 	})
+
 	var body webhookBody
 	if err := json.Unmarshal([]byte(hook.received()[len(hook.received())-1]), &body); err != nil || len(body.Notices) != maxWebhookNotices || body.More != 2011-maxWebhookNotices {
 		t.Errorf("%v: %d notices and %d more", err, len(body.Notices), body.More)
@@ -253,6 +274,7 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 	if got := len(duty.received()); got != maxIncidentsPerBatch+1 {
 		t.Errorf("%d incidents", got)
 	}
+
 	w.setVerdicts(policy.Up, all...)
 	eventually(t, "all incidents end", func() bool { return strings.Count(allBodies(duty), `"resolve"`) == maxIncidentsPerBatch+1 })
 }
@@ -267,6 +289,7 @@ func TestPagerDutyTriggersAndResolves(t *testing.T) {
 	eventually(t, "a trigger", func() bool { return len(p.received()) == 1 })
 	w.setVerdicts(policy.Up, "eu/a@web")
 	eventually(t, "a resolve", func() bool { return len(p.received()) == 2 })
+
 	for i, want := range []string{"trigger", "resolve"} {
 		var e struct {
 			RoutingKey  string `json:"routing_key"`
@@ -289,14 +312,20 @@ func TestSlackURLStaysSecret(t *testing.T) {
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
-	eventually(t, "it fails", func() bool { d := n.Status().Deliveries; return len(d) > 0 && d[0].Attempts > 2 })
+	eventually(t, "it fails", func() bool {
+		d := n.Status().Deliveries
+		return len(d) > 0 && d[0].Attempts > 2
+	})
+
 	text, _ := json.Marshal(n.Status())
 	if strings.Contains(string(text), "hidden") || !strings.Contains(string(text), "refused") || n.Status().Receivers[0].Failing == "" {
 		t.Errorf("%s", text)
 	}
+
 	w.mu.Lock()
 	w.secrets["url"] = live.URL + "/T000/hidden"
 	w.mu.Unlock()
+
 	d, err := n.Test(t.Context(), "chat")
 	if err != nil || d.Status != notification.Delivered || !strings.Contains(allBodies(live), `"type":"mrkdwn","verbatim":true`) || !strings.Contains(allBodies(live), "this is a test") {
 		t.Errorf("%+v %v %s", d, err, allBodies(live))
@@ -317,6 +346,7 @@ func TestAlertmanagerAlertsAreResent(t *testing.T) {
 		Labels           map[string]string
 		StartsAt, EndsAt string
 	}
+
 	var list []alert
 	if err := json.Unmarshal([]byte(p.received()[1]), &list); err != nil || len(list) != 2 || p.paths[0] != "/api/v2/alerts" { // a pool and a region
 		t.Fatalf("%v %s %v", err, p.received()[1], p.paths)
@@ -324,6 +354,7 @@ func TestAlertmanagerAlertsAreResent(t *testing.T) {
 	if list[0].Labels["object"] != "pool/eu" || list[0].Labels["alertname"] != "MeridianPool" || list[0].StartsAt >= list[0].EndsAt {
 		t.Errorf("%+v", list[0])
 	}
+
 	w.setVerdicts(policy.Up, "eu/a@web")
 	eventually(t, "the resolution is sent", func() bool {
 		got := p.received()
@@ -347,6 +378,7 @@ func TestNewLeaderResumesDelivery(t *testing.T) {
 	w.setVerdicts(policy.Up, "eu/a@web") // while there is no leader
 	w.leadWithoutWaiting(second)
 	eventually(t, "the missed notices are sent", func() bool { return len(p.received()) == 2 })
+
 	if a, b := p.received()[0], p.received()[1]; !strings.Contains(a, `"down"`) || strings.Contains(b, `"down"`) || !strings.Contains(b, `"up"`) {
 		t.Errorf("%s\n%s", a, b)
 	}
@@ -357,7 +389,10 @@ func (w *testCluster) leadWithoutWaiting(n *Notifier) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var all sync.WaitGroup
 	all.Go(func() { n.RunDelivery(ctx, w.changed) })
-	w.t.Cleanup(func() { cancel(); all.Wait() })
+	w.t.Cleanup(func() {
+		cancel()
+		all.Wait()
+	})
 }
 
 // Notifications go neither to addresses that probes may not reach, nor over plain HTTP to unlisted hosts (S-16).
@@ -369,14 +404,17 @@ func TestNotificationAddressRestrictions(t *testing.T) {
 	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || !strings.Contains(d.Error, "plain HTTP") {
 		t.Errorf("%+v %v", d, err)
 	}
+
 	n.cfg.Allow = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	n.cfg.Check = func(netip.AddrPort) error { return errors.New("refused: it is private") }
 	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || !strings.Contains(d.Error, "it is private") {
 		t.Errorf("%+v %v", d, err)
 	}
+
 	n.cfg.Check = func(netip.AddrPort) error { return nil }
 	away := httptest.NewServer(http.RedirectHandler(p.URL, http.StatusTemporaryRedirect))
 	defer away.Close()
+
 	w.apply(change.PutObject{Config: policy.Config{Notifications: []notification.Receiver{{Name: "ops", Webhook: &notification.WebhookReceiver{URL: away.URL}}}}})
 	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || d.Code != 307 {
 		t.Errorf("%+v %v", d, err)
@@ -393,9 +431,11 @@ func TestNonHealthEvents(t *testing.T) {
 	n := w.addNotifier()
 	w.lead(n)
 	w.apply(change.PutControl{Target: "region/us", Action: policy.Drain})
+
 	for id := range w.State().Controls.All {
 		w.apply(change.DeleteControl{ID: id})
 	}
+
 	w.apply(change.PutMember{Member: policy.Member{ID: "2", Node: "ns2", Cluster: "192.0.2.2:7300", Feature: feature.Latest}})
 	spare := func() policy.FailureTolerance { return policy.FailureTolerance{Voters: 1} }
 	n.SetMemberLost("ns2", true, true, 12*time.Second, spare)
@@ -403,9 +443,11 @@ func TestNonHealthEvents(t *testing.T) {
 	n.SetMemberLost("ns2", false, true, 0, spare)
 	n.LeaderChanged("ns2", 7)
 	w.apply(change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "ap"}}}, Merge: true})
+
 	for _, want := range []string{`"what":"put"`, `"what":"lifted"`, `"what":"joined"`, "ns2 has not responded for 12s; can lose 1 more voter (beyond that, changes are blocked); if one more vantage is lost, verdicts are frozen", "ns2 is responding again", "ns1 is the new leader (term 7), replacing ns2", "the configuration changed (revision"} {
 		eventually(t, want, func() bool { return strings.Contains(allBodies(p), want) })
 	}
+
 	if strings.Contains(allBodies(p), "for 13s") {
 		t.Error("a lost member is reported twice")
 	}

@@ -20,22 +20,26 @@ func addOutages(s *policy.State, conds conditions) {
 		if o.Pool != "" { // see addPrimaries
 			continue
 		}
+
 		service := conds["service/"+o.Service]
 		if !o.GaveWay && (!service.down || service.severity != notification.Critical) {
 			service.down, service.severity, service.since = true, notification.Critical, 0
 			service.downText, service.upText, service.event = o.Summary(), "service "+o.Service+" is up again", "service"
 			conds["service/"+o.Service] = service
 		}
+
 		for _, control := range o.Holding {
 			key, severity, text := "stranded/"+control.ID, notification.Critical, o.Summary()+"; "+safety.Remedy(control)
 			if o.GaveWay {
 				key, severity, text = "gave-way/"+control.ID, notification.Warning, o.String()
 			}
+
 			c, ok := conds[key]
 			if !ok {
 				c = condition{event: "service", down: true, severity: severity, downText: text,
 					upText: fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)}
 			}
+
 			c.services = append(c.services, o.Service)
 			for _, region := range service.regions {
 				if !slices.Contains(c.regions, region) {
@@ -54,11 +58,13 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 		if v.Code != drill.CodeNoLeader || old.Reports.Has(id) {
 			continue
 		}
+
 		n := notification.Notice{Event: "endpoint", What: "was-down", Severity: notification.Warning, Key: "report/" + id}
 		subject, wholeRegion := strings.Join(v.Targets[:min(len(v.Targets), 4)], ", "), true
 		if more := len(v.Targets) - 4; more > 0 {
 			subject += fmt.Sprintf(" and %d more", more)
 		}
+
 		regions, pools := map[string]bool{}, map[string]bool{}
 		for _, target := range v.Targets {
 			if t, err := policy.ParseTarget(target); err == nil {
@@ -67,24 +73,29 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 				}
 			}
 		}
+
 		for name := range pools { // only endpoints that were in answers can have left them
 			pool := &next.Pools.Ref(name).Spec
 			wholeRegion = wholeRegion && (v.Cut || !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
 				return regions[e.RegionOr(pool)] && e.WeightOr1() > 0 && !slices.Contains(v.Targets, policy.EndpointID(name, e.Name))
 			}))
 		}
+
 		delete(regions, "")
 		if n.Regions = slices.Sorted(maps.Keys(regions)); wholeRegion && len(regions) > 0 {
 			n.Event, n.Severity, subject = "region", notification.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
 		}
+
 		for service, o := range next.Services.Refs {
 			if slices.ContainsFunc(slices.Collect(next.PoolsOf(&o.Spec)), func(pool string) bool { return pools[pool] }) {
 				n.Services = append(n.Services, service)
 			}
 		}
+
 		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian drill report %s",
 			subject, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
 		list = append(list, stampNotice(next, n, v.At.Decided))
 	}
+
 	return list
 }

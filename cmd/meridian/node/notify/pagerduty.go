@@ -34,9 +34,11 @@ func (n *Notifier) resolveStale(r *notification.Receiver, open incidents, seq in
 	if _, next, _, _ := n.noticesSince(seq); !known || next != seq { // newer notices take precedence
 		return nil
 	}
+
 	for _, v := range firing {
 		active[v.Key] = active[v.Key] || r.Wants(&v)
 	}
+
 	s := n.cfg.State()
 	for _, key := range slices.Sorted(maps.Keys(open)) {
 		if !active[key] {
@@ -69,12 +71,14 @@ func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list 
 				"component": v.Key, "group": truncate(strings.Join(v.Services, " "), 1000), "class": v.Event,
 			}
 		}
+
 		m, e := newMessage(messageID(r.Name+" "+v.Key+" "+action, of), url, body, of)
 		if e != nil {
 			err = e
 		}
 		messages = append(messages, m)
 	}
+
 	opened, unrecorded := 0, 0
 	var rest []notification.Notice
 	for _, v := range sortedByPriority(list) {
@@ -95,6 +99,7 @@ func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list 
 			rest = append(rest, v)
 		}
 	}
+
 	switch {
 	case len(rest) > 0:
 		open[overflowKey] = true
@@ -105,6 +110,7 @@ func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list 
 		delete(open, overflowKey)
 		event("resolve", notification.Notice{Key: overflowKey}, list)
 	}
+
 	return messages, err
 }
 

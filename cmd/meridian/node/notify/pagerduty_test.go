@@ -35,9 +35,12 @@ func newFakePagerDuty(t *testing.T) *fakePagerDuty {
 			DedupKey    string `json:"dedup_key"`
 			Payload     *struct{ Summary, Source, Severity string }
 		}
+
 		err := json.NewDecoder(r.Body).Decode(&e)
+
 		d.mu.Lock()
 		defer d.mu.Unlock()
+
 		at := slices.Index(d.open, e.DedupKey)
 		switch {
 		case err != nil || e.RoutingKey == "" || e.DedupKey == "" || utf8.RuneCountInString(e.DedupKey) > 255,
@@ -140,10 +143,12 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 			t.Fatal("not notified")
 		}
 	}
+
 	post(false)
 	if len(d.incidents()) != 2 {
 		t.Errorf("%q", d.incidents())
 	}
+
 	post(true)
 	if len(d.incidents()) != 0 || len(open) != 0 {
 		t.Errorf("%q %v", d.incidents(), open)

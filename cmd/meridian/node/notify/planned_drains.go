@@ -44,11 +44,13 @@ func (conds conditions) outdated(old, next *policy.State) bool {
 	if old.Primaries.Sum() != next.Primaries.Sum() || old.Handovers.Sum() != next.Handovers.Sum() {
 		return true
 	}
+
 	for pool := range next.Handovers.Refs {
 		if inSwitchover(old, pool) != inSwitchover(next, pool) {
 			return true
 		}
 	}
+
 	if old.Controls.Sum() != next.Controls.Sum() {
 		for _, c := range conds {
 			if c.down { // controls matter only then
@@ -72,6 +74,7 @@ func DescribeControlEnd(s *policy.State, c policy.Control) (text string, ok bool
 	default:
 		text = "lifted"
 	}
+
 	for _, other := range s.Controls.Refs {
 		if other.Target == c.Target && other.Action == c.Action && other.Active() {
 			return fmt.Sprintf("(%s) %s, but %s still applies", c.ID, text, other.ID), true

@@ -24,12 +24,14 @@ func newScenario(t *testing.T) *scenario {
 	s := policy.NewState()
 	s.Receivers.Set("r", policy.Object[notification.Receiver]{})
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}}})
+
 	svc := policy.Service{Name: dnszone.MustName("www.example.com")}
 	for _, name := range []string{"us", "eu"} {
 		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name}})
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: name, Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a", Hostname: dnszone.MustName(name + ".example.net")}}}})
 		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: name}})
 	}
+
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	n := New(Config{})
 	n.ObserveState(policy.NewState(), s)
@@ -53,6 +55,7 @@ func (s *scenario) step(edit func(*policy.State), critical ...string) string {
 			got = append(got, v.Key+" "+v.What)
 		}
 	}
+
 	if !slices.Equal(got, critical) {
 		s.Errorf("critical notices are %q, want %q; all: %q", got, critical, texts)
 	}
@@ -108,7 +111,11 @@ func TestLoweredTTLIsNoLiftedDrain(t *testing.T) {
 	s.step(func(s *policy.State) {
 		s.Controls.Set("c0", policy.Control{ID: "c0", Target: "region/us", Action: policy.Drain, Phase: policy.Imminent, Drill: "d1"})
 	})
-	if text := s.step(func(s *policy.State) { s.Controls.Delete("c0"); drainUS(s) }); strings.Contains(text, "lifted") {
+
+	if text := s.step(func(s *policy.State) {
+		s.Controls.Delete("c0")
+		drainUS(s)
+	}); strings.Contains(text, "lifted") {
 		t.Error(text)
 	}
 }

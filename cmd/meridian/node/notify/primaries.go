@@ -19,12 +19,14 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 			add("primary", primary.Lost != 0 && !inSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
 				fmt.Sprintf("pool %s: %s", name, primary.DescribeVacancy()), now)
 		}
+
 		add("primaries", primary.Alarmed, primary.Contested, notification.Critical,
 			fmt.Sprintf("pool %s: %s. %s", name, primary.DescribeConflict(), primary.Advice()), now+", and no other server claims to be")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = h.Problem
 		}
+
 		add("handover", drained && (h.Told || (h.Phase == policy.HandoverWaiting && h.Problem != "")), h.At, notification.Warning,
 			fmt.Sprintf("pool %s: its primary %s is drained but still receives writes: %s", name, h.From, problem), now)
 	}

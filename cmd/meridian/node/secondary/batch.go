@@ -40,6 +40,7 @@ func (b stepBatcher) write(ctx context.Context, steps ...change.Fetch) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -81,12 +82,14 @@ func (b stepBatcher) commit(ctx context.Context, batch []queuedStep) {
 	for _, q := range batch {
 		body.Fetches = append(body.Fetches, q.step)
 	}
+
 	err := b.propose(ctx, body)
 	if half := len(batch) / 2; half > 0 && isRejection(err) {
 		b.commit(ctx, batch[:half])
 		b.commit(ctx, batch[half:])
 		return
 	}
+
 	for _, q := range batch {
 		q.done <- err
 	}

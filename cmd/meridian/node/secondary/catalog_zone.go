@@ -19,11 +19,13 @@ func readCatalog(z *dnszone.Zone) (map[dnszone.Name]change.CatalogMember, error)
 	if version := catalogProperty(z, "version", z.Name, dnszone.TypeTXT); len(version) != 1 || string(version[0]) != "\x012" {
 		return nil, errors.New(`this is not a version 2 catalog zone: it needs exactly one TXT record at the name "version", with the value "2"`)
 	}
+
 	members := map[dnszone.Name]change.CatalogMember{}
 	for name, set := range z.SetsOf(dns.TypePTR) {
 		if name.Parent() != "\x05zones"+z.Name {
 			continue
 		}
+
 		m := change.CatalogMember{Zone: dnszone.NameFromRData(set.Data[0]), ID: strings.TrimSuffix(name.String(), "."+name.Parent().String())}
 		moves := catalogProperty(z, "coo", name, dns.TypePTR)
 		if len(set.Data) > 1 || len(moves) > 1 {
@@ -39,6 +41,7 @@ func readCatalog(z *dnszone.Zone) (map[dnszone.Name]change.CatalogMember, error)
 			return nil, fmt.Errorf("the catalog is over the limit of %d zones", policy.MaxCatalogZones)
 		}
 	}
+
 	return members, nil
 }
 
@@ -60,6 +63,7 @@ func catalogChanges(s *policy.State, z *dnszone.Zone, step *change.Fetch) error 
 	if err != nil {
 		return err
 	}
+
 	for _, f := range s.Fetched.Refs {
 		switch m, listed := members[f.Zone]; {
 		case f.Catalog != z.Name:
@@ -69,6 +73,7 @@ func catalogChanges(s *policy.State, z *dnszone.Zone, step *change.Fetch) error 
 			delete(members, f.Zone)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		step.Listed = append(step.Listed, members[name])
 	}

@@ -45,6 +45,7 @@ func (t *transfer) run(have *dnszone.Zone) (*dnszone.Zone, error) {
 	if err := t.conn.send(request); err != nil {
 		return nil, err
 	}
+
 	first, err := t.nextRecord()
 	if err != nil {
 		return nil, err
@@ -55,16 +56,19 @@ func (t *transfer) run(have *dnszone.Zone) (*dnszone.Zone, error) {
 	if have != nil && !dnszone.SerialAfter(serialOf(first), have.Serial()) {
 		return nil, errors.New("the primary has no changes: the serial in its transfer is not newer than that of the copy here")
 	}
+
 	second, err := t.nextRecord()
 	if err != nil {
 		return nil, err
 	}
+
 	var z *dnszone.Zone
 	if t.incremental = have != nil && t.isSOA(second); t.incremental {
 		z, err = t.readIXFR(have, serialOf(first), second)
 	} else {
 		z, err = t.readAXFR(first, second)
 	}
+
 	switch {
 	case err != nil:
 		return nil, err
@@ -103,6 +107,7 @@ func (t *transfer) nextRecord() (rr zonefile.WireRecord, err error) {
 				return rr, err
 			}
 		}
+
 		rr, t.unread = t.unread[0], t.unread[1:]
 		t.records, t.bytes = t.records+1, t.bytes+len(rr.Name)+len(rr.Data)
 		if t.records > t.limit+1 || t.bytes > zonefile.DefaultBytes { // the SOA record comes twice
@@ -114,6 +119,7 @@ func (t *transfer) nextRecord() (rr zonefile.WireRecord, err error) {
 		if err := t.lease.Grow(t.cost.Of(rr.Name, len(rr.Data))); err != nil {
 			return rr, describeBudgetError(err)
 		}
+
 		return rr, nil
 	}
 }
@@ -127,6 +133,7 @@ func (t *transfer) receive() (err error) {
 	case now.Sub(t.pacedAt) > paceWindow:
 		return fmt.Errorf("the transfer was stopped as too slow: the primary sent less than %d MiB in %v while other large transfers were waiting", paceBytes>>20, paceWindow)
 	}
+
 	if t.unread, _, err = t.conn.receive(messageTimeout); err == nil && len(t.unread) == 0 {
 		if t.empty++; t.empty > maxEmptyMessages {
 			return errors.New("the primary keeps sending messages without records")
@@ -144,6 +151,7 @@ func (t *transfer) readAXFR(soa, rr zonefile.WireRecord) (_ *dnszone.Zone, err e
 			return nil, err
 		}
 	}
+
 	if serialOf(rr) != serialOf(soa) {
 		return nil, fmt.Errorf("the transfer starts with serial %d but ends with %d", serialOf(soa), serialOf(rr))
 	}
@@ -172,5 +180,6 @@ func (t *transfer) readIXFR(have *dnszone.Zone, final uint32, rr zonefile.WireRe
 			adding = false
 		}
 	}
+
 	return nil, err
 }

@@ -50,6 +50,7 @@ func newFixture(t *testing.T, options ...func(*Fetcher)) *fixture {
 	s.Feature = feature.Latest
 	s.TSIGKeys.Set(keyName.Key(), tsigkey.Key{Name: keyName})
 	r.state.Store(s)
+
 	r.Fetcher = &Fetcher{
 		State: r.state.Load, Propose: r.apply, Inbox: new(Inbox), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		Clock: func() int64 { return time.Now().UnixNano() + r.ahead.Load() },
@@ -61,9 +62,11 @@ func newFixture(t *testing.T, options ...func(*Fetcher)) *fixture {
 		Check:  func(netip.AddrPort) error { return nil },
 		Count:  func(bool, error) { r.transfers.Add(1) },
 	}
+
 	for _, set := range options {
 		set(r.Fetcher)
 	}
+
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(t.Context()) })
 	t.Cleanup(running.Wait)
@@ -127,6 +130,7 @@ func (r *fixture) wantSameZone(ns *peertest.Nameserver) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+
 	var got []string
 	parser := dns.NewZoneParser(&text, "", "")
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
@@ -135,6 +139,7 @@ func (r *fixture) wantSameZone(ns *peertest.Nameserver) {
 		}
 		got = append(got, rr.String())
 	}
+
 	slices.Sort(got)
 	for i := range max(len(got), len(want)) {
 		if i == min(len(got), len(want)) || got[i] != want[i] {
@@ -165,6 +170,7 @@ set TXT "%[1]d"
 ttl %[2]d TXT "same"
 flip %[3]s
 `, serial, 100+serial%100, []string{"CNAME ns", "A 192.0.2.1"}[serial%2])
+
 	for i := range hosts {
 		fmt.Fprintf(&b, "h%d.rack%d A 10.0.%d.%d\n", i, i%7, i>>8, i&255)
 	}

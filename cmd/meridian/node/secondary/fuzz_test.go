@@ -47,6 +47,7 @@ func packAnswers(text string) []byte {
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		m.Answer = append(m.Answer, rr)
 	}
+
 	packed, err := m.Pack()
 	if err != nil || parser.Err() != nil {
 		panic(text)
@@ -67,17 +68,20 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 		}
 		return next
 	}
+
 	fetch := func(t testing.TB, s *policy.State, incremental bool, messages ...[]byte) *policy.State {
 		r := &refresh{
 			Fetcher:            &Fetcher{State: func() *policy.State { return s }, Count: func(bool, error) {}},
 			SecondaryZoneState: *s.Fetched.Ref(zoneName.Key()), source: &source, catalog: catalog, lease: pool.Lease(),
 		}
 		defer r.lease.Release()
+
 		r.have, _ = s.Zones.Get(zoneName.Key())
 		var since *dnszone.Zone
 		if incremental {
 			since = r.have
 		}
+
 		c := &conn{stream: dns.Conn{Conn: &scriptedConn{messages: messages}}, now: time.Now}
 		steps, err := r.transfer(c, source.Addresses()[0], since)
 		if err != nil || steps == nil {
@@ -85,12 +89,14 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 		}
 		return apply(t, s, change.RecordFetches{Fetches: steps})
 	}
+
 	state := policy.NewState()
 	state.Feature = feature.Latest
 	state = apply(f, state, change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{source}}})
 	if state = fetch(f, state, false, packAnswers(first)); state.Fetched.Ref(zoneName.Key()).Last == nil {
 		f.Fatal("the first version was not taken")
 	}
+
 	f.Fuzz(func(t *testing.T, one, two []byte) {
 		_, _ = (&conn{stream: dns.Conn{Conn: &scriptedConn{messages: [][]byte{one}}}, now: time.Now}).querySerial(zoneName)
 		for _, incremental := range []bool{false, !catalog} {

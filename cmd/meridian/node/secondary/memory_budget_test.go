@@ -27,11 +27,13 @@ func sendZone(write func(*dns.Msg) error, request *dns.Msg, messages, size int, 
 		m.Authoritative, m.Answer = true, records
 		return write(m) == nil
 	}
+
 	soa := mustRR(zone + " 60 SOA ns. admin. 1 3600 600 86400 60")
 	if request.Question[0].Qtype == dns.TypeSOA {
 		send(soa)
 		return
 	}
+
 	ok := send(soa, mustRR(zone+" 60 NS ns."))
 	for i := 0; ok && i < messages; i++ {
 		time.Sleep(pause)
@@ -90,12 +92,14 @@ func TestSlowTransferYieldsToWaitingOnes(t *testing.T) {
 			client, server := net.Pipe()
 			defer time.Sleep(time.Minute) // for the primary to notice
 			defer client.Close()
+
 			go func() {
 				stream := dns.Conn{Conn: server}
 				if request, err := stream.ReadMsg(); err == nil {
 					sendZone(stream.WriteMsg, request, 20, 250, 10*time.Second)
 				}
 			}()
+
 			pool := budget.New(0)
 			lease := pool.Lease()
 			ctx, cancel := context.WithCancel(t.Context())
@@ -103,6 +107,7 @@ func TestSlowTransferYieldsToWaitingOnes(t *testing.T) {
 			if _ = lease.Wait(ctx); waiting {
 				go pool.Lease().Wait(ctx)
 			}
+
 			slow := transfer{conn: &conn{stream: dns.Conn{Conn: client}, now: time.Now}, zone: zoneName, limit: 100, lease: lease}
 			if _, err := slow.run(nil); waiting != (err != nil) || (waiting && !strings.Contains(err.Error(), "were waiting")) {
 				t.Errorf("others wait: %v; error: %v", waiting, err)

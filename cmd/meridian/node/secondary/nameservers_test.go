@@ -77,13 +77,20 @@ func startCorruptingProxy(t *testing.T, primary string, damage *atomic.Pointer[f
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
+
 	relay := func(client net.Conn) {
 		defer client.Close()
+
 		server, err := dns.Dial("tcp", primary)
 		if err != nil {
 			return
 		}
-		go func() { _, _ = io.Copy(server.Conn, client); server.Close() }()
+
+		go func() {
+			_, _ = io.Copy(server.Conn, client)
+			server.Close()
+		}()
+
 		for n := 0; ; n++ {
 			msg, err := server.ReadMsgHeader(nil)
 			if f := damage.Load(); err == nil && n == 2 && f != nil { // 0 answers the SOA query
@@ -95,6 +102,7 @@ func startCorruptingProxy(t *testing.T, primary string, damage *atomic.Pointer[f
 			_, _ = (&dns.Conn{Conn: client}).Write(msg)
 		}
 	}
+
 	go func() {
 		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
 			go relay(client)
@@ -119,6 +127,7 @@ func TestGarbageInTheMiddleChangesNothing(t *testing.T) {
 			if key != nil {
 				spec.Key = keyName
 			}
+
 			r.configure(spec, "")
 			for problem, f := range damages {
 				damage.Store(&f)
@@ -172,6 +181,7 @@ func TestTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw})
 		ns, r := peertest.NewNameserver(t, program), newFixture(t)
 		ns.Key, ns.CertFile = peerKey, peertest.PrivateFile(t, "", string(cert))

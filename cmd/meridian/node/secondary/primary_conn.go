@@ -44,6 +44,7 @@ func (f *Fetcher) dial(ctx context.Context, to netip.AddrPort, settings *policy.
 	if err := f.Check(to); err != nil {
 		return nil, err
 	}
+
 	dialer := &net.Dialer{Timeout: answerTimeout}
 	dial := dialer.DialContext
 	if settings != nil {
@@ -53,12 +54,17 @@ func (f *Fetcher) dial(ctx context.Context, to netip.AddrPort, settings *policy.
 		}
 		dial = (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext
 	}
+
 	c, err := dial(ctx, "tcp", to.String())
 	if err != nil {
 		return nil, normalizeNetError(err)
 	}
+
 	stop := context.AfterFunc(ctx, func() { c.Close() })
-	return &conn{stream: dns.Conn{Conn: c}, key: key, now: f.Now, close: func() { stop(); c.Close() }}, nil
+	return &conn{stream: dns.Conn{Conn: c}, key: key, now: f.Now, close: func() {
+		stop()
+		c.Close()
+	}}, nil
 }
 
 // tlsConfig returns a client configuration as RFC 9103 requires: TLS 1.3, the "dot" protocol and a verified server.
@@ -73,6 +79,7 @@ func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.
 			return nil, fmt.Errorf("secret %q holds no PEM certificate", ref.Secret)
 		}
 	}
+
 	if ref := settings.ClientCertificate; ref != nil {
 		pem, err := f.Secret(ref.Secret)
 		if err != nil {
@@ -84,6 +91,7 @@ func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
+
 	return config, nil
 }
 
@@ -123,19 +131,23 @@ func (c *conn) receive(within time.Duration) (records []zonefile.WireRecord, aut
 	if err != nil {
 		return nil, false, normalizeNetError(err)
 	}
+
 	flags := binary.BigEndian.Uint16(msg[2:])
 	if binary.BigEndian.Uint16(msg) != c.id || flags&qr == 0 {
 		return nil, false, errors.New("the primary sent something other than a response to the request")
 	}
+
 	err = c.session.Verify(msg, c.now())
 	if rcode := int(flags & rcodeMask); rcode != dns.RcodeSuccess && (err == nil || rcode != dns.RcodeNotAuth) {
 		err = fmt.Errorf("the primary answered %s; check that it has the zone, and allows this key or every node's address", dns.RcodeToString[rcode])
 	} else if rcode == dns.RcodeNotAuth && !errors.As(err, new(tsig.Error)) { // PowerDNS gives no reason
 		err = errors.New("the primary answered NOTAUTH; check the TSIG key's name, algorithm and secret, and the clocks on both sides")
 	}
+
 	if err != nil {
 		return nil, false, err
 	}
+
 	records, err = zonefile.ReadAnswers(msg)
 	return records, flags&aa != 0, err
 }
@@ -145,10 +157,12 @@ func (c *conn) querySerial(zone dnszone.Name) (uint32, error) {
 	if err := c.send(new(dns.Msg).SetQuestion(zone.FQDN(), dns.TypeSOA)); err != nil {
 		return 0, err
 	}
+
 	records, authoritative, err := c.receive(answerTimeout)
 	if err = cmp.Or(err, c.session.Done()); err != nil {
 		return 0, err
 	}
+
 	for _, rr := range records {
 		if authoritative && rr.Name == zone && rr.Type == dnszone.TypeSOA {
 			return serialOf(rr), nil

@@ -48,6 +48,7 @@ func (r *refresh) run(ctx context.Context) ([]change.Fetch, error) {
 			current = true
 		}
 	}
+
 	last := change.Fetch{Zone: r.Zone, Asked: r.Asked, Done: true}
 	if !current {
 		last.Problem = strings.Join(problems, "; ")
@@ -77,23 +78,28 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 			steps, err = nil, errors.New("the primary's response caused an internal error; see the leader's log")
 		}
 	}()
+
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
+
 	c, serial, err := r.connect(ctx, primary)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
+
 	if wanted, err := r.wantsSerial(serial); !wanted {
 		return nil, err
 	}
 	if change.StillBlocked(r.State(), &r.SecondaryZoneState, serial) {
 		return []change.Fetch{{Zone: r.Zone, Asked: r.Asked, Done: true, Blocked: true, Problem: r.Problem}}, nil
 	}
+
 	var since *dnszone.Zone
 	if !r.needsFullTransfer() {
 		since = r.have
 	}
+
 	steps, err = r.transfer(c, primary, since)
 	if err != nil && since != nil && !errors.Is(err, budget.ErrBusy) {
 		r.Log.Info("IXFR failed; trying AXFR", "zone", r.Zone.String(), "primary", primary, "error", err)
@@ -104,6 +110,7 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 		defer c.close()
 		return r.transfer(c, primary, nil)
 	}
+
 	return steps, err
 }
 
@@ -114,12 +121,14 @@ func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn,
 	if at, ok := r.timedOut.Load(primary); ok && !urgent && time.Since(at.(time.Time)) < skipAfterTimeout {
 		return nil, 0, errTimeout
 	}
+
 	var key *tsig.Key
 	if name := r.source.Key; name != "" {
 		if key = r.Key(name); key == nil {
 			return nil, 0, fmt.Errorf("TSIG key %s is not available; see meridian tsig list", name)
 		}
 	}
+
 	for _, key := range key.PerSecret() {
 		if c, err = r.dial(ctx, primary, r.source.TLS, key); err != nil {
 			break
@@ -132,6 +141,7 @@ func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn,
 			break
 		}
 	}
+
 	if errors.Is(err, errTimeout) {
 		r.timedOut.Store(primary, time.Now())
 	}
@@ -163,6 +173,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *dnszone.Zone)
 	if r.catalog {
 		t.limit = policy.MaxSecondaryRecords // maxRecords is for its members
 	}
+
 	z, err := t.run(since)
 	if !errors.Is(err, budget.ErrBusy) {
 		r.Count(t.incremental || (err != nil && since != nil), err)
@@ -173,6 +184,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *dnszone.Zone)
 	if wanted, err := r.wantsSerial(z.Serial()); !wanted {
 		return nil, err
 	}
+
 	step := change.Fetch{Zone: r.Zone, Asked: r.Asked}
 	steps := []change.Fetch{step}
 	if r.catalog {
@@ -180,6 +192,7 @@ func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *dnszone.Zone)
 	} else {
 		steps = splitIntoSteps(step, r.have, z)
 	}
+
 	last := &steps[len(steps)-1]
 	last.Done, last.Sum = true, z.Owners.Sum()
 	last.Version = &policy.CompletedTransfer{
@@ -199,12 +212,14 @@ func splitIntoSteps(step change.Fetch, have, next *dnszone.Zone) (steps []change
 		}
 		step.Sets, last = dnszone.AppendRRset(append(step.Sets, name...), set), name
 	}
+
 	if step.Whole = have == nil; step.Whole {
 		for name, set := range next.Sets {
 			add(name, set)
 		}
 		return append(steps, step)
 	}
+
 	change.ZoneDiff(have, next, func(name dnszone.Name, old, set *dnszone.RRset) {
 		if set == nil {
 			set = &dnszone.RRset{Type: old.Type}

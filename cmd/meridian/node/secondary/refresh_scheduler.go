@@ -74,6 +74,7 @@ func (f *Fetcher) Run(ctx context.Context) {
 	f.zones, f.lanes, f.batcher = map[string]*schedule{}, map[string]*lane{}, stepBatcher{f.Propose, make(chan queuedStep)}
 	f.budget = budget.New(f.Memory)
 	defer f.running.Wait()
+
 	f.running.Go(func() { f.batcher.run(ctx) })
 	for {
 		select {
@@ -81,6 +82,7 @@ func (f *Fetcher) Run(ctx context.Context) {
 			return
 		case <-time.After(cadence.Next(scanInterval)):
 		}
+
 		for lapsed := range slices.Chunk(f.scan(ctx), entryBytes/stepBytes) {
 			if f.Propose(ctx, change.RecordFetches{Fetches: lapsed}) != nil {
 				break // the next scan finds them again
@@ -93,17 +95,20 @@ func (f *Fetcher) Run(ctx context.Context) {
 func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	notified, s, now := f.Inbox.Take(), f.State(), f.Clock()
 	settingsSum := s.Services.Sum() + s.TSIGKeys.Sum() + s.Secrets.Sum() + uint64(s.Signings.Len())
 	if len(notified) == 0 && now < f.nextDue && s.Fetched.Sum() == f.fetchedSum && settingsSum == f.settingsSum {
 		return nil
 	}
+
 	settingsChanged := settingsSum != f.settingsSum
 	f.fetchedSum, f.settingsSum, f.nextDue = s.Fetched.Sum(), settingsSum, now+int64(time.Hour)
 	for key, z := range s.Fetched.Refs {
 		if f.zones[key] == nil {
 			f.zones[key] = new(schedule)
 		}
+
 		plan := f.zones[key]
 		if from, ok := notified[z.Zone]; ok {
 			plan.notifier = from
@@ -111,17 +116,20 @@ func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 		if plan.notifier.IsValid() || plan.asked != z.Asked || (settingsChanged && z.Problem != "") {
 			plan.due = 0
 		}
+
 		if plan.due > now {
 			f.nextDue = min(f.nextDue, plan.due)
 		} else if !plan.busy {
 			f.startRefresh(ctx, s, z, plan)
 		}
+
 		if z.Expired != s.SecondaryZoneExpired(z, now) {
 			lapsed, f.nextDue = append(lapsed, change.Fetch{Zone: z.Zone, Asked: z.Asked}), now
 		} else if z.Expires() > now {
 			f.nextDue = min(f.nextDue, z.Expires())
 		}
 	}
+
 	if len(f.zones) > s.Fetched.Len() {
 		maps.DeleteFunc(f.zones, func(key string, plan *schedule) bool { return !plan.busy && !s.Fetched.Has(key) })
 	}
@@ -134,6 +142,7 @@ func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.S
 	if source == nil {
 		return
 	}
+
 	l := f.lanes[source.Primaries[0]]
 	if l == nil {
 		l = &lane{transfers: make(chan struct{}, maxLaneTransfers)}
@@ -142,6 +151,7 @@ func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.S
 	if l.zones >= maxLaneZones && !plan.notifier.IsValid() {
 		return
 	}
+
 	r := &refresh{Fetcher: f, SecondaryZoneState: *z, source: source, catalog: s.IsCatalog(z.Zone), notifier: plan.notifier}
 	r.have, _ = s.Zones.Get(z.Zone.Key())
 	l.zones++
@@ -162,6 +172,7 @@ func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.S
 func (r *refresh) runAndRecord(ctx context.Context, l *lane) error {
 	r.lease = r.budget.Lease()
 	defer r.lease.Release()
+
 	l.transfers <- struct{}{}
 	steps, err := r.run(ctx)
 	if err != nil {
@@ -175,6 +186,7 @@ func (r *refresh) runAndRecord(ctx context.Context, l *lane) error {
 		l.transfers <- struct{}{}
 		steps, _ = r.run(ctx) // a lease that has waited is never busy
 	}
+
 	last := steps[len(steps)-1]
 	err = r.batcher.write(ctx, steps[:len(steps)-1]...)
 	<-l.transfers
@@ -188,6 +200,7 @@ func (r *refresh) runAndRecord(ctx context.Context, l *lane) error {
 	if last.Problem != "" {
 		r.Log.Warn("cannot refresh a secondary zone", "zone", r.Zone.String(), "error", last.Problem)
 	}
+
 	return err
 }
 
@@ -210,10 +223,12 @@ func (sch *schedule) reschedule(z policy.SecondaryZoneState, err error, now int6
 		sch.backoff, sch.due = 0, int64((time.Duration(z.Refreshed) + interval).Truncate(min(interval/10, time.Minute)))
 		return
 	}
+
 	longest := longRetry
 	if z.Last != nil {
 		longest = seconds(z.Last.Retry)
 	}
+
 	sch.backoff = min(max(2*sch.backoff, firstRetry), longest)
 	sch.due = now + int64(sch.backoff)
 }

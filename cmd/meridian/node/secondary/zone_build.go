@@ -45,14 +45,17 @@ func buildZone(apex dnszone.Name, records []sortableRecord) (*dnszone.Zone, erro
 		for ; len(records) > 0 && compareRRsets(first, records[0]) == 0; records = records[1:] {
 			set.TTL, set.Data = min(set.TTL, records[0].ttl), append(set.Data, records[0].data)
 		}
+
 		if err := fill.Set(name, withSignedTTL(set)); err != nil {
 			return nil, err
 		}
+
 		switch set.Type {
 		case dnszone.TypeSOA, dnszone.TypeNS, dnszone.TypeCNAME, dnszone.TypeDNAME:
 			suspects = append(suspects, name)
 		}
 	}
+
 	fill.Finish()
 	return z, validateNames(z, suspects)
 }
@@ -74,6 +77,7 @@ func signaturesExpire(z *dnszone.Zone) (first int64) {
 	if !z.Signed() {
 		return 0
 	}
+
 	for _, set := range z.SetsOf(dnszone.TypeRRSIG) {
 		for _, data := range set.Data {
 			at := int64(binary.BigEndian.Uint32(data[rrsigExpiration:]))
@@ -116,6 +120,7 @@ func (p ixfrPatch) edit(rr zonefile.WireRecord) *editableRRset {
 	if p.sets[id] != nil {
 		return p.sets[id]
 	}
+
 	set := &editableRRset{data: map[string][]byte{}}
 	if old := cmp.Or(p.base.Owner(rr.Name), new(dnszone.Owner)).Find(rr.Type); old != nil {
 		set.ttl = old.TTL
@@ -123,6 +128,7 @@ func (p ixfrPatch) edit(rr zonefile.WireRecord) *editableRRset {
 			set.data[string(zonefile.Canonical(rr.Type, data))] = data
 		}
 	}
+
 	p.sets[id] = set
 	return set
 }
@@ -138,6 +144,7 @@ func (p ixfrPatch) apply(rr zonefile.WireRecord, add bool) error {
 	if _, ok := set.data[key]; !ok {
 		return fmt.Errorf("the changes delete a missing %s record of %s, so the incremental transfer (IXFR) does not fit this copy of the zone", zonefile.TypeString(rr.Type), rr.Name)
 	}
+
 	delete(set.data, key)
 	return nil
 }

@@ -33,17 +33,20 @@ func readRecord(packet []byte, off int) (r change.UpdateRecord, end int, err err
 	if err != nil {
 		return r, 0, err
 	}
+
 	h := rr.Header()
 	r = change.UpdateRecord{Class: h.Class, Type: h.Rrtype, TTL: h.Ttl, Data: packet[end-int(h.Rdlength) : end]}
 	if r.Name, err = dnszone.ParseName(h.Name); err != nil || (len(r.Data) == 0 && r.Class != dns.ClassINET) {
 		return r, end, err
 	}
+
 	sent := r.Data
 	if _, err = zonefile.FormatRData(r.Type, r.Data); err != nil && mayBeCompressed(r) {
 		if r.Data, err = uncompressedData(rr); err == nil {
 			_, err = zonefile.FormatRData(r.Type, r.Data)
 		}
 	}
+
 	if err == nil && r.Class == dns.ClassINET {
 		err = checkLength(r.Type, sent, r.Data)
 	}

@@ -61,12 +61,15 @@ func New(cluster Cluster, log *slog.Logger, reg prometheus.Registerer) *Server {
 			Name: "meridian_tsig_failures_total", Help: "Requests of any kind whose TSIG signature was not accepted.",
 		}, []string{"error"}),
 	}
+
 	for rcode := range dns.RcodeNotZone + 1 {
 		s.requests.WithLabelValues(dns.RcodeToString[rcode])
 	}
+
 	for _, code := range []tsig.Error{tsig.BadSig, tsig.BadKey, tsig.BadTime, tsig.BadTrunc} {
 		s.rejected.WithLabelValues(dns.RcodeToString[int(code)])
 	}
+
 	reg.MustRegister(s.requests, s.limited, s.rejected)
 	return s
 }
@@ -84,6 +87,7 @@ func (s *Server) RecordBadSignature(client netip.Addr, err error) {
 func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
+
 	answer := s.process(ctx, r)
 	s.requests.WithLabelValues(dns.RcodeToString[answer.Rcode]).Inc()
 	if answer.Rcode == dns.RcodeSuccess {
@@ -91,6 +95,7 @@ func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
 		_ = r.Reply(answer.Rcode) // the DNS server counts what it cannot send
 		return
 	}
+
 	if answer.Index == 0 && r.Key != "" && s.allow("", logsPerMinute, time.Now()) {
 		s.log.Warn("a dynamic update failed", "client", r.Client, "key", r.Key, "zone", r.Name, "error", answer.Reason)
 	}
@@ -115,6 +120,7 @@ func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.Updat
 	case key == nil:
 		return errorAnswer(dns.RcodeRefused, "updates must be signed with a TSIG key")
 	}
+
 	body := &change.UpdateZone{ID: change.UpdateID(r.Key, r.MAC, r.Expires.Unix()), Received: now.Unix(), Key: r.Key, Zone: r.Name}
 	if first, replayed := state.Updates.Get(body.ID); replayed {
 		return first
@@ -129,6 +135,7 @@ func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.Updat
 		s.limited.Inc()
 		return errorAnswer(dns.RcodeRefused, "key %s is over its limit of %d updates a minute", r.Key, key.UpdateRate())
 	}
+
 	outcome, err := s.cluster.Propose(ctx, change.Change{
 		Request: "update/" + body.ID, Actor: "tsig/" + r.Key.String(), From: r.Client.String(), Body: body,
 	})

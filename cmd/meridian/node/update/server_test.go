@@ -35,10 +35,12 @@ func TestKeyWithoutGrantsWritesNothing(t *testing.T) {
 	cluster.state.Zones.Set(zone.Key(), dnszone.New(zone))
 	cluster.state.TSIGKeys.Set(key.Key(), tsigkey.Key{Name: key})
 	msg := new(dns.Msg).SetUpdate(zone.FQDN())
+
 	packet, err := msg.Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := New(cluster, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	answer := s.process(t.Context(), &dnsserver.Request{Msg: msg, Packet: packet, Name: zone, Key: key})
 	if answer.Rcode != dns.RcodeRefused || cluster.proposed != 0 {

@@ -33,6 +33,7 @@ func enableHTTPS(c *harness.Cluster) (roots string, client *http.Client) {
 		with := strings.Replace(string(text), fmt.Sprintf("api: {listen: %q}", p.APIAddr), fmt.Sprintf("api: {listen: %q, tls: {cert: %q, key: %q}}", p.APIAddr, roots, keyFile), 1)
 		c.Must(os.WriteFile(p.ConfigFile, []byte(with), 0o600))
 	}
+
 	cert, err := os.ReadFile(roots)
 	c.Must(err)
 	pool := x509.NewCertPool()
@@ -58,16 +59,19 @@ func TestBenchAPI(t *testing.T) {
 		if err != nil {
 			return 0, nil, err
 		}
+
 		req.Header.Set("Authorization", "Bearer "+harness.AdminToken)
 		req.Header.Set("Content-Type", "application/json")
 		if strings.HasPrefix(body, "$") {
 			req.Header.Set("Content-Type", "text/dns")
 		}
+
 		res, err := client.Do(req)
 		if err != nil {
 			return 0, nil, err
 		}
 		defer res.Body.Close()
+
 		b, err := io.ReadAll(res.Body)
 		if err == nil && res.StatusCode/100 != 2 {
 			err = &harness.HTTPError{Status: res.StatusCode, Body: string(b[:min(len(b), 300)])}
@@ -93,6 +97,7 @@ func TestBenchAPI(t *testing.T) {
 		cmd := exec.Command(file, args...)
 		cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=https://"+c.Nodes[0].APIAddr, "MERIDIAN_TOKEN="+harness.AdminToken, "MERIDIAN_CA="+roots)
 		began := time.Now()
+
 		out, err := cmd.CombinedOutput()
 		if err != nil && cmd.ProcessState.ExitCode() != 2 { // 2 means that the plan has changes
 			t.Errorf("%v: %v: %s", args, err, out[:min(len(out), 1000)])
@@ -127,6 +132,7 @@ func TestBenchAPI(t *testing.T) {
 			var took []time.Duration
 			var all sync.WaitGroup
 			began := time.Now()
+
 			end := began.Add(3 * time.Second)
 			for range clients {
 				all.Go(func() {
@@ -135,21 +141,25 @@ func TestBenchAPI(t *testing.T) {
 						if call.body != nil {
 							body = call.body(serial.Add(1))
 						}
+
 						at := time.Now()
 						if _, _, err := send(client, 0, call.method, call.path, body); err != nil {
 							t.Errorf("%s: %v", call.what, err)
 							return
 						}
+
 						mu.Lock()
 						took = append(took, time.Since(at))
 						mu.Unlock()
 					}
 				})
 			}
+
 			all.Wait()
 			if len(took) == 0 {
 				continue
 			}
+
 			slices.Sort(took)
 			row("%-16s | %d | %.0f | %v | %v", call.what, clients, float64(len(took))/time.Since(began).Seconds(),
 				took[len(took)/2].Round(10*time.Microsecond), took[len(took)*99/100].Round(10*time.Microsecond))
@@ -174,19 +184,23 @@ func TestBenchAPI(t *testing.T) {
 	for range listeners {
 		go func() {
 			defer received.Done()
+
 			gate <- struct{}{}
 			req, _ := http.NewRequest(http.MethodGet, "https://"+c.Nodes[0].APIAddr+"/api/v1/events", nil)
 			req.Header.Set("Authorization", "Bearer "+harness.AdminToken)
 			res, err := listener.Do(req)
 			<-gate
 			open.Done()
+
 			if err != nil {
 				failed.Add(1)
 				return
 			}
+
 			mu.Lock()
 			streams = append(streams, res.Body)
 			mu.Unlock()
+
 			lines := bufio.NewScanner(res.Body)
 			lines.Buffer(nil, 1<<20)
 			for lines.Scan() {
@@ -226,6 +240,7 @@ func TestBenchAPI(t *testing.T) {
 		for i := range n {
 			fmt.Fprintf(&b, "- {name: s%d.m, steer: {pool: many}}\n", i)
 		}
+
 		c.Must(os.WriteFile(big, b.Bytes(), 0o600))
 		_, planned, planPeak := cli("plan", "-f", big)
 		_, applied, applyPeak := cli("apply", "-f", big)

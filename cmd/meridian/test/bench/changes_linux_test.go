@@ -41,9 +41,11 @@ func newFlipper(c *harness.Cluster) *flipper {
 		pools = append(pools, fmt.Sprintf(`{"name": "g%d", "region": "us", "endpoints": [{"name": "a", "address": %q}, {"name": "b", "address": %q, "monitor": "g%[1]d"}]}`,
 			g, regionAddress(0), secondAddress(0)))
 	}
+
 	for i := range benchNames {
 		services = append(services, groupService(i, 30))
 	}
+
 	c.Must(c.CallAPI(0, http.MethodPut, "/config?merge=true", "application/json", fmt.Appendf(nil, `{"monitors": [%s], "pools": [%s], "services": [%s]}`,
 		strings.Join(monitors, ","), strings.Join(pools, ","), strings.Join(services, ",")), nil))
 	scaleNode{c}.awaitIdle(3 * time.Second)
@@ -68,6 +70,7 @@ func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 		all.Go(func() {
 			tick := time.NewTicker(100 * time.Millisecond)
 			defer tick.Stop()
+
 			for n := 0; ; n++ {
 				select {
 				case <-end:
@@ -81,16 +84,21 @@ func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 			}
 		})
 	}
+
 	each(func() error {
 		group, status := f.flips%flipGroups, []string{"down", "up"}[f.flips/flipGroups%2]
 		f.flips++
 		return f.CallAPI(0, http.MethodPut, fmt.Sprint("/signals/g", group), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
 	})
+
 	each(func() error {
 		i := rand.IntN(benchNames)
 		return f.CallAPI(0, http.MethodPut, fmt.Sprintf("/services/w%05d.%s", i, benchZone), "application/json", []byte(groupService(i, 31+rand.IntN(30))), nil)
 	})
-	return func() { close(end); all.Wait() }
+	return func() {
+		close(end)
+		all.Wait()
+	}
 }
 
 // measureAPIUnderLoad logs the API's latency while the server answers queries at full speed.
@@ -100,8 +108,13 @@ func (c *contender) measureAPIUnderLoad(t *testing.T, w *workload, length time.D
 		t.Fatal(err)
 	}
 	defer b.close()
+
 	over := make(chan struct{})
-	go func() { defer close(over); b.run(length, 0) }()
+	go func() {
+		defer close(over)
+		b.run(length, 0)
+	}()
+
 	var took []time.Duration
 	for {
 		select {
@@ -111,6 +124,7 @@ func (c *contender) measureAPIUnderLoad(t *testing.T, w *workload, length time.D
 			return
 		case <-time.After(10 * time.Millisecond):
 		}
+
 		at := time.Now()
 		if err := c.cluster.CallAPI(0, http.MethodGet, "/services/w00001."+benchZone, "", nil, nil); err != nil {
 			t.Fatal(err)

@@ -69,6 +69,7 @@ func TestBenchDetection(t *testing.T) {
 			}
 		})}
 		t.Cleanup(func() { trial.server.Close() })
+
 		for _, addr := range trial.addrs {
 			l, err := net.Listen("tcp", addr+":80")
 			if err != nil {
@@ -119,10 +120,12 @@ func TestBenchDetection(t *testing.T) {
 				t.Errorf("%s, before %s failed: %v", d.name, trial.name, err)
 			}
 		}
+
 		time.Sleep(500*time.Millisecond + rand.N(time.Second)) // a random moment in every schedule
 		if trial.hanging.Store(true); !detectionFailures[trial.failure].hang {
 			trial.server.Close()
 		}
+
 		failed := time.Now()
 		for _, d := range detectors {
 			watching.Go(func() {
@@ -179,6 +182,7 @@ func standbyAt(suffix string, servers ...string) func(string) (bool, error) {
 				return false, nil
 			}
 		}
+
 		return true, nil
 	}
 }
@@ -192,12 +196,14 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 		c.Start(i)
 		nameservers = append(nameservers, p.DNSAddr)
 	}
+
 	harness.Eventually(t, time.Minute, "three voters", func() error { return c.CheckVoters(3) })
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil))
 	var regions, monitors, pools, services strings.Builder
 	for _, trial := range trials {
 		fmt.Fprintf(&regions, "  - {name: %s}\n", trial.name)
 	}
+
 	for _, m := range []struct{ id, name, more string }{{"confirm", "Meridian, `confirm: 250ms`", ", confirm: 250ms"}, {"plain", "Meridian without `confirm`", ""}} {
 		fmt.Fprintf(&monitors, "  - {name: %s, http: {path: /%[1]s}, interval: 10s, timeout: 1s, fall: 3%s}\n", m.id, m.more)
 		fmt.Fprintf(&pools, "  - {name: %s, monitor: %[1]s, endpoints: [{name: a, address: %s}]}\n", m.id, detectionStandby)
@@ -211,6 +217,7 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 		}
 		list = append(list, detector{m.id, m.name, standbyAt("-"+m.id, nameservers...)})
 	}
+
 	doc := fmt.Sprintf("regions:\n%smonitors:\n%spools:\n%sservices:\n%s", &regions, &monitors, &pools, &services)
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(doc), nil))
 	harness.Eventually(t, time.Minute, "every endpoint is up", func() error {
@@ -230,6 +237,7 @@ func startDetector(t *testing.T, program string, args ...string) bool {
 		t.Logf("%s is not installed, so it is not measured", program)
 		return false
 	}
+
 	peertest.Start(t, exec.Command(path, args...), syscall.SIGKILL)
 	return true
 }
@@ -248,11 +256,13 @@ func gdnsdDetector(t *testing.T, trials []*detectionTrial) []detector {
 		resources += fmt.Sprintf("%s => { datacenters => [a, b], service_types => web, dcmap => { a => { plugin => multifo, up_thresh => 0.01%s }, b => %s } }\n", trial.name, region, detectionStandby)
 		zone += fmt.Sprintf("%s DYNA metafo!%[1]s\n", trial.name)
 	}
+
 	harness.WriteFile(t, dir+"/config", fmt.Sprintf(`options => { listen => %q, run_dir => %q, state_dir => %q, udp_threads => 1, tcp_threads => 1 }
 service_types => { web => { plugin => http_status, url_path => /gdnsd, interval => 3, timeout => 1, down_thresh => 3, up_thresh => 2, ok_thresh => 1 } }
 plugins => { metafo => { resources => { %s } } }
 `, addr, dir+"/run", dir+"/state", resources))
 	harness.WriteFile(t, filepath.Join(dir, "zones", "example.com"), zone)
+
 	if !startDetector(t, "gdnsd", "-c", dir, "start") {
 		return nil
 	}
@@ -264,6 +274,7 @@ func powerDNSDetector(t *testing.T, trials []*detectionTrial) []detector {
 	for _, trial := range trials {
 		zone += fmt.Sprintf("%s IN LUA A \"ifurlup('http://localhost/pdns', {{'%s'}, {'%s'}}, {timeout='1'})\"\n", trial.name, strings.Join(trial.addrs, "','"), detectionStandby)
 	}
+
 	harness.WriteFile(t, dir+"/zone", zone)
 	harness.WriteFile(t, dir+"/zones", fmt.Sprintf("zone \"example.com\" { type master; file %q; };\n", dir+"/zone"))
 	harness.WriteFile(t, dir+"/pdns.conf", fmt.Sprintf("launch=bind\nbind-config=%s/zones\nlocal-address=%s\nsocket-dir=%[1]s\nsecurity-poll-suffix=\n"+
@@ -292,16 +303,19 @@ frontend count
 backend standby
   server a %s:80
 `, addr, detectionStandby)
+
 	for _, trial := range trials {
 		conf += "backend " + trial.name + "\n"
 		for k, a := range trial.addrs {
 			conf += fmt.Sprintf("  server s%d %s:80\n", k, a)
 		}
 	}
+
 	harness.WriteFile(t, file, conf)
 	if !startDetector(t, "haproxy", "-db", "-f", file) {
 		return nil
 	}
+
 	return []detector{{"haproxy", "HAProxy, `fastinter 250ms`", func(trial string) (bool, error) {
 		res, err := http.Get("http://" + addr + "/?backend=" + trial)
 		if err != nil {

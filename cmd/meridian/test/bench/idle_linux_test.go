@@ -16,6 +16,7 @@ func TestBenchIdle(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
+
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
 			c := harness.NewCluster(t)
@@ -23,6 +24,7 @@ func TestBenchIdle(t *testing.T) {
 			for i := range c.Nodes {
 				c.Start(i)
 			}
+
 			harness.Eventually(t, time.Minute, "the voters", func() error { return c.CheckVoters(nodes) })
 			c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil))
 			c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(tenEndpointConfig(c)), nil))

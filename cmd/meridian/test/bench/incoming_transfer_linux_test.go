@@ -67,6 +67,7 @@ func (n scaleNode) prepareVerdicts() func(int) error {
 		pools += fmt.Sprintf("\n- {name: s%d, monitor: s%[1]d, endpoints: [{name: a, address: 127.0.0.2}]}", i)
 		services += fmt.Sprintf("\n- {name: s%d.example.com, steer: {failover: [{pool: s%[1]d}, {pool: spare}]}}", i)
 	}
+
 	pools += "\n- {name: spare, endpoints: [{name: a, address: 127.0.0.3}]}"
 	n.Must(n.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte("monitors:"+monitors+"\npools:"+pools+"\nservices:"+services), nil))
 	signal := func(i int, status, want string) error {
@@ -80,9 +81,11 @@ func (n scaleNode) prepareVerdicts() func(int) error {
 		}
 		return fmt.Errorf("service %d of %d does not answer %s: %v", i, count, want, err)
 	}
+
 	for i := range count {
 		n.Must(signal(i, "up", "127.0.0.2"))
 	}
+
 	used := 0
 	return func(int) error {
 		used++

@@ -78,16 +78,19 @@ func newLoadGenerator(addr string, questions []benchQuery) (*loadGenerator, erro
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range loadSockets {
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // not package net, where each packet would wake Go's poller
 		if err != nil {
 			return nil, err
 		}
+
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 4<<20)
 		if err := unix.Connect(fd, &unix.SockaddrInet4{Port: int(to.Port()), Addr: to.Addr().As4()}); err != nil {
 			unix.Close(fd)
 			return nil, err
 		}
+
 		s := &loadSocket{fd: fd, next: i * len(questions) / loadSockets, sentAt: make([]int64, len(questions))}
 		for j := range batchSize {
 			s.out[j].header.Iov, s.in[j].header.Iov = &s.outVec[j], &s.inVec[j]
@@ -98,6 +101,7 @@ func newLoadGenerator(addr string, questions []benchQuery) (*loadGenerator, erro
 		}
 		b.sockets = append(b.sockets, s)
 	}
+
 	return b, nil
 }
 
@@ -112,25 +116,31 @@ func (g *loadGenerator) close() {
 func (g *loadGenerator) run(length time.Duration, rate float64) (r loadResult) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+
 	// A collection or a page fault in the client would count as the server's latency.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+
 	r.latencies = slices.Repeat([]int64{1}, int(1.1*rate*length.Seconds()))[:0]
 	began := time.Now()
 	end, sent, draining := began.Add(length), 0, false
+
 	for _, s := range g.sockets {
 		if s.inFlight, s.progress = 0, began; rate > 0 {
 			r.wrong = cmp.Or(r.wrong, unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1))
 		}
 	}
+
 	for now := began; ; now = time.Now() {
 		if draining = now.After(end); draining && (g.inFlight() == 0 || now.After(end.Add(100*time.Millisecond))) {
 			break
 		}
+
 		for _, s := range g.sockets {
 			g.receive(s, now, rate > 0, &r)
 			if draining {
 				continue
 			}
+
 			if rate == 0 {
 				if s.inFlight <= maxInFlight-batchSize {
 					g.send(s, batchSize, now)
@@ -140,6 +150,7 @@ func (g *loadGenerator) run(length time.Duration, rate float64) (r loadResult) {
 				}
 				continue
 			}
+
 			now = time.Now()
 			scheduled := int(now.Sub(began).Seconds() * rate)
 			sent = max(sent, scheduled-batchSize) // catching up after a client pause would flood the server
@@ -148,6 +159,7 @@ func (g *loadGenerator) run(length time.Duration, rate float64) (r loadResult) {
 			}
 		}
 	}
+
 	r.lost += g.inFlight()
 	r.took = min(time.Since(began), length)
 	slices.Sort(r.latencies)
@@ -172,10 +184,12 @@ func (g *loadGenerator) send(s *loadSocket, n int, now time.Time) int {
 		s.outVec[i].SetLen(len(q.packet))
 		s.sentAt[at] = now.UnixNano()
 	}
+
 	done, _, errno := unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.out[0])), uintptr(n), unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
 		return 0
 	}
+
 	s.next = (s.next + int(done)) % len(g.queries)
 	s.inFlight += int(done)
 	return int(done)
@@ -188,10 +202,12 @@ func (g *loadGenerator) receive(s *loadSocket, now time.Time, timed bool, r *loa
 		s.in[i].header.Control = (*byte)(unsafe.Pointer(&s.timestamps[i]))
 		s.in[i].header.SetControllen(int(unsafe.Sizeof(s.timestamps[i])))
 	}
+
 	done, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.in[0])), batchSize, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 || done == 0 {
 		return
 	}
+
 	s.progress = now
 	for i := range int(done) {
 		answer := s.answers[i][:s.in[i].length]
@@ -207,6 +223,7 @@ func (g *loadGenerator) receive(s *loadSocket, now time.Time, timed bool, r *loa
 			r.latencies = append(r.latencies, s.timestamps[i].at.Nano()-s.sentAt[at])
 		}
 	}
+
 	s.inFlight = max(0, s.inFlight-int(done))
 	r.answered += int(done)
 }
@@ -219,6 +236,7 @@ func (q *benchQuery) check(answer []byte) error {
 	if len(answer) < 12 || answer[3]&0xf != q.rcode || answer[2]&2 != 0 {
 		return wrong()
 	}
+
 	records := int(be.BigEndian.Uint16(answer[6:]))
 	if q.address == nil {
 		if records != 0 || (q.signed && be.BigEndian.Uint16(answer[8:]) < 4) {
@@ -226,10 +244,12 @@ func (q *benchQuery) check(answer []byte) error {
 		}
 		return nil
 	}
+
 	at := 12
 	for at < len(answer) && answer[at] != 0 {
 		at += 1 + int(answer[at])
 	}
+
 	at += 5
 	var data []byte
 	alias, signed := false, false
@@ -237,24 +257,29 @@ func (q *benchQuery) check(answer []byte) error {
 		for at < len(answer) && answer[at] != 0 && answer[at] < 0xc0 {
 			at += 1 + int(answer[at])
 		}
+
 		if at < len(answer) && answer[at] >= 0xc0 {
 			at++
 		}
+
 		at++
 		if at+10 > len(answer) {
 			return wrong()
 		}
+
 		typ := answer[at+1]
 		n := int(be.BigEndian.Uint16(answer[at+8:]))
 		if at += 10 + n; at > len(answer) {
 			return wrong()
 		}
+
 		if typ == 46 {
 			signed = true
 		} else {
 			data, alias = answer[at-n:at], typ == 5
 		}
 	}
+
 	if signed != q.signed || (!bytes.Equal(data, q.address) && (q.other == nil || !bytes.Equal(data, q.other)) && !(alias && q.alias)) {
 		return wrong()
 	}

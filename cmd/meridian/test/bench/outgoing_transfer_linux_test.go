@@ -31,7 +31,10 @@ zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true
 	n.timeWork("idle")
 	done := make(chan struct{})
 	var clients sync.WaitGroup
-	stop := sync.OnceFunc(func() { close(done); clients.Wait() })
+	stop := sync.OnceFunc(func() {
+		close(done)
+		clients.Wait()
+	})
 	defer stop()
 	for range 4 {
 		clients.Go(func() {
@@ -68,6 +71,7 @@ func measureTransfer(t *testing.T, name, addr string, pid, records int) {
 		size = readTransfer(t, addr, records)
 		took, most = append(took, time.Since(began)), max(most, residentBytes(pid))
 	}
+
 	t.Logf("| %s | %v | %d MiB sent | %v CPU | %d MiB before, %d after |", name, median(took).Round(time.Millisecond), size>>20,
 		((cpuTime(t, pid) - cpu) / rounds).Round(time.Millisecond), before>>20, most>>20)
 }
@@ -81,12 +85,14 @@ func readTransfer(t *testing.T, addr string, records int) (size int) {
 		conn.SetDeadline(time.Now().Add(10 * time.Minute))
 		err = conn.WriteMsg(new(dns.Msg).SetAxfr("example.com."))
 	}
+
 	for err == nil && records > 0 {
 		var header dns.Header
 		var msg []byte
 		msg, err = conn.ReadMsgHeader(&header)
 		size, records = size+len(msg), records-int(header.Ancount)
 	}
+
 	if err != nil {
 		t.Errorf("%d records are missing: %v", records, err)
 		return 0
@@ -104,12 +110,14 @@ func (n scaleNode) timeWork(when string) {
 		queries = append(queries, time.Since(began))
 		return harness.AnswerAddresses(m)
 	}
+
 	for i := range 100 {
 		writes = append(writes, n.timedRequest(http.MethodPut, "/zones/example.com/rrsets/edited.example.com/A", fmt.Sprintf(`{"ttl":60,"records":["10.0.0.%d"]}`, i), nil))
 		for range 10 {
 			ask()
 		}
 	}
+
 	signal := func(status, want string) time.Duration {
 		began := time.Now()
 		n.timedRequest(http.MethodPut, "/signals/told", fmt.Sprintf(`{"status":%q,"maxAge":"1h"}`, status), nil)
@@ -121,6 +129,7 @@ func (n scaleNode) timeWork(when string) {
 		})
 		return time.Since(began).Round(time.Millisecond)
 	}
+
 	signal("up", "127.0.0.2")
 	n.T.Logf("verdict, %s: %v", when, signal("down", "127.0.0.3"))
 	harness.LogPercentiles(n.T, "query, "+when, queries)

@@ -114,6 +114,7 @@ func probingConfig(c *harness.Cluster, lead int, l net.Listener) string {
 		}
 		fmt.Fprintf(&b, "  - {name: %s, place: {iata: %s}}\n", r.Name, r.IATA)
 	}
+
 	fmt.Fprintf(&b, "monitors:\n  - {name: web, http: {port: %d, path: /}, interval: 5s, timeout: 1s, fall: 3, rise: 2, vantages: {sameRegion: true}}\npools:\n",
 		l.Addr().(*net.TCPAddr).Port)
 	for i := range probedEndpoints / 100 {
@@ -123,6 +124,7 @@ func probingConfig(c *harness.Cluster, lead int, l net.Listener) string {
 			fmt.Fprintf(&b, "      - {name: e%d, address: 127.200.%d.%d}\n", j, n/200, 1+n%200)
 		}
 	}
+
 	b.WriteString("services:\n")
 	for i := range probedEndpoints / 100 {
 		fmt.Fprintf(&b, "  - {name: s%d.example.com, ttl: 30, steer: {pool: p%d}}\n", i, i)
@@ -137,10 +139,12 @@ func readMetric(c *harness.Cluster, i int, name string) (float64, error) {
 		return 0, err
 	}
 	defer res.Body.Close()
+
 	body, err := io.ReadAll(res.Body)
 	if err != nil {
 		return 0, err
 	}
+
 	m := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindSubmatch(body)
 	if m == nil {
 		return math.NaN(), fmt.Errorf("there is no metric %s", name)

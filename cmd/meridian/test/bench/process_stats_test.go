@@ -22,6 +22,7 @@ func processTree(pid int) []int {
 			parents[own], _ = strconv.Atoi(fields[1])
 		}
 	}
+
 	for i := 0; i < len(list); i++ {
 		for child, parent := range parents {
 			if parent == list[i] {
@@ -47,6 +48,7 @@ func cpuTime(t *testing.T, pid int) (sum time.Duration) {
 			sum += time.Duration(n)
 		}
 	}
+
 	if sum == 0 {
 		t.Fatalf("process %d has had no time on a processor", pid)
 	}

@@ -111,6 +111,7 @@ func (n scaleNode) measureManyServices(services int, shared bool) {
 	for i := range parts {
 		load += n.timedRequest(http.MethodPut, "/config?merge=true", scaleDocument(i*services/parts, (i+1)*services/parts, shared), nil)
 	}
+
 	n.queryAllServices(services)
 	var drain, edit, add, remove, editPool, addPool, record []time.Duration
 	for i := range benchSetting(n.T, "ROUNDS", 9) {
@@ -131,6 +132,7 @@ func (n scaleNode) measureManyServices(services int, shared bool) {
 		n.awaitIdle(300 * time.Millisecond)
 		n.timedRequest(http.MethodDelete, "/controls/"+control.ID, "", nil)
 	}
+
 	spread := func(list []time.Duration) string { return fmt.Sprintf("%v (%v)", median(list), slices.Max(list)) }
 	n.T.Logf("| load %v | drain %s | change a service %s | add one %s | delete one %s | change a pool %s | add one %s | change a record %s | %s |",
 		load, spread(drain), spread(edit), spread(add), spread(remove), spread(editPool), spread(addPool), spread(record), n.measureFootprint())
@@ -144,6 +146,7 @@ func (n scaleNode) queryAllServices(services int) {
 	conn, err := dns.Dial("udp", n.Nodes[0].DNSAddr)
 	n.Must(err)
 	defer conn.Close()
+
 	client := dns.Client{Timeout: 10 * time.Second}
 	for i := range services {
 		m, _, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion(fmt.Sprintf("s%d.example.com.", i), dns.TypeA), conn)
@@ -177,12 +180,14 @@ func scaleDocument(from, to int, shared bool) string {
 	for _, r := range benchRegions {
 		regions = append(regions, fmt.Sprintf(`{"name":%q,"place":{"iata":%q}}`, r.name, r.iata))
 	}
+
 	first, _ := scalePools(from, shared)
 	_, last := scalePools(to-1, shared)
 	for p := first; p < last; p++ {
 		pools = append(pools, fmt.Sprintf(`{"name":"p%d","region":%q,"endpoints":[{"name":"a","address":"127.%d.%d.%d"}]}`,
 			p, benchRegions[(p/3+p%3)%len(benchRegions)].name, 1+p>>16, p>>8&255, p&255))
 	}
+
 	for i := from; i < to; i++ {
 		services = append(services, scaleService(fmt.Sprint("s", i), i, 30, shared))
 	}

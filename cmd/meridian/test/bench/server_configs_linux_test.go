@@ -30,12 +30,14 @@ func configureGdnsd(t *testing.T, w *workload, dir, host, port string, cores int
 		coords = append(coords, fmt.Sprintf("%s => [%v, %v]", r.name, r.lat, r.lon))
 		addresses = append(addresses, fmt.Sprintf("%s => %s", r.name, regionAddress(i)))
 	}
+
 	harness.WriteFile(t, dir+"/config", fmt.Sprintf(`options => { listen => "%s:%s", run_dir => %q, state_dir => %q, udp_threads => %d, tcp_threads => 1, udp_rcvbuf => 1048576 }
 plugins => { geoip => {
   maps => { world => { geoip2_db => %q, datacenters => [%s], auto_dc_coords => { %s } } },
   resources => { www => { map => world, service_types => up, dcmap => { %s } } }
 } }
 `, host, port, dir+"/run", dir+"/state", cores, w.cityDatabase, strings.Join(names, ", "), strings.Join(coords, ", "), strings.Join(addresses, ", ")))
+
 	harness.WriteFile(t, filepath.Join(dir, "zones", benchZone), w.zone(func(name string) string { return name + " 30 DYNA geoip!www" }))
 	return true
 }
@@ -55,12 +57,14 @@ func configureKnot(t *testing.T, w *workload, dir, host, port string, cores int)
 				fmt.Fprintf(&b, "  - geo: %s\n    A: %s\n", r.country, regionAddress(j))
 			}
 		}
+
 		harness.WriteFile(t, dir+"/geo", b.String())
 		module = fmt.Sprintf("mod-geoip:\n  - id: world\n    config-file: %s/geo\n    ttl: 30\n    mode: geodb\n    geodb-file: %s\n    geodb-key: country/iso_code\n", dir, w.cityDatabase)
 		use = "    module: mod-geoip/world\n"
 	} else {
 		t.Log("Knot's module geoip is not installed (Debian: apt-get install knot-module-geoip), so it is not measured how it steers")
 	}
+
 	harness.WriteFile(t, dir+"/zone", w.zone(nil))
 	harness.WriteFile(t, dir+"/conf", fmt.Sprintf("server:\n  listen: %s@%s\n  rundir: %s\n  udp-workers: %d\n  tcp-workers: 1\n  background-workers: 1\n  user: root\n  edns-client-subnet: on\ndatabase:\n  storage: %s\n%szone:\n  - domain: %s\n    file: %s/zone\n    journal-content: none\n    zonefile-sync: -1\n%s",
 		host, port, dir, cores, dir, module, benchZone, dir, use))

@@ -36,24 +36,29 @@ func TestBenchServers(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
+
 	kinds := append(slices.Clone(benchKinds), benchChanging)
 	if s := os.Getenv("MERIDIAN_BENCH_KINDS"); s != "" {
 		kinds = strings.Split(s, ",")
 	}
+
 	w := newWorkload(t)
 	servers := startContenders(t, w, benchSetting(t, "CORES", 1))
 	pinToCPU(t, runtime.NumCPU()-1)
+
 	found := map[string]map[string]*benchResults{}
 	for _, kind := range kinds {
 		t.Log("measuring", kind)
 		found[kind] = measureKind(t, w, servers, kind)
 	}
+
 	t.Log("\n" + benchTable(kinds, servers, found))
 	for _, c := range servers {
 		if c.cluster != nil {
 			c.measureAPIUnderLoad(t, w, 5*time.Second)
 		}
 	}
+
 	if file := os.Getenv("MERIDIAN_BENCH_SVG"); file != "" {
 		if err := os.WriteFile(file, []byte(benchSVG(kinds, servers, found)), 0o644); err != nil {
 			t.Error(err)
@@ -72,6 +77,7 @@ func measureKind(t *testing.T, w *workload, servers []contender, kind string) ma
 	if kind == benchChanging { // each round must be long enough to include the node's periodic work
 		questions, rounds, full, half, latencyRounds = w.queries["steered"], 9, time.Second, 2*time.Second, 31
 	}
+
 	latencyRounds = benchSetting(t, "LATENCY_ROUNDS", latencyRounds)
 	flippers := map[string]*flipper{}
 	for _, c := range servers {
@@ -80,6 +86,7 @@ func measureKind(t *testing.T, w *workload, servers []contender, kind string) ma
 			defer flippers[c.name].report(t)
 		}
 	}
+
 	inTurns := func(rounds int, measure func(contender)) {
 		for turn := range rounds * len(servers) {
 			c, stop := servers[(turn+turn/len(servers))%len(servers)], func() {}
@@ -90,6 +97,7 @@ func measureKind(t *testing.T, w *workload, servers []contender, kind string) ma
 			stop()
 		}
 	}
+
 	inTurns(rounds, func(c contender) { found[c.name].measureFullLoad(t, c, questions, full) })
 	inTurns(latencyRounds, func(c contender) { found[c.name].measureHalfLoad(t, c, questions, half) })
 	return found
@@ -115,6 +123,7 @@ func (c *contender) load(t *testing.T, questions []benchQuery, length time.Durat
 		t.Fatal(err)
 	}
 	defer b.close()
+
 	b.run(20*time.Millisecond, 0)
 	before := cpuTime(t, c.pid)
 	s := b.run(length, rate)
@@ -190,6 +199,7 @@ func benchTable(kinds []string, servers []contender, found map[string]map[string
 	var b strings.Builder
 	b.WriteString("| Query | Server | CPU per answer, µs | Meridian's ratio | Answers per second | p50, ms | p99, ms | p99.9, ms | Lost, % | Memory, MiB |\n")
 	b.WriteString(strings.Repeat("|---", 10) + "|\n")
+
 	ms := func(d time.Duration) float64 { return d.Seconds() * 1e3 }
 	for _, kind := range kinds {
 		for _, c := range servers {
@@ -200,6 +210,7 @@ func benchTable(kinds []string, servers []contender, found map[string]map[string
 			}
 		}
 	}
+
 	return b.String()
 }
 
@@ -221,23 +232,27 @@ func startOtherServers(t *testing.T, w *workload, cores int) (list []contender) 
 		if some && !slices.Contains(strings.Split(only, ","), p.program) {
 			continue
 		}
+
 		file, ok := harness.FindProgram(p.program)
 		if !ok {
 			t.Logf("%s is not installed, so it is not measured", p.program)
 			continue
 		}
+
 		dir, addr := t.TempDir(), harness.FreeAddr(t, "127.0.0.1")
 		host, port, _ := net.SplitHostPort(addr)
 		kinds := slices.Clone(benchKinds)
 		if !p.prepare(t, w, dir, host, port, cores) {
 			kinds = slices.DeleteFunc(kinds, func(k string) bool { return k == "steered" })
 		}
+
 		c := startContender(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinnedCommand(cores, file, p.args(dir)...))
 		if c.kinds = kinds; p.program == "gdnsd" {
 			c.kinds = append(kinds, benchChanging) // for reference: nothing changes for it
 		}
 		list = append(list, c)
 	}
+
 	return list
 }
 
@@ -258,10 +273,12 @@ func startMeridian(t *testing.T, w *workload, cores int, name, file string) cont
 	limits := fmt.Sprintf("dns: {listen: [%q], rateLimit: {exempt: [], responsesPerSecond: 1000000%s}}", p.DNSAddr, w.moreLimits)
 	text = []byte(strings.Replace(string(text), fmt.Sprintf("dns: {listen: [%q]}", p.DNSAddr), limits, 1) + fmt.Sprintf("geo: {database: %q}\n", w.cityDatabase))
 	c.Must(os.WriteFile(p.ConfigFile, text, 0o600))
+
 	if p.Binary = file; file == "" {
 		p.Binary, err = harness.Binary()
 		c.Must(err)
 	}
+
 	start := filepath.Join(c.Dir, "start")
 	c.Must(os.WriteFile(start, fmt.Appendf(nil, "#!/bin/sh\nexec taskset -c 0-%d %s \"$@\"\n", cores-1, p.Binary), 0o700))
 	p.Binary = start

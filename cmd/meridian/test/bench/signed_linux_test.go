@@ -25,6 +25,7 @@ func TestBenchSigned(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
+
 	w, kinds := newWorkload(t), strings.Split(cmp.Or(os.Getenv("MERIDIAN_BENCH_SIGNED"), "steered,static,nxdomain"), ",")
 	w.moreLimits = ", signedBytesPerSecond: 0"
 	fixed := staticAddress(0)
@@ -34,6 +35,7 @@ func TestBenchSigned(t *testing.T) {
 	knot.kinds = kinds
 	servers, found := []contender{ours, knot}, map[string]map[string]*benchResults{}
 	pinToCPU(t, runtime.NumCPU()-1)
+
 	for _, kind := range kinds {
 		for i := range w.queries[kind] {
 			q := &w.queries[kind][i]
@@ -52,6 +54,7 @@ func TestBenchLargeSignedZone(t *testing.T) {
 	n, records := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
 	n.timedRequest(http.MethodPut, "/zones/example.com", largeZone(records), nil)
 	t.Logf("| unsigned | %s |", n.measureFootprint())
+
 	signedAfter := func(began time.Time, name string) time.Duration {
 		awaitSigned(t, n.Nodes[0].DNSAddr, new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA).SetEdns0(1232, true))
 		return time.Since(began).Round(time.Millisecond)
@@ -64,9 +67,11 @@ func TestBenchLargeSignedZone(t *testing.T) {
 		t.Logf("| %s | first answer %v | first denial %v | %s | first denial %v later |",
 			denial, signedAfter(began, "h1"), signedAfter(began, "missing"), n.measureFootprint(), signedAfter(time.Now(), "missing"))
 	}
+
 	for i := range records {
 		signedAfter(time.Now(), fmt.Sprint("h", i))
 	}
+
 	t.Logf("| every name asked for | %s |", n.measureFootprint())
 	t.Logf("| Knot DNS, nsec | %d MiB |", residentBytes(startPresignedKnot(t, "example.com", largeZone(records)).pid)>>20)
 }
@@ -86,10 +91,12 @@ func (q *benchQuery) requestDNSSEC(t *testing.T) *dns.Msg {
 	if m.IsEdns0() == nil {
 		m.SetEdns0(1232, true)
 	}
+
 	m.IsEdns0().SetDo()
 	if q.packet, err = m.Pack(); err != nil {
 		t.Fatal(err)
 	}
+
 	q.signed = true
 	return m
 }
@@ -112,6 +119,7 @@ func startPresignedKnot(t *testing.T, zone, text string) contender {
 	if _, signs := harness.FindProgram("ldns-signzone"); !ok || !signs {
 		t.Skip("knotd or ldns-signzone is not installed (Debian: apt-get install knot ldnsutils)")
 	}
+
 	dir, addr := t.TempDir(), harness.FreeAddr(t, "127.0.0.1")
 	harness.WriteFile(t, dir+"/zone", text)
 	sign := exec.Command("sh", "-c", `ldns-signzone -o "$0" zone "$(ldns-keygen -k -a ECDSAP256SHA256 "$0")"`, zone)
@@ -119,6 +127,7 @@ func startPresignedKnot(t *testing.T, zone, text string) contender {
 	if out, err := sign.CombinedOutput(); err != nil {
 		t.Fatalf("ldns-signzone: %v: %s", err, out)
 	}
+
 	host, port, _ := net.SplitHostPort(addr)
 	harness.WriteFile(t, dir+"/conf", fmt.Sprintf(`server:
   listen: %s@%s

@@ -11,12 +11,14 @@ func benchSVG(kinds []string, servers []contender, found map[string]map[string]*
 		left, width  = 190, 460
 		height, step = 14, 18
 	)
+
 	longest := 0.0
 	for _, kind := range kinds {
 		for _, f := range found[kind] {
 			longest = max(longest, median(f.cpu))
 		}
 	}
+
 	var b strings.Builder
 	y := 40
 	for _, kind := range kinds {
@@ -26,10 +28,12 @@ func benchSVG(kinds []string, servers []contender, found map[string]map[string]*
 			if f == nil {
 				continue
 			}
+
 			colour := "#8b949e"
 			if c.name == "Meridian" {
 				colour = "#2f81f7"
 			}
+
 			cpu := median(f.cpu)
 			length := int(cpu / longest * width)
 			fmt.Fprintf(&b, "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text><rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" fill=\"%s\"/><text x=\"%d\" y=\"%d\">%.2f</text>\n",
@@ -38,6 +42,7 @@ func benchSVG(kinds []string, servers []contender, found map[string]map[string]*
 		}
 		y += step / 2
 	}
+
 	return fmt.Sprintf("<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" font-family=\"sans-serif\" font-size=\"12\" fill=\"#768390\">\n"+
 		"<text x=\"0\" y=\"16\" font-size=\"14\">Processor time for an answer over UDP, in µs: less is better</text>\n%s</svg>\n", left+width+50, y, b.String())
 }

@@ -91,6 +91,7 @@ func newWorkload(t *testing.T) *workload {
 				m.IsEdns0().Option = append(m.IsEdns0().Option, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: c.subnet.AsSlice()})
 				q.address, q.other = regionAddress(c.region).AsSlice(), secondAddress(c.region).AsSlice()
 			}
+
 			m.Id, m.RecursionDesired = uint16(id), false
 			var err error
 			if q.packet, err = m.Pack(); err != nil {
@@ -100,6 +101,7 @@ func newWorkload(t *testing.T) *workload {
 		}
 		w.queries[kind] = list
 	}
+
 	return w
 }
 
@@ -117,6 +119,7 @@ func (w *workload) writeCityDatabase(t *testing.T) (clients []benchClient) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const places = 2000
 	var records [places]mmdbtype.Map
 	for i := range records {
@@ -127,12 +130,14 @@ func (w *workload) writeCityDatabase(t *testing.T) (clients []benchClient) {
 			"location": mmdbtype.Map{"latitude": mmdbtype.Float64(g.lat + 4*r.Float64() - 2), "longitude": mmdbtype.Float64(g.lon + 4*r.Float64() - 2)},
 		}
 	}
+
 	next := uint32(1 << 24)
 	for range cityNetworks {
 		bits := 18 + r.IntN(9)
 		for next&(1<<(32-bits)-1) != 0 {
 			bits++
 		}
+
 		first := netip.AddrFrom4([4]byte{byte(next >> 24), byte(next >> 16), byte(next >> 8), byte(next)})
 		at := r.IntN(places)
 		if err := tree.Insert(&net.IPNet{IP: first.AsSlice(), Mask: net.CIDRMask(bits, 32)}, records[at]); err != nil {
@@ -145,11 +150,13 @@ func (w *workload) writeCityDatabase(t *testing.T) (clients []benchClient) {
 			break
 		}
 	}
+
 	file, err := os.Create(w.cityDatabase)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
+
 	if _, err := tree.WriteTo(file); err != nil {
 		t.Fatal(err)
 	}
@@ -189,11 +196,13 @@ func (w *workload) document() string {
 	for _, r := range benchRegions {
 		fmt.Fprintf(&b, "- {name: %s, place: {iata: %s}}\n", r.name, r.iata)
 	}
+
 	fmt.Fprintf(&b, "monitors: [{name: %s, signal: {name: %s}}]\npools:\n", benchSignal, benchSignal)
 	for i, r := range benchRegions {
 		// The second endpoint stays out of the answers until the signal is set.
 		fmt.Fprintf(&b, "- {name: %s, region: %s, endpoints: [{name: a, address: %s}, {name: b, address: %s, monitor: %s}]}\n", r.name, r.name, regionAddress(i), secondAddress(i), benchSignal)
 	}
+
 	b.WriteString("services:\n")
 	for i := range benchNames {
 		fmt.Fprintf(&b, "- {name: w%05d.%s, ttl: 30, steer: %s}\n", i, benchZone, benchSteer)

@@ -30,6 +30,7 @@ func describe(pkgs packageSet, released apiList) apiList {
 			if !ok || !obj.Exported() {
 				continue
 			}
+
 			defined := !obj.IsAlias()
 			if released != nil {
 				_, defined = released[path]["type "+name]
@@ -39,6 +40,7 @@ func describe(pkgs packageSet, released apiList) apiList {
 			}
 		}
 	}
+
 	api := apiList{}
 	for path, pkg := range pkgs {
 		list := map[string]string{}
@@ -48,6 +50,7 @@ func describe(pkgs packageSet, released apiList) apiList {
 			if !obj.Exported() {
 				continue
 			}
+
 			switch obj := obj.(type) {
 			case *types.Const:
 				list["const "+name] = d.format(obj.Type())
@@ -64,6 +67,7 @@ func describe(pkgs packageSet, released apiList) apiList {
 			}
 		}
 	}
+
 	return api
 }
 
@@ -77,6 +81,7 @@ func (d describer) addType(list map[string]string, obj *types.TypeName) {
 		if params == "" && types.Comparable(typ) {
 			list["operator "+name] = "=="
 		}
+
 		for _, field := range fieldNames(u, map[*types.Struct]bool{}) {
 			found, index, _ := types.LookupFieldOrMethod(typ, true, nil, field)
 			if v, ok := found.(*types.Var); ok {
@@ -93,12 +98,14 @@ func (d describer) addType(list map[string]string, obj *types.TypeName) {
 	default:
 		list["type "+name] = params + d.format(u)
 	}
+
 	byValue := types.NewMethodSet(typ)
 	for m := range byValue.Methods() {
 		if m.Obj().Exported() {
 			list["method "+name+"."+m.Obj().Name()] = d.format(m.Type())
 		}
 	}
+
 	for m := range types.NewMethodSet(types.NewPointer(typ)).Methods() {
 		if m.Obj().Exported() && (d.implied || byValue.Lookup(nil, m.Obj().Name()) == nil) {
 			list["method (*"+name+")."+m.Obj().Name()] = d.format(m.Type())
@@ -113,6 +120,7 @@ func fieldNames(s *types.Struct, seen map[*types.Struct]bool) (names []string) {
 		if f.Exported() {
 			names = append(names, f.Name())
 		}
+
 		typ := f.Type()
 		if p, ok := typ.Underlying().(*types.Pointer); ok {
 			typ = p.Elem()
@@ -121,6 +129,7 @@ func fieldNames(s *types.Struct, seen map[*types.Struct]bool) (names []string) {
 			names = append(names, fieldNames(inner, seen)...)
 		}
 	}
+
 	return names
 }
 
@@ -186,9 +195,11 @@ func (d describer) format(typ types.Type) string {
 		} else if !ok {
 			name, _, _ = strings.Cut(t.String(), "[")
 		}
+
 		for arg := range t.TypeArgs().Types() {
 			parts = append(parts, d.format(arg))
 		}
+
 		if parts != nil {
 			name += "[" + strings.Join(parts, ", ") + "]"
 		}

@@ -33,10 +33,12 @@ func goList(t *testing.T, dir string, args ...string) map[string]listedPackage {
 	t.Helper()
 	cmd := exec.Command("go", append([]string{"list"}, args...)...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
+
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	listed := map[string]listedPackage{}
 	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
 		var p listedPackage
@@ -84,6 +86,7 @@ func loadModule(t *testing.T, dir string) packageSet {
 		if pkg := checked[path]; pkg != nil {
 			return pkg, nil
 		}
+
 		var files []*ast.File
 		for _, name := range p.GoFiles {
 			f, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
@@ -92,6 +95,7 @@ func loadModule(t *testing.T, dir string) packageSet {
 			}
 			files = append(files, f)
 		}
+
 		pkg, err := (&types.Config{Importer: load, IgnoreFuncBodies: true}).Check(path, fset, files, nil)
 		checked[path] = pkg
 		return pkg, err

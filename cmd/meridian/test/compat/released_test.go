@@ -25,6 +25,7 @@ func TestReleasedAPI(t *testing.T) {
 	if *generate != "" {
 		writeList(t, loadModule(t, *generate))
 	}
+
 	released := readList(t)
 	current := describe(loadModule(t, "../../../.."), released)
 	for _, path := range slices.Sorted(maps.Keys(released)) {
@@ -32,6 +33,7 @@ func TestReleasedAPI(t *testing.T) {
 			t.Errorf("package %s is gone", path)
 			continue
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(released[path])) {
 			if got, ok := current[path][name]; !ok {
 				t.Errorf("%s: %s is gone; keep it in deprecated.go", path, name)
@@ -52,6 +54,7 @@ func writeList(t *testing.T, pkgs packageSet) {
 			b.WriteString(name + ": " + api[path][name] + "\n")
 		}
 	}
+
 	if err := os.WriteFile(releasedFile, []byte(b.String()), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -62,6 +65,7 @@ func readList(t *testing.T) apiList {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	api := apiList{}
 	var names map[string]string
 	for _, line := range strings.Split(strings.TrimPrefix(string(text), releasedHeader), "\n") {
@@ -74,6 +78,7 @@ func readList(t *testing.T) apiList {
 			t.Fatalf("%s: bad line %q", releasedFile, line)
 		}
 	}
+
 	if len(api) == 0 {
 		t.Fatalf("%s is empty", releasedFile)
 	}

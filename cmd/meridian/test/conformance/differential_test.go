@@ -21,6 +21,7 @@ func envUint(t *testing.T, variable string, otherwise uint64) uint64 {
 	if text == "" {
 		return otherwise
 	}
+
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		t.Fatalf("%s=%q: %v", variable, text, err)
@@ -47,6 +48,7 @@ func TestDifferential(t *testing.T) {
 					}
 				}
 			}
+
 			d.compare(questions, false)
 			d.compare(some, true)
 			t.Logf("seed %d: %d zones, %d loaded by all, %d questions, %d without a majority, %d across zones, %d differ", seed, n, d.loaded, d.questions, d.noMajority, d.crossZone, d.wrong)
@@ -82,11 +84,13 @@ func newDifferential(t *testing.T, zones []harness.ZoneText) *differential {
 			refused[i] = err
 		}
 	}
+
 	d.servers = append([]nameserver{{"meridian", c.Nodes[0].DNSAddr}}, peers...)
 	var ask [][]byte
 	for _, z := range zones {
 		ask = append(ask, harness.PackQuery(t, z.Name+".", dns.TypeSOA, false))
 	}
+
 	got := queryAllServers(t, d.servers, ask, exchangeAllUDP)
 	for i, z := range zones {
 		l := make([]bool, len(d.servers))
@@ -99,6 +103,7 @@ func newDifferential(t *testing.T, zones []harness.ZoneText) *differential {
 				accepted++
 			}
 		}
+
 		d.loads = append(d.loads, l)
 		if all {
 			d.loaded++
@@ -107,6 +112,7 @@ func newDifferential(t *testing.T, zones []harness.ZoneText) *differential {
 			t.Errorf("loaded by %v: meridian, named, nsd, knotd (%v)\n%s", l, refused[i], z.Text)
 		}
 	}
+
 	for i, l := range d.loads {
 		d.usable = append(d.usable, l[0] && (len(d.relatedZones(i)) == 0 || !slices.Contains(l, false)) && !slices.ContainsFunc(d.relatedZones(i), func(j int) bool { return slices.Contains(d.loads[j], false) }))
 	}
@@ -164,6 +170,7 @@ func expectAnswerPrefix(own responseSummary, answer *string) (parts [4]*string) 
 	if answer == nil {
 		return parts
 	}
+
 	has := strings.Split(own.answer, "\n")
 	for _, line := range strings.Split(*answer, "\n") {
 		if line != "" && !slices.Contains(has, line) {
@@ -187,15 +194,18 @@ func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 	if tcp {
 		how = harness.ExchangeAllTCP
 	}
+
 	packets := make([][]byte, len(questions))
 	for i, q := range questions {
 		packets[i] = harness.PackQuery(d.t, q.name, q.typ, i%2 == 0)
 	}
+
 	got := queryAllServers(d.t, d.servers, packets, how)
 	for i, q := range questions {
 		if !d.usable[q.zone] {
 			continue
 		}
+
 		d.questions++
 		var peers []responseSummary
 		for j := 1; j < len(d.servers); j++ {
@@ -205,9 +215,11 @@ func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 				peers = append(peers, v)
 			}
 		}
+
 		if len(peers) < 2 {
 			continue
 		}
+
 		own, m := summarize(got[0][i])
 		parts := majority(peers)
 		if parts[0] == nil || parts[1] == nil || parts[2] == nil || parts[3] == nil {
@@ -217,16 +229,19 @@ func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 			d.crossZone++
 			parts = expectAnswerPrefix(own, parts[1])
 		}
+
 		ignoreSizeDifferences(own, &parts)
 		list := own.differingParts(parts)
 		if len(list) == 0 {
 			continue
 		}
+
 		d.wrong++
 		class := fmt.Sprintf("%s: %s", strings.Join(list, "+"), own.header)
 		if parts[0] != nil {
 			class += ", not " + *parts[0]
 		}
+
 		d.classes[class]++
 		if d.classes[class] <= int(envUint(d.t, "MERIDIAN_DIFF_SHOW", 10)) {
 			var all strings.Builder
@@ -234,6 +249,7 @@ func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 				v, _ := summarize(got[j][i])
 				fmt.Fprintf(&all, "%s: %s\n  answer %q\n  authority %q\n  glue %q\n", s.name, v.header, v.answer, v.authority, v.additional)
 			}
+
 			d.t.Errorf("%s %s, TCP %v, EDNS %v: not the majority's %s\n%s\n%.3000s", q.name, dns.Type(q.typ), tcp, i%2 == 0, strings.Join(list, ", "), all.String(), d.zones[q.zone].Text)
 			if q.zone > 0 && strings.HasSuffix(d.zones[q.zone].Name, "."+d.zones[q.zone-1].Name) {
 				d.t.Logf("its parent is %v\n%s", d.loads[q.zone-1], d.zones[q.zone-1].Text)

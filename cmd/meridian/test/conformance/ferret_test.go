@@ -55,6 +55,7 @@ func TestFerret(t *testing.T) {
 		t.Fatal(err)
 	} else {
 		defer f.Close()
+
 		lines := bufio.NewScanner(f)
 		lines.Buffer(nil, 1<<20)
 		for lines.Scan() {
@@ -64,6 +65,7 @@ func TestFerret(t *testing.T) {
 			}
 			cases = append(cases, c)
 		}
+
 		if err := lines.Err(); err != nil {
 			t.Fatal(err)
 		}
@@ -71,6 +73,7 @@ func TestFerret(t *testing.T) {
 			t.Errorf("the dataset has only %d cases", len(cases))
 		}
 	}
+
 	c := harness.StartSingleNode(t)
 	start, bad := time.Now(), 0
 	for _, f := range cases {
@@ -90,6 +93,7 @@ func (f *ferretCase) run(c *harness.Cluster) bool {
 	z := harness.ZoneText{Name: strings.TrimSuffix(f.Origin, "."), Text: strings.Join(f.Zone, "\n") + "\n"}
 	c.Must(c.PutZone(z))
 	defer func() { c.Must(c.CallAPI(0, http.MethodDelete, "/zones/"+z.Name, "", nil, nil)) }()
+
 	got, err := exchangeAllUDP(c.Nodes[0].DNSAddr, [][]byte{harness.PackQuery(t, f.QName, dns.StringToType[f.QType], false)})
 	c.Must(err)
 	v, m := summarize(got[0])
@@ -97,6 +101,7 @@ func (f *ferretCase) run(c *harness.Cluster) bool {
 		t.Errorf("case %d: %s %s: %s", f.ID, f.QName, f.QType, v.header)
 		return false
 	}
+
 	ok := dns.RcodeToString[m.Rcode] == f.Rcode && m.Authoritative == f.AA && v.answer == f.records(t, f.Answer)
 	if f.Authority != nil {
 		ok = ok && recordSet(m.Ns) == f.records(t, f.Authority)

@@ -134,10 +134,12 @@ func describeResponse(b []byte) string {
 	if len(b) == 12 { // an error counts the same with or without the question
 		return dns.RcodeToString[int(b[3]&15)]
 	}
+
 	m := new(dns.Msg)
 	if err := m.Unpack(b); err != nil {
 		return "does not parse: " + err.Error()
 	}
+
 	text := dns.RcodeToString[m.Rcode]
 	for _, f := range []struct {
 		set  bool
@@ -147,9 +149,11 @@ func describeResponse(b []byte) string {
 			text += " " + f.name
 		}
 	}
+
 	if m.Rcode == dns.RcodeSuccess || len(m.Answer)+len(m.Ns) > 0 {
 		text += fmt.Sprintf(", %d/%d/%d", len(m.Question), len(m.Answer), len(m.Ns))
 	}
+
 	if o := m.IsEdns0(); o != nil {
 		text += fmt.Sprintf(", EDNS %d", o.Version())
 		if o.Do() {
@@ -158,12 +162,14 @@ func describeResponse(b []byte) string {
 		if flags := o.Hdr.Ttl & 0x7fff; flags != 0 {
 			text += fmt.Sprintf(" flags %x", flags)
 		}
+
 		for _, option := range o.Option {
 			if option.Option() != dns.EDNS0EDE {
 				text += fmt.Sprintf(" option %d", option.Option())
 			}
 		}
 	}
+
 	return text
 }
 
@@ -171,6 +177,7 @@ func TestMessages(t *testing.T) {
 	peers := startReferenceServers(t, []harness.ZoneText{messageZone})
 	c := harness.StartSingleNode(t)
 	c.Must(c.PutZone(messageZone))
+
 	servers := append([]nameserver{{"meridian", c.Nodes[0].DNSAddr}}, peers...)
 	for _, m := range messageCases {
 		got := make([]string, len(servers))
@@ -184,6 +191,7 @@ func TestMessages(t *testing.T) {
 			agree := count[got[0]] >= 2
 			return (agree && m.own == "") || (!agree && got[0] == m.own)
 		}
+
 		// On a busy machine a late response looks like none, so a missing one gets a longer wait.
 		if conforms(400*time.Millisecond) || (slices.Contains(got, describeResponse(nil)) && conforms(5*time.Second)) {
 			continue
@@ -200,6 +208,7 @@ func exchangeRaw(t *testing.T, addr string, packet []byte, timeout time.Duration
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	buf := make([]byte, 4096)
 	for range 2 {
 		if _, err := conn.Write(packet); err != nil {
@@ -210,5 +219,6 @@ func exchangeRaw(t *testing.T, addr string, packet []byte, timeout time.Duration
 			return buf[:n]
 		}
 	}
+
 	return nil
 }

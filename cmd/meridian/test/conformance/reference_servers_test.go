@@ -42,20 +42,24 @@ func startReferenceServers(t *testing.T, zones []harness.ZoneText) []nameserver 
 	for _, p := range referencePrograms {
 		programs = append(programs, harness.RequireProgram(t, p.program))
 	}
+
 	var list []nameserver
 	for i, p := range referencePrograms {
 		dir := t.TempDir()
 		for _, z := range zones {
 			harness.WriteFile(t, harness.ZoneFile(dir, z), z.Text)
 		}
+
 		addr := harness.FreeAddr(t, "127.0.0.1")
 		host, port, _ := net.SplitHostPort(addr)
+
 		// readyZone comes last, so a server that answers for it has loaded all the others.
 		harness.WriteFile(t, harness.ZoneFile(dir, readyZone), readyZone.Text)
 		harness.WriteFile(t, filepath.Join(dir, "conf"), p.config(dir, host, port, append(zones[:len(zones):len(zones)], readyZone)))
 		startReferenceServer(t, p.program, addr, programs[i], p.args(dir)...)
 		list = append(list, nameserver{p.program, addr})
 	}
+
 	return list
 }
 
@@ -68,6 +72,7 @@ func startReferenceServer(t *testing.T, name, addr, program string, args ...stri
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
@@ -81,11 +86,13 @@ func startReferenceServer(t *testing.T, name, addr, program string, args ...stri
 			t.Logf("log of %s:\n%s", name, harness.Tail(text, 1500))
 		}
 	})
+
 	harness.Eventually(t, 60*time.Second, name+" answers", func() error {
 		m, _, err := (&dns.Client{Timeout: time.Second}).Exchange(new(dns.Msg).SetQuestion(readyZone.Name+".", dns.TypeSOA), addr)
 		if err == nil && len(m.Answer) == 0 {
 			err = fmt.Errorf("it answers %v", m)
 		}
+
 		text, _ := os.ReadFile(log.Name())
 		if name == "named" && !strings.Contains(string(text), "all zones loaded") && err == nil {
 			err = errors.New("it still loads zones")
@@ -104,6 +111,7 @@ func namedConfig(dir, host, port string, zones []harness.ZoneText) string {
   check-names primary ignore; check-integrity no; check-mx ignore; check-dup-records ignore; zero-no-soa-ttl no; max-records-per-type 0; max-types-per-name 0; querylog no; };
 controls { };
 `, dir, port, host)
+
 	for _, z := range zones {
 		fmt.Fprintf(&b, "zone %q { type primary; file %q; };\n", z.Name, harness.ZoneFile(dir, z))
 	}
@@ -127,6 +135,7 @@ func exchangeAllUDP(addr string, packets [][]byte) ([][]byte, error) {
 		return nil, err
 	}
 	defer conn.Close()
+
 	out := make([][]byte, len(packets))
 	buf := make([]byte, 65535)
 	for start := 0; start < len(packets); start += harness.QueryWindow {
@@ -143,6 +152,7 @@ func exchangeAllUDP(addr string, packets [][]byte) ([][]byte, error) {
 					return nil, err
 				}
 			}
+
 			_ = conn.SetReadDeadline(time.Now().Add(2 * time.Second))
 			for missing > 0 {
 				k, err := conn.Read(buf)
@@ -157,6 +167,7 @@ func exchangeAllUDP(addr string, packets [][]byte) ([][]byte, error) {
 			}
 		}
 	}
+
 	return out, nil
 }
 
@@ -178,6 +189,7 @@ func queryAllServers(t *testing.T, servers []nameserver, packets [][]byte, excha
 			}
 		})
 	}
+
 	running.Wait()
 	return out
 }

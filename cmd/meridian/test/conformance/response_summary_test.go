@@ -22,15 +22,18 @@ func summarize(packet []byte) (responseSummary, *dns.Msg) {
 	if packet == nil {
 		return responseSummary{header: "no response"}, nil
 	}
+
 	m := new(dns.Msg)
 	if err := m.Unpack(packet); err != nil {
 		return responseSummary{header: "does not parse: " + err.Error()}, nil
 	}
+
 	v := responseSummary{
 		header:    fmt.Sprintf("%s aa=%v tc=%v", dns.RcodeToString[m.Rcode], m.Authoritative, m.Truncated),
 		answer:    recordSet(m.Answer),
 		authority: recordSet(m.Ns),
 	}
+
 	if m.Truncated {
 		v.answer, v.authority = truncated, truncated
 		return v, m
@@ -73,6 +76,7 @@ func majority(list []responseSummary) (parts [4]*string) {
 			}
 		}
 	}
+
 	return parts
 }
 

@@ -93,10 +93,12 @@ func TestZonemaster(t *testing.T) {
 	n := startDelegatedZone(t)
 	hints := filepath.Join(t.TempDir(), "hints")
 	harness.WriteFile(t, hints, ". 3600 IN NS a.root-srv.test.\na.root-srv.test. 3600 IN A "+rootAddr+"\n")
+
 	out, err := n.Command(program, "--hints", hints, "--level", "INFO", "--json", "--no-progress", checkedZone.Name).Output()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+
 	var report []struct {
 		Level, Module, Tag string
 		Args               map[string]any
@@ -104,6 +106,7 @@ func TestZonemaster(t *testing.T) {
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+
 	modules := map[string]bool{}
 	for _, r := range report {
 		modules[r.Module] = true
@@ -112,6 +115,7 @@ func TestZonemaster(t *testing.T) {
 			t.Errorf("%s: %s %s %v", r.Level, r.Module, r.Tag, r.Args)
 		}
 	}
+
 	for _, m := range []string{"ADDRESS", "BASIC", "CONSISTENCY", "DELEGATION", "DNSSEC", "NAMESERVER", "SYNTAX", "ZONE"} {
 		if !modules[m] {
 			t.Errorf("no finding mentions %s: %d findings", m, len(report))
@@ -124,10 +128,12 @@ func TestDNSViz(t *testing.T) {
 	n := startDelegatedZone(t)
 	dir := t.TempDir()
 	servers := checkedZone.Name + "+:ns1." + checkedZone.Name + "=" + checkedNS1 + ",ns1." + checkedZone.Name + "=[" + checkedNS1v6 + "],ns2." + checkedZone.Name + "=" + checkedNS2 + ",ns2." + checkedZone.Name + "=[" + checkedNS2v6 + "]"
+
 	probe := n.Command(program, "probe", "-A", "-a", checkedZone.Name, "-x", servers, "-o", dir+"/probe", checkedZone.Name, "www."+checkedZone.Name, "any.app."+checkedZone.Name, "x.old."+checkedZone.Name)
 	if out, err := probe.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+
 	for _, level := range []string{"info", "warning"} {
 		out, err := n.Command(program, "grok", "-l", level, "-r", dir+"/probe").Output()
 		if err != nil {

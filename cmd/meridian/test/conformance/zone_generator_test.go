@@ -74,6 +74,7 @@ func (g *zoneGenerator) target() string {
 	case n < 22:
 		return strings.SplitN(g.apex, ".", 2)[1] // above the zone
 	}
+
 	return g.owner()
 }
 
@@ -86,12 +87,14 @@ func (g *zoneGenerator) add(owner, typ, data string) {
 		types = map[string]bool{}
 		g.taken[key] = types
 	}
+
 	// Skip combinations that no server loads.
 	alone := typ == "CNAME"
 	if (alone && len(types) > 0) || types["CNAME"] || (typ == "DNAME" && (types["DNAME"] || (types["NS"] && owner != g.apex))) ||
 		(typ == "NS" && ((types["DNAME"] && owner != g.apex) || strings.HasPrefix(owner, "*."))) {
 		return
 	}
+
 	types[typ] = true
 	line := fmt.Sprintf("%s %d IN %s %s", owner, 300+len(typ), typ, data) // the TTL depends on the type, so each RRset has one
 	if !slices.Contains(g.lines, line) {
@@ -124,6 +127,7 @@ func (g *zoneGenerator) addRandomRecord() {
 				g.add(t, "AAAA", "2001:db8::9")
 			}
 		}
+
 		if g.chance(30) {
 			g.add(owner, "DS", "1 13 2 0000000000000000000000000000000000000000000000000000000000000000")
 		}
@@ -147,14 +151,17 @@ func (g *zoneGenerator) generate() harness.ZoneText {
 	g.lines = nil
 	g.add(g.apex, "SOA", "ns.outside.invalid. h.outside.invalid. 1 3600 600 86400 "+g.pick("60", "900"))
 	g.add(g.apex, "NS", g.pick("ns.outside.invalid.", "ns.outside.invalid.", "ns.outside.invalid.", "a."+g.apex, "a.b."+g.apex))
+
 	for _, ns := range []string{"a." + g.apex, "a.b." + g.apex} {
 		if strings.HasSuffix(g.lines[1], " "+ns) {
 			g.add(ns, "A", "192.0.2.53") // BIND does not load a zone without this address
 		}
 	}
+
 	for range 1 + g.IntN(12) {
 		g.addRandomRecord()
 	}
+
 	g.removeOccluded()
 	return harness.ZoneText{Name: strings.TrimSuffix(g.apex, "."), Text: strings.Join(g.lines, "\n") + "\n"}
 }
@@ -168,6 +175,7 @@ func (g *zoneGenerator) removeOccluded() {
 			dnames = append(dnames, owner(l))
 		}
 	}
+
 	g.lines = slices.DeleteFunc(g.lines, func(l string) bool {
 		return slices.ContainsFunc(dnames, func(d string) bool { return strings.HasSuffix(owner(l), "."+d) })
 	})
@@ -189,6 +197,7 @@ func generateZones(seed uint64, n, related int) []harness.ZoneText {
 		}
 		list = append(list, g.generate())
 	}
+
 	return list
 }
 
@@ -217,6 +226,7 @@ func questionsOf(r *rand.Rand, at int, z harness.ZoneText) (list []zoneQuestion)
 		}
 		names["a."+name], names["*."+name], names["q.a."+name] = true, true, true
 	}
+
 	for _, line := range strings.Split(strings.TrimSpace(z.Text), "\n") {
 		f := strings.Fields(line)
 		add(f[0])
@@ -224,10 +234,12 @@ func questionsOf(r *rand.Rand, at int, z harness.ZoneText) (list []zoneQuestion)
 			add(last)
 		}
 	}
+
 	sorted := make([]string, 0, len(names))
 	for n := range names {
 		sorted = append(sorted, n)
 	}
+
 	slices.Sort(sorted)
 	for _, n := range sorted {
 		if len(n) > 250 {
@@ -240,6 +252,7 @@ func questionsOf(r *rand.Rand, at int, z harness.ZoneText) (list []zoneQuestion)
 			list = append(list, zoneQuestion{at, n, typ})
 		}
 	}
+
 	return list
 }
 

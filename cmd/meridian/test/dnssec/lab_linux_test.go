@@ -64,12 +64,14 @@ func newLab(t *testing.T) *lab {
 	for _, name := range []string{"nsd", "ldns-signzone", "delv"} {
 		peertest.Program(t, name)
 	}
+
 	l := &lab{Cluster: &harness.Cluster{T: t, Dir: t.TempDir()}, servers: map[string][]string{}, ds: map[string]string{}}
 	l.ns = harness.NewNamespace(t, strings.ReplaceAll(t.Name(), "/", "-"), slices.Concat(labNodes, labParents, []string{labRoot, labChildren, labProvider})...)
 	l.Client = &http.Client{Transport: &http.Transport{DialContext: l.ns.DialContext}}
 	l.startHierarchy()
 	l.startValidators()
 	t.Cleanup(l.KillAll)
+
 	for i, host := range labNodes {
 		s := &harness.Site{Name: harness.TestRegions[i].Name, IATA: harness.TestRegions[i].IATA, Host: fmt.Sprintf("45.33.%d.80", 21+i)}
 		l.ns.AddAddress(s.Host, "lo")
@@ -79,10 +81,12 @@ func newLab(t *testing.T) *lab {
 		if i > 0 {
 			how = fmt.Sprintf(`join: ["%s:7300"]`, labNodes[0])
 		}
+
 		harness.WriteFile(t, p.ConfigFile, fmt.Sprintf(labNodeConfig, p.Name, l.path(p.Name), host, p.APIAddr, how))
 		l.sites, l.Nodes = append(l.sites, s), append(l.Nodes, p)
 		l.Start(i)
 	}
+
 	harness.Eventually(t, labTimeout, "three voters", func() error { return l.CheckVoters(3) })
 	return l
 }
@@ -105,6 +109,7 @@ func (l *lab) trySh(script string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	cmd := l.ns.Command(shell.Args...)
 	cmd.Dir, cmd.Env = shell.Dir, shell.Env
 	out, err := cmd.CombinedOutput()
@@ -143,6 +148,7 @@ func (l *lab) exchange(host string, query *dns.Msg) (*dns.Msg, error) {
 		return nil, err
 	}
 	defer conn.Close()
+
 	client := dns.Client{Timeout: time.Second}
 	for tries := 1; ; tries++ {
 		response, _, err := client.ExchangeWithConn(query, &dns.Conn{Conn: conn})
@@ -219,9 +225,11 @@ func (l *lab) startHierarchy() {
 	l.parentKey = key
 	root := labApex(".", 1, 3600, labRoot) + labNS("com.", labParents...) + labAddresses(labRoot) + labAddresses(labParents...) + ds
 	l.startNSD(labRoot, harness.ZoneText{Name: ".", Text: l.ldnsSign(rootKey, root)})
+
 	for _, host := range labParents {
 		l.parents = append(l.parents, l.startNSD(host, l.parentZone()))
 	}
+
 	harness.WriteFile(l.T, l.path("hints"), labNS(". 3600", labRoot)+labAddresses(labRoot))
 	l.sh("cp %s.key root.key", rootKey)
 	f := strings.Fields(anchor)

@@ -86,6 +86,7 @@ func forEachOf(t *testing.T, providers []provider, algorithms [2]string, test fu
 	for _, tool := range []string{"knotd", "keymgr", "dnssec-keygen", "nsupdate"} {
 		peertest.Program(t, tool)
 	}
+
 	for i, p := range providers {
 		t.Run(p.program, func(t *testing.T) {
 			t.Parallel()
@@ -137,10 +138,12 @@ func (m *migration) runSection(heading string) {
 	m.T.Log(time.Now().Format(time.TimeOnly), heading)
 	_, text, _ := strings.Cut(harness.ReadRepoFile(m.T, "docs/"+migrationPage), "# "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n#")
+
 	commands := harness.DocCommands(migrationPage, text)
 	if len(commands) == 0 {
 		m.T.Fatalf("%s has no commands under %q", migrationPage, heading)
 	}
+
 	inLab := strings.NewReplacer("$OTHER", labProvider, "$NODE", labNodes[0], "/var/cache/bind", "DIR",
 		"--dnssec", "--dnssec"+labCheckFlags, " zone sign", " zone sign"+labSignFlags, "key import", "key import"+labSignFlags,
 		"keymgr", "keymgr -c DIR/conf", "knotc", "knotc -c DIR/conf", "nsupdate", "nsupdate -4 -k DIR/session.key")
@@ -148,11 +151,16 @@ func (m *migration) runSection(heading string) {
 		if _, only, ok := strings.Cut(d.Command, " # "); ok && !strings.HasSuffix(only, m.name) {
 			continue
 		}
+
 		var timeout time.Duration
 		if waitsForCaches.MatchString(d.Command) {
 			timeout = labTimeout
 		}
-		harness.Eventually(m.T, timeout, heading, func() error { _, err := m.trySh(m.fill(inLab.Replace(d.Command))); return err })
+
+		harness.Eventually(m.T, timeout, heading, func() error {
+			_, err := m.trySh(m.fill(inLab.Replace(d.Command)))
+			return err
+		})
 	}
 }
 
@@ -172,21 +180,25 @@ func (m *migration) setNS(hosts ...string) {
 		names = append(names, labServerName(host))
 		update += fmt.Sprintln("update add example.com", labTTL, "NS", labServerName(host))
 	}
+
 	for _, host := range m.servers[movedZone] {
 		if !slices.Contains(hosts, host) {
 			update += fmt.Sprintln("update delete example.com NS", labServerName(host))
 		}
 	}
+
 	nsupdate := "nsupdate"
 	if m.program == "named" {
 		nsupdate, update = "nsupdate -4 -l -k DIR/session.key", strings.TrimPrefix(update, "server HOST\n")
 	}
+
 	m.sh("echo '%ssend' | %s", m.fill(update), m.fill(nsupdate))
 	if m.secondary {
 		m.sh("meridian zone secondary refresh example.com")
 	} else {
 		m.sh("meridian zone set example.com @ %d NS %s", labTTL, strings.Join(names, " "))
 	}
+
 	m.servers[movedZone] = hosts
 	m.publishParent(labParents...)
 }
@@ -265,6 +277,7 @@ func TestE2ELabMoveInWithTwoSigners(t *testing.T) {
 		m.stopProvider()
 		m.runSection("Drop the other provider")
 		m.publishDS(1)
+
 		harness.Eventually(m.T, labTimeout, "the foreign keys are gone", func() error {
 			if s := m.signingStatusOf(movedZone); len(s.Foreign) > 0 {
 				return fmt.Errorf("%+v", s)

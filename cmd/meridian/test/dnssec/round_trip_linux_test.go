@@ -78,9 +78,11 @@ func TestE2ELabRollBeforeDelegation(t *testing.T) {
 		m.sh("meridian zone key roll example.com --algorithm 13")
 		m.awaitWaiting(movedZone, strings.TrimSuffix(labServerName(labProvider), ".")+" does not")
 		m.outlastCaches()
+
 		if s := m.signingStatusOf(movedZone); !slices.Equal(s.DS, before) {
 			m.T.Fatalf("the DS record changes while the old provider is delegated: %+v", s)
 		}
+
 		m.setNS(labNodes...)
 		m.driveToState([]string{movedZone}, "secure", nil)
 	})

@@ -91,12 +91,14 @@ func (w *validatorWatch) rollWithLaggingParent() {
 		}
 		return nil
 	})
+
 	w.ds["nsec.com"] = w.sh("meridian zone ds nsec.com 2>/dev/null")
 	w.publishParent(labParents[0])
 	w.awaitRounds(labValidity)
 	if s := w.signingStatusOf("nsec.com"); s.Step != "switch-ds" {
 		w.T.Errorf("the rollover did not wait for the parent's second server: %+v", s)
 	}
+
 	w.publishParent(labParents...)
 	w.driveToState(labZones, "secure", w.restartLeader)
 }
@@ -167,6 +169,7 @@ func TestE2ELabCheckers(t *testing.T) {
 	a.outlastCaches()
 	a.stop()
 	l.runForEachZone("zone export --signed ZONE > signed && meridian zone ds ZONE > ds && ldns-verify-zone -k ds signed && dnssec-verify -z -o ZONE signed")
+
 	for _, zone := range labZones {
 		l.checkWithDelv(zone)
 		l.checkWithDNSViz(zone)
@@ -194,6 +197,7 @@ func (l *lab) checkWithDNSViz(zone string) {
 	for _, q := range labQuestions {
 		names[q.name] = q.nameIn(zone)
 	}
+
 	l.sh("dnsviz probe -4 -A -a . -x .:%s=%s -o probe %s", labServerName(labRoot), labRoot, strings.Join(slices.Sorted(maps.Values(names)), " "))
 	if out := l.sh("dnsviz print -t root.key -r probe"); !strings.Contains(out, "\n"+zone+" [.") || strings.Contains(out, "[!") {
 		l.T.Errorf("dnsviz does not find %s secure:\n%s", zone, out)
@@ -210,6 +214,7 @@ func (l *lab) checkWithZonemaster(zone string) {
 		Args               map[string]any
 	}
 	l.Must(json.Unmarshal([]byte(l.sh("zonemaster-cli --hints hints --no-ipv6 --level INFO --json --no-progress %s 2>/dev/null", zone)), &report))
+
 	sawDenial := false
 	for _, r := range report {
 		sawDenial = sawDenial || strings.Contains(r.Tag, "HAS_NSEC")
@@ -217,6 +222,7 @@ func (l *lab) checkWithZonemaster(zone string) {
 			l.T.Errorf("zonemaster, %s: %+v", zone, r)
 		}
 	}
+
 	if !sawDenial {
 		l.T.Errorf("zonemaster did not examine the denial of %s", zone)
 	}

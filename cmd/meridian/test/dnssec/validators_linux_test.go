@@ -105,6 +105,7 @@ func (q labQuestion) problem(m *dns.Msg, secure bool) string {
 	for _, rr := range m.Answer {
 		found = found || rr.Header().Rrtype == q.typ
 	}
+
 	switch {
 	case m.Rcode != dns.RcodeSuccess && (m.Rcode != dns.RcodeNameError || q.want != labNoName):
 		return dns.RcodeToString[m.Rcode]
@@ -137,6 +138,7 @@ func (l *lab) watchValidators(zones []string, questions []labQuestion) *validato
 			all.Go(func() { a.keepAsking(ctx, i, zone) })
 		}
 	}
+
 	a.stop = sync.OnceFunc(func() {
 		cancel()
 		all.Wait()
@@ -144,6 +146,7 @@ func (l *lab) watchValidators(zones []string, questions []labQuestion) *validato
 			l.T.Logf("%s gave %d answers", v.program, a.answers[i].Load())
 		}
 	})
+
 	l.T.Cleanup(a.stop)
 	a.awaitRounds(0)
 	return a
@@ -172,6 +175,7 @@ func (w *validatorWatch) askOnce(v validator, zone string, q labQuestion) error 
 		client, _, _ := net.ParseCIDR(harness.TestRegions[n].Client)
 		query.IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: client}}
 	}
+
 	secure := w.secure.Load()
 	m, err := w.exchange(v.host, query)
 	if err != nil {
@@ -192,6 +196,7 @@ func (w *validatorWatch) awaitRounds(atLeast time.Duration) {
 		for i := range goal {
 			goal[i] = w.answers[i].Load() + int64(len(w.zones)*len(w.questions))
 		}
+
 		harness.Eventually(w.T, labTimeout, "a round of questions", func() error {
 			for i, v := range w.validators {
 				if w.answers[i].Load() < goal[i] {

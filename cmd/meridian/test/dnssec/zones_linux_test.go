@@ -58,6 +58,7 @@ func (l *lab) hostZones() {
 		regions += fmt.Sprintf("  - {name: %s, place: {iata: %s}}\n", s.Name, s.IATA)
 		pools += fmt.Sprintf("  - {name: %s, region: %[1]s, monitor: web, endpoints: [{name: a, address: %s}]}\n", s.Name, s.Host)
 	}
+
 	pools += "  - {name: ipv6, region: eu-central, endpoints: [{name: a, address: '2a01:4f8::80'}]}\n" +
 		"  - {name: hostname, region: eu-central, endpoints: [{name: a, hostname: ns1.nic.com}]}\n"
 	var children []harness.ZoneText
@@ -71,6 +72,7 @@ func (l *lab) hostZones() {
 		services += strings.ReplaceAll(labServices, "ZONE", zone)
 		l.servers[zone] = labNodes
 	}
+
 	l.startNSD(labChildren, children...)
 	monitors := "monitors: [{name: web, http: {port: 80, path: /healthz}, interval: 1s, timeout: 1s, fall: 3, rise: 1}]\n"
 	l.Must(l.CallAPI(0, "PUT", "/config", "application/yaml", []byte(regions+monitors+pools+services), nil))
@@ -88,6 +90,7 @@ func (l *lab) awaitAddress(host, name string, acceptable func(string) bool) {
 		if err != nil {
 			return err
 		}
+
 		addr := ""
 		if n := len(m.Answer); n > 0 {
 			addr = dns.Field(m.Answer[n-1], 1)
@@ -139,17 +142,20 @@ func (l *lab) driveToState(zones []string, state string, inStep func()) {
 			if s.State != state {
 				err = fmt.Errorf("%s: %+v", zone, s)
 			}
+
 			if step := s.State + " " + s.Step; i == 0 && step != last && s.State != state {
 				l.T.Log(time.Now().Format(time.TimeOnly), zone, step)
 				if last = step; inStep != nil {
 					inStep()
 				}
 			}
+
 			if ds := strings.Join(s.DS, "\n"); ds != l.ds[zone] && (ds != "" || s.Step == "remove-ds") {
 				l.ds[zone] = ds
 				l.publishParent(labParents...)
 			}
 		}
+
 		return err
 	})
 }

@@ -31,6 +31,7 @@ func TestDocsExamplesLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	files = append(files, filepath.Join(harness.Root, "README.md"))
 	found := 0
 	for _, f := range files {
@@ -38,6 +39,7 @@ func TestDocsExamplesLoad(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for i, example := range findExamples(f, string(text)) {
 			found++
 			if err := loadExample(example); err != nil {
@@ -45,6 +47,7 @@ func TestDocsExamplesLoad(t *testing.T) {
 			}
 		}
 	}
+
 	if found < 6 {
 		t.Errorf("only %d examples were found; is the search broken?", found)
 	}
@@ -70,6 +73,7 @@ func findExamples(file, text string) []example {
 		}
 		return list
 	}
+
 	return nil
 }
 
@@ -89,6 +93,7 @@ func loadExample(e example) error {
 		_, err := node.ParseConfig([]byte(e.text), "example")
 		return err
 	}
+
 	c, err := document.Decode([]byte(e.text), "example")
 	if err == nil && len(c.Regions) > 0 { // a whole document, not a part
 		err = c.Validate()

@@ -40,6 +40,7 @@ func TestDrillsFromCI(t *testing.T) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 		defer cancel()
+
 		cmd, err := harness.DocShell(ctx, dir, command, "MERIDIAN_ADDR=http://"+c.Nodes[0].APIAddr, "MERIDIAN_TOKEN="+token.Token)
 		c.Must(err)
 		out, err := cmd.CombinedOutput()

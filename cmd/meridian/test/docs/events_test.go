@@ -22,6 +22,7 @@ func TestDocsEvents(t *testing.T) {
 			sent[m[1]] = true
 		}
 	}
+
 	for page, want := range map[string][]string{
 		"docs/api.md":           slices.Sorted(maps.Keys(sent)),
 		"docs/notifications.md": slices.Sorted(slices.Values(notification.NoticeEvents)),
@@ -51,5 +52,6 @@ func goSources(t *testing.T, dirs ...string) (texts []string) {
 			t.Fatal(err)
 		}
 	}
+
 	return texts
 }

@@ -16,21 +16,25 @@ func TestDocsLinks(t *testing.T) {
 	for _, name := range []string{"CHANGELOG.md", "SECURITY.md", exampleReadme} {
 		pages[filepath.Join(harness.Root, name)] = harness.ReadRepoFile(t, name)
 	}
+
 	for file, text := range pages {
 		for _, m := range linkPattern.FindAllStringSubmatch(text, -1) {
 			path, anchor, _ := strings.Cut(m[1], "#")
 			if path == "" {
 				path = filepath.Base(file)
 			}
+
 			b, err := os.ReadFile(filepath.Join(filepath.Dir(file), path))
 			if info, e := os.Stat(filepath.Join(filepath.Dir(file), path)); err != nil && (e != nil || !info.IsDir()) {
 				t.Errorf("%s: %v", file, err)
 			}
+
 			found := anchor == ""
 			for _, s := range headingPattern.FindAllStringSubmatch(string(b), -1) {
 				slug := strings.ReplaceAll(strings.ToLower(regexp.MustCompile(`[^\w -]`).ReplaceAllString(s[1], "")), " ", "-")
 				found = found || slug == anchor
 			}
+
 			if !found {
 				t.Errorf("%s: %s has no section %q", file, path, anchor)
 			}

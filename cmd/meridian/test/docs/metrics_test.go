@@ -33,6 +33,7 @@ func declaredMetrics(t *testing.T) map[string]bool {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -42,6 +43,7 @@ func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 	if n := strings.Count(runbook, "`Meridian"); n != len(alerts) || n == 0 {
 		t.Errorf("docs/alerts.md lists %d alerts, but there are %d", n, len(alerts))
 	}
+
 	for _, m := range alerts {
 		if !strings.Contains(runbook, "`"+m[1]+"`") || !strings.Contains(tests, "- alertname: "+m[1]+"\n") {
 			t.Errorf("%s needs a line in docs/alerts.md and a case in alerts_test.yml", m[1])
@@ -81,20 +83,24 @@ func dashboardQueries(t *testing.T) (panels, annotations []string) {
 		if err := json.Unmarshal([]byte(harness.ReadRepoFile(t, "deploy/grafana/"+filepath.Base(file))), &d); err != nil {
 			t.Fatal(file, err)
 		}
+
 		for _, p := range d.Panels {
 			for _, q := range p.Targets {
 				panels = append(panels, fill(q.Expr))
 			}
 		}
+
 		for _, q := range d.Templating.List {
 			if q.Type == "query" { // the series that have the label
 				panels = append(panels, labelValues.ReplaceAllString(fill(q.Query), "$1 unless on ($2) vector(1)"))
 			}
 		}
+
 		for _, q := range d.Annotations.List {
 			annotations = append(annotations, fill(q.Expr))
 		}
 	}
+
 	if len(panels) == 0 || len(annotations) == 0 {
 		t.Fatal("no queries were found")
 	}
@@ -108,23 +114,28 @@ func TestMetricNamesPassLint(t *testing.T) {
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	n, err := node.New(*cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	families, err := n.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	problems, err := promlint.NewWithMetricFamilies(families).Lint()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, p := range problems {
 		if strings.HasPrefix(p.Metric, "meridian_") {
 			t.Errorf("%s: %s", p.Metric, p.Text)
 		}
 	}
+
 	if len(families) < 10 {
 		t.Errorf("only %d metrics were found", len(families))
 	}

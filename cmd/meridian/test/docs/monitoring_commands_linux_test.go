@@ -37,11 +37,13 @@ func newPageShell(t *testing.T, page, dir string, peers ...string) *pageShell {
 	for _, peer := range peers {
 		peertest.Program(t, peer)
 	}
+
 	s := &pageShell{t: t, network: harness.NewNamespace(t, page), dir: dir, commands: harness.DocCommands(page, harness.ReadRepoFile(t, "docs/"+page))}
 	shell, err := harness.DocShell(t.Context(), t.TempDir(), "", "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+harness.AdminToken, "TMPDIR="+t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.env = shell.Env
 	t.Cleanup(func() {
 		if len(s.commands) > 0 && !t.Failed() {
@@ -78,11 +80,13 @@ func (s *pageShell) get(url, bearer string) (string, error) {
 	if bearer != "" {
 		req.Header.Set("Authorization", "Bearer "+bearer)
 	}
+
 	res, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(req)
 	if err != nil {
 		return "", err
 	}
 	defer res.Body.Close()
+
 	body, err := io.ReadAll(res.Body)
 	if res.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", res.Status, body)

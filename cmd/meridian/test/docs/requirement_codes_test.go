@@ -21,6 +21,7 @@ func TestCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cited := map[string]bool{} // by defined code
 	for _, m := range regexp.MustCompile(`(?m)^- \*\*([A-Z]-\d\d)\*\* `).FindAllStringSubmatch(string(text), -1) {
 		if _, ok := cited[m[1]]; ok {
@@ -28,16 +29,19 @@ func TestCodes(t *testing.T) {
 		}
 		cited[m[1]] = false
 	}
+
 	out, err := exec.Command("git", "-C", harness.Root, "grep", "-nowIE", "[AIDMRS]-[0-9]{2}( to [AIDMRS]-[0-9]{2})?", "--", ".", ":!"+page).Output()
 	if err != nil {
 		t.Skip("not a git checkout")
 	}
+
 	for line := range strings.Lines(string(out)) {
 		found := strings.SplitN(strings.TrimSpace(line), ":", 3) // file, line, codes
 		first, last, isRange := strings.Cut(found[2], " to ")
 		if !isRange {
 			last = first
 		}
+
 		from, _ := strconv.Atoi(first[2:]) // two digits, by the pattern
 		to, _ := strconv.Atoi(last[2:])
 		for n := from; n <= to; n++ {
@@ -49,6 +53,7 @@ func TestCodes(t *testing.T) {
 			cited[code] = true
 		}
 	}
+
 	for code, ok := range cited {
 		if !ok {
 			t.Errorf("%s defines %s, which nothing cites", page, code)

@@ -34,12 +34,15 @@ func startExample(t *testing.T, dir, readme string) (env []string) {
 	if len(blocks) != 3 {
 		t.Fatalf("the README has %d shell blocks, want three: build, start and stop", len(blocks))
 	}
+
 	start, stop := blocks[1][1], blocks[2][1]
+
 	// The shell waits between the two blocks until its input closes, so the nodes also stop if the test is killed.
 	shell, err := harness.DocShell(context.Background(), dir, start+"read done\n"+stop+"wait\ntail -n 20 data/*.log\n")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var out strings.Builder
 	shell.Stdout, shell.Stderr = &out, &out
 	input, err := shell.StdinPipe()
@@ -55,6 +58,7 @@ func startExample(t *testing.T, dir, readme string) (env []string) {
 			t.Errorf("the README's shell ended with %v:\n%s", err, &out)
 		}
 	})
+
 	for _, m := range regexp.MustCompile(`(?m)^export (\S+)$`).FindAllStringSubmatch(start, -1) {
 		env = append(env, m[1])
 	}
@@ -70,11 +74,13 @@ func TestExampleThreeNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	document := filepath.Join(dir, "config.yaml")
 	text := toLoopback.Replace(harness.ReadRepoFile(t, "deploy/examples/three-nodes/config.yaml"))
 	if err := os.WriteFile(document, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	c := &harness.Cluster{T: t, Dir: dir, Client: http.DefaultClient, Nodes: make([]*harness.Process, 3)}
 	for i := range c.Nodes {
 		name := fmt.Sprintf("ns%d", i+1)
@@ -86,6 +92,7 @@ func TestExampleThreeNodes(t *testing.T) {
 		if cfg.Node != name || filepath.IsAbs(cfg.DataDir) {
 			t.Fatalf("%s is of node %s with its data in %s", file, cfg.Node, cfg.DataDir)
 		}
+
 		for _, addr := range []string{cfg.DNS.Listen[0], cfg.API.Listen, cfg.Cluster.Listen} {
 			l, err := net.Listen("tcp", addr)
 			if err != nil {
@@ -95,6 +102,7 @@ func TestExampleThreeNodes(t *testing.T) {
 		}
 		c.Nodes[i] = &harness.Process{Name: name, DNSAddr: cfg.DNS.Listen[0]}
 	}
+
 	readme := harness.ReadRepoFile(t, exampleReadme)
 	env := startExample(t, dir, readme)
 	harness.Eventually(t, 2*time.Minute, "three voters", func() error {
@@ -104,9 +112,11 @@ func TestExampleThreeNodes(t *testing.T) {
 		}
 		return err
 	})
+
 	if ran := (harness.DocSession{env}).RunCommands(t, dir, filepath.Join(harness.Root, exampleReadme), readme); ran < 4 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)
 	}
+
 	// The endpoints do not exist, so any of them may be chosen, but the answer must never be empty.
 	known := exampleAddresses(t, text)
 	for i, p := range c.Nodes {
@@ -119,6 +129,7 @@ func TestExampleThreeNodes(t *testing.T) {
 				return err
 			})
 		}
+
 		var udp dns.Client
 		m, _, err := udp.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeNS), p.DNSAddr)
 		if err != nil || !m.Authoritative || len(m.Answer) != len(c.Nodes) {
@@ -139,6 +150,7 @@ func exampleAddresses(t *testing.T, text string) []string {
 	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
 		t.Fatal(err)
 	}
+
 	var list []string
 	for _, p := range doc.Pools {
 		for _, e := range p.Endpoints {

@@ -27,11 +27,13 @@ func browserRequest(c *harness.Cluster, i int, method, path, body string, cookie
 	for _, k := range cookies {
 		req.AddCookie(k)
 	}
+
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return 0, err.Error(), nil
 	}
 	defer res.Body.Close()
+
 	text, _ := io.ReadAll(res.Body)
 	return res.StatusCode, string(text), res.Cookies()
 }
@@ -106,15 +108,18 @@ func TestE2EAccess(t *testing.T) {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		b, err := os.ReadFile(path)
 		if err != nil {
 			return nil // the file was renamed during the walk
 		}
+
 		searched++
 		canaries := []string{password, cookies[0].Value, "$argon2id$"}
 		if filepath.Base(path) != "breakglass.token" {
 			canaries = append(canaries, breakGlassTokens[0], breakGlassTokens[1], breakGlassTokens[2])
 		}
+
 		for _, canary := range canaries {
 			if bytes.Contains(b, []byte(canary)) {
 				t.Errorf("%s holds %s", path, canary)

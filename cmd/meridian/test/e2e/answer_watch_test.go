@@ -48,7 +48,10 @@ func watchNames(t *testing.T, c *harness.Cluster, names ...string) *answerWatch 
 	w := &answerWatch{t: t, answers: map[answerStream][]answerSample{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	w.stop = sync.OnceFunc(func() { cancel(); running.Wait() })
+	w.stop = sync.OnceFunc(func() {
+		cancel()
+		running.Wait()
+	})
 	t.Cleanup(func() {
 		w.stop()
 		for _, name := range names {
@@ -58,6 +61,7 @@ func watchNames(t *testing.T, c *harness.Cluster, names ...string) *answerWatch 
 			}
 		}
 	})
+
 	for _, p := range c.Nodes {
 		for _, name := range names {
 			harness.Eventually(t, 60*time.Second, p.Name+" answers "+name, func() error { return queryOnce(p.DNSAddr, name).err })
@@ -70,6 +74,7 @@ func watchNames(t *testing.T, c *harness.Cluster, names ...string) *answerWatch 
 func (w *answerWatch) run(ctx context.Context, server string, stream answerStream) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -99,6 +104,7 @@ func queryOnce(server, name string) answerSample {
 func (w *answerWatch) recentAddresses(stream answerStream) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	got, since := map[string]bool{}, time.Now().Add(-500*time.Millisecond)
 	for _, s := range slices.Backward(w.answers[stream]) {
 		if s.at.Before(since) {
@@ -132,6 +138,7 @@ func (w *answerWatch) awaitAnswers(name string, hosts ...string) {
 		if len(list) == 0 {
 			return errors.New("nothing was answered yet")
 		}
+
 		for _, stream := range list {
 			if got := w.recentAddresses(stream); !slices.Equal(got, hosts) {
 				return fmt.Errorf("%s answers %v", stream.node, got)
@@ -187,6 +194,7 @@ func (w *answerWatch) stopAndVerify() {
 				}
 			}
 		}
+
 		if len(bad) > 0 {
 			w.t.Errorf("%s: %d of %d answers for %s are wrong, the first: %v", stream.node, len(bad), len(list), stream.name, bad[:min(len(bad), 5)])
 		}
@@ -203,12 +211,14 @@ func (w *answerWatch) assertSequence(name string, hosts []string) {
 		if stream.name != name {
 			continue
 		}
+
 		var got []string
 		for _, s := range list {
 			if a := strings.Join(s.addresses, " "); s.err == nil && (len(got) == 0 || got[len(got)-1] != a) {
 				got = append(got, a)
 			}
 		}
+
 		if !slices.Equal(got, hosts) {
 			w.t.Errorf("%s answered %s with %v, one after another; the primaries were %v", stream.node, name, got, hosts)
 		}
@@ -219,6 +229,7 @@ func (w *answerWatch) assertSequence(name string, hosts []string) {
 func (w *answerWatch) lastAnswerWith(name, address string) (at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	for stream, list := range w.answers {
 		for _, s := range slices.Backward(list) {
 			if stream.name == name && slices.Contains(s.addresses, address) {
@@ -234,6 +245,7 @@ func (w *answerWatch) lastAnswerWith(name, address string) (at time.Time) {
 func (w *answerWatch) lastToChange(name, address string, from time.Time) (at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	for stream, list := range w.answers {
 		for _, s := range list {
 			if stream.name == name && s.at.After(from) && slices.Contains(s.addresses, address) {

@@ -45,14 +45,17 @@ func startBackends(t *testing.T, names []string) (list []*killableBackend, port 
 		if port == "" {
 			_, port, _ = net.SplitHostPort(harness.FreeAddr(t, k.host))
 		}
+
 		var err error
 		if k.l, err = net.Listen("tcp", net.JoinHostPort(k.host, port)); err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { k.kill() })
+
 		go k.serve()
 		list = append(list, k)
 	}
+
 	return list, port
 }
 
@@ -62,9 +65,11 @@ func (b *killableBackend) serve() {
 		if err != nil {
 			return
 		}
+
 		b.mu.Lock()
 		b.open[conn] = true
 		b.mu.Unlock()
+
 		go func() {
 			defer func() {
 				b.mu.Lock()
@@ -72,10 +77,12 @@ func (b *killableBackend) serve() {
 				b.mu.Unlock()
 				conn.Close()
 			}()
+
 			_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
 			if _, err := http.ReadRequest(bufio.NewReader(conn)); err != nil {
 				return
 			}
+
 			b.mu.Lock()
 			hung := b.hung
 			b.mu.Unlock()
@@ -112,6 +119,7 @@ func failoverConfig(list []*killableBackend, port, monitor string) string {
 	for _, k := range list {
 		fmt.Fprintf(&b, "  - {name: %s, monitor: web, endpoints: [{name: a, address: %s}]}\n", k.name, k.host)
 	}
+
 	b.WriteString("services:\n")
 	for _, k := range list {
 		fmt.Fprintf(&b, "  - {name: %s.example.com, ttl: 5, steer: {failover: [{pool: %s}, {pool: spare}]}}\n", k.name, k.name)
@@ -142,16 +150,19 @@ func awaitBackendsUp(c *harness.Cluster, list []*killableBackend) {
 			if err := c.CallAPI(i, http.MethodGet, "/health", "", nil, &h); err != nil {
 				return err
 			}
+
 			up := map[string]bool{}
 			for _, e := range h.Items {
 				up[e.Endpoint] = e.Measured == "up"
 			}
+
 			for _, k := range list {
 				if !up["endpoint/"+k.name+"/a"] {
 					return fmt.Errorf("node %d does not hold %s to be up", i, k.name)
 				}
 			}
 		}
+
 		return nil
 	})
 }
@@ -172,11 +183,13 @@ func lastAnswerWith(server, name, host string, limit time.Duration) (time.Time, 
 		case harness.AnswerAddresses(a)[0] == host:
 			last = asked
 		}
+
 		if time.Now().After(end) {
 			return last, fmt.Errorf("%s still answers %s for %s after %v", server, host, name, limit)
 		}
 		time.Sleep(10*time.Millisecond - time.Since(asked)%(10*time.Millisecond)) // one query every 10 ms
 	}
+
 	return last, nil
 }
 
@@ -194,6 +207,7 @@ func timeDeparture(t *testing.T, servers []string, k *killableBackend, began tim
 			}
 		})
 	}
+
 	all.Wait()
 	last := began
 	for _, at := range times {
@@ -220,6 +234,7 @@ func killEach(t *testing.T, servers []string, list []*killableBackend, silent bo
 		}
 		all.Go(func() { took[i] = timeDeparture(t, servers, k, began) })
 	}
+
 	all.Wait()
 	return took
 }
@@ -260,12 +275,14 @@ func TestE2ERegionKills(t *testing.T) {
 	if harness.E2ERuns() > 1 {
 		n = 50
 	}
+
 	var all []string
 	for i := range n {
 		for r := range c.Nodes {
 			all = append(all, fmt.Sprintf("k%03d-%d", i, r))
 		}
 	}
+
 	list, port := startBackends(t, all)
 	startWithBackends(c, list, port, harness.FastMonitor)
 	var took []time.Duration
@@ -277,6 +294,7 @@ func TestE2ERegionKills(t *testing.T) {
 				others = append(others, p.DNSAddr)
 			}
 		}
+
 		time.Sleep(time.Duration(rand.Int64N(int64(time.Second)))) // a random moment in the probe interval
 		k := list[3*i+dead]
 		began := time.Now()
@@ -284,6 +302,7 @@ func TestE2ERegionKills(t *testing.T) {
 		c.Nodes[dead].Kill()
 		took = append(took, timeDeparture(t, others, k, began))
 		c.Start(dead)
+
 		harness.Eventually(t, 60*time.Second, "the killed node follows and all three vantages report", func() error {
 			for j := range c.Nodes {
 				st, err := c.Status(j)
@@ -296,6 +315,7 @@ func TestE2ERegionKills(t *testing.T) {
 					}
 				}
 			}
+
 			return nil
 		})
 		awaitBackendsUp(c, list[3*i+3:])

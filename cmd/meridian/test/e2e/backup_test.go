@@ -22,10 +22,12 @@ func runDocSection(c *harness.Cluster, page, heading, dir string) {
 	text := harness.DocFiles(c.T)[filepath.Join(harness.Root, "docs", page)]
 	_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n## ")
+
 	commands := harness.DocCommands(page, text)
 	if len(commands) == 0 {
 		c.T.Fatalf("%s has no commands under %q", page, heading)
 	}
+
 	for _, d := range commands {
 		if err := d.Run(c, dir); err != nil {
 			c.T.Errorf("%s, %s: $ %s\n%v", page, heading, d.Command, err)
@@ -120,6 +122,7 @@ func enableScheduledBackups(c *harness.Cluster, i int, dir string) {
 			line = strings.NewReplacer("/var/backups/meridian", filepath.Join(dir, "nightly"), "/etc/meridian/passphrase", filepath.Join(dir, "passphrase")).Replace(l)
 		}
 	}
+
 	f, err := os.OpenFile(c.Nodes[i].ConfigFile, os.O_APPEND|os.O_WRONLY, 0)
 	c.Must(err)
 	_, err = f.WriteString(line)

@@ -32,16 +32,21 @@ func startPebble(t *testing.T, resolver string, validity time.Duration, binding 
 	dir, addr := t.TempDir(), harness.FreeAddr(t, "127.0.0.1")
 	peertest.Run(t, peertest.Command(t, "", dir, peertest.Program(t, "openssl"), strings.Fields(
 		"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert -subj /CN=ca -addext subjectAltName=IP:127.0.0.1")...))
+
 	config := fmt.Sprintf(`{"pebble": {"listenAddress": %q, "certificate": "cert", "privateKey": "key", "keyAlgorithm": "ecdsa",
 		"externalAccountBindingRequired": %t, "externalAccountMACKeys": {"ops": %q},
 		"profiles": {"default": {"validityPeriod": %.0f}}}}`, addr, binding, pebbleBindingKey, validity.Seconds())
 	if err := os.WriteFile(filepath.Join(dir, "config"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	cmd := peertest.Command(t, "", dir, findPebble(t), "-config", "config", "-dnsserver", resolver)
 	cmd.Env = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "PEBBLE_AUTHZREUSE=0"}
 	peertest.Start(t, cmd, syscall.SIGKILL)
-	peertest.Await(t, "pebble listens", func() error { _, err := servedCertificate(addr); return err })
+	peertest.Await(t, "pebble listens", func() error {
+		_, err := servedCertificate(addr)
+		return err
+	})
 	return "https://" + addr + "/dir", filepath.Join(dir, "cert")
 }
 
@@ -81,11 +86,13 @@ func TestCertificateClients(t *testing.T) {
 		kills, done := strings.HasPrefix(d.Command, "certbot"), make(chan error, 1)
 		d.Command = local + d.Command
 		go func() { done <- runDNSCommand(t, c, d, node, dir) }()
+
 		if kills {
 			awaitTXT(t, c, node, "_acme-challenge", 2)
 			c.Nodes[leader].Kill()
 			c.Leader()
 		}
+
 		if err := <-done; err != nil {
 			t.Fatalf("%s: %v", d.Position, err)
 		}
@@ -131,6 +138,7 @@ func TestOwnCertificate(t *testing.T) {
 		} else {
 			listeners = append(listeners, p.APIAddr)
 		}
+
 		c.Must(os.WriteFile(p.ConfigFile, []byte(text), 0o600))
 		c.Start(i)
 	}
@@ -175,6 +183,7 @@ func awaitIssued(t *testing.T, listeners []string, after time.Time) (shared *x50
 			}
 			shared = cert
 		}
+
 		return shared.VerifyHostname("a.ns.example.com")
 	})
 	return shared

@@ -24,6 +24,7 @@ func newNormalizer(c *harness.Cluster) *normalizer {
 		pairs = append(pairs, p.APIAddr, "127.0.0.1:808"+fmt.Sprint(i), p.DNSAddr, "127.0.0.1:530"+n, p.ClusterAddr, "127.0.0.1:730"+n)
 		pairs = append(pairs, c.Regions[i].Addr, "10.0."+n+".1:8000", c.Regions[i].Host(), "10.0."+n+".1")
 	}
+
 	_, port, _ := net.SplitHostPort(c.Regions[0].Addr)
 	pairs = append(pairs, ":"+port, ":8000", "port: "+port, "port: 8000", `"port": `+port, `"port": 8000`)
 	n := &normalizer{known: strings.NewReplacer(pairs...)}
@@ -60,6 +61,7 @@ func newNormalizer(c *harness.Cluster) *normalizer {
 	} {
 		n.rules = append(n.rules, harness.Replacement{Pattern: regexp.MustCompile(r[0]), With: r[1]})
 	}
+
 	return n
 }
 
@@ -79,6 +81,7 @@ func (n *normalizer) normalize(text, work string) string {
 	for _, r := range n.rules {
 		text = r.Pattern.ReplaceAllString(text, r.With)
 	}
+
 	text = tookLine.ReplaceAllStringFunc(text, func(l string) string { return fmt.Sprintf("  %-10s %8s", tookLine.FindStringSubmatch(l)[1], "1.23ms") })
 	var out []string
 	lines := strings.Split(text, "\n")
@@ -88,13 +91,16 @@ func (n *normalizer) normalize(text, work string) string {
 			i++
 			continue
 		}
+
 		end := i + 1
 		for end < len(lines) && !headingLine.MatchString(lines[end]) && len(anyGap.Split(lines[end], -1)) == len(anyGap.Split(lines[i], -1)) {
 			end++
 		}
+
 		out = append(out, normalizeTable(lines[i:end])...)
 		i = end
 	}
+
 	return strings.Join(out, "\n")
 }
 
@@ -104,11 +110,13 @@ func normalizeTable(lines []string) []string {
 	for _, l := range lines {
 		rows = append(rows, anyGap.Split(l, -1))
 	}
+
 	heading := rows[0]
 	for n, row := range rows {
 		if n == 0 {
 			continue
 		}
+
 		for i, cell := range row {
 			switch h := heading[i]; {
 			case (h == "APPLIED" || h == "ANSWERS BY" || h == "REVISION") && cell != "-":
@@ -134,12 +142,14 @@ func normalizeTable(lines []string) []string {
 			}
 		}
 	}
+
 	rows = slices.CompactFunc(rows, slices.Equal[[]string]) // the number of samples so far is random
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		fmt.Fprintln(w, strings.Join(row, "\t"))
 	}
+
 	w.Flush()
 	return strings.Split(strings.TrimSuffix(b.String(), "\n"), "\n")
 }

@@ -38,10 +38,12 @@ func TestScripts(t *testing.T) {
 	c.StartAndConfigure(harness.FastMonitor, 5)
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.SampleConfig(harness.FastMonitor)), nil))
 	harness.Eventually(t, time.Minute, "every endpoint is up by the cluster's verdict", c.CheckUnanimouslyUp)
+
 	file, err := harness.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n := newNormalizer(c)
 	testscript.RunT(sequentialT{t}, testscript.Params{
 		Dir:           "testdata/script",
@@ -50,6 +52,7 @@ func TestScripts(t *testing.T) {
 			if err := resetCluster(c); err != nil {
 				return err
 			}
+
 			e.Setenv("PATH", filepath.Dir(file)+string(filepath.ListSeparator)+e.Getenv("PATH"))
 			e.Setenv("MERIDIAN_ADDR", "http://"+c.Nodes[0].APIAddr)
 			e.Setenv("MERIDIAN_TOKEN", harness.AdminToken)
@@ -57,6 +60,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("HOME", e.WorkDir)
 			e.Setenv("XDG_CACHE_HOME", filepath.Join(e.WorkDir, ".cache"))
 			e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, ".config"))
+
 			for i, p := range c.Nodes {
 				e.Setenv(fmt.Sprintf("NODE%d", i+1), "http://"+p.APIAddr)
 				e.Setenv(fmt.Sprintf("DNS%d", i+1), p.DNSAddr)
@@ -68,15 +72,18 @@ func TestScripts(t *testing.T) {
 				text := ""
 				err := ts.Exec("meridian", args...)
 				text = ts.ReadFile("stdout") + ts.ReadFile("stderr")
+
 				var exit *exec.ExitError
 				if errors.As(err, &exit) {
 					text += fmt.Sprintf("[exit code %d]\n", exit.ExitCode())
 				} else {
 					ts.Check(err)
 				}
+
 				if strings.Contains(text, harness.AdminToken) {
 					ts.Fatalf("the token is shown:\n%s", text)
 				}
+
 				_, err = ts.Stdout().Write([]byte(n.normalize(text, ts.Getenv("WORK"))))
 				ts.Check(err)
 			},
@@ -130,10 +137,12 @@ func resetCluster(c *harness.Cluster) error {
 			r.Heal(c.T)
 		}
 	}
+
 	var list struct{ Items []struct{ ID string } }
 	if err := c.CallAPI(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
 		return err
 	}
+
 	for _, v := range list.Items {
 		if err := c.CallAPI(0, http.MethodDelete, "/controls/"+v.ID, "", nil, nil); err != nil {
 			return err

@@ -23,12 +23,15 @@ func TestE2ETwoEditors(t *testing.T) {
 	for _, path := range []string{"/pools/shared", "/pools/own-0", "/pools/own-1"} {
 		c.Must(c.CallAPI(0, http.MethodPut, path, "application/json", fmt.Appendf(nil, `{"name":%q,"endpoints":[{"name":"editor-0","address":"10.1.0.0"},{"name":"editor-1","address":"10.2.0.0"}]}`, strings.TrimPrefix(path, "/pools/")), nil))
 	}
+
 	// The RRsets of a zone share its revision, so editors of different names conflict too, and must not lose updates
 	// either.
 	for _, name := range []string{"shared", "own-0", "own-1"} {
 		c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com/rrsets/"+name+".example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"0 0\""]}`), nil))
 	}
+
 	var refused atomic.Int64
+
 	// add applies an edit to an object, and retries until its precondition holds.
 	add := func(node int, path, field string, edit func(string) (string, error)) {
 		for {
@@ -37,11 +40,13 @@ func TestE2ETwoEditors(t *testing.T) {
 				t.Errorf("%s: %v, %s", path, err, b)
 				return
 			}
+
 			body, err := edit(string(b))
 			if err != nil {
 				t.Errorf("%s of %s: %v", field, path, err)
 				return
 			}
+
 			put, b, err := rawRequest(c, node, http.MethodPut, path, body, map[string]string{"If-Match": res.Header.Get("ETag")})
 			switch {
 			case err != nil:
@@ -56,6 +61,7 @@ func TestE2ETwoEditors(t *testing.T) {
 			refused.Add(1)
 		}
 	}
+
 	pool := func(editor int) func(string) (string, error) { // the last byte of an address is the counter
 		return func(text string) (string, error) {
 			var p struct {
@@ -68,11 +74,13 @@ func TestE2ETwoEditors(t *testing.T) {
 			if err := json.Unmarshal([]byte(text), &p); err != nil {
 				return "", err
 			}
+
 			p.Endpoints[editor].Address = p.Endpoints[editor].Address.Next()
 			b, err := json.Marshal(p)
 			return string(b), err
 		}
 	}
+
 	set := func(editor int) func(string) (string, error) {
 		return func(text string) (string, error) {
 			var s struct{ Records []string }
@@ -85,6 +93,7 @@ func TestE2ETwoEditors(t *testing.T) {
 			return fmt.Sprintf(`{"ttl":60,"records":["\"%d %d\""]}`, n[0], n[1]), err
 		}
 	}
+
 	var all sync.WaitGroup
 	for editor := range 2 {
 		name := fmt.Sprintf("editor-%d", editor)
@@ -98,11 +107,13 @@ func TestE2ETwoEditors(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 	awaitSameState(c)
 	if refused.Load() == 0 {
 		t.Error("no write was refused, so the editors were never in each other's way")
 	}
+
 	t.Logf("%d writes were refused with 412 and retried", refused.Load())
 	for i := range c.Nodes {
 		for name, want := range map[string][2]int{"shared": {rounds, rounds}, "own-0": {rounds, 0}, "own-1": {0, rounds}} {
@@ -113,6 +124,7 @@ func TestE2ETwoEditors(t *testing.T) {
 					t.Errorf("node %d: pool %s has %s, want %s", i, name, got, want)
 				}
 			}
+
 			var s struct{ Records []string }
 			c.Must(c.CallAPI(i, http.MethodGet, "/zones/example.com/rrsets/"+name+".example.com/TXT", "", nil, &s))
 			if want := fmt.Sprintf(`"%d %d"`, want[0], want[1]); len(s.Records) != 1 || s.Records[0] != want {

@@ -17,6 +17,7 @@ func queryCookie(c *harness.Cluster, i int, option string) (rcode int, next stri
 	q.SetEdns0(1232, false)
 	q.IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: option}}
 	client := dns.Client{Timeout: 2 * time.Second}
+
 	m, _, err := client.Exchange(q, c.Nodes[i].DNSAddr)
 	if err != nil {
 		return 0, "", err
@@ -46,11 +47,14 @@ func TestE2ECookies(t *testing.T) {
 				}
 			}
 		}
+
 		return nil
 	})
+
 	for _, p := range c.Nodes {
 		p.Kill()
 	}
+
 	c.Start(2)
 	harness.Eventually(t, 30*time.Second, "a node alone accepts the cookies of the others", func() error {
 		for i, cookie := range made {

@@ -77,14 +77,17 @@ func (h *handoverTest) configurePool(how string) {
 	for _, r := range h.Regions {
 		fmt.Fprintf(&b, "  - {name: %s, place: {iata: %s}}\n", r.Name, r.IATA)
 	}
+
 	fmt.Fprintf(&b, "monitors: [{name: patroni, %s, http: {port: %d, roles: {primary: /primary, replica: \"/replica?lag=1MB\"}}}]\npools:\n  - name: orders\n    monitor: patroni\n    onDrain: %s\n", tolerantMonitor, h.patroni.API, how)
 	if how == "switchover" {
 		b.WriteString("    switchover: {patroni: {}}\n")
 	}
+
 	b.WriteString("    endpoints:\n")
 	for _, m := range h.patroni.Members {
 		fmt.Fprintf(&b, "      - {name: %s, address: %s, region: %s}\n", m.Name, m.Host, regionOf(h.Cluster, m))
 	}
+
 	fmt.Fprintf(&b, "services:\n  - {name: %s, ttl: {max: 3, min: 1}, steer: {pool: orders, role: primary}}\n  - {name: %s, ttl: 3, steer: {pool: orders, role: replica}}\n", ordersRW, ordersRO)
 	mergeConfig(h.t, h.Cluster, b.String())
 }
@@ -102,13 +105,16 @@ func (h *handoverTest) awaitHandover(old *peertest.Member, title string) (*peert
 		if err := h.CallAPI(0, http.MethodGet, "/reports", "", nil, &list); err != nil {
 			return err
 		}
+
 		at := slices.IndexFunc(list.Items, func(r api.Report) bool { return !h.seenReports[r.Id] && strings.Contains(r.Title, title) })
 		if at < 0 {
 			return fmt.Errorf("there are %+v", list.Items)
 		}
+
 		report = list.Items[at]
 		return h.CallAPI(0, http.MethodGet, "/reports/"+report.Id, "", nil, &report)
 	})
+
 	h.seenReports[report.Id] = true
 	text, _ := json.Marshal(report)
 	h.t.Logf("%s\n", text)
@@ -153,6 +159,7 @@ func (h *handoverTest) drainAndSwitchManually(old *peertest.Member) {
 	if out, err := h.RunCLI(0, "drain", region, "--reason", "test"); err != nil {
 		h.t.Fatalf("%v\n%s", err, out)
 	}
+
 	successor := h.patroni.Members[1]
 	h.watch.awaitAnswers(ordersRO, successor.Host, h.patroni.Members[2].Host)
 	harness.Eventually(h.t, 30*time.Second, "the drain waits for a primary", func() error {
@@ -162,6 +169,7 @@ func (h *handoverTest) drainAndSwitchManually(old *peertest.Member) {
 		}
 		return err
 	})
+
 	h.watch.awaitAnswers(ordersRW, old.Host)
 	h.patroni.Switchover(h.t, old, successor)
 	h.awaitPromotion(old)
@@ -185,10 +193,12 @@ func (h *handoverTest) drainWithSwitchover() {
 	old := h.awaitAllMembers()
 	region := "region/" + regionOf(h.Cluster, old)
 	h.awaitAllowed("drain", region, "--reason", "test", "--dry-run")
+
 	out, err := h.RunCLI(0, "drain", region, "--reason", "test", "--wait")
 	if err != nil {
 		h.t.Fatalf("%v\n%s", err, out)
 	}
+
 	h.t.Logf("%s", out)
 	if old.Status("/primary") == http.StatusOK {
 		h.t.Errorf("the drain is over, and the primary is still in its region")
@@ -203,10 +213,12 @@ func (h *handoverTest) evacuateByDrill() {
 	plan := "without-" + regionOf(h.Cluster, old)
 	h.Must(h.CallAPI(0, http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,"evacuate":["region/%s"],"hold":"2s"}`, plan, regionOf(h.Cluster, old)), nil))
 	h.awaitAllowed("drill", "preflight", plan)
+
 	out, err := h.RunCLI(0, "drill", "start", plan, "--reason", "test", "--wait")
 	if err != nil {
 		h.t.Fatalf("%v\n%s", err, out)
 	}
+
 	h.t.Logf("%s", out)
 	_, report := h.awaitHandover(old, plan)
 	if report.Result != "done" || report.WithoutPrimary == "" {

@@ -110,6 +110,7 @@ func TestE2EPromotion(t *testing.T) {
 				return fmt.Errorf("%+v", h.Checks)
 			}
 		}
+
 		return nil
 	})
 	if err := answers(fmt.Sprintf("write%d", p.n), p.addr[1]); err != nil {
@@ -126,6 +127,7 @@ func databaseConfig(pairs []postgresPair) string {
   - {name: reads, postgres: {%s, role: replica, maxLag: 5s}, interval: 1s, timeout: 500ms, fall: 2, rise: 1}
 pools:
 `, login, login)
+
 	for _, p := range pairs {
 		for name, monitor := range map[string]string{"db": "writes", "copy": "reads"} {
 			fmt.Fprintf(&b, "  - name: %s%d\n    monitor: %s\n    endpoints:\n", name, p.n, monitor)
@@ -134,6 +136,7 @@ pools:
 			}
 		}
 	}
+
 	b.WriteString("services:\n")
 	for _, p := range pairs {
 		fmt.Fprintf(&b, "  - {name: write%d.example.com, ttl: 5, steer: {pool: db%d}}\n  - {name: read%d.example.com, ttl: 5, steer: {failover: [{pool: copy%d}, {pool: db%d}]}}\n", p.n, p.n, p.n, p.n, p.n)

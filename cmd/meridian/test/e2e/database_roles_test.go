@@ -24,12 +24,23 @@ func TestE2ERoles(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	startForDatabases(t, c)
+
 	// Each kind of database declares its own monitors, pools and services beside the others.
 	if harness.E2ERuns() > 1 { // TestE2EHandover also covers Patroni
-		t.Run("patroni", func(t *testing.T) { t.Parallel(); testPatroniRoles(t, c) })
+		t.Run("patroni", func(t *testing.T) {
+			t.Parallel()
+			testPatroniRoles(t, c)
+		})
 	}
-	t.Run("mariadb", func(t *testing.T) { t.Parallel(); testMariaDBRoles(t, c) })
-	t.Run("redis", func(t *testing.T) { t.Parallel(); testRedisRoles(t, c) })
+
+	t.Run("mariadb", func(t *testing.T) {
+		t.Parallel()
+		testMariaDBRoles(t, c)
+	})
+	t.Run("redis", func(t *testing.T) {
+		t.Parallel()
+		testRedisRoles(t, c)
+	})
 }
 
 // startForDatabases starts the nodes, and loads the demo zone and the databases' password.
@@ -64,6 +75,7 @@ func patroniConfig(p *peertest.Patroni) string {
 	for _, m := range p.Members {
 		fmt.Fprintf(&endpoints, "{name: %s, address: %s}, ", m.Name, m.Host)
 	}
+
 	return fmt.Sprintf(`monitors:
   - {name: patroni, %[1]s, http: {port: %[2]d, roles: {primary: /primary, replica: "/replica?lag=1MB"}}}
   - {name: postgres, %[1]s, postgres: {port: %[3]d, user: postgres, password: {secret: db}, tls: disable, role: observe, maxLag: 3s}}
@@ -98,6 +110,7 @@ func testPatroniRoles(t *testing.T, c *harness.Cluster) {
 		if len(primaries) == 0 || primaries[len(primaries)-1] != primary.Host {
 			primaries = append(primaries, primary.Host)
 		}
+
 		all(func(name string) { w.awaitAnswers(name, primary.Host) }, writers)
 		var hosts []string
 		for _, m := range replicas {

@@ -29,12 +29,14 @@ func startUnbound(c *harness.Cluster) string {
 	for _, p := range c.Nodes {
 		servers = append(servers, p.DNSAddr)
 	}
+
 	file := filepath.Join(c.Dir, "unbound.conf")
 	c.Must(os.WriteFile(file, []byte(harness.UnboundConfig(c.Dir, host, port, servers)), 0o644))
 	cmd := exec.Command(program, "-d", "-c", file)
 	var log strings.Builder
 	cmd.Stderr = &log
 	c.Must(cmd.Start())
+
 	c.T.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -42,6 +44,7 @@ func startUnbound(c *harness.Cluster) string {
 			c.T.Logf("log of unbound:\n%s", log.String())
 		}
 	})
+
 	harness.Eventually(c.T, 30*time.Second, "unbound answers", func() error {
 		_, err := resolveWWW(addr)
 		return err
@@ -77,11 +80,16 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 		r := c.Regions[0]
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan struct{})
-		go func() { defer close(done); runClients(ctx, t, addr, r.Addr) }()
+		go func() {
+			defer close(done)
+			runClients(ctx, t, addr, r.Addr)
+		}()
 		harness.Eventually(t, 30*time.Second, "clients come to the region", func() error { return checkVisited(r, time.Now().Add(-time.Second)) })
+
 		if out, err := c.RunCLI(1, "drain", "region/"+r.Name, "--reason", "test with unbound"); err != nil {
 			t.Fatalf("drain: %v\n%s", err, out)
 		}
+
 		returned := time.Now()
 		<-time.After(ttl + 4*time.Second)
 		last := r.LastHit()
@@ -90,9 +98,11 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 		} else {
 			late = append(late, after)
 		}
+
 		if out, err := c.RunCLI(2, "undrain", "region/"+r.Name); err != nil {
 			t.Fatalf("undrain: %v\n%s", err, out)
 		}
+
 		back := time.Now()
 		harness.Eventually(t, 30*time.Second, "clients come back to the region", func() error { return checkVisited(r, back) })
 		cancel()
@@ -116,22 +126,26 @@ func runClients(ctx context.Context, t *testing.T, resolver, backendAddr string)
 	client := &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
+
 		list, err := resolveWWW(resolver)
 		if err != nil {
 			t.Errorf("a client of unbound got no answer: %v", err)
 			continue
 		}
+
 		res, err := client.Get("http://" + net.JoinHostPort(list[0], port) + "/")
 		if err != nil {
 			t.Errorf("a client was sent to %s, which does not answer: %v", list[0], err)
 			continue
 		}
+
 		_, _ = io.Copy(io.Discard, res.Body)
 		res.Body.Close()
 	}

@@ -89,6 +89,7 @@ func (d *drillRun) assertRegionOut() {
 	if !d.hasRemovedRegion() {
 		d.c.T.Fatalf("nothing is out: %+v", d.run)
 	}
+
 	for _, i := range d.survivors {
 		a, err := d.c.QueryWWW(i, d.region.ClientSubnet)
 		if d.refresh(i); !d.hasRemovedRegion() {
@@ -161,13 +162,16 @@ func (d *drillRun) assertOutcome() {
 				bodies[n] = b
 			}
 		}
+
 		return nil
 	})
+
 	var report api.Report
 	c.Must(json.Unmarshal(bodies[0], &d.run))
 	c.Must(json.Unmarshal(bodies[1], &report))
 	d.assertReport(&report)
 	d.assertControlsOnce()
+
 	harness.Eventually(t, 60*time.Second, "every node answers as before", func() error {
 		for i := range c.Nodes {
 			for _, r := range c.Regions {
@@ -178,6 +182,7 @@ func (d *drillRun) assertOutcome() {
 		}
 		return nil
 	})
+
 	awaitSameState(c)
 	harness.Eventually(t, 60*time.Second, "all nodes are there and hold all endpoints to be up", func() error {
 		st, err := c.Status(d.survivors[0])
@@ -201,6 +206,7 @@ func (d *drillRun) assertReport(report *api.Report) {
 	if string(d.run.Phase) != want || report.Result != want || report.Drill != d.id || report.Cut {
 		t.Errorf("the run is %s (%s, %s) and its report says %s; want %s", d.run.Phase, d.run.Code, d.run.Problem, report.Result, want)
 	}
+
 	var list struct{ Items []api.Report }
 	c.Must(c.CallAPI(d.survivors[0], http.MethodGet, "/reports", "", nil, &list))
 	if n := len(slices.DeleteFunc(list.Items, func(r api.Report) bool { return r.Drill != d.id })); n != 1 {
@@ -209,6 +215,7 @@ func (d *drillRun) assertReport(report *api.Report) {
 	if !slices.Equal(report.Timeline, d.run.Timeline) || len(report.Timeline) < 4 {
 		t.Errorf("the report's timeline is %+v, the run's %+v", report.Timeline, d.run.Timeline)
 	}
+
 	seen := map[string]bool{}
 	for i, n := range report.Timeline {
 		if seen[n.Phase+n.Text] || (i > 0 && n.At.Before(report.Timeline[i-1].At)) {
@@ -216,17 +223,20 @@ func (d *drillRun) assertReport(report *api.Report) {
 		}
 		seen[n.Phase+n.Text] = true
 	}
+
 	if last := report.Timeline[len(report.Timeline)-1]; last.Phase != want || !strings.HasPrefix(last.Text, want) {
 		t.Errorf("the timeline ends with %+v", last)
 	}
 	if text := d.fill.Replace(d.testCase.simulationNote); text != "" && !slices.ContainsFunc(report.Timeline, func(n api.DrillNote) bool { return n.Text == text }) {
 		t.Errorf("the timeline does not have %q: %+v", text, report.Timeline)
 	}
+
 	for _, st := range report.Steps {
 		if want == "done" && st.State != "done" {
 			t.Errorf("the step %s is %s", st.Name, st.State)
 		}
 	}
+
 	if d.testCase.removingControls > 0 && want != "expired" {
 		var unknown []string
 		for _, n := range report.Nodes {
@@ -234,6 +244,7 @@ func (d *drillRun) assertReport(report *api.Report) {
 				unknown = append(unknown, n.Node)
 			}
 		}
+
 		switch a := report.At; {
 		case len(report.Nodes) != 3 || len(unknown) > 1 || (len(unknown) == 1 && unknown[0] != d.c.Nodes[d.dead].Name):
 			t.Errorf("only the killed node may lack a time of publication: %+v", report.Nodes)
@@ -256,6 +267,7 @@ func (d *drillRun) assertControlsOnce() {
 	if err != nil || res.StatusCode != http.StatusOK {
 		t.Fatalf("%v, %s", err, b)
 	}
+
 	made, gone := map[string]int{}, map[string][]policy.Control{}
 	for line := range bytes.Lines(b) {
 		var l struct{ Entry auditlog.Entry }
@@ -271,12 +283,14 @@ func (d *drillRun) assertControlsOnce() {
 			}
 		}
 	}
+
 	near, force := 0, 0
 	for id, n := range made {
 		if len(gone[id]) != 1 || n != 1 {
 			t.Errorf("%s was made %d times and taken away %d times: %+v", id, n, len(gone[id]), gone[id])
 			continue
 		}
+
 		switch k := gone[id][0]; {
 		case k.Drill != d.id:
 		case k.Target != "region/"+d.region.Name:
@@ -287,9 +301,11 @@ func (d *drillRun) assertControlsOnce() {
 			force++
 		}
 	}
+
 	if near != d.testCase.ttlControls || force != d.testCase.removingControls {
 		t.Errorf("the run made %d controls that lower TTLs and %d that take the region out; want %d and %d", near, force, d.testCase.ttlControls, d.testCase.removingControls)
 	}
+
 	var left struct{ Items []struct{ ID, Drill string } }
 	if c.Must(c.CallAPI(d.dead, http.MethodGet, "/controls", "", nil, &left)); len(left.Items) > 0 {
 		t.Errorf("controls are left: %+v", left.Items)
@@ -307,11 +323,13 @@ func startDrillHook(t *testing.T) *drillHook {
 	h := &drillHook{keys: map[string]int{}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, _ = io.Copy(io.Discard, req.Body) // so that the server notices when the caller disconnects
+
 		h.mu.Lock()
 		key := req.Header.Get("Idempotency-Key")
 		h.keys[key]++
 		first := h.keys[key] == 1
 		h.mu.Unlock()
+
 		if first {
 			select {
 			case <-req.Context().Done():
@@ -320,6 +338,7 @@ func startDrillHook(t *testing.T) *drillHook {
 		}
 	}))
 	t.Cleanup(server.Close)
+
 	h.url = server.URL
 	return h
 }

@@ -78,10 +78,12 @@ func TestE2EDrill(t *testing.T) {
 	c := harness.NewCluster(t)
 	second := startForDrills(c)
 	hook := startDrillHook(t)
+
 	cases, times := drillCases, min(harness.E2ERuns(), 10)
 	if times == 1 {
 		cases = slices.DeleteFunc(slices.Clone(cases), func(k drillCase) bool { return !slices.Contains(shortDrillCases, k.name) })
 	}
+
 	took := map[string][]time.Duration{}
 	for n := range times {
 		for i := range cases {
@@ -92,6 +94,7 @@ func TestE2EDrill(t *testing.T) {
 			}
 		}
 	}
+
 	for _, k := range cases {
 		harness.LogPercentiles(t, fmt.Sprintf("%-20s leader killed, or the step due if that is later, to the drill going on", k.name), took[k.name])
 	}
@@ -127,16 +130,19 @@ func (d *drillRun) start(plan string) {
 	if d.testCase.targetsLeader {
 		d.node = d.dead
 	}
+
 	d.signal = "go-" + plan
 	d.fill = strings.NewReplacer("REGION", d.region.Name, "NODE", c.Nodes[d.node].Name, "HOOK", d.hook.url, "SIGNAL", d.signal)
 	c.Must(c.CallAPI(d.survivors[0], http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,%s}`, plan, d.fill.Replace(d.testCase.plan)), nil))
 	if d.testCase.pausesThirdNode {
 		c.Must(c.Nodes[d.survivors[1]].Cmd.Process.Signal(syscall.SIGSTOP))
 	}
+
 	failed := make(chan error, 1)
 	go func() { // the call returns when all nodes have published the run, or after two seconds
 		failed <- c.CallAPI(d.survivors[0], http.MethodPost, "/drills", "application/json", fmt.Appendf(nil, `{"plan":%q}`, plan), nil)
 	}()
+
 	harness.Eventually(c.T, 30*time.Second, "the run", func() error {
 		select {
 		case err := <-failed:
@@ -145,10 +151,12 @@ func (d *drillRun) start(plan string) {
 			}
 		default:
 		}
+
 		var list api.DrillList
 		if err := c.CallAPI(d.survivors[0], http.MethodGet, "/drills", "", nil, &list); err != nil {
 			return err
 		}
+
 		for _, r := range list.Items {
 			if r.Plan.Name == plan {
 				d.id = r.Id
@@ -183,13 +191,16 @@ func (d *drillRun) runAndKillLeader(plan string) time.Duration {
 	d.awaitMoment(d.testCase.killWhen)
 	c.Nodes[d.dead].Kill()
 	died := time.Now()
+
 	if d.testCase.pausesThirdNode {
 		c.Must(c.Nodes[d.survivors[1]].Cmd.Process.Signal(syscall.SIGCONT))
 	}
+
 	d.refresh(d.survivors[0])
 	if due := d.stepsEnd(); due.After(died) {
 		died = due
 	}
+
 	before := d.etag
 	if d.testCase.check != nil {
 		d.testCase.check(d)
@@ -197,23 +208,27 @@ func (d *drillRun) runAndKillLeader(plan string) time.Duration {
 	if d.testCase.assist != nil {
 		harness.Eventually(c.T, 60*time.Second, "what the run needs from outside", func() error { return d.testCase.assist(d) })
 	}
+
 	if d.testCase.restartEarly {
 		c.Start(d.dead)
 		if d.testCase.targetsLeader {
 			d.assertSilentAfterRestart()
 		}
 	}
+
 	harness.Eventually(c.T, 60*time.Second, "the drill goes on", func() error {
 		if d.refresh(d.survivors[0]); d.etag == before {
 			return fmt.Errorf("it is %s, as it was when the leader died", d.run.Phase)
 		}
 		return nil
 	})
+
 	took := time.Since(died)
 	d.awaitEnd()
 	if !d.testCase.restartEarly {
 		c.Start(d.dead)
 	}
+
 	d.assertOutcome()
 	return took
 }

@@ -16,6 +16,7 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 	if harness.E2ERuns() == 1 {
 		t.Skip("part of make e2e: it waits for the hard end of a drill, a minute at the least")
 	}
+
 	t.Parallel()
 	c := harness.NewCluster(t)
 	startForDrills(c)
@@ -29,13 +30,16 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 			k.plan = `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"quiet","silenceNode":"NODE"},{"name":"rest","wait":"50s"}],"expires":"1m"`
 			k.simulationNote = "quiet: NODE stopped answering queries"
 		}
+
 		d := &drillRun{c: c, testCase: &k, hook: hook, region: c.Regions[n%len(c.Regions)]}
 		d.start(fmt.Sprintf("q%d", n))
 		d.awaitMoment(inPhase("holding"))
+
 		var killed sync.WaitGroup
 		for _, i := range []int{d.dead, d.survivors[0]} {
 			killed.Go(c.Nodes[i].Kill)
 		}
+
 		killed.Wait()
 		d.survivors = []int{d.node} // the only survivor
 		d.refresh(d.node)
@@ -44,6 +48,7 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 		c.Start(3 - d.dead - d.node)
 		d.awaitEnd()
 		d.assertOutcome()
+
 		if t.Failed() {
 			t.Fatalf("that was run %d, silent: %v", n, silent)
 		}
@@ -67,12 +72,15 @@ func (d *drillRun) awaitExpiryAlone(silent bool) time.Duration {
 			case err == nil && asked.Before(end) && (silent || r == d.region) && (silent || len(a) != 1 || a[0] == r.Host()):
 				t.Fatalf("it answers %v for %s %v before the hard end of the drill", a, r.Name, time.Until(end))
 			}
+
 			if err != nil || len(a) != 1 || a[0] != r.Host() {
 				return fmt.Errorf("it answers %v, %w for %s", a, err, r.Name)
 			}
 		}
+
 		return nil
 	})
+
 	took := time.Since(end)
 	if d.refresh(d.node); d.run.Over {
 		t.Errorf("a node without a leader holds the run to be %s", d.run.Phase)

@@ -84,6 +84,7 @@ func (u signedUpdate) send(t *testing.T, addr string) (rcode string) {
 			return err
 		}
 		defer conn.Close()
+
 		conn.SetDeadline(time.Now().Add(time.Minute))
 		var h dns.Header
 		if _, err = conn.Write(u); err == nil {
@@ -120,12 +121,14 @@ func TestUpdates(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.SteadyMonitor, 30)
+
 	want := func(t *testing.T, u signedUpdate, node int, rcode string) {
 		t.Helper()
 		if got := u.send(t, c.Nodes[node].DNSAddr); got != rcode {
 			t.Errorf("node %d says %s, want %s", node, got, rcode)
 		}
 	}
+
 	t.Run("docs", func(t *testing.T) {
 		peertest.Program(t, "nsupdate")
 		text := harness.ReadRepoFile(t, "docs/"+updatesPage)
@@ -136,6 +139,7 @@ func TestUpdates(t *testing.T) {
 			}
 		}
 	})
+
 	key := createUpdateKey(c, "all", "--grant", "subtree:example.com")
 	t.Run("replay", func(t *testing.T) {
 		add := signUpdate(t, txtUpdate("once", (*dns.Msg).Insert), key)
@@ -143,12 +147,14 @@ func TestUpdates(t *testing.T) {
 		want(t, add, 0, "NOERROR")
 		want(t, absent, 1, "YXDOMAIN")
 		want(t, signUpdate(t, txtUpdate("once", (*dns.Msg).RemoveName), key), 2, "NOERROR")
+
 		for node := range c.Nodes {
 			want(t, add, node, "NOERROR")
 			want(t, absent, node, "YXDOMAIN")
 			awaitTXT(t, c, node, "once", 0)
 		}
 	})
+
 	t.Run("rate limit", func(t *testing.T) {
 		slow := createUpdateKey(c, "slow", "--grant", "*.example.com TXT", "--updates-per-minute", "1")
 		harness.Eventually(t, time.Minute, "a refusal", func() error {
@@ -159,6 +165,7 @@ func TestUpdates(t *testing.T) {
 		})
 		awaitTXT(t, c, 0, "slow", 1)
 	})
+
 	t.Run("roll", func(t *testing.T) {
 		next := peertest.Key{Name: key.Name, Secret: runTSIGCommand(c, "roll", key.Name, "--format", "secret")}
 		m := txtUpdate("www", (*dns.Msg).NameUsed)
@@ -168,24 +175,29 @@ func TestUpdates(t *testing.T) {
 		want(t, signUpdate(t, m, key), 0, "NOTAUTH")
 		want(t, signUpdate(t, m, next), 0, "NOERROR")
 	})
+
 	t.Run("secrets stay hidden", func(t *testing.T) {
 		var audit, keys any
 		c.Must(c.CallAPI(0, http.MethodGet, "/audit", "", nil, &audit))
 		c.Must(c.CallAPI(0, http.MethodGet, "/tsig-keys", "", nil, &keys))
+
 		seen := fmt.Sprint(audit, keys)
 		if !strings.Contains(seen, "actor:tsig/all") {
 			t.Errorf("the audit log does not name the key: %s", seen)
 		}
+
 		c.Must(filepath.WalkDir(c.Dir, func(path string, _ fs.DirEntry, _ error) error {
 			data, _ := os.ReadFile(path) // nothing for directories and sockets
 			seen += string(data)
 			return nil
 		}))
+
 		raw, _ := base64.StdEncoding.DecodeString(key.Secret)
 		if strings.Contains(seen, key.Secret) || strings.Contains(seen, string(raw)) {
 			t.Error("the secret is in the API's output, a log or a data directory")
 		}
 	})
+
 	t.Run("like BIND", func(t *testing.T) { compareUpdates(t, c, 1, 200) })
 	t.Run("signed zone", func(t *testing.T) { updateSignedZone(t, c) })
 }
@@ -195,11 +207,13 @@ func updateSignedZone(t *testing.T, c *harness.Cluster) {
 	zone := "@ 3600 SOA ns.invalid. ops 1 3600 600 86400 301\n@ 3600 NS ns.invalid.\n"
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/signed.test", "text/dns", []byte(zone), nil))
 	key := createUpdateKey(c, "signed")
+
 	for _, command := range []string{"zone sign signed.test --parent none", "tsig set signed --grant subtree:signed.test"} {
 		if out, err := c.RunCLI(0, strings.Fields(command)...); err != nil || strings.Count(out, "SOA minimum") != 1 {
 			t.Errorf("%s does not warn once of the SOA minimum: %v\n%s", command, err, out)
 		}
 	}
+
 	for record, want := range map[string]string{"new.signed.test. TXT x": "NOERROR", "signed.test. CDS 0 0 0 00": "REFUSED"} {
 		rr, err := dns.NewRR(record)
 		c.Must(err)
@@ -209,6 +223,7 @@ func updateSignedZone(t *testing.T, c *harness.Cluster) {
 			t.Errorf("%s: got %s, want %s", record, got, want)
 		}
 	}
+
 	harness.Eventually(t, time.Minute, "the new record is signed", func() error {
 		m, err := dns.Exchange(new(dns.Msg).SetQuestion("new.signed.test.", dns.TypeTXT).SetEdns0(1232, true), c.Nodes[2].DNSAddr)
 		if err == nil && (len(m.Answer) != 2 || m.Answer[1].Header().Rrtype != dns.TypeRRSIG) {

@@ -23,20 +23,24 @@ import (
 func rawRequest(c *harness.Cluster, i int, method, path, body string, headers map[string]string) (*http.Response, []byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.Nodes[i].APIAddr+"/api/v1"+path, strings.NewReader(body))
 	if err != nil {
 		return nil, nil, err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+harness.AdminToken)
 	req.Header.Set("Content-Type", "application/json")
 	for k, v := range headers {
 		req.Header.Set(k, v)
 	}
+
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer res.Body.Close()
+
 	b, err := io.ReadAll(res.Body)
 	return res, b, err
 }
@@ -66,6 +70,7 @@ func newIdempotentWrites(run, n int) (list []*idempotentWrite) {
 		}
 		list = append(list, w)
 	}
+
 	return list
 }
 
@@ -81,6 +86,7 @@ func sendWrite(c *harness.Cluster, i int, w *idempotentWrite) error {
 	if res.StatusCode == http.StatusServiceUnavailable {
 		return fmt.Errorf("%w: %s", errRetry, b)
 	}
+
 	var r struct {
 		Index    uint64
 		Replayed bool
@@ -91,6 +97,7 @@ func sendWrite(c *harness.Cluster, i int, w *idempotentWrite) error {
 	if w.index != 0 && (w.index != r.Index || !r.Replayed) {
 		return fmt.Errorf("%s is of index %d, and again of %d (replayed: %v)", w.key, w.index, r.Index, r.Replayed)
 	}
+
 	w.index, w.replayed = r.Index, w.replayed || r.Replayed
 	return nil
 }
@@ -102,6 +109,7 @@ func auditedKinds(c *harness.Cluster, i int, after uint64) map[string][]string {
 	if err != nil || res.StatusCode != http.StatusOK {
 		c.T.Fatalf("%v, %s", err, b)
 	}
+
 	found := map[string][]string{}
 	for line := range bytes.Lines(b) {
 		var l struct {
@@ -110,12 +118,14 @@ func auditedKinds(c *harness.Cluster, i int, after uint64) map[string][]string {
 				Request, Kind string
 			}
 		}
+
 		c.Must(json.Unmarshal(line, &l))
 		if l.Entry.Index > after {
 			key, _, _ := strings.Cut(l.Entry.Request, "#")
 			found[key] = append(found[key], l.Entry.Kind)
 		}
 	}
+
 	return found
 }
 
@@ -138,6 +148,7 @@ func awaitSameState(c *harness.Cluster) (index uint64) {
 			if len(st.Members) != 3 || st.Leader == "" {
 				return fmt.Errorf("node %d: %+v", i, st)
 			}
+
 			first := st.Members[0]
 			for _, m := range st.Members {
 				if m.Hash == "" || m.Hash != first.Hash || m.Applied != first.Applied || (i > 0 && m.Applied != index) {
@@ -146,6 +157,7 @@ func awaitSameState(c *harness.Cluster) (index uint64) {
 			}
 			index = first.Applied
 		}
+
 		return nil
 	})
 	return index
@@ -178,6 +190,7 @@ func TestE2EExactlyOnce(t *testing.T) {
 	if harness.E2ERuns() > 1 {
 		n, times = 500, min(harness.E2ERuns(), 10)
 	}
+
 	for run := range times {
 		before := awaitSameState(c)
 		dead := c.Leader()
@@ -210,17 +223,24 @@ func TestE2EExactlyOnce(t *testing.T) {
 				}
 			})
 		}
+
 		done := make(chan struct{})
-		go func() { all.Wait(); close(done) }()
+		go func() {
+			all.Wait()
+			close(done)
+		}()
+
 		select {
 		case <-kill:
 		case <-done: // all writers failed before the kill was due
 		}
+
 		c.Nodes[dead].Kill()
 		<-done
 		if t.Failed() {
 			return
 		}
+
 		c.Start(dead)
 		awaitSameState(c)
 		replayed := 0
@@ -229,9 +249,11 @@ func TestE2EExactlyOnce(t *testing.T) {
 				replayed++
 			}
 		}
+
 		if again.Load() == 0 || replayed < int(lost.Load()) {
 			t.Errorf("the leader's death came too late: %d writes were sent again, %d answers were lost and %d are replays", again.Load(), lost.Load(), replayed)
 		}
+
 		t.Logf("run %d: %d writes, %d attempts that failed or whose outcome was unknown, %d answers lost, %d replays", run, n, again.Load(), lost.Load(), replayed)
 		for i := range c.Nodes {
 			assertAppliedOnce(c, i, before, run, writes)
@@ -252,17 +274,20 @@ func assertAppliedOnce(c *harness.Cluster, i int, before uint64, run int, writes
 		}
 		delete(found, w.key)
 	}
+
 	for key, kinds := range found {
 		if key != "" || slices.ContainsFunc(kinds, func(k string) bool { return k == "zone.edit" || k == "object.put" || k == "control.put" }) {
 			t.Errorf("node %d: nobody sent %q: %v", i, key, kinds)
 		}
 	}
+
 	var page struct{ Items []struct{ Index uint64 } }
 	for _, w := range writes[:min(30, len(writes))] {
 		if c.Must(c.CallAPI(i, http.MethodGet, "/audit?refused=false&request="+w.key, "", nil, &page)); len(page.Items) != 1 || page.Items[0].Index != w.index {
 			t.Errorf("node %d: %+v of %s, which was acknowledged as index %d", i, page.Items, w.key, w.index)
 		}
 	}
+
 	// The objects hold what was written, and there are no others.
 	prefix := fmt.Sprintf("once-%d-", run)
 	have := map[string]string{}
@@ -275,6 +300,7 @@ func assertAppliedOnce(c *harness.Cluster, i int, before uint64, run int, writes
 		}
 		have[key] = value
 	}
+
 	after := ""
 	for {
 		var p struct {
@@ -284,24 +310,29 @@ func assertAppliedOnce(c *harness.Cluster, i int, before uint64, run int, writes
 			}
 			Next string
 		}
+
 		c.Must(c.CallAPI(i, http.MethodGet, "/zones/example.com/rrsets?type=TXT&limit=1000&after="+after, "", nil, &p))
 		for _, v := range p.Items {
 			note(strings.TrimSuffix(v.Name, ".example.com."), strings.Join(v.Records, " "))
 		}
+
 		if after = p.Next; after == "" {
 			break
 		}
 	}
+
 	var pools struct {
 		Items []struct {
 			Name      string
 			Endpoints []struct{ Address string }
 		}
 	}
+
 	c.Must(c.CallAPI(i, http.MethodGet, "/pools", "", nil, &pools))
 	for _, p := range pools.Items {
 		note(p.Name, p.Endpoints[0].Address)
 	}
+
 	var controls struct {
 		Items []struct{ Reason, Target string }
 	}
@@ -309,12 +340,14 @@ func assertAppliedOnce(c *harness.Cluster, i int, before uint64, run int, writes
 	for _, k := range controls.Items {
 		note(k.Reason, k.Target)
 	}
+
 	for _, w := range writes {
 		if v := have[w.key]; v == "" || !strings.Contains(w.body, strings.Trim(v, `"`)) {
 			t.Errorf("node %d holds %q of %s, which wrote %s", i, v, w.key, w.body)
 		}
 		delete(have, w.key)
 	}
+
 	for key := range maps.Keys(have) {
 		t.Errorf("node %d holds %s, which nobody wrote", i, key)
 	}

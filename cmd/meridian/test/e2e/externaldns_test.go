@@ -43,6 +43,7 @@ func syncExternalDNS(t *testing.T, provider []string, owner string, want ...sour
 		t.Fatal(err)
 	}
 	defer source.Close()
+
 	go func() {
 		for {
 			conn, err := source.Accept()
@@ -53,6 +54,7 @@ func syncExternalDNS(t *testing.T, provider []string, owner string, want ...sour
 			conn.Close()
 		}
 	}()
+
 	args := append([]string{"--once", "--source=connector", "--connector-source-server=" + source.Addr().String(), "--metrics-address=127.0.0.1:0",
 		"--policy=sync", "--txt-owner-id=" + owner, "--txt-prefix=_%{record_type}."}, provider...)
 	for _, settled := range []bool{false, true} {
@@ -72,6 +74,7 @@ func startWebhook(t *testing.T, c *harness.Cluster, token string) []string {
 	cmd.Env, cmd.Stderr = append(os.Environ(), "MERIDIAN_TOKEN="+token), t.Output()
 	c.Must(cmd.Start())
 	t.Cleanup(func() { harness.StopProcess(cmd) })
+
 	harness.Eventually(t, time.Minute, "the provider listens", func() error {
 		res, err := http.Get("http://" + addr + "/healthz")
 		if err != nil {

@@ -34,19 +34,23 @@ func TestE2EFailover(t *testing.T) {
 				}
 			}
 		}
+
 		r := c.Regions[run%3]
 		began := time.Now()
 		r.Fail(t)
 		last := harness.AwaitDeparture(t, c.Loads, r.Host(), time.Second, 60*time.Second)
+
 		probes := r.ResetTimes()
 		if len(probes) < 2 {
 			t.Fatalf("the region was left after %d failed probes; two vantages must have seen it", len(probes))
 		}
+
 		// Each vantage probes once per interval, so the second failed probe is the first one of the vantage that
 		// completes the majority.
 		detect = append(detect, last.Sub(probes[1]))
 		total = append(total, last.Sub(began))
 		r.Heal(t)
+
 		harness.Eventually(t, 60*time.Second, r.Name+" is answered again", func() error {
 			for i := range c.Nodes {
 				if a, err := c.QueryWWW(i, r.ClientSubnet); err != nil || len(a) != 1 || a[0] != r.Host() {
@@ -56,6 +60,7 @@ func TestE2EFailover(t *testing.T) {
 			return nil
 		})
 	}
+
 	end()
 	harness.LogPercentiles(t, "first failed probe at the deciding vantage to the last answer at any node (interval 1s, fall 3, timeout 500ms)", detect)
 	harness.LogPercentiles(t, "backend stopped to the last answer at any node", total)
@@ -66,6 +71,7 @@ func TestE2ELeaderKilled(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.FastMonitor, 5)
+
 	var took []time.Duration
 	for range harness.E2ERuns() {
 		dead := c.Leader()
@@ -75,10 +81,12 @@ func TestE2ELeaderKilled(t *testing.T) {
 				others = append(others, i)
 			}
 		}
+
 		events := c.Events(others[0])
 		stop := c.StartLoad(others...)
 		began := time.Now()
 		c.Nodes[dead].Kill()
+
 		harness.Eventually(t, 60*time.Second, "another leader", func() error {
 			for _, i := range others {
 				st, err := c.Status(i)
@@ -88,10 +96,12 @@ func TestE2ELeaderKilled(t *testing.T) {
 			}
 			return errors.New("none yet")
 		})
+
 		took = append(took, time.Since(began))
 		assertOnlyLeaderChanges(c, events, began, 60*time.Second)
 		harness.AssertNoFailedQueries(t, stop())
 		c.Start(dead)
+
 		harness.Eventually(t, 60*time.Second, "the killed node answers and follows", func() error {
 			if _, err := c.QueryWWW(dead, c.Regions[0].ClientSubnet); err != nil {
 				return err
@@ -139,20 +149,24 @@ func TestE2EColdStartAlone(t *testing.T) {
 	c.StartAndConfigure(harness.FastMonitor, 5)
 	zone := strings.Replace(string(harness.DemoZone), "192.0.2.25", "192.0.2.26", 1)
 	c.Must(c.CallAPI(1, http.MethodPut, "/zones/"+c.Zone, "text/dns", []byte(zone), nil))
+
 	out, err := c.RunCLI(2, "drain", "region/us-east", "--reason", "test of a cold start")
 	if err != nil {
 		t.Fatalf("drain: %v\n%s", err, out)
 	}
+
 	var killed sync.WaitGroup
 	for _, p := range c.Nodes {
 		killed.Go(p.Kill)
 	}
+
 	killed.Wait()
 	for _, wipe := range []bool{false, true} {
 		for i, p := range c.Nodes {
 			if wipe {
 				c.Must(os.RemoveAll(filepath.Join(p.DataDir, "raft")))
 			}
+
 			c.Start(i)
 			harness.Eventually(t, 30*time.Second, p.Name+" answers alone", func() error {
 				a, err := c.QueryWWW(i, c.Regions[0].ClientSubnet)
@@ -164,17 +178,20 @@ func TestE2EColdStartAlone(t *testing.T) {
 				}
 				return nil
 			})
+
 			for _, r := range c.Regions[1:] {
 				if a, err := c.QueryWWW(i, r.ClientSubnet); err != nil || len(a) != 1 || a[0] != r.Host() {
 					t.Errorf("%s alone answers %v, %v for %s", p.Name, a, err, r.Name)
 				}
 			}
+
 			var refused *harness.HTTPError
 			began := time.Now()
 			err := c.CallAPI(i, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil)
 			if !errors.As(err, &refused) || refused.Status != http.StatusServiceUnavailable {
 				t.Errorf("%s alone takes a write: %v", p.Name, err)
 			}
+
 			t.Logf("%s alone (raft directory wiped: %v) refused a write in %v", p.Name, wipe, time.Since(began).Round(time.Millisecond))
 			p.Kill()
 		}
@@ -192,6 +209,7 @@ func TestE2ETwoRegionsDie(t *testing.T) {
 		alive := run % 3
 		stop := c.StartLoad(alive)
 		began := time.Now()
+
 		var all sync.WaitGroup
 		for i, r := range c.Regions {
 			if i != alive {
@@ -199,6 +217,7 @@ func TestE2ETwoRegionsDie(t *testing.T) {
 				all.Go(c.Nodes[i].Kill)
 			}
 		}
+
 		all.Wait()
 		var last time.Time
 		for i, r := range c.Regions {
@@ -208,6 +227,7 @@ func TestE2ETwoRegionsDie(t *testing.T) {
 				}
 			}
 		}
+
 		took = append(took, last.Sub(began))
 		harness.AssertNoFailedQueries(t, stop())
 		for _, p := range c.Nodes {

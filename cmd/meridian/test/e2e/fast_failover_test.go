@@ -33,6 +33,7 @@ func TestE2EFast(t *testing.T) {
 			t.Logf("%s is not installed, so it is not measured", name)
 			continue
 		}
+
 		list, port := startBackends(t, append(numberedNames("k", repeatCount(30)), "spare"))
 		description, addr := start(t, file, list, port)
 		kill := list[:len(list)-1]
@@ -45,6 +46,7 @@ func TestE2EFast(t *testing.T) {
 				return nil
 			})
 		}
+
 		took := killEach(t, []string{addr}, kill, false, 500*time.Millisecond)
 		harness.LogPercentiles(t, description+", killed (all refuse) to its last answer", took)
 	}
@@ -58,15 +60,18 @@ func startFastGdnsd(t *testing.T, program string, list []*killableBackend, port 
 	var resources, zone strings.Builder
 	last := list[len(list)-1].host
 	zone.WriteString(simpleZone)
+
 	for _, k := range list[:len(list)-1] {
 		fmt.Fprintf(&resources, "  %s => { primary => %s, secondary => %s }\n", k.name, k.host, last)
 		fmt.Fprintf(&zone, "%s 1 DYNA simplefo!%s\n", k.name, k.name)
 	}
+
 	harness.WriteFile(t, filepath.Join(dir, "config"), fmt.Sprintf(`options => { listen => %q, run_dir => %q, state_dir => %q, zones_default_ttl => 300 }
 service_types => { fast => { plugin => tcp_connect, port => %s, interval => 2, timeout => 1, down_thresh => 1, ok_thresh => 1, up_thresh => 1 } }
 plugins => { simplefo => { service_types => fast
 %s} }
 `, addr, dir+"/run", dir+"/state", port, resources.String()))
+
 	harness.WriteFile(t, filepath.Join(dir, "zones", "example.com"), zone.String())
 	description = "gdnsd (tcp_connect, interval 2 s, down_thresh 1)"
 	harness.StartDNSServer(t, description, addr, "mail.example.com", exec.Command(program, "-c", dir, "start"))
@@ -80,10 +85,12 @@ func startFastPowerDNS(t *testing.T, program string, list []*killableBackend, po
 	host, own, _ := net.SplitHostPort(addr)
 	var zone strings.Builder
 	zone.WriteString(simpleZone)
+
 	last := list[len(list)-1].host
 	for _, k := range list[:len(list)-1] {
 		fmt.Fprintf(&zone, "%s 1 IN LUA A \"ifportup(%s, {'%s', '%s'}, {timeout=1})\"\n", k.name, port, k.host, last)
 	}
+
 	harness.WriteFile(t, filepath.Join(dir, "example.com"), zone.String())
 	harness.WriteFile(t, filepath.Join(dir, "named.conf"), fmt.Sprintf("zone \"example.com\" { type master; file %q; };\n", dir+"/example.com"))
 	harness.WriteFile(t, filepath.Join(dir, "pdns.conf"), fmt.Sprintf(`launch=bind
@@ -98,6 +105,7 @@ query-cache-ttl=0
 guardian=no
 daemon=no
 `, dir, host, own, dir))
+
 	description = "PowerDNS (ifportup, interval 1 s)"
 	harness.StartDNSServer(t, description, addr, "mail.example.com", exec.Command(program, "--config-dir="+dir))
 	return description, addr

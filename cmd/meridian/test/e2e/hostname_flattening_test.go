@@ -32,6 +32,7 @@ func newFakeResolver(t *testing.T) *fakeResolver {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	f.addr = pc.LocalAddr().String()
 	srv := &dns.Server{PacketConn: pc, Handler: f}
 	go func() { _ = srv.ActivateAndServe() }()
@@ -49,6 +50,7 @@ func (f *fakeResolver) set(name string, records ...string) {
 func (f *fakeResolver) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	r := new(dns.Msg).SetReply(q)
 	records, ok := f.records[strings.ToLower(q.Question[0].Name)]
 	switch {
@@ -57,6 +59,7 @@ func (f *fakeResolver) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	case slices.Equal(records, []string{"SERVFAIL"}):
 		r.Rcode = dns.RcodeServerFailure
 	}
+
 	for _, text := range records {
 		if !strings.Contains(text, ". ") { // otherwise it has its own owner name, as after a CNAME
 			text = q.Question[0].Name + " " + text
@@ -161,6 +164,7 @@ services: [{name: "*.office.example.com", inside: {sources: [10.0.0.0/8], steer:
 			}
 			problem = h.Resolved.Problem
 		}
+
 		return everywhere(9, second, "::1")()
 	})
 	t.Logf("the resolution failure is reported after %v", time.Since(began))

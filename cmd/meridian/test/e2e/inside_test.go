@@ -77,8 +77,10 @@ func TestInsideAddressesStayInside(t *testing.T) {
 		if subnet != "" {
 			q.IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 32, Address: net.ParseIP(subnet).To4()}}
 		}
+
 		conn := dial(network, source)
 		defer conn.Close()
+
 		r, _, err := (&dns.Client{Timeout: 30 * time.Second}).ExchangeWithConn(q, conn)
 		c.Must(err)
 		if r.Rcode != dns.RcodeSuccess {
@@ -102,6 +104,7 @@ func TestInsideAddressesStayInside(t *testing.T) {
 					if text := ask(network, outsideSource, subnet, label, typ); strings.Contains(text, "192.0.2.") == (label == "db") {
 						t.Fatalf("%s, the outside gets over %s:\n%s", when, network, text)
 					}
+
 					for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeHTTPS, dns.TypeANY} {
 						if text := ask(network, outsideSource, subnet, label, typ); leaks(text) {
 							t.Fatalf("%s, the outside gets over %s:\n%s", when, network, text)
@@ -110,14 +113,17 @@ func TestInsideAddressesStayInside(t *testing.T) {
 				}
 			}
 		}
+
 		tr := dns.Transfer{Conn: dial("tcp", insideSource), ReadTimeout: 30 * time.Second}
 		parts, err := tr.In(new(dns.Msg).SetAxfr("example.com."), "")
 		c.Must(err)
+
 		zone := ""
 		for part := range parts {
 			c.Must(part.Error)
 			zone += fmt.Sprintln(part.RR)
 		}
+
 		if leaks(zone) || !strings.Contains(zone, "192.0.2.") {
 			t.Fatalf("%s, a transfer has:\n%s", when, zone)
 		}

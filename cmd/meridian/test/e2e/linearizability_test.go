@@ -51,6 +51,7 @@ var objectModel = porcupine.NondeterministicModel{
 		case fits:
 			return []any{out.revision}
 		}
+
 		return nil
 	},
 	Partition: func(history []porcupine.Operation) (parts [][]porcupine.Operation) {
@@ -82,10 +83,12 @@ func (h *operationLog) read(i int, object string) (revision uint64, err error) {
 	h.mu.Lock()
 	least := h.index[i]
 	h.mu.Unlock()
+
 	res, body, err := rawRequest(h.c, i, http.MethodGet, "/regions/"+object, "", nil)
 	if err != nil || res.StatusCode != http.StatusOK {
 		return 0, errors.Join(err, fmt.Errorf("%s", body))
 	}
+
 	index, err := strconv.ParseUint(res.Header.Get("X-Index"), 10, 64)
 	if err != nil {
 		return 0, err
@@ -93,13 +96,17 @@ func (h *operationLog) read(i int, object string) (revision uint64, err error) {
 	if index < least {
 		h.c.T.Errorf("%s gave X-Index %d, and then %d", h.c.Nodes[i].Name, least, index)
 	}
+
 	var region struct{ AZs []string }
 	if err := json.Unmarshal(body, &region); err != nil {
 		return 0, err
 	}
+
 	revision, err = strconv.ParseUint(strings.Trim(res.Header.Get("ETag"), `"`), 10, 64)
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.index[i] = max(h.index[i], index)
 	for _, mark := range region.AZs {
 		h.revisions[mark] = revision
@@ -113,6 +120,7 @@ func (h *operationLog) write(client, i int, in operation) {
 	if in.ifMatch != 0 {
 		headers["If-Match"] = fmt.Sprintf("%q", strconv.FormatUint(in.ifMatch, 10))
 	}
+
 	call := time.Since(h.began)
 	res, body, err := rawRequest(h.c, i, http.MethodPut, "/regions/"+in.object, fmt.Sprintf(`{"name":%q,"azs":[%q]}`, in.object, in.value), headers)
 	done := time.Since(h.began)
@@ -129,7 +137,9 @@ func (h *operationLog) write(client, i int, in operation) {
 		h.c.T.Errorf("%+v: %s %s", in, res.Status, body)
 		return
 	}
+
 	out.revision = result.Revision
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.operations = append(h.operations, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(call), Return: int64(done)})
@@ -143,12 +153,14 @@ func TestE2ELinearizable(t *testing.T) {
 	for i := range c.Nodes {
 		c.Start(i)
 	}
+
 	harness.Eventually(t, 60*time.Second, "three voters", func() error { return c.CheckVoters(3) })
 	h := &operationLog{c: c, began: time.Now(), revisions: map[string]uint64{}, index: make([]uint64, len(c.Nodes))}
 	objects := []string{"one", "two"}
 	for _, o := range objects {
 		h.write(0, 0, operation{object: o, value: "first-" + o})
 	}
+
 	over := make(chan struct{})
 	var clients sync.WaitGroup
 	loop := func(fn func(n int)) {
@@ -163,6 +175,7 @@ func TestE2ELinearizable(t *testing.T) {
 			}
 		})
 	}
+
 	for client := range 4 {
 		loop(func(n int) {
 			in := operation{object: objects[rand.IntN(len(objects))], value: fmt.Sprintf("w%d-%d", client, n)}
@@ -176,15 +189,18 @@ func TestE2ELinearizable(t *testing.T) {
 			h.write(client, rand.IntN(len(c.Nodes)), in)
 		})
 	}
+
 	for i := range c.Nodes {
 		loop(func(n int) { _, _ = h.read(i, objects[n%len(objects)]) })
 	}
+
 	for range 4 {
 		i := rand.IntN(len(c.Nodes))
 		time.Sleep(rand.N(time.Second)) // a random moment
 		c.Nodes[i].Kill()
 		time.Sleep(rand.N(time.Second))
 		c.Start(i)
+
 		harness.Eventually(t, 60*time.Second, "the killed node follows", func() error {
 			st, err := c.Status(i)
 			if err == nil && st.Leader == "" {
@@ -193,9 +209,11 @@ func TestE2ELinearizable(t *testing.T) {
 			return err
 		})
 	}
+
 	close(over)
 	clients.Wait()
 	awaitSameState(c)
+
 	for i := range c.Nodes {
 		for _, o := range objects {
 			call := time.Since(h.began)
@@ -204,6 +222,7 @@ func TestE2ELinearizable(t *testing.T) {
 			h.operations = append(h.operations, porcupine.Operation{Input: operation{object: o, isRead: true}, Output: operationResult{revision: revision}, Call: int64(call), Return: int64(time.Since(h.began))})
 		}
 	}
+
 	known := map[string]int{}
 	for i, o := range h.operations {
 		out := o.Output.(operationResult)
@@ -213,6 +232,7 @@ func TestE2ELinearizable(t *testing.T) {
 		}
 		known[fmt.Sprintf("stale: %v, unknown: %v", out.stale, out.unknown)]++
 	}
+
 	t.Logf("%d puts: %v", len(h.operations), known)
 	if got := porcupine.CheckOperationsTimeout(objectModel.ToModel(), h.operations, time.Minute); got != porcupine.Ok {
 		for _, o := range h.operations {

@@ -45,15 +45,18 @@ func TestE2EMeasurements(t *testing.T) {
 		if err := c.CallAPI(i, http.MethodGet, "/load", "", nil, &loads); err != nil {
 			return err
 		}
+
 		got := ""
 		for _, s := range l.Items {
 			for _, r := range s.Regions {
 				got += fmt.Sprint(s.Subject, " ", r.Region, " ", r.Ms, "; ")
 			}
 		}
+
 		for _, v := range loads.Items {
 			got += fmt.Sprint(v.Target, " ", v.Value, "; ")
 		}
+
 		want := fmt.Sprintf("192.0.2.0/24 %s 12.5; country/DE %s 9; region/%s 850; ", c.Regions[0].Name, c.Regions[1].Name, c.Regions[0].Name)
 		if got != want {
 			return fmt.Errorf("node %d has %q, not %q", i, got, want)

@@ -51,17 +51,21 @@ func startWebhookReceiver(t *testing.T) *webhookReceiver {
 // handle checks a message's signature and IDs, and records it.
 func (h *webhookReceiver) handle(w http.ResponseWriter, req *http.Request) {
 	body, err := io.ReadAll(req.Body)
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.requests++; h.refusing {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
+
 	var m struct {
 		ID, Text string
 		Notices  []notice
 		More     int
 	}
+
 	signature := req.Header.Get("X-Meridian-Signature")
 	stamp, _, _ := strings.Cut(strings.TrimPrefix(signature, "t="), ",")
 	at, _ := strconv.ParseInt(stamp, 10, 64)
@@ -73,9 +77,11 @@ func (h *webhookReceiver) handle(w http.ResponseWriter, req *http.Request) {
 	case m.ID == "" || m.ID != req.Header.Get("X-Meridian-Id"):
 		h.problems = append(h.problems, fmt.Sprintf("its ids are %q and %q", m.ID, req.Header.Get("X-Meridian-Id")))
 	}
+
 	if _, seen := h.bodies[m.ID]; seen {
 		h.duplicates++
 	}
+
 	h.bodies[m.ID] = string(body)
 	for _, v := range m.Notices {
 		if was, seen := h.notices[v.ID]; seen && (was.Key != v.Key || was.What != v.What) {

@@ -63,9 +63,11 @@ func TestE2EPrimary(t *testing.T) {
 			ns.Key = transferKey
 			ns.Start(peertest.Zone{Name: c.Zone, Primary: c.Nodes[0].DNSAddr})
 			c.awaitCurrent(c.Zone)
+
 			if program == peertest.PowerDNS {
 				ns.Run("pdnsutil", "--config-dir=.", "set-meta", c.Zone, "IXFR", "1")
 			}
+
 			steps := uint32(testSize(2, 9))
 			for step := range steps {
 				load(9 - int(step)) // the file's serial falls
@@ -73,6 +75,7 @@ func TestE2EPrimary(t *testing.T) {
 					t.Fatalf("step %d leads to serial %d by %+v", step, *p.Serial, p.LastTransfer)
 				}
 			}
+
 			if got := c.recordsAt(ns.Addr); len(got) < 1000 || !slices.Equal(got, c.recordsAt(c.Nodes[0].DNSAddr)) {
 				t.Errorf("the secondary's %d records differ from Meridian's", len(got))
 			}
@@ -89,12 +92,14 @@ func TestE2EProducedCatalog(t *testing.T) {
 	for i := range zones {
 		zones[i] = fmt.Sprintf(`{"putZone":{"zone":"z%d.example","text":%q}}`, i, harness.SerialZone(1, 0))
 	}
+
 	for _, program := range []string{peertest.BIND, peertest.Knot, peertest.PowerDNS} {
 		t.Run(program, func(t *testing.T) {
 			ns, c := peertest.NewNameserver(t, program), startPrimaryCluster(t, 1)
 			apply := func(changes ...string) {
 				c.Must(c.CallAPI(0, http.MethodPost, "/changes", "application/json", []byte(`{"changes":[`+strings.Join(changes, ",")+`]}`), nil))
 			}
+
 			serves := func(i int, want bool) {
 				harness.Eventually(t, time.Duration(testSize(1, 10))*time.Minute, fmt.Sprintf("zone %d is served: %v", i, want), func() error {
 					if _, err := ns.Serial(fmt.Sprintf("z%d.example", i)); (err == nil) != want {
@@ -103,19 +108,23 @@ func TestE2EProducedCatalog(t *testing.T) {
 					return nil
 				})
 			}
+
 			for some := range slices.Chunk(zones[1:], 1000) {
 				apply(some...)
 			}
+
 			began := time.Now()
 			key := ""
 			if program != peertest.PowerDNS { // it does not use a catalog's key for the members
 				ns.Key, key = transferKey, transferKey.Name
 			}
+
 			c.RunZoneCommand("transfer", "enable", "*", "--to", ns.Addr, "--key", key, "--catalog", "catalog.invalid")
 			ns.Start(peertest.Zone{Name: "catalog.invalid", Primary: c.Nodes[0].DNSAddr, Catalog: true})
 			for i := 1; i < len(zones); i++ {
 				serves(i, true)
 			}
+
 			t.Logf("%d zones in %v", len(zones), time.Since(began))
 			apply(zones[0], `{"deleteZone":{"zone":"z1.example"}}`)
 			serves(0, true)
@@ -137,6 +146,7 @@ func TestE2ESecondProvider(t *testing.T) {
 	c.RunZoneCommand("transfer", "enable", c.Zone, "--to", ns.Addr, "--key", transferKey.Name, "--follow-health")
 	ns.Key = transferKey
 	ns.Start(peertest.Zone{Name: c.Zone, Primary: c.Nodes[2].DNSAddr})
+
 	awaitRegion := func(server string, region int) time.Time {
 		harness.Eventually(t, 2*time.Minute, server+" gives "+c.Regions[region].Name, func() error {
 			m, err := dns.Exchange(new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA), server)
@@ -147,6 +157,7 @@ func TestE2ESecondProvider(t *testing.T) {
 		})
 		return time.Now()
 	}
+
 	var total, added []time.Duration
 	for run := range min(harness.E2ERuns(), 4) { // each failure doubles the flap penalty
 		if run > 0 {
@@ -157,11 +168,13 @@ func TestE2ESecondProvider(t *testing.T) {
 		here, there := awaitRegion(c.Nodes[2].DNSAddr, 1), awaitRegion(ns.Addr, 1)
 		total, added = append(total, there.Sub(began)), append(added, there.Sub(here))
 	}
+
 	harness.LogPercentiles(t, "backend stopped to NSD's first answer without it (interval 1s, fall 3)", total)
 	harness.LogPercentiles(t, "of that, after Meridian's own answer changed", added)
 	if out, err := c.RunCLI(0, "drain", "region/eu-central", "--reason", "test"); err != nil {
 		t.Fatal(err, out)
 	}
+
 	awaitRegion(ns.Addr, 2)
 	var records []string
 	harness.Eventually(t, time.Minute, "NSD and all nodes have the same records and signatures", func() error {
@@ -224,6 +237,7 @@ func TestDocsTransfers(t *testing.T) {
 	t.Parallel()
 	ns, c := peertest.NewNameserver(t, peertest.NSD), startPrimaryCluster(t, 1)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil))
+
 	page := strings.NewReplacer(
 		"192.0.2.53", ns.Addr, "provider.key", filepath.Join(ns.Dir, "provider.key"),
 		"xfr: 198.51.100.1", "xfr: "+strings.Replace(c.Nodes[0].DNSAddr, ":", "@", 1), "198.51.100.1", "127.0.0.1",
@@ -231,6 +245,7 @@ func TestDocsTransfers(t *testing.T) {
 	if ran := harness.RunPage(t, c.Cluster, filepath.Join(t.TempDir(), "transfers.md"), page); ran < 7 {
 		t.Errorf("only %d commands were found", ran)
 	}
+
 	ns.Extra = regexp.MustCompile("include:[^`]*").FindString(page)
 	ns.Start()
 	c.awaitCurrent(c.Zone)

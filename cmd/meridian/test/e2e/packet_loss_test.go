@@ -21,10 +21,12 @@ func dropPackets(t *testing.T, list []*killableBackend, port string) {
 	t.Helper()
 	nft := harness.RequireProgram(t, "nft")
 	table := fmt.Sprintf("meridian_test_%d", os.Getpid())
+
 	var hosts []string
 	for _, k := range list {
 		hosts = append(hosts, k.host)
 	}
+
 	set := "{ " + strings.Join(hosts, ", ") + " }"
 	rules := fmt.Sprintf(`table ip %s {
 	chain in {
@@ -34,6 +36,7 @@ func dropPackets(t *testing.T, list []*killableBackend, port string) {
 	}
 }
 `, table, set, port, set, port)
+
 	cmd := exec.Command(nft, "-f", "-")
 	cmd.Stdin = strings.NewReader(rules)
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -52,6 +55,7 @@ func TestE2ELoss(t *testing.T) {
 	if harness.E2ERuns() == 1 {
 		t.Skip("part of make e2e")
 	}
+
 	t.Parallel()
 	c := harness.NewCluster(t)
 	list, port := startBackends(t, numberedNames("k", 10))
@@ -60,6 +64,7 @@ func TestE2ELoss(t *testing.T) {
 	if d, err := time.ParseDuration(os.Getenv("MERIDIAN_E2E_LOSS")); err == nil {
 		last = d
 	}
+
 	events := c.Events(0)
 	dropPackets(t, list, port)
 	began := time.Now()
@@ -80,9 +85,11 @@ func TestE2ELoss(t *testing.T) {
 			over = true
 		}
 	}
+
 	failed2, total2 := countProbes(c)
 	failed, total = failed2-failed, total2-total
 	p := failed / total
+
 	// A vantage's opinion turns down after a success and three failures in a row, and up after two successes in a row.
 	// A failover needs two of the three down at once.
 	rate := math.Pow(p, 3) * (1 - p) // of turning down, per second and vantage
@@ -103,6 +110,7 @@ func countProbes(c *harness.Cluster) (failed, total float64) {
 		body, err := io.ReadAll(res.Body)
 		res.Body.Close()
 		c.Must(err)
+
 		for _, m := range sampleLine.FindAllStringSubmatch(string(body), -1) {
 			n, _ := strconv.ParseFloat(m[2], 64)
 			total += n
@@ -111,5 +119,6 @@ func countProbes(c *harness.Cluster) (failed, total float64) {
 			}
 		}
 	}
+
 	return failed, total
 }

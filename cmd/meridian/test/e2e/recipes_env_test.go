@@ -43,10 +43,12 @@ func recipeConfig(t *testing.T, page string, hosts map[string]string, ports map[
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	found := yamlFence.FindAllStringSubmatch(string(text), -1)
 	if len(found) != 1 {
 		t.Fatalf("%s.md has %d documents, want one", page, len(found))
 	}
+
 	doc := docTimes.Replace(found[0][1])
 	doc = docPort.ReplaceAllStringFunc(doc, func(s string) string {
 		digits := strings.TrimRight(s[strings.LastIndexAny(s, ": ")+1:], `"`)
@@ -56,6 +58,7 @@ func recipeConfig(t *testing.T, page string, hosts map[string]string, ports map[
 		}
 		return strings.Replace(s, digits, strconv.Itoa(ports[port]), 1)
 	})
+
 	return docAddress.ReplaceAllStringFunc(doc, func(s string) string {
 		if hosts[s] == "" {
 			t.Errorf("%s.md: nothing of the test is at %s", page, s)
@@ -71,10 +74,12 @@ func (env *recipeEnv) rehearse(t *testing.T, page string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	found := rehearsalFence.FindSubmatch(text)
 	if found == nil {
 		t.Fatalf("%s.md does not say how to rehearse it", page)
 	}
+
 	for line := range strings.Lines(string(found[1])) {
 		if strings.HasPrefix(line, "meridian ") {
 			if err := (harness.DocCommand{Command: line}).Run(env.Cluster, env.Dir); err != nil {
@@ -91,6 +96,7 @@ func (env *recipeEnv) liftControls(t *testing.T) {
 	if err := env.CallAPI(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range list.Items {
 		if err := env.CallAPI(0, http.MethodDelete, "/controls/"+c.ID, "", nil, nil); err != nil {
 			t.Error(err)
@@ -114,6 +120,7 @@ func (m *mockSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if status == 0 {
 		status = http.StatusNotFound
 	}
+
 	select {
 	case <-time.After(delay):
 	case <-r.Context().Done():
@@ -150,6 +157,7 @@ func (env *recipeEnv) startMockSites(t *testing.T, secure bool, addresses []stri
 			_, port, _ := net.SplitHostPort(harness.FreeAddr(t, s.hosts[a]))
 			s.port, _ = strconv.Atoi(port)
 		}
+
 		l, err := net.Listen("tcp", net.JoinHostPort(s.hosts[a], strconv.Itoa(s.port)))
 		if err != nil {
 			t.Fatal(err)
@@ -157,15 +165,18 @@ func (env *recipeEnv) startMockSites(t *testing.T, secure bool, addresses []stri
 		if secure {
 			l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{env.certificate}})
 		}
+
 		m := &mockSite{status: map[string]int{}}
 		for _, p := range paths {
 			m.status[p] = http.StatusOK
 		}
+
 		m.server = &http.Server{Handler: m, ErrorLog: log.New(io.Discard, "", 0)} // probes abort some handshakes
 		go func() { _ = m.server.Serve(l) }()
 		t.Cleanup(func() { m.server.Close() })
 		s.at[a] = m
 	}
+
 	return s
 }
 
@@ -201,6 +212,7 @@ func (env *recipeEnv) awaitPoolsUp(t *testing.T, pools ...string) {
 		if err := env.CallAPI(0, http.MethodGet, "/health", "", nil, &h); err != nil {
 			return err
 		}
+
 		seen := map[string]bool{}
 		for _, e := range h.Items {
 			if slices.Contains(pools, e.Pool) {
@@ -209,6 +221,7 @@ func (env *recipeEnv) awaitPoolsUp(t *testing.T, pools ...string) {
 				}
 			}
 		}
+
 		if len(seen) < len(pools) {
 			return fmt.Errorf("there are only %v", seen)
 		}
@@ -223,6 +236,7 @@ func (env *recipeEnv) awaitAnswers(t *testing.T, name, client string, hosts ...s
 	slices.Sort(hosts)
 	q := harness.WWWQuery(client)
 	q.Question[0].Name = name + "."
+
 	harness.Eventually(t, 60*time.Second, fmt.Sprintf("%s is %v for %s", name, hosts, client), func() error {
 		for _, p := range env.Nodes {
 			got := map[string]bool{}
@@ -234,14 +248,17 @@ func (env *recipeEnv) awaitAnswers(t *testing.T, name, client string, hosts ...s
 				if len(m.Answer) == 0 {
 					return errors.New("an empty answer")
 				}
+
 				for _, a := range harness.AnswerAddresses(m) {
 					got[a] = true
 				}
 			}
+
 			if list := slices.Sorted(maps.Keys(got)); !slices.Equal(list, hosts) {
 				return fmt.Errorf("%s answers %v", p.Name, list)
 			}
 		}
+
 		return nil
 	})
 }

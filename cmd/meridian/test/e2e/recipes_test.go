@@ -29,23 +29,27 @@ func newRecipeEnv(t *testing.T, external *fakeResolver) *recipeEnv {
 	for i := range 60 {
 		env.hosts = append(env.hosts, fmt.Sprintf("127.%d.250.%d", 100+os.Getpid()%100, i+1))
 	}
+
 	names := append([]string{"example.com", "*.example.com", "*.abcdef.us-east-1.rds.amazonaws.com", "*.abcdef.eu-central-1.rds.amazonaws.com"}, env.hosts...)
 	env.certFile, env.keyFile = env.WriteSelfSignedCert(names...)
 	var err error
 	env.certificate, err = tls.LoadX509KeyPair(env.certFile, env.keyFile)
 	env.Must(err)
+
 	for _, p := range env.Nodes {
 		p.Env = []string{"SSL_CERT_FILE=" + env.certFile}
 		text, err := os.ReadFile(p.ConfigFile)
 		env.Must(err)
 		env.Must(os.WriteFile(p.ConfigFile, []byte(strings.Replace(string(text), "probing: {", fmt.Sprintf("probing: {resolvers: [%q], ", external.addr), 1)), 0o600))
 	}
+
 	startForDatabases(t, env.Cluster)
 	authority, err := os.ReadFile(env.certFile)
 	env.Must(err)
 	for _, name := range []string{"ring-ca", "roach-ca", "rds"} {
 		putSecret(env.Cluster, name, string(authority))
 	}
+
 	for _, name := range []string{"ledger", "billing", "orders", "ring", "sessions"} {
 		putSecret(env.Cluster, name, peertest.Password)
 	}
@@ -65,11 +69,13 @@ func TestE2ERecipes(t *testing.T) {
 	t.Parallel()
 	external := newFakeResolver(t)
 	env := newRecipeEnv(t, external)
+
 	// Recipes that refuse drains come last.
 	recipes := []func(t *testing.T) []runningRecipe{env.startDistributedSQL, env.startObjectStores, env.startCircuitBreaker, func(t *testing.T) []runningRecipe { return env.startTwoClouds(t, external) }, env.startRings}
 	if harness.E2ERuns() > 1 {
 		recipes = append(recipes, env.startPatroniRecipes, env.startSessions, func(t *testing.T) []runningRecipe { return env.startPostgresRecipes(t, external) })
 	}
+
 	var served []runningRecipe
 	for _, start := range recipes {
 		for _, d := range start(t) {
@@ -81,9 +87,13 @@ func TestE2ERecipes(t *testing.T) {
 			served = append(served, d)
 		}
 	}
+
 	for _, d := range served {
 		if d.testFailures != nil {
-			t.Run(d.page, func(t *testing.T) { t.Parallel(); d.testFailures(t) })
+			t.Run(d.page, func(t *testing.T) {
+				t.Parallel()
+				d.testFailures(t)
+			})
 		}
 	}
 }
@@ -124,6 +134,7 @@ func (env *recipeEnv) startObjectStores(t *testing.T) []runningRecipe {
 	mergeConfig(t, env.Cluster, recipeConfig(t, "object-stores", s.hosts, map[int]int{9000: s.port}))
 	env.awaitPoolsUp(t, "store-us", "store-eu", "files-us", "files-eu")
 	env.awaitAnswers(t, "s3.example.com", inVirginia, s.hosts[us])
+
 	return []runningRecipe{{"object-stores", func(t *testing.T) { env.awaitAnswers(t, "s3.example.com", inVirginia, s.hosts[eu]) }, func(t *testing.T) {
 		env.awaitAnswers(t, "s3.example.com", inVirginia, s.hosts[us])
 		s.at[us].setStatus(writes, http.StatusServiceUnavailable)
@@ -180,12 +191,15 @@ func (env *recipeEnv) startRings(t *testing.T) []runningRecipe {
 			_, p, _ := net.SplitHostPort(harness.FreeAddr(t, hosts[a]))
 			port, _ = strconv.Atoi(p)
 		}
+
 		l, err := tls.Listen("tcp", net.JoinHostPort(hosts[a], strconv.Itoa(port)), &tls.Config{Certificates: []tls.Certificate{env.certificate}})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		stop[a] = func() { l.Close() }
 		t.Cleanup(stop[a])
+
 		go func() {
 			for {
 				c, err := l.Accept()
@@ -196,6 +210,7 @@ func (env *recipeEnv) startRings(t *testing.T) []runningRecipe {
 			}
 		}()
 	}
+
 	mergeConfig(t, env.Cluster, recipeConfig(t, "rings", hosts, map[int]int{9042: port}))
 	env.awaitPoolsUp(t, "ring-us", "ring-eu")
 	return []runningRecipe{{"rings", nil, func(t *testing.T) {
@@ -210,15 +225,18 @@ func (env *recipeEnv) startRings(t *testing.T) []runningRecipe {
 // mockCassandra answers each frame as a Cassandra node without authentication does.
 func mockCassandra(c net.Conn) {
 	defer c.Close()
+
 	head := make([]byte, 9) // version, flags, stream (2), opcode, length (4)
 	for {
 		if _, err := io.ReadFull(c, head); err != nil {
 			return
 		}
+
 		length := int64(head[5])<<24 | int64(head[6])<<16 | int64(head[7])<<8 | int64(head[8])
 		if _, err := io.CopyN(io.Discard, c, length); err != nil {
 			return
 		}
+
 		answer := []byte{0x84, 0, head[2], head[3], 2, 0, 0, 0, 0} // READY
 		if head[4] == 7 {                                          // QUERY
 			answer = []byte{0x84, 0, head[2], head[3], 8, 0, 0, 0, 4, 0, 0, 0, 1} // a result without rows
@@ -245,6 +263,7 @@ func (env *recipeEnv) startPostgresRecipes(t *testing.T, external *fakeResolver)
 	const billing, writers, readers, fresh = "billing-db.example.com", "ledger-rw.example.com", "ledger-ro.example.com", "ledger-fresh.example.com"
 	env.awaitPoolsUp(t, "ledger", "billing")
 	env.awaitAnswers(t, billing, inVirginia, a)
+
 	return []runningRecipe{{"read-replicas", nil, nil}, {"active-passive", nil, func(t *testing.T) { // covers both recipes, which share their servers
 		external.set(rds, "5 A "+standby)
 		env.awaitAnswers(t, billing, inVirginia, standby)
@@ -259,6 +278,7 @@ func (env *recipeEnv) startPostgresRecipes(t *testing.T, external *fakeResolver)
 		env.awaitAnswers(t, billing, inVirginia, standby)
 		env.awaitAnswers(t, readers, inVirginia, b)
 		replica.Promote(t)
+
 		for _, name := range []string{writers, readers, fresh, billing} {
 			env.awaitAnswers(t, name, inVirginia, b)
 		}
@@ -306,6 +326,7 @@ func (env *recipeEnv) startSessions(t *testing.T) []runningRecipe {
 	for i, address := range []string{"192.0.2.41", "198.51.100.41", "203.0.113.41"} {
 		s.hosts[address] = r.Members[i].Host
 	}
+
 	_, text, _ := net.SplitHostPort(r.Addresses[0])
 	port, _ := strconv.Atoi(text)
 	mergeConfig(t, env.Cluster, recipeConfig(t, "sessions", s.hosts, map[int]int{8080: s.port, 6379: r.Port, 26379: port}))

@@ -26,7 +26,11 @@ func scriptPrimary(ts *testscript.TestScript, _ bool, _ []string) {
 		}
 		return err
 	}))
-	ts.Defer(func() { tcp.Close(); udp.Close() })
+
+	ts.Defer(func() {
+		tcp.Close()
+		udp.Close()
+	})
 	zones := zoneDirectory(ts.Getenv("WORK"))
 	go dns.ActivateAndServe(tcp, nil, zones)
 	go dns.ActivateAndServe(nil, udp, zones)
@@ -45,6 +49,7 @@ func (dir zoneDirectory) ServeDNS(w dns.ResponseWriter, request *dns.Msg) {
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		records = append(records, rr)
 	}
+
 	switch {
 	case err != nil || parser.Err() != nil || len(records) == 0:
 		reply.Rcode = dns.RcodeRefused

@@ -76,6 +76,7 @@ func (c secondaryCluster) missingRecords(node int, ns *peertest.Nameserver, zone
 			fields := strings.Fields(text)
 			queries = append(queries, harness.PackQuery(c.T, fields[0], dns.StringToType[fields[3]], false))
 		}
+
 		responses, err := harness.ExchangeAllTCP(c.Nodes[node].DNSAddr, queries)
 		c.Must(err)
 		for i, packed := range responses {
@@ -85,6 +86,7 @@ func (c secondaryCluster) missingRecords(node int, ns *peertest.Nameserver, zone
 			}
 		}
 	}
+
 	return missing
 }
 
@@ -107,9 +109,11 @@ pools: [{name: shop, endpoints: [{name: a, address: 203.0.113.10}]}]
 services: [{name: www.%[1]s, steer: {pool: shop}}]`, zone, ns.Addr, zone == "p0.example"), nil))
 		c.AwaitResponse(last, "www."+zone, "203.0.113.10")
 		c.awaitOutput("A record at www."+zone+" is hidden", "status", zone)
+
 		for serial := 2; serial <= 4; serial++ {
 			ns.Load(zone, harness.SerialZone(serial, hosts))
 		}
+
 		c.AwaitResponse(last, "v4."+zone, "CNAME")
 		c.AwaitResponse(last, "v1."+zone, "NXDOMAIN")
 		if missing := c.missingRecords(last, ns, zone); len(missing) != 1 || !strings.HasSuffix(missing[0], "192.0.2.80") {
@@ -140,6 +144,7 @@ func produceCatalog(t *testing.T, ns *peertest.Nameserver, members []string) (dr
 	for _, name := range members {
 		zones = append(zones, peertest.Zone{Name: name, Text: harness.SerialZone(1, 0)})
 	}
+
 	switch ns.Program {
 	case peertest.Knot:
 		for i := range zones {
@@ -159,12 +164,14 @@ func produceCatalog(t *testing.T, ns *peertest.Nameserver, members []string) (dr
 		catalog.Text = catalogZone(1)
 		ns.Start(catalog)
 		ns.Stop()
+
 		sql(`UPDATE domains SET type = 'PRODUCER'; DELETE FROM records WHERE type = 'TXT';
 INSERT INTO domains (name, type, catalog, notified_serial)
   SELECT column1, 'MASTER', 'catalog.example', 1 FROM (VALUES ('` + strings.Join(members, "'), ('") + `'));
 INSERT INTO records (domain_id, name, type, content, ttl) SELECT id, column1 || name, column2, column3, 300 FROM domains,
   (VALUES ('', 'SOA', 'invalid invalid 1 3600 600 86400 60'), ('', 'NS', 'invalid'), ('www.', 'A', '192.0.2.80')) WHERE type = 'MASTER';
 INSERT INTO domainmetadata (domain_id, kind, content) SELECT id, 'TSIG-ALLOW-AXFR', 'transfer' FROM domains WHERE type = 'MASTER';`)
+
 		ns.Start()
 		return func(n int) {
 			ns.Stop()
@@ -172,6 +179,7 @@ INSERT INTO domainmetadata (domain_id, kind, content) SELECT id, 'TSIG-ALLOW-AXF
 			ns.Start()
 		}
 	}
+
 	ns.Start(append(zones, catalog)...)
 	return func(n int) { ns.Load(catalog.Name, catalogZone(2, members[n:]...)) }
 }
@@ -182,6 +190,7 @@ func TestE2EConsumedCatalog(t *testing.T) {
 	for i := range members {
 		members[i] = fmt.Sprintf("z%d.example", i)
 	}
+
 	for _, program := range []string{peertest.BIND, peertest.Knot, peertest.PowerDNS} {
 		t.Run(program, func(t *testing.T) {
 			ns, c := peertest.NewNameserver(t, program), startSecondaryCluster(t, 1)

@@ -19,6 +19,7 @@ func TestE2ESignals(t *testing.T) {
 	for i := range c.Nodes {
 		c.Start(i)
 	}
+
 	harness.Eventually(t, 60*time.Second, "three voters", func() error { return c.CheckVoters(3) })
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil))
 	doc := c.DefaultConfig(harness.FastMonitor, 5)
@@ -36,6 +37,7 @@ func TestE2ESignals(t *testing.T) {
 				if err := c.CallAPI(i, http.MethodGet, "/health/"+endpoint, "", nil, &h); err != nil {
 					return err
 				}
+
 				for _, check := range h.Checks {
 					if check.Monitor != "lease" {
 						continue
@@ -44,18 +46,22 @@ func TestE2ESignals(t *testing.T) {
 						return fmt.Errorf("node %d has the verdict %+v", i, v)
 					}
 				}
+
 				if string(h.Measured) != status {
 					return fmt.Errorf("node %d measures %s", i, h.Measured)
 				}
 			}
+
 			return nil
 		}
 	}
+
 	harness.Eventually(t, 30*time.Second, "a lease that was never given is down", everywhere("down", "never given"))
 	out, err := c.RunCLI(follower, "signal", "lease-ok", "up", "--max-age", "1h", "--reason", "renewed")
 	if err != nil || !strings.Contains(out, "Signal lease-ok is up. It goes stale at ") {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	harness.Eventually(t, 30*time.Second, "it is up", everywhere("up", "renewed"))
 	c.Nodes[follower].Kill()
 	c.Start(follower)

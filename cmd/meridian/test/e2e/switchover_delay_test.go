@@ -23,6 +23,7 @@ func TestRolesFollowed(t *testing.T) {
 	if err != nil {
 		t.Skip("it takes some minutes: run make roles")
 	}
+
 	c := harness.NewCluster(t)
 	startForDatabases(t, c)
 	p := peertest.StartPatroni(t, false)
@@ -32,6 +33,7 @@ func TestRolesFollowed(t *testing.T) {
 	for _, name := range names {
 		w.awaitAnswers(name, p.Members[0].Host)
 	}
+
 	changed, left := map[string][]time.Duration{}, map[string][]time.Duration{}
 	for i := range times {
 		old, next := p.Members[i%3], p.Members[(i+1)%3]
@@ -40,6 +42,7 @@ func TestRolesFollowed(t *testing.T) {
 		until := watchWritable(t, old)
 		since := watchWritable(t, next)
 		p.Switchover(t, old, next)
+
 		for how, name := range names {
 			w.awaitAnswers(name, next.Host)
 			demoted, promoted := until().last, since().first
@@ -47,6 +50,7 @@ func TestRolesFollowed(t *testing.T) {
 			left[how] = append(left[how], w.lastAnswerWith(name, old.Host).Sub(demoted))
 		}
 	}
+
 	w.stopAndVerify()
 	for how := range names {
 		harness.LogPercentiles(t, "the new primary takes writes to the last node that answers with it, by "+how, changed[how])
@@ -67,8 +71,10 @@ func watchWritable(t *testing.T, m *peertest.Member) func() writableSpan {
 	dsn := fmt.Sprintf("postgres://postgres:%s@%s/postgres?sslmode=disable", peertest.Password, net.JoinHostPort(m.Host, strconv.Itoa(m.Port)))
 	go func() {
 		defer close(done)
+
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
+
 		var conn *pgconn.PgConn
 		for ; ctx.Err() == nil; <-tick.C {
 			if conn == nil || conn.IsClosed() {
@@ -77,6 +83,7 @@ func watchWritable(t *testing.T, m *peertest.Member) func() writableSpan {
 					continue
 				}
 			}
+
 			r := conn.ExecParams(ctx, "SELECT pg_is_in_recovery()", nil, nil, nil, nil).Read()
 			if r.Err == nil && len(r.Rows) == 1 && slices.Equal(r.Rows[0][0], []byte("f")) {
 				s := *seen.Load()
@@ -86,10 +93,19 @@ func watchWritable(t *testing.T, m *peertest.Member) func() writableSpan {
 				seen.Store(&s)
 			}
 		}
+
 		if conn != nil {
 			conn.Close(context.Background())
 		}
 	}()
-	t.Cleanup(func() { cancel(); <-done })
-	return func() writableSpan { cancel(); <-done; return *seen.Load() }
+	t.Cleanup(func() {
+		cancel()
+		<-done
+	})
+
+	return func() writableSpan {
+		cancel()
+		<-done
+		return *seen.Load()
+	}
 }

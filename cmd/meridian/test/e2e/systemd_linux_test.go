@@ -35,6 +35,7 @@ func newFakeSystemd(t *testing.T) *fakeSystemd {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m := &fakeSystemd{t: t, notify: conn}
 	t.Cleanup(func() {
 		conn.Close()
@@ -59,19 +60,23 @@ func (m *fakeSystemd) start(c *harness.Cluster, p *harness.Process, listening ..
 	if err != nil {
 		m.t.Fatal(err)
 	}
+
 	if p.Log == nil {
 		if p.Log, err = os.Create(filepath.Join(c.Dir, p.Name+".log")); err != nil {
 			m.t.Fatal(err)
 		}
 	}
+
 	files := slices.Concat(listening, m.stored)
 	cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ exec "$0" serve --config "$1"`, file, p.ConfigFile)
 	cmd.ExtraFiles = files
 	cmd.Env = append(os.Environ(), "MERIDIAN_TOKEN="+harness.AdminToken, "NOTIFY_SOCKET="+m.notify.LocalAddr().String(), "LISTEN_FDS="+strconv.Itoa(len(files)))
 	cmd.Stdout, cmd.Stderr = p.Log, p.Log
+
 	if err := cmd.Start(); err != nil {
 		m.t.Fatal(err)
 	}
+
 	go func() { _ = cmd.Wait() }()
 	m.mainPID, m.ready = cmd.Process.Pid, false
 }
@@ -86,23 +91,28 @@ func (m *fakeSystemd) receiveUntil(what string, done func() bool) {
 		if err != nil {
 			m.t.Fatalf("%s: %v", what, err)
 		}
+
 		fields := map[string]string{}
 		for _, l := range strings.Split(string(text[:n]), "\n") {
 			key, value, _ := strings.Cut(l, "=")
 			fields[key] = value
 		}
+
 		if pid, err := strconv.Atoi(fields["MAINPID"]); err == nil {
 			m.mainPID = pid
 		}
+
 		m.ready = m.ready || fields["READY"] == "1"
 		if fields["FDSTOREREMOVE"] == "1" {
 			closeFiles(m.stored)
 			m.stored = nil
 		}
+
 		messages, err := unix.ParseSocketControlMessage(rights[:r])
 		if err != nil {
 			m.t.Fatal(err)
 		}
+
 		for _, c := range messages {
 			list, err := unix.ParseUnixRights(&c)
 			if err != nil {
@@ -123,6 +133,7 @@ func awaitExit(t *testing.T, pid int, trigger func()) {
 		t.Fatal(err)
 	}
 	defer unix.Close(fd)
+
 	trigger()
 	harness.Eventually(t, 30*time.Second, "the process exits", func() error {
 		if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 1000); n != 1 { // a signal may interrupt it

@@ -27,18 +27,22 @@ func TestE2ETokens(t *testing.T) {
 	if err != nil || json.Unmarshal([]byte(text), &made) != nil {
 		t.Fatalf("%s, %v", text, err)
 	}
+
 	status := func(i int, method, path string) int {
 		req, err := http.NewRequest(method, "http://"+c.Nodes[i].APIAddr+"/api/v1"+path, strings.NewReader("{}"))
 		c.Must(err)
 		req.Header.Set("Authorization", "Bearer "+made.Token)
 		req.Header.Set("Content-Type", "application/json")
+
 		res, err := http.DefaultClient.Do(req)
 		if err != nil {
 			return 0
 		}
+
 		res.Body.Close()
 		return res.StatusCode
 	}
+
 	for i := range c.Nodes {
 		for call, want := range map[string]int{"GET /regions": 200, "PUT /config": 403, "GET /tokens": 403, "POST /controls": 422} {
 			method, path, _ := strings.Cut(call, " ")
@@ -47,17 +51,20 @@ func TestE2ETokens(t *testing.T) {
 			}
 		}
 	}
+
 	if text, err := c.RunCLI(2, "token", "list"); err != nil || !strings.Contains(text, made.Id) || strings.Contains(text, made.Token) {
 		t.Errorf("%s, %v", text, err)
 	}
 	if text, err := c.RunCLI(0, "token", "revoke", made.Id, "--yes"); err != nil {
 		t.Fatalf("%s, %v", text, err)
 	}
+
 	for i := range c.Nodes {
 		if got := status(i, "GET", "/regions"); got != http.StatusUnauthorized {
 			t.Errorf("node %d: %d by a token that is revoked", i, got)
 		}
 	}
+
 	for i := range c.Nodes {
 		c.Nodes[i].Kill()
 		c.Start(i)

@@ -188,6 +188,7 @@ func (l *trafficLab) start(token string, args ...string) {
 	var out strings.Builder
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &out, 10*time.Second
 	l.Must(cmd.Start())
+
 	l.T.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		if _ = cmd.Wait(); l.T.Failed() {
@@ -204,15 +205,18 @@ func (l *trafficLab) startServer(name string) (file, text string, reload []strin
 	if m == nil {
 		l.T.Fatalf("the manual has no recipe for %s", name)
 	}
+
 	fill := strings.NewReplacer("{dir}", l.dir, "{addr}", l.addr, "{metrics}", l.metrics, "{app}", l.Regions[0].Addr, "{recipe}", m[1])
 	harness.WriteFile(l.T, m[2], "")
 	harness.WriteFile(l.T, filepath.Join(l.dir, "access.log"), "")
+
 	if name == "nginx" {
 		harness.WriteFile(l.T, config, fill.Replace(trafficNginx))
 		l.Must(os.Chmod(filepath.Dir(l.dir), 0o755)) // the workers reopen the log
 		l.start("", program, "-c", config)
 		return m[2], m[3], []string{program, "-c", config, "-s", "reload"}
 	}
+
 	harness.WriteFile(l.T, config, fill.Replace(trafficHAProxy))
 	l.start("", "sh", "-c", fmt.Sprintf("echo $$ >%s; exec %s -W -f %s >>%s/access.log", pid, program, config, l.dir))
 	return m[2], m[4], []string{"sh", "-c", "kill -USR2 $(cat " + pid + ")"}
@@ -245,6 +249,7 @@ func runKeepAliveClient(ctx context.Context, resolver, port string) {
 		return net.Dial(network, net.JoinHostPort(list[0], port))
 	}}}
 	defer client.CloseIdleConnections()
+
 	for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
 		if res, err := client.Get("http://www.example.com/"); err == nil {
 			_, _ = io.Copy(io.Discard, res.Body)

@@ -98,6 +98,7 @@ func TestE2EWindow(t *testing.T) {
 		if err := c.CallAPI(asked, http.MethodGet, "/windows", "", nil, &list); err != nil {
 			return err
 		}
+
 		for _, d := range list.Items {
 			if d.Cause == "verdict" && d.Endpoint == "endpoint/web-"+b.Name+"/a" && len(d.Nodes) == 3 && d.MaxTTL == seconds && !d.DecidedAt.IsZero() {
 				return nil

@@ -43,17 +43,20 @@ func compareUpdates(t *testing.T, c *harness.Cluster, seed uint64, rounds int) {
 	c.Must(c.CallAPI(0, http.MethodPut, "/zone-transfers/dyn", "application/json", []byte(`{"name":"dyn","zones":["dyn.test"],"key":"both"}`), nil))
 	bind.Key = &key
 	bind.Start(peertest.Zone{Name: "dyn.test", Text: updatedZone, Updates: true})
+
 	for _, tool := range []string{"nsupdate", "knsupdate"} {
 		t.Run(tool, func(t *testing.T) {
 			compareUpdateTool(t, peertest.Program(t, tool), key, bind.Addr, c.Nodes[0].DNSAddr)
 		})
 	}
+
 	random, seen := rand.New(rand.NewPCG(seed, 0)), map[string]int{}
 	for round := range rounds {
 		serial, err := bind.Serial("dyn.test")
 		c.Must(err)
 		m, node := randomUpdate(t, random, serial), c.Nodes[round%len(c.Nodes)].DNSAddr
 		u := signUpdate(t, m, key)
+
 		want, got := u.send(t, bind.Addr), u.send(t, node)
 		if seen[want]++; got != want {
 			t.Fatalf("seed %d, round %d: got %s, BIND says %s to\n%v", seed, round, got, want, m)
@@ -62,6 +65,7 @@ func compareUpdates(t *testing.T, c *harness.Cluster, seed uint64, rounds int) {
 			t.Fatalf("seed %d, round %d: %v\nafter\n%v", seed, round, err, m)
 		}
 	}
+
 	if t.Log(seen); len(seen) < 7 || seen["NOERROR"] < rounds/3 {
 		t.Errorf("the updates cover too little: %v", seen)
 	}
@@ -77,6 +81,7 @@ func checkSameZone(key peertest.Key, bind, node string) error {
 		}
 		zones[i] = strings.Join(records, "\n")
 	}
+
 	if zones[0] != zones[1] {
 		return fmt.Errorf("BIND has\n%s\nand Meridian has\n%s", zones[0], zones[1])
 	}
@@ -97,20 +102,24 @@ func randomUpdate(t *testing.T, random *rand.Rand, serial uint32) *dns.Msg {
 		case 1:
 			data = "NSEC a A"
 		}
+
 		rr, err := dns.NewRR(fmt.Sprintf("$ORIGIN dyn.test.\n%s %s %s", name, pick("60", "300"), data))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return []dns.RR{rr}
 	}
+
 	m := new(dns.Msg).SetUpdate("dyn.test.")
 	m.Compress = true
 	for random.IntN(3) == 0 {
 		[]func([]dns.RR){m.NameUsed, m.NameNotUsed, m.RRsetUsed, m.RRsetNotUsed, m.Used}[random.IntN(5)](record())
 	}
+
 	for range random.IntN(5) {
 		[]func([]dns.RR){m.Insert, m.Insert, m.Insert, m.Insert, m.Remove, m.Remove, m.RemoveRRset, m.RemoveName}[random.IntN(8)](record())
 	}
+
 	// BIND raises the serial even for a DS record that it drops, so such an update must change something else too.
 	if slices.ContainsFunc(m.Ns, func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeDS }) {
 		m.Insert([]dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: "dyn.test.", Rrtype: dns.TypeTXT}, Txt: []string{fmt.Sprint(serial)}}})
@@ -148,6 +157,7 @@ func compareUpdateTool(t *testing.T, tool string, key peertest.Key, bind, node s
 			out, _ := cmd.CombinedOutput() // the exit status is compared
 			return fmt.Sprint(cmd.ProcessState, updateResultPattern.FindAllString(string(out), -1))
 		}
+
 		harness.Eventually(t, 20*time.Second, test.script, func() error {
 			if want, got := run(bind), run(node); got != want || !strings.Contains(got, test.want) {
 				return fmt.Errorf("got %s, BIND says %s, want %s", got, want, test.want)

@@ -47,10 +47,12 @@ func newAnycastSite(t *testing.T) *anycastSite {
 	if _, ok := harness.FindProgram("dig"); !ok {
 		t.Skip("dig is not installed (Debian: apt-get install bind9-dnsutils)")
 	}
+
 	s := &anycastSite{t: t, dir: t.TempDir(), machine: harness.NewNamespace(t, "anycast"), router: harness.NewNamespace(t, "router")}
 	for addr := range anycastRoutes {
 		s.machine.AddAddress(addr, "lo")
 	}
+
 	s.machine.MustRun("ip", "link", "add", "eth0", "type", "veth", "peer", "name", "eth0", "netns", s.router.Name)
 	for _, end := range []struct {
 		ns           *harness.Namespace
@@ -106,6 +108,7 @@ func (s *anycastSite) answers(from *harness.Namespace) error {
 			return fmt.Errorf("%s responds %v: %v", addr, r, err)
 		}
 	}
+
 	return nil
 }
 

@@ -53,6 +53,7 @@ func newFaultCluster(t *testing.T, nodes int, program ...string) *faultCluster {
 		f.Nodes[i].Binary = strings.Join(program, "")
 		f.Start(i)
 	}
+
 	harness.Eventually(t, 60*time.Second, "every node votes", func() error { return f.CheckVoters(nodes) })
 	f.Must(f.CallAPI(0, http.MethodPut, "/zones/"+f.Zone, "text/dns", harness.DemoZone, nil))
 	return f
@@ -106,6 +107,7 @@ func (f *faultCluster) checkReady(i int) error {
 		return err
 	}
 	defer res.Body.Close()
+
 	text := make([]byte, 1000)
 	n, _ := res.Body.Read(text)
 	if res.StatusCode != http.StatusOK {
@@ -119,15 +121,18 @@ func (f *faultCluster) checkJournalled(i int) error {
 	req, err := http.NewRequest(http.MethodGet, "http://"+f.Nodes[i].APIAddr+"/metrics", nil)
 	f.Must(err)
 	req.Header.Set("Authorization", "Bearer "+harness.AdminToken)
+
 	res, err := f.Client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
+
 	metrics, err := io.ReadAll(res.Body)
 	if err != nil {
 		return err
 	}
+
 	index := func(name string) (v float64) {
 		_, rest, _ := strings.Cut(string(metrics), "\nmeridian_node_"+name+"_index ")
 		_, err := fmt.Sscan(rest, &v)
@@ -164,6 +169,7 @@ func (f *faultCluster) writeMany(count int, nodes ...int) {
 			}
 		})
 	}
+
 	all.Wait()
 	close(failed)
 	for err := range failed {
@@ -193,6 +199,7 @@ func (f *faultCluster) watchBank(i int) *bankWatcher {
 	all.Go(func() {
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
+
 		for {
 			select {
 			case <-over:
@@ -204,8 +211,12 @@ func (f *faultCluster) watchBank(i int) *bankWatcher {
 			_, _ = conn.Write(q) // fails while the node is down
 		}
 	})
+
 	all.Go(func() { w.receive(conn, over) })
-	w.stop = sync.OnceFunc(func() { close(over); all.Wait() })
+	w.stop = sync.OnceFunc(func() {
+		close(over)
+		all.Wait()
+	})
 	f.T.Cleanup(w.stop)
 	return w
 }
@@ -220,18 +231,22 @@ func (w *bankWatcher) receive(conn net.Conn, over <-chan struct{}) {
 			return
 		default:
 		}
+
 		m := new(dns.Msg)
 		if err != nil || m.Unpack(buf[:n]) != nil || m.Truncated { // queued queries are answered in a burst, which is rate-limited
 			continue
 		}
+
 		answer := dns.RcodeToString[m.Rcode]
 		if list := harness.AnswerAddresses(m); len(list) > 0 {
 			answer = list[0]
 		}
+
 		w.mu.Lock()
 		if _, ok := w.first[answer]; !ok {
 			w.first[answer] = time.Since(w.began)
 		}
+
 		if now := time.Now(); w.last.IsZero() {
 			w.last = now
 		} else {

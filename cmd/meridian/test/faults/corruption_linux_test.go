@@ -26,6 +26,7 @@ func (f *faultCluster) corruptFiles(i int, pattern string, edit func(b []byte) [
 	if len(files) == 0 {
 		f.T.Fatalf("%s has no %s", f.Nodes[i].Name, pattern)
 	}
+
 	for _, file := range files {
 		b, err := os.ReadFile(file)
 		f.Must(err)
@@ -56,6 +57,7 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 	w := f.watchBank(damaged)
 	f.Start(damaged)
 	f.awaitReady(damaged)
+
 	for range 20 {
 		l := f.Leader()
 		if l == damaged {
@@ -66,9 +68,11 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 		f.Start(l)
 		f.awaitReady(l)
 	}
+
 	if f.Leader() != damaged {
 		t.Fatal("the damaged node never became the leader")
 	}
+
 	fresh := (damaged + 1) % 3
 	f.Nodes[fresh].Kill()
 	f.wipeDisk(fresh)
@@ -81,6 +85,7 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 	other.assertOnly(t, "a node that is built from it", currentBankAddress)
 	out, err := f.RunCLI(damaged, "cluster", "status")
 	f.Must(err)
+
 	if strings.Contains(out, "different states") {
 		t.Errorf("the nodes do not agree:\n%s", out)
 	}
@@ -90,7 +95,10 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 func TestFaultDamagedJournal(t *testing.T) {
 	f := newFaultCluster(t, 3)
 	f.setBankAddress(0, currentBankAddress)
-	flip := func(b []byte) []byte { b[len(b)/2] ^= 1; return b }
+	flip := func(b []byte) []byte {
+		b[len(b)/2] ^= 1
+		return b
+	}
 	f.Nodes[2].Kill()
 	f.corruptFiles(2, "journal/base-*", flip)
 	w := f.watchBank(2)
@@ -98,9 +106,11 @@ func TestFaultDamagedJournal(t *testing.T) {
 	f.awaitReady(2)
 	w.awaitAnswer(t)
 	w.assertOnly(t, "the node with the damaged journal", currentBankAddress)
+
 	for _, p := range f.Nodes {
 		p.Kill()
 	}
+
 	f.corruptFiles(2, "journal/base-*", flip)
 	w = f.watchBank(2)
 	f.Start(2)
@@ -129,9 +139,11 @@ func TestFaultWrongState(t *testing.T) {
 	f.Start(diverged)
 	f.awaitReady(diverged)
 	f.setBankAddress(diverged, currentBankAddress)
+
 	for _, p := range f.Nodes { // all of them, so that the diverged node may be elected
 		p.Kill()
 	}
+
 	wrong.Header = f.journalState(diverged).Header
 	dir := filepath.Join(f.Nodes[diverged].DataDir, "journal")
 	f.Must(os.RemoveAll(dir))
@@ -142,11 +154,13 @@ func TestFaultWrongState(t *testing.T) {
 	w := f.watchBank(diverged)
 	f.Start(diverged)
 	w.awaitAnswer(t) // alone, it cannot detect the divergence
+
 	for i := range f.Nodes {
 		if i != diverged {
 			f.Start(i)
 		}
 	}
+
 	began := time.Now()
 	harness.Eventually(t, 60*time.Second, "it answers as the others do", func() error {
 		if _, ok := w.answers()[currentBankAddress]; !ok {
@@ -154,12 +168,14 @@ func TestFaultWrongState(t *testing.T) {
 		}
 		return nil
 	})
+
 	t.Logf("a wrong state was answered by for %v after the others had come back", time.Since(began).Round(time.Millisecond))
 	f.awaitReady(diverged)
 	after := f.watchBank(diverged)
 	after.awaitAnswer(t)
 	harness.Eventually(t, 60*time.Second, "all vote", func() error { return f.CheckVoters(3) })
 	after.assertOnly(t, "it", currentBankAddress)
+
 	for i := range f.Nodes {
 		out, err := f.RunCLI(i, "cluster", "status")
 		f.Must(err)

@@ -25,6 +25,7 @@ func (f *faultCluster) startClientLoad(nodes ...int) (stop func() map[int]*harne
 	for i, seed := range harness.TestRegions {
 		clients[i] = &harness.Region{ClientSubnet: seed.Client}
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	loads := map[int]*harness.QueryLoad{}
 	var running sync.WaitGroup
@@ -35,7 +36,13 @@ func (f *faultCluster) startClientLoad(nodes ...int) (stop func() map[int]*harne
 		loads[i] = a
 		running.Go(func() { a.Run(ctx, conn, clients) })
 	}
-	stop = sync.OnceValue(func() map[int]*harness.QueryLoad { cancel(); running.Wait(); return loads })
+
+	stop = sync.OnceValue(func() map[int]*harness.QueryLoad {
+		cancel()
+		running.Wait()
+		return loads
+	})
+
 	f.T.Cleanup(func() { stop() })
 	return stop
 }
@@ -49,12 +56,14 @@ func (f *faultCluster) adoptSuccessor(i int) {
 	case <-time.After(30 * time.Second):
 		f.T.Fatalf("%s has no successor", p.Name)
 	}
+
 	out, err := exec.Command("ip", "netns", "pids", p.NS.Name).Output()
 	f.Must(err)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(out)))
 	if err != nil {
 		f.T.Fatalf("%s has the processes %q", p.Name, out)
 	}
+
 	next, err := os.FindProcess(pid)
 	f.Must(err)
 	p.Cmd, p.Exited = &exec.Cmd{Process: next}, make(chan struct{})
@@ -80,9 +89,11 @@ func TestFaultRestarts(t *testing.T) {
 		harness.Eventually(t, 30*time.Second, "the node that has restarted is ready", func() error { return f.checkReady(i) })
 		t.Logf("%s: another process answers after %v", p.Name, took.Round(time.Millisecond))
 	}
+
 	p := f.Nodes[1]
 	right, err := os.ReadFile(p.ConfigFile)
 	f.Must(err)
+
 	for what, wrong := range map[string][]byte{
 		"a key that there is not":             append(bytes.Clone(right), "\nnoSuchKey: 1\n"...),
 		"an address that the machine has not": bytes.Replace(right, []byte("api: {listen: \""+p.APIAddr), []byte("api: {listen: \"192.0.2.1:8080"), 1),
@@ -90,6 +101,7 @@ func TestFaultRestarts(t *testing.T) {
 		harness.WriteFile(t, p.ConfigFile, string(wrong))
 		log := f.logSize(1)
 		f.Must(p.Cmd.Process.Signal(syscall.SIGUSR2))
+
 		harness.Eventually(t, 30*time.Second, what+": the log says that the node goes on", func() error {
 			text, err := os.ReadFile(p.Log.Name())
 			if err == nil && !strings.Contains(string(text[log:]), "level=ERROR") {
@@ -99,6 +111,7 @@ func TestFaultRestarts(t *testing.T) {
 		})
 		harness.Eventually(t, 30*time.Second, what+": the node is whole", func() error { return f.checkReady(1) })
 	}
+
 	harness.Eventually(t, 30*time.Second, "all vote", func() error { return f.CheckVoters(3) })
 	loads := stop()
 	harness.AssertNoFailedQueries(t, loads)

@@ -47,24 +47,29 @@ func TestFaultNodeDiesWhileItJoins(t *testing.T) {
 	i := f.addMachine(fmt.Sprintf("join: [%q]", f.Nodes[0].ClusterAddr))
 	w := f.watchBank(i)
 	f.Start(i)
+
 	harness.Eventually(t, 30*time.Second, "it is catching up", func() error {
 		if err := f.checkReady(i); err == nil || !strings.Contains(err.Error(), "catching up") {
 			return fmt.Errorf("it says %v", err)
 		}
 		return nil
 	})
+
 	f.Nodes[i].Kill()
 	for _, p := range f.Nodes[:3] {
 		p.Kill()
 	}
+
 	f.Start(i)
 	time.Sleep(12 * time.Second) // longer than a node with a state waits for its peers
 	if err := f.checkReady(i); err == nil || len(w.answers()) > 0 {
 		t.Errorf("it is ready (%v) and answers %v", err, w.answers())
 	}
+
 	for n := range f.Nodes[:3] {
 		f.Start(n)
 	}
+
 	harness.Eventually(t, 60*time.Second, "it is ready when the others are back", func() error { return f.checkReady(i) })
 	w.awaitAnswer(t)
 	w.assertOnly(t, "the new node", currentBankAddress)
@@ -108,12 +113,14 @@ func TestFaultNodeIsCutOff(t *testing.T) {
 	f.setBankAddress(0, currentBankAddress)
 	time.Sleep(6 * time.Second) // until it notices that it has no leader
 	f.setLink(2, true)
+
 	harness.Eventually(t, 30*time.Second, "it has the news", func() error {
 		if _, ok := w.answers()[currentBankAddress]; !ok {
 			return errors.New("not yet")
 		}
 		return nil
 	})
+
 	w.stop()
 	if list := w.answers(); len(list) != 2 {
 		t.Errorf("it answered %v; that it is at %s was over when it came back", list, secondBankAddress)
@@ -129,6 +136,7 @@ func TestFaultRollingRestart(t *testing.T) {
 		watchers = append(watchers, f.watchBank(i))
 		watchers[i].awaitAnswer(t)
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -136,6 +144,7 @@ func TestFaultRollingRestart(t *testing.T) {
 			_ = f.CallAPI(k%3, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/w%d.example.com/TXT", k), "application/json", []byte(`{"ttl":60,"records":["\"1\""]}`), nil)
 		}
 	}()
+
 	for range 2 {
 		for i, p := range f.Nodes {
 			_ = p.Cmd.Process.Signal(syscall.SIGTERM)
@@ -144,6 +153,7 @@ func TestFaultRollingRestart(t *testing.T) {
 			harness.Eventually(t, 30*time.Second, "it is ready", func() error { return f.checkReady(i) })
 		}
 	}
+
 	<-done
 	for i, w := range watchers {
 		w.assertOnly(t, f.Nodes[i].Name, currentBankAddress)
@@ -156,6 +166,7 @@ func TestFaultMachineIsOff(t *testing.T) {
 	f := newFaultCluster(t, 3)
 	f.setLink(2, false)
 	defer f.setLink(2, true)
+
 	var result struct {
 		Nodes []struct{ Node, Error string }
 	}
@@ -168,18 +179,21 @@ func TestFaultMachineIsOff(t *testing.T) {
 		}
 		return ""
 	}
+
 	harness.Eventually(t, 30*time.Second, "a write names it without asking it", func() error {
 		if why := write(); !strings.Contains(why, "no contact for") {
 			return errors.New(why)
 		}
 		return nil
 	})
+
 	var took []time.Duration
 	for range 20 {
 		began := time.Now()
 		write()
 		took = append(took, time.Since(began))
 	}
+
 	harness.LogPercentiles(t, "a write while a machine is off", took)
 	began := time.Now()
 	out, err := f.RunCLI(0, "drain", "endpoint/none/a", "--reason", "x")
@@ -197,9 +211,11 @@ func TestFaultFirstNodeLosesItsDisk(t *testing.T) {
 	<-f.Nodes[0].Exited
 	log, err := os.ReadFile(f.Nodes[0].Log.Name())
 	f.Must(err)
+
 	if !strings.Contains(string(log), "ignoring bootstrap: true") || !strings.Contains(string(log), "cluster.join") {
 		t.Errorf("it says\n%s", harness.Tail(log, 1000))
 	}
+
 	f.writeConfig(0, fmt.Sprintf("bootstrap: true, join: [%q, %q]", f.Nodes[1].ClusterAddr, f.Nodes[2].ClusterAddr))
 	w := f.watchBank(0)
 	f.Start(0)
@@ -214,6 +230,7 @@ func TestFaultRemovedNodeComesBack(t *testing.T) {
 	f := newFaultCluster(t, 4)
 	f.setBankAddress(0, firstBankAddress)
 	f.Nodes[3].Kill()
+
 	harness.Eventually(t, 30*time.Second, "it can be removed", func() error {
 		out, err := f.RunCLI(0, "cluster", "remove", "ns4", "--yes")
 		if err != nil {
@@ -221,6 +238,7 @@ func TestFaultRemovedNodeComesBack(t *testing.T) {
 		}
 		return nil
 	})
+
 	f.setBankAddress(0, currentBankAddress)
 	w := f.watchBank(3)
 	for _, when := range []string{"when it comes back", "after another start, with nobody to tell it"} {
@@ -231,18 +249,22 @@ func TestFaultRemovedNodeComesBack(t *testing.T) {
 			}
 			return nil
 		})
+
 		f.Nodes[3].Kill()
 		for _, p := range f.Nodes[:3] {
 			p.Kill()
 		}
 	}
+
 	w.stop()
 	if list := w.answers(); len(list) > 0 {
 		t.Errorf("it answered %v", list)
 	}
+
 	for i := range f.Nodes[:3] {
 		f.Start(i)
 	}
+
 	f.wipeDisk(3)
 	w = f.watchBank(3)
 	f.Start(3)

@@ -85,6 +85,7 @@ func (f *faultCluster) forceLogCompaction() {
 		text := fmt.Sprintf("$ORIGIN large.example.\n$TTL 60\n@ IN SOA ns1.example.net. h.example.net. %d 3600 600 86400 60\n@ IN NS ns1.example.net.\n%s", n+1, withUniqueOwners(large))
 		f.Must(f.CallAPI(n%3, http.MethodPut, "/zones/large.example", "text/dns", []byte(text), nil))
 	}
+
 	harness.Eventually(f.T, 4*time.Minute, "every member has a raft snapshot", func() error {
 		for _, p := range f.Nodes {
 			if len(raftSnapshots(p)) == 0 {

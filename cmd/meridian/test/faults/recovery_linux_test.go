@@ -64,6 +64,7 @@ func (f *faultCluster) replayTranscript(i int, transcript string) {
 	f.Must(os.Symlink(f.Nodes[i].ConfigFile, filepath.Join(dir, "node.yaml")))
 	cmd := f.Nodes[i].NS.Command("script", "-qec", "PATH=.:$PATH "+command, "/dev/null") // provides a terminal
 	cmd.Dir, cmd.Stdin = dir, strings.NewReader("y\n")
+
 	out, err := cmd.CombinedOutput()
 	if err != nil || !strings.Contains(maskNumbers(string(out)), maskNumbers(strings.ReplaceAll(shown, "[y/N] y\n", "[y/N] \n"))) {
 		f.T.Fatalf("$ %s\n%s%v; the page shows\n%s", command, out, err, shown)
@@ -122,14 +123,17 @@ func TestFaultAllMachinesMove(t *testing.T) {
 	f := newFaultCluster(t, 3)
 	f.steerBankTo(currentBankAddress)
 	f.writeMany(100, 0, 1, 2)
+
 	was := f.Nodes
 	for _, p := range was {
 		terminate(p)
 	}
+
 	var ports []string
 	for range was {
 		ports = append(ports, f.Nodes[f.addMachine("")].ClusterAddr)
 	}
+
 	f.Nodes = f.Nodes[len(was):]
 	var watchers []*bankWatcher
 	for i, p := range f.Nodes {
@@ -137,18 +141,22 @@ func TestFaultAllMachinesMove(t *testing.T) {
 		f.writeConfig(i, fmt.Sprintf("join: [%s]", strings.Join(ports, ", ")))
 		watchers = append(watchers, f.watchBank(i))
 	}
+
 	began := time.Now()
 	for i := range f.Nodes {
 		f.Start(i)
 	}
+
 	harness.Eventually(t, 60*time.Second, "all vote", func() error { return f.CheckVoters(len(was)) })
 	harness.Eventually(t, 60*time.Second, "it takes writes", func() error {
 		return f.CallAPI(0, http.MethodPut, "/zones/example.com/rrsets/kept.example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"2\""]}`), nil)
 	})
 	t.Logf("writes after %v", time.Since(began).Round(time.Millisecond))
+
 	for i := range f.Nodes {
 		harness.Eventually(t, 60*time.Second, "all are ready", func() error { return f.checkReady(i) })
 	}
+
 	t.Logf("all are ready after %v", time.Since(began).Round(time.Millisecond))
 	f.writeMany(100, 0, 1, 2)
 	for i, w := range watchers {

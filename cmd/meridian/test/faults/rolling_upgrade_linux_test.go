@@ -26,6 +26,7 @@ func upgradeCommands(t *testing.T) (reload, restart, finish []string) {
 	for _, m := range regexp.MustCompile("(?ms)^```\n(.*?)^```").FindAllStringSubmatch(section, -1) {
 		fences = append(fences, strings.Split(strings.TrimSpace(m[1]), "\n"))
 	}
+
 	if len(fences) != 3 {
 		t.Fatalf("the page has %d fences for an upgrade", len(fences))
 	}
@@ -41,6 +42,7 @@ func (f *faultCluster) prepareMachine(i int, program string) {
 	for _, dir := range []string{"usr/local/bin", "etc/systemd/system", "bin", "deploy/systemd"} {
 		f.Must(os.MkdirAll(filepath.Join(p.WorkDir, dir), 0o755))
 	}
+
 	built, err := harness.Binary()
 	f.Must(err)
 	unit, err := filepath.Abs(filepath.Join(harness.Root, "deploy/systemd/meridian.service"))
@@ -58,6 +60,7 @@ func (f *faultCluster) install(i int, program string) {
 	in, err := os.Open(program)
 	f.Must(err)
 	defer in.Close()
+
 	f.Must(errors.Join(os.RemoveAll(p.Binary)))
 	out, err := os.OpenFile(p.Binary, os.O_CREATE|os.O_WRONLY, 0o755)
 	f.Must(err)
@@ -135,6 +138,7 @@ func testRollingUpgrade(t *testing.T, old string) {
 		traffic()
 		awaitConverged(i)
 		harness.AssertNoFailedQueries(t, rest())
+
 		if a := its()[i]; a.Empty+a.Failed > 0 || a.Total == a.Lost {
 			t.Errorf("%s, %s: of %d questions %d were answered empty, and %d with an error", a.Node, what, a.Total, a.Empty, a.Failed)
 		} else {
@@ -210,6 +214,7 @@ func (f *faultCluster) checkSameState(i int) error {
 	if err != nil {
 		return err
 	}
+
 	for _, m := range st.Members {
 		if m.Hash == "" || m.Hash != st.Members[0].Hash {
 			return fmt.Errorf("states differ: %+v", st.Members)

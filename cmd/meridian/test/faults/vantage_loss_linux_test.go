@@ -27,6 +27,7 @@ func (f *faultCluster) startRegions(more string) (endpoints []net.Listener) {
 		if i > 0 {
 			how = fmt.Sprintf("join: [%q]", f.Nodes[0].ClusterAddr)
 		}
+
 		f.addMachine(how)
 		f.appendConfig(i, "region: "+r.Name+"\n"+more)
 		f.Nodes[i].NS.AddAddress(endpointOf(i), "lo")
@@ -36,6 +37,7 @@ func (f *faultCluster) startRegions(more string) (endpoints []net.Listener) {
 		fmt.Fprintf(&steer, "        - {pool: %s}\n", r.Name)
 		f.Start(i)
 	}
+
 	harness.Eventually(f.T, 60*time.Second, "every node votes", func() error { return f.CheckVoters(3) })
 	f.Must(f.CallAPI(0, http.MethodPut, "/zones/"+f.Zone, "text/dns", harness.DemoZone, nil))
 	text := "regions:\n" + regions.String() + "monitors:\n  - {name: web, tcp: {port: 80}, " + harness.FastMonitor + "}\npools:\n" + pools.String() +
@@ -64,6 +66,7 @@ func acceptAndClose(t *testing.T, ns *harness.Namespace, addr string) net.Listen
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
+
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -83,6 +86,7 @@ func (f *faultCluster) checkLocalAnswer(i, region int, want string) error {
 		return err
 	}
 	defer conn.Close()
+
 	m, _, err := (&dns.Client{Timeout: 2 * time.Second}).ExchangeWithConn(harness.WWWQuery(harness.TestRegions[region].Client), &dns.Conn{Conn: conn})
 	if err != nil {
 		return err
@@ -120,17 +124,20 @@ func TestFaultDeadAgents(t *testing.T) {
 		f.Start(i)
 		agents = append(agents, i)
 	}
+
 	f.Must(f.checkLocalAnswer(0, 0, endpointOf(0)))
 	harness.Eventually(t, 30*time.Second, "six vantages vote", func() error { return f.checkClusterCheck(0, 1, "can lose 2 more vantages") })
 	for _, i := range agents {
 		f.Nodes[i].Kill()
 	}
+
 	began := time.Now()
 	harness.Eventually(t, 30*time.Second, "an alarm reports that nothing fails over", func() error { return f.checkClusterCheck(1, 2, "critical: too few vantages vote on health") })
 	endpoints[0].Close()
 	for i := range harness.TestRegions {
 		harness.Eventually(t, 100*time.Second, "the region leaves the answers", func() error { return f.checkLocalAnswer(i, 0, endpointOf(1)) })
 	}
+
 	t.Logf("the region left the answers %v after the agents died", time.Since(began).Round(time.Second))
 	harness.Eventually(t, 30*time.Second, "the agents are absent", func() error {
 		return f.checkClusterCheck(1, 1, "are absent (no probe results for over a minute): other nodes and agents have taken over")

@@ -27,19 +27,23 @@ func (e *HTTPError) Error() string { return fmt.Sprintf("status %d: %s", e.Statu
 func (c *Cluster) CallAPI(i int, method, path, media string, body []byte, into any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.Nodes[i].APIAddr+"/api/v1"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+AdminToken)
 	if media != "" {
 		req.Header.Set("Content-Type", media)
 	}
+
 	res, err := c.Client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
+
 	b, err := io.ReadAll(res.Body)
 	if err != nil {
 		return err
@@ -50,6 +54,7 @@ func (c *Cluster) CallAPI(i int, method, path, media string, body []byte, into a
 	if into == nil {
 		return nil
 	}
+
 	return json.Unmarshal(b, into)
 }
 
@@ -114,6 +119,7 @@ func (c *Cluster) Events(i int) <-chan Event {
 	go func() {
 		defer close(out)
 		defer res.Body.Close()
+
 		lines := bufio.NewScanner(res.Body)
 		lines.Buffer(nil, 1<<20)
 		for lines.Scan() {
@@ -138,6 +144,7 @@ func HTTPGet(t *testing.T, url string) string {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	b, err := io.ReadAll(res.Body)
 	if err != nil || res.StatusCode != http.StatusOK {
 		t.Fatal(res.Status, err)

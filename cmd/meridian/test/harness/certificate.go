@@ -19,6 +19,7 @@ func (c *Cluster) WriteSelfSignedCert(hosts ...string) (certFile, keyFile string
 	c.T.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	c.Must(err)
+
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), IsCA: true, BasicConstraintsValid: true,
@@ -30,6 +31,7 @@ func (c *Cluster) WriteSelfSignedCert(hosts ...string) (certFile, keyFile string
 			template.DNSNames = append(template.DNSNames, h)
 		}
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	c.Must(err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)

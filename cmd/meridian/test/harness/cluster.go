@@ -42,6 +42,7 @@ func NewCluster(t *testing.T) *Cluster {
 		r.Heal(t)
 		t.Cleanup(r.stop)
 	}
+
 	for i := range c.Nodes {
 		p := &Process{Name: TestRegions[i].Name, DNSAddr: FreeAddr(t, "127.0.0.1"), APIAddr: FreeAddr(t, "127.0.0.1"), ClusterAddr: FreeAddr(t, "127.0.0.1")}
 		p.DataDir = filepath.Join(c.Dir, p.Name)
@@ -49,6 +50,7 @@ func NewCluster(t *testing.T) *Cluster {
 		if i > 0 {
 			how = fmt.Sprintf("join: [%q]", c.Nodes[0].ClusterAddr)
 		}
+
 		text := fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q]}\napi: {listen: %q}\ncluster: {listen: %q, %s}\nprobing: {allow: [\"127.0.0.0/8\"]}\n",
 			p.Name, p.Name, p.DataDir, p.DNSAddr, p.APIAddr, p.ClusterAddr, how)
 		p.ConfigFile = filepath.Join(c.Dir, p.Name+".yaml")
@@ -80,11 +82,13 @@ func (c *Cluster) Start(i int) {
 	if err != nil {
 		c.T.Fatal(err)
 	}
+
 	if p.Log == nil {
 		if p.Log, err = os.Create(filepath.Join(c.Dir, p.Name+".log")); err != nil {
 			c.T.Fatal(err)
 		}
 	}
+
 	p.Cmd = p.NS.Command(file, "serve", "--config", p.ConfigFile)
 	p.Cmd.Dir = p.WorkDir
 	p.Cmd.Env = append(append(os.Environ(), "MERIDIAN_TOKEN="+AdminToken), p.Env...)
@@ -92,8 +96,12 @@ func (c *Cluster) Start(i int) {
 	if err := p.Cmd.Start(); err != nil {
 		c.T.Fatal(err)
 	}
+
 	p.Exited = make(chan struct{})
-	go func(cmd *exec.Cmd, done chan struct{}) { _ = cmd.Wait(); close(done) }(p.Cmd, p.Exited)
+	go func(cmd *exec.Cmd, done chan struct{}) {
+		_ = cmd.Wait()
+		close(done)
+	}(p.Cmd, p.Exited)
 }
 
 // KillAll kills the nodes, and prints their logs if the test has failed.
@@ -114,9 +122,11 @@ func (c *Cluster) StartAndConfigure(monitor string, ttl int) {
 	for i := range c.Nodes {
 		c.Start(i)
 	}
+
 	Eventually(c.T, 60*time.Second, "three voters", func() error { return c.CheckVoters(3) })
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", DemoZone, nil))
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.DefaultConfig(monitor, ttl)), nil))
+
 	Eventually(c.T, 60*time.Second, "every region's clients get their region at every node", func() error {
 		for i := range c.Nodes {
 			for _, r := range c.Regions {
@@ -129,6 +139,7 @@ func (c *Cluster) StartAndConfigure(monitor string, ttl int) {
 				}
 			}
 		}
+
 		return nil
 	})
 	Eventually(c.T, 60*time.Second, "every endpoint is up by the cluster's verdict", c.CheckHealthy)
@@ -139,6 +150,7 @@ func StartSingleNode(t *testing.T) *Cluster {
 	t.Helper()
 	c := NewCluster(t)
 	c.Start(0)
+
 	Eventually(t, 60*time.Second, "a node that leads itself", func() error {
 		st, err := c.Status(0)
 		if err == nil && st.Leader == "" {

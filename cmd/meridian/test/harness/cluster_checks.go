@@ -11,12 +11,14 @@ func (c *Cluster) CheckVoters(want int) error {
 	if err != nil {
 		return err
 	}
+
 	voters := 0
 	for _, m := range st.Members {
 		if m.Voter {
 			voters++
 		}
 	}
+
 	if voters != want || st.Leader == "" {
 		return fmt.Errorf("%d voters, leader %q", voters, st.Leader)
 	}
@@ -38,12 +40,14 @@ func (c *Cluster) CheckEndpointsUp(endpoints int) error {
 		if len(h.Items) != endpoints {
 			return fmt.Errorf("node %d knows %d endpoints", i, len(h.Items))
 		}
+
 		for _, e := range h.Items {
 			if e.Measured != "up" {
 				return fmt.Errorf("node %d holds %s to be %s", i, e.Endpoint, e.Measured)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -52,6 +56,7 @@ func (c *Cluster) CheckUnanimouslyUp() error {
 	if err := c.CheckHealthy(); err != nil {
 		return err
 	}
+
 	for i := range c.Nodes {
 		var h struct {
 			Items []struct {
@@ -67,6 +72,7 @@ func (c *Cluster) CheckUnanimouslyUp() error {
 		if err := c.CallAPI(i, http.MethodGet, "/health", "", nil, &h); err != nil {
 			return err
 		}
+
 		for _, e := range h.Items {
 			see := 0
 			for _, r := range e.Checks[0].Reports {
@@ -79,5 +85,6 @@ func (c *Cluster) CheckUnanimouslyUp() error {
 			}
 		}
 	}
+
 	return nil
 }

@@ -53,6 +53,7 @@ func PackQuery(t *testing.T, name string, typ uint16, edns bool) []byte {
 	if edns {
 		q.SetEdns0(1232, false)
 	}
+
 	b, err := q.Pack()
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
@@ -95,6 +96,7 @@ func ExchangeAllTCP(addr string, packets [][]byte) ([][]byte, error) {
 		return nil, err
 	}
 	defer conn.Close()
+
 	out := make([][]byte, len(packets))
 	for start := 0; start < len(packets); start += QueryWindow {
 		n := min(QueryWindow, len(packets)-start)
@@ -105,9 +107,11 @@ func ExchangeAllTCP(addr string, packets [][]byte) ([][]byte, error) {
 			be.BigEndian.PutUint16(p, uint16(start+i))
 			all = append(be.BigEndian.AppendUint16(all, uint16(len(p))), p...)
 		}
+
 		if _, err := conn.Write(all); err != nil {
 			return nil, err
 		}
+
 		c := &dns.Conn{Conn: conn}
 		for range n {
 			m, err := c.ReadMsgHeader(nil)
@@ -117,5 +121,6 @@ func ExchangeAllTCP(addr string, packets [][]byte) ([][]byte, error) {
 			out[int(be.BigEndian.Uint16(m)-uint16(start))+start] = m
 		}
 	}
+
 	return out, nil
 }

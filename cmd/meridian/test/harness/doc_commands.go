@@ -62,6 +62,7 @@ func DocCommands(file, text string) []DocCommand {
 			continued = (isCommand || continued) && strings.HasSuffix(l, `\`)
 		}
 	}
+
 	return list
 }
 
@@ -71,6 +72,7 @@ func DocShell(ctx context.Context, dir, script string, env ...string) (*exec.Cmd
 	if err != nil {
 		return nil, err
 	}
+
 	cmd := exec.CommandContext(ctx, "sh", "-c", script)
 	cmd.Dir = dir
 	cmd.Env = slices.Concat(os.Environ(), env, []string{
@@ -106,6 +108,7 @@ func (d DocCommand) Check(t *testing.T, s DocSession, dir string) (printed []str
 	if readOnlyCommand.MatchString(d.Command) {
 		timeout = time.Minute
 	}
+
 	tries := 0
 	err = Poll(timeout, func() (err error) {
 		printed, err = d.RunOnce(t, s[tries%len(s)], dir)
@@ -122,10 +125,12 @@ func (d DocCommand) Check(t *testing.T, s DocSession, dir string) (printed []str
 func (d DocCommand) RunOnce(t *testing.T, env []string, dir string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
+
 	cmd, err := DocShell(ctx, dir, d.Command, env...)
 	if err != nil {
 		return nil, err
 	}
+
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		return nil, err
@@ -133,6 +138,7 @@ func (d DocCommand) RunOnce(t *testing.T, env []string, dir string) ([]string, e
 	if got := cmd.ProcessState.ExitCode(); got != d.exit {
 		return nil, fmt.Errorf("exit code %d, want %d\n%s", got, d.exit, out)
 	}
+
 	lines := strings.Split(strings.TrimRight(strings.ReplaceAll(string(out), dir, "~"), "\n"), "\n")
 	return slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "warning: ") }), nil
 }
@@ -163,6 +169,7 @@ func sampleDrift(sample, printed []string) error {
 	for _, l := range printed {
 		found[maskSample(l)] = true
 	}
+
 	for _, l := range sample {
 		if !found[maskSample(l)] {
 			return fmt.Errorf("the sample shows %q; rerun with -update if this output is right:\n%s", l, strings.Join(printed, "\n"))
@@ -184,6 +191,7 @@ func withSamples(text string, commands []DocCommand, printed [][]string) string 
 		}
 		lines = slices.Replace(lines, d.end, d.end+n, sample...)
 	}
+
 	return strings.Join(lines, "\n")
 }
 
@@ -205,6 +213,7 @@ func (s DocSession) RunCommands(t *testing.T, dir, file, text string) (ran int) 
 			t.Errorf("%s: $ %s\n%v", d.Position, d.Command, err)
 		}
 	}
+
 	if updated := withSamples(text, commands, printed); *updateSamples && updated != text {
 		if err := os.WriteFile(file, []byte(updated), 0o644); err != nil {
 			t.Fatal(err)

@@ -17,6 +17,7 @@ func DocFiles(t *testing.T) map[string]string {
 	if err != nil || len(files) == 0 {
 		t.Fatal("no documentation was found", err)
 	}
+
 	recipes, _ := filepath.Glob(filepath.Join(Root, "docs", "recipes", "*.md"))
 	for _, f := range append(append(files, recipes...), filepath.Join(Root, "README.md")) {
 		b, err := os.ReadFile(f)
@@ -52,6 +53,7 @@ func PageDir(t *testing.T, text string) string {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -66,6 +68,7 @@ func FirstColumn(t *testing.T, page, heading string) (names []string) {
 			names = append(names, m[1])
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }

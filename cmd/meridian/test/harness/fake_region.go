@@ -30,12 +30,15 @@ func (r *Region) Host() string {
 // Heal starts the region's HTTP server.
 func (r *Region) Heal(t *testing.T) {
 	t.Helper()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.resetListener != nil {
 		r.resetListener.Close()
 		r.resetListener = nil
 	}
+
 	l := r.listen(t)
 	r.server = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != "/healthz" {
@@ -51,12 +54,15 @@ func (r *Region) Heal(t *testing.T) {
 // Fail stops the region's HTTP server. New connections are accepted, recorded and reset.
 func (r *Region) Fail(t *testing.T) {
 	t.Helper()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.server.Close()
 	r.resets = nil
 	l := r.listen(t)
 	r.resetListener = l
+
 	go func() {
 		for {
 			conn, err := l.Accept()

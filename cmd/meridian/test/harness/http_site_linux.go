@@ -22,6 +22,7 @@ func (s *Site) Serve(t *testing.T, ns *Namespace) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.hits = map[string]Hit{}
 	server := &http.Server{Handler: http.HandlerFunc(func(rw http.ResponseWriter, req *http.Request) {
 		now := time.Now()
@@ -34,6 +35,7 @@ func (s *Site) Serve(t *testing.T, ns *Namespace) {
 			rw.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})}
+
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { server.Close() })
 }

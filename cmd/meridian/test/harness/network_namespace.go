@@ -30,12 +30,14 @@ func NewNamespace(t *testing.T, name string, addrs ...string) *Namespace {
 	if _, err := exec.LookPath("ip"); err != nil {
 		t.Skip("ip is not installed (Debian: apt-get install iproute2)")
 	}
+
 	removeStaleNamespaces()
 	n := &Namespace{t, fmt.Sprintf("meridian-%d-%s", os.Getpid(), name)}
 	if out, err := exec.Command("ip", "netns", "add", n.Name).CombinedOutput(); err != nil {
 		t.Skipf("no network namespace can be made: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = exec.Command("ip", "netns", "delete", n.Name).Run() })
+
 	n.MustRun("ip", "link", "set", "lo", "up")
 	for _, a := range addrs {
 		n.AddAddress(a, "lo")
@@ -52,6 +54,7 @@ func removeStaleNamespaces() {
 		if err != nil || syscall.Kill(pid, 0) == nil {
 			continue
 		}
+
 		out, _ := exec.Command("ip", "netns", "pids", name).Output()
 		for p := range strings.FieldsSeq(string(out)) {
 			if pid, err := strconv.Atoi(p); err == nil {
@@ -124,10 +127,12 @@ func (n *Namespace) Start(env []string, args ...string) {
 	if err != nil {
 		n.t.Fatal(err)
 	}
+
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), log, log
 	if err := cmd.Start(); err != nil {
 		n.t.Fatal(err)
 	}
+
 	n.t.Cleanup(func() {
 		StopProcess(cmd)
 		log.Close()

@@ -18,31 +18,41 @@ func (n *Namespace) enter(fn func() error) error {
 		return err
 	}
 	defer here.Close()
+
 	there, err := os.Open(filepath.Join(NamespaceDir, n.Name))
 	if err != nil {
 		return err
 	}
 	defer there.Close()
+
 	if err := unix.Setns(int(there.Fd()), unix.CLONE_NEWNET); err != nil {
 		return err
 	}
+
 	err = fn()
 	if back := unix.Setns(int(here.Fd()), unix.CLONE_NEWNET); back != nil {
 		return back // the thread stays locked, and so ends with the goroutine
 	}
+
 	runtime.UnlockOSThread()
 	return err
 }
 
 // Dial connects to addr from inside the namespace.
 func (n *Namespace) Dial(network, addr string) (conn net.Conn, err error) {
-	err = n.enter(func() error { conn, err = net.Dial(network, addr); return err })
+	err = n.enter(func() error {
+		conn, err = net.Dial(network, addr)
+		return err
+	})
 	return conn, err
 }
 
 // Listen opens a TCP listener inside the namespace.
 func (n *Namespace) Listen(addr string) (l net.Listener, err error) {
-	err = n.enter(func() error { l, err = net.Listen("tcp", addr); return err })
+	err = n.enter(func() error {
+		l, err = net.Listen("tcp", addr)
+		return err
+	})
 	return l, err
 }
 

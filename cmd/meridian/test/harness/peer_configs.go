@@ -28,6 +28,7 @@ func NSDConfig(dir, host, port string, zones []ZoneText) string {
 remote-control:
   control-enable: no
 `, host, port, dir, dir+"/pid", dir+"/xfrd", dir, dir+"/list")
+
 	for _, z := range zones {
 		fmt.Fprintf(&b, "zone:\n  name: %q\n  zonefile: %q\n", z.Name, ZoneFile(dir, z))
 	}
@@ -41,6 +42,7 @@ func UnboundConfig(dir, host, port string, servers []string) string {
 		h, n, _ := net.SplitHostPort(s)
 		fmt.Fprintf(&stubs, "  stub-addr: %s@%s\n", h, n)
 	}
+
 	return fmt.Sprintf(`server:
   interface: %s
   port: %s

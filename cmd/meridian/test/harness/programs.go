@@ -38,6 +38,7 @@ func StartDNSServer(t *testing.T, name, addr, ready string, cmd *exec.Cmd) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -34,6 +34,7 @@ func (c *Cluster) StartLoad(nodes ...int) (stop func() map[int]*QueryLoad) {
 	ctx, cancel := context.WithCancel(context.Background())
 	loads := map[int]*QueryLoad{}
 	c.Loads = loads
+
 	var running sync.WaitGroup
 	for _, i := range nodes {
 		a := NewQueryLoad(c.Nodes[i].Name)
@@ -42,6 +43,7 @@ func (c *Cluster) StartLoad(nodes ...int) (stop func() map[int]*QueryLoad) {
 		c.Must(err)
 		running.Go(func() { a.Run(ctx, conn, c.Regions) })
 	}
+
 	Eventually(c.T, 30*time.Second, "every region is answered", func() error {
 		for _, a := range loads {
 			for _, r := range c.Regions {
@@ -52,11 +54,16 @@ func (c *Cluster) StartLoad(nodes ...int) (stop func() map[int]*QueryLoad) {
 		}
 		return nil
 	})
+
 	var once sync.Once
 	stop = func() map[int]*QueryLoad {
-		once.Do(func() { cancel(); running.Wait() })
+		once.Do(func() {
+			cancel()
+			running.Wait()
+		})
 		return loads
 	}
+
 	c.T.Cleanup(func() { stop() })
 	return stop
 }
@@ -67,6 +74,7 @@ func (l *QueryLoad) Run(ctx context.Context, conn net.Conn, regions [3]*Region) 
 	for i, r := range regions {
 		packed[i], _ = WWWQuery(r.ClientSubnet).Pack()
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -74,33 +82,41 @@ func (l *QueryLoad) Run(ctx context.Context, conn net.Conn, regions [3]*Region) 
 	}()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
+
 	for id := uint16(0); ; id++ {
 		select {
 		case <-ctx.Done():
 			_ = conn.SetReadDeadline(time.Now().Add(2 * time.Second))
+
 			l.mu.Lock()
 			waiting := len(l.sent)
 			l.mu.Unlock()
 			if waiting == 0 {
 				_ = conn.SetReadDeadline(time.Now())
 			}
+
 			<-done
 			conn.Close()
+
 			l.mu.Lock()
 			l.Lost += len(l.sent)
 			l.mu.Unlock()
 			return
 		case <-tick.C:
 		}
+
 		p := packed[int(id)%len(packed)]
 		p[0], p[1] = byte(id>>8), byte(id)
+
 		l.mu.Lock()
 		if _, still := l.sent[id]; still {
 			l.Lost++ // unanswered since the IDs last wrapped around
 		}
+
 		l.sent[id] = time.Now()
 		l.Total++
 		l.mu.Unlock()
+
 		if _, err := conn.Write(p); err != nil {
 			l.recordError(err)
 		}
@@ -129,12 +145,15 @@ func (l *QueryLoad) receive(conn net.Conn) {
 			l.recordError(err)
 			continue
 		}
+
 		var m dns.Msg
 		if err := m.Unpack(buf[:n]); err != nil {
 			l.recordError(err)
 			continue
 		}
+
 		now := time.Now()
+
 		l.mu.Lock()
 		delete(l.sent, m.Id)
 		list := AnswerAddresses(&m)
@@ -144,6 +163,7 @@ func (l *QueryLoad) receive(conn net.Conn) {
 		case len(list) == 0:
 			l.Empty++
 		}
+
 		for _, addr := range list {
 			l.last[addr] = now
 		}
@@ -184,6 +204,7 @@ func AwaitDeparture(t *testing.T, loads map[int]*QueryLoad, addr string, quiet, 
 				last = s
 			}
 		}
+
 		if time.Since(last) < quiet {
 			return errors.New("it is still answered")
 		}

@@ -24,6 +24,7 @@ func findRoot() string {
 	if err != nil {
 		panic(err)
 	}
+
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return dir

@@ -21,10 +21,12 @@ func (c *Cluster) DefaultConfig(monitor string, ttl int) string {
 	for _, r := range c.Regions {
 		fmt.Fprintf(&b, "  - {name: %s, place: {iata: %s}}\n", r.Name, r.IATA)
 	}
+
 	fmt.Fprintf(&b, "monitors:\n  - {name: web, http: {port: %s, path: /healthz}, %s}\npools:\n", port, monitor)
 	for _, r := range c.Regions {
 		fmt.Fprintf(&b, "  - {name: web-%s, region: %s, monitor: web, endpoints: [{name: a, address: %s}]}\n", r.Name, r.Name, r.Host())
 	}
+
 	fmt.Fprintf(&b, "services:\n  - name: www.example.com\n    ttl: %d\n    steer:\n      nearest:\n", ttl)
 	for _, r := range c.Regions {
 		fmt.Fprintf(&b, "        - {pool: web-%s}\n", r.Name)
@@ -38,12 +40,14 @@ func (c *Cluster) SampleConfig(monitor string) string {
 	addresses := []string{"192.0.2.10", "198.51.100.10", "203.0.113.10"}
 	providers := []string{"aws, azs: [a, b]", "gcp", "azure"}
 	_, port, _ := net.SplitHostPort(c.Regions[0].Addr)
+
 	var regions, pools, steer strings.Builder
 	for i, r := range c.Regions {
 		fmt.Fprintf(&regions, "  - {name: %s, place: {iata: %s}, provider: %s}\n", r.Name, r.IATA, providers[i])
 		fmt.Fprintf(&pools, "  - {name: web-%s, region: %s, monitor: web, endpoints: [{name: a, address: %s, probe: {address: %s}}]}\n", r.Name, r.Name, addresses[i], r.Host())
 		fmt.Fprintf(&steer, "        - {pool: web-%s}\n", r.Name)
 	}
+
 	return "regions:\n" + regions.String() +
 		"monitors:\n  - {name: web, http: {port: " + port + ", path: /healthz}, " + monitor + "}\n" +
 		"pools:\n" + pools.String() + "services:\n  - name: www.example.com\n    ttl: 30\n    steer:\n      nearest:\n" + steer.String()

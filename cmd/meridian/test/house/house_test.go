@@ -32,10 +32,12 @@ func listPackages(t *testing.T) []listedPackage {
 	t.Helper()
 	cmd := exec.Command("go", "list", "-json=ImportPath,Doc,Dir,Imports", "./...")
 	cmd.Dir = root
+
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var list []listedPackage
 	for d := json.NewDecoder(strings.NewReader(string(out))); ; {
 		var p listedPackage
@@ -223,6 +225,7 @@ func TestHouseImports(t *testing.T) {
 		if slices.Contains(allowed, "policy") {
 			allowed = slices.Concat(allowed, policyLeaves)
 		}
+
 		for _, i := range p.Imports {
 			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/message" && !slices.Contains(allowed, own) {
 				t.Errorf("%s must not import %s", p.path(), own)
@@ -230,6 +233,7 @@ func TestHouseImports(t *testing.T) {
 			if strings.HasPrefix(i, module+testTree) && !strings.HasPrefix(p.path(), testTree) {
 				t.Errorf("%s must not import the test package %s", p.path(), i)
 			}
+
 			for _, b := range bannedImports {
 				if regexp.MustCompile(b.packages).MatchString(p.path()) && regexp.MustCompile(b.imports).MatchString(i) {
 					t.Errorf("%s must not import %s: %s", p.path(), i, b.why)
@@ -247,6 +251,7 @@ func TestHouseDependencies(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for dep := range strings.FieldsSeq(string(out)) {
 			if own, ok := strings.CutPrefix(dep, module); ok && regexp.MustCompile(a.others).MatchString(own) {
 				t.Errorf("%s must not depend on %s: %s", a.pkg, own, a.why)
@@ -277,10 +282,12 @@ func TestHouseClocks(t *testing.T) {
 		if !regexp.MustCompile(`^(` + policyModel + `|policy/(health|steer|safety|geo|backup|change|snapshot|document|zonefile))$`).MatchString(p.path()) {
 			continue
 		}
+
 		files, err := filepath.Glob(filepath.Join(p.Dir, "*.go"))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, f := range files {
 			text, err := os.ReadFile(f)
 			if err != nil {
@@ -309,6 +316,7 @@ func TestHouseTopLevel(t *testing.T) {
 	if err != nil {
 		t.Skip("not a git checkout")
 	}
+
 	for _, f := range strings.Fields(string(out)) {
 		top, _, _ := strings.Cut(f, "/")
 		if !slices.Contains(allowed, top) {

@@ -79,16 +79,19 @@ func (s *apiServer) call(method, path, body string, into any) error {
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+kubeToken)
 	if method == http.MethodPatch {
 		req.Header.Set("Content-Type", "application/apply-patch+yaml")
 		req.URL.RawQuery = "fieldManager=test&force=true"
 	}
+
 	res, err := s.client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
+
 	text, err := io.ReadAll(res.Body)
 	switch {
 	case err == nil && res.StatusCode >= http.StatusMultipleChoices:

@@ -35,6 +35,7 @@ func (s *apiServer) routes(t *testing.T, namespace string) string {
 		Port, ContainerPort        int
 	}
 	var service struct{ Spec struct{ Ports []port } }
+
 	var set struct {
 		Spec struct {
 			Template struct {
@@ -42,12 +43,14 @@ func (s *apiServer) routes(t *testing.T, namespace string) string {
 			}
 		}
 	}
+
 	s.mustCall(http.MethodGet, "/api/v1/namespaces/"+namespace+"/services/meridian-dns", "", &service)
 	s.mustCall(http.MethodGet, "/apis/apps/v1/namespaces/"+namespace+"/statefulsets/meridian", "", &set)
 	containers := set.Spec.Template.Spec.Containers
 	if len(containers) != 1 {
 		t.Fatalf("the pods have %d containers", len(containers))
 	}
+
 	var routes []string
 	for _, from := range service.Spec.Ports {
 		for _, to := range containers[0].Ports {
@@ -56,6 +59,7 @@ func (s *apiServer) routes(t *testing.T, namespace string) string {
 			}
 		}
 	}
+
 	slices.Sort(routes)
 	return strings.Join(routes, " ")
 }
@@ -101,9 +105,11 @@ func TestChart(t *testing.T) {
 				s.mustCall(http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets/meridian-token", "", &secret)
 				tokens[secret.Data.Token] = true
 			}
+
 			if len(tokens) != 1 {
 				t.Error("an upgrade changed the admin token")
 			}
+
 			s.helm(t, "uninstall", "meridian", "-n", namespace)
 			s.mustCall(http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets/meridian-token", "", nil)
 		})

@@ -109,6 +109,7 @@ func (m *meridian) startPod(s *apiServer, owner string, command []string, provid
 		}
 		return res.Body.Close()
 	})
+
 	p.startExternalDNS()
 	return p
 }

@@ -43,10 +43,12 @@ func startDaemon(t *testing.T, cmd *exec.Cmd) *daemon {
 		t.Fatal(err)
 	}
 	defer log.Close()
+
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	d := &daemon{cmd, log.Name(), make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // the log says why

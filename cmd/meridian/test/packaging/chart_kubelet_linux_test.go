@@ -81,6 +81,7 @@ func shellBlocks(t *testing.T, page, heading string) (blocks []string) {
 	for _, m := range regexp.MustCompile("(?ms)^```sh\n(.*?)^```").FindAllStringSubmatch(text, -1) {
 		blocks = append(blocks, m[1])
 	}
+
 	if len(blocks) == 0 {
 		t.Fatalf("%s has no commands under %q", page, heading)
 	}
@@ -98,6 +99,7 @@ func helm(t *testing.T, args ...string) *exec.Cmd {
 			return cmd
 		}
 	}
+
 	t.Skip("helm is not installed (make bin/tools/helm)")
 	return nil
 }
@@ -141,6 +143,7 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 	if out, err := exec.Command("unshare", "-rm", "mount", "--bind", os.DevNull, "/etc/hosts").CombinedOutput(); err != nil {
 		t.Skipf("no mount namespace can be made: %v: %s", err, out)
 	}
+
 	dir, err := os.MkdirTemp("", "pods") // short enough for Unix sockets
 	k := &kubelet{Cluster: &harness.Cluster{T: t, Dir: dir, Client: http.DefaultClient}, subnet: subnet}
 	k.Must(err)
@@ -152,6 +155,7 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 		k.hosts.Close()
 		os.RemoveAll(dir)
 	})
+
 	_, k.dnsPort, _ = net.SplitHostPort(harness.FreeAddr(t, "127.0.0.1"))
 	_, k.apiPort, _ = net.SplitHostPort(harness.FreeAddr(t, "127.0.0.1"))
 	return k
@@ -190,12 +194,14 @@ func (k *kubelet) command(p *pod, args ...string) *exec.Cmd {
 	if p.Cmd == nil {
 		k.Must(os.WriteFile(filepath.Join(k.Dir, config), []byte(local(p.release["ConfigMap/"+p.owner].Data[config])), 0o600))
 	}
+
 	file, err := harness.Binary()
 	k.Must(err)
 	cmd := exec.Command("unshare", "-rm", "sh", "-ec", `for f in hosts nsswitch.conf; do mount --bind "$0/$f" /etc/$f; done; exec "$@"`, k.Dir, file)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, local(arg))
 	}
+
 	cmd.Dir = filepath.Join(harness.Root, "cmd/meridian") // for demo_zone.txt
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + k.Dir}
 	for _, env := range p.container.Env {
@@ -206,6 +212,7 @@ func (k *kubelet) command(p *pod, args ...string) *exec.Cmd {
 		}
 		cmd.Env = append(cmd.Env, env.Name+"="+local(env.Value))
 	}
+
 	return cmd
 }
 
@@ -218,13 +225,17 @@ func (k *kubelet) schedule(pods ...*pod) {
 		_, err := k.hosts.WriteAt(fmt.Appendf(nil, "%99s\n", p.ip+" "+p.hostname), int64(100*slices.Index(k.pods, p)))
 		k.Must(err)
 	}
+
 	for _, p := range pods {
 		k.Must(os.MkdirAll(filepath.Join(p.DataDir, "lost+found"), 0o700))
 		cmd, exited := k.command(p, p.container.Args...), make(chan struct{})
 		cmd.Stdout, cmd.Stderr = p.Log, p.Log
 		k.Must(cmd.Start())
 		p.Cmd, p.Exited = cmd, exited
-		go func() { _ = cmd.Wait(); close(exited) }()
+		go func() {
+			_ = cmd.Wait()
+			close(exited)
+		}()
 	}
 }
 
@@ -251,9 +262,11 @@ func (k *kubelet) exec(p *pod, line, want string, count int) {
 			default:
 			}
 		}
+
 		if err := k.probe(p, "/readyz"); err != nil {
 			return err
 		}
+
 		out, err := k.command(p, strings.Fields(line)...).CombinedOutput()
 		if err != nil || strings.Count(string(out), want) < count {
 			return fmt.Errorf("%v: %s", err, out)
@@ -269,6 +282,7 @@ func (k *kubelet) probe(p *pod, path string) error {
 		return err
 	}
 	defer res.Body.Close()
+
 	body, err := io.ReadAll(res.Body)
 	if res.StatusCode != http.StatusOK {
 		return &harness.HTTPError{Status: res.StatusCode, Body: string(body)}

@@ -34,12 +34,14 @@ func TestChartRenders(t *testing.T) {
 					t.Errorf("there is no %s", name)
 				}
 			}
+
 			if s := release["Service/meridian-dns"].Spec; s.TrafficPolicy != "Local" || fmt.Sprint(s.Ports) != "[{53 UDP} {53 TCP}]" {
 				t.Errorf("the DNS Service is %+v", s)
 			}
 			if s := release["Service/"+release["StatefulSet/meridian"].Spec.ServiceName].Spec; s.ClusterIP != "None" || !s.NotReady {
 				t.Errorf("starting pods cannot find each other through %+v", s)
 			}
+
 			files, founders := release["ConfigMap/meridian"].Data, 0
 			for name, text := range files {
 				cfg, err := node.ParseConfig([]byte(text), name)
@@ -50,6 +52,7 @@ func TestChartRenders(t *testing.T) {
 					founders++
 				}
 			}
+
 			if len(files) != c.nodes || founders != c.founders {
 				t.Errorf("%d of %d nodes bootstrap, want %d of %d", founders, len(files), c.founders, c.nodes)
 			}
@@ -74,6 +77,7 @@ func TestChartFollowsTLSSettings(t *testing.T) {
 		if err != nil || strings.Contains(text, "scheme: HTTPS") != c.https || strings.Contains(text, "insecure: true") == c.https {
 			t.Fatalf("--set %s: %v, want HTTPS %t in:\n%s", c.set, err, c.https, text)
 		}
+
 		for _, want := range c.want {
 			if !strings.Contains(text, want) {
 				t.Errorf("--set %s does not render %q", c.set, want)
@@ -118,6 +122,7 @@ func (k *kubelet) awaitCluster() {
 	for _, p := range slices.Concat(k.pods, k.pods) { // twice, since a replaced member counts until its successor has joined
 		k.exec(p, "cluster status -o json", `"voter": true`, len(k.pods))
 	}
+
 	k.exec(k.pods[0], "zone set example.com "+name+" 60 A 192.0.2.1", "", 0)
 	for _, p := range k.pods {
 		for _, network := range []string{"udp", "tcp"} {
@@ -177,10 +182,12 @@ func TestChartRecovers(t *testing.T) {
 	k.install(k.documentedReleases("Install")[0], "meridian")
 	k.boot()
 	k.evict(k.pods[:2]...)
+
 	steps := k.documentedReleases("Recover")
 	if during, after := steps[0]["StatefulSet/meridian"].Spec.Replicas, steps[1]["StatefulSet/meridian"].Spec.Replicas; during != 0 || after != 3 {
 		t.Fatalf("%d replicas during the recovery and %d after it", during, after)
 	}
+
 	mustOutput(t, k.command(k.pods[2], steps[0]["Job/meridian-recover"].Spec.Template.Spec.Containers[0].Args...))
 	k.schedule(k.pods...)
 	k.awaitCluster()

@@ -37,11 +37,13 @@ func TestPackages(t *testing.T) {
 	if os.Getenv("MERIDIAN_PACKAGES") == "" {
 		t.Skip("make packages-test runs it")
 	}
+
 	for _, tool := range []string{"debootstrap", "systemd-nspawn", "rpm", "skopeo", "umoci"} {
 		if _, err := exec.LookPath(tool); err != nil || os.Geteuid() != 0 {
 			t.Fatal("this test needs root, and: apt-get install debootstrap systemd-container rpm skopeo umoci")
 		}
 	}
+
 	dir := t.TempDir()
 	hostShell(t, harness.Root, buildPackages, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.ReleasedCommits[0])
 	base := os.Getenv("MERIDIAN_DEBIAN_ROOT")
@@ -49,6 +51,7 @@ func TestPackages(t *testing.T) {
 		base = t.TempDir()
 		hostShell(t, base, "debootstrap --variant=minbase --include=systemd,dbus,curl,sudo,knot-dnsutils bookworm .")
 	}
+
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
 	t.Run("oldest", func(t *testing.T) { debFromOldest(bootDebian(t, base, dir)) })
 	t.Run("rpm", func(t *testing.T) { rpmLifeCycle(t, base, dir) })
@@ -80,6 +83,7 @@ func bootDebian(t *testing.T, base, packages string) *debian {
 		"--directory="+dir, "--bind-ro="+packages+":/mnt",
 		"--network-namespace-path="+filepath.Join(harness.NamespaceDir, d.net.Name), "--boot")
 	cmd.Stderr = t.Output()
+
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -91,6 +95,7 @@ func bootDebian(t *testing.T, base, packages string) *debian {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 	})
+
 	harness.Eventually(t, time.Minute, "systemd boots", func() error {
 		child, err := exec.Command("pgrep", "-x", "-P", fmt.Sprint(cmd.Process.Pid), "systemd").Output()
 		if err != nil {
@@ -123,11 +128,18 @@ func (d *debian) withoutLoss(fn func()) {
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(d.t.Context())
 	done := make(chan struct{})
-	defer func() { cancel(); <-done; conn.Close() }()
+	defer func() {
+		cancel()
+		<-done
+		conn.Close()
+	}()
+
 	go func() {
 		defer close(done)
+
 		client, count := dns.Client{Timeout: 10 * time.Second}, 0
 		for pace := time.Tick(time.Millisecond); ctx.Err() == nil; <-pace {
 			m, _, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion("mail.example.com.", dns.TypeA), &dns.Conn{Conn: conn})

@@ -62,10 +62,12 @@ func (s *scenario) ask(args []string) {
 	if !strings.HasSuffix(name, ".") && !strings.Contains(name, ".") {
 		name += ".example.com"
 	}
+
 	typ, err := zonefile.ParseType(args[1])
 	if err != nil {
 		s.Fatal(err)
 	}
+
 	s.last = lastQuery{name: dnszone.MustName(name), typ: typ, client: netip.MustParsePrefix("127.0.0.1/32")}
 	for i := 2; i+1 < len(args); i += 2 {
 		switch args[i] {
@@ -82,6 +84,7 @@ func (s *scenario) ask(args []string) {
 			s.Fatalf("ask has no %q", args[i])
 		}
 	}
+
 	if s.last.explanation, err = s.snap.Explain(snapshot.ExplainQuery{Name: s.last.name, Type: typ, Client: s.last.client, Assume: s.last.assume}); err != nil {
 		s.Fatal(err)
 	}
@@ -108,6 +111,7 @@ func (s *scenario) parseExpectation(text string) expectation {
 	case "static":
 		e.result, first = word, rest
 	}
+
 	for one := range strings.SplitSeq(first, ",") {
 		one = strings.TrimSpace(one)
 		p := 1.0
@@ -120,10 +124,12 @@ func (s *scenario) parseExpectation(text string) expectation {
 			}
 			p /= by
 		}
+
 		if one != "" {
 			e.answers[joinRecords(strings.Split(one, "+"))] = p
 		}
 	}
+
 	for _, option := range parts[1:] {
 		word, value, _ := strings.Cut(strings.TrimSpace(option), " ")
 		n, err := strconv.Atoi(value)
@@ -138,6 +144,7 @@ func (s *scenario) parseExpectation(text string) expectation {
 			e.scope = n
 		}
 	}
+
 	return e
 }
 
@@ -157,15 +164,18 @@ func (s *scenario) expect(text string) {
 		}
 		return
 	}
+
 	x := s.last.explanation
 	got := map[string]float64{}
 	for _, d := range x.Distribution {
 		got[joinRecords(d.Answers)] += d.Probability
 	}
+
 	same := x.Result == e.result && len(got) == len(e.answers)
 	for a, p := range e.answers {
 		same = same && math.Abs(got[a]-p) < 1e-6
 	}
+
 	if !same || (e.ttl >= 0 && x.Result != "nodata" && int(x.TTL) != e.ttl) || (e.scope >= 0 && s.last.ecs && s.last.client.Bits() > 0 && int(x.Scope) != e.scope) {
 		s.Errorf("%s %v, want %+v\n%s\n%s", x.Result, got, e, x.Text(), strings.Join(x.Reasons, "\n"))
 	}
@@ -188,11 +198,13 @@ func (s *scenario) expectDecide(e expectation) {
 	if svc == nil || s.last.assume != nil || s.last.explanation.Result != "answer" {
 		return
 	}
+
 	const n = 1024
 	counts := map[string]float64{}
 	for i := range uint64(n) {
 		counts[s.decide(s.last.client, i<<54|1<<53)] += 1. / n
 	}
+
 	for a, p := range counts {
 		switch {
 		case svc.Spec().Sticky != nil && (e.answers[a] == 0 || p < 1 || (e.own != "" && a != e.own)):
@@ -210,14 +222,17 @@ func (s *scenario) decide(client netip.Prefix, rand uint64) string {
 	if !ok {
 		s.Fatalf("service %s has no part in the type", svc.ID)
 	}
+
 	d := s.snap.Decide(snapshot.Query{Service: place, Kind: kind, Client: client.Addr(), Bits: client.Bits(), Rand: rand})
 	if d.Set < 0 {
 		return "no data"
 	}
+
 	set := svc.Sets[d.Set]
 	if set.CNAME != "" {
 		return set.CNAME.FQDN()
 	}
+
 	var list []string
 	for _, data := range set.Data {
 		text, err := zonefile.FormatRData(set.Type, data)
@@ -241,14 +256,17 @@ func (s *scenario) exchange(client netip.Prefix) (m *dns.Msg, records string, sc
 		q.SetEdns0(1232, false)
 		q.IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: family, SourceNetmask: uint8(client.Bits()), Address: client.Masked().Addr().AsSlice()}}
 	}
+
 	m, _, err := (&dns.Client{Timeout: 20 * time.Second, UDPSize: 1232}).ExchangeWithConn(q, s.dns.conn)
 	if err != nil {
 		s.Fatal(err)
 	}
+
 	var list []string
 	for _, rr := range m.Answer {
 		list = append(list, strings.TrimPrefix(rr.String(), rr.Header().String()))
 	}
+
 	scope = -1
 	if opt := m.IsEdns0(); opt != nil {
 		for _, o := range opt.Option {
@@ -265,14 +283,17 @@ func (s *scenario) expectUDP(e expectation) {
 	rcode := map[string]int{"nxdomain": dns.RcodeNameError, "refused": dns.RcodeRefused}[e.result]
 	svc, _ := s.service()
 	sticky := svc != nil && svc.Spec().Sticky != nil
+
 	least := 1.0
 	for _, p := range e.answers {
 		least = min(least, p)
 	}
+
 	n := 5
 	if least < 1 && !sticky {
 		n = min(int(30/least), 3000) // misses an answer with a probability of e^-30
 	}
+
 	seen := map[string]bool{}
 	for range n {
 		m, records, scope := s.exchange(s.last.client)
@@ -280,16 +301,19 @@ func (s *scenario) expectUDP(e expectation) {
 		if (e.answers[records] == 0 && (len(e.answers) > 0 || !negative)) || m.Rcode != rcode || (e.own != "" && records != e.own) {
 			s.Fatalf("want %+v:\n%v", e, m)
 		}
+
 		for _, rr := range append(m.Answer, m.Ns...) {
 			if len(m.Answer)+len(m.Ns) > 0 && e.ttl >= 0 && int(rr.Header().Ttl) != e.ttl && !(len(m.Answer) > 0 && rr.Header().Rrtype == dns.TypeNS) {
 				s.Fatalf("want TTL %d:\n%v", e.ttl, m)
 			}
 		}
+
 		if e.scope >= 0 && s.last.ecs && scope != e.scope {
 			s.Fatalf("want scope %d:\n%v", e.scope, m)
 		}
 		seen[records] = true
 	}
+
 	for a, p := range e.answers {
 		if !seen[a] && !sticky && p*float64(n) >= 29 {
 			s.Errorf("%s never came in %d answers: %v", a, n, seen)
@@ -310,6 +334,7 @@ func (s *scenario) crowd(args []string) {
 			answers[client.String()] = s.decide(client, 0)
 		}
 	}
+
 	key := strings.Join(args, " ")
 	s.moved = map[string][2]string{}
 	for client, was := range s.crowds[key] {
@@ -333,6 +358,7 @@ func (s *scenario) checkMoved(args []string) {
 			s.Fatalf("%s moved from %s to %s", client, a[0], a[1])
 		}
 	}
+
 	ok := len(s.moved) > 0
 	switch args[0] {
 	case "none":
@@ -342,6 +368,7 @@ func (s *scenario) checkMoved(args []string) {
 	case "to":
 		ok = ok && moved > 0 && moved < len(s.moved)
 	}
+
 	if !ok {
 		s.Errorf("%d of %d moved; %d had %v", moved, len(s.moved), had, args)
 	}

@@ -27,16 +27,19 @@ func loadGeo(t *testing.T, text string) (map[string]place, *geo.Table) {
 	t.Helper()
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comment = '#'
+
 	rows, err := r.ReadAll()
 	if err != nil {
 		t.Fatal("geo.csv:", err)
 	}
+
 	places := map[string]place{}
 	write := func(kind string, record func(row []string) mmdbtype.Map) []byte {
 		w, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: kind, DisableIPv4Aliasing: true, IncludeReservedNetworks: true})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, row := range rows {
 			p := netip.MustParsePrefix(row[1])
 			if err := w.Insert(&net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())}, record(row)); err != nil {
@@ -48,12 +51,14 @@ func loadGeo(t *testing.T, text string) (map[string]place, *geo.Table) {
 			a, _ := netip.AddrFromSlice(client)
 			places[row[0]] = place{p, netip.PrefixFrom(a, max(bits, p.Bits()))}
 		}
+
 		var b bytes.Buffer
 		if _, err := w.WriteTo(&b); err != nil {
 			t.Fatal(err)
 		}
 		return b.Bytes()
 	}
+
 	number := func(text string) float64 {
 		f, err := strconv.ParseFloat(text, 64)
 		if err != nil {
@@ -61,6 +66,7 @@ func loadGeo(t *testing.T, text string) (map[string]place, *geo.Table) {
 		}
 		return f
 	}
+
 	city := write("GeoLite2-City", func(row []string) mmdbtype.Map {
 		m := mmdbtype.Map{"location": mmdbtype.Map{"latitude": mmdbtype.Float64(number(row[4])), "longitude": mmdbtype.Float64(number(row[5]))}}
 		if row[2] != "" {
@@ -71,10 +77,12 @@ func loadGeo(t *testing.T, text string) (map[string]place, *geo.Table) {
 		}
 		return m
 	})
+
 	table, err := geo.Load(city, "geo.csv")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	asns, err := geo.LoadASN("geo.csv", write("GeoLite2-ASN", func(row []string) mmdbtype.Map {
 		return mmdbtype.Map{"autonomous_system_number": mmdbtype.Uint32(number(row[6]))}
 	}))
@@ -97,13 +105,16 @@ func newLoopbackServer(t *testing.T) *loopbackServer {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server, err := dnsserver.New(config, sockets, slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- server.Run(ctx) }()
+
 	conn, err := dns.Dial("udp", server.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)

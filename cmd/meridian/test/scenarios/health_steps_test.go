@@ -113,6 +113,7 @@ func (s *scenario) changeLeader(next string) {
 	if err := change.WriteState(&image, s.state); err != nil {
 		s.Fatal(err)
 	}
+
 	state, err := change.ReadState(&image)
 	if err != nil {
 		s.Fatal(err)
@@ -120,19 +121,23 @@ func (s *scenario) changeLeader(next string) {
 	if state.Hash() != s.state.Hash() {
 		s.Fatal("the state is another one after its snapshot")
 	}
+
 	s.state = state
 	s.leader, s.began = next, s.elapsed
 	s.base = s.nodeClocks[next].keeper.StartTerm(s.clockReading(next))
 	if s.base < s.state.Clock {
 		s.Fatalf("%s leads by a clock that goes back by %v", next, time.Duration(s.state.Clock-s.base))
 	}
+
 	s.advance(0)
 	s.expire()
 	s.reported = map[string]bool{}
+
 	index := s.state.Index
 	if s.evaluate(); s.state.Index != index {
 		s.Fatalf("%s has no reports, and changes verdicts", next)
 	}
+
 	for _, v := range vantages {
 		s.reported[v] = true
 		s.evaluate()
@@ -154,10 +159,12 @@ func (s *scenario) edgesStep(args []string) {
 	if len(args) != 3 {
 		s.Fatal("write edges TARGET <= 6, or = 6")
 	}
+
 	want, err := strconv.Atoi(args[2])
 	if err != nil {
 		s.Fatal(err)
 	}
+
 	for _, c := range s.checksOf(args[0]) {
 		got := s.edges[c.ID]
 		if ok := got == want || (args[1] == "<=" && got < want); !ok {
@@ -186,6 +193,7 @@ func (s *scenario) parseOutcome(args []string) (draw func(*rand.Rand) bool, rest
 		}
 		return func(r *rand.Rand) bool { return 100*r.Float64() >= lost }, args[2:]
 	}
+
 	s.Fatalf("samples are ok, fail or lose 30%%, not %q", args)
 	return nil, nil
 }
@@ -223,6 +231,7 @@ func (s *scenario) probe(args []string) {
 		}
 		rest = rest[1:]
 	}
+
 	r := s.parseSeed(rest)
 	checks := s.checksOf(args[1])
 	for range rounds {
@@ -243,18 +252,21 @@ func (s *scenario) flap(args []string) {
 	if len(args) < 6 || args[2] != "every" || args[4] != "for" {
 		s.Fatal("write flap VANTAGES TARGET every 0.5 for 10m")
 	}
+
 	checks := s.checksOf(args[1])
 	interval := time.Duration(checks[0].Monitor.Interval)
 	intervals, err := strconv.ParseFloat(args[3], 64)
 	if err != nil {
 		s.Fatal(err)
 	}
+
 	spell := time.Duration(intervals * float64(interval))
 	r := s.parseSeed(args[6:])
 	next, samples := map[string]time.Duration{}, 0
 	for _, v := range parseVantages(args[0]) {
 		next[v] = time.Duration(r.Float64() * float64(interval))
 	}
+
 	for at := time.Duration(0); at < time.Duration(s.parseDuration(args[5])); at += evaluationInterval {
 		s.advance(evaluationInterval)
 		before := samples
@@ -268,6 +280,7 @@ func (s *scenario) flap(args []string) {
 			next[v] += interval
 			samples++
 		}
+
 		if s.evaluate(); samples/4 > before/4 { // after each vantage in turn, and in each phase of the flapping
 			s.maybeChangeLeader()
 		}

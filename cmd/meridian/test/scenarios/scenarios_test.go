@@ -62,12 +62,14 @@ func readScript(t *testing.T, id string) scenarioScript {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := scenarioScript{id: id, files: map[string]string{}}
 	there, here, ok := strings.Cut(string(a.Comment), "Meridian:")
 	s.theirs, s.ours = toSentence(there), toSentence(here)
 	if id != "world" && (!ok || s.theirs == "" || s.ours == "") {
 		t.Fatalf("%s: the comment says what others do, and after \"Meridian:\" what Meridian does", id)
 	}
+
 	for _, f := range a.Files {
 		s.files[f.Name] = string(f.Data)
 	}
@@ -97,6 +99,7 @@ func TestScenarios(t *testing.T) {
 			}
 			continue
 		}
+
 		group, _, _ := strings.Cut(id, "-")
 		for _, by := range variants(group) {
 			t.Run(id+"/"+by, func(t *testing.T) {
@@ -113,15 +116,18 @@ func TestScenarioFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ids := scenarioIDs()
 	for _, f := range files {
 		if id := strings.TrimSuffix(filepath.Base(f), ".txtar"); id != "world" && !slices.Contains(ids, id) {
 			t.Errorf("%s is no id", f)
 		}
 	}
+
 	if len(inapplicable) > 5 {
 		t.Errorf("%d ids are marked inapplicable; at most 5 may be", len(inapplicable))
 	}
+
 	for id := range inapplicable {
 		if haveScript(id) || !slices.Contains(ids, id) {
 			t.Errorf("%s is marked inapplicable, but it has a script or is no id", id)

@@ -59,15 +59,18 @@ func runScenario(t *testing.T, base, script scenarioScript, udp, leaders bool) {
 	maps.Copy(s.files, script.files)
 	s.now, s.leadership = s.start, newLeadership(s.start, leaders)
 	s.places, s.table = loadGeo(t, s.files["geo.csv"])
+
 	if udp {
 		s.dns = newLoopbackServer(t)
 	}
+
 	s.apply("", change.RaiseFeature{Level: feature.Latest})
 	s.step("zone zone")
 	s.step("config base.yaml")
 	if s.files["config.yaml"] != "" {
 		s.step("config config.yaml")
 	}
+
 	s.assertNotRefused("the files")
 	for i, line := range strings.Split(s.files["steps"], "\n") {
 		line = strings.TrimSpace(line)
@@ -77,6 +80,7 @@ func runScenario(t *testing.T, base, script scenarioScript, udp, leaders bool) {
 		if !strings.HasPrefix(line, "refused ") {
 			s.assertNotRefused(line)
 		}
+
 		s.step(line)
 		if t.Failed() {
 			t.Fatalf("steps:%d: %s", i+1, line)
@@ -101,9 +105,11 @@ func (s *scenario) step(line string) {
 	for i := range args {
 		args[i] = strings.Trim(args[i], `"`)
 	}
+
 	if verb != "=" && verb != "batch" && len(args) == 0 && verb != "mainland" && verb != "leader" {
 		s.Fatalf("%s wants arguments", verb)
 	}
+
 	switch verb {
 	case "at", "wait":
 		s.clockStep(verb, args[0])
@@ -165,10 +171,12 @@ func (s *scenario) apply(reason string, body change.Body) {
 		s.recordRefusal(err)
 		return
 	}
+
 	c, err := change.Decode(b)
 	if err != nil {
 		s.Fatal(err)
 	}
+
 	next, outcome, err := change.Apply(s.state, s.state.Index+1, c)
 	if err != nil {
 		s.Fatal(err)
@@ -176,6 +184,7 @@ func (s *scenario) apply(reason string, body change.Body) {
 	if outcome.Refused != nil {
 		s.recordRefusal(outcome.Refused)
 	}
+
 	s.state = next
 	s.observeClock()
 	s.publish()
@@ -194,6 +203,7 @@ func (s *scenario) publish() {
 	if err != nil {
 		s.Fatal(err)
 	}
+
 	s.snap, s.view = snap, dnsserver.NewView(s.view, snap)
 	if s.dns != nil {
 		if _, ok := s.dns.Publish(s.view); !ok {
@@ -219,6 +229,7 @@ func (s *scenario) clockStep(verb, text string) {
 	if by < 0 {
 		s.Fatalf("%s has been", text)
 	}
+
 	s.advance(by)
 	s.expire()
 	s.evaluate()
@@ -248,6 +259,7 @@ func (s *scenario) beacons(args []string) {
 	if _, err := fmt.Sscanf(args[1], "%d-%d", &first, &last); err != nil {
 		s.Fatal(err)
 	}
+
 	var b change.RecordBeacons
 	block := s.places[args[0]].net.Addr().As4()
 	for _, a := range args[2:] {
@@ -280,11 +292,13 @@ func (s *scenario) parseControl(verb string, args []string) (reason string, body
 				b.ID = id // the newest
 			}
 		}
+
 		if len(args) == 3 && args[1] == "over" {
 			b.Over = units.Duration(s.parseDuration(args[2]))
 		}
 		return "", b
 	}
+
 	b := change.PutControl{Target: args[0], Action: policy.Action(verb)}
 	args = args[1:]
 	if b.Action == policy.Share {
@@ -294,6 +308,7 @@ func (s *scenario) parseControl(verb string, args []string) (reason string, body
 		}
 		b.Share, args = &percent, args[1:]
 	}
+
 	var ramp policy.RampPlan
 	for ; len(args) > 1; args = args[2:] {
 		switch args[0] {
@@ -321,6 +336,7 @@ func (s *scenario) parseControl(verb string, args []string) (reason string, body
 		}
 		b.Ramp = &ramp
 	}
+
 	return strings.Join(args, " "), b
 }
 
@@ -344,12 +360,14 @@ func (s *scenario) measurementStep(verb string, args []string) {
 		}
 		return f
 	}
+
 	if verb == "load" {
 		v := number(args[1])
 		s.apply("", change.PutLoad{Loads: []change.TargetLoad{{Target: args[0], Value: &v}}})
 		s.shed()
 		return
 	}
+
 	var b change.PutLatency
 	for _, a := range args[1:] {
 		region, ms, _ := strings.Cut(a, "=")
@@ -365,6 +383,7 @@ func (s *scenario) signal(args []string) {
 		s.evaluate()
 		return
 	}
+
 	b := change.PutSignal{Name: args[0]}
 	if err := b.Status.UnmarshalText([]byte(args[1])); err != nil {
 		s.Fatal(err)
@@ -372,6 +391,7 @@ func (s *scenario) signal(args []string) {
 	if len(args) > 3 {
 		b.MaxAge = units.Duration(s.parseDuration(args[3]))
 	}
+
 	s.apply("", b)
 	s.evaluate()
 }
@@ -384,6 +404,7 @@ func (s *scenario) checksOf(target string) (list []policy.Check) {
 			list = append(list, c)
 		}
 	}
+
 	if len(list) == 0 {
 		s.Fatalf("nothing checks %s", target)
 	}
@@ -401,6 +422,7 @@ func (s *scenario) setVerdicts(verb string, targets []string) {
 	if err := status.UnmarshalText([]byte(verb)); err != nil {
 		s.Fatal(err)
 	}
+
 	var edges []policy.VerdictChange
 	for _, target := range targets {
 		for _, c := range s.checksOf(target) {
@@ -413,6 +435,7 @@ func (s *scenario) setVerdicts(verb string, targets []string) {
 				}
 				s.tracks[trackKey(name, c)] = track
 			}
+
 			was, _ := s.state.Verdicts.Get(c.ID)
 			edges = append(edges, policy.VerdictChange{Verdict: v, Was: was.Status})
 		}
@@ -434,6 +457,7 @@ func (s *scenario) reports(names []string) (list []health.VantageReport, rule he
 		}
 		list = append(list, h)
 	}
+
 	return list, rule
 }
 
@@ -447,12 +471,14 @@ func (s *scenario) evaluate() {
 	if s.state.TTLLeadTime() == 0 {
 		return
 	}
+
 	// Each node also predicts verdict changes, for services with a TTL range.
 	checks := s.allChecks()
 	all := make([]bool, len(checks))
 	for i := range all {
 		all[i] = true
 	}
+
 	if near := health.TimeToChange(s.state, checks, all, list, rule); !maps.Equal(near, s.near) {
 		s.near = near
 		s.generation++
@@ -481,6 +507,7 @@ func (s *scenario) island(reachable []string) {
 			s.down[e.Check] = true
 		}
 	}
+
 	s.generation++
 	s.publish()
 }

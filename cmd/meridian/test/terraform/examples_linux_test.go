@@ -52,6 +52,7 @@ func TestDocsExamples(t *testing.T) {
 		if !long && !slices.Contains([]string{"README.md", "object-stores.md", "start-small.md"}, filepath.Base(e.page)) {
 			continue
 		}
+
 		t.Run(filepath.Base(e.page), func(t *testing.T) {
 			s := &stack{t, s.dir, s.ns, s.env}
 			s.write(exampleHCL(t, e.text))
@@ -78,6 +79,7 @@ resource "meridian_signing_policy" "z" {
 }
 data "meridian_ds_records" "z" { zone = meridian_signing_policy.z.id }
 output "ds" { value = join(",", [for r in data.meridian_ds_records.z.records : "${r.key_tag} ${r.algorithm} ${r.digest_type} ${r.digest}"]) }`)
+
 		s.apply()
 		harness.Eventually(t, 2*time.Minute, "the zone has a DS record", func() error {
 			if status := call(c, http.MethodGet, "/zones/signed.example/dnssec", ""); !strings.Contains(status, `"state":"waiting-for-ds"`) {
@@ -85,6 +87,7 @@ output "ds" { value = join(",", [for r in data.meridian_ds_records.z.records : "
 			}
 			return nil
 		})
+
 		s.apply()
 		contains(t, call(c, http.MethodGet, "/zones/signed.example/dnssec", ""), " DS "+s.must("output", "-raw", "ds")+`"`)
 		contains(t, s.exits(1, "destroy", "-auto-approve"), "Cannot delete zone signed.example", "zone unsign")
@@ -108,18 +111,22 @@ func exampleHCL(t *testing.T, text string) string {
 	if err := yaml.Unmarshal([]byte(text), &config); err != nil {
 		t.Fatal(err)
 	}
+
 	config = tfconfig.ObjectOf(config)
 	var blocks []tfconfig.Block
 	defined := map[tfconfig.Target]bool{}
+
 	add := func(r *tfconfig.Resource, o tfconfig.Object) {
 		if key := (tfconfig.Target{Resource: r.Name, ID: r.ID(o)}); !defined[key] {
 			defined[key], blocks = true, append(blocks, tfconfig.Block{Resource: r, Object: o})
 		}
 	}
+
 	for _, r := range tfconfig.Resources() {
 		if r.Kind == nil {
 			continue
 		}
+
 		list, _ := config[r.Kind.List].([]any)
 		for _, item := range list {
 			o := tfconfig.SplitOwner(item.(tfconfig.Object))
@@ -129,6 +136,7 @@ func exampleHCL(t *testing.T, text string) string {
 			}
 		}
 	}
+
 	needsRoles := regexp.MustCompile(`role: (primary|replica)|onDrain`).MatchString(text)
 	need := func(resource, name string) {
 		o := tfconfig.Object{"name": name}
@@ -154,6 +162,7 @@ func exampleHCL(t *testing.T, text string) string {
 		}
 		add(tfconfig.Find(resource), o)
 	}
+
 	for i := 0; i < len(blocks); i++ { // the list grows
 		b := blocks[i]
 		tfconfig.Walk(b.Object, "", func(key string, leaf any) {
@@ -166,6 +175,7 @@ func exampleHCL(t *testing.T, text string) string {
 				add(tfconfig.Find("record_set"), tfconfig.Object{"zone": zone, "name": name, "type": "A", "ttl": json.Number("60"), "records": []any{fmt.Sprint("198.18.1.", len(blocks))}})
 			}
 		})
+
 		for _, target := range b.Resource.Targets(b.Object) {
 			need(target.Resource, target.ID)
 			if target.Resource == "region" {
@@ -174,5 +184,6 @@ func exampleHCL(t *testing.T, text string) string {
 			}
 		}
 	}
+
 	return regexp.MustCompile(`(?m)^resource "meridian_secret" .*\n`).ReplaceAllString(tfconfig.Write(blocks), "$0  value_wo = \"https://example.com/secret\"\n")
 }

@@ -93,6 +93,7 @@ func proxy(t *testing.T, node string, deliver func(*http.Response) bool) string 
 		}
 		return nil
 	}
+
 	server := httptest.NewServer(p)
 	t.Cleanup(server.Close)
 	return server.URL
@@ -109,18 +110,22 @@ func TestLostResponses(t *testing.T) {
 	front := proxy(t, c.Nodes[0].APIAddr, func(res *http.Response) bool {
 		mu.Lock()
 		defer mu.Unlock()
+
 		key := res.Request.Header.Get("Idempotency-Key")
 		if key == "" || slices.Contains(lost, key) {
 			return true
 		}
+
 		if strings.HasSuffix(res.Request.URL.Path, "/tokens") {
 			if tokens++; tokens > 1 { // a token is shown once, so one response must arrive
 				return true
 			}
 		}
+
 		lost = append(lost, key)
 		return false
 	})
+
 	_, credentials, _, _ := manualExamples(t)
 	s.env = append(s.env, "MERIDIAN_ADDR="+front, "TF_VAR_db_password=x")
 	s.write(credentials + `

@@ -44,10 +44,12 @@ func startCluster(t *testing.T, nodes int, ns *harness.Namespace) *harness.Clust
 	if ns != nil {
 		c.Client = &http.Client{Transport: &http.Transport{DialContext: ns.DialContext}}
 	}
+
 	for i, node := range c.Nodes {
 		node.NS = ns
 		c.Start(i)
 	}
+
 	harness.Eventually(t, 2*time.Minute, "every node votes", func() error { return c.CheckVoters(nodes) })
 	harness.Eventually(t, 2*time.Minute, "the cluster accepts owners", func() error {
 		return c.CallAPI(0, http.MethodPost, "/changes/plan", "application/json", []byte(`{"changes":[{"putObject":{"region":{"name":"x","owner":"x"}}}]}`), nil)
@@ -81,6 +83,7 @@ func newStack(t *testing.T, c *harness.Cluster) *stack {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := &stack{t: t, dir: t.TempDir()}
 	settings := filepath.Join(s.dir, "settings.tfrc")
 	harness.WriteFile(t, settings, fmt.Sprintf("provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n", plugins))
@@ -90,6 +93,7 @@ func newStack(t *testing.T, c *harness.Cluster) *stack {
 			addresses, s.ns = append(addresses, node.APIAddr), node.NS
 		}
 	}
+
 	s.env = append(os.Environ(), "TF_CLI_CONFIG_FILE="+settings, "TF_CLI_ARGS=-no-color", "TF_INPUT=0", "TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1",
 		"MERIDIAN_ADDR="+strings.Join(addresses, ","), "MERIDIAN_TOKEN="+harness.AdminToken, "MERIDIAN_CA=")
 	s.write("")
@@ -147,11 +151,26 @@ func (s *stack) exits(want int, args ...string) string {
 	return out
 }
 
-func (s *stack) must(args ...string) string { s.t.Helper(); return s.exits(0, args...) }
-func (s *stack) apply() string              { s.t.Helper(); return s.must("apply", "-auto-approve") }
-func (s *stack) applyFails() string         { s.t.Helper(); return s.exits(1, "apply", "-auto-approve") }
-func (s *stack) destroy() string            { s.t.Helper(); return s.must("destroy", "-auto-approve") }
-func (s *stack) planIsEmpty() string        { s.t.Helper(); return s.must("plan", "-detailed-exitcode") }
+func (s *stack) must(args ...string) string {
+	s.t.Helper()
+	return s.exits(0, args...)
+}
+func (s *stack) apply() string {
+	s.t.Helper()
+	return s.must("apply", "-auto-approve")
+}
+func (s *stack) applyFails() string {
+	s.t.Helper()
+	return s.exits(1, "apply", "-auto-approve")
+}
+func (s *stack) destroy() string {
+	s.t.Helper()
+	return s.must("destroy", "-auto-approve")
+}
+func (s *stack) planIsEmpty() string {
+	s.t.Helper()
+	return s.must("plan", "-detailed-exitcode")
+}
 func (s *stack) planHasChanges() string {
 	s.t.Helper()
 	return s.exits(2, "plan", "-detailed-exitcode")

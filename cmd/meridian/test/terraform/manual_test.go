@@ -167,10 +167,14 @@ resource "meridian_endpoint" "many" {
 	region.write(endpoint + fmt.Sprintf(many, "e"))
 	for range 2 {
 		done := make(chan string, 1)
-		go func() { out, _ := region.run("apply", "-auto-approve"); done <- out }()
+		go func() {
+			out, _ := region.run("apply", "-auto-approve")
+			done <- out
+		}()
 		out, _ := pool.run("apply", "-auto-approve")
 		contains(t, out, "Apply complete")
 		contains(t, <-done, "Apply complete")
+
 		for _, s := range []*stack{pool, region} {
 			s.write(regexp.MustCompile(`weight +=`).ReplaceAllString(s.file("main.tf"), "weight = 1 +"))
 		}

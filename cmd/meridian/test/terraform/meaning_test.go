@@ -104,6 +104,7 @@ resource "meridian_record_set" "relative" {
   ttl     = 60
   records = ["192.0.2.1"]
 }`)
+
 	contains(t, s.exits(1, "validate"), `endpoints[0]: there is no attribute "wieght"`, "write min_available", `interval = "soon"`,
 		`"soon" is not a duration`, "write the full name", "the service has no steering rules; set the attribute")
 	s.write(`resource "meridian_region" "r" { name = "r" }`)
@@ -170,9 +171,11 @@ pools:
       - {name: guest, address: "2001:db8::3", owner: external-dns, labels: {external-dns/mine.example.com: "service=false&set=&ttl=0"}}
 services: [{name: k8s.example.com, steer: {pool: k8s}}, {name: mine.example.com, steer: {pool: shared}}]
 `
+
 	c := startCluster(t, 1, nil)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil))
+
 	hcl, err := c.RunCLI(0, "get", "config", "-o", "hcl")
 	if err != nil {
 		t.Fatal(err, hcl)

@@ -31,6 +31,7 @@ func TestWaitsForVerdicts(t *testing.T) {
 		if !strings.HasSuffix(res.Request.URL.Path, "/health") || healthy.Swap(true) {
 			return true
 		}
+
 		for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 			var health struct{ Counts struct{ Up int } }
 			var service struct{ Steer struct{ Pool string } }

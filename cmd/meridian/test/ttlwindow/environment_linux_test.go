@@ -37,6 +37,7 @@ func newWindowEnv(t *testing.T) *windowEnv {
 	for _, r := range resolverPrograms {
 		harness.RequireProgram(t, r.program)
 	}
+
 	w := &windowEnv{Cluster: &harness.Cluster{T: t, Dir: t.TempDir(), Zone: "example.com"}}
 	net := harness.NewLAN(t)
 	w.sites = [4]*harness.Site{
@@ -47,25 +48,30 @@ func newWindowEnv(t *testing.T) *windowEnv {
 		s.Host = fmt.Sprintf("45.33.%d.80", 21+i)
 		s.Serve(t, net.AddHost(s.Name, s.Host))
 	}
+
 	for i := range 5 {
 		w.addNode(net, i)
 	}
 	t.Cleanup(w.KillAll)
+
 	for i, r := range resolverPrograms {
 		host := fmt.Sprintf("8.8.8.%d", 11+i) // places it in the United States
 		w.resolvers = append(w.resolvers, newResolverClients(w, r, net.AddHost(r.program, host), host))
 	}
+
 	here := w.resolvers[0].ns
 	w.Client = &http.Client{Transport: &http.Transport{DialContext: here.DialContext}}
 	for i := range w.Nodes {
 		w.Start(i)
 	}
+
 	harness.Eventually(t, 90*time.Second, "five voters", func() error { return w.CheckVoters(5) })
 	w.Must(w.CallAPI(0, http.MethodPut, "/zones/"+w.Zone, "text/dns", []byte(w.zoneText()), nil))
 	w.renewEndpoints()
 	for _, c := range w.resolvers {
 		c.start()
 	}
+
 	w.awaitSteadyState()
 	return w
 }
@@ -80,6 +86,7 @@ func (w *windowEnv) addNode(net *harness.LAN, i int) {
 	if i > 0 {
 		how = fmt.Sprintf("join: [%q]", w.Nodes[0].ClusterAddr)
 	}
+
 	harness.WriteFile(w.T, p.ConfigFile, fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q], rateLimit: {exempt: [8.8.8.0/24]}}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
 		p.Name, w.sites[i%4].Name, p.DataDir, p.DNSAddr, p.APIAddr, p.ClusterAddr, how))
 	w.Nodes = append(w.Nodes, p)
@@ -105,18 +112,22 @@ func (w *windowEnv) renewEndpoints() {
 	for _, s := range w.sites {
 		fmt.Fprintf(&b, "  - {name: %s, place: {iata: %s}, provider: %s}\n", s.Name, s.IATA, s.Provider)
 	}
+
 	b.WriteString("monitors:\n  - {name: web, http: {port: 80, path: /healthz}, interval: 1s, timeout: 900ms, fall: 2, rise: 1}\npools:\n")
 	for _, s := range w.sites {
 		fmt.Fprintf(&b, "  - {name: web-%s, region: %[1]s, monitor: web, endpoints: [{name: r%d, address: %s, records: {HTTPS: [\"1 . ipv4hint=%[3]s\"]}}]}\n", s.Name, w.round, s.Host)
 	}
+
 	fmt.Fprintf(&b, "services:\n  - {names: [www.example.com, \"*.app.example.com\"], ttl: %d, steer: {nearest: [", windowTTL)
 	for _, s := range w.sites {
 		fmt.Fprintf(&b, "{pool: web-%s}, ", s.Name)
 	}
+
 	fmt.Fprintf(&b, "]}}\n  - {name: \"*.alt.example.com\", ttl: %d, steer: {failover: [", windowTTL)
 	for _, i := range []int{1, 0, 2, 3} {
 		fmt.Fprintf(&b, "{pool: web-%s}, ", w.sites[i].Name)
 	}
+
 	b.WriteString("]}}\n")
 	w.Must(w.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(b.String()), nil))
 	harness.Eventually(w.T, 60*time.Second, "every endpoint is up by the cluster's verdict", func() error { return w.CheckEndpointsUp(len(w.sites)) })
@@ -136,17 +147,20 @@ func (w *windowEnv) awaitSteadyState() {
 			if err := c.takeErrors(); err != nil {
 				return err
 			}
+
 			for _, s := range w.sites[:2] {
 				if !s.LastHit(c.name).At.After(since) {
 					return fmt.Errorf("no client of %s has come to %s", c.name, s.Name)
 				}
 			}
+
 			for _, s := range w.sites[2:] {
 				if last := s.LastHit(c.name).At; time.Since(last) < windowTTL*time.Second+time.Second {
 					return fmt.Errorf("a client of %s still comes to %s", c.name, s.Name)
 				}
 			}
 		}
+
 		return nil
 	})
 }

@@ -47,6 +47,7 @@ func (w *windowEnv) failoverWindow(s *harness.Site, since time.Time) (r windowRe
 	if err := w.CallAPI(0, http.MethodGet, "/windows", "", nil, &list); err != nil {
 		return r, err
 	}
+
 	for _, d := range list.Items {
 		if d.Endpoint != w.endpoint(s) || d.PublishedAt.Before(since) {
 			continue
@@ -58,6 +59,7 @@ func (w *windowEnv) failoverWindow(s *harness.Site, since time.Time) (r windowRe
 			r = d.windowReport
 		}
 	}
+
 	if r.State = "draining"; time.Now().After(r.ClosesAt) {
 		r.State = "drained" // past departures have no state field
 	}
@@ -71,6 +73,7 @@ func (w *windowEnv) queryNodeDirectly(i int) ([]string, error) {
 		return nil, err
 	}
 	defer conn.Close()
+
 	_ = conn.SetDeadline(time.Now().Add(2 * time.Second))
 	m, _, err := new(dns.Client).ExchangeWithConn(new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA), &dns.Conn{Conn: conn})
 	if err != nil {

@@ -42,6 +42,7 @@ func kresdConfig(_, host string, servers []string) string {
 		h, port, _ := net.SplitHostPort(s)
 		list = append(list, fmt.Sprintf("'%s@%s'", h, port))
 	}
+
 	return fmt.Sprintf(`net.listen('%s', 53, { kind = 'dns' })
 cache.size = 20 * MB
 cache.min_ttl(0)
@@ -57,6 +58,7 @@ func cachingNamedConfig(dir, host string, servers []string) string {
 		h, _, _ := net.SplitHostPort(s)
 		fmt.Fprintf(&list, "%s; ", h)
 	}
+
 	return fmt.Sprintf(`options { directory %q; listen-on { %s; }; listen-on-v6 { none; }; pid-file "pid"; session-keyfile none; lock-file none;
   recursion yes; allow-query { any; }; allow-recursion { any; }; minimal-responses no; dnssec-validation no; empty-zones-enable no; notify no; };
 controls { };
@@ -98,6 +100,7 @@ func newResolverClients(w *windowEnv, r resolverProgram, ns *harness.Namespace, 
 	for _, p := range w.Nodes {
 		servers = append(servers, p.DNSAddr)
 	}
+
 	file := filepath.Join(dir, "conf")
 	harness.WriteFile(w.T, file, r.config(dir, host, servers))
 	program, _ := harness.FindProgram(r.program)
@@ -114,6 +117,7 @@ func (c *resolverClients) start() {
 	conn, err := c.ns.Dial("udp", c.addr)
 	c.w.Must(err)
 	defer conn.Close()
+
 	harness.Eventually(c.w.T, 60*time.Second, c.name+" gives an answer that it has had for a second", func() error {
 		_ = conn.SetDeadline(time.Now().Add(time.Second))
 		m, _, err := new(dns.Client).ExchangeWithConn(new(dns.Msg).SetQuestion("cached."+appName, dns.TypeA), &dns.Conn{Conn: conn})
@@ -122,11 +126,15 @@ func (c *resolverClients) start() {
 		}
 		return err
 	})
+
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { c.repeat(ctx, 20*time.Millisecond, c.newNameQuerier()) })
 	running.Go(func() { c.repeat(ctx, 50*time.Millisecond, c.requeryRecent) })
-	c.w.T.Cleanup(func() { cancel(); running.Wait() })
+	c.w.T.Cleanup(func() {
+		cancel()
+		running.Wait()
+	})
 }
 
 // repeat calls do with a connection to the resolver at the interval d until ctx is done, and records its errors.
@@ -137,8 +145,10 @@ func (c *resolverClients) repeat(ctx context.Context, d time.Duration, do func(*
 		return
 	}
 	defer conn.Close()
+
 	tick := time.NewTicker(d)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -160,17 +170,21 @@ func (c *resolverClients) newNameQuerier() func(*dns.Conn) error {
 		{appName, dns.TypeA}, {altName, dns.TypeA}, {appName, dns.TypeHTTPS}, {appName, dns.TypeA}, {altName, dns.TypeA},
 		{"srv.example.com.", dns.TypeSRV}, {appName, dns.TypeA}, {altName, dns.TypeA}, {altName, dns.TypeHTTPS}, {"mx.example.com.", dns.TypeMX},
 	}
+
 	n := 0
 	return func(conn *dns.Conn) error {
 		way := ways[n%len(ways)]
 		n++
 		f := fetch{name: fmt.Sprintf("n%d.%s", n, way.below), qtype: way.qtype}
+
 		hosts, err := c.queryAndVisit(conn, &f)
 		if err != nil {
 			return err
 		}
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		for _, h := range hosts {
 			if c.fetched[h] = append(c.fetched[h], f); len(c.fetched[h]) > keepFetches {
 				c.fetched[h] = c.fetched[h][1:]
@@ -188,6 +202,7 @@ func (c *resolverClients) requeryRecent(conn *dns.Conn) error {
 		list = append(list, c.fetched[s.Host]...)
 	}
 	c.mu.Unlock()
+
 	for _, f := range list {
 		if _, err := c.queryAndVisit(conn, &f); err != nil {
 			return err
@@ -205,16 +220,19 @@ func (c *resolverClients) queryAndVisit(conn *dns.Conn, f *fetch) (hosts []strin
 	if err := conn.WriteMsg(q); err != nil {
 		return nil, err
 	}
+
 	var m *dns.Msg
 	for m == nil || m.Id != q.Id { // skip late responses to earlier queries
 		if m, err = conn.ReadMsg(); err != nil {
 			return nil, fmt.Errorf("%s does not answer %s %s: %w", c.name, f.name, dns.TypeToString[f.qtype], err)
 		}
 	}
+
 	f.answered = time.Now()
 	if m.Rcode != dns.RcodeSuccess || len(m.Answer) == 0 {
 		return nil, fmt.Errorf("%s answers %s %s with %s and %d records", c.name, f.name, dns.TypeToString[f.qtype], dns.RcodeToString[m.Rcode], len(m.Answer))
 	}
+
 	given := map[string]bool{}
 	for i, section := range [][]dns.RR{m.Answer, m.Ns, m.Extra} {
 		for _, rr := range section {
@@ -227,6 +245,7 @@ func (c *resolverClients) queryAndVisit(conn *dns.Conn, f *fetch) (hosts []strin
 			}
 		}
 	}
+
 	for _, host := range hosts {
 		if err := c.visit(host, f); err != nil {
 			return hosts, err
@@ -249,6 +268,7 @@ func hostsIn(rr dns.RR) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -258,12 +278,14 @@ func (c *resolverClients) visit(host string, f *fetch) error {
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Client", c.name)
 	req.Header.Set("Question", f.name+" "+dns.TypeToString[f.qtype]+", asked "+f.asked.Format("15:04:05.000")+", answered "+f.answered.Format("15:04:05.000"))
 	res, err := c.http.Do(req)
 	if err != nil {
 		return fmt.Errorf("a client of %s was sent to %s, which does not answer: %w", c.name, host, err)
 	}
+
 	_, _ = io.Copy(io.Discard, res.Body)
 	return res.Body.Close()
 }
@@ -321,14 +343,17 @@ func (w *windowEnv) observeNode(i int) (*nodeObserver, func()) {
 			p, _ := new(dns.Msg).SetQuestion(name, dns.TypeA).Pack()
 			packets = append(packets, p)
 		}
+
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
+
 		for n := 0; ctx.Err() == nil; n++ {
 			_, _ = conn.Write(packets[n%len(packets)]) // the next query makes up for a lost one
 			<-tick.C
 		}
 		conn.Close()
 	})
+
 	running.Go(func() {
 		buf := make([]byte, 4096)
 		for {
@@ -342,7 +367,11 @@ func (w *windowEnv) observeNode(i int) (*nodeObserver, func()) {
 			}
 		}
 	})
-	return out, func() { cancel(); running.Wait() }
+
+	return out, func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 func (o *nodeObserver) record(name, host string, at time.Time) {
@@ -361,6 +390,7 @@ func (o *nodeObserver) record(name, host string, at time.Time) {
 func (o *nodeObserver) departure(host string) (last, without time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for _, list := range o.spans {
 		if len(list) > 1 && list[0].host == host {
 			if list[0].last.After(last) {
@@ -371,5 +401,6 @@ func (o *nodeObserver) departure(host string) (last, without time.Time) {
 			}
 		}
 	}
+
 	return last, without
 }

@@ -56,6 +56,7 @@ func byFailure(w *windowEnv, _ int, regions []*harness.Site) (func(*harness.Site
 	for _, s := range regions {
 		s.SetUnhealthy(true)
 	}
+
 	return func(s *harness.Site) (windowReport, error) { return w.failoverWindow(s, began) }, func() {
 		for _, s := range regions {
 			s.SetUnhealthy(false)
@@ -78,6 +79,7 @@ func byDrill(w *windowEnv, _ int, regions []*harness.Site) (func(*harness.Site) 
 		if err := w.CallAPI(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
 			return err
 		}
+
 		for _, c := range list.Items {
 			if c.Drill == run.ID && c.Phase == "in-force" {
 				id = c.ID
@@ -86,6 +88,7 @@ func byDrill(w *windowEnv, _ int, regions []*harness.Site) (func(*harness.Site) 
 		}
 		return fmt.Errorf("the drill %s drains nothing yet", run.ID)
 	})
+
 	return func(*harness.Site) (windowReport, error) { return w.controlWindow(id) }, func() {
 		w.Must(w.CallAPI(0, http.MethodPost, "/drills/"+run.ID+"/abort", "", nil, nil))
 		w.awaitAndCheckReport(run.ID)
@@ -118,6 +121,7 @@ func (w *windowEnv) checkObservations(r *evacuationReport) {
 	if len(r.Nodes) != len(w.Nodes) {
 		w.T.Errorf("the report %s has %d nodes", r.ID, len(r.Nodes))
 	}
+
 	for _, n := range r.Nodes {
 		if n.Asked == 0 || n.Answered != n.Asked {
 			w.T.Errorf("the report %s says that %s answered %d of %d questions", r.ID, n.Node, n.Answered, n.Asked)
@@ -141,6 +145,7 @@ func (w *windowEnv) testFailoverReports(t *testing.T) {
 		}
 		return nil
 	})
+
 	known := 0
 	for i := range list.Items {
 		r := &list.Items[i]
@@ -152,6 +157,7 @@ func (w *windowEnv) testFailoverReports(t *testing.T) {
 			t.Errorf("the report %s says that the first probe failed at %v, and that it was decided at %v", r.ID, formatMillis(r.At.First), formatMillis(r.At.Decided))
 		}
 	}
+
 	if known == 0 {
 		t.Errorf("none of %d reports says when the first probe failed", len(list.Items))
 	}
@@ -169,6 +175,7 @@ func TestE2EWindowBehindResolvers(t *testing.T) {
 	if harness.E2ERuns() == 1 {
 		t.Skip("part of make e2e: its times want a machine that does little else")
 	}
+
 	w := newWindowEnv(t)
 	for _, k := range departureKinds {
 		w.subtest(k.name, func(t *testing.T) {
@@ -179,6 +186,7 @@ func TestE2EWindowBehindResolvers(t *testing.T) {
 			out.print(t, k.name)
 		})
 	}
+
 	w.subtest("reports of failovers", w.testFailoverReports)
 	w.subtest("a node that is cut off", w.testPartitionedNode)
 	w.subtest("publication", w.testPublicationDelay)
@@ -228,6 +236,7 @@ func (w *windowEnv) measureWindow(t *testing.T, k departureKind, run int, out *w
 			stop()
 		}
 	}()
+
 	harness.Eventually(t, 30*time.Second, "each node answers each region", func() error {
 		for i, o := range watches {
 			for _, s := range regions {
@@ -238,8 +247,10 @@ func (w *windowEnv) measureWindow(t *testing.T, k departureKind, run int, out *w
 		}
 		return nil
 	})
+
 	report, undo := k.begin(w, run, regions)
 	defer undo()
+
 	reports := make([]windowReport, len(regions))
 	for i, s := range regions {
 		harness.Eventually(t, 60*time.Second, s.Name+" has a window that will close", func() (err error) {
@@ -249,9 +260,11 @@ func (w *windowEnv) measureWindow(t *testing.T, k departureKind, run int, out *w
 			return err
 		})
 	}
+
 	for i := range regions {
 		<-time.After(time.Until(reports[i].ClosesAt.Add(time.Second))) // so that late clients are seen
 	}
+
 	for i, s := range regions {
 		after, err := report(s)
 		if apart := after.ClosesAt.Sub(reports[i].ClosesAt); err != nil || after.State != "drained" || apart.Abs() > tolerance {
@@ -261,6 +274,7 @@ func (w *windowEnv) measureWindow(t *testing.T, k departureKind, run int, out *w
 		}
 		w.checkWindow(t, fmt.Sprintf("%s %d, %s", k.name, run, s.Name), s, &after, watches, out)
 	}
+
 	for _, c := range w.resolvers {
 		if err := c.takeErrors(); err != nil {
 			t.Errorf("%s %d: %v", k.name, run, err)
@@ -277,12 +291,14 @@ func (w *windowEnv) checkWindow(t *testing.T, what string, s *harness.Site, r *w
 	if r.CommittedAt.Before(r.DecidedAt.Add(-tolerance)) || r.PublishedAt.Before(r.CommittedAt) {
 		t.Errorf("%s: decided %v, committed %v, published %v", what, r.DecidedAt, r.CommittedAt, r.PublishedAt)
 	}
+
 	for i, o := range watches {
 		n := slices.IndexFunc(r.Nodes, func(n nodeReport) bool { return n.Node == w.Nodes[i].Name })
 		if n < 0 {
 			t.Errorf("%s: nothing is reported of %s", what, w.Nodes[i].Name)
 			continue
 		}
+
 		node := r.Nodes[n]
 		last, without := o.departure(s.Host)
 		if apart := without.Sub(node.PublishedAt); without.IsZero() || apart.Abs() > tolerance || last.Sub(node.PublishedAt) > tolerance {
@@ -290,10 +306,12 @@ func (w *windowEnv) checkWindow(t *testing.T, what string, s *harness.Site, r *w
 		} else {
 			out.observed = append(out.observed, apart)
 		}
+
 		if !node.LastAnswerAt.IsZero() && (last.Sub(node.LastAnswerAt) > tolerance || node.LastAnswerAt.Sub(node.PublishedAt) > tolerance) {
 			t.Errorf("%s: %s reports its last answer at %v; one came at %v, and it published at %v", what, node.Node, formatMillis(node.LastAnswerAt), formatMillis(last), formatMillis(node.PublishedAt))
 		}
 	}
+
 	var latest time.Duration
 	fetched := false
 	for _, c := range w.resolvers {
@@ -303,6 +321,7 @@ func (w *windowEnv) checkWindow(t *testing.T, what string, s *harness.Site, r *w
 		if rel > 0 {
 			t.Errorf("%s: a client of %s came %v after the window had closed at %v (published %v): it had asked for %s", what, c.name, rel, formatMillis(r.ClosesAt), formatMillis(r.PublishedAt), hit.Question)
 		}
+
 		// BIND drops a record up to a second before its TTL ends, so it cannot show padding.
 		if f := c.lastDirectFetch(s.Host); c.name != "named" && f.asked.After(r.PublishedAt.Add(-recentFetch)) {
 			if !fetched || rel > latest {
@@ -311,6 +330,7 @@ func (w *windowEnv) checkWindow(t *testing.T, what string, s *harness.Site, r *w
 			fetched = true
 		}
 	}
+
 	if fetched {
 		out.latest = append(out.latest, latest)
 		if latest < -maxPadding {
@@ -343,6 +363,7 @@ func (w *windowEnv) testPartitionedNode(t *testing.T) {
 	p.NS.MustRun(harness.RequireProgram(t, "nft"), "table ip cut { chain in { type filter hook input priority 0; tcp dport 7300 drop; tcp sport 7300 drop; }; chain out { type filter hook output priority 0; tcp dport 7300 drop; tcp sport 7300 drop; }; }")
 	reconnect := func() { _ = p.NS.Command("nft", "delete", "table", "ip", "cut").Run() }
 	defer reconnect()
+
 	east := w.sites[0]
 	answers := func(i int) string {
 		list, err := w.queryNodeDirectly(i)
@@ -351,8 +372,10 @@ func (w *windowEnv) testPartitionedNode(t *testing.T) {
 		}
 		return strings.Join(list, " ")
 	}
+
 	id, _ := w.drain(ask, "region/"+east.Name)
 	defer w.lift(ask, id)
+
 	harness.Eventually(t, 60*time.Second, "the window is incomplete for the node that is cut off", func() error {
 		r, err := w.controlWindow(id)
 		if err != nil {
@@ -361,6 +384,7 @@ func (w *windowEnv) testPartitionedNode(t *testing.T) {
 		if r.State != "incomplete" {
 			return fmt.Errorf("it is %+v", r)
 		}
+
 		for _, n := range r.Nodes {
 			if n.Reachable != (n.Node != p.Name) || n.PublishedAt.IsZero() != (n.Node == p.Name) {
 				return fmt.Errorf("of %s it says %+v", n.Node, n)
@@ -368,11 +392,13 @@ func (w *windowEnv) testPartitionedNode(t *testing.T) {
 		}
 		return nil
 	})
+
 	for i, n := range w.Nodes {
 		if a := answers(i); (a == east.Host) != (i == cut) {
 			t.Errorf("%s answers %s", n.Name, a)
 		}
 	}
+
 	reconnect()
 	var r windowReport
 	harness.Eventually(t, 60*time.Second, "the window closes when the node is back", func() (err error) {
@@ -381,9 +407,11 @@ func (w *windowEnv) testPartitionedNode(t *testing.T) {
 		}
 		return err
 	})
+
 	if a := answers(cut); a == east.Host {
 		t.Errorf("%s still answers %s", p.Name, a)
 	}
+
 	for _, c := range w.resolvers {
 		if hit := east.LastHit(c.name); hit.At.After(r.ClosesAt) {
 			t.Errorf("a client of %s came %v after the window had closed: it had asked for %s", c.name, hit.At.Sub(r.ClosesAt), hit.Question)
@@ -404,12 +432,15 @@ func (w *windowEnv) testPublicationDelay(t *testing.T) {
 			}
 			return err
 		})
+
 		for _, n := range r.Nodes {
 			nodes = append(nodes, n.PublishedAt.Sub(r.CommittedAt))
 		}
+
 		all = append(all, r.PublishedAt.Sub(r.CommittedAt))
 		w.lift(0, id)
 	}
+
 	harness.LogPercentiles(t, "a drain's commit to a node's publication", nodes)
 	harness.LogPercentiles(t, "a drain's commit to the publication on the last of five nodes", all)
 }
@@ -438,13 +469,16 @@ func (w *windowEnv) testStaticRecordWarnings(t *testing.T) {
 	if all := strings.Join(warnings, "\n"); strings.Contains(all, legacyName) {
 		t.Errorf("the drain of another region warns: %s", all)
 	}
+
 	id, warnings = w.drain(0, "region/"+w.sites[0].Name)
 	defer w.lift(0, id)
+
 	for _, qtype := range []uint16{dns.TypeA, dns.TypeHTTPS} {
 		kind := dns.TypeToString[qtype]
 		if !slices.ContainsFunc(warnings, func(s string) bool { return strings.Contains(s, legacyName) && strings.Contains(s, kind) }) {
 			t.Errorf("nothing warns of the %s record of %s: %q", kind, legacyName, warnings)
 		}
+
 		for _, c := range w.resolvers {
 			conn, err := c.ns.Dial("udp", c.addr)
 			w.Must(err)

@@ -90,6 +90,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	if err := a.oldProcess.AwaitRelease(); err != nil {
 		return nil, err
 	}
+
 	a.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("cannot create the data directory: %w", err)
@@ -102,21 +103,26 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 			a.close()
 		}
 	}()
+
 	if a.cluster, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
 		return nil, fmt.Errorf("cannot listen on the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
 	}
+
 	if cfg.API.Listen != "" {
 		if a.statusListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
 			return nil, fmt.Errorf("cannot listen for the status pages (/healthz, /readyz and /metrics): %w; is another node running, or is api.listen wrong?", err)
 		}
 	}
+
 	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log}); err != nil {
 		return nil, err
 	}
+
 	a.crashes = crashloop.New(cfg.DataDir, a.log)
 	if a.prober, a.references, err = vantage.NewProber(cfg, a.crashes, a.secret, a.steeredNames, nil, nil, a.log, a.registry); err != nil {
 		return nil, err
 	}
+
 	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		return vantage.HandleEvidence(a.prober, body)
 	})
@@ -126,6 +132,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	a.port.Handle("probe", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		return vantage.HandleProbe(ctx, a.prober, a.findCheck, body)
 	})
+
 	a.port.Handle("status", func(context.Context, string, []byte) ([]byte, error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
@@ -154,12 +161,14 @@ func (a *Agent) Run(outer context.Context) error {
 		}
 		return nil
 	})
+
 	work.Go(func() error { return a.port.Run(ctx) })
 	if a.statusListener != nil {
 		work.Go(func() error {
 			return serveStatusPages(ctx, a.statusListener, a.registry, func() bool { return a.assignment.Load() != nil })
 		})
 	}
+
 	work.Go(func() error {
 		if err := a.obtainIdentity(ctx); err != nil {
 			if ctx.Err() != nil {
@@ -167,8 +176,12 @@ func (a *Agent) Run(outer context.Context) error {
 			}
 			return err
 		}
+
 		cleanStop := func() bool { return outer.Err() != nil || errors.Is(context.Cause(ctx), restart.ErrReplaced) }
-		work.Go(func() error { a.crashes.Run(ctx, cleanStop); return nil })
+		work.Go(func() error {
+			a.crashes.Run(ctx, cleanStop)
+			return nil
+		})
 		work.Go(func() error { return a.crashes.Do(ctx, a.prober.Run) })
 		work.Go(func() error { return a.references.Run(ctx) })
 		work.Go(func() error { return a.lookups.Run(ctx) })
@@ -179,6 +192,7 @@ func (a *Agent) Run(outer context.Context) error {
 		defer a.requests.Wait()
 		return timing.Every(ctx, assignmentInterval, func() { a.pollAssignment(ctx) })
 	})
+
 	err := work.Wait()
 	if errors.Is(err, restart.ErrReplaced) {
 		if err = nil; !restart.HandOver(outer, a.newProcess, func() {}) && outer.Err() == nil {

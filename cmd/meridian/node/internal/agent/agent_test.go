@@ -149,7 +149,10 @@ pools:
 	if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutMember{Member: gone}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
-	nodetest.Eventually(t, "it is back", func() bool { m, _ := nodetest.MemberOf(n, "probe1"); return !m.Absent })
+	nodetest.Eventually(t, "it is back", func() bool {
+		m, _ := nodetest.MemberOf(n, "probe1")
+		return !m.Absent
+	})
 
 	// It cannot announce that it is a node or absent, that it serves DNS, or that it has a node's address.
 	reply := a.TestSelf()

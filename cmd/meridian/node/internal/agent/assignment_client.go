@@ -19,11 +19,13 @@ func (a *Agent) nodeAddrs() (addrs []string) {
 			addrs = append(addrs, addr)
 		}
 	}
+
 	if t := a.assignment.Load(); t != nil {
 		for _, m := range t.Nodes {
 			add(m.Cluster)
 		}
 	}
+
 	for _, addr := range a.cfg.Cluster.Join {
 		add(addr)
 	}
@@ -36,23 +38,30 @@ func (a *Agent) pollAssignment(ctx context.Context) {
 	addrs := a.nodeAddrs()
 	a.turn++
 	addr := addrs[a.turn%len(addrs)]
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.inFlight[addr] || a.removed {
 		return
 	}
+
 	a.inFlight[addr] = true
 	req := assignmentRequest{}
 	if t := a.assignment.Load(); t != nil {
 		req.Have = t.Digest
 	}
+
 	a.requests.Go(func() {
 		limit, cancel := context.WithTimeout(ctx, assignmentTimeout)
 		defer cancel()
+
 		var next assignment
 		err := rpc.CallJSON(limit, a.port, addr, "assignment", req, &next)
+
 		a.mu.Lock()
 		defer a.mu.Unlock()
+
 		delete(a.inFlight, addr)
 		if ctx.Err() == nil {
 			a.applyAssignment(addr, next, err)
@@ -80,6 +89,7 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 		}
 		return
 	}
+
 	a.lastContact = time.Now()
 	if next.Same || (old != nil && next.At.Before(old.At)) {
 		return
@@ -87,6 +97,7 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 	if old == nil || old.Digest != next.Digest {
 		a.log.Info("probe assignment", "checks", len(next.Checks), "nodes", len(next.Nodes), "index", next.At.Index)
 	}
+
 	a.assignment.Store(&next)
 	a.prober.SetChecks(next.Checks)
 	targets := make([]string, len(next.Nodes))

@@ -47,11 +47,13 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
+
 	s := as.State()
 	self, ok := s.Members.Get(from)
 	if !ok {
 		return nil, apierr.Errorf(apierr.Unavailable, "this node cannot assign probes to agent %s, because it does not know that agent as a cluster member; an agent that has just joined will retry by itself", from)
 	}
+
 	roles := s.Feature >= feature.Roles
 	digest := fmt.Sprintf("%x-%x-%x-%x", s.Epoch, s.ConfigRevision, s.Members.Sum(), s.Secrets.Sum())
 	if roles {
@@ -60,12 +62,14 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	if digest == req.Have {
 		return json.Marshal(assignment{Same: true, At: s.Position()})
 	}
+
 	a := assignment{
 		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: as.Vantage.Checks(s).ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
 	}
 	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
 		a.Steered = as.Vantage.SteeredIn(s)
 	}
+
 	for i := range a.Checks {
 		for _, ref := range a.Checks[i].Monitor.Secrets() {
 			if _, ok := a.Secrets[ref.Secret]; ok {
@@ -79,5 +83,6 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 			a.Secrets[ref.Secret] = value
 		}
 	}
+
 	return json.Marshal(a)
 }

@@ -38,10 +38,12 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 	if a.opts.Token == "" {
 		return apierr.Errorf(apierr.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role node", a.cfg.Node)
 	}
+
 	reserved, err := a.dir.ReserveID()
 	if err != nil {
 		return err
 	}
+
 	began := time.Now()
 	return membership.RetryJoin(ctx, a.cfg.Cluster.Join, func(addr string) (final bool, err error) {
 		if err = a.joinAt(ctx, addr, reserved); err == nil {
@@ -62,6 +64,7 @@ func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 	if err != nil {
 		return err
 	}
+
 	m := a.ownRecord()
 	reply, err := peer.Join(ctx, addr, a.opts.Token, peer.JoinRequest{
 		NodeID: id, NodeLabel: m.Node, Region: m.Region, ClusterAddr: m.Cluster, CSR: csr, Feature: m.Feature, Agent: true, Budget: m.Budget,
@@ -75,6 +78,7 @@ func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 	if err := a.loadIdentity(id); err != nil {
 		return err
 	}
+
 	a.log.Info("this agent has joined the cluster", "cluster", reply.ClusterID, "at", addr)
 	return a.dir.Remove(datadir.NextIDFile)
 }
@@ -88,6 +92,7 @@ func (a *Agent) loadIdentity(id string) error {
 	if identity == nil || !identity.Agent {
 		return apierr.Errorf(apierr.Conflict, "%s is not the data directory of an agent; give this one an empty directory, and set MERIDIAN_TOKEN so that it can join", a.cfg.DataDir)
 	}
+
 	a.id.Store(&id)
 	a.port.SetIdentity(identity)
 	return nil
@@ -99,12 +104,14 @@ func (a *Agent) maintainMembership(ctx context.Context) {
 	if t == nil {
 		return
 	}
+
 	m := a.ownRecord()
 	if m.Absent = t.Self.Absent; !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
 		a.tryEachNode(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
 			return rpc.CallJSON(ctx, a.port, addr, "announce", m, nil)
 		})
 	}
+
 	if time.Until(a.port.Identity().Expires()) <= membership.RenewWhenLeft {
 		a.tryEachNode(ctx, "renewing this agent's certificate", a.renewCertificate)
 	}

@@ -18,13 +18,16 @@ func TestAgentGracefulRestart(t *testing.T) {
 			if err := cfg.Complete(); err != nil {
 				t.Fatal(err)
 			}
+
 			wanted := make(chan os.Signal, 1)
 			wanted <- nil
 			successor := make(chan error, 1)
+
 			a, err := New(cfg, Options{Token: nodetest.Token, Log: nodetest.DiscardLog(), Succession: restart.Config{Wanted: wanted, Start: func([]*os.File) (io.ReadWriteCloser, error) {
 				mine, theirs := net.Pipe()
 				go func() {
 					defer theirs.Close()
+
 					next, err := New(cfg, Options{Token: nodetest.Token, Log: nodetest.DiscardLog(), Before: theirs})
 					if err == nil && works {
 						next.oldProcess.Dismiss()

@@ -24,10 +24,12 @@ func serveStatusPages(ctx context.Context, l net.Listener, registry *prometheus.
 		}
 		fmt.Fprintln(w, "ready")
 	})
+
 	pages.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry}))
 	server := &http.Server{Handler: pages, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10}
 	web.LimitConns(server, web.ConnLimit(), registry)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+
 	if err := server.Serve(l); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("cannot serve the status pages (/healthz, /readyz and /metrics): %w", err)
 	}

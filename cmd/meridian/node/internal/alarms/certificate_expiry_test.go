@@ -15,6 +15,7 @@ func TestCertificatesThatEndSoon(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := policy.Cluster{CA: authority.Certificate}
 	if a := AuthorityStatus(c, time.Now()); a == nil || a.Soon {
 		t.Errorf("a new authority: %+v", a)
@@ -25,18 +26,22 @@ func TestCertificatesThatEndSoon(t *testing.T) {
 	if a := AuthorityStatus(policy.Cluster{}, time.Now()); a != nil {
 		t.Errorf("no authority: %+v", a)
 	}
+
 	key, csr, err := datadir.NewKeyAndRequest("n1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cert, err := authority.Issue(csr, "n1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	id, err := peer.NewIdentity("n1", "abc", authority.Certificate, cert, key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for before, soon := range map[time.Duration]bool{membership.RenewWhenLeft: false, certificateWarning + time.Hour: false, certificateWarning - time.Hour: true} {
 		if got := CertificateStatus(id, id.Expires().Add(-before)); got.Soon != soon || !got.Expires.Equal(id.Expires()) {
 			t.Errorf("%v before its end: %+v", before, got)

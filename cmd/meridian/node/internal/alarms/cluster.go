@@ -30,6 +30,7 @@ func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 			a.AddWarning("the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
 				m.Node, units.Duration(d.Abs()).Brief(), direction, c.Node, m.Clock.Uncertainty.Brief())
 		}
+
 		switch {
 		case m.Certificate == nil || !m.Certificate.Soon:
 		case m.Certificate.Expires.Before(now):
@@ -38,9 +39,11 @@ func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 			a.AddWarning("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
 		}
 	}
+
 	if c.Authority != nil && c.Authority.Soon {
 		a.AddWarning("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
 	}
+
 	addMixedVersions(c, &a)
 	return a
 }
@@ -56,12 +59,14 @@ func PrependOutages(a *policy.Alarms, outages []safety.Outage, now int64) {
 			down = append(down, o.String())
 		}
 	}
+
 	if n := len(down) - most; n > 0 {
 		down = append(down[:most], fmt.Sprintf("services with no working endpoint that are not listed here: %d", n))
 	}
 	if n := len(usingDrained) - most; n > 0 {
 		usingDrained = append(usingDrained[:most], fmt.Sprintf("services that use a drained target and are not listed here: %d", n))
 	}
+
 	a.Warnings = slices.Concat(down, a.Warnings[:len(a.Critical)], usingDrained, a.Warnings[len(a.Critical):])
 	a.Critical = slices.Concat(down, a.Critical)
 }
@@ -77,6 +82,7 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 				reached++
 			}
 		}
+
 		switch {
 		case m.Absent:
 			absent = append(absent, m.Node)
@@ -87,10 +93,12 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 			a.AddWarning("node %s cannot be reached from %s", m.Node, c.Node)
 		}
 	}
+
 	var tolerance policy.FailureTolerance
 	if c.Spare != nil {
 		tolerance = *c.Spare
 	}
+
 	switch {
 	case c.Leader == "":
 		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
@@ -99,6 +107,7 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
 		a.AddWarning("%s", tolerance.DescribeVerdicts())
 	}
+
 	if c.Leader != "" && reached < voters && tolerance.Voters <= 0 {
 		a.AddWarning("%s", tolerance.DescribeChanges())
 	}
@@ -136,6 +145,7 @@ func addMemberProblems(c policy.ClusterStatus, a *policy.Alarms) {
 			critical[text] = critical[text] || slices.Contains(m.Critical, text)
 		}
 	}
+
 	for _, text := range texts {
 		add := a.AddWarning
 		if critical[text] {
@@ -158,6 +168,7 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 			levels[m.Feature] = true
 		}
 	}
+
 	const later = "; new features become available once every node is upgraded"
 	switch {
 	case len(versions) > 1:
@@ -189,6 +200,7 @@ func AddUnresolvedHostnames(s *policy.State, a *policy.Alarms) {
 			a.AddWarning("%s", r.Problem())
 		}
 	}
+
 	if more > most {
 		a.AddWarning("%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
 	}

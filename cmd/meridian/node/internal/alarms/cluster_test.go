@@ -19,6 +19,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 			Clock: &policy.ClockDifference{Difference: units.Duration(1200 * time.Microsecond), Uncertainty: units.Duration(400 * time.Microsecond)},
 		}
 	}
+
 	now := end.Add(-20 * 24 * time.Hour)
 	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
 	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Alarms {
@@ -27,10 +28,12 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
 		t.Errorf("unexpected alarms: %q", got)
 	}
+
 	off, ending := member("ns2", "v1"), member("ns3", "v2")
 	off.Clock = &policy.ClockDifference{Difference: units.Duration(-3210 * time.Millisecond), Uncertainty: units.Duration(40 * time.Millisecond), Off: true}
 	ending.Certificate.Soon, ending.Feature = true, 7
 	got := of(&policy.NodeCertificate{Expires: end, Soon: true}, member("ns1", "v1"), off, ending)
+
 	want := []string{
 		"the clock of ns2 is 3.21s behind that of ns1 (±40ms): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
 		"the certificate of ns3 expires on 2026-01-02 and was not renewed automatically four months ahead; check its log for the error",
@@ -40,10 +43,12 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	if !slices.Equal(got.Warnings, want) || got.Critical != nil {
 		t.Errorf("%q", got)
 	}
+
 	now = end.Add(time.Hour)
 	if got := of(nil, ending).Critical; len(got) != 1 || !strings.Contains(got[0], "ns3 expired on 2026-01-02") {
 		t.Errorf("a certificate that has run out: %q", got)
 	}
+
 	ending.Version, ending.Certificate.Soon = "v1", false
 	if got := of(nil, member("ns1", "v1"), ending).Warnings; !slices.Equal(got, []string{"nodes support different sets of Meridian features (feature levels 6 7, where higher is newer); new features become available once every node is upgraded"}) {
 		t.Errorf("%q", got)

@@ -70,10 +70,12 @@ func countExternalTargets(targets []string, s *policy.State) int {
 	if len(targets) < minReferenceTargets {
 		return len(targets)
 	}
+
 	own := map[string]bool{}
 	for _, m := range s.Members.All {
 		own[HostOf(m.Cluster)] = true
 	}
+
 	for _, o := range s.Pools.All {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
@@ -83,6 +85,7 @@ func countExternalTargets(targets []string, s *policy.State) int {
 			}
 		}
 	}
+
 	count := 0
 	for _, t := range targets {
 		if host := HostOf(strings.TrimPrefix(t, "tcp://")); !own[host] {

@@ -16,6 +16,7 @@ func TestReferencesOutsideAllRegions(t *testing.T) {
 	p, _ := s.Pools.Get("web")
 	p.Spec.Endpoints = append(slices.Clone(p.Spec.Endpoints), policy.Endpoint{Name: "lb", Hostname: dnszone.MustName("lb.example.net")}, policy.Endpoint{Name: "six", Addresses: []netip.Addr{netip.MustParseAddr("2001:db8::1")}})
 	s.Pools.Set("web", p)
+
 	for targets, want := range map[string]int{
 		"": 0, "tcp://198.51.100.1:443": 1, "tcp://198.51.100.1:443 tcp://198.51.100.2:443": 2,
 		"tcp://198.51.100.1:443 tcp://198.51.100.1:80":                           1, // one machine

@@ -25,6 +25,7 @@ func SecondaryZoneProblem(f *policy.SecondaryZoneState) string {
 		return fmt.Sprintf("catalog %s has members held for approval (%d): %s would take names from zone %s; see meridian zone secondary status %[1]s",
 			f.Zone, len(f.Awaiting)+f.MoreAwaiting, m.Zone, m.Parent)
 	}
+
 	return ""
 }
 
@@ -43,6 +44,7 @@ func AddSecondaryZones(s *policy.State, a *policy.Alarms) {
 			add("%s", text)
 		}
 	}
+
 	if max(count[true], count[false]) > MaxZonesListed {
 		a.AddWarning("%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
 	}

@@ -45,11 +45,13 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 		}
 		indexes[s.index][s.hash] = append(indexes[s.index][s.hash], s)
 	}
+
 	for _, index := range slices.Sorted(maps.Keys(indexes)) {
 		of := indexes[index]
 		if len(of) < 2 {
 			continue
 		}
+
 		var groups, diverged []string
 		hasMajority, builds := false, map[string]bool{}
 		for _, group := range of {
@@ -62,6 +64,7 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 					votes++
 				}
 			}
+
 			groups = append(groups, strings.Join(nodes, ", "))
 			if 2*votes > voters {
 				hasMajority = true
@@ -69,6 +72,7 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 				diverged = append(diverged, nodes...)
 			}
 		}
+
 		slices.Sort(groups)
 		slices.Sort(diverged)
 		text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))

@@ -63,6 +63,7 @@ func (ctl *Controller) Load() {
 			ctl.Log.Error("could not save the break-glass token, so it is unavailable until the next start", "error", err)
 		}
 	}
+
 	ctl.tokenHash = sha256.Sum256([]byte(token))
 	data, err := ctl.Dir.Read(datadir.BreakGlassDrainsFile)
 	if err == nil && data == nil {
@@ -74,6 +75,7 @@ func (ctl *Controller) Load() {
 	if err == nil {
 		return
 	}
+
 	ctl.Log.Error("this node's local drains are damaged and not in effect; create them again", "kept in", ctl.Dir.Path(datadir.BreakGlassDrainsFile+datadir.DamagedSuffix), "error", err)
 	if data, err = encodeControls(ctl.controls); err == nil {
 		err = ctl.Dir.ReplaceDamaged(datadir.BreakGlassDrainsFile, data)
@@ -111,6 +113,7 @@ func decodeControls(data []byte) (list []policy.Control, err error) {
 	if err := json.Unmarshal(data, &kept); err != nil {
 		return nil, err
 	}
+
 	for _, c := range kept {
 		if c.Sum != 0 && c.Sum != c.sum() {
 			err = fmt.Errorf("the saved copy of drain %s is damaged (wrong checksum) and was not loaded, so that drain no longer keeps %s out of this node's DNS answers", c.ID, c.Target)
@@ -156,25 +159,31 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	if duration == 0 {
 		duration = policy.LocalDrainLife
 	}
+
 	switch {
 	case duration < 0 || duration > policy.MaxLocalDrainLife:
 		return c, apierr.Errorf(apierr.Invalid, "a local drain can last up to %v, not %v", policy.MaxLocalDrainLife, duration)
 	case strings.TrimSpace(c.Reason) == "":
 		return c, apierr.Errorf(apierr.Invalid, `a drain needs a reason (--reason, or "reason") for the next person on call`)
 	}
+
 	if _, err := policy.ParseTarget(c.Target); err != nil {
 		return c, err
 	}
+
 	ctl.changeMu.Lock()
 	defer ctl.changeMu.Unlock()
+
 	list := ctl.Controls()
 	if len(list) >= maxLocalControls {
 		return c, apierr.Errorf(apierr.Conflict, "this node has reached the limit of %d local drains (emergency drains on this node only); end some before you add another", len(list))
 	}
+
 	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
 	c.CreatedAt, c.ExpiresAt = ctl.Now().UnixNano(), ctl.Now().Add(time.Duration(duration)).UnixNano()
 	before := ctl.State().WithControls(list)
 	next := append(list, c)
+
 	after := ctl.State().WithControls(next)
 	if !hasEndpoints(after, c.Target) {
 		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s, so there is nothing to drain; list the endpoints with meridian get pools", c.Target)
@@ -201,6 +210,7 @@ func hasEndpoints(s *policy.State, target string) bool {
 func (ctl *Controller) Lift(ctx context.Context, id string) error {
 	ctl.changeMu.Lock()
 	defer ctl.changeMu.Unlock()
+
 	var left []policy.Control
 	list := ctl.Controls()
 	for _, c := range list {
@@ -208,6 +218,7 @@ func (ctl *Controller) Lift(ctx context.Context, id string) error {
 			left = append(left, c)
 		}
 	}
+
 	if len(left) == len(list) {
 		return apierr.Errorf(apierr.NotFound, "there is no emergency drain with the ID %q on this node; it may have expired or been ended already", id)
 	}
@@ -219,14 +230,17 @@ func (ctl *Controller) set(ctx context.Context, list []policy.Control) error {
 	ctl.mu.Lock()
 	ctl.controls = list
 	ctl.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
+
 	kept := make(chan struct{})
 	go func() {
 		defer close(kept)
 		ctl.save()
 	}()
 	err := ctl.Publish(ctx, list)
+
 	select {
 	case <-kept:
 	case <-ctx.Done():
@@ -253,15 +267,18 @@ func (ctl *Controller) RemoveExpired(ctx context.Context) {
 		return
 	}
 	defer ctl.changeMu.Unlock()
+
 	list, all := ctl.Controls(), ctl.all()
 	if len(list) == len(all) {
 		return
 	}
+
 	for _, c := range all {
 		if c.ExpiresAt <= ctl.Now().UnixNano() {
 			ctl.Log.Warn("a local drain has expired", "id", c.ID, "target", c.Target)
 		}
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	cancel() // do not wait for publication or the disk
 	_ = ctl.set(ctx, list)

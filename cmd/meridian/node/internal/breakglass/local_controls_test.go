@@ -34,8 +34,12 @@ func newTestController(t *testing.T, dir string) *testController {
 	g := &testController{at: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	g.Controller = &Controller{
 		AuditLog: datadir.NewAuditLog(dir), Label: "ns1", Dir: datadir.New(dir), Log: nodetest.DiscardLog(), Now: func() time.Time { return g.at }, State: func() *policy.State { return s },
-		Leader: func() string { return g.leaderLabel }, Publish: func(_ context.Context, list []policy.Control) error { g.published = slices.Clone(list); return nil },
+		Leader: func() string { return g.leaderLabel }, Publish: func(_ context.Context, list []policy.Control) error {
+			g.published = slices.Clone(list)
+			return nil
+		},
 	}
+
 	g.Load()
 	return g
 }
@@ -48,14 +52,17 @@ func TestBreakGlassToken(t *testing.T) {
 	dir := t.TempDir()
 	g := newTestController(t, dir)
 	file := filepath.Join(dir, datadir.BreakGlassTokenFile)
+
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	token := strings.TrimSpace(string(text))
 	if st, err := os.Stat(file); err != nil || st.Mode().Perm() != 0o600 || len(token) != 47 {
 		t.Errorf("%v %v, %d characters", st.Mode(), err, len(token))
 	}
+
 	again := newTestController(t, dir)
 	if !g.Is(token) || !again.Is(token) || g.Is("") || g.Is(token+"x") || newTestController(t, t.TempDir()).Is(token) {
 		t.Error("the token is not this node's, or not this node's alone")
@@ -69,6 +76,7 @@ func TestBreakGlassDrain(t *testing.T) {
 	if _, err := g.drain("endpoint/web/a", 0); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "leader (ns2)") {
 		t.Errorf("with a leader: %v", err)
 	}
+
 	g.leaderLabel = ""
 	for _, c := range []struct {
 		target string
@@ -83,20 +91,24 @@ func TestBreakGlassDrain(t *testing.T) {
 			t.Errorf("%s for %v: %v, want %s", c.target, c.lasts, err, c.kind)
 		}
 	}
+
 	if _, err := g.Drain(t.Context(), policy.Control{Target: "endpoint/web/a", Reason: " "}, 0); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("without a reason: %v", err)
 	}
 	if len(g.Controls()) != 0 || g.published != nil {
 		t.Fatal("what is refused is in force")
 	}
+
 	first, err := g.drain("endpoint/web/a", 0)
 	if err != nil || !first.Local() || first.ExpiresAt != g.at.Add(time.Hour).UnixNano() || len(g.published) != 1 {
 		t.Fatalf("%+v %v", first, err)
 	}
+
 	second, err := g.drain("endpoint/web/b", units.Duration(2*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// Earlier drains count: a third would remove the last endpoint.
 	if _, err := g.drain("endpoint/web/c", 0); apierr.KindOf(err) != apierr.Unsafe {
 		t.Errorf("the last: %v", err)
@@ -104,16 +116,19 @@ func TestBreakGlassDrain(t *testing.T) {
 	if w := g.Warnings(); len(w) != 2 || !strings.Contains(w[0], "endpoint/web/a") {
 		t.Errorf("%q", w)
 	}
+
 	// The drains survive a restart, and the first expires after an hour.
 	g = newTestController(t, dir)
 	if got := g.Controls(); len(got) != 2 || !reflect.DeepEqual(got[0], first) {
 		t.Fatalf("after a restart: %+v", got)
 	}
+
 	g.at = g.at.Add(time.Hour)
 	g.RemoveExpired(t.Context())
 	if got := g.Controls(); len(got) != 1 || !reflect.DeepEqual(got[0], second) || len(g.published) != 1 {
 		t.Errorf("after an hour: %+v", got)
 	}
+
 	nodetest.Eventually(t, "what has expired leaves the disk", func() bool { return len(newTestController(t, dir).controls) == 1 })
 	g.leaderLabel = "ns2" // drains can be lifted even with a leader
 	if err := g.Lift(t.Context(), second.ID); err != nil || len(g.published) != 0 || g.Lift(t.Context(), second.ID) == nil {
@@ -127,10 +142,12 @@ func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
 	if _, err := g.drain("endpoint/web/a", 0); err != nil {
 		t.Fatal(err)
 	}
+
 	next := g.Dir.Path(datadir.BreakGlassDrainsFile + ".new")
 	if err := syscall.Mkfifo(next, 0o600); err != nil { // opening it blocks until there is a reader
 		t.Fatal(err)
 	}
+
 	g.at = g.at.Add(time.Hour)
 	var over atomic.Bool
 	go func() {
@@ -138,6 +155,7 @@ func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
 		over.Store(len(g.Warnings()) == 0)
 	}()
 	nodetest.Eventually(t, "the pulse goes on", over.Load)
+
 	f, err := os.Open(next)
 	if err != nil {
 		t.Fatal(err)
@@ -168,11 +186,13 @@ func TestDamagedDrain(t *testing.T) {
 	text, err := os.ReadFile(file)
 	nodetest.Must(t, err)
 	nodetest.Must(t, os.WriteFile(file, bytes.Replace(text, []byte("web/b"), []byte("web/c"), 1), 0o600))
+
 	for range 2 { // the second start finds a repaired file
 		if got := newTestController(t, dir).Controls(); len(got) != 1 || got[0].Target != first.Target {
 			t.Errorf("in force are %+v", got)
 		}
 	}
+
 	if _, err := os.Stat(file + datadir.DamagedSuffix); err != nil {
 		t.Error(err)
 	}

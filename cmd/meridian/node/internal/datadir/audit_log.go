@@ -31,18 +31,22 @@ func (l *AuditLog) Note(act auditlog.LocalEntry) error {
 	if err != nil {
 		return err
 	}
+
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
+
 	path := filepath.Join(l.directory, AuditFile)
 	if st, err := os.Stat(path); err == nil && st.Size()+int64(len(conn)) >= maxAuditBytes {
 		if err := os.Rename(path, path+".old"); err != nil {
 			return err
 		}
 	}
+
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(append(conn, '\n'))
 	if err == nil {
 		err = f.Sync()
@@ -57,6 +61,7 @@ func (l *AuditLog) Note(act auditlog.LocalEntry) error {
 func (l *AuditLog) Acts() (list []auditlog.LocalEntry, err error) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
+
 	for _, name := range []string{AuditFile + ".old", AuditFile} {
 		f, err := os.Open(filepath.Join(l.directory, name))
 		if os.IsNotExist(err) {
@@ -65,6 +70,7 @@ func (l *AuditLog) Acts() (list []auditlog.LocalEntry, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		lines := bufio.NewScanner(io.LimitReader(f, 2*maxAuditBytes))
 		lines.Buffer(nil, maxAuditBytes)
 		for lines.Scan() {
@@ -75,6 +81,7 @@ func (l *AuditLog) Acts() (list []auditlog.LocalEntry, err error) {
 		}
 		f.Close()
 	}
+
 	for i, j := 0, len(list)-1; i < j; i, j = i+1, j-1 {
 		list[i], list[j] = list[j], list[i]
 	}

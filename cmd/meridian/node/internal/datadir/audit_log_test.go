@@ -25,20 +25,24 @@ func TestAuditLogRotation(t *testing.T) {
 			f.Close()
 			continue
 		}
+
 		if err := a.Note(auditlog.LocalEntry{At: time.Unix(int64(i), 0), Kind: auditlog.LocalRefused, Call: fmt.Sprintf("GET /%d", i)}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	f, err := os.OpenFile(filepath.Join(a.directory, AuditFile), os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	f.WriteString(`{"at":"2026-`)
 	f.Close()
 	list, err := a.Acts()
 	if err != nil || len(list) != maxAuditEntries || list[0].Call != "GET /5999" {
 		t.Fatalf("%d, %v", len(list), err)
 	}
+
 	files, _ := filepath.Glob(filepath.Join(a.directory, "*"))
 	if len(files) != 2 {
 		t.Errorf("%q", files)

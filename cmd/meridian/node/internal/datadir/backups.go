@@ -56,6 +56,7 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 	if state.Index == 0 || (s.LastError() != nil && now.Sub(s.lastAttempt) < backupRetry) {
 		return
 	}
+
 	err := os.MkdirAll(s.Config.Dir, 0o700)
 	var times []time.Time
 	if err == nil {
@@ -68,11 +69,13 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 	if err == nil {
 		err = s.write(state, now)
 	}
+
 	if err != nil {
 		s.Log.Error("a backup could not be written; retrying", "dir", s.Config.Dir, "error", err)
 		s.recordAttempt(time.Time{}, now, err)
 		return
 	}
+
 	s.Log.Info("a backup was written", "file", s.path(now), "revision", state.Revision)
 	s.recordAttempt(now, now, nil)
 	for i := 0; i <= len(times)-s.Config.Keep; i++ {
@@ -97,6 +100,7 @@ func (s *BackupScheduler) listBackups(now time.Time) (list []time.Time, err erro
 			list = append(list, at)
 		}
 	}
+
 	slices.SortFunc(list, func(x, y time.Time) int {
 		if x.After(now) != y.After(now) {
 			return y.Compare(x)
@@ -119,10 +123,12 @@ func (s *BackupScheduler) write(state *policy.State, now time.Time) error {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
 	}
+
 	act := auditlog.LocalEntry{At: now.UTC(), Kind: auditlog.LocalBackup, Actor: "node/" + s.Node, Call: "schedule", Text: backupSpec.Describe(s.path(now))}
 	if err := s.Audit(act); err != nil {
 		s.Log.Error("a backup is in no audit log", "file", s.path(now), "error", err)
 	}
+
 	return atomicfile.Write(s.path(now), atomicfile.Options{Temp: s.Node + ".new", Durable: true}, func(f *os.File) error {
 		_, err := backupSpec.Write(f, state)
 		return err
@@ -156,9 +162,11 @@ func (s *BackupScheduler) LatestUnix() float64 {
 func (s *BackupScheduler) Warnings() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.err == nil {
 		return nil
 	}
+
 	newest := "there is none"
 	if !s.newest.IsZero() {
 		newest = "the newest is from " + s.newest.UTC().Format(time.RFC3339)

@@ -36,6 +36,7 @@ func backupFiles(t *testing.T, dir string) (names []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, f := range list {
 		names = append(names, f.Name())
 		if i, err := f.Info(); err != nil || i.Mode().Perm() != 0o600 {
@@ -57,18 +58,22 @@ func TestBackupsBySchedule(t *testing.T) {
 		time.Sleep(150 * time.Minute)
 		synctest.Wait()
 	})
+
 	got := backupFiles(t, b.Config.Dir)
 	if want := "ns1-20000101T010010Z.backup ns1-20000101T020010Z.backup ns1-b-20000101T000000Z.backup"; strings.Join(got, " ") != want {
 		t.Fatalf("there are %q, want %s", got, want)
 	}
+
 	data, err := os.ReadFile(filepath.Join(b.Config.Dir, got[1]))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, h, err := change.ReadBackup(bytes.NewReader(data), feature.Latest)
 	if err != nil || h.Node != "ns1" || h.TakenAt.Hour() != 2 || s.Pools.Len() != 1 {
 		t.Errorf("%+v, %v", h, err)
 	}
+
 	// A new process continues the schedule.
 	next := newTestBackupScheduler(t, b.Config)
 	next.Config.Dir = b.Config.Dir
@@ -101,10 +106,12 @@ func TestBackupsFail(t *testing.T) {
 	if err := os.WriteFile(b.Config.PassphraseFile, []byte("correct horse battery\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	b.writeIfDue(now.Add(backupRetry / 2))
 	if b.LastError() == nil {
 		t.Error("it is tried again at once")
 	}
+
 	b.writeIfDue(now.Add(backupRetry))
 	if b.LastError() != nil || b.Warnings() != nil || len(backupFiles(t, b.Config.Dir)) != 1 {
 		t.Errorf("%v, and there are %q", b.LastError(), backupFiles(t, b.Config.Dir))
@@ -115,6 +122,7 @@ func TestBackupsFail(t *testing.T) {
 	if err := os.WriteFile(b.Config.Dir, nil, 0o600); err != nil { // a file where the directory was
 		t.Fatal(err)
 	}
+
 	b.writeIfDue(now.Add(25 * time.Hour))
 	if w := b.Warnings(); len(w) != 1 || !strings.Contains(w[0], "the newest is from 2026-01-02T03:05:05Z") {
 		t.Errorf("%q", w)

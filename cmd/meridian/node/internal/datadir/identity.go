@@ -21,6 +21,7 @@ func (d *Dir) LoadIdentity(id string) (*peer.Identity, error) {
 			return nil, nil
 		}
 	}
+
 	return peer.NewIdentity(id, string(parts[0]), parts[1], parts[2], parts[3])
 }
 
@@ -38,6 +39,7 @@ func (d *Dir) SaveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte)
 			return fmt.Errorf("saving the node's keys: %w", err)
 		}
 	}
+
 	if seal != nil {
 		d.SetKey(seal)
 	}
@@ -50,10 +52,12 @@ func (d *Dir) RenewCertificate(id string, issue func(csr []byte) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
+
 	csr, err := peer.NewRequest(key, id)
 	if err != nil {
 		return nil, err
 	}
+
 	cert, err := issue(csr)
 	if err != nil {
 		return nil, err
@@ -70,6 +74,7 @@ func (d *Dir) ReadID(name string) string {
 	if err != nil || len(b) != len(RandomID()) {
 		return ""
 	}
+
 	for _, c := range b {
 		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
 			return ""

@@ -19,18 +19,22 @@ func TestDataDirFiles(t *testing.T) {
 	if id, err := k.LoadIdentity("m1"); id != nil || err != nil {
 		t.Errorf("an identity out of nothing: %v, %v", id, err)
 	}
+
 	authority, err := peer.NewAuthority("cluster-1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	key, err := peer.NewKey()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	csr, err := peer.NewRequest(key, "m1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cert, err := authority.Issue(csr, "m1")
 	if err != nil {
 		t.Fatal(err)
@@ -47,21 +51,25 @@ func TestDataDirFiles(t *testing.T) {
 	if b, err := k.Read(TokenFile); err != nil || string(b) != "second" {
 		t.Errorf("%q, %v", b, err)
 	}
+
 	files := 0
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || path == dir {
 			return err
 		}
+
 		info, err := d.Info()
 		if err != nil {
 			return err
 		}
+
 		want := fs.FileMode(0o600)
 		if d.IsDir() {
 			want = 0o700
 		} else {
 			files++
 		}
+
 		if info.Mode().Perm() != want {
 			t.Errorf("%s has mode %o, want %o", path, info.Mode().Perm(), want)
 		}
@@ -70,6 +78,7 @@ func TestDataDirFiles(t *testing.T) {
 	if err != nil || files != 7 {
 		t.Errorf("%d files, %v", files, err)
 	}
+
 	again := New(dir)
 	if err := again.LoadKey(); err != nil || !bytes.Equal(again.clusterKey, k.clusterKey) {
 		t.Errorf("the cluster's key after a restart: %v", err)
@@ -80,6 +89,7 @@ func TestDataDirFiles(t *testing.T) {
 	if id, err := again.LoadIdentity("m2"); err == nil {
 		t.Errorf("another node's certificate is taken: %+v", id)
 	}
+
 	// After a crash before the cluster ID is written, the node has no identity.
 	if err := os.Remove(k.Path(ClusterIDFile)); err != nil {
 		t.Fatal(err)
@@ -103,12 +113,14 @@ func TestReservedID(t *testing.T) {
 	if again, err := k.ReserveID(); err != nil || again != first {
 		t.Errorf("%s, then %s, %v", first, again, err)
 	}
+
 	for _, how := range []string{"empty", "cut off", "missing"} {
 		nodetest.Damages[how](t, k.Path(NextIDFile))
 		if next, err := k.ReserveID(); err != nil || next == first || k.ReadID(NextIDFile) != next {
 			t.Errorf("%s: %q, %v", how, next, err)
 		}
 	}
+
 	id, err := k.ReserveID()
 	nodetest.Must(t, err)
 	authority, err := peer.NewAuthority("c1")
@@ -118,6 +130,7 @@ func TestReservedID(t *testing.T) {
 	cert, err := authority.Issue(csr, id)
 	nodetest.Must(t, err)
 	nodetest.Must(t, k.SaveIdentity(id, "c1", authority.Certificate, cert, key, RandomBytes(32)))
+
 	if next, err := k.ReserveID(); err != nil || next == id {
 		t.Errorf("it would join under the id that it has had: %v", err)
 	}

@@ -24,15 +24,18 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 	if j.Journal, j.Initial, err = journal.Open(dir.Path(JournalDir), log); err != nil {
 		return nil, err
 	}
+
 	j.Complete = j.Initial != nil
 	if j.LogLost() {
 		j.recoverEmptied(dir, log)
 		return j, nil
 	}
+
 	reached := j.HighestIndex()
 	if reached == 0 || (j.Initial != nil && j.Initial.Index >= reached) {
 		return j, nil
 	}
+
 	s, err := raftstore.ReplayLog(dir.Path(RaftDir), j.Initial, reached, log)
 	j.Complete = err == nil || len(find.Nodes(s, "")) == 1
 	switch {
@@ -45,6 +48,7 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 		log.Error("the journal is damaged and Raft's files are incomplete; this node will not answer until it has caught up from other nodes",
 			"journal", reached, "index", s.Index, "error", err)
 	}
+
 	if s.Index > 0 {
 		j.Initial = s
 		j.Replace(s)
@@ -59,12 +63,14 @@ func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
 	if s.Index == j.Initial.Index {
 		return
 	}
+
 	if j.Complete = len(find.Nodes(s, "")) == 1; j.Complete {
 		log.Warn("the newest journal file was missing or empty; recovering from Raft's files", "index", s.Index)
 		j.Initial = s
 		j.Replace(s)
 		return
 	}
+
 	log.Error("the newest journal file was missing or empty; this node will not answer until it has caught up: start another node, and check this disk",
 		"index", j.Initial.Index)
 }

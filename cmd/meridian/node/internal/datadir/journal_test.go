@@ -19,6 +19,7 @@ func TestLostJournalEntriesAreDetected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		j.Replace(nodetest.AtIndex(nodetest.State(3), 10+i))
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -26,6 +27,7 @@ func TestLostJournalEntriesAreDetected(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	opened := func() *Journal {
 		n, err := OpenJournal(New(dir), nodetest.DiscardLog())
 		if err != nil {
@@ -39,6 +41,7 @@ func TestLostJournalEntriesAreDetected(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, JournalDir, "base-000000000000000b"), []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	n := opened()
 	if n.Complete || n.Initial.Index != 10 {
 		t.Errorf("damaged it is at %d, and that is all: %v", n.Initial.Index, n.Complete)

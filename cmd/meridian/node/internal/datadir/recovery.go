@@ -21,6 +21,7 @@ func (d *Dir) ApplyRecovery() error {
 	if _, err := os.Stat(recovered.rootPath); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
+
 	for _, part := range []string{RaftDir, TLSDir, JournalDir} {
 		if _, err := os.Stat(recovered.Path(part)); errors.Is(err, os.ErrNotExist) {
 			continue // already moved
@@ -32,6 +33,7 @@ func (d *Dir) ApplyRecovery() error {
 			return err
 		}
 	}
+
 	if err := errors.Join(atomicfile.SyncDir(recovered.rootPath), atomicfile.SyncDir(d.rootPath)); err != nil {
 		return err
 	}

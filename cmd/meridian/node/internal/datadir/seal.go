@@ -45,10 +45,12 @@ func (d *Dir) Seal(name string, value []byte) ([]byte, error) {
 	if key == nil {
 		return nil, apierr.Errorf(apierr.Unavailable, "this node has no encryption key: it has not joined a cluster, or has not yet fetched the key from another node")
 	}
+
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
 		return nil, err
 	}
+
 	nonce := RandomBytes(aead.NonceSize())
 	return aead.Seal(nonce, nonce, value, []byte(name)), nil
 }
@@ -59,6 +61,7 @@ func (d *Dir) Unseal(name string, sealed []byte) ([]byte, error) {
 	if key == nil {
 		return nil, errors.New("this node has no cluster key (the key that encrypts stored secrets), so it cannot decrypt the secret")
 	}
+
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
 		return nil, err
@@ -66,6 +69,7 @@ func (d *Dir) Unseal(name string, sealed []byte) ([]byte, error) {
 	if len(sealed) < aead.NonceSize() {
 		return nil, fmt.Errorf("the secret %q is damaged: its stored value is too short to decrypt", name)
 	}
+
 	value, err := aead.Open(nil, sealed[:aead.NonceSize()], sealed[aead.NonceSize():], []byte(name))
 	if err != nil {
 		return nil, fmt.Errorf("the secret %q cannot be decrypted with this cluster's key", name)

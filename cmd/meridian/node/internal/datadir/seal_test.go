@@ -24,6 +24,7 @@ func TestSealAndOpen(t *testing.T) {
 		if again, _ := k.Seal("probe-token", value); bytes.Equal(again, sealed) {
 			t.Error("sealed twice alike: the nonce is not random")
 		}
+
 		for what, open := range map[string]func() ([]byte, error){
 			"another name": func() ([]byte, error) { return k.Unseal("probe-token2", sealed) },
 			"another key":  func() ([]byte, error) { return other.Unseal("probe-token", sealed) },
@@ -38,6 +39,7 @@ func TestSealAndOpen(t *testing.T) {
 				t.Errorf("%s: %v does not name the secret", what, err)
 			}
 		}
+
 		for i := range sealed {
 			bad := bytes.Clone(sealed)
 			bad[i] ^= 1
@@ -49,6 +51,7 @@ func TestSealAndOpen(t *testing.T) {
 			}
 		}
 	}
+
 	if _, err := (&Dir{}).Seal("x", nil); apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("without a key: %v", err)
 	}

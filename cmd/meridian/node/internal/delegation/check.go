@@ -47,6 +47,7 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 		return dnszone.Delegation{}, apierr.Errorf(apierr.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxConcurrentChecks)
 	}
 	defer c.running.Add(-1)
+
 	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Port: "53", Resolvers: dnsquery.SystemResolvers(), OnFailure: c.QueryFailed}}
 	signing := c.State().SigningOf(zone.Key())
 	d.signed = signing != nil || c.State().Presigned(z)
@@ -54,6 +55,7 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
 		out.State, out.Warnings = dnszone.DelegationWarnings, append(out.Warnings, status.Action)
 	}
+
 	checkDelegatedToCluster(&out, memberAddresses(find.Nodes(c.State(), "")))
 	return out, nil
 }
@@ -69,12 +71,14 @@ type zoneCheck struct {
 func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) dnszone.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
+
 	out := dnszone.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []dnszone.ParentServer{}, Servers: []dnszone.DelegatedServer{}, Warnings: []string{}}
 	via := zc.Resolvers
 	check := false // the system's resolvers may have loopback or private addresses
 	if resolver.IsValid() {
 		via, check = zc.WithPort([]string{resolver.String()}), true
 	}
+
 	req := func(name string, typ uint16) (*dns.Msg, error) { return zc.Query(ctx, via, check, true, name, typ) }
 	labels := dns.SplitDomainName(z.Name.FQDN())
 	parent, hosts := "", []string(nil)
@@ -85,19 +89,23 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 			out.State, out.Problem = dnszone.DelegationUnknown, fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
 			return out
 		}
+
 		for _, rr := range m.Answer {
 			if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, name) {
 				parent, hosts = name, append(hosts, ns.Ns)
 			}
 		}
+
 		if parent != "" {
 			break
 		}
 	}
+
 	if out.Parent = strings.TrimSuffix(parent, "."); parent == "" {
 		out.State, out.Problem = dnszone.DelegationUnknown, "this resolver cannot find the parent zone"
 		return out
 	}
+
 	slices.Sort(hosts)
 	zc.queryParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], req)
 	zc.queryServers(ctx, &out, z.Name.FQDN(), req)
@@ -114,16 +122,19 @@ func (zc *zoneCheck) queryParents(ctx context.Context, out *dnszone.Delegation, 
 			p := &out.Parents[i]
 			*p = dnszone.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
 			to := dnsquery.ResolveHost(req, host)
+
 			m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeNS)
 			if err != nil {
 				p.Error = err.Error()
 				return
 			}
+
 			for _, rr := range append(m.Answer, m.Ns...) {
 				if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, zone) {
 					p.NS = append(p.NS, dnsquery.NormalizeName(ns.Ns))
 				}
 			}
+
 			slices.Sort(p.NS)
 			p.NS = slices.Compact(p.NS)
 			for _, rr := range m.Extra {
@@ -135,6 +146,7 @@ func (zc *zoneCheck) queryParents(ctx context.Context, out *dnszone.Delegation, 
 					p.Glue[name] = append(p.Glue[name], rr.AAAA.String())
 				}
 			}
+
 			if m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
 				for _, rr := range m.Answer {
 					if ds, ok := rr.(*dns.DS); ok {
@@ -157,12 +169,14 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 			glue[name] = list
 		}
 	}
+
 	slices.Sort(names)
 	names = slices.Compact(names)
 	out.Servers = make([]dnszone.DelegatedServer, min(len(names), dnsquery.MaxNameservers))
 	if len(names) > dnsquery.MaxNameservers {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("the parent lists %d nameservers, and only the first %d were checked", len(names), dnsquery.MaxNameservers))
 	}
+
 	var all sync.WaitGroup
 	for i := range out.Servers {
 		all.Go(func() {
@@ -171,6 +185,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 			if len(s.Addresses) == 0 {
 				s.Addresses = dnsquery.ResolveHost(req, dns.Fqdn(names[i]))
 			}
+
 			s.Addresses = append([]string{}, s.Addresses...)
 			m, err := zc.Query(ctx, zc.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
 			switch {
@@ -198,11 +213,13 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 		if p.Error != "" {
 			continue
 		}
+
 		reply++
 		if len(p.NS) == 0 {
 			warn("%s does not delegate %s: give the registrar the nameservers %s", p.Name, out.Zone, strings.Join(out.Wanted, ", "))
 			continue
 		}
+
 		for _, ns := range out.Wanted {
 			if !slices.Contains(p.NS, ns) {
 				warn("%s does not list %s, which is in the zone's NS records: add it at the registrar, or remove it from the zone", p.Name, ns)
@@ -211,24 +228,29 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 				warn("%s has no glue for the in-zone nameserver %s: add its addresses at the registrar", p.Name, ns)
 			}
 		}
+
 		for _, ns := range p.NS {
 			if !slices.Contains(out.Wanted, ns) {
 				warn("%s lists %s, which is not in the zone's NS records: remove it at the registrar, or add it to the zone", p.Name, ns)
 			}
 		}
+
 		if len(p.DS) > 0 && !signed {
 			warn("%s has DS records, but the zone is unsigned here, so validating resolvers reject it; import its keys (meridian zone key import), or remove the DS records at the registrar", p.Name)
 		}
 	}
+
 	if reply == 0 {
 		out.State, out.Problem = dnszone.DelegationUnknown, "no server of the parent zone responds; check from a machine with network access"
 		return
 	}
+
 	for _, s := range out.Servers {
 		if !s.Answers {
 			warn("the parent delegates to %s, which does not serve the zone: %s", s.Name, s.Error)
 		}
 	}
+
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
 	if out.State = dnszone.DelegationOK; len(out.Warnings) > 0 {

@@ -23,6 +23,7 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var all []dns.RR
 	for _, text := range append([]string{"example. 60 IN NS ns.example.", "ns.example. 60 IN A 127.0.0.1"}, more...) {
 		rr, err := dns.NewRR(text)
@@ -31,6 +32,7 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 		}
 		all = append(all, rr)
 	}
+
 	ready := make(chan struct{})
 	s := &dns.Server{PacketConn: pc, NotifyStartedFunc: func() { close(ready) }, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
 		m := new(dns.Msg).SetReply(q)
@@ -52,6 +54,7 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 		}
 		_ = w.WriteMsg(m) // the client notices a missing response
 	})}
+
 	done := make(chan error, 1)
 	go func() { done <- s.ActivateAndServe() }()
 	<-ready
@@ -59,6 +62,7 @@ func startParentServer(t *testing.T, referral []string, more ...string) (port st
 		_ = s.Shutdown()
 		<-done
 	})
+
 	_, port, _ = net.SplitHostPort(pc.LocalAddr().String())
 	return port
 }
@@ -68,6 +72,7 @@ func TestDelegation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	soa := "zone.example. 60 IN SOA ns1.zone.example. h.zone.example. 7 3600 600 86400 60"
 	good := []string{"zone.example. 60 IN NS ns1.zone.example.", "zone.example. 60 IN NS ns2.example.", "ns1.zone.example. 60 IN A 127.0.0.1"}
@@ -93,15 +98,18 @@ func TestDelegation(t *testing.T) {
 		if d.Resolvers = []string{"127.0.0.1:" + d.Port}; c.named {
 			d.Resolvers, resolver = nil, netip.MustParseAddr("127.0.0.1")
 		}
+
 		got := d.run(t.Context(), z, resolver)
 		if got.State != c.state || (c.state == dnszone.DelegationUnknown) != (got.Problem != "") || len(got.Warnings) != len(c.says) || !slices.Equal(got.Wanted, []string{"ns1.zone.example", "ns2.example"}) {
 			t.Errorf("%s: %+v", what, got)
 		}
+
 		for _, text := range c.says {
 			if !slices.ContainsFunc(got.Warnings, func(w string) bool { return strings.Contains(w, text) }) {
 				t.Errorf("%s: nothing says %q: %q", what, text, got.Warnings)
 			}
 		}
+
 		if c.state == dnszone.DelegationOK && (len(got.Servers) != 2 || !got.Servers[0].Answers || got.Servers[0].Serial != 7 || got.Parent != "example") {
 			t.Errorf("%s: %+v", what, got)
 		}

@@ -24,6 +24,7 @@ func memberAddresses(members []policy.Member) (list []netip.Addr) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -45,9 +46,11 @@ func checkDelegatedToCluster(out *dnszone.Delegation, nodes []netip.Addr) {
 			seen = seen || err == nil
 		}
 	}
+
 	if !seen || len(nodes) == 0 {
 		return
 	}
+
 	out.Warnings = append(out.Warnings, fmt.Sprintf("the parent zone delegates only to servers outside this cluster (%s); at your registrar, set nameservers that point to your nodes", strings.Join(names, ", ")))
 	var old []string
 	for _, ns := range out.Wanted {
@@ -55,6 +58,7 @@ func checkDelegatedToCluster(out *dnszone.Delegation, nodes []netip.Addr) {
 			old = append(old, ns)
 		}
 	}
+
 	if len(old) > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("the zone's own NS records still list those servers (%s); replace them with your nodes first", strings.Join(old, ", ")))
 	}

@@ -30,11 +30,13 @@ func TestDelegationToOthers(t *testing.T) {
 		for i, addr := range c.servers {
 			out.Servers = append(out.Servers, dnszone.DelegatedServer{Name: string(rune('a'+i)) + ".example", Addresses: strings.Fields(addr)})
 		}
+
 		checkDelegatedToCluster(&out, memberAddresses([]policy.Member{c.member}))
 		if len(out.Warnings) != len(c.says) || (out.State == dnszone.DelegationOK) != (len(c.says) == 0) {
 			t.Errorf("%s: %+v", c.what, out)
 			continue
 		}
+
 		for i, text := range c.says {
 			if !strings.Contains(out.Warnings[i], text) {
 				t.Errorf("%s: %q lacks %q", c.what, out.Warnings[i], text)

@@ -51,15 +51,18 @@ func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse b
 		}
 		return err
 	}}
+
 	client := dnsclient.Client{Timeout: Timeout, Dialer: dialer}
 	q := new(dns.Msg).SetQuestion(name, typ)
 	q.RecursionDesired = recurse
 	q.SetEdns0(1232, c.WantSignatures)
+
 	for _, server := range servers[:min(len(servers), 3)] {
 		if m, _, err = client.Exchange(ctx, q, server); err == nil {
 			return m, nil
 		}
 	}
+
 	if c.OnFailure != nil {
 		c.OnFailure()
 	}
@@ -83,6 +86,7 @@ func ResolveHost(req func(string, uint16) (*dns.Msg, error), host string) (list 
 		if err != nil {
 			continue
 		}
+
 		for _, rr := range m.Answer {
 			switch rr := rr.(type) {
 			case *dns.A:
@@ -92,6 +96,7 @@ func ResolveHost(req func(string, uint16) (*dns.Msg, error), host string) (list 
 			}
 		}
 	}
+
 	return list
 }
 
@@ -110,6 +115,7 @@ func ApexNameservers(z *dnszone.Zone) []string {
 			}
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

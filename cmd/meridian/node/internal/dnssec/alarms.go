@@ -19,17 +19,21 @@ func AddAlarms(s *policy.State, a *policy.Alarms) {
 				warnings = append(warnings, status.Action)
 			}
 		}
+
 		warnings = append(warnings, rollover.StrayDS(signing)...)
 		if text := rollover.FailingServers(signing); text != "" {
 			warnings = append(warnings, text)
 		}
 	}
+
 	for _, text := range critical[:min(len(critical), maxAlarms)] {
 		a.AddCritical("%s", text)
 	}
+
 	for _, text := range warnings[:min(len(warnings), maxAlarms)] {
 		a.AddWarning("%s", text)
 	}
+
 	if max(len(critical), len(warnings)) > maxAlarms {
 		a.AddWarning("signed zones have %d problems in total; see meridian zone status", len(critical)+len(warnings))
 	}

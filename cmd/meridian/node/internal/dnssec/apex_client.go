@@ -79,14 +79,19 @@ func (c *apexClient) signersLacking(ctx context.Context, nameservers []string, k
 	if len(c.policy.OtherSigners) > 0 {
 		nameservers = c.policy.OtherSigners
 	}
+
 	for _, a := range c.queryAll(ctx, nameservers, dns.TypeDNSKEY) {
-		missing := func(key []byte) bool { _, found := slices.BinarySearchFunc(a.data, key, bytes.Compare); return !found }
+		missing := func(key []byte) bool {
+			_, found := slices.BinarySearchFunc(a.data, key, bytes.Compare)
+			return !found
+		}
 		if a.failure != "" {
 			list = append(list, a.server+" ("+a.failure+")")
 		} else if slices.ContainsFunc(keys, missing) {
 			list = append(list, a.server)
 		}
 	}
+
 	return list
 }
 
@@ -95,16 +100,19 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 	if listed := c.policy.ParentOrDefault().Servers; len(listed) > 0 {
 		return "", listed, nil
 	}
+
 	for parent = c.policy.Name.Parent(); parent != ""; parent = parent.Parent() {
 		m, err := c.resolve(ctx, parent.FQDN(), dns.TypeNS)
 		if err != nil {
 			return "", nil, err
 		}
+
 		for _, rr := range m.Answer {
 			if ns, ok := rr.(*dns.NS); ok && ownedBy(rr, parent) {
 				hosts = append(hosts, dnsquery.NormalizeName(ns.Ns))
 			}
 		}
+
 		if len(hosts) > zonesign.MaxParentServers {
 			return "", nil, fmt.Errorf("the parent zone %s has more than %d nameservers, which is too many to check", parent, zonesign.MaxParentServers)
 		}
@@ -112,6 +120,7 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 			return parent, hosts, nil
 		}
 	}
+
 	return "", nil, errors.New("the resolver knows no zone above this one, so the parent's nameservers cannot be found")
 }
 
@@ -124,6 +133,7 @@ func (c *apexClient) resolve(ctx context.Context, name string, typ uint16) (*dns
 		}
 		via, guarded = []string{addr.String()}, true
 	}
+
 	m, err := c.Query(ctx, via, guarded, true, name, typ)
 	switch {
 	case err != nil:
@@ -147,6 +157,7 @@ func (c *apexClient) queryAll(ctx context.Context, servers []string, typ uint16)
 			}
 		})
 	}
+
 	all.Wait()
 	return slices.Concat(answers...)
 }
@@ -159,12 +170,14 @@ func (c *apexClient) queryHost(ctx context.Context, host string, typ uint16) (li
 	if len(found) > maxServerAddresses {
 		return []apexAnswer{{server: host, failure: fmt.Sprintf("it has %d addresses, and at most %d can be checked", len(found), maxServerAddresses)}}
 	}
+
 	families := map[bool][]apexAnswer{} // by whether it is IPv4
 	for _, text := range found {
 		if addr, err := netip.ParseAddrPort(net.JoinHostPort(text, c.Port)); err == nil {
 			families[addr.Addr().Is4()] = append(families[addr.Addr().Is4()], c.queryAddress(ctx, host, addr, typ))
 		}
 	}
+
 	failure := ""
 	for _, answers := range [][]apexAnswer{families[true], families[false]} {
 		if slices.ContainsFunc(answers, func(a apexAnswer) bool { return a.failure == "" }) {
@@ -173,6 +186,7 @@ func (c *apexClient) queryHost(ctx context.Context, host string, typ uint16) (li
 			failure = cmp.Or(failure, answers[0].failure)
 		}
 	}
+
 	if len(list) == 0 {
 		return []apexAnswer{{server: host, failure: cmp.Or(failure, "cannot resolve its name")}}
 	}
@@ -185,6 +199,7 @@ func (c *apexClient) exchange(ctx context.Context, addr netip.AddrPort, typ uint
 	if err := c.Guard.Check(addr); err != nil {
 		return nil, err.Error()
 	}
+
 	m, err := c.Query(ctx, []string{addr.String(), addr.String()}, true, false, c.policy.Name.FQDN(), typ) // twice, if a packet is lost
 	switch {
 	case err != nil || m.Truncated:
@@ -213,9 +228,11 @@ func (c *apexClient) queryAddress(ctx context.Context, server string, addr netip
 	case typ == dns.TypeDS && slices.ContainsFunc(m.Ns, own(dns.TypeSOA)):
 		return failed("it serves the zone itself, not its parent")
 	}
+
 	if c.WantSignatures {
 		typ = dns.TypeRRSIG
 	}
+
 	answer.data, answer.ttl, answer.failure = c.recordsOf(m.Answer, typ)
 	return answer
 }
@@ -233,6 +250,7 @@ func (c *apexClient) recordsOf(section []dns.RR, typ uint16) (data [][]byte, ttl
 			ttl, space = max(ttl, min(header.Ttl, dnszone.MaxTTL)), space[end:]
 		}
 	}
+
 	slices.SortFunc(data, bytes.Compare)
 	return data, ttl, ""
 }

@@ -46,16 +46,19 @@ func (i *signingInspector) checkDelegation(ctx context.Context, state *policy.St
 	if settings.None {
 		return &zonesign.DelegationView{}
 	}
+
 	var r referral
 	if own := rollover.OwnParent(state, s.Zone); own != nil && len(settings.Servers) == 0 {
 		r = ownReferral(state, own, s.Zone)
 	} else {
 		r = c.referral(ctx)
 	}
+
 	view := c.checkServers(ctx, r, s, i.Wall())
 	if set := z.Owner(z.Name).Find(dnszone.TypeNS); set != nil {
 		view.TTL = max(view.TTL, set.TTL)
 	}
+
 	if !judge {
 		for n := range view.Servers {
 			view.Servers[n].Fault = ""
@@ -72,6 +75,7 @@ func ownReferral(state *policy.State, parent *dnszone.Zone, zone dnszone.Name) r
 	if owner == nil || owner.Find(dnszone.TypeNS) == nil {
 		return r
 	}
+
 	set := owner.Find(dnszone.TypeNS)
 	r.ttl = set.TTL
 	for _, host := range nameserverNames(set.Data) {
@@ -82,6 +86,7 @@ func ownReferral(state *policy.State, parent *dnszone.Zone, zone dnszone.Name) r
 			}
 		}
 	}
+
 	return r
 }
 
@@ -115,10 +120,12 @@ func (c *apexClient) referral(ctx context.Context) referral {
 		r.problem = "cannot find the parent's nameservers: " + err.Error()
 		return r
 	}
+
 	for _, a := range c.queryAll(ctx, parents, dns.TypeNS) {
 		if a.failure != "" {
 			r.problem = cmp.Or(r.problem, "the parent's server "+a.server+": "+a.failure)
 		}
+
 		r.ttl = max(r.ttl, a.ttl)
 		for _, host := range nameserverNames(a.data) {
 			addresses := r.glue[host]
@@ -133,6 +140,7 @@ func (c *apexClient) referral(ctx context.Context) referral {
 			r.glue[host] = addresses
 		}
 	}
+
 	return r
 }
 
@@ -147,16 +155,19 @@ func (c *apexClient) checkServers(ctx context.Context, r referral, s *zonesign.S
 		}
 		view.Servers = append(view.Servers, zonesign.ServerCheck{Server: host})
 	}
+
 	checks := make([][]addressCheck, len(hosts))
 	var all sync.WaitGroup
 	for n, host := range hosts {
 		all.Go(func() { checks[n] = c.checkServer(ctx, &view.Servers[n], r.glue[host], rollover.KnownKeys(s), now) })
 	}
+
 	all.Wait()
 	var served []rollover.ServedKeys
 	for _, check := range slices.Concat(checks...) {
 		served = append(served, check.keys)
 	}
+
 	faults := rollover.Faults(s, served)
 	for n, list := range checks {
 		view.Servers[n].Fault, faults = cmp.Or(faults[:len(list)]...), faults[len(list):]
@@ -170,6 +181,7 @@ func (c *apexClient) checkServer(ctx context.Context, d *zonesign.ServerCheck, a
 	if len(addresses) == 0 {
 		addresses = dnsquery.ResolveHost(func(name string, typ uint16) (*dns.Msg, error) { return c.resolve(ctx, name, typ) }, dns.Fqdn(d.Server))
 	}
+
 	addresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
 	switch {
 	case len(addresses) == 0:
@@ -179,6 +191,7 @@ func (c *apexClient) checkServer(ctx context.Context, d *zonesign.ServerCheck, a
 		d.Error = fmt.Sprintf("it has %d addresses, and at most %d can be checked", len(addresses), maxServerAddresses)
 		return nil
 	}
+
 	d.Addresses = addresses
 	checks := make([]addressCheck, len(addresses))
 	var all sync.WaitGroup
@@ -186,6 +199,7 @@ func (c *apexClient) checkServer(ctx context.Context, d *zonesign.ServerCheck, a
 		addr, _ := netip.ParseAddrPort(net.JoinHostPort(text, c.Port)) // the guard rejects the zero address
 		all.Go(func() { checks[n] = c.checkAddress(ctx, addr, known, now) })
 	}
+
 	all.Wait()
 	answered := slices.DeleteFunc(slices.Clone(checks), func(a addressCheck) bool { return a.failure != "" })
 	for n, check := range checks {
@@ -214,9 +228,11 @@ func (c *apexClient) checkAddress(ctx context.Context, addr netip.AddrPort, know
 		}
 		answers[typ] = slices.DeleteFunc(m.Answer, func(rr dns.RR) bool { return !ownedBy(rr, c.policy.Name) })
 	}
+
 	for _, rr := range answers[dns.TypeNS] {
 		check.ttl = max(check.ttl, min(rr.Header().Ttl, dnszone.MaxTTL))
 	}
+
 	check.keys.Published, _, check.failure = c.recordsOf(answers[dns.TypeDNSKEY], dns.TypeDNSKEY)
 	keys := slices.Concat(check.keys.Published, known)
 	check.keys.KeySigners = signersOf(answers[dns.TypeDNSKEY], dns.TypeDNSKEY, check.keys.Published, now)
@@ -230,6 +246,7 @@ func signersOf(answer []dns.RR, typ uint16, keys [][]byte, now time.Time) (signe
 	if len(set) == 0 {
 		return nil
 	}
+
 	budget := maxVerifications
 	for _, data := range keys {
 		header := dns.RR_Header{Name: set[0].Header().Name, Rrtype: dns.TypeDNSKEY, Class: dns.ClassINET, Rdlength: uint16(len(data))}
@@ -238,6 +255,7 @@ func signersOf(answer []dns.RR, typ uint16, keys [][]byte, now time.Time) (signe
 		if err != nil || !ok {
 			continue
 		}
+
 		tag := key.KeyTag()
 		for _, rr := range answer {
 			sig, ok := rr.(*dns.RRSIG)
@@ -250,5 +268,6 @@ func signersOf(answer []dns.RR, typ uint16, keys [][]byte, now time.Time) (signe
 			}
 		}
 	}
+
 	return signers
 }

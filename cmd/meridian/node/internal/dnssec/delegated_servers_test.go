@@ -50,12 +50,14 @@ func signedApex(t *testing.T, zone string, pair dnskey.Pair, now time.Time) stri
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	text := testSOA
 	for _, record := range []string{"DNSKEY " + data, "NS ns.example."} {
 		rr, err := dns.NewRR(zone + ". 60 " + record)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		sig := &dns.RRSIG{
 			Algorithm: dnskey.ECDSAP256, KeyTag: dnskey.Tag(pair.DNSKEY), SignerName: zone + ".",
 			Inception: uint32(now.Add(-time.Hour).Unix()), Expiration: uint32(now.Add(time.Hour).Unix()),
@@ -65,6 +67,7 @@ func signedApex(t *testing.T, zone string, pair dnskey.Pair, now time.Time) stri
 		}
 		text += rr.String() + "\n" + sig.String() + "\n"
 	}
+
 	return text
 }
 
@@ -78,6 +81,7 @@ func TestCheckServers(t *testing.T) {
 			}
 		}
 	}
+
 	now := time.Now()
 	ns := peertest.NewNameserver(t, peertest.NSD)
 	ns.Start(
@@ -87,6 +91,7 @@ func TestCheckServers(t *testing.T) {
 		peertest.Zone{Name: "altered.test", Text: signedApex(t, "altered.test", ours, now) + "@ 60 NS more.example.\n"},
 		peertest.Zone{Name: "plain.test", Text: testSOA + "@ 60 NS ns.example.\n"},
 	)
+
 	for zone, want := range map[string]string{
 		"same.test":    "",
 		"other.test":   "does not sign its DNSKEY records with key",
@@ -98,6 +103,7 @@ func TestCheckServers(t *testing.T) {
 		key := zonesign.Key{DNSKEY: ours.DNSKEY, Role: zonesign.KeyCombined, Published: true, SignsKeys: true, SignsZone: true, Offered: true}
 		s := &zonesign.Signing{Zone: dnszone.MustName(zone), Keys: []zonesign.Key{key}}
 		r := referral{glue: map[string][]string{"gone.example": nil, "ns.example": {"127.0.0.1"}}}
+
 		servers := loopbackClient(zone, ns.Addr).checkServers(t.Context(), r, s, now).Servers
 		if got := servers[1].Fault + servers[1].Error; !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", zone, got, want)

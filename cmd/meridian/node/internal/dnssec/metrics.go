@@ -36,6 +36,7 @@ func (m signingMetrics) Collect(ch chan<- prometheus.Metric) {
 		}
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
+
 	for _, s := range m.state().AllSignings {
 		zone, status := s.Zone.String(), rollover.Describe(s)
 		flag(signingStateDesc, true, zone, status.State)

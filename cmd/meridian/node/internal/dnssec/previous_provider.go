@@ -29,10 +29,12 @@ func (c *apexClient) delegatedSignatures(ctx context.Context, types ...uint16) (
 	if c.policy.ParentOrDefault().None {
 		return nil, true
 	}
+
 	_, parents, err := c.findParent(ctx)
 	if err != nil {
 		return nil, false
 	}
+
 	round := func(servers []string, typ uint16) []apexAnswer {
 		ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 		defer cancel()
@@ -40,11 +42,13 @@ func (c *apexClient) delegatedSignatures(ctx context.Context, types ...uint16) (
 		asker.WantSignatures = typ != dns.TypeNS
 		return asker.queryAll(ctx, servers, typ)
 	}
+
 	var hosts []string
 	for _, a := range round(parents, dns.TypeNS) {
 		ok = ok || a.failure == ""
 		hosts = append(hosts, nameserverNames(a.data)...)
 	}
+
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
 	ok = ok && len(hosts) <= dnsquery.MaxNameservers
@@ -87,6 +91,7 @@ func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.
 			ours = strings.Split(names, ", ")
 		}
 	}
+
 	if answers, ok := i.clientFor(s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
 		own := append(i.soaSignatures(state, s), i.soaSignatures(i.State(), s)...) // the serial may have changed meanwhile
 		ours = ownServers(answers, own, ours)
@@ -108,6 +113,7 @@ func ownServers(answers []apexAnswer, own [][]byte, before []string) []string {
 			servers = append(servers, a.server)
 		}
 	}
+
 	slices.Sort(servers)
 	return slices.Compact(servers)
 }
@@ -120,6 +126,7 @@ func (i *signingInspector) soaSignatures(state *policy.State, s *zonesign.Signin
 	if !ok || err != nil {
 		return nil
 	}
+
 	now := i.DNS.SigningTime()
 	for _, set := range state.ServedApex(z) {
 		if set.Type == dnszone.TypeSOA {

@@ -13,6 +13,7 @@ func TestOwnServers(t *testing.T) {
 		{server: "unsigned"},
 		{server: "silent", failure: "no response"},
 	}
+
 	for name, c := range map[string]struct {
 		own          [][]byte
 		before, want string

@@ -48,10 +48,12 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 		f.Keys = i.makeKeys(rollover.FirstKeys(z, state.SigningPolicies.Ref(zone.String()).Spec))
 		return f
 	}
+
 	f.Changed = s.Changed
 	if request, at := rollover.Due(s); at != 0 && at <= i.clock() {
 		f.Keys = i.makeKeys(rollover.NextKeys(s, request))
 	}
+
 	if rollover.Propagating(s) {
 		behind := slices.Concat(i.signersBehind(ctx, z, s), i.serversBehind(ctx, state, zone))
 		if len(behind) == 0 && rollover.StateOf(s) == rollover.Signing {
@@ -60,17 +62,20 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 		if rollover.HandingOver(s) {
 			behind = i.holdForDelegation(ctx, state, s, behind)
 		}
+
 		if f.Served = len(behind) == 0; f.Served {
 			f.LargestTTL = rollover.LargestTTL(z, i.steeredTTLs(state))
 		} else if i.clock()-s.Wait.Began >= int64(behindAfter) {
 			f.Behind = behind
 		}
 	}
+
 	var delegation sync.WaitGroup
 	if state.Feature >= feature.Moves {
 		judge := f.Served || !rollover.Propagating(s) // until then, this cluster's own servers may fail
 		delegation.Go(func() { f.Delegation = i.checkDelegation(ctx, state, z, s, judge) })
 	}
+
 	f.Parent = i.parentDS(ctx, state, s)
 	delegation.Wait()
 	if f.Delegation != nil && !f.Served && !reflect.DeepEqual(f.Delegation.Servers, s.Delegation.Servers) {
@@ -113,9 +118,11 @@ func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, z
 func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if index <= i.served {
 		return nil
 	}
+
 	if len(i.behind) == 0 || time.Since(i.askedAt) >= recheckNodes {
 		i.behind = nil
 		for _, p := range i.Settle(ctx, index) {
@@ -127,6 +134,7 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 			i.served = index
 		}
 	}
+
 	return slices.Clone(i.behind)
 }
 
@@ -134,15 +142,18 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (list []string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if s.Index <= i.canSignAt {
 		return nil
 	}
+
 	local := func(context.Context) (bool, error) { return i.DNS.CanSign() == nil, nil }
 	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nodes(s, ""), rpc.ConfirmTimeout, "can-sign", nil, local) {
 		if !r.Value {
 			list = append(list, "node "+r.Node)
 		}
 	}
+
 	if len(list) == 0 {
 		i.canSignAt = s.Index
 	}
@@ -173,6 +184,7 @@ func (i *signingInspector) parentDS(ctx context.Context, state *policy.State, s 
 	case own == nil || len(settings.Servers) > 0:
 		return i.clientFor(s.Policy).parentDS(ctx)
 	}
+
 	set := rollover.DSIn(own, s.Zone)
 	answer := zonesign.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}
 	if behind := i.serversBehind(ctx, state, own.Name); len(behind) > 0 {

@@ -50,6 +50,7 @@ func (svc *Service) RunRollovers(ctx context.Context, d *leader.Term) {
 	}
 	var count sync.WaitGroup
 	defer count.Wait()
+
 	_ = timing.Every(ctx, signingTick, func() { // returns nil
 		duty.commitFindings(ctx)
 		duty.scheduleChanged(d.State())
@@ -71,14 +72,17 @@ func (rs *rolloverScheduler) scheduleChanged(s *policy.State) {
 	if s == was || s.SigningPolicies.Len()+s.Signings.Len()+s.Takeovers.Len() == 0 {
 		return
 	}
+
 	for _, name := range s.SigningPolicies.Touched(was.SigningPolicies) {
 		rs.schedule(dnszone.MustName(name).Key(), 0)
 	}
+
 	for _, key := range s.SigningsTouched(was) {
 		if old, now := was.SigningOf(key), s.SigningOf(key); old == nil || now == nil || old.Changed != now.Changed {
 			rs.schedule(key, 0)
 		}
 	}
+
 	for _, key := range s.Zones.Touched(was.Zones) {
 		if !s.Signings.Has(key) { // it may be ready for its policy, or for a takeover
 			rs.schedule(key, 0)
@@ -98,6 +102,7 @@ func (rs *rolloverScheduler) launch(ctx context.Context, count *sync.WaitGroup) 
 	if now < rs.earliest {
 		return
 	}
+
 	rs.earliest = math.MaxInt64
 	for key, at := range rs.due {
 		if at > now || rs.inspecting[key] || len(rs.inspecting) == maxInspections {
@@ -124,9 +129,11 @@ func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 			changed = append(changed, insp.ZoneFindings)
 		}
 	}
+
 	if len(changed) > 0 {
 		rs.TryCommit(ctx, change.StepSignings{Zones: changed})
 	}
+
 	for _, insp := range finished {
 		key := insp.Zone.Key()
 		delete(rs.inspecting, key)
@@ -134,6 +141,7 @@ func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 		if signing != nil {
 			rs.schedule(key, rollover.NextCheck(signing, insp.began))
 		}
+
 		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
 		if signing == nil || (proposed && signing == s.SigningOf(key)) {
 			rs.schedule(key, rs.Clock()+int64(signingRetry))

@@ -28,11 +28,13 @@ func (svc *Service) RunClock(ctx context.Context) error {
 			svc.DNS.SetSigningTime(time.Time{})
 			return
 		}
+
 		ahead := svc.clocksAhead(ctx)
 		known := time.Unix(0, s.Clock)
 		if measured {
 			known = svc.DNS.SigningTime()
 		}
+
 		switch {
 		case len(ahead) > 1:
 			svc.DNS.SetSigningTime(time.Now().Add(agreedClock(ahead, time.Until(known))))

@@ -51,6 +51,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 				until = at
 			}
 		}
+
 		switch {
 		case w.State == policy.WindowPublishing:
 			return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to reach the DNS answers of every node")
@@ -61,6 +62,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		}
 		return until, w.Unreachable(), nil
 	}
+
 	nodes := env.Settle(ctx, index)
 	for _, p := range nodes {
 		switch {
@@ -72,9 +74,11 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 			lost = append(lost, p.Node)
 		}
 	}
+
 	if until.IsZero() {
 		return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to take effect: no node's DNS answers reflect it yet")
 	}
+
 	slices.Sort(lost)
 	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil
 }
@@ -104,6 +108,7 @@ func (env *ClusterEnv) activeRules() (list []string) {
 	if snap == nil {
 		return nil
 	}
+
 	all := snap.AutomationRuleStatus()
 	for _, rule := range slices.Sorted(maps.Keys(all)) {
 		for _, kept := range all[rule] {

@@ -15,6 +15,7 @@ func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decide
 	if err != nil {
 		return 0
 	}
+
 	for _, c := range h.Checks {
 		o, _ := env.State().Monitors.Get(c.Monitor)
 		at := onset(c.Samples, time.Duration(o.Spec.WithDefaults().Interval), decided)
@@ -35,9 +36,11 @@ func onset(vantages []policy.VantageSamples, interval time.Duration, decided int
 			starts = append(starts, at)
 		}
 	}
+
 	if len(starts) == 0 {
 		return 0
 	}
+
 	slices.Sort(starts)
 	i, _ := slices.BinarySearch(starts, starts[len(starts)/2]-2*int64(interval))
 	return starts[i]
@@ -57,5 +60,6 @@ func failedSince(samples []policy.SampleView, decided int64) (first int64) {
 			first = e.At.UnixNano()
 		}
 	}
+
 	return 0
 }

@@ -23,6 +23,7 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *
 			list = append(list, env.PatroniChecks(ctx, s, pool, drill.EvacuatedFunc(s, plan, pool))...)
 		}
 	}
+
 	before, err := env.Compile(s)
 	if err == nil {
 		var after *snapshot.Snapshot
@@ -54,10 +55,12 @@ func checkQuorum(c policy.ClusterStatus) policy.DrillCheck {
 			lost = append(lost, m.Node)
 		}
 	}
+
 	out := policy.DrillCheck{Name: drill.CheckQuorum, Result: policy.CheckOK, Text: fmt.Sprintf("%d of %d voters are reachable", reachable, voters)}
 	if len(lost) > 0 {
 		out.Text += "; unreachable: " + strings.Join(lost, ", ")
 	}
+
 	switch {
 	case reachable < voters/2+1:
 		out.Result = policy.CheckFail
@@ -75,12 +78,14 @@ func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.Dri
 			silent[st.SilenceNode] = true
 		}
 	}
+
 	left := 0
 	for _, m := range c.Members {
 		if !m.Agent && m.Reachable && !silent[m.Node] {
 			left++
 		}
 	}
+
 	out := policy.DrillCheck{Name: drill.CheckServers, Result: policy.CheckOK, Text: fmt.Sprintf("%d nodes keep answering", left)}
 	if left == 0 {
 		out.Result, out.Text = policy.CheckFail, "no other reachable node would answer queries"

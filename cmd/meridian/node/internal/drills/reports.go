@@ -22,6 +22,7 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 	if env, ok := d.env.(*ClusterEnv); ok {
 		r.Checks = env.WithObserved(id, r.Checks)
 	}
+
 	v := drill.Report(&r)
 	if v.At.Decided != 0 {
 		reply := d.env.Departures(ctx)
@@ -31,6 +32,7 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 		v = d.addResidualTraffic(ctx, drill.AddNodeReports(v, &r, reply), drill.Endpoints(s, &r.Plan))
 		v = d.addTail(ctx, v, drill.Endpoints(s, &r.Plan))
 	}
+
 	v.WithoutPrimary = drill.WithoutPrimary(s, &r)
 	d.TryCommit(ctx, change.PutReport{Report: v})
 }
@@ -43,13 +45,16 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 	if s.Feature < feature.Drill || (d.idle && !newest.After(d.reportedUpTo)) {
 		return
 	}
+
 	all := d.env.Departures(ctx)
 	d.collectFailureFacts(ctx, all.Items)
 	due, pending := drill.Failovers(s, all, d.noted, d.Clock())
+
 	promoted, open := drill.Promotions(s, all, d.Clock())
 	for i := range promoted {
 		d.noted.AddFirstFailure(&promoted[i])
 	}
+
 	due, pending = append(due, promoted...), pending || open || (len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait)
 	for _, v := range due {
 		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
@@ -57,6 +62,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 		}
 		d.TryCommit(ctx, change.PutReport{Report: d.addTail(ctx, d.addResidualTraffic(ctx, v, v.Targets), v.Targets)})
 	}
+
 	if d.idle = len(due) == 0 && !pending; d.idle {
 		d.reportedUpTo, d.noted = newest, drill.FailureNotes{}
 	}
@@ -71,6 +77,7 @@ func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departur
 	if d.noted.First == nil {
 		d.noted.First, d.noted.Local = map[int64]int64{}, map[string]int64{}
 	}
+
 	for _, gone := range list {
 		switch gone.Cause {
 		case policy.DepartureVerdict, policy.DeparturePromotion:
@@ -85,6 +92,7 @@ func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departur
 			}
 		}
 	}
+
 	for _, text := range d.env.activeRules() {
 		if len(d.noted.Rules) < maxNotedFailures && !slices.Contains(d.noted.Rules, text) {
 			d.noted.Rules = append(d.noted.Rules, text)
@@ -97,10 +105,12 @@ func (d *Runner) addResidualTraffic(ctx context.Context, v policy.EvacuationRepo
 	if v.At.Closed == 0 || (v.At.Restored != 0 && v.At.Restored <= v.At.Closed) {
 		return v
 	}
+
 	found := d.env.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
 	if len(found.Items) == 0 && (!found.Measured || d.State().Feature < feature.Failover) {
 		return v
 	}
+
 	v = drill.AddResidualTraffic(v, found.Items)
 	v.Residual.Measured = len(found.Items) == 0
 	return v

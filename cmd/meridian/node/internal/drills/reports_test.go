@@ -50,6 +50,7 @@ func TestReportWaitsForNodes(t *testing.T) {
 					return policy.Outcome{}, nil
 				},
 			}
+
 			NewRunner(d, envWithMissingNode{until: began.Add(away)}).Run(ctx)
 			if written < want || written > want+time.Second {
 				t.Errorf("with a node that is away for %v the report came after %v, not %v", away, written, want)

@@ -91,6 +91,7 @@ func (d *Runner) Tick(ctx context.Context) {
 	if s.Feature < feature.Drill {
 		return
 	}
+
 	d.startScheduled(ctx, s)
 	for _, r := range s.Drills.All {
 		if !r.Ended() {
@@ -109,12 +110,14 @@ func (d *Runner) advance(ctx context.Context, id string) {
 		if !ok || r.Ended() || ctx.Err() != nil {
 			return
 		}
+
 		if _, due := drill.Next(s, r, d.Clock()); !due {
 			for _, a := range drill.PendingSteps(&r) {
 				d.startRequest(ctx, s, r, a)
 			}
 			return
 		}
+
 		if err := d.Commit(ctx, change.StepDrill{ID: id, Seq: r.Seq}); err != nil {
 			if ctx.Err() == nil {
 				d.Log.Debug("could not advance a drill; retrying", "drill", id, "error", err)
@@ -128,9 +131,11 @@ func (d *Runner) advance(ctx context.Context, id string) {
 func (d *Runner) startTask(key taskKey, do func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.running[key] {
 		return
 	}
+
 	d.running[key] = true
 	d.tasks.Go(func() {
 		defer func() {
@@ -147,6 +152,7 @@ func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Dri
 	d.startTask(taskKey{r.ID, a.Step}, func() {
 		inner, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
+
 		d.tasks.Go(func() { // cancel the request once the drill no longer waits for it
 			_ = timing.Every(inner, drillTick, func() {
 				if now, ok := d.State().Drills.Get(r.ID); !ok || !slices.Contains(drill.PendingSteps(&now), a) {
@@ -154,6 +160,7 @@ func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Dri
 				}
 			})
 		})
+
 		out, ok := d.runRequest(inner, s, &r, a)
 		if !ok || ctx.Err() != nil { // the next tick, or the next leader, tries again
 			return
@@ -186,6 +193,7 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 			out.Problem = err.Error()
 		}
 	}
+
 	return out, true
 }
 
@@ -208,11 +216,13 @@ func (d *Runner) startScheduled(ctx context.Context, s *policy.State) {
 		if plan.Schedule == nil {
 			continue
 		}
+
 		from, known := s.Schedules.Get(name)
 		if !known {
 			fresh = append(fresh, name)
 			continue
 		}
+
 		for n, at := range drill.DueTimes(&plan, from, now) {
 			if n > 0 && d.State().Index == s.Index { // the previous proposal failed
 				break
@@ -220,11 +230,13 @@ func (d *Runner) startScheduled(ctx context.Context, s *policy.State) {
 			d.TryCommit(ctx, change.StartDrill{Plan: name, Due: at})
 		}
 	}
+
 	gone := false
 	for name := range s.Schedules.All {
 		o, ok := s.DrillPlans.Get(name)
 		gone = gone || !ok || o.Spec.Schedule == nil
 	}
+
 	if len(fresh) > 0 || gone {
 		d.TryCommit(ctx, change.NoteSchedules{Plans: fresh})
 	}

@@ -38,9 +38,11 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 		default:
 			return "", true
 		}
+
 		if st.Until-d.Clock() < int64(2*trafficInterval) {
 			return fmt.Sprintf("timed out after %v: %s", time.Duration(st.Until-st.StartedAt), problem), true
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(trafficInterval):

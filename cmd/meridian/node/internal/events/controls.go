@@ -23,14 +23,17 @@ func (log *Log) emitControls(old, next *policy.State) {
 		case was.Problem != c.Problem && c.Problem != "":
 			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem))
 		}
+
 		if text != "" {
 			log.Emit(notification.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c, Text: text})
 		}
 	}
+
 	for id, c := range old.Controls.All {
 		if next.Controls.Has(id) {
 			continue
 		}
+
 		why, ok := notify.DescribeControlEnd(next, c)
 		if !ok {
 			continue
@@ -38,6 +41,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 		if c.Phase == policy.Returning && c.Problem != "" {
 			why = "rolled back: " + wording.WithTokenNames(next, c.Problem)
 		}
+
 		log.Emit(notification.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
 			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
 	}
@@ -68,5 +72,6 @@ func stepText(s *policy.State, c, was policy.Control) string {
 	case c.Phase == policy.Ramping && was.Phase == policy.Paused && was.KeptPercent() == c.KeptPercent():
 		return fmt.Sprintf("%s of %s resumed", c.Action, c.Target)
 	}
+
 	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.KeptPercent(), c.Ramp.Done, len(c.Ramp.Steps))
 }

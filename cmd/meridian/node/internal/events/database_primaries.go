@@ -24,12 +24,14 @@ func (log *Log) emitPrimaries(old, next *policy.State) {
 		case is.Lost == 0 && was.Lost != 0:
 			emit(name, is, "%s is the primary again", is.Endpoint)
 		}
+
 		if is.Alarmed && !was.Alarmed {
 			emit(name, is, "%s. %s", is.DescribeConflict(), is.Advice())
 		} else if was.Alarmed && !is.Alarmed && is.Lost == 0 {
 			emit(name, is, "only %s claims to be the primary", is.Endpoint)
 		}
 	}
+
 	for name, h := range next.Handovers.All {
 		was, _ := old.Handovers.Get(name)
 		switch {

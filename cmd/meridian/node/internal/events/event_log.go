@@ -63,6 +63,7 @@ func (log *Log) Subscribe(ctx context.Context, seq uint64) <-chan notification.E
 	out := make(chan notification.Event)
 	go func() {
 		defer close(out)
+
 		for {
 			list, more := log.Since(seq)
 			for _, ev := range list {
@@ -73,6 +74,7 @@ func (log *Log) Subscribe(ctx context.Context, seq uint64) <-chan notification.E
 					return
 				}
 			}
+
 			select {
 			case <-more:
 			case <-ctx.Done():

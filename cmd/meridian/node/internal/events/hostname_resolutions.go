@@ -17,6 +17,7 @@ func (log *Log) emitResolutions(old, next *policy.State) {
 		if !ok {
 			continue
 		}
+
 		was, _ := old.Resolutions.Get(key)
 		text := ""
 		switch {
@@ -30,6 +31,7 @@ func (log *Log) emitResolutions(old, next *policy.State) {
 		case r.Failing == 0 && was.Failing != 0:
 			text = fmt.Sprintf("%s resolves again, to the same addresses", r.Name)
 		}
+
 		if text != "" {
 			log.Emit(notification.Event{Type: "hostname", Index: next.Index, Object: "hostname/" + r.Name.String(), Data: r, Text: text})
 		}

@@ -16,6 +16,7 @@ func (log *Log) emitShedding(old, next *policy.State) {
 			log.Emit(notification.Event{Type: "shedding", Index: next.Index, Object: target, Data: v, Text: v.Text()})
 		}
 	}
+
 	for target, was := range old.Sheds.All {
 		if next.Sheds.Has(target) {
 			continue

@@ -36,11 +36,13 @@ func (log *Log) EmitChanges(old, next *policy.State) {
 	if old.ConfigRevision != next.ConfigRevision {
 		log.Emit(notification.Event{Type: "config", Index: next.Index, Text: fmt.Sprintf("configuration changed (revision %d)", next.ConfigRevision)})
 	}
+
 	log.emitSecondaryZones(old, next)
 	log.emitSignings(old, next)
 	if old.Zones.Sum() != next.Zones.Sum() {
 		log.emitZones(old, next)
 	}
+
 	if old.Members.Sum() != next.Members.Sum() {
 		for id, m := range next.Members.All {
 			if was, ok := old.Members.Get(id); !ok {
@@ -59,6 +61,7 @@ func (log *Log) EmitChanges(old, next *policy.State) {
 				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
 			}
 		}
+
 		for id, m := range old.Members.All {
 			if !next.Members.Has(id) {
 				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
@@ -74,10 +77,12 @@ func (log *Log) emitDrills(old, next *policy.State) {
 		if was.Seq == r.Seq && was.Phase == r.Phase {
 			continue
 		}
+
 		kind := "drill"
 		if r.Practice {
 			kind = "practice run"
 		}
+
 		text := fmt.Sprintf("%s %s (%s) %s", kind, id, r.Plan.Name, wording.DrillPhase(r.Phase))
 		if n := len(r.Timeline); n > 0 {
 			if results := strings.TrimPrefix(wording.WithTokenNames(next, r.Timeline[n-1].Text), r.Phase+": "); results != r.Phase {
@@ -107,6 +112,7 @@ func (log *Log) emitSignals(old, next *policy.State) {
 			emit(v, "was refreshed by %s and is %s%s", wording.Actor(next, v.Actor), v.Status, reasonSuffix(v.Reason))
 		}
 	}
+
 	for name, v := range old.Signals.All {
 		if !next.Signals.Has(name) {
 			emit(v, "was deleted")

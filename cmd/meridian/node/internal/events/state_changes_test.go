@@ -21,7 +21,10 @@ func TestEventTexts(t *testing.T) {
 		old, next func(*policy.State)
 		want      []string
 	}{
-		"nothing": {nil, func(s *policy.State) { s.Index++; s.Clock++ }, nil},
+		"nothing": {nil, func(s *policy.State) {
+			s.Index++
+			s.Clock++
+		}, nil},
 		"a verdict": {
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Up}) },
 			func(s *policy.State) {
@@ -141,14 +144,20 @@ func TestEventTexts(t *testing.T) {
 			func(s *policy.State) {
 				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, ExpiresAt: 2000})
 			},
-			func(s *policy.State) { s.Controls.Delete("c1"); s.Clock = 2000 },
+			func(s *policy.State) {
+				s.Controls.Delete("c1")
+				s.Clock = 2000
+			},
 			[]string{"control control/c1: drain of region/us expired"},
 		},
 		"lifted before its time": {
 			func(s *policy.State) {
 				s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, ExpiresAt: 2000})
 			},
-			func(s *policy.State) { s.Controls.Delete("c1"); s.Clock = 1999 },
+			func(s *policy.State) {
+				s.Controls.Delete("c1")
+				s.Clock = 1999
+			},
 			[]string{"control control/c1: drain of region/us lifted"},
 		},
 		"the configuration": {nil, func(s *policy.State) { s.ConfigRevision = 9 }, []string{"config : configuration changed (revision 9)"}},
@@ -185,6 +194,7 @@ func TestEventTexts(t *testing.T) {
 		if c.old != nil {
 			c.old(old)
 		}
+
 		next := old.Clone()
 		c.next(next)
 		e := New("ns1")
@@ -194,6 +204,7 @@ func TestEventTexts(t *testing.T) {
 		for _, ev := range list {
 			got = append(got, fmt.Sprintf("%s %s: %s", ev.Type, ev.Object, ev.Text))
 		}
+
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s:\n got %q\nwant %q", name, got, c.want)
 		}
@@ -218,10 +229,12 @@ func TestRecentVerdictChanges(t *testing.T) {
 		e.EmitChanges(s, next)
 		s = next
 	}
+
 	list := e.RecentChanges("web/a@tcp")
 	if len(list) != maxChangesPerCheck || list[0].Status != policy.Up || list[0].Was != policy.Down || list[0].Circuit != "closed" || list[0].Index != s.Index || len(list[7].Ballots) != 1 || list[7].Since != 12 {
 		t.Errorf("%+v", list)
 	}
+
 	next := nodetest.AtIndex(s, s.Index+1)
 	next.Verdicts.Delete("web/a@tcp")
 	e.EmitChanges(s, next)
@@ -236,6 +249,7 @@ func TestEventsOfPrimaries(t *testing.T) {
 		find = "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"
 		keep = "Keep b running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove a from the pool"
 	)
+
 	both := []string{"a", "b"}
 	for want, is := range map[string]policy.Primary{
 		"pool db: a and b claim to be the primary; writes go to a. " + stop:           {Endpoint: "a", Settled: policy.ByManager, Rivals: both[1:], Alarmed: true},

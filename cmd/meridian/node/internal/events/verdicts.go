@@ -21,6 +21,7 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 		if was.Status == v.Status && was.Circuit() == v.Circuit() {
 			continue
 		}
+
 		edge := policy.VerdictEvent{Edge: policy.VerdictChange{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
 		endpoint := find.EndpointOfCheck(id)
 		text := fmt.Sprintf("%s is back at full weight: circuit %s", endpoint, v.Circuit())
@@ -28,9 +29,11 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 			edge.At = time.Unix(0, v.Since).UTC()
 			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), describeBallots(v))
 		}
+
 		log.recordVerdictChange(edge)
 		log.Emit(notification.Event{Type: "verdict", Index: next.Index, Object: endpoint, Data: edge, Text: text})
 	}
+
 	if old.Verdicts.Len() > next.Verdicts.Len() {
 		log.mu.Lock()
 		maps.DeleteFunc(log.verdictChanges, func(id string, _ []policy.VerdictEvent) bool { return !next.Verdicts.Has(id) })
@@ -70,6 +73,7 @@ func describeBallots(v policy.Verdict) string {
 	if b, ok := policy.SignalBallot(v.Ballots); ok {
 		return b.Vantage + reasonSuffix(b.Error)
 	}
+
 	agreed, observed := 0, ""
 	for _, b := range v.Ballots {
 		if b.Absent == "" && b.Status == v.Status {
@@ -79,6 +83,7 @@ func describeBallots(v policy.Verdict) string {
 			}
 		}
 	}
+
 	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
 	if observed != "" {
 		text += ": " + observed

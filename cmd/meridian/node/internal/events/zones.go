@@ -20,6 +20,7 @@ func (log *Log) emitZones(old, next *policy.State) {
 				Text: fmt.Sprintf("zone %s is at revision %d with %d records", z.Name, z.Rev, z.Records)})
 		}
 	}
+
 	for key, z := range old.Zones.All {
 		if !next.Zones.Has(key) {
 			log.Emit(notification.Event{Type: "zone", Index: next.Index, Object: "zone/" + z.Name.String(), Text: fmt.Sprintf("zone %s was deleted", z.Name)})
@@ -36,10 +37,12 @@ func (log *Log) emitSecondaryZones(old, next *policy.State) {
 			log.Emit(notification.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
 		}
 	}
+
 	for _, key := range next.Fetched.Touched(old.Fetched) {
 		was, _ := old.Fetched.Get(key)
 		is, ok := next.Fetched.Get(key)
 		transferred = transferred || is.Transferred > was.Transferred
+
 		switch text := alarms.SecondaryZoneProblem(&is); {
 		case !ok || text == alarms.SecondaryZoneProblem(&was):
 		case text == "":
@@ -48,6 +51,7 @@ func (log *Log) emitSecondaryZones(old, next *policy.State) {
 			emit(is.Zone, text)
 		}
 	}
+
 	if transferred {
 		for _, o := range impact.Overrides(old, next) {
 			if z := next.ZoneFor(o.Name); z != nil {
@@ -58,6 +62,7 @@ func (log *Log) emitSecondaryZones(old, next *policy.State) {
 			emit(h.Zone, snapshot.HiddenWarnings([]policy.HiddenSet{h})[0])
 		}
 	}
+
 	if more := reply - alarms.MaxZonesListed; more > 0 {
 		log.Emit(notification.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
 	}
@@ -80,6 +85,7 @@ func (log *Log) emitSignings(old, next *policy.State) {
 		if was.State == is.State && was.Step == is.Step && was.Action == is.Action {
 			continue
 		}
+
 		zone := dnszone.NameOfKey(key).String()
 		text := "zone " + zone + " is " + is.State
 		if is.Step != "" {

@@ -37,6 +37,7 @@ func Member(s *policy.State, label, own string) (policy.Member, error) {
 		}
 		labels = append(labels, m.Node)
 	}
+
 	slices.Sort(labels)
 	if label == "" {
 		return policy.Member{}, apierr.Errorf(apierr.Unavailable, "this node has not joined its cluster yet")

@@ -88,6 +88,7 @@ func (r *Resolver) Run(ctx context.Context) error {
 func (r *Resolver) takeDue(now time.Time) (names []dnszone.Name) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for n, v := range r.names {
 		switch {
 		case v.busy:
@@ -97,6 +98,7 @@ func (r *Resolver) takeDue(now time.Time) (names []dnszone.Name) {
 			names = append(names, n)
 		}
 	}
+
 	slices.SortFunc(names, func(a, b dnszone.Name) int { return r.names[a].due.Compare(r.names[b].due) })
 	names = names[:min(len(names), maxLookups-r.running)]
 	for _, n := range names {
@@ -110,15 +112,19 @@ func (r *Resolver) takeDue(now time.Time) (names []dnszone.Name) {
 func (r *Resolver) refresh(ctx context.Context, n dnszone.Name) {
 	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+
 	var of [2]health.Lookup
 	var errs [2]error
 	var both sync.WaitGroup
 	for i, typ := range []uint16{dns.TypeA, dns.TypeAAAA} {
 		both.Go(func() { of[i], errs[i] = lookupFamily(limited, r.query, n, typ) })
 	}
+
 	both.Wait()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.running--
 	if ctx.Err() == nil {
 		r.names[n].store(of, errs, time.Now())
@@ -137,6 +143,7 @@ func lookupFamily(ctx context.Context, req func(context.Context, string, uint16)
 	if m.Rcode != dns.RcodeSuccess {
 		return v, errors.New(dns.RcodeToString[m.Rcode])
 	}
+
 	v.TTL = policy.MaxResolvedTTL
 	for _, rr := range m.Answer {
 		v.TTL = min(v.TTL, rr.Header().Ttl)
@@ -151,15 +158,18 @@ func lookupFamily(ctx context.Context, req func(context.Context, string, uint16)
 				v.Aliases = append(v.Aliases, alias)
 			}
 		}
+
 		a, ok := netip.AddrFromSlice(ip)
 		if a = a.Unmap(); !ok || a.Is4() != (typ == dns.TypeA) || a.IsUnspecified() || a.IsMulticast() {
 			continue // blocking resolvers return 0.0.0.0
 		}
+
 		v.Addresses = append(v.Addresses, a)
 		if owner, err := dnszone.ParseName(rr.Header().Name); err == nil {
 			v.Owner = owner
 		}
 	}
+
 	slices.SortFunc(v.Addresses, netip.Addr.Compare)
 	v.Addresses = slices.Compact(v.Addresses)
 	v.Addresses = v.Addresses[:min(len(v.Addresses), policy.MaxResolvedAddresses)]
@@ -178,10 +188,12 @@ func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 				}
 			}
 		}
+
 		if next.Addresses = append(next.Addresses, o.Addresses...); len(o.Addresses) > 0 && errs[i] == nil {
 			next.TTL, next.Owner, next.Aliases = min(next.TTL, o.TTL), o.Owner, append(next.Aliases, o.Aliases...)
 		}
 	}
+
 	if next.Owner == "" { // neither lookup returned an address
 		err := errs[0]
 		if err == nil {
@@ -203,6 +215,7 @@ func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 		next.TTL = slices.Max(e.ttls)
 		e.result = next
 	}
+
 	select {
 	case <-e.ready:
 	default:
@@ -216,6 +229,7 @@ func (r *Resolver) results(ctx context.Context, names []dnszone.Name) []health.L
 	results := make([]health.Lookup, len(names))
 	now := time.Now()
 	wait := make([]<-chan struct{}, len(names))
+
 	r.mu.Lock()
 	for i, n := range names {
 		v := r.names[n]
@@ -229,20 +243,24 @@ func (r *Resolver) results(ctx context.Context, names []dnszone.Name) []health.L
 		v.lastAsked, wait[i] = now, v.ready
 	}
 	r.mu.Unlock()
+
 	for i, known := range wait {
 		if known == nil {
 			continue
 		}
+
 		select {
 		case <-known:
 		case <-ctx.Done():
 		}
+
 		r.mu.Lock()
 		if v := r.names[names[i]]; v != nil {
 			results[i] = v.result
 		}
 		r.mu.Unlock()
 	}
+
 	return results
 }
 

@@ -30,6 +30,7 @@ func fakeResolver(answers map[uint16]string) func(context.Context, string, uint1
 			m.Rcode = code
 			return m, nil
 		}
+
 		for conn := range strings.SplitSeq(text, "; ") {
 			if rr, err := dns.NewRR(conn); err == nil && rr != nil {
 				m.Answer = append(m.Answer, rr)
@@ -52,6 +53,7 @@ func TestLookups(t *testing.T) {
 			defer mu.Unlock()
 			return fakeResolver(answers)(ctx, name, typ)
 		}
+
 		done := make(chan error)
 		go func() { done <- l.Run(ctx) }()
 		names := []dnszone.Name{dnszone.MustName("db.example.net")}
@@ -73,9 +75,11 @@ func TestLookups(t *testing.T) {
 			mu.Lock()
 			answers = c.answers
 			mu.Unlock()
+
 			time.Sleep(c.after)
 			synctest.Wait()
 			results := l.results(t.Context(), names)[0]
+
 			got := results.Error
 			if got == "" {
 				for _, a := range results.Addresses {
@@ -83,15 +87,18 @@ func TestLookups(t *testing.T) {
 				}
 				got += fmt.Sprintf("for %d s, of %s", results.TTL, results.Owner)
 			}
+
 			if got != c.want {
 				t.Errorf("step %d: %q, want %q", i, got, c.want)
 			}
 		}
+
 		time.Sleep(idleTimeout + retryInterval + time.Second)
 		synctest.Wait()
 		if len(l.names) != 0 {
 			t.Error("a name that no node asks for is still resolved")
 		}
+
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -113,22 +120,27 @@ func TestLookupsArePaced(t *testing.T) {
 			<-ctx.Done() // a resolver that does not answer
 			return nil, ctx.Err()
 		}
+
 		done := make(chan error)
 		go func() { done <- l.Run(ctx) }()
 		var names []dnszone.Name
 		for i := range 3 * policy.MaxResolutions {
 			names = append(names, dnszone.MustName(fmt.Sprintf("n%d.example.net", i)))
 		}
+
 		limited, stop := context.WithTimeout(t.Context(), firstLookupWait)
 		defer stop()
+
 		began := time.Now()
 		if results := l.results(limited, names); time.Since(began) != firstLookupWait || results[0].Error != "" || len(l.names) != 2*policy.MaxResolutions {
 			t.Errorf("after %v: %+v, %d names", time.Since(began), results[0], len(l.names))
 		}
+
 		time.Sleep(20 * time.Second)
 		if most.Load() != 2*maxLookups || all.Load() > 2*maxLookups*6 {
 			t.Errorf("%d lookups ran at once, %d in all", most.Load(), all.Load())
 		}
+
 		cancel()
 		<-done
 	})

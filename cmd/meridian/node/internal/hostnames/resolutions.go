@@ -48,6 +48,7 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 	if len(names) == 0 {
 		return nil
 	}
+
 	vantages := slices.DeleteFunc(find.Vantages(s), func(m policy.Member) bool { return m.Absent })
 	local := func(ctx context.Context) ([]health.Lookup, error) { return svc.Resolver.results(ctx, names), nil }
 	replies := rpc.Broadcast(ctx, svc.Peers, vantages, firstLookupWait, "resolve", names, local)
@@ -57,6 +58,7 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 			owners = append(owners, l.Owner)
 		}
 	}
+
 	steered := s.SteeredBy(owners...)
 	for i, name := range names {
 		results := make([]health.VantageLookup, len(replies))
@@ -71,12 +73,14 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 				results[j].Lookup = health.Lookup{Error: fmt.Sprintf("it leads to %s, whose inside answers must stay private", inside)}
 			}
 		}
+
 		was, _ := s.Resolutions.Get(name.Key())
 		was.Name = name
 		if next, changed := health.Resolve(was, results, now); changed {
 			list = append(list, next)
 		}
 	}
+
 	return list
 }
 
@@ -85,12 +89,14 @@ func nameWithInside(s *policy.State, l health.Lookup) (dnszone.Name, bool) {
 	if l.Owner == "" {
 		return "", false
 	}
+
 	var names []dnszone.Name
 	for _, n := range append([]dnszone.Name{l.Owner}, l.Aliases...) {
 		for names = append(names, n); n.Labels() > 1; n = n.Parent() {
 			names = append(names, "\x01*"+n.Parent())
 		}
 	}
+
 	steered := s.SteeredBy(names...)
 	for _, n := range names {
 		if id, ok := steered[n]; ok && s.Services.Ref(id).Spec.Inside != nil {
@@ -111,6 +117,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 	if len(names) > maxResolved {
 		return apierr.Errorf(apierr.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
 	}
+
 	list := svc.changedResolutions(ctx, s, names, max(s.Clock, time.Now().UnixNano()))
 	var p apierr.Problems
 	for _, name := range names {
@@ -122,12 +129,14 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 			p.Add("", "%s cannot be resolved: %s", name, list[i].Error)
 		}
 	}
+
 	if required && len(p) > 0 {
 		return p.Err(`nothing was changed, because the hostnames of some endpoints cannot be resolved; those endpoints set "resolve: flatten", so Meridian needs their IP addresses to put in its DNS answers`)
 	}
 	if len(list) == 0 {
 		return nil
 	}
+
 	_, err := propose(ctx, change.Change{Actor: svc.Actor, Body: change.RecordResolutions{Resolutions: list}})
 	return err
 }

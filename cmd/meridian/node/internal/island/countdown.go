@@ -25,6 +25,7 @@ func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.Re
 	if now.Before(c.next) {
 		return false
 	}
+
 	c.next = now.Add(countdownInterval)
 	var countdowns map[string]units.Duration
 	if list.AnyTTLRange && hasLeader {
@@ -33,6 +34,7 @@ func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.Re
 	if maps.Equal(countdowns, c.remaining) {
 		return false
 	}
+
 	c.remaining = countdowns
 	return true
 }

@@ -39,6 +39,7 @@ func TestCountdown(t *testing.T) {
 				t.Errorf("changed: %v, %v to go; want %v and %v", got, c.remaining[check.ID], changed, want)
 			}
 		}
+
 		hear(2)
 		step(true, false, 0) // a fixed TTL has no countdown
 		service.TTL = &policy.TTL{Max: 300, Min: 5}
@@ -46,9 +47,11 @@ func TestCountdown(t *testing.T) {
 		s.Services.Set("www.example.com", policy.Object[policy.Service]{Rev: 2, Spec: service})
 		step(true, true, 10*time.Second)
 		step(true, false, 10*time.Second)
+
 		if c.step(s, vantage.NewCheckList(s), vantage.NewReportTable(), true, time.Now()) {
 			t.Error("evaluated twice within a second")
 		}
+
 		step(false, true, 0) // no leader
 		step(true, true, 10*time.Second)
 		hear(1)

@@ -34,6 +34,7 @@ func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []healt
 	if leaderless < i.grace {
 		return i.leave(s, list, opinions, now)
 	}
+
 	i.until = time.Time{}
 	if abstaining {
 		return i.down, false
@@ -41,9 +42,11 @@ func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []healt
 	if i.state == nil || i.base != s.Index {
 		i.state, i.base = s.Clone(), s.Index // i.down stays in use until it is recomputed
 	}
+
 	rule := list.Rule(true)
 	rule.Only = vantage.FreshVantages(list.Vantages, opinions)
 	clock := s.Clock + int64(leaderless) // only differences matter: hold-downs and ramps go on
+
 	edges := health.Step(i.state, list.Checks, opinions, rule, clock)
 	if len(edges) > 0 {
 		next := i.state.Clone()
@@ -52,11 +55,13 @@ func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []healt
 		}
 		i.state = next
 	}
+
 	down, i.fallbacks = map[string]bool{}, map[string]steer.Fallback{}
 	for at := range list.Checks {
 		c := &list.Checks[at]
 		agreed, _ := s.Verdicts.Get(c.ID)
 		local, _ := i.state.Verdicts.Get(c.ID)
+
 		own, others := i.opinions(opinions, at)
 		if own == policy.Down && others == policy.Up && !list.AssignedTo(at, i.self) {
 			own = policy.Unknown // a stand-in may have no route to the endpoint
@@ -68,6 +73,7 @@ func (i *island) step(s *policy.State, list *vantage.CheckList, opinions []healt
 			i.rankFallback(c, local, own, others, clock)
 		}
 	}
+
 	return i.setDown(down)
 }
 
@@ -81,6 +87,7 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 		i.state, i.fallbacks = nil, nil
 		return i.setDown(nil)
 	}
+
 	left := map[string]bool{}
 	i.fallbacks = map[string]steer.Fallback{}
 	for at := range list.Checks {
@@ -90,6 +97,7 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 		if v.Status != policy.Down && i.down[c.ID] && own != policy.Up {
 			left[c.ID] = true
 		}
+
 		// The others may have been cut off too, or their reports may not reach this node: the verdict stands unless all
 		// contradict it.
 		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(opinions, func(h health.VantageReport) bool {
@@ -97,10 +105,12 @@ func (i *island) leave(s *policy.State, list *vantage.CheckList, opinions []heal
 		})) {
 			others = policy.Up
 		}
+
 		if v.Status == policy.Down || left[c.ID] {
 			i.rankFallback(c, v, own, others, s.Clock)
 		}
 	}
+
 	return i.setDown(left)
 }
 
@@ -116,6 +126,7 @@ func (i *island) opinions(opinions []health.VantageReport, check int) (own, othe
 			votes[v.Opinions[check].Status]++
 		}
 	}
+
 	switch {
 	case votes[policy.Up] > votes[policy.Down]:
 		others = policy.Up

@@ -24,8 +24,14 @@ func sortedKeys(m map[string]bool) string {
 
 func TestIsland(t *testing.T) {
 	allUp := map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up}
-	stale := func(h health.VantageReport) health.VantageReport { h.Age = health.DefaultFreshFor + 1; return h }
-	abstains := func(h health.VantageReport) health.VantageReport { h.Abstaining = true; return h }
+	stale := func(h health.VantageReport) health.VantageReport {
+		h.Age = health.DefaultFreshFor + 1
+		return h
+	}
+	abstains := func(h health.VantageReport) health.VantageReport {
+		h.Abstaining = true
+		return h
+	}
 	s := nodetest.WithVerdicts(nodetest.State(3), allUp)
 	for name, c := range map[string]struct {
 		verdicts   map[string]policy.Status
@@ -57,6 +63,7 @@ func TestIsland(t *testing.T) {
 			s := nodetest.WithVerdicts(nodetest.State(3), c.verdicts)
 			hash := s.Hash()
 			i := island{grace: grace}
+
 			down, changed := i.step(s, vantage.NewCheckList(s), c.voices, c.leaderless, c.blind, time.Now())
 			if sortedKeys(down) != c.want || changed != (c.want != "") {
 				t.Errorf("leaves out %q (changed: %v), want %q", sortedKeys(down), changed, c.want)
@@ -110,6 +117,7 @@ func TestIslandLife(t *testing.T) {
 			{second, s, well, grace + time.Minute, false, "", false},
 		})
 	})
+
 	t.Run("leader agrees with one", func(t *testing.T) {
 		runIsland(t, &island{grace: grace}, []islandStep{
 			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
@@ -120,6 +128,7 @@ func TestIslandLife(t *testing.T) {
 			{second, agreed, both, 0, false, "", false},
 		})
 	})
+
 	t.Run("leader does not stay", func(t *testing.T) {
 		runIsland(t, &island{grace: time.Second}, []islandStep{
 			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
@@ -133,6 +142,7 @@ func TestIslandLife(t *testing.T) {
 			{second, nodetest.AtIndex(s, 12), both, 3 * second, false, "web/a@tcp web/b@tcp", false}, // with a state that arrived late
 		})
 	})
+
 	// A late state agrees with both of the island's verdicts, which must be reported as a change to an empty set.
 	t.Run("a late state agrees", func(t *testing.T) {
 		late := nodetest.WithVerdicts(nodetest.AtIndex(s, 12), map[string]policy.Status{"web/a@tcp": policy.Down, "web/b@tcp": policy.Down})

@@ -57,6 +57,7 @@ func (v *localView) events(s *policy.State, was snapshot.Local) (list []notifica
 		}
 		list = append(list, notification.Event{Type: "island", Index: s.Index, Text: text, Data: names})
 	}
+
 	pools := slices.AppendSeq(slices.Collect(maps.Keys(was.Writers)), maps.Keys(v.local.Writers))
 	slices.Sort(pools)
 	for _, pool := range slices.Compact(pools) {

@@ -57,9 +57,11 @@ func TestReturningNodeAvoidsItsDeadRegion(t *testing.T) {
 	s = nodetest.WithVerdicts(nodetest.AtIndex(s, 11), map[string]policy.Status{"web/a@tcp": policy.Down})
 	other := nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up)
 	v.step(s, vantage.NewCheckList(s), "m1", []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down), other}, 0, false, now)
+
 	if got := servedBy(t, s, v); got != "bc" {
 		t.Errorf("before its own probes pass, it serves %q", got)
 	}
+
 	v.step(s, vantage.NewCheckList(s), "m1", []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Down), other}, 0, false, now)
 	if got := sortedKeys(v.local.Down); got != "web/c@tcp" {
 		t.Errorf("after b has passed, it removes %q", got)

@@ -49,10 +49,12 @@ func (w *Watcher) Update() {
 	if w.countdown.step(s, list, w.Vantage.Reports, w.Leaderless() == 0, time.Now()) {
 		w.Publisher.SetCountdowns(w.countdown.remaining)
 	}
+
 	was := w.view.local
 	if !w.view.step(s, list, w.ID(), w.Vantage.Reports.Opinions(s, list), w.Leaderless(), w.Vantage.References.Abstaining(), time.Now()) {
 		return
 	}
+
 	w.Publisher.UpdateLocal(w.view.apply)
 	for _, e := range w.view.events(s, was) {
 		w.Log.Warn(e.Text)

@@ -59,6 +59,7 @@ func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []
 	if now.After(g.until) && len(g.byPool) == 0 && now.Before(g.next) {
 		return false
 	}
+
 	g.next = now.Add(writersInterval)
 	g.indexPools(list)
 	of := map[string]steer.Writers{}
@@ -67,9 +68,11 @@ func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []
 			of[p.name] = w
 		}
 	}
+
 	if maps.Equal(of, g.byPool) {
 		return false
 	}
+
 	g.byPool = of
 	return true
 }
@@ -79,10 +82,12 @@ func (g *writerGuard) indexPools(list *vantage.CheckList) {
 	if list == g.list {
 		return
 	}
+
 	old := map[string]*rolePool{}
 	for _, p := range g.pools {
 		old[p.name], p.checks = p, nil
 	}
+
 	g.list, g.pools = list, nil
 	for at := range list.Checks {
 		if !list.Checks[at].Monitor.ObservesRoles() {
@@ -103,6 +108,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	if spec == nil || s.HasRouters(&spec.Spec) {
 		return steer.Writers{}
 	}
+
 	known, _ := s.Primaries.Get(p.name)
 	agreed := primaryClaim{known.Endpoint, policy.ReplicationStatus{Term: known.Term, Cluster: known.Cluster}}
 	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
@@ -110,12 +116,14 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || (!isolated && !newer(f)) {
 		p.followed = primaryClaim{}
 	}
+
 	seen := g.observe(p, opinions)
 	named, confirmed := seen.managerPrimary(cmp.Or(p.followed, agreed))
 	missed := confirmed && named.endpoint != agreed.endpoint && newer(named)
 	if !missed || p.behind.IsZero() {
 		p.behind = now
 	}
+
 	switch {
 	case !confirmed:
 	case named.endpoint == agreed.endpoint:
@@ -123,6 +131,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	case leaderless > 0, missed && (isolated || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
 		p.followed = named
 	}
+
 	w := steer.Writers{Primary: p.followed.endpoint}
 	switch {
 	case confirmed || !seen.probed:
@@ -149,6 +158,7 @@ func (g *writerGuard) observe(p *rolePool, opinions []health.VantageReport) pool
 		if v.Age > health.DefaultFreshFor {
 			continue
 		}
+
 		waiting := false
 		for _, at := range p.checks {
 			if at >= len(v.Opinions) {
@@ -161,6 +171,7 @@ func (g *writerGuard) observe(p *rolePool, opinions []health.VantageReport) pool
 		}
 		seen.probed = seen.probed || (v.Vantage == g.self && !waiting)
 	}
+
 	return seen
 }
 
@@ -176,6 +187,7 @@ func (obs *poolObservation) add(endpoint string, o *policy.Opinion) {
 	if !slices.Contains(obs.claimants, endpoint) {
 		obs.claimants = append(obs.claimants, endpoint)
 	}
+
 	at := slices.IndexFunc(obs.decided, func(c primaryClaim) bool { return c.endpoint == endpoint })
 	switch {
 	case !o.Standing.Decided:
@@ -196,6 +208,7 @@ func (obs *poolObservation) managerPrimary(last primaryClaim) (named primaryClai
 			claims, standings = append(claims, c), append(standings, c.ReplicationStatus)
 		}
 	}
+
 	at, _ := policy.ChoosePrimary(standings, -1)
 	if at < 0 {
 		return primaryClaim{}, false
@@ -216,6 +229,7 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 	case spec != nil && spec.Spec.Unconfirmed == policy.UnconfirmedRefuse:
 		return fmt.Sprintf(silent+"it answers writers with SERVFAIL (unconfirmed: refuse); restore its connection to the other nodes", pool)
 	}
+
 	return fmt.Sprintf(silent+"it still sends writers to %s, which may have been deposed; restore its connection to the other nodes, and consider unconfirmed: refuse",
 		pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"))
 }

@@ -19,17 +19,20 @@ func TestWriterGuard(t *testing.T) {
 	named := func(term uint64) policy.Opinion {
 		return policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary, Decided: true, Term: term, Cluster: 9}}
 	}
+
 	var (
 		claims  = policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}
 		replica = policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 		lost    = policy.Opinion{Cause: monitor.CauseTimeout}
 		none    policy.Opinion
 	)
+
 	type moment struct {
 		after, leaderless time.Duration
 		a, b              policy.Opinion
 		want              steer.Writers
 	}
+
 	follows, unconfirmed := steer.Writers{Primary: "b"}, steer.Writers{Unconfirmed: true}
 	for name, moments := range map[string][]moment{
 		"the manager confirms":  {{0, grace, named(1), replica, steer.Writers{}}},

@@ -21,16 +21,19 @@ func (d *Duties) MarkAbsentAgents(ctx context.Context) {
 	if s.Feature < feature.Restore {
 		return
 	}
+
 	ages := map[string]units.Duration{}
 	for _, v := range d.Reports.Opinions(s, d.Checks(s)) {
 		ages[v.Vantage] = v.Age
 	}
+
 	inOffice := units.Duration(time.Since(d.startTime))
 	for id, m := range s.Members.All {
 		age, reported := ages[id]
 		if !reported {
 			age = inOffice
 		}
+
 		switch {
 		case !m.Agent:
 			continue
@@ -41,6 +44,7 @@ func (d *Duties) MarkAbsentAgents(ctx context.Context) {
 		default:
 			continue
 		}
+
 		m.Absent = !m.Absent
 		d.TryCommit(ctx, change.PutMember{Member: m})
 	}

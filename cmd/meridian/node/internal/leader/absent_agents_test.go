@@ -19,9 +19,11 @@ func TestSilentAgentsBecomeAbsent(t *testing.T) {
 		for _, id := range []string{"a1", "a2", "a3"} {
 			s.Members.Set(id, policy.Member{ID: id, Node: id, Cluster: id + ":7300", Feature: feature.Latest, Agent: true})
 		}
+
 		l := newTestLeader(t, s)
 		began := time.Now()
 		defer l.start(t)()
+
 		seq := uint64(0)
 		emit := func(upTo time.Duration, says policy.Status, ids ...string) { // reports once a second
 			for time.Since(began) < upTo {
@@ -33,6 +35,7 @@ func TestSilentAgentsBecomeAbsent(t *testing.T) {
 				synctest.Wait()
 			}
 		}
+
 		absent := func() (ids string) {
 			for id, m := range l.Latest().Members.All {
 				if m.Absent {
@@ -41,27 +44,37 @@ func TestSilentAgentsBecomeAbsent(t *testing.T) {
 			}
 			return ids
 		}
-		verdict := func() policy.Status { v, _ := l.Latest().Verdicts.Get("web/a@tcp"); return v.Status }
+
+		verdict := func() policy.Status {
+			v, _ := l.Latest().Verdicts.Get("web/a@tcp")
+			return v.Status
+		}
 		emit(10*time.Second, policy.Up, "m1", "m2", "m3", "a1", "a2", "a3")
+
 		if verdict() != policy.Up {
 			t.Fatalf("all hold it to be up: %s", verdict())
 		}
+
 		emit(68*time.Second, policy.Down, "m1", "m2", "m3")
 		if absent() != "" || verdict() != policy.Up {
 			t.Errorf("within a minute %q are absent, and the verdict is %s", absent(), verdict())
 		}
+
 		emit(72*time.Second, policy.Down, "m1", "m2", "m3")
 		if absent() != "a1a2a3" || verdict() != policy.Down {
 			t.Errorf("after a minute %q are absent, and the verdict is %s", absent(), verdict())
 		}
+
 		emit(200*time.Second, policy.Down, "m1", "m2") // a node is never absent
 		if absent() != "a1a2a3" {
 			t.Errorf("a silent node: %q are absent", absent())
 		}
+
 		emit(202*time.Second, policy.Down, "m1", "m2", "a2")
 		if absent() != "a1a3" {
 			t.Errorf("after a2 reported, %q are absent", absent())
 		}
+
 		proposed := len(l.Proposals())
 		emit(250*time.Second, policy.Down, "m1", "m2", "a2")
 		if len(l.Proposals()) != proposed {
@@ -92,6 +105,7 @@ func TestNewLeaderWaitsBeforeMarkingAbsent(t *testing.T) {
 			l.startTime = time.Now()
 			time.Sleep(c.after)
 			l.MarkAbsentAgents(t.Context())
+
 			if m, _ := l.Latest().Members.Get("a1"); m.Absent != c.absent {
 				t.Errorf("%s: absent is %v", name, m.Absent)
 			}

@@ -17,6 +17,7 @@ func (d *Duties) advanceCanaries(ctx context.Context) {
 		if t == nil {
 			t = &change.CanaryCache{Validated: d.Validated}
 		}
+
 		body := t.NextCanaryChange(s, v, now)
 		if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 			d.trials[v.ID] = t
@@ -24,6 +25,7 @@ func (d *Duties) advanceCanaries(ctx context.Context) {
 		if body == nil {
 			continue
 		}
+
 		err := d.Commit(ctx, body)
 		if _, publish := body.(change.PublishDraft); publish && err != nil && ctx.Err() == nil {
 			_ = d.Commit(ctx, change.EndCanary{ID: v.ID, Problem: "the canary passed, but publishing failed: " + err.Error()})

@@ -32,14 +32,21 @@ func TestDutiesEndCanaries(t *testing.T) {
 					s = s.Clone()
 					c.spoil(s)
 				}
+
 				l := newTestLeader(t, s)
 				l.AllowRejections = true
 				defer l.start(t)()
-				insp := func() policy.Draft { v, _ := l.Latest().Drafts.Get(id); return v }
+
+				insp := func() policy.Draft {
+					v, _ := l.Latest().Drafts.Get(id)
+					return v
+				}
 				time.Sleep(c.at - 2*time.Second)
+
 				if v := insp(); !v.Running("ns1") {
 					t.Fatalf("ended too early: %+v", v.Canary)
 				}
+
 				time.Sleep(4 * time.Second)
 				v := insp()
 				if v.Canary.State != c.state || (v.Closed == policy.DraftPublished) != c.published || l.Latest().Regions.Has("sa") != c.published {

@@ -24,6 +24,7 @@ func (l *CookieLoader) Load(c *policy.Cookies) {
 	if c == nil || c == l.inUse {
 		return
 	}
+
 	keys, err := l.unsealKeys(c)
 	if err == nil {
 		l.SetKeys(keys)
@@ -43,10 +44,12 @@ func (l *CookieLoader) unsealKeys(c *policy.Cookies) (*dnsserver.CookieKeys, err
 		if err != nil {
 			return nil, err
 		}
+
 		var key dnsserver.CookieKey
 		if len(b) != len(key) {
 			return nil, fmt.Errorf("cookie key %s has %d bytes, not %d", k.ID, len(b), len(key))
 		}
+
 		copy(key[:], b)
 		if k.ID == c.Signing {
 			sign = &key
@@ -54,6 +57,7 @@ func (l *CookieLoader) unsealKeys(c *policy.Cookies) (*dnsserver.CookieKeys, err
 			verify = append(verify, key)
 		}
 	}
+
 	if sign == nil {
 		return nil, errors.New("none of the cluster's DNS cookie keys is marked as the signing key")
 	}

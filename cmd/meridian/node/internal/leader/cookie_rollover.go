@@ -41,16 +41,19 @@ func (r *CookieRoller) Roll(ctx context.Context) {
 	if s.Cluster.ID == "" || s.Feature < feature.Cookies || (c != nil && now < c.Due) {
 		return
 	}
+
 	b := change.RollCookies{Step: c.Next()}
 	wait := restFor + rand.N(restJitter)
 	if c != nil {
 		b.From = c.Signing
 	}
+
 	switch {
 	case b.Step == policy.CookieLearn:
 		b.Key.ID = datadir.RandomID()
 		var key dnsserver.CookieKey
 		copy(key[:], datadir.RandomBytes(len(key)))
+
 		var err error
 		if b.Key.Sealed, err = r.Seal(policy.CookieSealName(b.Key.ID), key[:]); err != nil {
 			r.Log.Warn("could not create a new DNS cookie key; retrying", "error", err)
@@ -62,6 +65,7 @@ func (r *CookieRoller) Roll(ctx context.Context) {
 	case b.Step == policy.CookieSign:
 		wait = verifyOldFor
 	}
+
 	b.Due = now + int64(wait)
 	r.TryCommit(ctx, b)
 }

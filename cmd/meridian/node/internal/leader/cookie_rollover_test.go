@@ -29,14 +29,17 @@ func (f *cookieCluster) propose(_ context.Context, c change.Change) (policy.Outc
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	f.log.Write(b)
 	if c, err = change.Decode(b); err != nil {
 		f.t.Fatal(err)
 	}
+
 	next, out, err := change.Apply(f.state, f.state.Index+1, c)
 	if err != nil || out.Refused != nil {
 		f.t.Fatalf("%v %v", err, out.Refused)
 	}
+
 	f.state = next
 	if r, ok := c.Body.(*change.RollCookies); ok {
 		f.steps = append(f.steps, r.Step)
@@ -78,6 +81,7 @@ func TestCookieRollover(t *testing.T) {
 		if len(f.steps) == steps {
 			continue
 		}
+
 		c := f.state.Cluster.Cookies
 		ahead.Load(c)
 		if behindKeys() != nil {
@@ -89,6 +93,7 @@ func TestCookieRollover(t *testing.T) {
 				}
 			}
 		}
+
 		behind.Load(c)
 		if c.Signing != signs {
 			if age := time.Duration(f.now - since); signs != "" && (age > 26*time.Hour || age < 20*time.Hour) {
@@ -96,6 +101,7 @@ func TestCookieRollover(t *testing.T) {
 			}
 			signs, since = c.Signing, f.now
 		}
+
 		for _, k := range c.Keys {
 			b, err := datadir.WithKey(seal).Unseal(policy.CookieSealName(k.ID), k.Sealed)
 			if err != nil {
@@ -111,9 +117,11 @@ func TestCookieRollover(t *testing.T) {
 			}
 		}
 	}
+
 	if n := len(f.steps); n < 18 || n > 24 {
 		t.Errorf("in a week there were %d steps: %v", n, f.steps)
 	}
+
 	want := policy.CookieLearn
 	for i, step := range f.steps[1:] {
 		if step != want {
@@ -144,9 +152,11 @@ func TestLoaderWithoutClusterKey(t *testing.T) {
 	j.Load(f.state.Cluster.Cookies)
 	k.SetKey(datadir.RandomBytes(32))
 	j.Load(f.state.Cluster.Cookies)
+
 	if keys() != nil {
 		t.Error("keys were put in use that cannot be opened")
 	}
+
 	k.SetKey(seal)
 	j.Load(f.state.Cluster.Cookies)
 	if keys() == nil {

@@ -51,6 +51,7 @@ func (d *Duties) Run(ctx context.Context) {
 	d.Begin()
 	var background sync.WaitGroup
 	defer background.Wait()
+
 	background.Go(func() { // verdicts must not wait for a hung joining node, or for many agents that vanish at once
 		_ = timing.Every(ctx, SlowTick, func() {
 			if err := d.Promote(ctx); err != nil && ctx.Err() == nil {
@@ -59,16 +60,20 @@ func (d *Duties) Run(ctx context.Context) {
 			d.MarkAbsentAgents(ctx)
 		})
 	})
+
 	slow := time.NewTimer(cadence.Next(SlowTick))
 	defer slow.Stop()
+
 	end := time.NewTimer(cadence.Next(VerdictSlot))
 	defer end.Stop()
+
 	wrote := d.DecideVerdicts(ctx)
 	for {
 		fresh := d.Reports.Changed()
 		if wrote { // new reports wait for the next slot
 			fresh = nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return

@@ -46,8 +46,14 @@ func newTestLeader(t *testing.T, s *policy.State) *testLeader {
 func (l *testLeader) start(t *testing.T) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { l.Run(ctx); close(done) }()
-	return func() { cancel(); <-done }
+	go func() {
+		l.Run(ctx)
+		close(done)
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
 }
 
 // addReports stores a report with the given statuses from every member of s.
@@ -68,18 +74,22 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 		for i := range storm {
 			p.Spec.Endpoints = append(p.Spec.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%03d", i), Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(i)})})
 		}
+
 		s.Pools.Set("web", p)
 		l := newTestLeader(t, s)
 		defer l.start(t)()
+
 		synctest.Wait()
 		if len(l.Proposals()) != 0 {
 			t.Fatalf("without any input, it proposed %s", l.Summary())
 		}
+
 		time.Sleep(10*VerdictSlot + 30*time.Millisecond)
 		synctest.Wait()
 		if len(l.Proposals()) != 0 {
 			t.Fatalf("nothing happened, and it proposed %s", l.Summary())
 		}
+
 		statuses := make([]policy.Status, storm)
 		statuses[0] = policy.Up
 		l.addReports(s, 1, statuses...)
@@ -87,26 +97,31 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 		if len(l.Proposals()) != 1 || l.Proposals()[0].At != 10*VerdictSlot+30*time.Millisecond {
 			t.Fatalf("the first edge waits: %s", l.Summary())
 		}
+
 		for i := 1; i < storm; i++ { // a verdict change every 5 ms for a second
 			time.Sleep(5 * time.Millisecond)
 			statuses[i] = policy.Up
 			l.addReports(s, uint64(i+1), statuses...)
 		}
+
 		time.Sleep(10 * VerdictSlot)
 		synctest.Wait()
 		if l.Latest().Verdicts.Len() != storm {
 			t.Errorf("%d verdicts of %d: %s", l.Latest().Verdicts.Len(), storm, l.Summary())
 		}
+
 		inSlot := map[time.Duration]int{}
 		for _, c := range l.Proposals() {
 			inSlot[c.At/VerdictSlot]++
 		}
+
 		first, last := time.Duration(10), (10*VerdictSlot+30*time.Millisecond+(storm-1)*5*time.Millisecond)/VerdictSlot
 		for i, n := range inSlot {
 			if n > 1 || i < first || i > last+1 {
 				t.Errorf("%d entries in slot %d: %v", n, i, l.Summary())
 			}
 		}
+
 		if n := time.Duration(len(inSlot)); n < last-first {
 			t.Errorf("a storm over %d slots was written in %d", last-first, n)
 		}
@@ -123,6 +138,7 @@ func TestVerdictChangesFitOneEntry(t *testing.T) {
 			e.Ballots = append(e.Ballots, policy.Ballot{Vantage: strings.Repeat("v", 63), Status: policy.Down, Absent: "abstains", Error: strings.Repeat("e", 120)})
 		}
 	}
+
 	part := limitToOneEntry(edges)
 	body, err := change.EncodeBody(change.RecordVerdicts{Edges: part})
 	if err != nil || len(body) > 256<<10 || len(part) == 0 || len(part) == len(edges) {
@@ -147,6 +163,7 @@ func TestDutiesWriteInBoundedEntries(t *testing.T) {
 				statuses[i] = policy.Down
 			}
 		}
+
 		s.Pools.Set("web", p)
 		l := newTestLeader(t, s)
 		l.addReports(s, 1, statuses...)
@@ -154,11 +171,13 @@ func TestDutiesWriteInBoundedEntries(t *testing.T) {
 		if n := l.Latest().Verdicts.Len(); n != maxVerdictChanges {
 			t.Fatalf("%d edges in one entry", n)
 		}
+
 		for i := maxVerdictChanges; i < len(statuses); i++ {
 			if v, _ := l.Latest().Verdicts.Get(fmt.Sprintf("web/e%04d@tcp", i)); v.Status != policy.Down {
 				t.Fatalf("e%04d is %s after the first entry", i, v.Status)
 			}
 		}
+
 		if l.DecideVerdicts(t.Context()); l.Latest().Verdicts.Len() != len(statuses) {
 			t.Errorf("%d verdicts after the second entry", l.Latest().Verdicts.Len())
 		}
@@ -168,12 +187,17 @@ func TestDutiesWriteInBoundedEntries(t *testing.T) {
 func TestDecideVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestLeader(t, nodetest.State(3))
-		v := func() policy.Status { v, _ := l.Latest().Verdicts.Get("web/a@tcp"); return v.Status }
+		v := func() policy.Status {
+			v, _ := l.Latest().Verdicts.Get("web/a@tcp")
+			return v.Status
+		}
+
 		two := func(seq uint64, s policy.Status) {
 			for _, id := range []string{"m1", "m2"} {
 				l.Reports.Add(nodetest.Report(l.Current, id, seq, s, policy.Up, policy.Up))
 			}
 		}
+
 		two(1, policy.Down)
 		if !l.DecideVerdicts(t.Context()) || v() != policy.Down {
 			t.Errorf("two of three found it down: %s", v())
@@ -181,28 +205,34 @@ func TestDecideVerdicts(t *testing.T) {
 		if l.DecideVerdicts(t.Context()) {
 			t.Error("it judged again without a change")
 		}
+
 		cut := newTestLeader(t, nodetest.State(3)) // the leader's own report abstains
 		own := nodetest.Report(cut.Latest(), "m1", 1, policy.Down, policy.Down, policy.Down)
 		own.Abstaining = true
 		cut.Reports.Add(own)
 		cut.Reports.Add(nodetest.Report(cut.Latest(), "m2", 1, policy.Down, policy.Up, policy.Up))
+
 		if cut.DecideVerdicts(t.Context()) {
 			t.Error("one decided with a leader that is cut off")
 		}
+
 		cut.Reports.Add(nodetest.Report(cut.Latest(), "m3", 1, policy.Down, policy.Up, policy.Up))
 		if !cut.DecideVerdicts(t.Context()) || cut.Latest().Verdicts.Len() != 3 {
 			t.Errorf("a leader that is cut off does not go by the two that are not: %s", cut.Summary())
 		}
+
 		one := newTestLeader(t, nodetest.State(3))
 		one.Reports.Add(nodetest.Report(one.Latest(), "m1", 1, policy.Down, policy.Down, policy.Down))
 		if one.DecideVerdicts(t.Context()) {
 			t.Error("one decided for three")
 		}
+
 		one.Fail = errors.New("not the leader any more")
 		one.addReports(one.Latest(), 2, policy.Down, policy.Up, policy.Up)
 		if !one.DecideVerdicts(t.Context()) || len(one.Proposals()) != 1 {
 			t.Errorf("a failed proposal: %s", one.Summary())
 		}
+
 		one.Fail = nil
 		if !one.DecideVerdicts(t.Context()) {
 			t.Error("a failed proposal is not tried again")
@@ -219,22 +249,27 @@ func TestDutiesExpireAndRaise(t *testing.T) {
 		s.Controls.Set("c2", policy.Control{ID: "c2", Target: "pool/web", Action: policy.Drain})
 		l := newTestLeader(t, s)
 		defer l.start(t)()
+
 		time.Sleep(90*time.Second - 1)
 		synctest.Wait()
 		if len(l.Proposals()) != 0 || l.Latest().Controls.Len() != 2 {
 			t.Fatalf("before its time: %s", l.Summary())
 		}
+
 		time.Sleep(SlowTick)
 		synctest.Wait()
 		if l.Latest().Controls.Has("c1") || !l.Latest().Controls.Has("c2") || len(l.Proposals()) != 1 {
 			t.Errorf("after it: %s", l.Summary())
 		}
+
 		l.Mu.Lock()
 		defer l.Mu.Unlock()
+
 		if l.promotions < 80 {
 			t.Errorf("nodes were considered for promotion %d times in 90 s", l.promotions)
 		}
 	})
+
 	for name, c := range map[string]struct {
 		feature, member int
 		cluster         string
@@ -265,6 +300,7 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 		s.Cluster.Cookies = &policy.Cookies{Due: math.MaxInt64} // nothing else is due
 		l := newTestLeader(t, s)
 		l.Upgrade = &UpgradeTimer{Delay: 24 * time.Hour}
+
 		can := func(level int) {
 			l.Mu.Lock()
 			defer l.Mu.Unlock()
@@ -273,6 +309,7 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 			m.Feature = level
 			l.Current.Members.Set(m.ID, m)
 		}
+
 		at := func(now time.Duration, what string, level int, in *units.Duration) {
 			t.Helper()
 			time.Sleep(now)
@@ -281,6 +318,7 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 				t.Errorf("%s: feature level %d, raised in %v", what, l.Latest().Feature, got)
 			}
 		}
+
 		hours := func(n int) *units.Duration { return new(units.Duration(time.Duration(n) * time.Hour)) }
 		can(feature.Latest - 1)
 		at(0, "one cannot", feature.Latest-1, nil)
@@ -305,6 +343,7 @@ func TestMeasurementsExpire(t *testing.T) {
 			{Region: "eu", Ms: 1, At: s.Clock, MaxAge: units.Duration(40 * time.Second)}, {Region: "us", Ms: 1, At: s.Clock - int64(23*time.Hour+55*time.Minute)}}})
 		l := newTestLeader(t, s)
 		defer l.start(t)()
+
 		for _, step := range []struct {
 			until          time.Duration
 			loads, regions int
@@ -326,10 +365,12 @@ func TestDutiesSignals(t *testing.T) {
 		s := nodetest.StateWithSignal(3)
 		l := newTestLeader(t, s)
 		defer l.start(t)()
+
 		l.Mu.Lock()
 		l.Current = l.Current.Clone()
 		l.Current.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: l.Clock(), MaxAge: units.Duration(10 * time.Second)})
 		l.Mu.Unlock()
+
 		for _, step := range []struct {
 			until  time.Duration
 			status policy.Status
@@ -343,6 +384,7 @@ func TestDutiesSignals(t *testing.T) {
 				t.Errorf("after %v: %+v, %+v", step.until, v, signal)
 			}
 		}
+
 		if kinds := l.Summary(); strings.Count(kinds, "measured.expire") != 1 {
 			t.Errorf("proposed %s", kinds)
 		}
@@ -356,6 +398,7 @@ func TestNewLeaderWaitsForStaleSignals(t *testing.T) {
 		s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: s.Clock - int64(time.Hour), MaxAge: units.Duration(time.Minute)})
 		l := newTestLeader(t, s)
 		defer l.start(t)()
+
 		for _, step := range []struct {
 			until  time.Duration
 			status policy.Status

@@ -29,6 +29,7 @@ const handoverTick = 250 * time.Millisecond
 func RunHandovers(ctx context.Context, term *Term, switchover func(ctx context.Context, s *policy.State, pool *policy.Pool, h policy.Handover) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	callPrefix := term.Actor + "/" + rand.Text() + "/" // unique to this term: earlier leaders may already have made their calls
 	lastCall := map[string]string{}                    // the last call made, by pool
 	_ = timing.Every(ctx, handoverTick, func() {
@@ -36,17 +37,20 @@ func RunHandovers(ctx context.Context, term *Term, switchover func(ctx context.C
 		if s.Feature < feature.Roles {
 			return
 		}
+
 		if pools := s.PoolsDueForUpdate(term.Clock()); len(pools) > 0 {
 			if err := term.Commit(ctx, change.StepPrimaries{Pools: pools, Call: callPrefix + strconv.FormatInt(term.Clock(), 10)}); err != nil && ctx.Err() == nil {
 				term.Log.Debug("could not advance a handover; retrying", "error", err)
 			}
 			s = term.State()
 		}
+
 		for name, h := range s.Handovers.All { // a proposal that returned an error may still have been committed
 			o, ok := s.Pools.Get(name)
 			if !ok || o.Spec.Switchover == nil || !strings.HasPrefix(h.Call, callPrefix) || lastCall[name] == h.Call {
 				continue
 			}
+
 			lastCall[name] = h.Call
 			all.Go(func() {
 				limit, cancel := context.WithTimeout(ctx, time.Duration(o.Spec.Switchover.TimeoutOrDefault()))
@@ -73,10 +77,12 @@ func (sw *Switcher) Switchover(ctx context.Context, s *policy.State, pool *polic
 	if w.Webhook != nil {
 		return sw.callWebhook(ctx, s, pool, h)
 	}
+
 	check, err := sw.patroniCheck(s, pool, h.From)
 	if err != nil {
 		return err
 	}
+
 	to := h.To
 	if c, err := sw.Prober.PatroniCluster(ctx, check); err == nil {
 		candidates, _ := successors(s, pool, nil)
@@ -118,6 +124,7 @@ func (sw *Switcher) callWebhook(ctx context.Context, s *policy.State, pool *poli
 			Reason  string `json:"reason,omitempty"`
 		}{pool.Name, h.From, h.To, h.Control, c.Actor, c.Reason})
 	}
+
 	code, err := sw.CallOnce(ctx, call)
 	if err == nil && (code < 200 || code > 299) {
 		err = errors.New("status " + fmt.Sprint(code))

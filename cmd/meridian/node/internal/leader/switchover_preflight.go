@@ -24,6 +24,7 @@ func (sw *Switcher) patroniCheck(s *policy.State, pool *policy.Pool, endpoint st
 			if *h == nil {
 				continue
 			}
+
 			own := **h
 			if p := pool.Switchover; p != nil && p.Patroni != nil {
 				if p.Patroni.Port != 0 {
@@ -33,10 +34,12 @@ func (sw *Switcher) patroniCheck(s *policy.State, pool *policy.Pool, endpoint st
 					own.Authorization = p.Patroni.Authorization
 				}
 			}
+
 			*h = &own
 			return c, nil
 		}
 	}
+
 	return policy.Check{}, fmt.Errorf("calls to Patroni need an http or https monitor, but none checks %s/%s; add such a monitor to its pool", pool.Name, endpoint)
 }
 
@@ -54,10 +57,12 @@ func (sw *Switcher) PreflightPatroni(ctx context.Context, s *policy.State, pool 
 		defer cancel()
 		c, err = sw.Prober.PatroniCluster(limit, check)
 	}
+
 	if err != nil {
 		add(policy.CheckWarn, "cannot query Patroni: %v", err)
 		return list
 	}
+
 	candidates, why := successors(s, pool, out)
 	to, others := c.Successor(candidates)
 	switch {
@@ -72,5 +77,6 @@ func (sw *Switcher) PreflightPatroni(ctx context.Context, s *policy.State, pool 
 	default:
 		add(policy.CheckOK, "the replica %s can take over as the database's primary", to)
 	}
+
 	return list
 }

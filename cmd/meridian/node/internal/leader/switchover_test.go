@@ -24,10 +24,12 @@ func drainedPrimary() *policy.State {
 		Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}}, OnDrain: policy.DrainSwitchover,
 		Switchover: &policy.Switchover{Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote"}},
 	}})
+
 	for endpoint, role := range map[string]string{"a": monitor.RolePrimary, "b": monitor.RoleReplica} {
 		check := "db/" + endpoint + "@db"
 		s.Verdicts.Set(check, policy.Verdict{Check: check, Status: policy.Up, Standing: &policy.ReplicationStatus{Role: role}})
 	}
+
 	s.Primaries.Set("db", policy.Primary{Endpoint: "a"})
 	s.Controls.Set("c1", policy.Control{ID: "c1", Target: "endpoint/db/a", Action: policy.Drain, Phase: policy.InForce})
 	return s
@@ -46,6 +48,7 @@ func TestSwitchoverIsAskedForOnce(t *testing.T) {
 			}
 			return out, err
 		}
+
 		var calls []string
 		for range 2 { // leaders
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -55,6 +58,7 @@ func TestSwitchoverIsAskedForOnce(t *testing.T) {
 			})
 			cancel()
 		}
+
 		if got := strings.Join(calls, ", "); got != "a to b" {
 			t.Errorf("switchovers asked for: %q, want one from a to b", got)
 		}
@@ -68,10 +72,12 @@ func TestSuccessors(t *testing.T) {
 	pool := policy.Pool{Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}}
 	s.Pools.Set("db", policy.Object[policy.Pool]{Rev: 1, Spec: pool})
 	s.Primaries.Set("db", policy.Primary{Endpoint: "a"})
+
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		s.Verdicts.Set(policy.CheckID(&pool, e, "db"), policy.Verdict{Status: policy.Up, Standing: &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: e.Name == "d"}})
 	}
+
 	names, why := successors(s, &pool, nil)
 	if got := strings.Join(names, ",") + ": " + strings.Join(why, ","); got != "b,c: d lags behind" {
 		t.Error(got)

@@ -18,10 +18,12 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 	list := d.Checks(s)
 	rule := list.Rule(true)
 	rule.Began = d.startClock
+
 	edges := health.Step(s, list.Checks, d.Reports.Opinions(s, list), rule, d.Clock())
 	if len(edges) == 0 {
 		return false
 	}
+
 	d.TryCommit(ctx, change.RecordVerdicts{Edges: limitToOneEntry(edges)})
 	return true
 }
@@ -32,9 +34,11 @@ func limitToOneEntry(edges []policy.VerdictChange) []policy.VerdictChange {
 	for i := range edges {
 		size += encodedSize(&edges[i])
 	}
+
 	if len(edges) <= maxVerdictChanges && size <= maxEntryBytes {
 		return edges
 	}
+
 	slices.SortStableFunc(edges, func(a, b policy.VerdictChange) int { return cmp.Compare(b.Status, a.Status) })
 	size = 0
 	for i := range edges {

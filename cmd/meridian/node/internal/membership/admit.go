@@ -24,6 +24,7 @@ func (m *Manager) joinKeys() [][]byte {
 			keys = append(keys, key)
 		}
 	}
+
 	return keys
 }
 
@@ -39,10 +40,12 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	if store == nil {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
 	}
+
 	s := store.State()
 	if err := apierr.CheckLabel(r.NodeLabel); err != nil {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Invalid, "%v", err)
 	}
+
 	actor := "node/" + m.Config.Node
 	next := policy.Member{
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
@@ -50,6 +53,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	if !next.Agent && s.Feature < feature.Health {
 		next.Budget = 0 // announced later
 	}
+
 	body := change.PutMember{Member: next}
 	if err := next.Check(); err != nil {
 		return peer.JoinReply{}, err
@@ -63,6 +67,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.ReportedRecently(was.ID)) {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
 	}
+
 	for id, member := range s.Members.All {
 		if id == r.NodeID || id == from || (member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID) {
 			continue
@@ -76,28 +81,34 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 		if id != r.Replaces && m.mayBeRunning(id) {
 			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `a node %q is in the cluster and alive at %s, so that name is taken; give the joining node another name in its "node" setting`, member.Node, member.Cluster)
 		}
+
 		m.Log.Warn("a node is rejoining with an empty data directory; removing its old membership", "member", member.Node, "old", id, "new", r.NodeID)
 		if _, err := m.ForceRemove(ctx, member, change.Change{Actor: actor}); err != nil {
 			return peer.JoinReply{}, err
 		}
 	}
+
 	authority, err := m.authority(s, nil)
 	if err != nil {
 		return peer.JoinReply{}, err
 	}
+
 	issue := authority.Issue
 	if r.Agent {
 		issue = authority.IssueAgent
 	}
+
 	cert, err := issue(r.CSR, r.NodeID)
 	if err != nil {
 		return peer.JoinReply{}, err
 	}
+
 	if was, ok := s.Members.Get(from); ok {
 		if err := m.demoteVoter(ctx, was, r.NodeID); err != nil {
 			return peer.JoinReply{}, err
 		}
 	}
+
 	if _, err := store.Propose(ctx, change.Change{Actor: actor, Body: body}); err != nil {
 		return peer.JoinReply{}, err
 	}
@@ -107,6 +118,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	if err := store.AddNonvoter(ctx, next.ID, next.Cluster); err != nil {
 		return peer.JoinReply{}, err
 	}
+
 	reply := peer.JoinReply{ClusterID: s.Cluster.ID, CA: s.Cluster.CA, Certificate: cert, ClusterKey: m.Dir.Key()}
 	for _, member := range store.State().Members.All {
 		reply.Members = append(reply.Members, member)

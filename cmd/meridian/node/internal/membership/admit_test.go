@@ -27,10 +27,12 @@ func TestJoinKeys(t *testing.T) {
 			s.Tokens.Set(id, token)
 		}
 	}
+
 	var got []string
 	for _, key := range n.joinKeys() {
 		got = append(got, string(key))
 	}
+
 	slices.Sort(got)
 	if !slices.Equal(got, []string{"good", "later"}) {
 		t.Errorf("tokens that let nodes join: %q", got)

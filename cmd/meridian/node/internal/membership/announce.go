@@ -29,11 +29,13 @@ func (m *Manager) RunMaintenance(ctx context.Context) error {
 		if err := m.announce(ctx); err != nil && ctx.Err() == nil {
 			m.Log.Warn("could not send this node's details to the cluster; retrying", "error", err)
 		}
+
 		if store := m.store.Load(); store != nil {
 			if err := store.SyncClock(ctx); err != nil {
 				m.Log.Debug("could not save the cluster clock; retrying", "error", err)
 			}
 		}
+
 		if time.Since(failed) < renewRetry {
 			return
 		}
@@ -59,10 +61,12 @@ func (m *Manager) announce(ctx context.Context) error {
 	if m.Leaders.Leaderless() == 0 {
 		return m.commitRecord(ctx, next)
 	}
+
 	body, err := json.Marshal(next)
 	if err != nil {
 		return err
 	}
+
 	for _, member := range m.OtherNodes() {
 		if _, err = m.Port.Call(ctx, member.Cluster, "announce", body); err == nil {
 			return nil
@@ -80,6 +84,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 	if err := json.Unmarshal(body, &member); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the member record: %v", err)
 	}
+
 	record, ok := m.State().Members.Get(from)
 	if ok && member.ID == from && !record.Agent && m.Leaders.Leaderless() > 0 {
 		m.discovery.noteAddress(record, member.Cluster) // so that a leader can be elected
@@ -87,6 +92,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 	if !ok || member.ID != from || m.Leaders.Leaderless() > 0 {
 		return nil, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
 	}
+
 	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
 	if member.Agent {
 		member.Node, member.API, member.DNS = record.Node, "", nil
@@ -97,6 +103,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 	if !m.announceThrottle.allow(from, time.Now()) {
 		return nil, apierr.Errorf(apierr.TooMany, "a node or agent may update its own details (such as its addresses) only once every %v, and this update came too soon; it will retry by itself", MaintenanceInterval)
 	}
+
 	return nil, m.commitRecord(ctx, member)
 }
 
@@ -113,12 +120,14 @@ type memberThrottle struct {
 func (t *memberThrottle) allow(id string, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if now.Sub(t.last[id]) < MaintenanceInterval*9/10 {
 		return false
 	}
 	if t.last == nil || len(t.last) > 10_000 {
 		t.last = map[string]time.Time{}
 	}
+
 	t.last[id] = now
 	return true
 }

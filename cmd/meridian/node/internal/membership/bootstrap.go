@@ -35,11 +35,14 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 			return exists, err
 		}
 	}
+
 	if err := m.checkDataDirEmpty(); err != nil {
 		return false, err
 	}
+
 	limit, cancel := context.WithTimeout(ctx, bootstrapDelay)
 	defer cancel()
+
 	met := make(chan peer.DiscoveredCluster, len(m.Config.Cluster.Join)+1)
 	var looking sync.WaitGroup
 	for _, addr := range m.Config.Cluster.Join {
@@ -49,6 +52,7 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 			}
 		})
 	}
+
 	if ip, _ := nodeconfig.ValidateAddress(new(apierr.Problems), "", m.Config.Cluster.Advertise); !ip.IsLoopback() {
 		looking.Go(func() {
 			if v, ok := m.Port.AwaitCluster(limit); ok {
@@ -56,10 +60,12 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 			}
 		})
 	}
+
 	go func() {
 		looking.Wait()
 		close(met)
 	}()
+
 	v, ok := <-met
 	switch {
 	case !ok:
@@ -67,6 +73,7 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	case len(m.Config.Cluster.Join) == 0:
 		return false, apierr.Errorf(apierr.Conflict, "ignoring bootstrap: true: this node seems to have lost its data, because a node of cluster %s, at %s, still treats it as a member. To rejoin, remove bootstrap, list the cluster ports of running nodes in cluster.join, and set MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
 	}
+
 	m.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
 	return true, nil
 }
@@ -79,15 +86,18 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	authority, err := peer.NewAuthority(clusterID)
 	if err != nil {
 		return nil, err
 	}
+
 	id := datadir.RandomID()
 	key, csr, err := datadir.NewKeyAndRequest(id)
 	if err != nil {
 		return nil, err
 	}
+
 	cert, err := authority.Issue(csr, id)
 	if err != nil {
 		return nil, err
@@ -95,10 +105,12 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	if err := m.Dir.SaveIdentity(id, clusterID, authority.Certificate, cert, key, seal); err != nil {
 		return nil, err
 	}
+
 	sealedCA, err := m.Dir.Seal(datadir.AuthorityKeyName, authority.Key)
 	if err != nil {
 		return nil, err
 	}
+
 	joinKey, err := m.Dir.Seal("join/"+record.ID, peer.JoinKey(token))
 	if err != nil {
 		return nil, err
@@ -109,10 +121,12 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	if err := m.Dir.Write(datadir.ServerIDFile, []byte(id)); err != nil {
 		return nil, err
 	}
+
 	identity, err := m.Dir.LoadIdentity(id)
 	if err != nil {
 		return nil, err
 	}
+
 	m.useIdentity(identity)
 	if m.Token == "" && m.Notify != nil {
 		conn := "The admin token is in " + m.Dir.Path(datadir.TokenFile)
@@ -121,6 +135,7 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 		}
 		m.Notify(conn)
 	}
+
 	member := m.ownRecord()
 	member.Voter = true
 	return &change.Change{
@@ -138,6 +153,7 @@ func (m *Manager) checkDataDirEmpty() error {
 	if err != nil {
 		return err
 	}
+
 	for _, f := range list {
 		if !slices.Contains([]string{datadir.JournalDir, datadir.HistoryDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile, datadir.TemporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
 			return apierr.Errorf(apierr.Conflict, "the setting \"bootstrap: true\" needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
@@ -150,6 +166,7 @@ func (m *Manager) checkDataDirEmpty() error {
 // Silence decides nothing: an unreachable peer may hold the cluster that this node belonged to before it lost its disk.
 func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 	defer m.problemText.Store(nil)
+
 	logged := ""
 	for {
 		var unknown []string
@@ -163,15 +180,18 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 			}
 			unknown = append(unknown, addr)
 		}
+
 		if len(unknown) == 0 {
 			return false, ctx.Err()
 		}
+
 		text := "waiting for " + strings.Join(unknown, ", ") + ": with cluster.waitForPeers, a cluster is created only when all peers are up and empty"
 		if text != logged {
 			logged = text
 			m.problemText.Store(&text)
 			m.Log.Info(text)
 		}
+
 		select {
 		case <-ctx.Done():
 			return false, ctx.Err()

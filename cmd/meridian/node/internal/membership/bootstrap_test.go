@@ -22,6 +22,7 @@ func TestNewToken(t *testing.T) {
 			t.Errorf("the error repeats the token: %v", err)
 		}
 	}
+
 	a, first, err := newAdminToken("")
 	b, second, err2 := newAdminToken("")
 	if err != nil || err2 != nil || a == b || first.ID == second.ID || len(a) < 4+43 {

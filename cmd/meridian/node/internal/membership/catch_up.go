@@ -62,7 +62,9 @@ func (c *CatchUp) Run(ctx context.Context) {
 		defer serveStoredTimer.Stop()
 		defer late.Stop()
 	}
+
 	last, lastReply, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
+
 	// A node without a state asks twice, because the first replies may come from the minority in a partition that has
 	// ended since. It does not insist on a majority: serving a recent state is better than serving nothing.
 	empty := c.Position().Index == 0
@@ -74,6 +76,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 			if newest.AheadFor >= serveStaleAfter {
 				outdated.Store(true)
 			}
+
 			lastReply = time.Now()
 			took, reached := c.waitFor(ctx, newest.At)
 			if !reached {
@@ -91,6 +94,7 @@ func (c *CatchUp) Run(ctx context.Context) {
 		case c.HasLeader() && time.Since(lastReply) > serveStaleAfter && c.Position().Index > 0: // the leader reaches this node, but its own calls fail
 			c.Finish()
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
@@ -106,14 +110,18 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 		Progress
 		err error
 	}
+
 	addrs := c.PeerAddrs()
 	if len(addrs) == 0 {
 		return newest, c.HasStoredState // the only node, or a new one that will learn of others
 	}
+
 	var requests sync.WaitGroup
 	defer requests.Wait()
+
 	ctx, cancel := context.WithTimeout(ctx, serveStoredAfter)
 	defer cancel()
+
 	answers := make(chan reply, len(addrs))
 	for _, addr := range addrs {
 		requests.Go(func() {
@@ -121,15 +129,18 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 			answers <- reply{p, err}
 		})
 	}
+
 	needed := (len(addrs) + 1) / 2
 	if empty {
 		needed = len(addrs)/2 + 1
 	}
+
 	for range addrs {
 		t := <-answers
 		if t.err != nil {
 			continue
 		}
+
 		anyReplied = true
 		newest.AheadFor = max(newest.AheadFor, t.AheadFor)
 		if newest.At.Before(t.At) {
@@ -139,6 +150,7 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 			break
 		}
 	}
+
 	return newest, anyReplied
 }
 
@@ -149,18 +161,21 @@ func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took tim
 	at, moved := c.Position(), began
 	tick := time.NewTicker(progressPoll)
 	defer tick.Stop()
+
 	for at.Before(newest) {
 		select {
 		case <-ctx.Done():
 			return 0, false
 		case <-tick.C:
 		}
+
 		if now := c.Position(); now != at {
 			at, moved = now, time.Now()
 		} else if c.Finished() || time.Since(moved) > stuckAfter {
 			return 0, false
 		}
 	}
+
 	return time.Since(began), true
 }
 
@@ -188,6 +203,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 			return m.IsRemoved() || (store != nil && !store.Held())
 		},
 	}
+
 	began := time.Now()
 	a.Run(ctx)
 	if ctx.Err() == nil && !m.IsRemoved() {
@@ -196,6 +212,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 			m.Log.Debug("could not send this node's details to the cluster; retrying", "error", err)
 		}
 	}
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -204,6 +221,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 			return nil
 		case <-time.After(cadence.Next(CutOffPoll)):
 		}
+
 		store := m.store.Load()
 		if store == nil { // the node is rejoining
 			continue
@@ -223,15 +241,18 @@ func (m *Manager) peerAddrs() (list []string) {
 	for _, member := range m.OtherNodes() {
 		list = append(list, member.Cluster)
 	}
+
 	if m.State().Index > 0 {
 		return list
 	}
+
 	list = append(list, m.Config.Cluster.Join...)
 	if store := m.store.Load(); store != nil {
 		for _, server := range store.Status().Servers {
 			list = append(list, server.Addr)
 		}
 	}
+
 	slices.Sort(list)
 	return slices.DeleteFunc(slices.Compact(list), func(addr string) bool { return addr == m.Config.Cluster.Advertise })
 }
@@ -246,11 +267,13 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 	if reply.Applied == 0 {
 		return p, errors.New("cannot tell whether this node is up to date by comparing it with another node, because that node has no cluster data yet")
 	}
+
 	local := m.State().Position()
 	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}
 	if p.At.Epoch == 0 { // it has not published yet, so it reports no epoch
 		p.At.Epoch = local.Epoch
 	}
+
 	if local.Index > 0 && local.Before(p.At) {
 		var next policy.Publication
 		if err := m.Peers.Call(ctx, addr, "settle", rpc.ConfirmRequest{Index: local.Index + 1}, &next); err != nil {
@@ -261,5 +284,6 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 			p.AheadFor = max(1, reply.At.Sub(next.PublishedAt))
 		}
 	}
+
 	return p, nil
 }

@@ -17,6 +17,7 @@ func TestCatchUp(t *testing.T) {
 	type others map[string]func(since time.Duration) uint64 // each peer's index; 0 refuses the call, and silent never answers
 	const never, silent = time.Duration(-1), ^uint64(0)
 	at := func(index uint64) func(time.Duration) uint64 { return func(time.Duration) uint64 { return index } }
+
 	until := func(end time.Duration, index, after uint64) func(time.Duration) uint64 {
 		return func(since time.Duration) uint64 {
 			if since < end {
@@ -25,6 +26,7 @@ func TestCatchUp(t *testing.T) {
 			return after
 		}
 	}
+
 	for _, c := range []struct {
 		what     string
 		kept     bool
@@ -63,10 +65,12 @@ func TestCatchUp(t *testing.T) {
 			var first atomic.Int64 // also set from timers
 			first.Store(int64(never))
 			begins := func() { first.CompareAndSwap(int64(never), int64(time.Since(began))) }
+
 			var addrs []string
 			for a := range c.others {
 				addrs = append(addrs, a)
 			}
+
 			a := CatchUp{
 				HasStoredState: c.kept, PeerAddrs: func() []string { return addrs }, HasLeader: func() bool { return c.led }, StartServing: begins,
 				FetchProgress: func(ctx context.Context, addr string) (Progress, error) {
@@ -78,6 +82,7 @@ func TestCatchUp(t *testing.T) {
 						<-ctx.Done()
 						return Progress{}, ctx.Err()
 					}
+
 					p := Progress{At: policy.Position{Epoch: 1, Index: index}}
 					if index > c.own(time.Since(began)) {
 						p.AheadFor = c.beyond + time.Since(began)
@@ -85,11 +90,16 @@ func TestCatchUp(t *testing.T) {
 					return p, nil
 				},
 				Position: func() policy.Position { return policy.Position{Epoch: 1, Index: c.own(time.Since(began))} },
-				Finish:   func() { begins(); complete = time.Since(began) },
+				Finish: func() {
+					begins()
+					complete = time.Since(began)
+				},
 				Finished: func() bool { return complete != never },
 			}
+
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
+
 			a.Run(ctx)
 			answers := time.Duration(first.Load())
 			near := func(got, want time.Duration) bool { return got >= want && got <= want+want/10+2*progressPoll }

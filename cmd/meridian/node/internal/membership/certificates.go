@@ -31,11 +31,13 @@ func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
 	if id == nil || id.NodeID != m.ID.Get() || s.Cluster.CAKey == nil || !s.Members.Has(id.NodeID) {
 		return nil
 	}
+
 	left := id.Expires().Sub(now)
 	ahead := left > peer.NodeLifetime+maxClockError
 	if left > RenewWhenLeft && !ahead {
 		return nil
 	}
+
 	checked, err := m.CheckClock(ctx)
 	if err != nil {
 		return err
@@ -43,14 +45,17 @@ func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
 	if !checked && left > 0 && !ahead { // peers may refuse an invalid certificate, so that cannot wait for a check
 		return fmt.Errorf("this node cannot renew its cluster certificate yet: it must first compare its clock with another node's, and no other node responds; the certificate is valid until %s", id.Expires().UTC().Format(time.DateOnly))
 	}
+
 	authority, err := m.authority(s, func() time.Time { return now })
 	if err != nil {
 		return err
 	}
+
 	next, err := m.Dir.RenewCertificate(id.NodeID, func(csr []byte) ([]byte, error) { return authority.Issue(csr, id.NodeID) })
 	if err != nil {
 		return err
 	}
+
 	m.Port.SetIdentity(next)
 	m.Log.Info("this node has renewed its cluster certificate", "expires", next.Expires())
 	return nil
@@ -65,6 +70,7 @@ func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte)
 	if _, err := m.CheckClock(ctx); err != nil {
 		return nil, err
 	}
+
 	authority, err := m.authority(s, nil)
 	if err != nil {
 		return nil, err
@@ -86,9 +92,11 @@ func (m *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
 			off = append(off, time.Duration(rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At).Difference).Abs())
 		}
 	}
+
 	if len(off) == 0 {
 		return len(others) == 0, nil
 	}
+
 	slices.Sort(off)
 	if by := off[(len(off)-1)/2]; by > maxClockError {
 		return true, apierr.Errorf(apierr.Conflict, "the clock of %s is off by %s compared with most reachable nodes; check NTP", m.Config.Node, units.Duration(by).Brief())

@@ -41,6 +41,7 @@ func (m *Manager) recoverClusterKey(ctx context.Context) {
 		if m.isClusterKey(m.Dir.Key()) {
 			return
 		}
+
 		for _, member := range m.OtherNodes() {
 			key, err := m.Port.Call(ctx, member.Cluster, callKey, nil)
 			if err != nil || !m.isClusterKey(key) {
@@ -49,10 +50,12 @@ func (m *Manager) recoverClusterKey(ctx context.Context) {
 			if err := m.Dir.ReplaceDamaged(datadir.ClusterKeyFile, key); err != nil {
 				m.Log.Error("could not save the cluster's key; it must be fetched again after a restart", "error", err)
 			}
+
 			m.Dir.SetKey(key)
 			m.Log.Warn("the cluster's key was damaged or missing; restored it from another node", "from", member.Node)
 			return
 		}
+
 		if !reply {
 			reply = true
 			m.Log.Error(fmt.Sprintf("%s is damaged or missing, and no other node has provided it, so this node cannot decrypt secrets. "+

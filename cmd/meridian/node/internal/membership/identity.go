@@ -22,12 +22,14 @@ func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change,
 		m.repairIDFiles(identity.NodeID)
 		return nil, false, nil
 	}
+
 	fresh := !votes && identity == nil && damage == nil && m.State().Index == 0 && m.Dir.Key() == nil
 	if fresh {
 		if err := m.Port.DeclareVacant(); err != nil {
 			return nil, false, err
 		}
 	}
+
 	if m.Config.Cluster.Bootstrap && fresh {
 		if wanted, err := m.shouldJoinExisting(ctx); err != nil {
 			return nil, false, err
@@ -36,6 +38,7 @@ func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change,
 			return bootstrap, false, err
 		}
 	}
+
 	if !fresh {
 		m.reportLostIdentity(identity, votes, damage)
 	}
@@ -59,6 +62,7 @@ func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 	if identity != nil || s.Cluster.CAKey == nil {
 		return identity, damage
 	}
+
 	if !s.Members.Has(id) {
 		member, err := find.Member(s, m.Config.Node, "")
 		if err != nil {
@@ -66,21 +70,26 @@ func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 		}
 		id = member.ID
 	}
+
 	if damage == nil {
 		damage = errors.New("a key or certificate file for the cluster port is missing")
 	}
+
 	authority, err := m.authority(s, nil)
 	if err != nil {
 		return nil, errors.Join(damage, err)
 	}
+
 	key, csr, err := datadir.NewKeyAndRequest(id)
 	if err != nil {
 		return nil, err
 	}
+
 	cert, err := authority.Issue(csr, id)
 	if err != nil {
 		return nil, err
 	}
+
 	m.Log.Warn("the key or certificate of the cluster port was damaged; creating new ones", "id", id, "kept in", m.Dir.Path(datadir.TLSDir+datadir.DamagedSuffix), "error", damage)
 	err = m.Dir.SetAside(datadir.TLSDir, datadir.DamagedSuffix)
 	if err == nil {
@@ -124,9 +133,11 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 			text += fmt.Sprintf(" (%v)", damage)
 		}
 	}
+
 	if identity != nil {
 		m.useIdentity(identity) // keep the old identity until there is a new one, so that its reports count
 	}
+
 	switch {
 	case len(m.OtherNodes())+len(m.Config.Cluster.Join) == 0:
 		text += "; it knows no other node of its cluster; " + recoverAdvice
@@ -135,6 +146,7 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 	case m.Token == "":
 		text += "; " + m.replacementAdvice()
 	}
+
 	m.problemText.Store(&text)
 	m.Log.Error(text)
 }

@@ -21,9 +21,11 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	for _, member := range m.OtherNodes() {
 		addrs = append(addrs, member.Cluster)
 	}
+
 	if first := m.recoveredPeer.Load(); first != nil { // the other addresses may belong to the old cluster
 		addrs = append([]string{*first}, addrs...)
 	}
+
 	known, proof := m.State().Index > 0, m.Token != "" || m.Port.Identity() != nil
 	switch {
 	case len(addrs) == 0 && !known:
@@ -37,24 +39,29 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 		<-ctx.Done() // keep serving the journal; the remedy has been logged
 		return ctx.Err()
 	}
+
 	if id == "" {
 		var err error
 		if id, err = m.Dir.ReserveID(); err != nil {
 			return err
 		}
 	}
+
 	m.joining.Store(m.Token != "") // without a token, a peer's report of removal is final
 	defer m.joining.Store(false)
+
 	began := time.Now()
 	return RetryJoin(ctx, addrs, func(addr string) (final bool, err error) {
 		if err = m.joinAt(ctx, addr, id); err == nil {
 			m.problemText.Store(nil)
 			return true, nil
 		}
+
 		err = fmt.Errorf("joining at %s: %w", addr, err)
 		if m.ShouldStopJoining(err, began) {
 			return true, err
 		}
+
 		text := err.Error()
 		m.problemText.Store(&text)
 		m.Log.Warn("this node has not joined yet; retrying", "error", err)
@@ -71,6 +78,7 @@ func RetryJoin(ctx context.Context, addrs []string, try func(addr string) (final
 				return err
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -92,6 +100,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	if err != nil {
 		return err
 	}
+
 	member := m.ownRecord()
 	reply, err := m.requestJoin(ctx, addr, peer.JoinRequest{
 		NodeID: id, NodeLabel: member.Node, Region: member.Region, ClusterAddr: member.Cluster, APIAddr: member.API, DNS: member.DNS, CSR: csr, Feature: member.Feature,
@@ -109,18 +118,22 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	if err := errors.Join(m.Dir.Remove(datadir.RemovedFile), m.Dir.Remove(datadir.NextIDFile)); err != nil { // first, so that no ID is used twice
 		return err
 	}
+
 	if !raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir)) {
 		if err := m.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix); err != nil { // remains of the previous ID
 			return err
 		}
 	}
+
 	if err := m.Dir.Write(datadir.ServerIDFile, []byte(id)); err != nil {
 		return err
 	}
+
 	identity, err := m.Dir.LoadIdentity(id)
 	if err != nil {
 		return err
 	}
+
 	m.useIdentity(identity)
 	m.Log.Info("this node has joined the cluster", "cluster", reply.ClusterID, "at", addr)
 	return nil
@@ -144,6 +157,7 @@ func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinReque
 			return reply, err
 		}
 	}
+
 	return peer.Join(ctx, addr, m.Token, r)
 }
 

@@ -59,18 +59,21 @@ func (t *LeaderTracker) forget() {
 func (t *LeaderTracker) Update(st raftstore.Status) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if st.Leader != "" {
 		t.lastContact = time.Now().Add(-st.LastContact)
 	}
 	if st.Leader == t.leader {
 		return
 	}
+
 	if st.Leader != "" {
 		if m, ok := t.State().Members.Get(t.lastLeader); ok && st.Leader == t.ID() {
 			t.OnElected(m.Node, st.Term)
 		}
 		t.lastLeader = st.Leader
 	}
+
 	t.leader = st.Leader
 	t.OnChange(st.Leader != "")
 	text, label := "there is no leader", ""

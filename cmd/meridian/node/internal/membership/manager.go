@@ -147,6 +147,7 @@ func (m *Manager) AwaitStore(ctx context.Context) *raftstore.Store {
 func (m *Manager) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	go func() {
 		select {
 		case <-m.removed:
@@ -154,10 +155,12 @@ func (m *Manager) Run(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}()
+
 	err := errRejoin
 	for errors.Is(err, errRejoin) && !m.IsRemoved() {
 		err = m.runStore(ctx)
 	}
+
 	if m.IsRemoved() {
 		m.OnRemoved()
 		return nil
@@ -169,6 +172,7 @@ func (m *Manager) Run(ctx context.Context) error {
 func (m *Manager) runStore(outer context.Context) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
+
 	bootstrap, joined, err := m.obtainIdentity(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -176,10 +180,12 @@ func (m *Manager) runStore(outer context.Context) error {
 		}
 		return err
 	}
+
 	initial := m.State()
 	if initial.Index == 0 || m.Publisher.IsCorrupt() {
 		initial = nil
 	}
+
 	registry := prometheus.NewRegistry()
 	store, err := raftstore.Open(raftstore.Config{
 		Dir: m.Dir.Path(datadir.RaftDir), ServerID: m.ID.Get(), LocalAddr: m.Config.Cluster.Advertise,
@@ -201,10 +207,12 @@ func (m *Manager) runStore(outer context.Context) error {
 		return err
 	}
 	defer m.Registry.Unregister(registry)
+
 	select {
 	case <-m.rejoinReason: // drop a request that concerned the previous ID
 	default:
 	}
+
 	m.store.Store(store)
 	done := make(chan error, 1)
 	go func() { done <- store.Run(ctx) }()
@@ -215,6 +223,7 @@ func (m *Manager) runStore(outer context.Context) error {
 	var background sync.WaitGroup
 	defer background.Wait()
 	defer cancel()
+
 	background.Go(func() { m.recoverClusterKey(ctx) })
 	changed := store.Watch(ctx)
 	serving := false
@@ -224,12 +233,14 @@ func (m *Manager) runStore(outer context.Context) error {
 		if !held {
 			m.Publisher.Release()
 		}
+
 		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
 			m.Port.ServeJoin(m.handleJoin, m.joinKeys)
 			m.Port.ServeRejoin(m.HandleRejoin)
 			m.serveClusterKey()
 			serving = true
 		}
+
 		select {
 		case <-changed:
 		case err := <-done:

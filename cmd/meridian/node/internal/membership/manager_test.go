@@ -13,6 +13,7 @@ func TestAWriteWaitsForRaftToStart(t *testing.T) {
 		if n.AwaitStore(t.Context()) != nil {
 			t.Fatal("got a store that never opened")
 		}
+
 		got := make(chan *raftstore.Store)
 		go func() { got <- n.AwaitStore(t.Context()) }()
 		synctest.Wait()

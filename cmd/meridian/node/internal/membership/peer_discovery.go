@@ -101,6 +101,7 @@ func (m *Manager) RunDiscovery(ctx context.Context) error {
 		if store == nil || m.IsRemoved() {
 			return
 		}
+
 		count++
 		hasLeader := m.Leaders.Leaderless() == 0
 		if hasLeader {
@@ -109,18 +110,22 @@ func (m *Manager) RunDiscovery(ctx context.Context) error {
 		if hasLeader && count%pollsWithLeader != 0 {
 			return
 		}
+
 		limit, cancel := context.WithTimeout(ctx, discoveryInterval)
 		defer cancel()
+
 		diverged := map[string]bool{}
 		var requests sync.WaitGroup
 		for _, addr := range m.Config.Cluster.Join {
 			requests.Go(func() { m.pollAddress(limit, addr, hasLeader, diverged) })
 		}
+
 		requests.Wait()
 		if !hasLeader {
 			_ = m.announce(limit) // tell them this node's address; the periodic announcement logs errors
 			return
 		}
+
 		m.discovery.mu.Lock()
 		m.discovery.diverged = diverged
 		m.discovery.mu.Unlock()
@@ -134,6 +139,7 @@ func (m *Manager) pollAddress(ctx context.Context, addr string, hasLeader bool, 
 		m.CheckRemoved(err, addr)
 		return
 	}
+
 	s, id := m.State(), reply.ID
 	member, known := s.Members.Get(id)
 	switch {

@@ -14,6 +14,7 @@ func TestRecordedMovesAreForgotten(t *testing.T) {
 		s.Members.Set("m", policy.Member{ID: "m", Cluster: addr})
 		return s
 	}
+
 	for _, c := range []struct {
 		what           string
 		move           move

@@ -60,16 +60,19 @@ func NewRecovery(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (
 			r.Close()
 		}
 	}()
+
 	if cfg.Role == nodeconfig.RoleAgent {
 		return nil, apierr.Errorf(apierr.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
 	}
 	if _, err := os.Stat(r.dir.Path(datadir.RecoveredDir)); err == nil {
 		return nil, apierr.Errorf(apierr.Conflict, "the cluster in the data directory %s is already recovered; start the node (meridian serve)", cfg.DataDir)
 	}
+
 	listener, err := net.Listen("tcp", cfg.Cluster.Listen) // fails if the node runs, and keeps it from starting
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on the cluster port: %w; stop the node first, or check cluster.listen", err)
 	}
+
 	r.stop = func() { _ = listener.Close() }
 	if err := r.readState(); err != nil {
 		return nil, err
@@ -77,6 +80,7 @@ func NewRecovery(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (
 	if err := r.openPort(listener); err != nil {
 		return nil, err
 	}
+
 	r.queryPeers(ctx)
 	if slices.ContainsFunc(r.others, func(m RecoveryPeer) bool { return m.Led }) { // its leader may have died a moment ago
 		select {
@@ -97,6 +101,7 @@ func (r *Recovery) readState() error {
 	if _, err := os.Stat(r.dir.Path(datadir.JournalDir)); err != nil {
 		return fmt.Errorf("there is no node data in %s: %w", r.cfg.DataDir, err)
 	}
+
 	_, journalled, err := journal.Open(r.dir.Path(datadir.JournalDir), r.log)
 	if err != nil {
 		return err
@@ -107,6 +112,7 @@ func (r *Recovery) readState() error {
 	if r.remains.State.Cluster.ID == "" {
 		return apierr.Errorf(apierr.NotFound, "%s contains no cluster state", r.cfg.DataDir)
 	}
+
 	return nil
 }
 
@@ -118,6 +124,7 @@ func (r *Recovery) openPort(listener net.Listener) error {
 	if authority.Key, err = r.dir.Unseal(datadir.AuthorityKeyName, cluster.CAKey); err != nil {
 		return fmt.Errorf("%w; copy %s from any other node of the cluster", err, datadir.ClusterKeyFile)
 	}
+
 	var csr []byte
 	if r.key, csr, err = datadir.NewKeyAndRequest(r.id); err != nil {
 		return err
@@ -125,6 +132,7 @@ func (r *Recovery) openPort(listener net.Listener) error {
 	if r.cert, err = authority.Issue(csr, r.id); err != nil {
 		return err
 	}
+
 	identity, err := peer.NewIdentity(r.id, cluster.ID, cluster.CA, r.cert, r.key)
 	if err != nil {
 		return err
@@ -132,13 +140,17 @@ func (r *Recovery) openPort(listener net.Listener) error {
 	if r.port, err = peer.New(peer.Config{Listener: listener, Identity: identity, Logger: r.log}); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		_ = r.port.Run(ctx)
 	}()
-	r.stop = func() { cancel(); <-ended }
+	r.stop = func() {
+		cancel()
+		<-ended
+	}
 	return nil
 }
 
@@ -146,6 +158,7 @@ func (r *Recovery) openPort(listener net.Listener) error {
 func (r *Recovery) queryPeers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
+
 	s := r.remains.State
 	old, _ := r.dir.Read(datadir.NodeIDFile)
 	r.others = nil
@@ -156,6 +169,7 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 			addrs = append(addrs, m.Cluster)
 		}
 	}
+
 	slices.Sort(addrs)
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -163,19 +177,23 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 		if addr == r.cfg.Cluster.Advertise {
 			continue
 		}
+
 		all.Go(func() {
 			var reply rpc.StatusReply
 			if rpc.CallJSON(ctx, r.port, addr, "status", struct{}{}, &reply) != nil {
 				return
 			}
+
 			at := RecoveryPeer{Member: reply.Member, Answers: true, epoch: reply.Published.Epoch}
 			at.Standing, _ = raftstore.QueryStatus(ctx, r.port, addr)
 			at.Cluster = addr
+
 			mu.Lock()
 			defer mu.Unlock()
 			r.others = append(slices.DeleteFunc(r.others, func(m RecoveryPeer) bool { return m.ID == at.ID }), at)
 		})
 	}
+
 	all.Wait()
 	slices.SortFunc(r.others, func(a, b RecoveryPeer) int { return strings.Compare(a.Node, b.Node) })
 }
@@ -186,11 +204,13 @@ func (r *Recovery) checkNeeded() error {
 	if r.remains.Short == nil { // a node with incomplete data cannot vote
 		liveVoters++
 	}
+
 	for _, m := range find.Nodes(s, "") {
 		if m.Voter {
 			voters++
 		}
 	}
+
 	for _, m := range r.others {
 		if was, _ := s.Members.Get(m.ID); m.Answers && was.Voter {
 			liveVoters++
@@ -199,9 +219,11 @@ func (r *Recovery) checkNeeded() error {
 			return apierr.Errorf(apierr.Conflict, "%s at %s reports that the cluster is already recovered: start this node to join it", m.Node, m.Cluster)
 		}
 	}
+
 	if liveVoters > voters/2 && len(r.others) > 0 {
 		return apierr.Errorf(apierr.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", liveVoters, voters)
 	}
+
 	for _, m := range r.others {
 		if m.Led { // its majority may consist of nodes unknown here
 			return apierr.Errorf(apierr.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
@@ -236,6 +258,7 @@ func (r *Recovery) Run() (err error) {
 	s := r.remains.State
 	member := MemberRecord(r.cfg, r.id)
 	member.Voter = true
+
 	next, out, err := change.Apply(s, change.RecoveredIndex(s, time.Now().UnixNano()), change.Change{
 		Actor: "node/" + r.cfg.Node, Reason: "the majority was lost", Body: change.RecoverCluster{Member: member},
 	})
@@ -245,6 +268,7 @@ func (r *Recovery) Run() (err error) {
 	if err != nil {
 		return err
 	}
+
 	staging := datadir.New(r.dir.Path(datadir.RecoveringDir))
 	if err := os.RemoveAll(staging.Root()); err != nil { // left by an interrupted run
 		return err
@@ -254,6 +278,7 @@ func (r *Recovery) Run() (err error) {
 			err = errors.Join(fmt.Errorf("nothing has been changed: %w", err), os.RemoveAll(staging.Root()))
 		}
 	}()
+
 	if err := staging.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
 		return err
 	}
@@ -275,6 +300,7 @@ func (r *Recovery) Run() (err error) {
 	if err := os.Rename(staging.Root(), r.dir.Path(datadir.RecoveredDir)); err != nil {
 		return err
 	}
+
 	return atomicfile.SyncDir(r.cfg.DataDir)
 }
 
@@ -284,10 +310,12 @@ func chownLike(dir, from string) error {
 	if err != nil {
 		return err
 	}
+
 	owner, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || os.Getuid() != 0 {
 		return nil
 	}
+
 	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err

@@ -33,16 +33,19 @@ func (m *Manager) abandonID(ctx context.Context, why string) error {
 	m.Port.ServeRejoin(nil)
 	m.store.Store(nil)
 	m.Leaders.forget()
+
 	if m.diverged.Swap(false) {
 		m.Publisher.MarkCorrupt()
 		m.Journal.Discard()
 	}
+
 	m.Log.Warn("this node is rejoining the cluster with a new id", "id", m.ID.Get(), "why", why)
 	for {
 		err := m.Dir.SetAside(datadir.RaftDir, datadir.AsideSuffix)
 		if err == nil {
 			return errRejoin
 		}
+
 		m.Log.Error("could not move Raft's directory aside; retrying", "error", err)
 		select {
 		case <-ctx.Done():
@@ -62,6 +65,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 	if store == nil {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
 	}
+
 	was, ok := store.State().Members.Get(from)
 	if find.IsLeftBehind(m.State(), from) {
 		if member, err := find.Member(store.State(), r.NodeLabel, ""); err == nil && member.ID != r.NodeID && m.ReportedRecently(member.ID) {
@@ -69,9 +73,11 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 		}
 		ok = true
 	}
+
 	if !ok || was.Agent || from == r.NodeID {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "node %s cannot rejoin under the new id %s: only a current node of this cluster can rejoin, and its id must change; see meridian cluster status, or start that node with an empty data directory and MERIDIAN_TOKEN", from, r.NodeID)
 	}
+
 	r.Agent, r.Key = false, nil
 	return m.admit(ctx, r, from)
 }
@@ -85,6 +91,7 @@ func (m *Manager) demoteVoter(ctx context.Context, was policy.Member, next strin
 	if err := store.Remove(ctx, was.ID); err != nil {
 		return err
 	}
+
 	m.Log.Warn("a node is rejoining with a new id", "member", was.Node, "old", was.ID, "new", next)
 	was.Node, was.Voter = replacedLabelPrefix+next, false
 	_, err := store.Propose(ctx, change.Change{Actor: "node/" + m.Config.Node, Body: change.PutMember{Member: was}})
@@ -103,5 +110,6 @@ func (m *Manager) removeReplacedMembers(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }

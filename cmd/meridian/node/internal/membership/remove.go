@@ -23,6 +23,7 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 	if !ok {
 		member, _ = find.Member(m.State(), label, "")
 	}
+
 	switch {
 	case member.ID == "":
 		return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q; meridian cluster status lists them", label)
@@ -33,6 +34,7 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 	case !member.Agent && m.mayBeRunning(member.ID):
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "cannot remove %[2]s yet: %[1]s, which received this request, has not been up long enough to know whether %[2]s is running; try again in a few seconds", m.Config.Node, label)
 	}
+
 	out, err := m.ForceRemove(ctx, member, c)
 	if err == nil {
 		m.Log.Info("a member was removed from the cluster", "member", member.Node, "id", member.ID, "by", c.Actor)
@@ -50,11 +52,13 @@ func (m *Manager) ForceRemove(ctx context.Context, member policy.Member, c chang
 	if store == nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.Unavailable, "this node cannot take writes: %s", m.Problem())
 	}
+
 	if !member.Agent {
 		if err := store.Remove(ctx, member.ID); err != nil {
 			return policy.Outcome{}, err
 		}
 	}
+
 	c.Body = change.DeleteMember{ID: member.ID}
 	return store.Propose(ctx, c)
 }
@@ -79,9 +83,11 @@ func (m *Manager) CheckRemoved(err error, by string) {
 		m.Rejoin("the node at " + by + " reports that the cluster was recovered without it")
 		return
 	}
+
 	if err == nil || m.joining.Load() || !peer.IsRemoved(err, id) || m.IsRemoved() {
 		return
 	}
+
 	m.recordRemovalOnce.Do(func() { // several peers may report it at once
 		if err := m.Dir.Write(datadir.RemovedFile, []byte(id)); err != nil {
 			m.Log.Error("could not record this node's removal; after a restart, it must learn of it from another node", "error", err)

@@ -26,6 +26,7 @@ func TestPossiblyRunningNodeIsNotRemoved(t *testing.T) {
 				t.Errorf("%v, want %s", err, want)
 			}
 		}
+
 		expel(apierr.Conflict)
 		time.Sleep(rpc.SilentAfter + 1)
 		expel(apierr.Unavailable) // the removal is allowed, but Raft is not running

@@ -50,6 +50,7 @@ func findOpposingMajority(own rpc.StateHash, voters []string, results map[string
 			opposing[h.Hash] = append(opposing[h.Hash], h)
 		}
 	}
+
 	for _, list := range opposing {
 		if 2*len(list) <= len(voters) {
 			continue
@@ -83,6 +84,7 @@ func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Tim
 		c.mismatches = 0
 		return actionNone
 	}
+
 	c.mismatches++
 	switch {
 	case c.mismatches < mismatchesBeforeAction:
@@ -95,6 +97,7 @@ func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Tim
 	case leader == "":
 		return actionAlarm
 	}
+
 	c.mismatches, c.lastRejoin = 0, now
 	return actionRejoin
 }
@@ -110,27 +113,32 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 			a.mismatches = 0
 			return
 		}
+
 		sum, ok := store.StableHash()
 		if !ok {
 			return
 		}
+
 		var voters []string
 		for _, server := range store.Status().Servers {
 			if server.Voter {
 				voters = append(voters, server.ID)
 			}
 		}
+
 		own := m.StateHashAt(sum.At)
 		if own == nil || !slices.Contains(voters, m.ID.Get()) {
 			a.mismatches = 0
 			return
 		}
+
 		results := map[string]rpc.StateHash{}
 		for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, m.OtherNodes(), time.Second, "status", rpc.StatusRequest{Sum: sum.At}, nil) {
 			if r.Value.Sum != nil && r.Value.ID == r.ID {
 				results[r.ID] = *r.Value.Sum
 			}
 		}
+
 		by, leader := findOpposingMajority(*own, voters, results)
 		switch action := a.nextAction(by, leader, m.ID.Get(), time.Now()); action {
 		case actionTransferLeader:
@@ -158,6 +166,7 @@ var buildID = sync.OnceValue(func() string {
 		}
 	}
 	defer f.Close()
+
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {
 		return ""

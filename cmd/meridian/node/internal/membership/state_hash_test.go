@@ -14,7 +14,12 @@ func TestFindOpposingMajority(t *testing.T) {
 	at := policy.Position{Epoch: 1, Index: 42}
 	mine := rpc.StateHash{At: at, Hash: "a", Level: 8, Build: "x", Leader: "m2"}
 	other := rpc.StateHash{At: at, Hash: "b", Level: 8, Build: "x", Leader: "m2"}
-	with := func(edit func(*rpc.StateHash)) rpc.StateHash { h := other; edit(&h); return h }
+	with := func(edit func(*rpc.StateHash)) rpc.StateHash {
+		h := other
+		edit(&h)
+		return h
+	}
+
 	same := with(func(h *rpc.StateHash) { h.Hash = "a" })
 	behind := with(func(h *rpc.StateHash) { h.At.Index = 41 })
 	for name, c := range map[string]struct {
@@ -66,6 +71,7 @@ func TestReactionToHashMismatches(t *testing.T) {
 			t.Errorf("it does %d, want %d", got, want)
 		}
 	}
+
 	step(actionNone, 2, "m2")
 	step(actionNone, 2, "m2")
 	step(actionNone, 0, "") // a match resets the count
@@ -76,9 +82,11 @@ func TestReactionToHashMismatches(t *testing.T) {
 	step(actionRejoin, 2, "m2")
 	step(actionNone, 2, "m2")
 	step(actionNone, 2, "m2")
+
 	for range 2 * minRejoinInterval / hashCheckInterval { // rejoining has not helped
 		step(actionAlarm, 2, "m2")
 	}
+
 	step(actionNone, 0, "")
 	now = now.Add(minRejoinInterval)
 	step(actionNone, 2, "m2")

@@ -15,6 +15,7 @@ func (m *Manager) ReconcileVoters(ctx context.Context) error {
 	if err := errors.Join(m.updateRaftAddresses(ctx), m.removeReplacedMembers(ctx)); err != nil {
 		return err
 	}
+
 	store := m.store.Load()
 	s := store.State()
 	for _, server := range store.PromotableNonvoters(ctx) {
@@ -27,10 +28,12 @@ func (m *Manager) ReconcileVoters(ctx context.Context) error {
 		}
 		m.Log.Info("a node has caught up and is now a voter", "member", member.Node)
 	}
+
 	voters := map[string]bool{}
 	for _, server := range store.Status().Servers {
 		voters[server.ID] = server.Voter
 	}
+
 	for id, member := range s.Members.All {
 		if member.Voter || !voters[id] {
 			continue
@@ -53,6 +56,7 @@ func (m *Manager) updateRaftAddresses(ctx context.Context) error {
 		if !ok || slices.ContainsFunc(servers, func(r raftstore.Server) bool { return r.Addr == member.Cluster }) { // Raft has the address, or another server must vacate it first
 			continue
 		}
+
 		move := store.AddNonvoter
 		if server.Voter {
 			move = store.AddVoter
@@ -62,5 +66,6 @@ func (m *Manager) updateRaftAddresses(ctx context.Context) error {
 		}
 		m.Log.Info("a node has moved", "member", member.Node, "from", server.Addr, "to", member.Cluster)
 	}
+
 	return nil
 }

@@ -139,12 +139,14 @@ func (c *Config) setDefaults() {
 	if c.Role == "" {
 		c.Role = RoleNode
 	}
+
 	if c.Role != RoleAgent {
 		c.DNS = c.DNS.WithDefaults()
 		if c.API.Listen == "" {
 			c.API.Listen = "127.0.0.1:8080"
 		}
 	}
+
 	if c.Cluster.Listen == "" {
 		c.Cluster.Listen = "0.0.0.0:7300"
 	}
@@ -169,14 +171,17 @@ func (c *Config) Validate() error {
 	if err := apierr.CheckLabel(c.Node); err != nil {
 		p.Add("/node", "%v", err)
 	}
+
 	if c.Region != "" {
 		if err := apierr.CheckLabel(c.Region); err != nil {
 			p.Add("/region", "%v", err)
 		}
 	}
+
 	if c.DataDir == "" {
 		p.Add("/dataDir", "a node needs a directory for its state (dataDir: /var/lib/meridian)")
 	}
+
 	switch c.Role {
 	case RoleNode:
 		var dns *apierr.Error
@@ -189,16 +194,20 @@ func (c *Config) Validate() error {
 	default:
 		p.Add("/role", "%q is not a role; use node or agent", c.Role)
 	}
+
 	if t := c.API.TLS; t != nil && (t.Cert == "" || t.Key == "") {
 		p.Add("/api/tls", `api.tls needs both "cert" and "key", the files of a certificate and its private key`)
 	}
+
 	ValidateAddress(&p, "/cluster/listen", c.Cluster.Listen)
 	if ip, _ := ValidateAddress(&p, "/cluster/advertise", c.Cluster.Advertise); ip.IsUnspecified() && (len(c.Cluster.Join) > 0 || c.Cluster.Bootstrap) {
 		p.Add("/cluster/advertise", "other nodes cannot dial %s; set cluster.advertise to this node's own address and port", c.Cluster.Advertise)
 	}
+
 	for i, j := range c.Cluster.Join {
 		ValidateAddress(&p, fmt.Sprintf("/cluster/join/%d", i), j)
 	}
+
 	if g := time.Duration(c.Cluster.Grace); g < time.Second || g > time.Hour {
 		p.Add("/cluster/grace", "the grace period must be between 1s and 1h, not %v", c.Cluster.Grace)
 	}
@@ -211,6 +220,7 @@ func (c *Config) Validate() error {
 	if b := c.Probing.Budget; b < 0 || b > maxBudget {
 		p.Add("/probing/budget", "the probe budget %d must be between 0 and %d probes a second", b, maxBudget)
 	}
+
 	for i, r := range c.Probing.Reference {
 		addr, ok := strings.CutPrefix(r, "tcp://")
 		if !ok {
@@ -219,26 +229,31 @@ func (c *Config) Validate() error {
 		}
 		ValidateAddress(&p, fmt.Sprintf("/probing/reference/%d", i), addr)
 	}
+
 	for i, r := range c.Probing.Resolvers {
 		if _, err := netip.ParseAddrPort(r); err != nil {
 			p.Add(fmt.Sprintf("/probing/resolvers/%d", i), "%q is not the address and port of a resolver (192.0.2.53:53, [2001:db8::53]:53)", r)
 		}
 	}
+
 	for i, a := range c.Probing.Allow {
 		if a != a.Masked() {
 			p.Add(fmt.Sprintf("/probing/allow/%d", i), "%s has host bits set; write %s", a, a.Masked())
 		}
 	}
+
 	for i, a := range c.Notifications.Allow {
 		if a != a.Masked() {
 			p.Add(fmt.Sprintf("/notifications/allow/%d", i), "%s has host bits set; write %s", a, a.Masked())
 		}
 	}
+
 	for i, a := range c.API.TrustedProxies {
 		if a != a.Masked() {
 			p.Add(fmt.Sprintf("/api/trustedProxies/%d", i), "%s has host bits set; write %s", a, a.Masked())
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Probing.Exec)) {
 		if err := apierr.CheckLabel(name); err != nil {
 			p.Add("/probing/exec", "%v", err)
@@ -247,6 +262,7 @@ func (c *Config) Validate() error {
 			p.Add("/probing/exec/"+name, "%q is not an absolute path", path)
 		}
 	}
+
 	c.Backup.validate(&p)
 	c.validateTelemetry(&p)
 	c.validateACME(&p)
@@ -312,6 +328,7 @@ func ValidateAddress(p *apierr.Problems, at, s string) (ip netip.Addr, ok bool) 
 	if strings.EqualFold(host, "localhost") {
 		return netip.AddrFrom4([4]byte{127, 0, 0, 1}), true
 	}
+
 	ip, _ = netip.ParseAddr(host)
 	return ip, true
 }
@@ -330,15 +347,18 @@ func OwnPorts(c Config) []netip.AddrPort {
 		if err != nil {
 			continue
 		}
+
 		number, err := strconv.ParseUint(port, 10, 16)
 		if err != nil {
 			continue
 		}
+
 		ip, err := netip.ParseAddr(host)
 		if err != nil {
 			ip = netip.IPv6Unspecified()
 		}
 		list = append(list, netip.AddrPortFrom(ip, uint16(number)))
 	}
+
 	return list
 }

@@ -21,6 +21,7 @@ func TestConfigDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want := Config{
 		Node: "ns1", Role: RoleNode, DataDir: "/d", DNS: DNS{}.WithDefaults(), API: API{Listen: "127.0.0.1:8080"},
 		Cluster: Cluster{Listen: "0.0.0.0:7300", Advertise: "192.0.2.1:7300", Grace: units.Duration(10 * time.Second), RaftMultiplier: 1, UpgradeAfter: units.Duration(24 * time.Hour)},
@@ -28,6 +29,7 @@ func TestConfigDefaults(t *testing.T) {
 	if !reflect.DeepEqual(*c, want) {
 		t.Errorf("%+v\nwant %+v", *c, want)
 	}
+
 	c, err = Parse([]byte("node: ns1\ndataDir: /d\ncluster: {listen: \"127.0.0.1:1\", bootstrap: true, grace: 2s}\n"), "node.yaml")
 	if err != nil || c.Cluster.Advertise != "127.0.0.1:1" || c.Cluster.Grace != units.Duration(2*time.Second) {
 		t.Errorf("%+v, %v", c, err)
@@ -53,6 +55,7 @@ probing:
   allow: ["10.0.0.1/8"]
   reference: ["192.0.2.7:443", "tcp://192.0.2.7"]
 `
+
 	_, err := Parse([]byte(text), "node.yaml")
 	got := problemsOf(t, err)
 	want := []string{ // a missing top-level key has no position
@@ -60,11 +63,13 @@ probing:
 		"9:1 /cluster/advertise", "12:10 /cluster/join/0", "13:10 /cluster/grace", "15:11 /probing/allow/0",
 		"16:15 /probing/reference/0", "16:32 /probing/reference/1",
 	}
+
 	slices.Sort(want)
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
 		t.Errorf("%s\ngot  %q\nwant %q", err, got, want)
 	}
+
 	for _, part := range []string{"node.yaml:1:7", "512 and 1400", "1s and 1h", "write 10.0.0.0/8", "tcp://ADDRESS:PORT"} {
 		if !strings.Contains(err.Error(), part) {
 			t.Errorf("%q is not in %s", part, err)
@@ -79,6 +84,7 @@ func problemsOf(t *testing.T, err error) []string {
 	if !errors.As(err, &e) || e.Kind != apierr.Invalid {
 		t.Fatalf("%v is not of kind invalid", err)
 	}
+
 	var list []string
 	for _, p := range e.Problems {
 		list = append(list, fmt.Sprintf("%d:%d %s", p.Line, p.Column, p.Pointer))
@@ -166,11 +172,13 @@ api: {tls: {cert: a, key: b}}
 cluster: {listen: "127.0.0.1:7300", bootstrap: true}
 probing: {budget: -1}
 `), "agent.yaml")
+
 	for _, want := range []string{"agent.yaml:5:1: ", "does not serve DNS", "does not use geographic data", "remove api.tls", "cannot start a cluster", "needs the cluster ports", "-1 must be between"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v lacks %q", err, want)
 		}
 	}
+
 	if _, err := Parse([]byte("node: a\nrole: prober\ndataDir: x\n"), "x"); err == nil || !strings.Contains(err.Error(), `"prober" is not a role`) {
 		t.Error(err)
 	}
@@ -190,11 +198,13 @@ dns:
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d := c.DNS
 	if d.NSID != "ns1.us-east" || d.TCP.IdleTimeout != units.Duration(20*time.Second) || d.TCP.MaxConnsPerClient != 10 || *d.RateLimit.ResponsesPerSecond != 0 ||
 		*d.RateLimit.Slip != 1 || *d.RateLimit.Amplification != 10 || d.RateLimit.Exempt == nil || len(d.RateLimit.Exempt) != 0 || d.Chaos.Version != "Meridian" || d.Chaos.ID != "ns1" {
 		t.Errorf("read as %+v", d)
 	}
+
 	_, err = Parse([]byte(`node: ns1
 dataDir: /x
 dns:
@@ -204,6 +214,7 @@ dns:
     slip: 11
     exempt: [10.0.0.1/8]
 `), "node.yaml")
+
 	for _, want := range []string{"node.yaml:4:", "node.yaml:5:", "node.yaml:7:", "node.yaml:8:", "write 10.0.0.0/8", "11 must be between 1 and 10"} {
 		if err == nil || !bytes.Contains([]byte(err.Error()), []byte(want)) {
 			t.Errorf("the errors are %v, without %q", err, want)

@@ -16,6 +16,7 @@ func (c *Config) validateTelemetry(p *apierr.Problems) {
 	if c.Role == RoleAgent && !c.Metrics.IsZero() {
 		p.Add("/metrics", "the metrics settings do not apply to an agent: an agent has no tokens, and its metrics name no services or endpoints; remove the \"metrics\" section")
 	}
+
 	c.Metrics.Validate(p)
 	switch {
 	case c.Dnstap == nil:

@@ -44,6 +44,7 @@ func WriteCertificate(t *testing.T, cert, key string, serial int64, end time.Tim
 		}
 		keys[i] = k
 	}
+
 	template := &x509.Certificate{SerialNumber: big.NewInt(serial), NotBefore: time.Unix(0, 0), NotAfter: end, DNSNames: []string{"localhost"}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &keys[0].PublicKey, keys[0])
 	if err != nil {
@@ -52,10 +53,12 @@ func WriteCertificate(t *testing.T, cert, key string, serial int64, end time.Tim
 	if !own {
 		keys[0] = keys[1]
 	}
+
 	secret, err := x509.MarshalPKCS8PrivateKey(keys[0])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for file, block := range map[string]*pem.Block{cert: {Type: "CERTIFICATE", Bytes: der}, key: {Type: "PRIVATE KEY", Bytes: secret}} {
 		next := file + ".next"
 		if err := os.WriteFile(next, pem.EncodeToMemory(block), 0o600); err != nil {

@@ -37,6 +37,7 @@ func (l *FakeLog) StateClock() int64 { return l.base + int64(time.Since(l.began)
 func (l *FakeLog) Apply(_ context.Context, c change.Change) (policy.Outcome, error) {
 	l.Mu.Lock()
 	defer l.Mu.Unlock()
+
 	l.calls = append(l.calls, proposal{string(change.KindOf(c.Body)), time.Since(l.began)})
 	if l.Fail != nil {
 		return policy.Outcome{}, l.Fail
@@ -44,11 +45,13 @@ func (l *FakeLog) Apply(_ context.Context, c change.Change) (policy.Outcome, err
 	if c.Actor != "node/ns1" {
 		l.t.Errorf("the change was proposed by the actor %q, but the test expects node/ns1", c.Actor)
 	}
+
 	c.Clock = l.StateClock()
 	next, out, err := change.Apply(l.Current, l.Current.Index+1, c)
 	if err != nil || (out.Refused != nil && !l.AllowRejections) {
 		l.t.Errorf("%s: %v, %v", change.KindOf(c.Body), err, out.Refused)
 	}
+
 	l.Current = next
 	if err == nil && out.Refused != nil {
 		err = out.Refused

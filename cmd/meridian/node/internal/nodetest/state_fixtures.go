@@ -25,11 +25,13 @@ func State(members int) *policy.State {
 		id := string(rune('1' + i))
 		s.Members.Set("m"+id, policy.Member{ID: "m" + id, Node: "ns" + id, Cluster: "192.0.2." + id + ":7300", Feature: feature.Latest, Voter: true})
 	}
+
 	s.Monitors.Set("tcp", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "tcp", TCP: &monitor.TCPCheck{Port: 80}}})
 	p := policy.Pool{Name: "web", Monitor: "tcp"}
 	for i, name := range []string{"a", "b", "c"} {
 		p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: name, Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(i + 1)})})
 	}
+
 	s.Pools.Set("web", policy.Object[policy.Pool]{Rev: 1, Spec: p})
 	svc := policy.Service{Name: dnszone.MustName("www.example.com"), Steer: policy.Steering{Pool: "web"}}
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
@@ -89,10 +91,12 @@ func StateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State,
 	s.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Feature: feature.Latest})
 	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Feature: feature.Latest})
 	s.Tokens.Set("anna", policy.Token{ID: "anna", Role: policy.RoleEditor})
+
 	body, err := change.EncodeBody(change.Batch{Parts: []change.Part{{Body: change.PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	do := func(b change.Body) policy.Outcome {
 		t.Helper()
 		next, out, err := change.Apply(s, s.Index+1, change.Change{Actor: "anna", Body: b})
@@ -102,6 +106,7 @@ func StateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State,
 		s = next
 		return out
 	}
+
 	do(change.PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(30 * time.Second)})
 	draft = do(change.PutDraft{Title: "a region", Body: body}).Made
 	do(change.StartCanary{ID: draft, Nodes: []string{"ns1"}, For: units.Duration(time.Minute), Hold: hold, AbortWhen: abort})
@@ -116,6 +121,7 @@ func StateWithZone(t *testing.T, index uint64) *policy.State {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := policy.NewState()
 	s.Index, s.ConfigRevision = index, index
 	s.Zones.Set(z.Name.Key(), z)

@@ -17,6 +17,7 @@ func Eventually(t *testing.T, what string, f func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
+
 	late := time.After(Patience)
 	for !f() {
 		select {
@@ -44,6 +45,7 @@ func RunInBackground(t *testing.T, r interface{ Run(context.Context) error }) (s
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- r.Run(ctx) }()
+
 	stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-done; err != nil {

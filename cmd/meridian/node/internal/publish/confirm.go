@@ -45,6 +45,7 @@ func (c *Confirmer) ConfirmLocal(ctx context.Context, index uint64) policy.Publi
 		p.Error = "it is behind the others and catching up"
 		return p
 	}
+
 	var err error
 	if p.PublishedAt, err = c.Publisher.Wait(ctx, index); err != nil {
 		p.Error = fmt.Sprintf("not published yet: %v", err)

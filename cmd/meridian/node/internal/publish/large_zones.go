@@ -30,6 +30,7 @@ func (ix *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local s
 		prev = old.Snapshot()
 		large = largeTransfers(prev.State, state)
 	}
+
 	view := dnsserver.NewView
 	switch {
 	case len(large) == 0:
@@ -45,6 +46,7 @@ func (ix *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local s
 		}
 		state = withZonesOf(state, prev.State, large)
 	}
+
 	next, err := snapshot.Compile(prev, state, local)
 	if err != nil {
 		return nil, err
@@ -72,6 +74,7 @@ func largeTransfers(was, is *policy.State) []string {
 	if is.Fetched.Len() == 0 {
 		return nil
 	}
+
 	return slices.DeleteFunc(is.Zones.Touched(was.Zones), func(key string) (atOnce bool) {
 		z, ok := is.Zones.Get(key)
 		if !ok || z.Records < LargeZone || !is.Fetched.Has(key) || (was.Signings.Has(key) && !is.Signings.Has(key)) {

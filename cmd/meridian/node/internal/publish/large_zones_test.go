@@ -26,6 +26,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 			t.Fatalf("index %d is published as %d with zone %v, want %v", s.Index, got.Index, got.ZoneFor(apex), want)
 		}
 	}
+
 	transferred := func(index uint64) *policy.State {
 		s := nodetest.StateWithZone(t, index)
 		z := s.ZoneFor(apex).Copy()
@@ -34,6 +35,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 		s.Fetched.Set(apex.Key(), policy.SecondaryZoneState{Zone: apex})
 		return s
 	}
+
 	var served *dnszone.Zone
 	publish(policy.NewState(), served)
 	for _, s := range []*policy.State{transferred(1), transferred(2)} {
@@ -42,6 +44,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 		served = s.ZoneFor(apex)
 		publish(s, served)
 	}
+
 	s := transferred(3)
 	s.Editions.Set(apex.Key(), policy.ZoneVersion{Zone: apex, Serial: 8})
 	s.Signings.Set(apex.Key(), zonesign.Signing{Zone: apex, Denial: zonesign.DenialNSEC3})
@@ -49,6 +52,7 @@ func TestPublishingDoesNotWaitForALargeTransfer(t *testing.T) {
 	if view.Snapshot().State.Editions.Has(apex.Key()) || view.Keys(apex) == nil {
 		t.Error("the old records need their old serial and the current keys")
 	}
+
 	<-ready
 	publish(s, s.ZoneFor(apex))
 	if view.Snapshot().State.ServedSerial(s.ZoneFor(apex)) != 8 {

@@ -99,6 +99,7 @@ func (p *Publisher) SetState(s *policy.State) {
 		}
 	}
 	p.mu.Unlock()
+
 	if later {
 		p.schedule()
 	}
@@ -127,9 +128,11 @@ func (p *Publisher) SetCountdowns(countdowns map[string]units.Duration) {
 // SetControls replaces the local drains, and waits until they are published.
 func (p *Publisher) SetControls(ctx context.Context, list []policy.Control) error {
 	p.UpdateLocal(func(l *snapshot.Local) { l.Controls = list })
+
 	p.mu.Lock()
 	generation := p.local.Generation
 	p.mu.Unlock()
+
 	for {
 		p.mu.Lock()
 		n, advanced := len(p.published), p.advanced
@@ -138,6 +141,7 @@ func (p *Publisher) SetControls(ctx context.Context, list []policy.Control) erro
 		if done {
 			return nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return apierr.Errorf(apierr.Unavailable, "the change is committed, but this node has not confirmed that its DNS answers reflect the change yet: %v", ctx.Err())
@@ -205,6 +209,7 @@ func (p *Publisher) Run(ctx context.Context) error {
 	defer p.processors.Wait()
 	defer p.large.running.Wait()
 	defer wg.Wait()
+
 	wg.Go(func() { p.completeSwaps(ctx) })
 	for {
 		select {
@@ -212,22 +217,26 @@ func (p *Publisher) Run(ctx context.Context) error {
 			return nil
 		case <-p.wake:
 		}
+
 		p.mu.Lock()
 		state, local, changed, held, stopped := p.state, p.local, p.dirty, p.held, p.stopped
 		p.dirty = changed && held
 		corrupt := p.isCorruptLocked()
 		p.mu.Unlock()
+
 		if stopped {
 			p.server.SetSilent(true)
 			p.old.Dismiss()
 			continue
 		}
+
 		if corrupt {
 			p.muted = true
 			p.server.SetSilent(true)
 			p.old.Dismiss()
 			continue
 		}
+
 		if p.base != nil && !p.baseCompiled { // compile it even while held, as the first compilation is the slowest
 			p.baseView, p.baseCompiled = p.compileView(nil, p.base, local), true
 		}
@@ -251,24 +260,29 @@ func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
 			inheritedSwaps = append(inheritedSwaps, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, byOldProcess: true})
 		}
 	}
+
 	if p.muted {
 		view = p.compileView(nil, state, local) // reuse nothing from the corrupt view
 	} else if view == nil {
 		view = p.compileView(old, state, local)
 	}
+
 	if view == nil {
 		return
 	}
+
 	oldViewUnused, ok := p.server.Publish(view)
 	if !ok {
 		return
 	}
+
 	p.old.Dismiss()
 	p.baseView = nil
 	if p.muted {
 		p.muted = false
 		p.UpdateLocal(func(*snapshot.Local) {}) // recompile, which ends the silence unless a drill requires it
 	}
+
 	p.mu.Lock()
 	p.current, p.err = view.Snapshot(), nil
 	p.pending = append(append(p.pending, inheritedSwaps...), pendingSwap{oldViewUnused: oldViewUnused, at: view.Position(), old: old, next: view})
@@ -299,6 +313,7 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 	if ends := change.NextDrillDeadline(state, now.UnixNano()); ends != 0 { // likewise
 		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
 	}
+
 	state, err := p.trial.ServedState(state, p.node, now.UnixNano())
 	if err != nil { // the leader will end the canary
 		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
@@ -306,6 +321,7 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 	if !p.muted {
 		p.server.SetSilent(state.Silenced(p.node, now.UnixNano()))
 	}
+
 	state = change.WithoutExpiredDrills(state, now.UnixNano())
 	next, err := p.large.compile(old, state, local, func() { p.UpdateLocal(func(*snapshot.Local) {}) })
 	if err != nil {

@@ -41,6 +41,7 @@ func (p *Publisher) start(t *testing.T) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
+
 	return func() {
 		cancel()
 		if err := <-done; err != nil {
@@ -68,6 +69,7 @@ func TestPublisherOnlyGoesForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
 		defer p.start(t)()
+
 		s := nodetest.State(1)
 		pos := func(e, i, g uint64) policy.Position { return policy.Position{Epoch: e, Index: i, Generation: g} }
 		for n, c := range []struct {
@@ -94,6 +96,7 @@ func TestPublisherOnlyGoesForward(t *testing.T) {
 				t.Fatalf("step %d: the server is not at what the publisher says", n)
 			}
 		}
+
 		list := p.published
 		for i := range list[1:] {
 			if !list[i].position.Before(list[i+1].position) {
@@ -112,10 +115,12 @@ func TestPublisherCoalesces(t *testing.T) {
 			p.SetState(nodetest.AtIndex(s, i+1))
 			p.setDown(nil)
 		}
+
 		if p.LatestState().Index != 50 {
 			t.Errorf("the newest is %d before it is published", p.LatestState().Index)
 		}
 		defer p.start(t)()
+
 		synctest.Wait()
 		if len(p.published) != 1 || p.published[0].position.Index != 50 || p.published[0].position.Generation != 50 {
 			t.Errorf("published %v", p.published)
@@ -128,12 +133,14 @@ func TestPublisherKeepsTheLastGoodView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
 		defer p.start(t)()
+
 		s := nodetest.State(1)
 		p.SetState(nodetest.AtIndex(s, 5))
 		synctest.Wait()
 		good := p.server.View()
 		p.SetState(uncompilable(nodetest.AtIndex(s, 6)))
 		synctest.Wait()
+
 		got, _, err := p.Position()
 		if p.server.View() != good || got.Index != 5 || err == nil || !strings.Contains(err.Error(), `there is no pool "web"`) {
 			t.Fatalf("at %v, %v", got, err)
@@ -141,11 +148,13 @@ func TestPublisherKeepsTheLastGoodView(t *testing.T) {
 		if p.LatestState().Index != 6 || p.Snapshot().Position.Index != 5 {
 			t.Error("the newest state is what Raft has, the snapshot what is served")
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := p.Wait(ctx, 6); err == nil || !strings.Contains(err.Error(), `there is no pool "web"`) {
 			t.Errorf("waiting for it ends with %v, want the reason", err)
 		}
+
 		p.SetState(nodetest.AtIndex(s, 7))
 		synctest.Wait()
 		if got, _, err := p.Position(); got.Index != 7 || err != nil {
@@ -158,12 +167,14 @@ func TestPublisherWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
 		defer p.start(t)()
+
 		s := nodetest.State(1)
 		ctx, cancel := context.WithCancel(t.Context())
 		type result struct {
 			on  time.Time
 			err error
 		}
+
 		waits := func(ctx context.Context, index uint64) <-chan result {
 			ch := make(chan result, 1)
 			go func() {
@@ -173,26 +184,31 @@ func TestPublisherWait(t *testing.T) {
 			synctest.Wait()
 			return ch
 		}
+
 		five, never := waits(t.Context(), 5), waits(ctx, 9)
 		p.SetState(nodetest.AtIndex(s, 4))
 		synctest.Wait()
+
 		select {
 		case r := <-five:
 			t.Fatalf("index 4 is published, and the wait for 5 is over: %+v", r)
 		default:
 		}
+
 		time.Sleep(time.Second)
 		began := time.Now()
 		p.SetState(nodetest.AtIndex(s, 6)) // 6 includes the change at 5
 		if r := <-five; r.err != nil || !r.on.Equal(began) {
 			t.Errorf("5 is served from %v, %v; want %v", r.on, r.err, began)
 		}
+
 		time.Sleep(time.Second)
 		p.setDown(nil) // a new generation of the same index
 		synctest.Wait()
 		if r := <-waits(t.Context(), 6); r.err != nil || !r.on.Equal(began) {
 			t.Errorf("6 is served from %v, %v; want the first time, %v", r.on, r.err, began)
 		}
+
 		cancel()
 		if r := <-never; r.err != context.Canceled {
 			t.Errorf("a wait that was given up ends with %v", r.err)
@@ -205,19 +221,23 @@ func TestPublicationTimesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
 		defer p.start(t)()
+
 		s := policy.NewState()
 		for i := range uint64(maxPublications - 1) {
 			p.published = append(p.published, timedPosition{policy.Position{Index: i + 1}, time.Now()})
 		}
 		defer p.start(t)()
+
 		for i := range uint64(3) {
 			time.Sleep(time.Second)
 			p.SetState(nodetest.AtIndex(s, maxPublications+i))
 			synctest.Wait()
 		}
+
 		if n := len(p.published); n > maxPublications || n < maxPublications/2 {
 			t.Errorf("%d are kept", n)
 		}
+
 		on, err := p.Wait(t.Context(), maxPublications+2)
 		if at, last, _ := p.Position(); err != nil || !on.Equal(last) || at.Index != maxPublications+2 {
 			t.Errorf("the last: %v, %v", on, err)
@@ -230,6 +250,7 @@ func TestPublisherEmitsEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPublisher(t)
 		defer p.start(t)()
+
 		s := nodetest.State(1)
 		p.SetState(nodetest.AtIndex(s, 5))
 		synctest.Wait()
@@ -239,9 +260,11 @@ func TestPublisherEmitsEvents(t *testing.T) {
 		bad.Verdicts.Set("web/a@tcp", policy.Verdict{Check: "web/a@tcp", Status: policy.Down})
 		p.SetState(bad)
 		synctest.Wait()
+
 		if list, _ = p.events.Since(seen); len(list) != 0 {
 			t.Errorf("events for a state that is not served: %v", list)
 		}
+
 		p.SetState(nodetest.WithVerdicts(nodetest.AtIndex(s, 7), map[string]policy.Status{"web/b@tcp": policy.Up}))
 		synctest.Wait()
 		if list, _ = p.events.Since(seen); len(list) != 1 || list[0].Object != "endpoint/web/b" || list[0].Index != 7 {
@@ -282,7 +305,10 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 			}
 		}
 	}()
-	published := func() uint64 { at, _, _ := p.Position(); return at.Index }
+	published := func() uint64 {
+		at, _, _ := p.Position()
+		return at.Index
+	}
 	served := func() uint64 { return p.Snapshot().Position.Index }
 
 	p.SetState(nodetest.StateWithZone(t, 1))
@@ -363,6 +389,7 @@ func TestCorruptStateIsNotServed(t *testing.T) {
 		}
 		return m.Answer[0].(*dns.A).A.String()
 	}
+
 	state := func(index uint64, pool string) *policy.State { // the revision is the same for either pool
 		s := nodetest.StateWithZone(t, index)
 		for i, name := range []string{"a", "b"} {
@@ -372,6 +399,7 @@ func TestCorruptStateIsNotServed(t *testing.T) {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: 1, Spec: svc})
 		return s
 	}
+
 	p.SetState(state(10, "a"))
 	nodetest.Eventually(t, "it answers", func() bool { return req() == "192.0.2.1" })
 	p.MarkCorrupt()
@@ -379,12 +407,18 @@ func TestCorruptStateIsNotServed(t *testing.T) {
 	p.UpdateLocal(func(*snapshot.Local) {})
 	p.SetState(state(9, "a"))
 	p.Release()
+
 	if got := req(); got != "" || !p.IsCorrupt() {
 		t.Errorf("it answers %s", got)
 	}
+
 	p.SetState(state(11, "b"))
 	got := ""
-	nodetest.Eventually(t, "it answers again", func() bool { got = req(); return got != "" })
+	nodetest.Eventually(t, "it answers again", func() bool {
+		got = req()
+		return got != ""
+	})
+
 	if got != "192.0.2.2" || p.IsCorrupt() {
 		t.Errorf("it answers %s", got)
 	}
@@ -400,14 +434,17 @@ func TestVerdictReachesCanary(t *testing.T) {
 	s.Pools.Set("p", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "p", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a", Region: "sa", Address: netip.MustParseAddr("192.0.2.1")}}}})
 	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}})
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}}
+
 	sockets, err := dnsserver.Listen(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server, err := dnsserver.New(cfg, sockets, slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- server.Run(ctx) }()
@@ -417,23 +454,28 @@ func TestVerdictReachesCanary(t *testing.T) {
 			t.Error(err)
 		}
 	}()
+
 	p := New("ns1", server, events.New("ns1"), slog.New(slog.DiscardHandler))
 	served := func() *policy.State {
 		p.publish(s, snapshot.Local{})
 		return p.Snapshot().State
 	}
+
 	first := served()
 	if !first.Regions.Has("sa") {
 		t.Fatal("the draft is not in use")
 	}
+
 	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: policy.Verdict{Check: "p/a@web", Status: policy.Down}}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	second := served()
 	if v, _ := second.Verdicts.Get("p/a@web"); v.Status != policy.Down || second.Regions != first.Regions {
 		t.Fatalf("the verdict is %+v, and the draft was applied again: %v", v, second.Regions != first.Regions)
 	}
+
 	s, _, err = change.Apply(s, s.Index+1, change.Change{Body: change.EndCanary{ID: id}})
 	if err != nil {
 		t.Fatal(err)

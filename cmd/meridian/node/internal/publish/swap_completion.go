@@ -52,6 +52,7 @@ func (p *Publisher) completeSwaps(ctx context.Context) {
 		list := p.pending
 		p.pending = nil
 		p.mu.Unlock()
+
 		for _, d := range list {
 			for _, gone := range []<-chan struct{}{d.oldViewUnused, p.old.Done()} {
 				select {
@@ -62,9 +63,11 @@ func (p *Publisher) completeSwaps(ctx context.Context) {
 			}
 			p.completeSwap(ctx, d)
 		}
+
 		if len(list) > 0 {
 			continue
 		}
+
 		select {
 		case <-p.swapQueued:
 		case <-ctx.Done():
@@ -80,6 +83,7 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 		l.Old = d.old.Snapshot()
 		l.LastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastServed(d.old, service, yield) }
 	}
+
 	found, settled, before := make(chan struct{}), make(chan struct{}), p.processed
 	p.processed = settled
 	p.processors.Go(func() {
@@ -87,12 +91,15 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 		<-before // keep swaps in order
 		p.processSwap(ctx, l, found)
 	})
+
 	timeout := time.NewTimer(departureWait)
 	defer timeout.Stop()
+
 	select {
 	case <-found:
 	case <-timeout.C:
 	}
+
 	if !d.byOldProcess {
 		p.mu.Lock()
 		p.published = appendBounded(p.published, timedPosition{d.at, l.UnusedAt})
@@ -110,9 +117,11 @@ func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct
 		runtime.Gosched()
 		return ctx.Err() == nil
 	})
+
 	if ctx.Err() == nil && p.swapCallback != nil {
 		p.swapCallback(l)
 	}
+
 	close(found)
 	before := policy.NewState()
 	if l.Old != nil {
@@ -134,9 +143,11 @@ func appendBounded(list []timedPosition, p timedPosition) []timedPosition {
 func (p *Publisher) AppliedAt(index uint64) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if len(p.received) == 0 || index <= p.received[0].position.Index {
 		return time.Time{}
 	}
+
 	i, _ := slices.BinarySearchFunc(p.received, index, func(g timedPosition, index uint64) int { return cmp.Compare(g.position.Index, index) })
 	if i == len(p.received) {
 		return time.Time{}
@@ -168,8 +179,10 @@ func (p *Publisher) Wait(ctx context.Context, index uint64) (time.Time, error) {
 				return v.time, nil
 			}
 		}
+
 		advanced, err := p.advanced, p.err
 		p.mu.Unlock()
+
 		select {
 		case <-ctx.Done():
 			if err == nil {

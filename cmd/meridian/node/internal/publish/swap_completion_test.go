@@ -24,11 +24,13 @@ func TestTheJournalIsPublishedFirst(t *testing.T) {
 			}
 			seen = append(seen, fmt.Sprint(from, " to ", l.Next.Position.Index))
 		}
+
 		s := nodetest.State(1)
 		p.base = nodetest.AtIndex(s, 10)
 		p.SetState(p.base)
 		p.SetState(nodetest.AtIndex(s, 20))
 		defer p.start(t)()
+
 		synctest.Wait()
 		if got := strings.Join(seen, ", "); got != "nothing to 10, 10 to 20" {
 			t.Errorf("seen: %s", got)
@@ -52,9 +54,11 @@ func TestSwapsWaitForOldProcess(t *testing.T) {
 		p.base = nodetest.AtIndex(s, 10)
 		p.SetState(nodetest.AtIndex(s, 20))
 		defer p.start(t)()
+
 		if _, err := mine.Read(make([]byte, 1)); err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(3 * time.Second)
 		mine.Close()
 		synctest.Wait()

@@ -52,6 +52,7 @@ func (w *Watcher) reloadIfChanged() {
 	if slices.EqualFunc(now, w.seen, sameFile) {
 		return
 	}
+
 	w.seen = now
 	switch changed, err := w.load(); {
 	case err != nil:

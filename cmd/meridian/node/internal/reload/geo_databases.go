@@ -45,6 +45,7 @@ func OpenGeo(cfg nodeconfig.Geo, set func(*geo.Table), log *slog.Logger) (list [
 		}
 		return err
 	}}
+
 	numbers := &databaseFile{file: cfg.ASN, read: func(name string, data []byte) error {
 		a, err := geo.LoadASN(name, data)
 		if err == nil {
@@ -52,6 +53,7 @@ func OpenGeo(cfg nodeconfig.Geo, set func(*geo.Table), log *slog.Logger) (list [
 		}
 		return err
 	}}
+
 	if cfg.Database == "" {
 		t, err := geo.Embedded()
 		if err != nil {
@@ -65,6 +67,7 @@ func OpenGeo(cfg nodeconfig.Geo, set func(*geo.Table), log *slog.Logger) (list [
 		}
 		list = append(list, w)
 	}
+
 	if cfg.ASN != "" {
 		w := &Watcher{description: "the ASN database", files: []string{cfg.ASN}, load: numbers.load, log: log}
 		if err := w.loadFirst(); err != nil {
@@ -88,6 +91,7 @@ func (f *databaseFile) load() (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	sum := sha256.Sum256(data)
 	if sum == f.sum {
 		return false, nil
@@ -95,6 +99,7 @@ func (f *databaseFile) load() (changed bool, err error) {
 	if err := f.read(filepath.Base(f.file), data); err != nil {
 		return false, err
 	}
+
 	f.sum = sum
 	return true, nil
 }

@@ -41,6 +41,7 @@ func geoFile(t *testing.T, databaseType string, record mmdbtype.Map) []byte {
 	if err := tree.Insert(&net.IPNet{IP: net.IP{192, 0, 2, 0}, Mask: net.CIDRMask(24, 32)}, record); err != nil {
 		t.Fatal(err)
 	}
+
 	var b bytes.Buffer
 	if _, err := tree.WriteTo(&b); err != nil {
 		t.Fatal(err)
@@ -59,7 +60,10 @@ type geoWatch struct {
 func watchGeo(cfg nodeconfig.Geo) (*geoWatch, error) {
 	w := &geoWatch{}
 	var err error
-	w.watched, err = OpenGeo(cfg, func(t *geo.Table) { w.sets++; w.now = t }, slog.New(slog.NewTextHandler(&w.log, nil)))
+	w.watched, err = OpenGeo(cfg, func(t *geo.Table) {
+		w.sets++
+		w.now = t
+	}, slog.New(slog.NewTextHandler(&w.log, nil)))
 	return w, err
 }
 
@@ -88,6 +92,7 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 	if _, err := watchGeo(nodeconfig.Geo{Database: file}); err == nil || !strings.Contains(err.Error(), "geo.database") {
 		t.Errorf("without the file: %v", err)
 	}
+
 	replace := func(b []byte) {
 		t.Helper()
 		if err := os.WriteFile(file+".new", b, 0o600); err != nil {
@@ -97,12 +102,14 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	germany, japan := countryFile(t, "DE"), countryFile(t, "JP")
 	replace(germany)
 	w, err := watchGeo(nodeconfig.Geo{Database: file})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for i, c := range []struct {
 		do      func()
 		country string
@@ -144,12 +151,14 @@ func TestGeodataRun(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	write(germany)
 	synctest.Test(t, func(t *testing.T) {
 		w, err := watchGeo(nodeconfig.Geo{Database: file})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- w.watched[0].Run(ctx) }()
@@ -157,14 +166,17 @@ func TestGeodataRun(t *testing.T) {
 		write(japan)
 		time.Sleep(filePoll)
 		synctest.Wait()
+
 		if w.country() != "JP" {
 			t.Errorf("after a poll it says %s", w.country())
 		}
+
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
 	})
+
 	if w, err := watchGeo(nodeconfig.Geo{}); err != nil || w.watched != nil || w.now.Source().Kind != geo.KindCountry {
 		t.Errorf("embedded: %v", err)
 	}
@@ -183,19 +195,23 @@ func TestGeodataHasAnASNFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	write(cfg.Database, countryFile(t, "DE"))
 	if _, err := watchGeo(cfg); err == nil || !strings.Contains(err.Error(), "geo.asn") {
 		t.Errorf("without the ASN file: %v", err)
 	}
+
 	write(cfg.ASN, countryFile(t, "DE"))
 	if _, err := watchGeo(cfg); err == nil || !strings.Contains(err.Error(), "geo.asn: ASN database asn.mmdb (GeoLite2-Country)") {
 		t.Errorf("with a file of countries for it: %v", err)
 	}
+
 	write(cfg.ASN, asnFile(t, 64500))
 	w, err := watchGeo(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for i, c := range []struct {
 		do      func()
 		country string
@@ -214,6 +230,7 @@ func TestGeodataHasAnASNFile(t *testing.T) {
 			t.Fatalf("step %d: %+v, want %s of AS%d", i, f, c.country, c.asn)
 		}
 	}
+
 	if w, err := watchGeo(nodeconfig.Geo{ASN: cfg.ASN + "x"}); err == nil {
 		t.Errorf("it opens a file that is not there: %v", w)
 	}

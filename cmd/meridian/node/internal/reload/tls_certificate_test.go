@@ -21,15 +21,18 @@ func TestCertificateReload(t *testing.T) {
 	var text bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&text, nil))
 	registry := prometheus.NewPedanticRegistry()
+
 	if _, _, err := OpenCertificate("dns.tls", "dns", cert, key, log, prometheus.NewRegistry()); err == nil || !strings.Contains(err.Error(), "dns.tls") || !strings.Contains(err.Error(), cert) {
 		t.Errorf("without files: %v", err)
 	}
+
 	end := time.Unix(4_000_000_000, 0)
 	nodetest.WriteCertificate(t, cert, key, 1, end, true)
 	c, w, err := OpenCertificate("dns.tls", "dns", cert, key, log, registry)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, step := range []struct {
 		what   string
 		change func()
@@ -47,7 +50,10 @@ func TestCertificateReload(t *testing.T) {
 		{"another pair", func() { nodetest.WriteCertificate(t, cert, key, 2, end, true) }, 2, "reloaded"},
 		{"a key that does not fit", func() { nodetest.WriteCertificate(t, cert, key, 3, end, false) }, 2, "does not match"},
 		{"the same again", func() {}, 2, ""},
-		{"no files", func() { os.Remove(cert); os.Remove(key) }, 2, "no such file"},
+		{"no files", func() {
+			os.Remove(cert)
+			os.Remove(key)
+		}, 2, "no such file"},
 		{"still none", func() {}, 2, ""},
 		{"a good pair", func() { nodetest.WriteCertificate(t, cert, key, 4, end.Add(time.Hour), true) }, 4, "reloaded"},
 	} {
@@ -61,6 +67,7 @@ func TestCertificateReload(t *testing.T) {
 			t.Errorf("%s: logged %q", step.what, got)
 		}
 	}
+
 	families, err := registry.Gather()
 	if err != nil || len(families) != 1 || families[0].GetMetric()[0].GetGauge().GetValue() != 4_000_003_600 {
 		t.Errorf("metrics are %v (%v)", families, err)

@@ -60,6 +60,7 @@ func (p *OldProcess) AwaitRelease() error {
 	if p.conn == nil {
 		return nil
 	}
+
 	err := signalStep(p.conn)
 	if err == nil {
 		err = AwaitStep(p.conn)
@@ -95,12 +96,14 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 	case <-ctx.Done():
 		return nil
 	}
+
 	for {
 		select {
 		case <-s.Wanted:
 		case <-ctx.Done():
 			return nil
 		}
+
 		log.Info("starting a replacement process")
 		var conn io.ReadWriteCloser
 		files, err := sockets()
@@ -108,6 +111,7 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 			conn, err = s.Start(files)
 			CloseAll(files)
 		}
+
 		if err == nil {
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			err = AwaitStep(conn)
@@ -116,6 +120,7 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 			}
 			conn.Close()
 		}
+
 		if ctx.Err() == nil {
 			log.Error("the replacement process failed, so this one keeps running; see its errors above", "error", err)
 		}

@@ -41,6 +41,7 @@ type Reply[T any] struct {
 func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []Reply[T] {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	replies := make([]Reply[T], len(members))
 	var all sync.WaitGroup
 	for i, m := range members {
@@ -55,12 +56,14 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 			default:
 				r.Err = c.Call(ctx, m.Cluster, name, in, &r.Value)
 			}
+
 			r.ReceivedAt = time.Now()
 			if r.Err != nil {
 				r.Value = *new(T) // a malformed response may be partly decoded
 			}
 		})
 	}
+
 	all.Wait()
 	return replies
 }

@@ -22,22 +22,27 @@ func memberPort(t *testing.T, a *peer.Authority, id string) (*peer.Port, policy.
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cert, err := a.Issue(csr, id)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	identity, err := peer.NewIdentity(id, a.ClusterID, a.Certificate, cert, key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := peer.New(peer.Config{Listener: l, Identity: identity, Logger: nodetest.DiscardLog()})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
@@ -66,6 +71,7 @@ func TestBroadcastIsConcurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var m1, m2, m3 policy.Member
 	var p1, p2, p3 *peer.Port
 	p1, m1 = memberPort(t, a, "m1")
@@ -84,15 +90,18 @@ func TestBroadcastIsConcurrent(t *testing.T) {
 			return ctx.Err()
 		}
 	}
+
 	p2.Handle("name", func(ctx context.Context, from string, body []byte) ([]byte, error) {
 		return []byte(`"m2 hears ` + from + ` ask ` + string(body) + `"`), meet(ctx)
 	})
+
 	p3.Handle("name", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 		if err := meet(ctx); err != nil {
 			return nil, err
 		}
 		return nil, apierr.Errorf(apierr.Conflict, "not now")
 	})
+
 	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m3, m1, m2}, nodetest.Patience/3, "name", 7, func(ctx context.Context) (string, error) { return "myself", meet(ctx) })
 	if r := replies[0]; r.Node != "ns3" || r.Value != "" || apierr.KindOf(r.Err) != apierr.Conflict {
 		t.Errorf("who refuses: %+v", r)
@@ -111,6 +120,7 @@ func TestBroadcastTimesOutHungMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var m1, m2 policy.Member
 	var p1, p2 *peer.Port
 	p1, m1 = memberPort(t, a, "m1")
@@ -119,6 +129,7 @@ func TestBroadcastTimesOutHungMember(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
+
 	replies := Broadcast(t.Context(), clientOn(p1), []policy.Member{m1, m2}, 100*time.Millisecond, "name", nil, func(context.Context) (string, error) { return "myself", nil })
 	if r := replies[0]; r.Value != "myself" || r.Err != nil {
 		t.Errorf("this node: %+v", r)

@@ -12,6 +12,7 @@ import (
 func Every(ctx context.Context, interval time.Duration, do func()) error {
 	tick := time.NewTimer(cadence.Next(interval))
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():

@@ -96,10 +96,12 @@ func (a *BeaconAggregator) samplesFor(p networkPath) *pathSamples {
 		oldest := a.order.Remove(a.order.Front()).(*pathSamples)
 		delete(a.paths, oldest.path)
 	}
+
 	c := &pathSamples{path: p}
 	if a.paths == nil {
 		a.paths = map[networkPath]*list.Element{}
 	}
+
 	a.paths[p] = a.order.PushBack(c)
 	return c
 }
@@ -121,6 +123,7 @@ func (a *BeaconAggregator) takeAll() []*pathSamples {
 func (a *BeaconAggregator) requeue(cells []*pathSamples) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	for _, c := range slices.Backward(cells) {
 		if _, ok := a.paths[c.path]; ok || len(a.paths) >= maxPaths {
 			continue // newer samples exist, or there is no space
@@ -143,6 +146,7 @@ func (a *BeaconAggregator) flush(ctx context.Context) {
 	if len(cells) == 0 {
 		return
 	}
+
 	s := a.State()
 	m := changedLatencies(s, max(s.Clock, time.Now().UnixNano()), cells) // on a follower, s.Clock is the time of the last change
 	a.requeue(m.deferred)
@@ -152,12 +156,15 @@ func (a *BeaconAggregator) flush(ctx context.Context) {
 	if len(m.put) == 0 {
 		return
 	}
+
 	limit, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
+
 	var body change.Body = change.RecordBeacons{Measurements: m.put}
 	if s.Feature < feature.Beacons {
 		body = change.PutLatency{Measurements: m.put}
 	}
+
 	_, err := a.Propose(limit, change.Change{Actor: a.Actor, Body: body})
 	if err != nil && ctx.Err() == nil {
 		a.requeue(m.sources)
@@ -183,12 +190,14 @@ func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m laten
 		if !s.Regions.Has(c.path.region) {
 			continue // the region was deleted meanwhile
 		}
+
 		key := c.path.network.String()
 		l, known := s.Latencies.Get(key)
 		old, ok := l.Region(c.path.region)
 		if ok && !old.FromBeacons() && s.Feature >= feature.Beacons {
 			continue // an operator set it
 		}
+
 		median := c.median()
 		if ok && math.Abs(median-old.Ms) <= max(minChangeMs, old.Ms/10) && old.ExpiresAt()-now > int64(renewBefore) {
 			continue
@@ -197,10 +206,12 @@ func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m laten
 			m.deferred = append(m.deferred, c)
 			continue
 		}
+
 		n, met := subjects[key]
 		if !met {
 			n = len(l.Regions)
 		}
+
 		switch {
 		case ok:
 		case !known && !met && space == 0, n == feed.MaxLatencyRegions:
@@ -212,16 +223,19 @@ func changedLatencies(s *policy.State, now int64, cells []*pathSamples) (m laten
 			}
 			n++
 		}
+
 		subjects[key] = n
 		next := change.Measurement{Subject: key, Region: c.path.region, Ms: median, Samples: min(c.count, change.MaxSamples)}
 		if ok {
 			next.Ms = blend(old.Ms, time.Duration(now-old.At), median)
 			next.Samples = min(old.Samples+c.count, change.MaxSamples)
 		}
+
 		next.Ms = max(0.01, math.Round(next.Ms*100)/100)
 		m.put = append(m.put, next)
 		m.sources = append(m.sources, c)
 	}
+
 	return m
 }
 

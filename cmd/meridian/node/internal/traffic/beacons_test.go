@@ -77,6 +77,7 @@ func TestBeaconMedian(t *testing.T) {
 		for _, ms := range all {
 			c.add(ms)
 		}
+
 		latest := all[max(0, len(all)-samplesPerPath):]
 		below, above := 0, 0
 		for _, ms := range latest {
@@ -87,6 +88,7 @@ func TestBeaconMedian(t *testing.T) {
 				above++
 			}
 		}
+
 		if half := len(latest) / 2; below > half || above > half || c.count != len(all) {
 			t.Fatalf("%v has %d below and %d above the median of %v", latest, below, above, c.median())
 		}
@@ -100,16 +102,26 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- g.BeaconAggregator.Run(ctx) }()
-		defer func() { cancel(); <-done }()
-		minute := func() { time.Sleep(flushInterval); synctest.Wait() }
+		defer func() {
+			cancel()
+			<-done
+		}()
+
+		minute := func() {
+			time.Sleep(flushInterval)
+			synctest.Wait()
+		}
 		minute()
+
 		if len(g.Proposals()) != 0 {
 			t.Fatalf("without any input, it proposed %s", g.Summary())
 		}
+
 		for range 100 {
 			g.from("91.10.3.77", "us", 40, 50, 42)
 			g.from("::ffff:91.10.3.1", "us", 41)
 		}
+
 		g.from("2a02:8100:1::1", "eu", 7)
 		minute()
 		if r := g.rtt(t, "91.10.3.0/24", "us"); len(g.Proposals()) != 1 || r.Ms != 41.5 || r.Samples != 400 || r.MaxAge != 0 {
@@ -118,6 +130,7 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		if r := g.rtt(t, "2a02:8100:1::/48", "eu"); r.Ms != 7 || r.Samples != 1 {
 			t.Errorf("%+v", r)
 		}
+
 		g.from("91.10.3.77", "us", 45.6) // differs by less than a tenth
 		g.from("2a02:8100:1::1", "eu", 9)
 		minute()
@@ -125,6 +138,7 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		if len(g.Proposals()) != 1 {
 			t.Errorf("nothing has moved, and it proposed %s", g.Summary())
 		}
+
 		g.from("91.10.3.77", "us", 45.7)
 		g.from("2a02:8100:1::1", "eu", 9.1)
 		minute()
@@ -143,6 +157,7 @@ func TestBeaconsBlendByAge(t *testing.T) {
 			t.Errorf("after %v it is %v, want %v", c.age, got, c.want)
 		}
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		g := newTestAggregator(t)
 		g.from("91.10.3.77", "us", 100)
@@ -150,9 +165,11 @@ func TestBeaconsBlendByAge(t *testing.T) {
 		time.Sleep(time.Hour)
 		g.from("91.10.3.77", "us", 20, 20)
 		g.flush(t.Context())
+
 		if r := g.rtt(t, "91.10.3.0/24", "us"); r.Ms != 60 || r.Samples != 3 || r.At != time.Now().UnixNano() {
 			t.Errorf("it is %+v at %d", r, time.Now().UnixNano())
 		}
+
 		// An unchanged value is stored again just before it expires, and no earlier.
 		time.Sleep(time.Duration(feed.DefaultLatencyAge) - renewBefore - 1)
 		g.from("91.10.3.77", "us", 60)
@@ -160,6 +177,7 @@ func TestBeaconsBlendByAge(t *testing.T) {
 		if len(g.Proposals()) != 2 {
 			t.Errorf("it was put again too early: %s", g.Summary())
 		}
+
 		time.Sleep(time.Nanosecond)
 		g.from("91.10.3.77", "us", 60)
 		g.flush(t.Context())
@@ -178,6 +196,7 @@ func TestBeaconsAreMarked(t *testing.T) {
 	if r := g.rtt(t, "91.10.3.0/24", "eu"); !r.FromBeacons() {
 		t.Errorf("got %+v", r)
 	}
+
 	g.Current.Latencies.Set("91.10.4.0/24", feed.Latency{Subject: "91.10.4.0/24", Regions: []feed.RTT{{Region: "eu", Ms: 9, Samples: 1}}})
 	g.from("91.10.4.77", "eu", 140)
 	if g.flush(t.Context()); len(g.Proposals()) != 1 {
@@ -192,19 +211,23 @@ func TestBeaconsWaitForALeader(t *testing.T) {
 	g.from("91.10.3.77", "us", 40)
 	g.from("91.10.4.77", "us", 50)
 	g.flush(t.Context())
+
 	if !strings.Contains(g.logs.String(), "retrying in a minute") {
 		t.Errorf("the log is %q", g.logs.String())
 	}
+
 	g.Fail = nil
 	g.flush(t.Context())
 	if a, b := g.rtt(t, "91.10.3.0/24", "us"), g.rtt(t, "91.10.4.0/24", "us"); a.Ms != 40 || b.Ms != 50 || len(g.Proposals()) != 2 {
 		t.Errorf("%+v, %+v, %s", a, b, g.Summary())
 	}
+
 	g.from("91.10.5.77", "us", 40)
 	old := g.takeAll()
 	g.from("91.10.5.77", "us", 99)
 	g.requeue(old)
 	g.flush(t.Context())
+
 	if r := g.rtt(t, "91.10.5.0/24", "us"); r.Ms != 99 {
 		t.Errorf("%+v", r)
 	}

@@ -29,6 +29,7 @@ func (c *census) at(now time.Time) *census {
 	if hourOf(now) != c.queries.hour {
 		c.peaks.expire(now)
 	}
+
 	c.requests.advance(hourOf(now))
 	c.queries.advance(hourOf(now))
 	return c
@@ -87,11 +88,13 @@ func (c *census) summary(now time.Time, week bool) *censusRecord {
 // all returns everything that the census holds.
 func (c *census) all(now time.Time) *censusRecord {
 	defer c.at(now).mu.Unlock()
+
 	hours := func(c *hourlyCounter) map[int64]columns {
 		m := map[int64]columns{}
 		for hour, rows := range c.past {
 			m[hour] = columnsOf(rows)
 		}
+
 		if c.previous != nil {
 			m[c.hour-1] = columnsOf(c.previous)
 		}
@@ -106,6 +109,7 @@ func (c *census) all(now time.Time) *censusRecord {
 // restore adds a saved record to the census.
 func (c *census) restore(now time.Time, r *censusRecord) {
 	defer c.at(now).mu.Unlock()
+
 	for counter, hours := range map[*hourlyCounter]map[int64]columns{&c.requests: r.Requests, &c.queries: r.Queries} {
 		for hour, saved := range hours {
 			switch rows := saved.rows(); {
@@ -119,6 +123,7 @@ func (c *census) restore(now time.Time, r *censusRecord) {
 		}
 		counter.pastSum = nil
 	}
+
 	for _, p := range r.Peaks {
 		c.peaks.record(p)
 	}

@@ -74,10 +74,12 @@ func thin(rows []countRow, limit int) []countRow {
 	if len(rows) <= limit {
 		return rows
 	}
+
 	priorities := make([]float64, len(rows))
 	for i, r := range rows {
 		priorities[i] = r.count / (1 - rand.Float64())
 	}
+
 	sorted := slices.Clone(priorities)
 	slices.Sort(sorted)
 	threshold := sorted[len(rows)-limit-1]
@@ -115,6 +117,7 @@ func (c *hourlyCounter) advance(hour int64) {
 	if c.past == nil {
 		c.past = map[int64][]countRow{}
 	}
+
 	c.previous, c.pastSum = nil, nil
 	if len(c.open) > 0 {
 		rows := c.open.rows()
@@ -122,6 +125,7 @@ func (c *hourlyCounter) advance(hour int64) {
 			c.previous = thin(rows, maxFreshRows)
 		}
 	}
+
 	c.hour, c.open = hour, countTable{}
 	c.open.add(c.past[hour])
 	for h := range c.past {
@@ -155,6 +159,7 @@ func (c *hourlyCounter) summary(week bool) []countRow {
 		sum[k] = n
 		recent[k.subject] += n
 	}
+
 	if !week {
 		for _, r := range c.previous {
 			recent[r.subject] += r.count
@@ -165,12 +170,14 @@ func (c *hourlyCounter) summary(week bool) []countRow {
 			}
 		}
 	}
+
 	// For the present, older counts fill a subject up to at most recentEnough, so that a week of them does not outweigh
 	// the two hours of a busier service.
 	older := map[unique.Handle[string]]float64{}
 	for _, r := range c.sumPast() {
 		older[r.subject] += r.count
 	}
+
 	for _, r := range c.sumPast() {
 		if week {
 			sum[r.countKey] += r.count
@@ -197,5 +204,6 @@ func (c *hourlyCounter) sumPast() []countRow {
 		}
 		c.pastSum = thin(sum.rows(), maxFreshRows)
 	}
+
 	return c.pastSum
 }

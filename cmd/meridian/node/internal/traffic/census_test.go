@@ -35,15 +35,18 @@ func TestCensusSurvivesARestartForAWeek(t *testing.T) {
 	for i, load := range []float64{5, 9, 7} {
 		c.peaks.record(capacity.Peak{At: start.Add(time.Duration(i) * time.Minute), Loads: capacity.Loads{"region/us": load}})
 	}
+
 	now := start.Add(5 * time.Hour)
 	data, err := c.all(now).encode()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	saved, err := decodeCensus(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c = new(census)
 	c.restore(now, saved)
 	week := c.summary(now, true)
@@ -56,6 +59,7 @@ func TestCensusSurvivesARestartForAWeek(t *testing.T) {
 	if later := c.summary(start.Add(keptHours*time.Hour), true); len(countsOf(later)) != 1 || len(later.Peaks) != 0 {
 		t.Errorf("after a week there are %v and %v", countsOf(later), later.Peaks)
 	}
+
 	data[len(data)/2] ^= 1
 	if _, err := decodeCensus(data); err == nil {
 		t.Error("a damaged file was accepted")
@@ -73,10 +77,12 @@ func TestFloodKeepsLargeNetworksAndTheTotal(t *testing.T) {
 	c := new(census)
 	count(c, start, "192.0.2.0/24", 5000)
 	flood(&c.queries, 0, maxOpenRows+1000)
+
 	got, total := countsOf(c.summary(start, false)), 0.0
 	for _, n := range got {
 		total += n
 	}
+
 	if len(c.queries.open) > maxOpenRows || got["192.0.2.0/24"] != 5000 || math.Abs(total/(maxOpenRows+6000)-1) > 0.05 { // over 20 standard deviations
 		t.Errorf("%d rows hold %v in all, and %v for the large network", len(c.queries.open), total, got["192.0.2.0/24"])
 	}
@@ -88,6 +94,7 @@ func BenchmarkFloodedWeek(b *testing.B) {
 		var before, after runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&before)
+
 		c, now := new(census), start
 		for hour := range keptHours + 1 {
 			n := 2 * maxHourRows
@@ -98,6 +105,7 @@ func BenchmarkFloodedWeek(b *testing.B) {
 			flood(&c.queries, hour<<20, n)
 			flood(&c.requests, hour<<20, n)
 		}
+
 		c.summary(now, true)
 		runtime.GC()
 		runtime.ReadMemStats(&after)
@@ -110,6 +118,7 @@ func TestOnlyLoadsReportedDuringADrillAreObserved(t *testing.T) {
 	s, svc := policy.NewState(), new(Demand)
 	checks := []policy.DrillCheck{{Forecast: &policy.LoadForecast{Loads: []policy.PredictedLoad{{Target: "region/eu"}}}}}
 	s.Drills.Set("d1", policy.Drill{ID: "d1", Checks: checks, Steps: []policy.DrillStepRun{{Kind: policy.StepDrain, StartedAt: 10, Controls: []string{"c1"}}}})
+
 	for i, want := range []float64{-1, 900, 900} {
 		s.Loads.Set("region/eu", feed.Load{Value: []float64{1000, 900, 800}[i], At: int64(10 + i), MaxAge: units.Duration(time.Hour)})
 		svc.drills.record(s, time.Unix(1, 0))
@@ -125,6 +134,7 @@ func TestWeightsAreCommittedOnlyWhenTheyDiffer(t *testing.T) {
 	}
 	s := policy.NewState()
 	s.Weights.Set("layout/a", weights(0.5)[0])
+
 	for _, c := range []struct {
 		wanted       []policy.ClientWeights
 		put, deleted int

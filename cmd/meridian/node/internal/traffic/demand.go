@@ -93,6 +93,7 @@ func (svc *Demand) Run(ctx context.Context) {
 	if !svc.Disabled {
 		sampler = svc.DNS.StartCensus()
 	}
+
 	var loadsSum uint64
 	var hour int64
 	collect := func() {
@@ -100,6 +101,7 @@ func (svc *Demand) Run(ctx context.Context) {
 		svc.drills.record(s, now)
 		c := svc.census.at(now)
 		defer c.mu.Unlock()
+
 		if sampler != nil {
 			sampler.Drain(func(v dnsserver.CensusSample) { c.queries.add("service/"+v.Service, v.Client, float64(v.Count)) })
 		}
@@ -108,6 +110,7 @@ func (svc *Demand) Run(ctx context.Context) {
 			c.peaks.record(capacity.Peak{At: now.UTC().Truncate(time.Second), Loads: capacity.CurrentLoads(s, now.UnixNano())})
 		}
 	}
+
 	var tasks sync.WaitGroup
 	tasks.Go(func() { svc.watchHeadroom(ctx) })
 	tasks.Go(func() {
@@ -115,6 +118,7 @@ func (svc *Demand) Run(ctx context.Context) {
 			svc.save()
 		}
 	})
+
 	tasks.Go(func() { svc.commitWeights(ctx) })
 	tasks.Go(func() {
 		_ = timing.Every(ctx, censusInterval, func() {
@@ -123,6 +127,7 @@ func (svc *Demand) Run(ctx context.Context) {
 			}
 		})
 	})
+
 	_ = timing.Every(ctx, censusInterval, collect)
 	tasks.Wait()
 	collect()
@@ -135,6 +140,7 @@ func (svc *Demand) load() {
 	if err == nil && data == nil {
 		return
 	}
+
 	var r *censusRecord
 	if err == nil {
 		r, err = decodeCensus(data)
@@ -160,6 +166,7 @@ func (svc *Demand) save() {
 	} else {
 		err = svc.Dir.Write(censusFile, data)
 	}
+
 	if err != nil {
 		svc.Log.Warn("the census cannot be saved; a restart would lose the latest counts", "error", err)
 	}
@@ -170,18 +177,22 @@ func (svc *Demand) Observe(batch []policy.Observation) {
 	if svc.Disabled {
 		return
 	}
+
 	s := svc.State()
 	pools := svc.poolsByName(s)
 	c := svc.census.at(time.Now())
 	defer c.mu.Unlock()
+
 	for _, o := range batch {
 		if o.Client.Bits() <= 0 { // a heartbeat, or a log without clients
 			continue
 		}
+
 		subjects := pools[o.Endpoint]
 		if s.Services.Has(o.Service) {
 			subjects = []string{"service/" + o.Service}
 		}
+
 		for _, subject := range subjects {
 			c.requests.add(subject, o.Client, float64(o.Count)/float64(len(subjects)))
 			svc.observed.Store(true)
@@ -193,6 +204,7 @@ func (svc *Demand) Observe(batch []policy.Observation) {
 func (svc *Demand) poolsByName(s *policy.State) map[string][]string {
 	svc.poolsMu.Lock()
 	defer svc.poolsMu.Unlock()
+
 	if svc.pools == nil || svc.poolsSum != s.Pools.Sum() {
 		svc.pools, svc.poolsSum = map[string][]string{}, s.Pools.Sum()
 		for pool, o := range s.Pools.Refs {
@@ -205,6 +217,7 @@ func (svc *Demand) poolsByName(s *policy.State) map[string][]string {
 			}
 		}
 	}
+
 	return svc.pools
 }
 
@@ -213,10 +226,12 @@ func (svc *Demand) poolsByName(s *policy.State) map[string][]string {
 func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 	svc.mergeMu.Lock()
 	defer svc.mergeMu.Unlock()
+
 	observed := svc.observed.Load()
 	if m := svc.merges[week]; m.Demand != nil && time.Since(m.at) < mergeLifetime && m.observed == observed {
 		return m.Demand
 	}
+
 	d, requests, queries, all := new(capacity.Demand), countTable{}, countTable{}, peaks{}
 	add := func(r *censusRecord) {
 		requests.add(r.Requests[0].rows())
@@ -225,6 +240,7 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 			all.record(p)
 		}
 	}
+
 	add(svc.census.summary(time.Now(), week))
 	others := find.Nodes(svc.State(), svc.Peers.Self())
 	for _, reply := range rpc.Broadcast[[]byte](context.WithoutCancel(ctx), svc.Peers, others, mergeTimeout, "census", censusRequest{week}, nil) {
@@ -234,10 +250,12 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 			d.Missing = append(d.Missing, reply.Node)
 		}
 	}
+
 	d.Requests, d.Queries, d.Peaks = bySubject(requests), bySubject(queries), all.list()
 	if svc.merges == nil {
 		svc.merges = map[bool]mergedCensus{}
 	}
+
 	svc.merges[week] = mergedCensus{d, time.Now(), observed}
 	if !week {
 		svc.recent.Store(new(svc.merges[week]))

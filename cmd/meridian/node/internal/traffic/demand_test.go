@@ -16,6 +16,7 @@ func TestLaterObservationsKeepTheMerge(t *testing.T) {
 	if svc.Observe(batch); !svc.observed.Load() {
 		t.Fatal("the first observation does not outdate earlier merges")
 	}
+
 	cached := new(capacity.Demand)
 	svc.merges = map[bool]mergedCensus{false: {cached, time.Now().Add(time.Hour), svc.observed.Load()}}
 	if svc.Observe(batch); svc.Merged(t.Context(), false) != cached {

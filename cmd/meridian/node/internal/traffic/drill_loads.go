@@ -21,10 +21,12 @@ type drillLoads struct {
 func (d *drillLoads) record(s *policy.State, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	maps.DeleteFunc(d.highest, func(id string, _ capacity.Loads) bool {
 		r := s.Drills.Ref(id)
 		return r == nil || r.Reported
 	})
+
 	for id, r := range s.Drills.Refs {
 		forecast := policy.ForecastOf(r.Checks)
 		first := slices.IndexFunc(r.Steps, func(st policy.DrillStepRun) bool {
@@ -33,9 +35,11 @@ func (d *drillLoads) record(s *policy.State, now time.Time) {
 		if r.Ended() || forecast == nil || first < 0 {
 			continue
 		}
+
 		loads := capacity.CurrentLoads(s, now.UnixNano())
 		fresh := maps.Clone(loads) // a load from before the evacuation says nothing about it
 		maps.DeleteFunc(fresh, func(target string, _ float64) bool { return s.Loads.Ref(target).At <= r.Steps[first].StartedAt })
+
 		for _, p := range forecast.Loads {
 			if _, ok := capacity.ReportedLoad(s, p.Target, fresh); !ok {
 				continue
@@ -46,6 +50,7 @@ func (d *drillLoads) record(s *policy.State, now time.Time) {
 			if d.highest[id] == nil {
 				d.highest[id] = capacity.Loads{}
 			}
+
 			load, _ := capacity.ReportedLoad(s, p.Target, loads)
 			d.highest[id][p.Target] = max(d.highest[id][p.Target], load)
 		}
@@ -56,11 +61,13 @@ func (d *drillLoads) record(s *policy.State, now time.Time) {
 func (svc *Demand) WithObserved(drill string, checks []policy.DrillCheck) []policy.DrillCheck {
 	svc.drills.mu.Lock()
 	defer svc.drills.mu.Unlock()
+
 	checks = slices.Clone(checks)
 	for i, c := range checks {
 		if c.Forecast == nil {
 			continue
 		}
+
 		f := &policy.LoadForecast{Sources: c.Forecast.Sources, Loads: slices.Clone(c.Forecast.Loads)}
 		for j := range f.Loads {
 			if load, ok := svc.drills.highest[drill][f.Loads[j].Target]; ok {
@@ -69,5 +76,6 @@ func (svc *Demand) WithObserved(drill string, checks []policy.DrillCheck) []poli
 		}
 		checks[i].Forecast = f
 	}
+
 	return checks
 }

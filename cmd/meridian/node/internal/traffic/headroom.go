@@ -51,9 +51,11 @@ func (svc *Demand) watchHeadroom(ctx context.Context) {
 	repeat(ctx, svc.State, key, func(s *policy.State) bool {
 		var report *capacity.Report
 		defer func() { svc.headroom.Store(report) }()
+
 		if !capacity.Declared(s) {
 			return true
 		}
+
 		snap, err := svc.Compile(s)
 		if err != nil { // it has a metric of its own
 			return true
@@ -61,6 +63,7 @@ func (svc *Demand) watchHeadroom(ctx context.Context) {
 		if time.Since(merged) >= refreshInterval/4 {
 			demand, merged = svc.Merged(ctx, false), time.Now()
 		}
+
 		report, _ = snap.Compare(snap, demand).Losses(snapshot.LossQuery{Now: time.Now().UnixNano()}) // only bad arguments fail
 		return true
 	})
@@ -85,6 +88,7 @@ func (svc *Demand) Collect(ch chan<- prometheus.Metric) {
 	if report == nil {
 		return
 	}
+
 	var worst *float64
 	unknown := 0.0
 	for _, f := range report.Losses {
@@ -99,6 +103,7 @@ func (svc *Demand) Collect(ch chan<- prometheus.Metric) {
 			unknown++
 		}
 	}
+
 	ch <- prometheus.MustNewConstMetric(unknownDesc, prometheus.GaugeValue, unknown)
 	if worst != nil {
 		ch <- prometheus.MustNewConstMetric(headroomDesc, prometheus.GaugeValue, *worst)

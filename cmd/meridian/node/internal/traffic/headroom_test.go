@@ -12,11 +12,13 @@ func TestStrandedClientsLeaveNoHeadroom(t *testing.T) {
 	var svc Demand
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(&svc)
+
 	for _, headroom := range []*float64{nil, new(0.5)} {
 		svc.headroom.Store(&capacity.Report{Losses: []*capacity.Forecast{
 			{Result: capacity.OK, Headroom: new(0.3)},
 			{Result: capacity.Stranded, Stranded: 0.25, Headroom: headroom},
 		}})
+
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)

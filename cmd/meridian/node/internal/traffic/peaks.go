@@ -38,6 +38,7 @@ func (all peaks) record(p capacity.Peak) {
 		}
 		p.Loads = kept
 	}
+
 	if old, ok := all[hourOf(p.At)]; len(p.Loads) > 0 && (!ok || totalOf(p.Loads) > totalOf(old.Loads)*(1+1e-9)) {
 		all[hourOf(p.At)] = p
 	}

@@ -51,6 +51,7 @@ func (svc *Queries) RegisterHandlers(port *peer.Port) {
 		}
 		return json.Marshal(svc.configureLocal(r))
 	})
+
 	port.Handle("queries", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var r queriesRequest
 		if err := json.Unmarshal(body, &r); err != nil || r.Limit < 0 {

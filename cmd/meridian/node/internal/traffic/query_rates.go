@@ -66,6 +66,7 @@ func (h *rateHistory) stats(now time.Time) querystats.NodeStats {
 	h.mu.Lock()
 	samples := slices.Clone(h.samples)
 	h.mu.Unlock()
+
 	s := querystats.NodeStats{Uptime: units.Duration(now.Sub(h.began)), History: []querystats.TrafficInterval{}}
 	last := samples[len(samples)-1]
 	s.Age = units.Duration(now.Sub(last.at))
@@ -78,6 +79,7 @@ func (h *rateHistory) stats(now time.Time) querystats.NodeStats {
 		ServFail: rate(from.ServFail, last.ServFail), Other: rate(from.Other, last.Other),
 	}
 	s.Dropped = rate(from.Dropped, last.Dropped)
+
 	for i := 1; i < len(samples); i++ {
 		a, b := samples[i-1], samples[i]
 		s.History = append(s.History, querystats.TrafficInterval{
@@ -138,6 +140,7 @@ func (svc *Queries) Stats(ctx context.Context) querystats.Summary {
 		out.Queries += r.Value.Queries
 		out.Nodes = append(out.Nodes, r.Value)
 	}
+
 	slices.SortFunc(out.Nodes, func(a, b querystats.NodeStats) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	slices.Sort(out.Missing)
 	if snap := svc.Snapshot(); snap != nil {

@@ -18,14 +18,17 @@ func TestTrafficRates(t *testing.T) {
 	if s := tr.stats(now.Add(time.Second)); s.Queries != 0 || len(s.History) != 0 || s.Uptime != units.Duration(time.Second) || s.Age != units.Duration(time.Second) {
 		t.Errorf("at first: %+v", s)
 	}
+
 	for range 200 { // 100 queries a second, of which 10 are refused
 		now = now.Add(readInterval)
 		totals.UDP, totals.NoError, totals.Refused = totals.UDP+500, totals.NoError+450, totals.Refused+50
 		tr.read(now)
 	}
+
 	now = now.Add(readInterval)
 	totals.TCP, totals.NXDomain, totals.Dropped = 1000, 900, 100
 	tr.read(now)
+
 	s := tr.stats(now)
 	if s.Queries != 150 || s.ByTransport.UDP != 50 || s.ByTransport.TCP != 100 || s.Answers.NXDomain != 90 || s.Answers.Refused != 5 || s.Dropped != 10 {
 		t.Errorf("the last 10 s: %+v", s)
@@ -40,14 +43,17 @@ func TestTrafficOfANodeWithAnotherClock(t *testing.T) {
 	wrong := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 	tr := newRateHistory(func() dnsserver.Totals { return dnsserver.Totals{} }, wrong)
 	tr.read(wrong.Add(readInterval))
+
 	text, err := json.Marshal(tr.stats(wrong.Add(readInterval + time.Second)))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var s querystats.NodeStats
 	if err := json.Unmarshal(text, &s); err != nil {
 		t.Fatal(err)
 	}
+
 	now := time.Now()
 	toLocalClock(&s, now)
 	if at := s.History[0].Until; !at.Equal(now.Add(-time.Second)) {

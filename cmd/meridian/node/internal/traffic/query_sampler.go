@@ -64,18 +64,21 @@ func (qs *querySampler) Run(ctx context.Context) error {
 func (qs *querySampler) collect(now time.Time) {
 	qs.mu.Lock()
 	defer qs.mu.Unlock()
+
 	if qs.every == 0 {
 		if len(qs.items) > 0 && now.Sub(qs.until) > sampleRetention {
 			qs.items, qs.top = nil, [3]topSketch{}
 		}
 		return
 	}
+
 	qs.dropped = qs.samples(func(s dnsserver.Sample) {
 		if q, ok := decodeSample(s, qs.country); ok {
 			q.Node = qs.node
 			qs.add(q)
 		}
 	})
+
 	if !now.Before(qs.until) {
 		qs.every = 0
 		qs.set(0)
@@ -88,6 +91,7 @@ func (qs *querySampler) add(q querystats.SampledQuery) {
 	if qs.items = append(qs.items, q); len(qs.items) >= 2*querystats.MaxSampledQueries {
 		qs.items = append(qs.items[:0:0], qs.items[querystats.MaxSampledQueries:]...)
 	}
+
 	qs.top[0].add(q.Name)
 	if q.Country != "" {
 		qs.top[1].add(q.Country)
@@ -103,6 +107,7 @@ func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q querys
 	if query.Unpack(s.Query) != nil || len(query.Question) != 1 {
 		return q, false
 	}
+
 	_ = reply.Unpack(s.Response) // a truncated response still yields its beginning
 	client := s.Client
 	subnet := func(m *dns.Msg) *dns.EDNS0_SUBNET {
@@ -120,15 +125,18 @@ func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q querys
 			client = a.Unmap()
 		}
 	}
+
 	name := query.Question[0]
 	q = querystats.SampledQuery{
 		At: s.At, Name: strings.ToLower(strings.TrimSuffix(name.Name, ".")), Type: dns.Type(name.Qtype).String(), Client: querystats.SampledClient(client),
 		Country: country(client), Rcode: dns.RcodeToString[reply.Rcode], Answers: []string{},
 	}
 	q.Name = cmp.Or(q.Name, ".")
+
 	if e := subnet(&reply); e != nil {
 		q.Scope = int(e.SourceScope)
 	}
+
 	for _, rr := range reply.Answer[:min(len(reply.Answer), maxAnswers)] {
 		q.Answers = append(q.Answers, strings.TrimPrefix(rr.String(), rr.Header().String()))
 	}
@@ -139,16 +147,19 @@ func decodeSample(s dnsserver.Sample, country func(netip.Addr) string) (q querys
 func (qs *querySampler) result(limit int, now time.Time) querystats.QuerySample {
 	qs.mu.Lock()
 	defer qs.mu.Unlock()
+
 	out := querystats.QuerySample{Every: qs.every, Sampled: qs.sampled, Dropped: qs.dropped, Items: []querystats.SampledQuery{}}
 	if qs.every > 0 {
 		out.ToGo = units.Duration(qs.until.Sub(now))
 	}
+
 	last := qs.items[max(0, len(qs.items)-min(limit, querystats.MaxSampledQueries)):]
 	out.Items = append(out.Items, last...)
 	slices.Reverse(out.Items)
 	if len(out.Items) > 0 {
 		out.Ago = units.Duration(now.Sub(out.Items[0].At))
 	}
+
 	out.Names, out.Countries, out.Answers = qs.top[0].list(), qs.top[1].list(), qs.top[2].list()
 	return out
 }
@@ -162,6 +173,7 @@ func (s *topSketch) add(key string) {
 	if s.counters == nil {
 		s.counters = make(map[string]*querystats.Tally, sketchSlots)
 	}
+
 	c := s.counters[key]
 	if c == nil {
 		c = &querystats.Tally{Key: key}
@@ -230,6 +242,7 @@ func (svc *Queries) gatherSamples(ctx context.Context, call string, req any, loc
 		}
 		mergeSample(&out, r.Value, r.ReceivedAt)
 	}
+
 	slices.SortStableFunc(out.Items, func(a, b querystats.SampledQuery) int { return b.At.Compare(a.At) })
 	out.Items = out.Items[:min(len(out.Items), limit)]
 	for _, list := range []*[]querystats.Tally{&out.Names, &out.Countries, &out.Answers} {
@@ -246,11 +259,13 @@ func mergeSample(out *querystats.QuerySample, reply querystats.QuerySample, now 
 		out.Every = reply.Every
 		out.Until = timing.Later(out.Until, now.Add(time.Duration(reply.ToGo)).Round(0).UTC())
 	}
+
 	for i := range reply.Items {
 		q := reply.Items[i]
 		q.At = now.Add(-time.Duration(reply.Ago)).Add(q.At.Sub(reply.Items[0].At)).Round(0).UTC()
 		out.Items = append(out.Items, q)
 	}
+
 	for _, pair := range []struct {
 		to   *[]querystats.Tally
 		from []querystats.Tally

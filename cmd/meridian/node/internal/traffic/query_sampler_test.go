@@ -26,6 +26,7 @@ func sampleOf(t *testing.T, name, subnet string, answers ...string) dnsserver.Sa
 	scoped.SourceScope = 16
 	r.SetEdns0(1232, false)
 	r.IsEdns0().Option = append(r.IsEdns0().Option, &scoped)
+
 	for _, a := range answers {
 		rr, err := dns.NewRR(name + " 30 IN A " + a)
 		if err != nil {
@@ -33,6 +34,7 @@ func sampleOf(t *testing.T, name, subnet string, answers ...string) dnsserver.Sa
 		}
 		r.Answer = append(r.Answer, rr)
 	}
+
 	s := dnsserver.Sample{At: time.Now(), Client: netip.MustParseAddr("192.0.2.53")}
 	var err error
 	if s.Query, err = q.Pack(); err == nil {
@@ -55,14 +57,17 @@ func TestQuerySampler(t *testing.T) {
 		waiting = nil
 		return 3
 	}}
+
 	now := time.Now()
 	waiting = []dnsserver.Sample{sampleOf(t, "www.example.com.", "91.10.3.77")}
 	if tp.collect(now); tp.sampled != 0 || every != -1 {
 		t.Error("it samples though nobody has asked for it")
 	}
+
 	tp.configure(querystats.SampleRequest{Every: 100, For: units.Duration(time.Minute)}, now)
 	waiting = []dnsserver.Sample{sampleOf(t, "WWW.example.com.", "91.10.3.77", "198.51.100.1", "198.51.100.2"), {Query: []byte("nonsense")}}
 	tp.collect(now)
+
 	got := tp.result(10, now)
 	if every != 100 || len(got.Items) != 1 || got.Dropped != 3 {
 		t.Fatalf("%+v", got)
@@ -71,6 +76,7 @@ func TestQuerySampler(t *testing.T) {
 		q.Rcode != "NOERROR" || q.Scope != 16 || q.Node != "ns1" {
 		t.Errorf("%+v", q)
 	}
+
 	for i := range 3 * querystats.MaxSampledQueries {
 		s := sampleOf(t, fmt.Sprintf("n%d.example.com.", i), "91.10.3.77")
 		if i%3 == 0 {
@@ -78,6 +84,7 @@ func TestQuerySampler(t *testing.T) {
 		}
 		waiting = append(waiting, s)
 	}
+
 	tp.collect(now)
 	if got = tp.result(1<<20, now); len(got.Items) != querystats.MaxSampledQueries || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > querystats.MaxSampledQueries || got.Names[0].Count < querystats.MaxSampledQueries {
 		t.Errorf("%d items, %d names, %+v", len(got.Items), len(got.Names), got.Names[0])
@@ -103,6 +110,7 @@ func TestQueriesAreJoined(t *testing.T) {
 			Items: []querystats.SampledQuery{{At: wrong}, {At: wrong.Add(-time.Second)}}, Names: []querystats.Tally{{Key: "a", Count: 2, Over: 1}},
 		}, now)
 	}
+
 	if out.Every != 5 || out.Sampled != 4 || out.Dropped != 2 || len(out.Names) != 1 || out.Names[0] != (querystats.Tally{Key: "a", Count: 4, Over: 2}) || !out.Until.Equal(now.Add(time.Minute)) ||
 		!out.Items[0].At.Equal(now.Add(-time.Second)) || !out.Items[3].At.Equal(now.Add(-2*time.Second)) {
 		t.Errorf("%+v", out)

@@ -26,8 +26,10 @@ func (svc *Demand) commitWeights(ctx context.Context) {
 		if !svc.Leading() {
 			return false
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, refreshInterval)
 		defer cancel()
+
 		var wanted []policy.ClientWeights
 		if capacity.WeightsNeeded(s) {
 			snap, err := svc.Compile(s)
@@ -36,6 +38,7 @@ func (svc *Demand) commitWeights(ctx context.Context) {
 			}
 			wanted = snap.Compare(snap, svc.Merged(ctx, false)).CoarseWeights()
 		}
+
 		b, complete := weightsChange(s, wanted)
 		return len(b.Put)+len(b.Delete) == 0 || (svc.Commit(ctx, b) == nil && complete)
 	})
@@ -52,6 +55,7 @@ func weightsChange(s *policy.State, wanted []policy.ClientWeights) (b change.Rec
 			b.Put, size = append(b.Put, w), size+len(text)
 		}
 	}
+
 	for key := range s.Weights.All {
 		if !keep[key] {
 			b.Delete = append(b.Delete, key)
@@ -66,6 +70,7 @@ func similarWeights(a, b *policy.ClientWeights) bool {
 	if a.Layout != b.Layout || a.Source != b.Source || len(a.Classes) != len(b.Classes) || math.Abs(a.Volume-b.Volume) > a.Volume/10 {
 		return false
 	}
+
 	difference := 0.0
 	for _, class := range a.Classes {
 		i := slices.IndexFunc(b.Classes, func(c policy.ClassWeight) bool { return slices.EqualFunc(c.Orders, class.Orders, slices.Equal) })

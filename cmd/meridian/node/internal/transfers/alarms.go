@@ -17,11 +17,14 @@ func (o *Outgoing) SecondaryProblems(ctx context.Context, s *policy.State) (list
 	if len(zones) == 0 {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // like the other calls for the cluster's status
 	defer cancel()
+
 	for _, status := range o.Transfers(ctx, s, zones[:min(len(zones), maxAlarms)]) {
 		list = append(list, edition.SecondaryProblems(status, time.Now())...)
 	}
+
 	if len(zones) > maxAlarms {
 		list = append(list, "the secondaries of more zones lag; see meridian zone transfer status")
 	}
@@ -38,6 +41,7 @@ func AddExpiredSignatures(s *policy.State, now time.Time, a *policy.Alarms) {
 			}
 		}
 	}
+
 	if count > maxAlarms {
 		a.AddWarning("signatures have expired in %d secondary zones in total; see meridian zone secondary status", count)
 	}

@@ -94,7 +94,11 @@ func (in *Incoming) RunRefresh(ctx context.Context, d *leader.Term) {
 			return err
 		},
 	}
-	_ = in.Crashes.Do(ctx, func(ctx context.Context) error { fetcher.Run(ctx); return nil })
+
+	_ = in.Crashes.Do(ctx, func(ctx context.Context) error {
+		fetcher.Run(ctx)
+		return nil
+	})
 }
 
 // HandleNotify answers a NOTIFY (RFC 1996). It is only a hint: the leader asks the configured primaries.
@@ -104,6 +108,7 @@ func (in *Incoming) HandleNotify(_ context.Context, r *dnsserver.Request) {
 	if zone := s.Fetched.Ref(r.Name.Key()); zone != nil {
 		source = s.SecondarySettings(zone)
 	}
+
 	switch {
 	case r.Msg.Question[0].Qtype != dns.TypeSOA:
 		r.Fail(dns.RcodeFormatError, "a NOTIFY must be for the SOA record")
@@ -128,11 +133,13 @@ func (in *Incoming) RunRelay(ctx context.Context) error {
 		if !ok || id == in.ID() {
 			return
 		}
+
 		notices := in.inbox.Take()
 		var list []zoneNotice
 		for zone, from := range notices {
 			list = append(list, zoneNotice{zone, from})
 		}
+
 		for batch := range slices.Chunk(list, relayBatch) {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			err := in.Peers.Call(ctx, in.AddressOf(id, leader.Cluster), callZoneNotify, batch, nil)
@@ -155,6 +162,7 @@ func (in *Incoming) RunExpiry(ctx context.Context) error {
 		if in.Leaders.Leaderless() == 0 && s.Clock != seen {
 			seen, clock, seenAt = s.Clock, s.Clock, time.Now()
 		}
+
 		var expired []string
 		if now := clock + int64(time.Since(seenAt)); in.Leaders.Leaderless() > 0 {
 			for key, zone := range s.Fetched.Refs {
@@ -163,6 +171,7 @@ func (in *Incoming) RunExpiry(ctx context.Context) error {
 				}
 			}
 		}
+
 		if len(expired) > len(published) {
 			in.Log.Error("secondary zones have expired, because there is no leader to refresh them", "zones", len(expired))
 		}

@@ -39,10 +39,12 @@ func newFetchMetrics(state func() *policy.State, registry prometheus.Registerer)
 			Name: "meridian_secondary_notifies_total", Help: "NOTIFY messages received.",
 		}, []string{"result"}),
 	}
+
 	for _, kind := range []string{"axfr", "ixfr"} {
 		m.transfers.WithLabelValues(kind, "ok")
 		m.transfers.WithLabelValues(kind, "failed")
 	}
+
 	m.notifies.WithLabelValues("ok")
 	m.notifies.WithLabelValues("refused")
 	registry.MustRegister(m, m.transfers, m.notifies)
@@ -74,15 +76,18 @@ func (m *fetchMetrics) Collect(ch chan<- prometheus.Metric) {
 			ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(value), f.Zone.String())
 		}
 		gauge(fetchFailing, one[f.Problem != ""])
+
 		if s.IsCatalog(f.Zone) {
 			gauge(fetchHeld, one[f.Hold != ""])
 			gauge(fetchAwaiting, int64(len(f.Awaiting)+f.MoreAwaiting))
 		} else {
 			gauge(fetchExpiry, f.Expires()/int64(time.Second))
 		}
+
 		if f.Last == nil {
 			continue
 		}
+
 		gauge(fetchSerial, int64(f.Last.Serial))
 		if f.Last.SignaturesExpire != 0 && !s.Signings.Has(key) {
 			gauge(fetchSignatures, f.Last.SignaturesExpire)

@@ -15,6 +15,7 @@ func TestHeldMembersAreCounted(t *testing.T) {
 	s.Fetched.Set(catalog.Key(), policy.SecondaryZoneState{Zone: catalog, Awaiting: []policy.AwaitingMember{{Zone: catalog, Parent: catalog}}, MoreAwaiting: 2})
 	registry := prometheus.NewRegistry()
 	newFetchMetrics(func() *policy.State { return s }, registry)
+
 	families, err := registry.Gather()
 	for _, f := range families {
 		if f.GetName() == "meridian_secondary_catalog_held_members" && f.Metric[0].Gauge.GetValue() == 3 {

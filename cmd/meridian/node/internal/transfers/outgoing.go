@@ -52,11 +52,13 @@ func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Register
 			sources = append(sources, at.Addr().Unmap())
 		}
 	}
+
 	o.Server = xfrout.New(xfrout.Config{
 		Node: o.Node, State: o.servedState, Changed: o.Changed, Unseal: o.Unseal, Key: o.TSIGKey, Sources: sources,
 		Guard: o.Guard.Check, Log: o.Log, AwaitZone: o.awaitIndexed,
 	})
 	registry.MustRegister(o.Server)
+
 	port.Handle("transfers", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var zones []dnszone.Name
 		if err := json.Unmarshal(body, &zones); err != nil {
@@ -93,6 +95,7 @@ func (o *Outgoing) Transfers(ctx context.Context, s *policy.State, zones []dnszo
 		}
 		list[i] = xfrout.Status(s, zone, reports)
 	}
+
 	return list
 }
 
@@ -112,6 +115,7 @@ func (o *Outgoing) SecondariesBehind(ctx context.Context, s *policy.State, zone 
 			}
 		})
 	}
+
 	asked.Wait()
 	return slices.DeleteFunc(behind, func(address string) bool { return address == "" })
 }
@@ -122,8 +126,10 @@ func (o *Outgoing) awaitIndexed(ctx context.Context, s *policy.State, zone dnszo
 	if !ok || z.Records < publish.LargeZone {
 		return
 	}
+
 	ctx, done := context.WithTimeout(ctx, 20*time.Second) // a state that does not compile can still be transferred
 	defer done()
+
 	for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
 		served := o.DNS.View().Snapshot().State.Editions.Ref(zone.Key())
 		if served != nil && !dnszone.SerialAfter(s.ServedSerial(z), served.Serial) {

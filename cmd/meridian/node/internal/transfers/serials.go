@@ -31,6 +31,7 @@ func RaiseSerials(ctx context.Context, term *leader.Term, signingTime func() tim
 		if now != renewed && len(edition.DueForRenewal(s, now)) > 0 {
 			raise.SignAt = now
 		}
+
 		checked, renewed = s, now
 		if len(raise.Services) == 0 && !raise.All && raise.SignAt == 0 {
 			return

@@ -35,6 +35,7 @@ func NewCheckList(s *policy.State) *CheckList {
 		l.ByEndpoint[checks[i].Endpoint] = append(l.ByEndpoint[checks[i].Endpoint], i)
 		l.byKey[checks[i].Key] = i
 	}
+
 	l.HasTTLRange, l.AnyTTLRange = checksWithTTLRange(s, checks)
 	l.Vantages = health.Vantages(s)
 	l.Assigned = health.Assign(s, checks, l.Vantages)
@@ -52,6 +53,7 @@ func checksWithTTLRange(s *policy.State, checks []policy.Check) (of []bool, any 
 			}
 		}
 	}
+
 	of = make([]bool, len(checks))
 	for i := range checks {
 		pool, _, _ := strings.Cut(checks[i].ID, "/")
@@ -91,6 +93,7 @@ func (l *CheckList) align(opinions []policy.Opinion) []policy.Opinion {
 		}
 		aligned[at] = *o
 	}
+
 	return aligned
 }
 
@@ -124,6 +127,7 @@ type CheckCache struct {
 func (c *CheckCache) Get(s *policy.State) *CheckList {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	sums := [4]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum()}
 	if c.list == nil || c.sums != sums || slices.ContainsFunc(s.Pools.Touched(c.pools), func(name string) bool {
 		was, is := c.pools.Ref(name), s.Pools.Ref(name)
@@ -133,6 +137,7 @@ func (c *CheckCache) Get(s *policy.State) *CheckList {
 	}) {
 		c.list = NewCheckList(s)
 	}
+
 	c.sums, c.pools, c.services = sums, s.Pools, s.Services
 	return c.list
 }
@@ -143,6 +148,7 @@ func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[strin
 	if o == nil {
 		return nil
 	}
+
 	pools := map[string]bool{}
 	for name := range s.PoolsOf(&o.Spec) {
 		if p := s.Pools.Ref(name); p != nil && p.Spec.Monitored() {

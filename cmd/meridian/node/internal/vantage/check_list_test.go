@@ -40,6 +40,7 @@ func TestCheckCache(t *testing.T) {
 	if len(first) != 3 {
 		t.Fatalf("%d checks", len(first))
 	}
+
 	next := nodetest.AtIndex(s, 11)
 	p, _ := next.Pools.Get("web")
 	p.Spec.Endpoints = p.Spec.Endpoints[:1]
@@ -47,6 +48,7 @@ func TestCheckCache(t *testing.T) {
 	if len(c.Get(next).Checks) != 1 {
 		t.Error("the list is of an old configuration")
 	}
+
 	back := s.Clone() // a recovered cluster may reach the same revision with other content
 	back.Epoch, back.ConfigRevision = 1, next.ConfigRevision
 	if len(c.Get(back).Checks) != 3 {
@@ -62,6 +64,7 @@ func TestAbsentAgentKeepsItsChecks(t *testing.T) {
 	if n := len(list.ChecksOf("a1")); n != 3 {
 		t.Errorf("%d checks of 3", n)
 	}
+
 	opinions := []health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}
 	if n := health.FailureTolerance(list.Checks, opinions, list.Rule(true)); n != 0 {
 		t.Errorf("%d vantages of two may go", n)
@@ -76,6 +79,7 @@ func TestSignalIsNotProbed(t *testing.T) {
 	if len(mine) != 3 || len(list.Checks) != 6 {
 		t.Fatalf("%d of %d checks are to be probed", len(mine), len(list.Checks))
 	}
+
 	var r policy.Report
 	for _, c := range mine {
 		if c.Monitor.Signal != nil {
@@ -83,6 +87,7 @@ func TestSignalIsNotProbed(t *testing.T) {
 		}
 		r.Opinions = append(r.Opinions, policy.Opinion{Key: c.Key, Status: policy.Down})
 	}
+
 	for i, o := range list.align(r.Opinions) {
 		if probed := list.Checks[i].Monitor.Signal == nil; probed != (o.Status == policy.Down) {
 			t.Errorf("%s has the opinion %+v", list.Checks[i].ID, o)

@@ -48,6 +48,7 @@ func (svc *Inspector) Health(match func(*policy.EndpointHealth) bool) []policy.E
 			}
 		}
 	}
+
 	return list
 }
 
@@ -70,7 +71,10 @@ func (svc *Inspector) view() *healthView {
 	return &healthView{
 		state: s, snap: svc.Snapshot(), forces: s.WithControls(local.Controls).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
 		opinions: sync.OnceValue(func() []health.VantageReport {
-			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
+			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool {
+				m, _ := s.Members.Get(v.Vantage)
+				return m.Absent
+			})
 		}),
 	}
 }
@@ -85,28 +89,34 @@ func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 	if is.Since != 0 {
 		h.Since = time.Unix(0, is.Since)
 	}
+
 	for _, at := range v.checks.ByEndpoint[h.Endpoint] {
 		h.Checks = append(h.Checks, v.state.HealthOf(&v.checks.Checks[at], v.now))
 		if c := &v.checks.Checks[at]; h.Warning == "" && FollowsRedirects(*c) && v.prober != nil {
 			h.Warning = v.prober.RedirectWarning(c.ID)
 		}
 	}
+
 	if r, ok := v.state.ResolutionOf(e); ok {
 		h.Resolved = r.View()
 	}
+
 	if v.snap != nil {
 		if status, why, ok := v.snap.Effective(pool.Name, e.Name); ok {
 			h.Effective, h.Why = status.String(), why
 		}
 	}
+
 	if st := v.state.ReplicationStatusOf(pool, e); st != nil {
 		primary, _ := v.state.Primaries.Get(pool.Name)
 		h.Role, h.Lagging, h.Writers = st.Role, st.Lagging, primary.Endpoint == e.Name
 	}
+
 	f := v.forces.EffectOn(pool, e)
 	if h.Controls = f.IDs(); f.Drained != "" {
 		h.Effective = "drained"
 	}
+
 	h.SetState()
 	if v.isHealthyStandby(&h) {
 		h.State = policy.Up.String()
@@ -141,9 +151,11 @@ func medianLag(checks []policy.CheckHealth) *units.Duration {
 			}
 		}
 	}
+
 	if len(lags) == 0 {
 		return nil
 	}
+
 	slices.Sort(lags)
 	return &lags[len(lags)/2]
 }
@@ -156,6 +168,7 @@ func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpin
 		if *o == (policy.Opinion{}) {
 			continue
 		}
+
 		opinion := policy.VantageOpinion{
 			Vantage: v.Node, Status: o.Status, Fresh: v.Age <= health.DefaultFreshFor, Abstaining: v.Abstaining, Against: o.Against,
 			Cause: o.Cause, Error: o.Cause.Text(o.Detail), Latency: o.Took(), Age: v.Age, Role: o.Standing.Role, Term: o.Standing.Term,
@@ -165,6 +178,7 @@ func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpin
 		}
 		list = append(list, opinion)
 	}
+
 	slices.SortFunc(list, func(a, b policy.VantageOpinion) int { return strings.Compare(a.Vantage, b.Vantage) })
 	return list
 }
@@ -177,6 +191,7 @@ func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointH
 	if err != nil {
 		return policy.EndpointHealth{}, err
 	}
+
 	h := v.endpointHealth(pool, e)
 	v.addReports(&h)
 	var req EvidenceRequest
@@ -185,16 +200,19 @@ func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointH
 			req.Checks = append(req.Checks, c.ID)
 		}
 	}
+
 	var answers []rpc.Reply[EvidenceReply]
 	if len(req.Checks) > 0 {
 		answers = svc.gatherSamples(ctx, v.state, req)
 	}
+
 	for i := range h.Checks {
 		c := &h.Checks[i]
 		c.History = svc.RecentChanges(c.Check)
 		if !slices.Contains(req.Checks, c.Check) {
 			continue
 		}
+
 		for _, r := range answers {
 			seen := policy.VantageSamples{Vantage: r.Node, Samples: r.Value[c.Check]}
 			if r.Err != nil {
@@ -206,6 +224,7 @@ func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointH
 			c.Samples = append(c.Samples, seen)
 		}
 	}
+
 	return h, nil
 }
 

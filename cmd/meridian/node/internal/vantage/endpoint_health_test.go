@@ -29,6 +29,7 @@ func newTestInspector(t *testing.T, s *policy.State) *Inspector {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	id, reports := func() string { return "m1" }, NewReportTable()
 	return &Inspector{
 		Node: "ns1", ID: id, State: func() *policy.State { return s },
@@ -49,6 +50,7 @@ func TestHealthUsesLocalDataOnly(t *testing.T) {
 			got = append(got, fmt.Sprint(h.Endpoint, " ", c.Monitor, " ", c.Verdict.Status, " ", c.Circuit, " ", len(c.Reports), " ", c.Reports[0].Vantage, " ", c.Reports[0].Error))
 		}
 	}
+
 	want := "endpoint/web/a tcp up closed 1 ns2 connection refused|endpoint/web/b tcp down open 1 ns2 connection refused|endpoint/web/c tcp unknown  1 ns2 connection refused"
 	if text := strings.Join(got, "|"); text != want {
 		t.Errorf("got  %s\nwant %s", text, want)
@@ -62,16 +64,19 @@ func TestHealthyStandbyIsUp(t *testing.T) {
 	pool, _ := s.Pools.Get("web")
 	pool.Spec.Monitor, pool.Spec.Monitors = "", &monitor.Set{All: []string{"db", "tcp"}}
 	s.Pools.Set("web", pool)
+
 	s = nodetest.WithVerdicts(s, map[string]policy.Status{"web/a@db": policy.Up, "web/a@tcp": policy.Up, "web/b@db": policy.Down, "web/b@tcp": policy.Up, "web/c@db": policy.Down, "web/c@tcp": policy.Down})
 	for id, role := range map[string]string{"web/a@db": monitor.RolePrimary, "web/b@db": monitor.RoleReplica, "web/c@db": monitor.RoleReplica} {
 		v, _ := s.Verdicts.Get(id)
 		v.Standing = &policy.ReplicationStatus{Role: role}
 		s.Verdicts.Set(id, v)
 	}
+
 	var got []string
 	for _, h := range newTestInspector(t, s).Health(func(*policy.EndpointHealth) bool { return true }) {
 		got = append(got, fmt.Sprint(h.Endpoint, " ", h.Effective, " ", h.State))
 	}
+
 	if text := strings.Join(got, ", "); text != "endpoint/web/a up up, endpoint/web/b down up, endpoint/web/c down down" {
 		t.Error(text)
 	}
@@ -84,16 +89,19 @@ func TestPrimaryMetrics(t *testing.T) {
 	s.Primaries.Set("gone", policy.Primary{Endpoint: "a"})
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(primaryMetrics{newTestInspector(t, s)})
+
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got []string
 	for _, f := range families {
 		for _, m := range f.Metric {
 			got = append(got, fmt.Sprint(f.GetName(), " ", m.Label[len(m.Label)-1].GetValue(), " ", m.Gauge.GetValue()))
 		}
 	}
+
 	if text := strings.Join(got, ", "); text != "meridian_database_primaries web 2, meridian_database_primary web 1, meridian_database_without_primary_seconds web 0" {
 		t.Error(text)
 	}
@@ -103,6 +111,7 @@ func TestProbeIsRefused(t *testing.T) {
 	s := nodetest.State(2)
 	loose := policy.Pool{Name: "loose", Endpoints: []policy.Endpoint{{Name: "a"}}}
 	s.Pools.Set("loose", policy.Object[policy.Pool]{Spec: loose})
+
 	n := newTestInspector(t, s)
 	for name, c := range map[string]struct {
 		endpoint, vantage, monitor string
@@ -133,6 +142,7 @@ func TestHandleProbe(t *testing.T) {
 	s := nodetest.State(2)
 	n := newTestInspector(t, s)
 	c := s.Checks()[0]
+
 	req := func(r ProbeRequest) ([]byte, error) {
 		body, err := json.Marshal(r)
 		if err != nil {
@@ -146,6 +156,7 @@ func TestHandleProbe(t *testing.T) {
 	if _, err := req(ProbeRequest{Check: "web/x@tcp", Key: c.Key}); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("of no check: %v", err)
 	}
+
 	answer, err := req(ProbeRequest{Check: c.ID, Key: c.Key})
 	var r policy.ProbeResult
 	if err != nil || json.Unmarshal(answer, &r) != nil || r.Check != c.ID || !r.Evidence.OK {
@@ -159,10 +170,12 @@ func TestSignalInEvidence(t *testing.T) {
 	if _, err := n.Probe(t.Context(), "web/a", "", "billing"); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "so there is nothing to probe") {
 		t.Errorf("probe: %v", err)
 	}
+
 	h, err := n.Evidence(t.Context(), "web/a")
 	if err != nil || len(h.Checks) != 2 || h.Checks[0].Monitor != "billing" {
 		t.Fatalf("%+v, %v", h, err)
 	}
+
 	c := h.Checks[0]
 	if len(c.Reports) != 1 || c.Reports[0].Vantage != "signal/ok" || c.Reports[0].Fresh || c.Reports[0].Error != "never given; whenStale: down" || c.Samples != nil {
 		t.Errorf("%+v", c)
@@ -170,6 +183,7 @@ func TestSignalInEvidence(t *testing.T) {
 	if len(h.Checks[1].Samples) != 1 {
 		t.Errorf("the check beside it: %+v", h.Checks[1])
 	}
+
 	s = s.Clone()
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, Reason: "paid", At: time.Now().UnixNano(), MaxAge: units.Duration(time.Hour)})
 	n.State = func() *policy.State { return s }

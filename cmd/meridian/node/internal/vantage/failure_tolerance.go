@@ -18,6 +18,7 @@ func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Failure
 			}
 		}
 	}
+
 	list := v.cache.Get(s)
 	return &policy.FailureTolerance{Voters: up - health.Quorum(voters), Vantages: health.FailureTolerance(list.Checks, v.Reports.Opinions(s, list), list.Rule(true))}
 }

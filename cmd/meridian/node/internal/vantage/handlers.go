@@ -48,10 +48,12 @@ func HandleProbe(ctx context.Context, p *probes.Prober, find func(check string) 
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
+
 	c := find(req.Check)
 	if c == nil || c.Key != req.Key {
 		return nil, apierr.Errorf(apierr.Conflict, "the node or agent that was asked to probe does not have the latest version of this health check yet; try again in a moment")
 	}
+
 	r, err := p.ProbeNow(ctx, *c)
 	if err != nil {
 		return nil, err

@@ -44,6 +44,7 @@ func (svc *Inspector) RunHistory(ctx context.Context) error {
 				checks = append(checks, list.Checks[i].ID)
 			}
 		}
+
 		return checks, func(check string) (policy.Status, bool) {
 			v, ok := s.Verdicts.Get(check)
 			return v.Status, ok
@@ -68,10 +69,12 @@ func (svc *Inspector) localHistory(req historyRequest) (historyReply, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		edges, err := svc.Store.VerdictChanges(check, from.UnixNano(), to.UnixNano())
 		if err != nil {
 			return nil, err
 		}
+
 		h := checkHistory{Edges: edges, Points: []policy.HistoryPoint{}}
 		for _, p := range points {
 			h.Points = append(h.Points, policy.HistoryPoint{
@@ -80,6 +83,7 @@ func (svc *Inspector) localHistory(req historyRequest) (historyReply, error) {
 		}
 		answer[check] = h
 	}
+
 	return answer, nil
 }
 
@@ -90,6 +94,7 @@ func (svc *Inspector) History(ctx context.Context, q policy.HistoryQuery) (polic
 	if err != nil {
 		return policy.EndpointHistory{}, err
 	}
+
 	now := time.Now()
 	step := history.Step(now.Sub(q.From), q.To.Sub(q.From), time.Duration(q.Step))
 	h := policy.EndpointHistory{
@@ -101,15 +106,18 @@ func (svc *Inspector) History(ctx context.Context, q policy.HistoryQuery) (polic
 		req.Checks = append(req.Checks, checks.Checks[at].ID)
 		h.Checks = append(h.Checks, policy.CheckHistory{Check: checks.Checks[at].ID, Monitor: checks.Checks[at].Monitor.Name, Timeline: []policy.TimelinePoint{}, Vantages: []policy.VantageHistory{}})
 	}
+
 	if len(req.Checks) == 0 {
 		return h, nil
 	}
+
 	reply := svc.gatherHistory(ctx, s, req)
 	for _, r := range reply {
 		if r.Err != nil {
 			h.Missing = append(h.Missing, r.Node)
 		}
 	}
+
 	for i := range h.Checks {
 		mergeHistory(&h.Checks[i], reply)
 	}
@@ -140,9 +148,11 @@ func mergeHistory(c *policy.CheckHistory, replies []rpc.Reply[historyReply]) {
 				v.Points = append(v.Points, policy.VantagePoint{At: p.At, Latency: p.Latency, Max: p.Max, Loss: p.Loss})
 			}
 		}
+
 		if len(v.Points) > 0 {
 			c.Vantages = append(c.Vantages, v)
 		}
+
 		for _, e := range of.Edges {
 			if !seen[e.Index] {
 				seen[e.Index] = true
@@ -150,9 +160,11 @@ func mergeHistory(c *policy.CheckHistory, replies []rpc.Reply[historyReply]) {
 			}
 		}
 	}
+
 	for _, p := range conn {
 		c.Timeline = append(c.Timeline, p)
 	}
+
 	slices.SortFunc(c.Timeline, func(a, b policy.TimelinePoint) int { return a.At.Compare(b.At) })
 	slices.SortFunc(c.Vantages, func(a, b policy.VantageHistory) int { return strings.Compare(a.Vantage, b.Vantage) })
 	slices.SortStableFunc(c.Changes, func(a, b policy.VerdictEvent) int { return b.At.Compare(a.At) })

@@ -28,6 +28,7 @@ func TestHistoryOfOneNode(t *testing.T) {
 		v, ok := s.Verdicts.Get(check)
 		return v.Status, ok
 	})
+
 	h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-time.Minute), To: time.Now(), Step: units.Duration(10 * time.Second)})
 	if err != nil || len(h.Checks) != 1 || h.Step != policy.HistoryResolution || len(h.Checks[0].Timeline) != 1 || len(h.Checks[0].Vantages) != 1 {
 		t.Fatalf("%+v %v", h, err)
@@ -58,12 +59,14 @@ func TestHistoriesAreJoined(t *testing.T) {
 			Edges:  []policy.VerdictEvent{edge(3), edge(2)},
 		}}},
 	}
+
 	c := policy.CheckHistory{Check: "c"}
 	mergeHistory(&c, replies)
 	var status []policy.Status
 	for _, p := range c.Timeline {
 		status = append(status, p.Status)
 	}
+
 	if !slices.Equal(status, []policy.Status{policy.Down, policy.Up, policy.Up}) || !c.Timeline[2].At.Equal(at(3)) {
 		t.Errorf("the time line is %+v", c.Timeline)
 	}

@@ -38,15 +38,18 @@ func (m primaryMetrics) Collect(ch chan<- prometheus.Metric) {
 		if !ok {
 			continue
 		}
+
 		missing := 0.0
 		if is.Lost != 0 {
 			missing = time.Duration(max(0, v.now-is.Lost)).Seconds()
 		}
+
 		gauge(missingDesc, missing, pool)
 		gauge(rivalsDesc, float64(len(is.Claims())), pool)
 		if is.Endpoint != "" {
 			gauge(primaryDesc, 1, pool, is.Endpoint)
 		}
+
 		for i := range o.Spec.Endpoints {
 			h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i])
 			if v.addReports(&h); h.Role == monitor.RoleReplica && h.Lag != nil {

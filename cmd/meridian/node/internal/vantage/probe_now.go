@@ -20,6 +20,7 @@ func (svc *Inspector) Probe(ctx context.Context, id, label, monitor string) (pol
 	if err != nil {
 		return policy.ProbeResult{}, err
 	}
+
 	c, err := selectCheck(svc.Vantage.Checks(s), policy.EndpointID(pool.Name, e.Name), monitor)
 	if err != nil {
 		return policy.ProbeResult{}, err
@@ -27,10 +28,12 @@ func (svc *Inspector) Probe(ctx context.Context, id, label, monitor string) (pol
 	if c.Monitor.Signal != nil {
 		return policy.ProbeResult{}, apierr.Errorf(apierr.Conflict, "monitor %s takes its status from the signal %s, which an outside system reports to Meridian, so there is nothing to probe; see meridian get signals", c.Monitor.Name, c.Monitor.Signal.Name)
 	}
+
 	m, err := find.Member(s, label, svc.ID())
 	if err != nil {
 		return policy.ProbeResult{}, err
 	}
+
 	var r policy.ProbeResult
 	if m.ID == svc.ID() {
 		r, err = svc.Vantage.Prober.ProbeNow(ctx, *c)
@@ -42,6 +45,7 @@ func (svc *Inspector) Probe(ctx context.Context, id, label, monitor string) (pol
 			err = apierr.Errorf(apierr.Unavailable, "vantage %s %s", m.Node, unreachableText(lost.Err))
 		}
 	}
+
 	r.Vantage = m.Node
 	return r, err
 }
@@ -56,6 +60,7 @@ func selectCheck(list *CheckList, endpoint, monitor string) (*policy.Check, erro
 		}
 		names = append(names, c.Monitor.Name)
 	}
+
 	switch {
 	case len(names) == 0:
 		return nil, apierr.Errorf(apierr.Conflict, "no monitor checks %s; give its pool a monitor", endpoint)

@@ -45,21 +45,25 @@ func (t *ReportTable) Add(r policy.Report) (suspected []uint64) {
 	if r.Vantage == "" {
 		return nil // a node that has not joined yet has no vote
 	}
+
 	t.mu.Lock()
 	old, ok := t.last[r.Vantage]
 	if ok && old.report.Boot == r.Boot && old.report.Seq >= r.Seq {
 		t.mu.Unlock()
 		return nil
 	}
+
 	t.last[r.Vantage] = &receivedReport{report: r, at: time.Now()}
 	delete(t.expectedSince, r.Vantage)
 	t.mu.Unlock()
+
 	if ok {
 		suspected = health.Suspicions(&old.report, &r)
 	}
 	if ok && sameOpinions(old.report, r) {
 		return suspected // nothing to recount; the leader's own tick handles ageing
 	}
+
 	select {
 	case t.fresh <- struct{}{}:
 	default:
@@ -72,6 +76,7 @@ func sameOpinions(a, b policy.Report) bool {
 	if a.Abstaining != b.Abstaining || len(a.Opinions) != len(b.Opinions) {
 		return false
 	}
+
 	for i := range a.Opinions {
 		x, y := &a.Opinions[i], &b.Opinions[i]
 		if x.Key != y.Key || x.Status != y.Status || x.Standing != y.Standing {
@@ -85,11 +90,13 @@ func sameOpinions(a, b policy.Report) bool {
 func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.VantageReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	list := make([]health.VantageReport, 0, len(t.last))
 	var ignored []string
 	if s.Drills.Len() > 0 {
 		ignored = s.IgnoredVantages(time.Now().UnixNano())
 	}
+
 	for id, v := range t.last {
 		m, ok := s.Members.Get(id)
 		if !ok { // removed, or not known here yet, in which case it soon reports again
@@ -102,10 +109,12 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Vant
 		if v.list != checks {
 			v.list, v.opinions = checks, checks.align(v.report.Opinions)
 		}
+
 		list = append(list, health.VantageReport{
 			Vantage: id, Node: m.Node, Age: units.Duration(time.Since(v.at)), Abstaining: v.report.Abstaining, Opinions: v.opinions,
 		})
 	}
+
 	return list
 }
 
@@ -136,8 +145,10 @@ func (t *ReportTable) present(s *policy.State) (list []health.VantageReport) {
 	if s.Drills.Len() > 0 {
 		ignored = s.IgnoredVantages(time.Now().UnixNano())
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	for id, m := range s.Members.All {
 		if units.Duration(t.sinceLastReport(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
 			list = append(list, health.VantageReport{Vantage: id, Abstaining: t.last[id] != nil && t.last[id].report.Abstaining})

@@ -61,6 +61,7 @@ func TestReportTable(t *testing.T) {
 			h.Add(r)
 			woke = h.signalled()
 		}
+
 		got := policy.Report{}
 		for _, v := range h.Opinions(nodetest.State(1), NewCheckList(policy.NewState())) {
 			got = h.last[v.Vantage].report
@@ -68,6 +69,7 @@ func TestReportTable(t *testing.T) {
 				t.Errorf("%s: recorded as %q", name, v.Node)
 			}
 		}
+
 		if got.Seq != c.seq || got.Boot != c.boot || woke != c.woke {
 			t.Errorf("%s: report %d of boot %d stands, and the judge was called: %v", name, got.Seq, got.Boot, woke)
 		}
@@ -93,14 +95,17 @@ func TestReportAges(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		h.Add(newReport("m2", 1, 1, policy.Up))
 		h.Add(newReport("stranger", 1, 1, policy.Up))
+
 		if list := FreshVantages(health.Vantages(s), h.Opinions(s, none)); !slices.Equal(list, []bool{true, true, false}) {
 			t.Errorf("after 4 s: %v", list)
 		}
+
 		time.Sleep(time.Duration(health.DefaultFreshFor) - 4*time.Second + 1)
 		list := FreshVantages(health.Vantages(s), h.Opinions(s, none))
 		if !slices.Equal(list, []bool{false, true, false}) {
 			t.Errorf("when the first is too old: %v", list)
 		}
+
 		for _, v := range h.Opinions(s, none) {
 			if want := units.Duration(time.Second + 1); v.Vantage == "m2" && v.Age != want {
 				t.Errorf("m2 reported %v ago, want %v", v.Age, want)
@@ -116,6 +121,7 @@ func TestOpinionsAreAlignedWithChecks(t *testing.T) {
 	h := NewReportTable()
 	r := nodetest.Report(s, "m1", 1, policy.Up, policy.Down, policy.Unknown)
 	r.Opinions = append(r.Opinions, policy.Opinion{Key: 42, Status: policy.Down}) // an unknown check
+
 	reads := func(s *policy.State, want string) {
 		t.Helper()
 		got := ""
@@ -129,11 +135,13 @@ func TestOpinionsAreAlignedWithChecks(t *testing.T) {
 				}
 				got += "?ud"[o.Status : o.Status+1]
 			}
+
 			if got != want {
 				t.Errorf("reads %s, want %s", got, want)
 			}
 		}
 	}
+
 	h.Add(r)
 	reads(s, "ud?")
 	slices.Reverse(r.Opinions)
@@ -148,6 +156,7 @@ func TestOpinionsAreAlignedWithChecks(t *testing.T) {
 	edited.Pools.Set("web", p)
 	reads(edited, "?u??")
 	reads(s, "ud?") // and back
+
 	if list := h.Opinions(s, NewCheckList(policy.NewState())); len(list[0].Opinions) != 0 {
 		t.Errorf("without checks: %+v", list)
 	}
@@ -159,6 +168,7 @@ func TestReportOfAnotherVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n := &Vantage{Reports: NewReportTable()}
 	if _, err := n.recordReport("m1", body); err != nil || len(n.Reports.Ages()) != 1 {
 		t.Errorf("a good report: %v", err)
@@ -166,6 +176,7 @@ func TestReportOfAnotherVersion(t *testing.T) {
 	if _, err := n.recordReport("m2", body); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a report in another's name: %v", err)
 	}
+
 	body[0] = 9
 	if _, err := n.recordReport("m1", body); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "version 9") {
 		t.Errorf("a report of version 9: %v", err)

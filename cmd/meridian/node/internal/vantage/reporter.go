@@ -62,15 +62,18 @@ type Reporter struct {
 func (r *Reporter) Run(ctx context.Context) error {
 	r.sending = map[string]bool{}
 	defer r.running.Wait()
+
 	period := minReportPeriod
 	end := time.NewTimer(untilReport(period))
 	defer end.Stop()
+
 	sent := false
 	for {
 		changed := r.Changed
 		if sent { // further changes wait for the next period
 			changed = nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -83,6 +86,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 		case <-changed:
 			sent = true
 		}
+
 		size, err := r.sendCurrent(ctx)
 		if err != nil {
 			return err
@@ -102,9 +106,11 @@ func (r *Reporter) sendCurrent(ctx context.Context) (size int, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	r.mu.Lock()
 	r.latest = body
 	r.mu.Unlock()
+
 	for _, m := range r.Recipients() {
 		r.sendTo(ctx, m.Cluster)
 	}
@@ -115,20 +121,24 @@ func (r *Reporter) sendCurrent(ctx context.Context) (size int, err error) {
 func (r *Reporter) sendTo(ctx context.Context, addr string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if _, busy := r.sending[addr]; busy {
 		r.sending[addr] = true
 		return
 	}
+
 	r.sending[addr] = false
 	r.running.Go(func() {
 		for again := true; again; {
 			r.mu.Lock()
 			body := r.latest
 			r.mu.Unlock()
+
 			limit, cancel := context.WithTimeout(ctx, maxReportPeriod)
 			r.BytesSent.Add(float64(len(body)))
 			_ = r.Send(limit, addr, body) // silence shows in the status, and the next report follows within a second
 			cancel()
+
 			r.mu.Lock()
 			if again = r.sending[addr] && ctx.Err() == nil; again {
 				r.sending[addr] = false

@@ -36,10 +36,12 @@ func TestReportsAtAConstantRate(t *testing.T) {
 				return nil
 			},
 		}
+
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- r.Run(ctx) }()
 		const period = minReportPeriod
+
 		counts := func(want int, what string) {
 			t.Helper()
 			synctest.Wait()
@@ -49,6 +51,7 @@ func TestReportsAtAConstantRate(t *testing.T) {
 				t.Fatalf("%s: %d tables instead of %d: %v", what, len(sent), want, sent)
 			}
 		}
+
 		time.Sleep(10 * period)
 		counts(10, "calm")
 		time.Sleep(period / 4)
@@ -59,6 +62,7 @@ func TestReportsAtAConstantRate(t *testing.T) {
 		counts(11, "the next waits")
 		time.Sleep(period / 2)
 		counts(12, "for its period, and not for the end of it")
+
 		for range 100 {
 			time.Sleep(period / 10)
 			select {
@@ -66,13 +70,16 @@ func TestReportsAtAConstantRate(t *testing.T) {
 			default:
 			}
 		}
+
 		counts(22, "changes all the time")
 		opinions.Store(reportRate) // 17 bytes each, which gives the longest period
 		time.Sleep(2 * maxReportPeriod)
 		synctest.Wait()
+
 		mu.Lock()
 		before := len(sent)
 		mu.Unlock()
+
 		time.Sleep(10 * maxReportPeriod)
 		counts(before+10, "a large table")
 		cancel()

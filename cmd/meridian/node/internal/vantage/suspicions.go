@@ -30,6 +30,7 @@ type agentQueue struct {
 func (r *suspicionRelay) add(from string, keys []uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for id, w := range r.waiting {
 		switch {
 		case time.Since(w.asked) > rpc.SilentAfter:
@@ -44,14 +45,17 @@ func (r *suspicionRelay) add(from string, keys []uint64) {
 func (r *suspicionRelay) take(agent string) (reply []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.waiting == nil {
 		r.waiting = map[string]*agentQueue{}
 	}
+
 	if w := r.waiting[agent]; w != nil {
 		for _, key := range w.keys {
 			reply = binary.LittleEndian.AppendUint64(reply, key)
 		}
 	}
+
 	r.waiting[agent] = &agentQueue{asked: time.Now()}
 	return reply
 }

@@ -20,10 +20,12 @@ func TestSuspicionReachesAgents(t *testing.T) {
 		m, _ := s.Monitors.Get("tcp")
 		m.Spec.Confirm = units.Duration(time.Second)
 		s.Monitors.Set("tcp", m)
+
 		prober, err := probes.New(probes.Config{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n := &Vantage{Reports: NewReportTable(), State: func() *policy.State { return s }, ID: func() string { return "m1" }, Prober: prober}
 		seq := uint64(0)
 		send := func(from string, against uint8) []uint64 {
@@ -37,12 +39,14 @@ func TestSuspicionReachesAgents(t *testing.T) {
 			}
 			return DecodeSuspicions(reply)
 		}
+
 		send("a1", 0)
 		send("m2", 0)
 		send("m2", 1)
 		if got := send("a1", 0); !slices.Equal(got, []uint64{s.Checks()[1].Key}) {
 			t.Errorf("after the first failure the agent got %v", got)
 		}
+
 		send("m2", 2)
 		if got := send("a1", 1); got != nil {
 			t.Errorf("after the second failure and its own the agent got %v", got)

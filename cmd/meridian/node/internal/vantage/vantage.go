@@ -60,6 +60,7 @@ func (v *Vantage) AddReport(r policy.Report) {
 	if len(keys) == 0 {
 		return
 	}
+
 	list := v.cache.Get(v.State())
 	keys = slices.DeleteFunc(keys, func(key uint64) bool {
 		at, ok := list.byKey[key]
@@ -106,6 +107,7 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 		}
 		return 0
 	}))
+
 	references, err = probes.NewReferences(probes.ReferencesConfig{
 		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.ReplyCounts() },
 		Standbys: func(ctx context.Context) bool { return standbys != nil && prober.AnyReplies(ctx, standbys()) },
@@ -113,6 +115,7 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 	if err != nil {
 		return nil, nil, err
 	}
+
 	prober, err = probes.New(probes.Config{
 		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: nodeconfig.OwnPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: onSample, Paused: crashes.Err,
 		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,

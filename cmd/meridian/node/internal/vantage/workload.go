@@ -24,10 +24,12 @@ type workload struct {
 func (w *workload) update(list *CheckList, id string, present []health.VantageReport, set func([]policy.Check)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	same := list == w.list && id == w.id
 	if same && slices.EqualFunc(present, w.present, func(a, b health.VantageReport) bool { return a.Vantage == b.Vantage && a.Abstaining == b.Abstaining }) {
 		return
 	}
+
 	standIn := health.StandInChecks(list.Checks, present, list.Rule(true), id)
 	if !same || !slices.Equal(standIn, w.standIn) {
 		set(health.Workload(list.Checks, list.Rule(true), id, standIn))

@@ -31,6 +31,7 @@ func TestNodeStandsIn(t *testing.T) {
 				t.Errorf("with reports from %v it probes %d checks, want %d", reporting, len(probing), want)
 			}
 		}
+
 		expect(0)
 		time.Sleep(time.Duration(health.StandInAfter) + 1)
 		expect(3, "m2", "m3")

@@ -69,6 +69,7 @@ func (p *answerProber) watchDepartures(l publish.Swap, gone []Departure) {
 		if o := l.Old.State.Services.Ref(e.service); o != nil && o.Spec.Inside != nil {
 			continue // this node's queries reach only one side, which need not be the one that the endpoint leaves
 		}
+
 		if key := e.cause + " " + e.by; e.cause != policy.DepartureIsland && !seen[key] {
 			seen[key] = true
 			names := p.state().ObservableNames(e.endpoint)[1:] // skip the endpoint's ID, which no answer contains
@@ -108,11 +109,14 @@ func (p *answerProber) isWatching(by string) bool {
 // enqueue queues a watch, unless too many are running.
 func (p *answerProber) enqueue(l *answerWatch) {
 	l.Observer, l.byNode = p.node, map[string]*policy.AnswerObservation{}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.busy == maxAnswerWatches {
 		return
 	}
+
 	p.busy++
 	if p.list = append(p.list, l); len(p.list) > maxKeptWatches {
 		p.list = p.list[1:]
@@ -124,6 +128,7 @@ func (p *answerProber) enqueue(l *answerWatch) {
 func (p *answerProber) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	all.Go(func() { _ = timing.Every(ctx, drillPoll, p.watchDrills) })
 	for {
 		select {
@@ -144,6 +149,7 @@ func (p *answerProber) Run(ctx context.Context) error {
 func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 	ctx, cancel := context.WithTimeout(ctx, maxWatchDuration)
 	defer cancel()
+
 	client := l.client()
 	l.before = nil // release the snapshot, which is large
 	began := time.Now()
@@ -153,6 +159,7 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 		if addr == "" {
 			continue
 		}
+
 		all.Go(func() {
 			for ctx.Err() == nil && time.Now().Before(l.until) && p.stillNeeded(l) {
 				l.queryNode(ctx, m.Node, addr, client)
@@ -167,6 +174,7 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 			}
 		})
 	}
+
 	all.Wait()
 	if p.onDone != nil {
 		p.onDone(l)
@@ -196,32 +204,40 @@ func (w *answerWatch) client() (c snapshot.Client) {
 func (w *answerWatch) queryNode(ctx context.Context, node, addr string, client snapshot.Client) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
+
 	kind := dns.TypeA
 	if client.Kind == policy.IPv6 {
 		kind = dns.TypeAAAA
 	}
+
 	q := new(dns.Msg).SetQuestion(dns.Fqdn(w.Service), kind)
 	q.RecursionDesired, q.Authoritative = false, true // AA keeps the query out of the census
 	q.SetEdns0(1232, false)
 	if client.Address.IsValid() {
 		q.IsEdns0().Option = append(q.IsEdns0().Option, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: net.IP(client.Address.AsSlice()).Mask(net.CIDRMask(24, 32))})
 	}
+
 	r, _, err := new(dns.Client).ExchangeContext(ctx, q, addr)
 	if err != nil && ctx.Err() == context.Canceled { // this node is stopping
 		return
 	}
+
 	at := time.Now()
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	v := w.byNode[node]
 	if v == nil {
 		v = &policy.AnswerObservation{}
 		w.byNode[node] = v
 	}
+
 	v.Asked++
 	if err != nil || r.Rcode != dns.RcodeSuccess {
 		return
 	}
+
 	v.Answered++
 	if slices.ContainsFunc(r.Answer, w.namesEndpoint) {
 		v.Named, v.Without = at, time.Time{}
@@ -241,6 +257,7 @@ func (w *answerWatch) namesEndpoint(rr dns.RR) bool {
 	case *dns.CNAME:
 		name = v.Target
 	}
+
 	return slices.ContainsFunc(w.names, func(n string) bool {
 		return strings.EqualFold(strings.TrimSuffix(n, "."), strings.TrimSuffix(name, "."))
 	})
@@ -254,6 +271,7 @@ func dnsAddress(m policy.Member) string {
 		if err != nil {
 			continue
 		}
+
 		if ip, err := netip.ParseAddr(host); host == "" || (err == nil && ip.IsUnspecified()) {
 			if host, _, err = net.SplitHostPort(m.Cluster); err != nil {
 				continue
@@ -261,6 +279,7 @@ func dnsAddress(m policy.Member) string {
 		}
 		return net.JoinHostPort(host, port)
 	}
+
 	return ""
 }
 
@@ -269,6 +288,7 @@ func (p *answerProber) results() []observedReply {
 	p.mu.Lock()
 	count := slices.Clone(p.list)
 	p.mu.Unlock()
+
 	now := time.Now()
 	age := func(at time.Time) *time.Duration {
 		if at.IsZero() {
@@ -277,6 +297,7 @@ func (p *answerProber) results() []observedReply {
 		d := now.Sub(at)
 		return &d
 	}
+
 	var list []observedReply
 	for _, l := range count {
 		l.mu.Lock()
@@ -287,6 +308,7 @@ func (p *answerProber) results() []observedReply {
 		}
 		l.mu.Unlock()
 	}
+
 	return list
 }
 

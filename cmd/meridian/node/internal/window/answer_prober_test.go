@@ -21,20 +21,24 @@ func startNameserver(t *testing.T, answer func() string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	srv := &dns.Server{PacketConn: pc, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
 		text := answer()
 		if text == "" {
 			return
 		}
+
 		r := new(dns.Msg).SetReply(q)
 		rr, err := dns.NewRR(q.Question[0].Name + " 30 IN " + text)
 		if err != nil {
 			t.Error(err)
 			return
 		}
+
 		r.Answer = []dns.RR{rr}
 		_ = w.WriteMsg(r)
 	})}
+
 	go func() { _ = srv.ActivateAndServe() }()
 	t.Cleanup(func() { _ = srv.Shutdown() })
 	return pc.LocalAddr().String()
@@ -60,7 +64,10 @@ func TestAnswerProber(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- o.Run(ctx) }()
-	defer func() { cancel(); <-done }()
+	defer func() {
+		cancel()
+		<-done
+	}()
 
 	o.enqueue(&answerWatch{
 		AnswerObservation: policy.AnswerObservation{Service: "www.example.com", Endpoint: epA, Cause: policy.DepartureVerdict, By: "x", Decided: 7},

@@ -21,6 +21,7 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	if cause, by, decided, ok := promotionCause(was, is, endpoint); ok {
 		return cause, by, decided
 	}
+
 	var newest policy.Control
 	for id, c := range is.Controls.All {
 		if !c.Active() || c.Action == policy.ForceUp || c.CreatedAt < newest.CreatedAt {
@@ -29,16 +30,20 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 		if before, known := was.Controls.Get(id); known && before.Active() && before.KeptPercent() == c.KeptPercent() {
 			continue
 		}
+
 		t, err := policy.ParseTarget(c.Target)
 		if err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service)) {
 			newest = c
 		}
 	}
+
 	if newest.ID != "" {
 		return string(newest.Action), "control/" + newest.ID, max(newest.CreatedAt, newest.StartsAt)
 	}
+
 	before, _, _ := old.Effective(pool, name)
 	now, _, _ := next.Effective(pool, name)
+
 	// A node in island mode may have kept it as a last resort until the verdict arrived, or until its island verdicts on
 	// the other endpoints ended.
 	overdue := (old.DownInIslandMode(pool, name) || !old.SameIsland(next)) && is.Health(&o.Spec, e, nil).Status == policy.Down
@@ -51,6 +56,7 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 		}
 		return policy.DepartureVerdict, "", is.Clock
 	}
+
 	oldPool, _ := was.Pools.Get(pool)
 	oldService, _ := was.Services.Get(service)
 	if oldPool.Rev != o.Rev || oldService.Rev != svc.Rev {

@@ -37,6 +37,7 @@ func (svc *Service) LocalDepartures() []departureReply {
 		if e.predatesProcess(svc.Started) {
 			continue
 		}
+
 		d := departureReply{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
 			Left: now.Sub(e.leftAt), TTL: e.ttl, ToGo: e.until.Add(time.Duration(policy.WindowSlack)).Sub(now),
@@ -52,6 +53,7 @@ func (svc *Service) LocalDepartures() []departureReply {
 		}
 		list = append(list, d)
 	}
+
 	return list
 }
 
@@ -90,6 +92,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 			out.Missing = append(out.Missing, r.Node)
 			continue
 		}
+
 		out.Asked = append(out.Asked, r.Node)
 		for _, d := range r.Value {
 			j.add(r.Node, d, r.ReceivedAt)
@@ -98,6 +101,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 			out.Outside = append(out.Outside, t.atTime(outside[i].ReceivedAt))
 		}
 	}
+
 	out.Items = j.list()
 	return out
 }
@@ -111,6 +115,7 @@ func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 	if t.Decided == 0 {
 		key += "\n" + node // a local decision
 	}
+
 	d := m.byDecision[key]
 	if d == nil {
 		d = &policy.Departure{Service: t.Service, Endpoint: t.Endpoint, Cause: t.Cause, By: t.By, Index: t.Index}
@@ -119,15 +124,18 @@ func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 		}
 		m.byDecision[key] = d
 	}
+
 	n := policy.NodeDeparture{Node: node, Index: t.Index, PublishedAt: now.Add(-t.Left), MaxTTL: t.TTL, ClosesAt: now.Add(t.ToGo)}
 	if t.Last != nil {
 		n.LastAnswer = now.Add(-*t.Last)
 	}
+
 	if t.Applied != nil {
 		if at := now.Add(-*t.Applied); d.CommittedAt.IsZero() || at.Before(d.CommittedAt) {
 			d.CommittedAt = at
 		}
 	}
+
 	d.Index, d.MaxTTL = min(d.Index, t.Index), max(d.MaxTTL, t.TTL)
 	d.PublishedAt, d.ClosesAt, d.LastAnswer = timing.Later(d.PublishedAt, n.PublishedAt), timing.Later(d.ClosesAt, n.ClosesAt), timing.Later(d.LastAnswer, n.LastAnswer)
 	d.Nodes = append(d.Nodes, n)

@@ -29,6 +29,7 @@ func (r *Recorder) RecordSwap(l publish.Swap) {
 		}
 		r.Store.accountForRestart(r.Initial, served)
 	}
+
 	gone := r.Tracker.Record(l)
 	left := GroupByDecision(gone)
 	r.OnPublished(l.Next, l.UnusedAt, failovers(left))

@@ -104,10 +104,12 @@ func (st *Store) load() error {
 	if err != nil {
 		return err
 	}
+
 	r, err := decodeFile(data)
 	if err != nil {
 		return err
 	}
+
 	t, now := st.tracker, st.tracker.now()
 	boot, clock := st.clock()
 	since, shown := time.Duration(0), max(0, now.Sub(r.Wall)) // the file's age: a safe value for expiry, and a likely one for display
@@ -115,18 +117,21 @@ func (st *Store) load() error {
 		since = clock - r.Clock
 		shown = since
 	}
+
 	ago := func(age time.Duration) time.Time {
 		if age == 0 {
 			return time.Time{}
 		}
 		return now.Add(-age - shown)
 	}
+
 	for _, e := range r.Departed {
 		t.list = append(t.list, Departure{
 			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, index: e.Index, decided: e.Decided,
 			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), ttl: e.TTL, until: now.Add(e.ToGo - since), stillServed: e.Stays,
 		})
 	}
+
 	t.dropped = Departure{ttl: r.Dropped, until: now.Add(r.DroppedTo - since)}
 	st.loaded, st.reached = true, policy.Position{Epoch: r.Epoch, Index: r.Index}
 	return nil
@@ -150,6 +155,7 @@ func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snaps
 func (st *Store) Run(ctx context.Context) error {
 	pace := time.NewTicker(minSaveInterval)
 	defer pace.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -157,6 +163,7 @@ func (st *Store) Run(ctx context.Context) error {
 			return nil
 		case <-st.wake:
 		}
+
 		pace.Reset(max(minSaveInterval, time.Duration(st.save())*saveDelayPerByte))
 		select {
 		case <-ctx.Done():
@@ -180,6 +187,7 @@ func (st *Store) save() int {
 	if !st.failed {
 		st.log.Error("cannot save the TTL windows; they will start over after a restart", "file", st.path, "error", err)
 	}
+
 	st.failed = true
 	return len(data)
 }
@@ -187,24 +195,29 @@ func (st *Store) save() int {
 // contents returns the file's content and the tracker's change count.
 func (st *Store) contents() (r fileContents, entries int) {
 	t := st.tracker
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	now := t.now()
 	st.departed = slices.Grow(st.departed[:0], len(t.list))[:len(t.list)]
 	r = fileContents{Wall: now.Round(0), Epoch: t.at.Epoch, Index: t.at.Index, Departed: st.departed}
 	r.Boot, r.Clock = st.clock()
+
 	age := func(at time.Time) time.Duration {
 		if at.IsZero() {
 			return 0
 		}
 		return max(1, now.Sub(at))
 	}
+
 	for i, e := range t.list {
 		r.Departed[i] = fileEntry{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
 			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
 		}
 	}
+
 	if t.dropped.until.After(now) {
 		r.Dropped, r.DroppedTo = t.dropped.ttl, t.dropped.until.Sub(now)
 	}

@@ -24,10 +24,12 @@ func (w *trackerFixture) afterRestart(dir, boot string, took time.Duration, jour
 	r := newTrackerFixture(w.t)
 	r.now = w.now.Add(took)
 	k := r.newStore(dir, boot)
+
 	first, err := snapshot.Compile(nil, journal, snapshot.Local{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	k.accountForRestart(journal, first)
 	r.publish(journal)
 	return r
@@ -45,11 +47,13 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 		k.save()
 		return w, k, dir
 	}
+
 	t.Run("what the file has goes on", func(t *testing.T) {
 		w, k, dir := start(t)
 		w.publish(gone)
 		w.advance(5 * time.Second)
 		k.save()
+
 		r := w.afterRestart(dir, "boot-1", 10*time.Second, gone)
 		if left := r.timeLeft(epA); left != 15*time.Second {
 			t.Errorf("the window is open for %v, not 15 s", left)
@@ -58,6 +62,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 			t.Errorf("it lists %+v", l)
 		}
 	})
+
 	t.Run("after another boot nobody knows how long it took", func(t *testing.T) {
 		w, k, dir := start(t)
 		w.publish(gone)
@@ -66,6 +71,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 			t.Errorf("the window is open for %v, not 30 s from the start", left)
 		}
 	})
+
 	t.Run("killed between publication and file", func(t *testing.T) {
 		w, _, dir := start(t)
 		w.publish(gone) // the journal has it, but the file does not
@@ -74,6 +80,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 			t.Errorf("the window is open for %v, not the service's TTL from the start of the process", left)
 		}
 	})
+
 	t.Run("killed before the journal had it", func(t *testing.T) {
 		w, _, dir := start(t)
 		w.publish(gone)
@@ -81,11 +88,13 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 		if r.timeLeft(epA) != math.MaxInt64 {
 			t.Error("what the journal's state hands out is not answered")
 		}
+
 		r.publish(gone)
 		if left := r.timeLeft(epA); left != 30*time.Second {
 			t.Errorf("the window is open for %v", left)
 		}
 	})
+
 	for what, damage := range map[string]func(string) error{
 		"missing": os.Remove,
 		"cut off": func(p string) error { return os.Truncate(p, 20) },
@@ -105,6 +114,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 			if err := damage(dir + "/" + datadir.WindowFile); err != nil {
 				t.Fatal(err)
 			}
+
 			r := w.afterRestart(dir, "boot-1", time.Hour, gone)
 			if left := r.timeLeft(epA); left != 30*time.Second {
 				t.Errorf("the window is open for %v, not as long as it might be", left)
@@ -117,6 +127,7 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("a state that cannot be compiled", func(t *testing.T) {
 		r := newTrackerFixture(t)
 		r.newStore(t.TempDir(), "boot-1").accountForRestart(up, nil)

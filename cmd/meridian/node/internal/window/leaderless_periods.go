@@ -23,6 +23,7 @@ type leaderLog struct {
 func (l *leaderLog) record(hasLeader bool, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	last := len(l.periods) - 1
 	switch open := last >= 0 && l.periods[last].To.IsZero(); {
 	case open && !hasLeader:
@@ -65,9 +66,11 @@ func leaderlessPeriods(replies []rpc.Reply[leaderPeriodsReply]) (gaps []policy.P
 			hasLeader = append(hasLeader, p)
 		}
 	}
+
 	if len(hasLeader) == 0 {
 		return nil
 	}
+
 	slices.SortFunc(hasLeader, func(a, b policy.Period) int { return a.From.Compare(b.From) })
 	var until time.Time
 	for _, p := range hasLeader {
@@ -79,5 +82,6 @@ func leaderlessPeriods(replies []rpc.Reply[leaderPeriodsReply]) (gaps []policy.P
 		}
 		until = timing.Later(until, p.To)
 	}
+
 	return append(gaps, policy.Period{From: until})
 }

@@ -61,6 +61,7 @@ func (c *observationCell) within(q *policy.ResidualQuery) (count int, first, las
 		if s.count == 0 {
 			continue
 		}
+
 		second := c.start().Add(time.Duration(i) * time.Second)
 		from, to, n := second.Add(time.Duration(s.first)), second.Add(time.Duration(s.last)), int(s.count)
 		switch {
@@ -71,11 +72,13 @@ func (c *observationCell) within(q *policy.ResidualQuery) (count int, first, las
 		case !in(to):
 			to, n = from, 1
 		}
+
 		if count == 0 {
 			first = from
 		}
 		count, last = count+n, to
 	}
+
 	return count, first, last
 }
 
@@ -91,9 +94,11 @@ type observationStore struct {
 func (o *observationStore) add(batch []policy.Observation, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if o.cells == nil {
 		o.cells = map[observationKey]*list.Element{}
 	}
+
 	o.dropExpired(now)
 	for _, b := range batch {
 		slot := b.At.Truncate(timeSlot).Unix() / int64(timeSlot/time.Second)
@@ -124,36 +129,43 @@ func (o *observationStore) dropExpired(now time.Time) {
 func (o *observationStore) find(q policy.ResidualQuery) []policy.ResidualTraffic {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	o.dropExpired(time.Now())
 	found, named, used := map[observationKey]*policy.ResidualTraffic{}, map[string]bool{}, map[string]bool{}
 	for _, n := range q.Names {
 		named[n] = true
 	}
+
 	for _, n := range q.Services {
 		used[n] = true
 	}
+
 	for e := o.order.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*observationCell)
 		k := c.key
 		if !named[k.to] && (k.to != "" || !used[k.service]) {
 			continue
 		}
+
 		count, first, last := c.within(&q)
 		if count == 0 {
 			continue
 		}
+
 		k.slot = 0
 		r := found[k]
 		if r == nil {
 			r = &policy.ResidualTraffic{Client: k.client, To: cmp.Or(k.to, "service/"+k.service), Source: k.source, First: first}
 			found[k] = r
 		}
+
 		r.Count += count
 		r.Last = timing.Later(r.Last, last)
 		if first.Before(r.First) {
 			r.First = first
 		}
 	}
+
 	items := make([]policy.ResidualTraffic, 0, len(found))
 	for _, r := range found {
 		items = append(items, *r)
@@ -184,8 +196,10 @@ func (o *observationStore) sources(q policy.ResidualQuery) logSources {
 	for _, name := range q.Services {
 		used[name] = true
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for e := o.order.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*observationCell)
 		if named[c.key.to] || (c.key.to == "" && used[c.key.service]) {
@@ -198,5 +212,6 @@ func (o *observationStore) sources(q policy.ResidualQuery) logSources {
 			found.Current[c.key.source] = true
 		}
 	}
+
 	return found
 }

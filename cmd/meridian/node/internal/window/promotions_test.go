@@ -32,11 +32,13 @@ func TestPromotionAfterFollowingTheManager(t *testing.T) {
 			if gone := w.publish(s); len(gone) != 1 || gone[0].endpoint != epA {
 				t.Fatalf("following the manager removed %+v", gone)
 			}
+
 			w.advance(time.Second)
 			w.local = snapshot.Local{Generation: 2}
 			if reverted {
 				w.publish(s)
 			}
+
 			gone := w.publish(withPrimary(s, "b", 77))
 			if len(gone) != 1 || gone[0].endpoint != epA || gone[0].cause != policy.DeparturePromotion || gone[0].decided != 77 ||
 				gone[0].index != w.state.Index {

@@ -58,10 +58,12 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 			}
 		}
 	}
+
 	remote := q
 	if svc.Started.Unix() < q.Since { // loads are replicated, so this node has seen them all
 		remote.Loads = nil
 	}
+
 	var all []tail.Series
 	var missing []string
 	index := map[seriesKey]int{}
@@ -69,6 +71,7 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 		if r.Err != nil {
 			missing = append(missing, r.Node)
 		}
+
 		for _, s := range r.Value {
 			k := seriesKey{s.Name, s.Source, s.Load}
 			if i, ok := index[k]; ok {
@@ -78,6 +81,7 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 			}
 		}
 	}
+
 	for _, one := range list {
 		c := tail.Measure(one, all, time.Now().Unix())
 		if c != nil && c.Source == tail.Requests && c.Problem == "" && len(missing) > 0 {

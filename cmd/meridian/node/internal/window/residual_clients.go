@@ -37,6 +37,7 @@ func (svc *Residual) RegisterHandlers(port *peer.Port) {
 		}
 		return json.Marshal(svc.sources(q))
 	})
+
 	port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var q policy.ResidualQuery
 		if err := json.Unmarshal(body, &q); err != nil {
@@ -68,6 +69,7 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 			out.Missing = append(out.Missing, from.Node)
 			continue
 		}
+
 		for _, r := range from.Value {
 			k := observationKey{client: r.Client, to: r.To, source: r.Source}
 			have := sum[k]
@@ -75,6 +77,7 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 				sum[k] = &r
 				continue
 			}
+
 			have.Count += r.Count
 			have.Last = timing.Later(have.Last, r.Last)
 			if r.First.Before(have.First) {
@@ -82,6 +85,7 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 			}
 		}
 	}
+
 	snap := svc.Snapshot()
 	for _, r := range sum {
 		if snap != nil {
@@ -90,6 +94,7 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 		}
 		out.Items = append(out.Items, *r)
 	}
+
 	out.Items = sortResidual(out.Items)
 	out.Measured = len(out.Missing) == 0 && (len(out.Items) > 0 || svc.logsCover(ctx, q))
 	return out
@@ -106,6 +111,7 @@ func (svc *Residual) logsCover(ctx context.Context, q policy.ResidualQuery) bool
 		maps.Copy(naming, r.Value.Naming)
 		maps.Copy(current, r.Value.Current)
 	}
+
 	for source := range naming {
 		if !current[source] {
 			return false

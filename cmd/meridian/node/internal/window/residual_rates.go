@@ -44,6 +44,7 @@ func (r *rateStore) update(k seriesKey, change func(*tail.Series)) {
 		s = &tail.Series{Name: k.name, Source: k.source, Load: k.load}
 		r.series[k] = s
 	}
+
 	change(s)
 	s.Compact(r.samplesEach())
 }
@@ -67,9 +68,11 @@ func (r *rateStore) addObservations(batch []policy.Observation) {
 func (r *rateStore) addLoads(s *policy.State) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.loadsAt == nil {
 		r.loadsAt = map[string]int64{}
 	}
+
 	for target, l := range s.Loads.All {
 		if r.loadsAt[target] != l.At {
 			r.loadsAt[target] = l.At
@@ -84,6 +87,7 @@ func (r *rateStore) addLoads(s *policy.State) {
 func (r *rateStore) prune(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	oldest := now.Add(-time.Duration(policy.ObservationRetention))
 	for k, s := range r.series {
 		if s.End() < oldest.Unix() {
@@ -92,6 +96,7 @@ func (r *rateStore) prune(now time.Time) {
 			s.Compact(r.samplesEach())
 		}
 	}
+
 	for target, at := range r.loadsAt {
 		if at < oldest.UnixNano() {
 			delete(r.loadsAt, target)
@@ -110,6 +115,7 @@ type seriesQuery struct {
 func (r *rateStore) find(q seriesQuery) (found []tail.Series) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for k, s := range r.series {
 		if (k.load && !q.Loads[k.name]) || (!k.load && !q.Logs[k.name]) {
 			continue
@@ -120,6 +126,7 @@ func (r *rateStore) find(q seriesQuery) (found []tail.Series) {
 			found = append(found, part)
 		}
 	}
+
 	return found
 }
 
@@ -129,6 +136,7 @@ func (r *rateStore) addSources(found logSources, q policy.ResidualQuery) {
 	for _, name := range q.Names {
 		names[name] = true
 	}
+
 	for _, s := range r.find(seriesQuery{Logs: names}) {
 		found.Naming[s.Source] = true
 		if slices.ContainsFunc(s.Samples, func(one tail.Sample) bool {

@@ -79,6 +79,7 @@ func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, w
 	if !wait {
 		limit = noWaitTimeout
 	}
+
 	req := Request{list, wait}
 	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), limit, "window", req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
 	windows := make([]policy.Window, len(list))
@@ -92,6 +93,7 @@ func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, w
 		}
 		windows[k] = policy.MergeNodeWindows(q, nodes, time.Now())
 	}
+
 	return windows
 }
 
@@ -114,6 +116,7 @@ func nodeWindow(r *rpc.Reply[[]Reply], k, n int) (w policy.NodeWindow) {
 	default:
 		w = r.Value[k].atTime(r.ReceivedAt)
 	}
+
 	w.Node, w.ID = r.Node, r.ID
 	return w
 }
@@ -126,6 +129,7 @@ func (r *Reply) atTime(now time.Time) policy.NodeWindow {
 		}
 		return now.Add(-*age)
 	}
+
 	w := policy.NodeWindow{MaxTTL: r.TTL, StillServed: r.Served, AppliedAt: ago(r.Applied), LastAnswer: ago(r.Last)}
 	w.Reachable, w.PublishedAt, w.JournalledAt, w.Error = true, ago(r.Published), ago(r.Journalled), r.Error
 	if r.Out != nil {
@@ -144,6 +148,7 @@ func (svc *Service) LocalWindows(ctx context.Context, req Request) []Reply {
 		cancel()
 		ctx = done
 	}
+
 	list := make([]Reply, len(req.Queries))
 	for i, q := range req.Queries {
 		list[i] = svc.localWindow(ctx, q)
@@ -158,6 +163,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 	if p.PublishedAt.IsZero() {
 		return t
 	}
+
 	if !svc.Recorder.Tracker.AwaitIndex(ctx, q.Index) {
 		out := time.Since(p.PublishedAt)
 		t.Out = &out
@@ -167,6 +173,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		}
 		return t
 	}
+
 	endpoints := make(map[string]bool, len(q.Endpoints))
 	for _, e := range q.Endpoints {
 		endpoints[e] = true
@@ -174,6 +181,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 	for _, e := range svc.Recorder.Tracker.removedBy(q.By) {
 		endpoints[e] = true
 	}
+
 	in, view := serviceFilter(q.Services), svc.DNS.View() // the current view may be newer than the tracker
 	h := svc.Recorder.Tracker.cachedUntilExcept(view.Snapshot(), endpoints, q.Services, q.Index)
 	view.Snapshot().EachServing(endpoints, func(at int32, service, endpoint string, ttl uint32) {
@@ -187,6 +195,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 			}
 		})
 	})
+
 	t.TTL, t.Served = h.ttl, slices.Sorted(maps.Keys(h.served))
 	now := time.Now()
 	age := func(at time.Time) *time.Duration {
@@ -196,12 +205,14 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		d := now.Sub(at)
 		return &d
 	}
+
 	published, applied := p.PublishedAt, svc.Publisher.AppliedAt(q.Index)
 	if h.left.After(published) { // a planned or gradual drain takes effect after its change
 		published, applied = h.left, h.applied
 	} else if svc.Publisher.PredatesProcess(q.Index) && !h.left.IsZero() { // the previous process published it
 		published, applied = h.left, h.applied
 	}
+
 	t.Published, t.Journalled, t.Applied, t.Last = age(published), age(p.JournalledAt), age(applied), age(h.last)
 	if len(t.Served) == 0 {
 		closes := published // if nothing was ever served
@@ -227,8 +238,10 @@ func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []
 	sum := sha256.New() // the lists of names may be long
 	fmt.Fprint(sum, q.Index, "/", strings.Join(q.Services, ","), "/", strings.Join(q.Endpoints, ","), "/", strings.Join(q.By, ","))
 	key := string(sum.Sum(nil))
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	old, ok := c.byQuery[key]
 	if !ok {
 		if c.byQuery == nil {
@@ -239,6 +252,7 @@ func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []
 			c.order = c.order[1:]
 		}
 	}
+
 	nodes := slices.Clone(replies)
 	for i := range nodes {
 		for _, o := range old {
@@ -248,6 +262,7 @@ func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []
 			}
 		}
 	}
+
 	c.byQuery[key] = nodes
 	return nodes
 }
@@ -263,6 +278,7 @@ func (svc *Service) RegisterHandlers(port *peer.Port) {
 		defer cancel()
 		return json.Marshal(svc.LocalWindows(ctx, req))
 	})
+
 	port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(svc.LocalDepartures()) })
 	port.Handle("led", func(context.Context, string, []byte) ([]byte, error) {
 		return json.Marshal(svc.LocalLeaderPeriods())

@@ -68,10 +68,13 @@ func (t *tracker) NoteLeader(hasLeader bool) { t.leaders.record(hasLeader, time.
 // Record records the departures and lowered TTLs of a swap, and returns the departures.
 func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	now := t.now()
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.at, t.settled = l.Next.Position, l.Next
 	defer t.onChange()
+
 	close(t.advanced)
 	t.advanced = make(chan struct{})
 	left := l.UnusedAt
@@ -81,10 +84,12 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	if l.Old == nil {
 		return nil
 	}
+
 	gone = t.confirmPromotions(l.Old, l.Next, Departure{index: l.Next.Position.Index, applied: l.Applied, leftAt: left})
 	for _, e := range gone {
 		t.add(e, nil)
 	}
+
 	list := l.Next.DeparturesSince(l.Old)
 	before, space := t.longestCached(list), maxDepartures
 	for _, d := range list {
@@ -95,17 +100,20 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 		if !d.Stays {
 			e.cause, e.by, e.decided = departureCause(l.Old, l.Next, d.Services[0].ID, d.Endpoint)
 		}
+
 		early := !d.Stays && aheadOfPromotion(l.Next, d.Endpoint) && l.Next.WritersChanged(l.Old)
 		n := min(len(d.Services), space)
 		space -= n
 		if !d.Stays {
 			gone = slices.Grow(gone, n+1)
 		}
+
 		for _, svc := range d.Services[:n] {
 			e.service = svc.ID
 			if !d.Stays {
 				e.lastAnswer = l.LastAnswer(svc.At, d.Endpoint)
 			}
+
 			t.add(e, before)
 			if !d.Stays {
 				gone = append(gone, t.list[len(t.list)-1])
@@ -114,9 +122,11 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 				t.unconfirmed = append(t.unconfirmed, t.list[len(t.list)-1])
 			}
 		}
+
 		if n == len(d.Services) {
 			continue
 		}
+
 		e.service, e.lastAnswer = d.Services[n].ID, time.Time{}
 		if e.until.After(t.dropped.until) {
 			t.dropped = e
@@ -126,6 +136,7 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 			gone = append(gone, e)
 		}
 	}
+
 	t.prune(now)
 	return gone
 }
@@ -136,10 +147,12 @@ func (t *tracker) longestCached(departures []snapshot.Departure) map[[2]string]i
 	if len(departures) == 0 {
 		return nil
 	}
+
 	endpoints, by := map[string]bool{}, map[[2]string]int{}
 	for _, d := range departures {
 		endpoints[d.Endpoint] = true
 	}
+
 	for i := range t.entriesOf(endpoints) {
 		key := [2]string{t.list[i].service, t.list[i].endpoint}
 		if at, ok := by[key]; !ok || t.list[i].until.After(t.list[at].until) {
@@ -179,6 +192,7 @@ func (t *tracker) prune(now time.Time) {
 	if len(t.list) <= keepDepartures || (len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneInterval) {
 		return
 	}
+
 	t.pruned = now
 	old := len(t.list) - keepDepartures
 	kept := t.list[:0]
@@ -187,15 +201,18 @@ func (t *tracker) prune(now time.Time) {
 			kept = append(kept, e)
 		}
 	}
+
 	most := maxDepartures
 	if len(kept) > most {
 		most -= keepDepartures // so that the next changes need not prune again
 	}
+
 	for ; len(kept) > most; kept = kept[1:] {
 		if kept[0].until.After(t.dropped.until) {
 			t.dropped = kept[0]
 		}
 	}
+
 	t.list = t.list[:copy(t.list, kept)]
 	if cap(t.list) > 4*len(t.list) {
 		t.list = slices.Clone(t.list)
@@ -212,6 +229,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 			svc.EachServedEndpoint(func(endpoint string, _ uint32) { served[[2]string{svc.ID, endpoint}] = true })
 		}
 	}
+
 	for id, o := range s.Services.All {
 		ttl := uint32(o.Spec.TTLRange().Max)
 		for name := range s.PoolsOf(&o.Spec) {
@@ -219,6 +237,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 			if !ok {
 				continue
 			}
+
 			for i := range pool.Spec.Endpoints {
 				e := policy.EndpointID(name, pool.Spec.Endpoints[i].Name)
 				if !served[[2]string{id, e}] {
@@ -230,6 +249,7 @@ func (t *tracker) assumeAllServed(s *policy.State, now *snapshot.Snapshot) {
 			}
 		}
 	}
+
 	t.changes++
 	t.prune(at)
 }
@@ -248,6 +268,7 @@ type cacheStatus struct {
 func (t *tracker) AwaitIndex(ctx context.Context, index uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
+
 	for {
 		t.mu.Lock()
 		at, advanced := t.at.Index, t.advanced
@@ -255,6 +276,7 @@ func (t *tracker) AwaitIndex(ctx context.Context, index uint64) bool {
 		if at >= index {
 			return true
 		}
+
 		select {
 		case <-advanced:
 		case <-ctx.Done():
@@ -274,6 +296,7 @@ func (t *tracker) cachedUntil(endpoints map[string]bool, services []string, inde
 func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[string]bool, services []string, index uint64) (h cacheStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	now, of := t.now(), serviceFilter(services)
 	h.served = map[string]bool{}
 	if t.settled != nil && t.settled != seen {
@@ -284,12 +307,14 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[strin
 			}
 		})
 	}
+
 	first := map[[2]string]bool{}
 	for i := range t.entriesOf(endpoints) {
 		e := &t.list[i]
 		if !of(e.service) {
 			continue
 		}
+
 		// Skip windows that belong to earlier changes and have closed.
 		if e.index < index && !e.until.Add(time.Duration(policy.WindowSlack)).After(now) {
 			continue
@@ -297,10 +322,12 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[strin
 		if e.until.After(h.until) {
 			h.until = e.until
 		}
+
 		h.ttl = max(h.ttl, e.ttl)
 		if e.lastAnswer.After(h.last) {
 			h.last = e.lastAnswer
 		}
+
 		if pair := [2]string{e.service, e.endpoint}; !e.stillServed && e.index >= index && !first[pair] {
 			first[pair] = true
 			if e.leftAt.After(h.left) {
@@ -308,6 +335,7 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, endpoints map[strin
 			}
 		}
 	}
+
 	if d := &t.dropped; len(endpoints) > 0 && d.until.After(now) && d.until.After(h.until) {
 		h.until, h.ttl = d.until, max(h.ttl, d.ttl)
 	}
@@ -319,8 +347,10 @@ func (t *tracker) removedBy(controls []string) (endpoints []string) {
 	if len(controls) == 0 {
 		return nil
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	for i := range t.list {
 		if e := &t.list[i]; slices.Contains(controls, e.by) {
 			endpoints = append(endpoints, e.endpoint)
@@ -362,6 +392,7 @@ func (t *tracker) newestFirst(yield func(Departure) bool) {
 func (t *tracker) OpenWindows() metrics.Windows {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	closed := t.now().Add(-time.Duration(policy.WindowSlack))
 	w := metrics.Windows{
 		Services: map[string]time.Duration{}, Endpoints: map[string]time.Duration{}, Untracked: max(0, t.dropped.until.Sub(closed)),
@@ -373,5 +404,6 @@ func (t *tracker) OpenWindows() metrics.Windows {
 			w.Endpoints[e.endpoint] = max(w.Endpoints[e.endpoint], left)
 		}
 	}
+
 	return w
 }

@@ -51,15 +51,18 @@ func (w *trackerFixture) publish(s *policy.State) []Departure {
 	if w.state != nil && s.Index <= w.state.Index {
 		s = nodetest.AtIndex(s, w.state.Index+1)
 	}
+
 	next, err := snapshot.Compile(w.snap, s, w.local)
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	l := publish.Swap{Old: w.snap, Next: next, LastAnswers: func(_ int32, yield func(string, time.Time)) {
 		if !w.given.IsZero() {
 			yield(epA, w.given)
 		}
 	}}
+
 	w.snap, w.state = next, s
 	return w.tracker.Record(l)
 }
@@ -110,11 +113,13 @@ func TestDepartureIsCachedForItsTTL(t *testing.T) {
 	w.publish(s)
 	w.given = w.now
 	w.advance(10 * time.Second)
+
 	gone := w.publish(withDrain(s, "c11", epA))
 	if len(gone) != 1 || gone[0].endpoint != epA || gone[0].service != www || gone[0].cause != "drain" || gone[0].by != "control/c11" || gone[0].ttl != 30 ||
 		gone[0].index != 11 || gone[0].decided != s.Clock+5 || !gone[0].lastAnswer.Equal(w.given) {
 		t.Fatalf("what left is %+v", gone)
 	}
+
 	w.advance(29 * time.Second)
 	if left := w.timeLeft(epA); left != time.Second {
 		t.Errorf("the window is open for %v, not 1 s", left)
@@ -134,6 +139,7 @@ func TestDepartureCauses(t *testing.T) {
 	v, _ := down.Verdicts.Get("web/a@tcp")
 	v.Since = 77
 	down.Verdicts.Set("web/a@tcp", v)
+
 	for _, c := range []struct {
 		what    string
 		next    *policy.State
@@ -158,15 +164,18 @@ func TestEarlierLongerTTLStillCounts(t *testing.T) {
 	w := newTrackerFixture(t)
 	s := withTTL(allUp(), 300)
 	w.publish(s)
+
 	s = withTTL(s, 30)
 	if gone := w.publish(s); len(gone) != 0 {
 		t.Errorf("a lower TTL takes %v out", gone)
 	}
+
 	w.advance(100 * time.Second)
 	w.publish(withDrain(s, "c11", epA))
 	if left := w.timeLeft(epA); left != 200*time.Second {
 		t.Errorf("the window is open for %v, not the 200 s that the TTL before leaves", left)
 	}
+
 	w.advance(170 * time.Second)
 	if left := w.timeLeft(epA); left != 30*time.Second {
 		t.Errorf("the window is open for %v, not 30 s", left)
@@ -181,14 +190,17 @@ func TestEndpointServedAgainHasNoWindow(t *testing.T) {
 	w.publish(withDrain(s, "c11", epA))
 	w.advance(10 * time.Second)
 	w.publish(s)
+
 	if w.timeLeft(epA) != math.MaxInt64 {
 		t.Error("a window of what is answered is about to close")
 	}
+
 	w.advance(time.Hour)
 	w.publish(withDrain(s, "c13", epA))
 	if left := w.timeLeft(epA); left != 30*time.Second {
 		t.Errorf("the window is open for %v", left)
 	}
+
 	// With everything drained, the endpoints are still served (tier 3).
 	all := s.Clone()
 	all.Controls.Set("c14", policy.Control{ID: "c14", Target: "pool/web", Action: policy.Drain, CreatedAt: 9})
@@ -204,6 +216,7 @@ func TestTheTrackerIsBounded(t *testing.T) {
 	w.publish(s)
 	w.publish(withDrain(s, "c11", epA))
 	long := w.now.Add(30 * time.Second)
+
 	for i := range maxDepartures + 2*keepDepartures {
 		w.tracker.mu.Lock()
 		w.tracker.add(Departure{service: "other.example.com", endpoint: fmt.Sprint("endpoint/other/", i), leftAt: w.now, until: w.now.Add(20 * time.Second)}, nil)
@@ -214,6 +227,7 @@ func TestTheTrackerIsBounded(t *testing.T) {
 			w.tracker.mu.Unlock()
 		}
 	}
+
 	w.tracker.mu.Lock()
 	w.tracker.prune(w.now)
 	n := len(w.tracker.list)
@@ -247,6 +261,7 @@ func TestPropertyWindows(t *testing.T) {
 				}
 			}
 		}
+
 		w.publish(s)
 		fetch()
 		always := rapid.Bool().Draw(t, "always asked")
@@ -268,9 +283,11 @@ func TestPropertyWindows(t *testing.T) {
 			case 5:
 				w.advance(time.Duration(rapid.Int64Range(0, int64(90*time.Second)).Draw(t, "time")))
 			}
+
 			if always || rapid.Bool().Draw(t, "asked") {
 				fetch() // just before the change
 			}
+
 			w.publish(s)
 			for _, name := range names {
 				e := "endpoint/web/" + name
@@ -278,6 +295,7 @@ func TestPropertyWindows(t *testing.T) {
 				if h.served[e] {
 					continue
 				}
+
 				closes := h.until.Add(time.Duration(policy.WindowSlack))
 				if h.until.IsZero() {
 					closes = w.now
@@ -287,6 +305,7 @@ func TestPropertyWindows(t *testing.T) {
 				}
 			}
 		}
+
 		// The window is not padded: it matches the cache of a resolver that asked at the last moment.
 		fetch()
 		w.publish(withDrain(s, "c-last", epA))

@@ -52,12 +52,14 @@ func GroupByDecision(gone []Departure) (list []decisionGroup) {
 	}
 	endpoints, services := map[named]bool{}, map[named]bool{}
 	many := map[*snapshot.ServiceRef]int{} // one more than the group that each long list of services was last added to
+
 	add := func(seen map[named]bool, group int, name string, to *[]string) {
 		if key := (named{group, name}); !seen[key] {
 			seen[key] = true
 			*to = append(*to, name)
 		}
 	}
+
 	for _, e := range gone {
 		key := decision{e.cause, e.by}
 		i, ok := at[key]
@@ -70,16 +72,19 @@ func GroupByDecision(gone []Departure) (list []decisionGroup) {
 			}
 			list = append(list, g)
 		}
+
 		add(endpoints, i, e.endpoint, &list[i].query.Endpoints)
 		add(services, i, e.service, &list[i].query.Services)
 		if len(e.moreServices) == 0 || many[&e.moreServices[0]] == i+1 {
 			continue
 		}
+
 		many[&e.moreServices[0]] = i + 1
 		for _, o := range e.moreServices {
 			add(services, i, o.ID, &list[i].query.Services)
 		}
 	}
+
 	for i := range list {
 		slices.Sort(list[i].query.Endpoints)
 		slices.Sort(list[i].query.Services)
@@ -92,12 +97,14 @@ func (w *Watcher) follow(g decisionGroup) {
 	if g.cause == policy.DepartureIsland {
 		return // a local decision has no cluster-wide window
 	}
+
 	w.mu.Lock()
 	space := w.busy < maxWatches
 	if space {
 		w.busy++
 	}
 	w.mu.Unlock()
+
 	if space {
 		w.todo <- g // never blocks: the channel has space for every running watch
 	}
@@ -107,6 +114,7 @@ func (w *Watcher) follow(g decisionGroup) {
 func (w *Watcher) Run(ctx context.Context) error {
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -130,6 +138,7 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 		if ctx.Err() != nil || (len(v.StillServed) > 0 && !onlySecondariesServe(v)) {
 			return
 		}
+
 		pause := watchPoll
 		switch {
 		case onlySecondariesServe(v):
@@ -153,6 +162,7 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 				return
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return

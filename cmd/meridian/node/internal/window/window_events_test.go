@@ -54,15 +54,18 @@ func TestWindowEvents(t *testing.T) {
 			}, func(ev notification.Event) {
 				reply = append(reply, fmt.Sprint(time.Since(began), " ", ev.Data.(Event).State, " ", ev.Text))
 			})
+
 			ctx, cancel := context.WithCancel(t.Context())
 			done := make(chan error, 1)
 			go func() { done <- w.Run(ctx) }()
+
 			for _, g := range GroupByDecision([]Departure{
 				{service: www, endpoint: epB, cause: "drain", by: "control/c17", index: 17},
 				{service: www, endpoint: epA, cause: "drain", by: "control/c17", index: 17},
 			}) {
 				w.follow(g)
 			}
+
 			time.Sleep(10 * time.Minute) // fake time
 			cancel()
 			<-done
@@ -72,11 +75,13 @@ func TestWindowEvents(t *testing.T) {
 			if len(reply) != len(c.want) {
 				t.Fatalf("%s: emitted %q", c.what, reply)
 			}
+
 			for i := range reply {
 				if !strings.HasPrefix(reply[i], c.want[i]) {
 					t.Errorf("%s: emitted %q, not %q", c.what, reply[i], c.want[i])
 				}
 			}
+
 			if w.busy != 0 {
 				t.Errorf("%s: %d are still followed", c.what, w.busy)
 			}
