@@ -36,7 +36,10 @@ const (
 
 	// Drills wait for traffic to leave and report how it did, and servers have tokens to ask whether they are drained.
 	Tail = 12
+
+	// Level 13 has a name for each of its subjects.
+	FailureRates = 13 // verdicts on the share of failed probes, and the monitor setting maxFailureRate
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = Codes
+const Latest = FailureRates
