@@ -19,7 +19,9 @@ func TestCensusEstimatesQueriesWithoutAllocating(t *testing.T) {
 
 		samples, total := 0, 0.0
 		census.Drain(func(s CensusSample) {
-			if samples, total = samples+1, total+float64(s.Count); s.Service == "" || !s.Client.IsValid() {
+			samples++
+			total += float64(s.Count)
+			if s.Service == "" || !s.Client.IsValid() {
 				t.Fatalf("sampled %+v", s)
 			}
 		})
@@ -42,7 +44,8 @@ func BenchmarkCensus(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			ask := queryFunc(b, w, view, meteredService, dns.TypeA)
 			for i := 1; b.Loop(); i++ {
-				if ask(); i%200_000 == 0 {
+				ask()
+				if i%200_000 == 0 {
 					census.Drain(func(CensusSample) {})
 				}
 			}

@@ -83,9 +83,15 @@ func (t *Tap) put(w *worker, v *View, response []byte) {
 	}
 
 	r := &w.request
-	slot.At, slot.Client, slot.TCP, slot.TLS = time.Now(), r.Client, r.TCP, r.Encrypted
-	slot.Query, slot.QuerySize = slot.query[:copy(slot.query[:], r.Packet)], len(r.Packet)
-	slot.Response, slot.ResponseSize = slot.response[:copy(slot.response[:], response)], len(response)
+	slot.At = time.Now()
+	slot.Client = r.Client
+	slot.TCP = r.TCP
+	slot.TLS = r.Encrypted
+
+	slot.Query = slot.query[:copy(slot.query[:], r.Packet)]
+	slot.QuerySize = len(r.Packet)
+	slot.Response = slot.response[:copy(slot.response[:], response)]
+	slot.ResponseSize = len(response)
 
 	if picks := w.responder.Picks(); len(picks) > 0 {
 		slot.Snapshot, slot.Pick = v.Snapshot(), picks[len(picks)-1]

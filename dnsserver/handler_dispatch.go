@@ -93,7 +93,8 @@ func (w *worker) markForHandOff() {
 // handOffUDP passes the worker's last request to its handler in a new goroutine, which responds by calling write.
 func (w *worker) handOffUDP(write func(msg []byte) error) {
 	w.handoff.pending = false
-	s, r := w.server, &Request{Packet: slices.Clone(w.request.Packet), Client: w.request.Client, write: write}
+	s := w.server
+	r := &Request{Packet: slices.Clone(w.request.Packet), Client: w.request.Client, write: write}
 	s.handoff.udpInFlight.Add(1)
 	s.handoff.running.Go(func() {
 		defer s.handoff.udpInFlight.Add(-1)

@@ -45,7 +45,9 @@ func (s *Server) runPresigner(ctx context.Context) {
 // runOnce signs the likely RRsets that are new in the current view. Once per sweep period it also renews signatures
 // before they are due.
 func (p *presigner) runOnce(ctx context.Context) {
-	view, cache, now := p.server.View(), p.server.signing.cache, p.server.SigningTime().Unix()
+	view := p.server.View()
+	cache := p.server.signing.cache
+	now := p.server.SigningTime().Unix()
 	if view == nil {
 		return
 	}

@@ -50,9 +50,12 @@ func queryFunc(t testing.TB, w *worker, v *View, name string, typ uint16) func()
 }
 
 func TestServiceCountsMatchTheAnswers(t *testing.T) {
-	w, single, double := newTestWorker(t, RateLimit{}), meteredView(t, 1), meteredView(t, 2)
+	w := newTestWorker(t, RateLimit{})
+	single := meteredView(t, 1)
+	double := meteredView(t, 2)
 	w.server.CountServices(single.Snapshot(), []int32{0})
-	want, regions := map[string]uint64{}, map[string]string{"192.0.2.1": "us", "192.0.2.2": "eu"}
+	want := map[string]uint64{}
+	regions := map[string]string{"192.0.2.1": "us", "192.0.2.2": "eu"}
 	for _, view := range []*View{single, double, single} { // queries see each view before the meter does
 		for range 20 {
 			for _, name := range []string{meteredService, "alias.example.test"} {

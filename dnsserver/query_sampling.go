@@ -56,7 +56,8 @@ func (s *Server) SetSampling(every int) {
 // sample stores every n-th query and its response in the sample buffer.
 func (w *worker) sample(packet, response []byte, client netip.Addr) {
 	buf := w.samples
-	if w.sampleCounter++; w.sampleCounter%buf.every != 0 {
+	w.sampleCounter++
+	if w.sampleCounter%buf.every != 0 {
 		return
 	}
 
@@ -67,7 +68,8 @@ func (w *worker) sample(packet, response []byte, client netip.Addr) {
 	}
 
 	slot.at, slot.client = w.now, client
-	slot.queryLen, slot.responseLen = copy(slot.queryData[:], packet), copy(slot.responseData[:], response)
+	slot.queryLen = copy(slot.queryData[:], packet)
+	slot.responseLen = copy(slot.responseData[:], response)
 	slot.state.Store(slotFull)
 }
 

@@ -43,7 +43,9 @@ func (s *Server) newWorker(transport transport) *worker {
 	if transport == udp && s.limiter != nil {
 		w.limiter = s.limiter.NewTokenCache()
 	}
-	if w.request.Budget = s.signing.tcpBudget; transport == udp {
+
+	w.request.Budget = s.signing.tcpBudget
+	if transport == udp {
 		w.request.Budget = limit.NewBudget(s.config.Signing.CPUPercent)
 	}
 
@@ -68,7 +70,9 @@ func (w *worker) refresh() {
 	w.silent = w.server.silent.Load()
 	w.handoff.enabled = w.server.handoff.enabled.Load()
 	w.samples = w.server.samples.Load()
-	w.meter, w.tap, w.census = w.server.meter.Load(), w.server.tap.Load(), w.server.census.Load()
+	w.meter = w.server.meter.Load()
+	w.tap = w.server.tap.Load()
+	w.census = w.server.census.Load()
 }
 
 // respond appends the response to a query to dst, after applying rate limits, and counts it. It returns dst unchanged
@@ -87,8 +91,12 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 		return dst
 	}
 
-	w.request.Packet, w.request.Client, w.request.Rand = packet, client, w.random.Uint64()
-	w.request.Trusted, w.request.Waited, w.waited = w.server.isExempt(client), w.waited, false
+	w.request.Packet = packet
+	w.request.Client = client
+	w.request.Rand = w.random.Uint64()
+	w.request.Trusted = w.server.isExempt(client)
+	w.request.Waited = w.waited
+	w.waited = false
 	out = w.responder.Respond(v, dst, &w.request)
 
 	if w.handoff.enabled && w.responder.NeedsHandOff() {

@@ -164,7 +164,8 @@ func TestSpoofedFloodIsRateLimited(t *testing.T) {
 				t.Errorf("%d responses to %d queries; %d bytes for %d: %.2f", responses, n, out, in, float64(out)/float64(in))
 			}
 
-			dropped, slipped := s.metric(t, "meridian_dns_dropped_total", "limit"), s.metric(t, "meridian_dns_slipped_total", "")
+			dropped := s.metric(t, "meridian_dns_dropped_total", "limit")
+			slipped := s.metric(t, "meridian_dns_slipped_total", "")
 			if int(dropped) != n-responses || slipped < dropped-2 || slipped > dropped+2 {
 				t.Errorf("%v dropped and %v slipped are counted", dropped, slipped)
 			}
@@ -228,7 +229,8 @@ func newTestWorker(t testing.TB, r RateLimit) *worker {
 
 // S-03: queries for random subdomains from random networks do not grow the heap.
 func TestRandomNamesDoNotGrowHeap(t *testing.T) {
-	w, view := newTestWorker(t, RateLimit{}), viewAt(t, exampleZone+"*.wild IN A 192.0.2.1\n", 1)
+	w := newTestWorker(t, RateLimit{})
+	view := viewAt(t, exampleZone+"*.wild IN A 192.0.2.1\n", 1)
 	buf := make([]byte, 0, 4096)
 	packet, err := query("r00000000.example.test", dns.TypeA).Pack()
 	if err != nil {

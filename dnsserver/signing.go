@@ -113,7 +113,8 @@ func (w *worker) limitSignedBytes(dst, out []byte) []byte {
 // wait.
 func (w *worker) noteObstacle(o answer.Obstacle) (waits bool) {
 	w.server.signing.obstacles[o].Add(1)
-	if w.mustWait = w.request.TCP && o != answer.NoKey; w.mustWait {
+	w.mustWait = w.request.TCP && o != answer.NoKey
+	if w.mustWait {
 		w.tally.queries-- // it is counted when it is answered
 	}
 	return w.mustWait
@@ -126,7 +127,8 @@ const signingPollInterval = 20 * time.Millisecond
 // awaitSigning sends the pending responses, leaves the view, and waits until the last query can be signed. It reports
 // whether the connection stays open.
 func (c *tcpConn) awaitSigning(w *tcpWorker) bool {
-	if w.mustWait = false; !c.flush(w) {
+	w.mustWait = false
+	if !c.flush(w) {
 		return false
 	}
 	c.server.views.leave(c.slot)
@@ -145,7 +147,8 @@ func (w *worker) awaitRetry() bool {
 	}
 
 	for ; wait > 0; wait -= signingPollInterval {
-		if time.Sleep(min(wait, signingPollInterval)); w.server.closing.Load() {
+		time.Sleep(min(wait, signingPollInterval))
+		if w.server.closing.Load() {
 			return false
 		}
 	}

@@ -68,7 +68,9 @@ func TestSignedResponsesAreLimitedByBytes(t *testing.T) {
 	if s.queryFrom(t, "udp", "127.0.1.1", q).Truncated {
 		t.Error("another network is limited")
 	}
-	if q.IsEdns0().SetDo(false); !s.queryFrom(t, "udp", "127.0.2.1", q).Truncated {
+
+	q.IsEdns0().SetDo(false)
+	if !s.queryFrom(t, "udp", "127.0.2.1", q).Truncated {
 		t.Error("the factor does not hold without DO")
 	}
 }
@@ -80,7 +82,9 @@ func TestTCPWaitsForTheSigningBudget(t *testing.T) {
 		for s.signing.tcpBudget.Debt(s.now()) < 200*time.Millisecond {
 			s.signing.tcpBudget.Spend(10*time.Millisecond, s.now())
 		}
-		if label += "x"; len(s.querySigned(t, "tcp", label).Ns) != 4 {
+
+		label += "x"
+		if len(s.querySigned(t, "tcp", label).Ns) != 4 {
 			t.Fatal("the response is not whole")
 		}
 		return s.metric(t, "meridian_dnssec_signing_deferred_total", "budget") > 0

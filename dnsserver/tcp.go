@@ -143,7 +143,9 @@ func (t *tcpConns) evictionCandidate() (oldest *tcpConn) {
 		if oldest == nil || c.lastActive.Load() < oldest.lastActive.Load() {
 			oldest = c
 		}
-		if n++; n == evictionSampleSize {
+
+		n++
+		if n == evictionSampleSize {
 			break
 		}
 	}
@@ -159,7 +161,8 @@ func (t *tcpConns) remove(c *tcpConn) {
 	}
 	delete(t.open, c)
 	c.server.metrics.conns[c.transport].open.Add(-1)
-	if t.clients[c.client]--; t.clients[c.client] == 0 {
+	t.clients[c.client]--
+	if t.clients[c.client] == 0 {
 		delete(t.clients, c.client)
 	}
 }
@@ -359,7 +362,8 @@ func (s *Server) getTCPWorker(t transport) *tcpWorker {
 // putTCPWorker adds w's tally to the metrics and returns w to the pool, unless its buffer has grown large.
 func (s *Server) putTCPWorker(w *tcpWorker, t transport) {
 	s.metrics.streams[t].drain(&w.tally)
-	if w.out = w.out[:0]; cap(w.out) <= maxPooledBuffer {
+	w.out = w.out[:0]
+	if cap(w.out) <= maxPooledBuffer {
 		s.tcp.workers.Put(w)
 	}
 }

@@ -66,7 +66,8 @@ func raisePriority() *threadPriority {
 	current.Runtime = uint64(workerSlice)
 	p.normal, p.raised = *current, *current
 	p.raised.Nice = max(-20, current.Nice-niceSteps)
-	if p.allowed = unix.SchedSetAttr(0, &p.raised, 0) == nil; !p.allowed {
+	p.allowed = unix.SchedSetAttr(0, &p.raised, 0) == nil
+	if !p.allowed {
 		_ = unix.SchedSetAttr(0, &p.normal, 0) // the worker also runs without the short slice
 	}
 	return p
@@ -75,7 +76,8 @@ func raisePriority() *threadPriority {
 // adjust lowers the thread's priority when a flood begins and raises it when the flood ends. Call it after each batch.
 // backlogged reports whether the batch was full; now is in nanoseconds.
 func (p *threadPriority) adjust(backlogged bool, now int64) {
-	if passed := now - p.last; p.backlogged && backlogged {
+	passed := now - p.last
+	if p.backlogged && backlogged {
 		p.backlogTime = min(p.backlogTime+passed, int64(floodAfter))
 	} else {
 		p.backlogTime = max(p.backlogTime-passed/recoveryFactor, 0)
@@ -87,8 +89,9 @@ func (p *threadPriority) adjust(backlogged bool, now int64) {
 		return
 	}
 
+	p.flooded = flooded
 	next := &p.raised
-	if p.flooded = flooded; flooded {
+	if flooded {
 		next = &p.normal
 	}
 	_ = unix.SchedSetAttr(0, next, 0) // it was allowed before

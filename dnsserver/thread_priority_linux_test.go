@@ -45,7 +45,8 @@ func TestAWorkerHasPriorityExceptInAFlood(t *testing.T) {
 		{floodAfter / 2, true, usual},
 	} {
 		now += int64(step.after)
-		if p.adjust(step.behind, now); nice() != step.want {
+		p.adjust(step.behind, now)
+		if nice() != step.want {
 			t.Errorf("step %d: nice is %d, want %d", i, nice(), step.want)
 		}
 	}

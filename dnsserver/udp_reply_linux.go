@@ -11,7 +11,9 @@ import (
 // sent to.
 func (w *udpWorker) replyFunc(i int) func(msg []byte) error {
 	in := &w.buffers.in[i].header
-	fd, to, toLen := w.socket.fd, w.buffers.from[i], in.Namelen
+	fd := w.socket.fd
+	to := w.buffers.from[i]
+	toLen := in.Namelen
 	control := bytes.Clone(w.buffers.control[i][:in.Controllen])
 	setReplySource(control)
 

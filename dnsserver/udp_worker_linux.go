@@ -310,5 +310,8 @@ func (w *udpWorker) retryTruncated() {
 	counted := w.tally // the query is already counted
 	w.queued = j
 	w.queueResponse(w.buffers.queryIndex[j], wire.MinUDP)
-	w.queued, w.buffers.truncated[j], w.tally = end, true, counted
+
+	w.queued = end
+	w.buffers.truncated[j] = true
+	w.tally = counted
 }

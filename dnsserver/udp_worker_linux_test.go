@@ -95,7 +95,8 @@ func TestResponseOverPathMTUIsTruncated(t *testing.T) {
 		client, skip = net.DialUDP("udp6", nil, sockets.UDP[0].LocalAddr().(*net.UDPAddr))
 	}()
 
-	if <-done; skip != nil {
+	<-done
+	if skip != nil {
 		t.Skipf("needs a network namespace with IPv6: %v", skip)
 	}
 
@@ -192,7 +193,8 @@ func TestWildcardListenerRepliesFromQueriedAddressIPv6(t *testing.T) {
 		client, skip = net.ListenUDP("udp6", nil) // unconnected, to accept packets from any address
 	}()
 
-	if <-done; skip != nil {
+	<-done
+	if skip != nil {
 		t.Skipf("needs a network namespace with IPv6: %v", skip)
 	}
 

@@ -104,7 +104,9 @@ func (s *Server) serveUDP(socket *UDPSocket) {
 
 // serveUDPWorker answers queries from conn, one at a time, until the server shuts down.
 func (s *Server) serveUDPWorker(conn packetConn) {
-	w, slot, counters := s.newWorker(udp), s.views.register(), s.metrics.newUDPCounters()
+	w := s.newWorker(udp)
+	slot := s.views.register()
+	counters := s.metrics.newUDPCounters()
 	defer s.views.unregister(slot)
 
 	query, buffer := make([]byte, maxQuery), make([]byte, 0, wire.Slack+1536)

@@ -65,7 +65,8 @@ func (vs *viewTracker) publish(v *View) (<-chan struct{}, bool) {
 	}
 
 	d := drainWaiter{before: v.Position(), left: make(chan struct{})}
-	if vs.waiters = append(vs.waiters, d); len(vs.waiters) == 1 {
+	vs.waiters = append(vs.waiters, d)
+	if len(vs.waiters) == 1 {
 		vs.draining.Store(true) // set before reading the slots; workers clear their slot before reading this
 		if !vs.releaseWaiters() {
 			go vs.watchDrain()

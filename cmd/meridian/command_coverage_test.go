@@ -26,7 +26,8 @@ func scriptedCommands(t *testing.T) (commands []string) {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(string(a.Comment)) {
-			if line = strings.TrimSpace(line); strings.HasPrefix(line, "meridian ") {
+			line = strings.TrimSpace(line)
+			if strings.HasPrefix(line, "meridian ") {
 				commands = append(commands, line)
 			}
 		}

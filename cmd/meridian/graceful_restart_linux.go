@@ -45,11 +45,14 @@ func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 		return nil, fmt.Errorf("cannot create a socket pair for the new process: %w", err)
 	}
 
-	ours, theirs := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
+	ours := os.NewFile(uintptr(pair[0]), "successor")
+	theirs := os.NewFile(uintptr(pair[1]), "predecessor")
 	defer theirs.Close()
 
 	cmd := exec.Command(program, os.Args[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.ExtraFiles = append(sockets, theirs)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", predecessorEnv, firstInheritedFD+len(sockets)))
 

@@ -22,7 +22,8 @@ func availableMemory(root fs.FS) int64 {
 		limits = append(limits, readNumber(root, path.Join(dir, "memory.stat"), "hierarchical_memory_limit ")) // v1, also of hidden ancestors
 	}
 
-	if limits = slices.DeleteFunc(limits, func(n int64) bool { return n <= 0 }); len(limits) == 0 {
+	limits = slices.DeleteFunc(limits, func(n int64) bool { return n <= 0 })
+	if len(limits) == 0 {
 		return 0
 	}
 	return slices.Min(limits)
@@ -57,7 +58,8 @@ func memoryCgroups(root fs.FS) (dirs []string) {
 		}
 
 		for dir := path.Clean("/" + below); ; dir = path.Dir(dir) {
-			if dirs = append(dirs, path.Join(at, dir)); dir == "/" {
+			dirs = append(dirs, path.Join(at, dir))
+			if dir == "/" {
 				break
 			}
 		}

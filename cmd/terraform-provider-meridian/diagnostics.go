@@ -55,7 +55,11 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 	for _, p := range problems {
 		if attribute, at := r.Shape.Locate(p.Pointer); attribute != "" {
 			add(attribute, at+": "+p.Message+advice)
-		} else if general = cmp.Or(general, err.Error()); !strings.Contains(general, p.Message) {
+			continue
+		}
+
+		general = cmp.Or(general, err.Error())
+		if !strings.Contains(general, p.Message) {
 			general += "\n" + p.Message
 		}
 	}

@@ -61,7 +61,8 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 		if !w.deletes() {
 			var e policy.Endpoint
 			object := maps.Clone(w.object)
-			if delete(object, "pool"); tfconfig.Decode(object, &e) != nil {
+			delete(object, "pool")
+			if tfconfig.Decode(object, &e) != nil {
 				return nil
 			}
 			pool.Spec.Endpoints = append(pool.Spec.Endpoints, e)

@@ -125,7 +125,8 @@ func (r *managedResource) claims(w *write) bool {
 // planWrite completes w.planned for a creation or an update, and returns the attributes that force a replacement.
 func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 	id := r.ID(w.object)
-	if w.planned.setText("id", id); id == "" {
+	w.planned.setText("id", id)
+	if id == "" {
 		w.planned.setUnknown("id")
 	}
 
@@ -145,7 +146,8 @@ func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 	}
 
 	if _, owned := w.planned["owner"]; owned && (w.creates() || w.changesAnything() || r.claims(w)) {
-		if w.planned.setText("owner", r.owner()); r.session.Client == nil {
+		w.planned.setText("owner", r.owner())
+		if r.session.Client == nil {
 			w.planned.setUnknown("owner")
 		}
 	}

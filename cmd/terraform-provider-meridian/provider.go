@@ -102,7 +102,8 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 		fail("addresses", `There is no address. Set MERIDIAN_ADDR, or list the nodes in the provider block: addresses = ["https://ns1.example.com:8080"].`)
 	}
 	for _, a := range addresses {
-		if a = strings.TrimSpace(a); !strings.Contains(a, "://") && !strings.HasPrefix(a, "unix:") {
+		a = strings.TrimSpace(a)
+		if !strings.Contains(a, "://") && !strings.HasPrefix(a, "unix:") {
 			a = "http://" + a
 		}
 		u, err := url.Parse(strings.TrimSuffix(strings.TrimSuffix(a, "/"), apiPath))
@@ -126,7 +127,9 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 		fail("timeout", "The timeout must be a positive duration, such as 30s or 5m.")
 	}
 	t.client, t.timeout = newHTTPClient(secure), time.Duration(timeout)
-	s.owner, s.claim, s.timeout = owner, in.flag("claim_imported"), t.timeout
+	s.owner = owner
+	s.claim = in.flag("claim_imported")
+	s.timeout = t.timeout
 	s.Client = &api.Client{Server: "http://node" + apiPath + "/", Client: t} // the transport substitutes a node
 }
 

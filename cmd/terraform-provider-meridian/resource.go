@@ -127,7 +127,8 @@ func (r *managedResource) ValidateConfig(_ context.Context, req resource.Validat
 
 func (r *managedResource) ImportState(ctx context.Context, req resource.ImportStateRequest, res *resource.ImportStateResponse) {
 	id, err := r.ParseID(req.ID)
-	if r.report(&res.Diagnostics, diag.SeverityError, "Cannot import the "+r.Text, err); err == nil {
+	r.report(&res.Diagnostics, diag.SeverityError, "Cannot import the "+r.Text, err)
+	if err == nil {
 		res.Diagnostics.Append(res.State.SetAttribute(ctx, path.Root("id"), id)...)
 	}
 }
@@ -208,7 +209,9 @@ func lastOwner(ctx context.Context, private privateState) (owner string) {
 func (r *managedResource) apply(ctx context.Context, verb string, w *write, private privateState, diags *diag.Diagnostics) bool {
 	var err error
 	w.object, err = r.objectOf(w.planned)
-	if w.id, w.lastOwner = w.prior.text("id"), lastOwner(ctx, private); w.creates() {
+	w.id = w.prior.text("id")
+	w.lastOwner = lastOwner(ctx, private)
+	if w.creates() {
 		w.id = r.ID(w.object)
 	}
 

@@ -64,7 +64,8 @@ func (tokenStore) read(ctx context.Context, s *session, id string, state attribu
 
 func setTokenStatus(a attributes, id string, expires time.Time) {
 	a.setText("token_id", id)
-	if a.setText("expires_at", ""); !expires.IsZero() {
+	a.setText("expires_at", "")
+	if !expires.IsZero() {
 		a.setText("expires_at", expires.UTC().Format(time.RFC3339))
 	}
 }

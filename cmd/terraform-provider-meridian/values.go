@@ -57,7 +57,8 @@ func (a attributes) flag(name string) bool { return plain(a[name]) == true }
 
 // setText sets a string attribute. An empty string is stored as null.
 func (a attributes) setText(name, text string) {
-	if a[name] = tftypes.NewValue(tftypes.String, nil); text != "" {
+	a[name] = tftypes.NewValue(tftypes.String, nil)
+	if text != "" {
 		a[name] = tftypes.NewValue(tftypes.String, text)
 	}
 }
@@ -121,7 +122,8 @@ func typed(t tftypes.Type, v any) tftypes.Value {
 			list.ElementType = tftypes.DynamicPseudoType
 		}
 
-		items, tuple := make([]tftypes.Value, len(v)), tftypes.Tuple{ElementTypes: make([]tftypes.Type, len(v))}
+		items := make([]tftypes.Value, len(v))
+		tuple := tftypes.Tuple{ElementTypes: make([]tftypes.Type, len(v))}
 		for i := range v {
 			items[i] = typed(list.ElementType, v[i])
 			tuple.ElementTypes[i] = items[i].Type()
@@ -137,7 +139,8 @@ func typed(t tftypes.Type, v any) tftypes.Value {
 			m.ElementType = tftypes.DynamicPseudoType
 		}
 
-		members, object := map[string]tftypes.Value{}, tftypes.Object{AttributeTypes: map[string]tftypes.Type{}}
+		members := map[string]tftypes.Value{}
+		object := tftypes.Object{AttributeTypes: map[string]tftypes.Type{}}
 		for name := range v {
 			members[name] = typed(m.ElementType, v[name])
 			object.AttributeTypes[name] = members[name].Type()

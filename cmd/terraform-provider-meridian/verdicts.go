@@ -94,7 +94,8 @@ func (s *session) addSteered(ctx context.Context, o tfconfig.Object, found map[o
 			return
 		}
 
-		if found[objectKey{key, name}] = true; key == "template" {
+		found[objectKey{key, name}] = true
+		if key == "template" {
 			var template tfconfig.Owned
 			if template, _, err = (objectChanges{tfconfig.Find(key).Kind}).fetch(ctx, s, name); err == nil {
 				err = s.addSteered(ctx, template.Object, found)

@@ -147,7 +147,9 @@ func (r *release) tar(files fileSet) ([]byte, error) {
 		h := tar.Header{Name: name, Size: int64(len(all[name])), Mode: 0o644, ModTime: r.date}
 		switch {
 		case name == imageData:
-			h.Mode, h.Uid, h.Gid = 0o700, imageUser, imageUser
+			h.Mode = 0o700
+			h.Uid = imageUser
+			h.Gid = imageUser
 		case name == "tmp/":
 			h.Mode = 0o1777
 		case name == imageBinary || strings.HasSuffix(name, "/"):

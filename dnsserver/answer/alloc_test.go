@@ -80,7 +80,9 @@ func checkNoAllocation(t *testing.T, v *View, list []hotQuery) {
 	q := question("www.example.test", dns.TypeA)
 	chaos := question("version.bind", dns.TypeTXT)
 	chaos[len(chaos)-1] = 3
-	r.Chaos.Version, r.NSID, r.Amplification = "Meridian", []byte("ns1"), 4
+	r.Chaos.Version = "Meridian"
+	r.NSID = []byte("ns1")
+	r.Amplification = 4
 
 	for what, packet := range map[string][]byte{
 		"client's cookie": message(0, 1, 0, 0, 1, q, opt(0, 0, cookieOption(client))),

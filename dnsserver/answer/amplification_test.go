@@ -75,7 +75,10 @@ func TestAmplification(t *testing.T) {
 		{"ECS", opt(0, 0, "0008 0007 0001 18 00 5b0a00")},
 	}
 
-	worst, worstAt, worstBare, truncated := 0.0, "", 0.0, 0
+	worst := 0.0
+	worstAt := ""
+	worstBare := 0.0
+	truncated := 0
 	for _, name := range []string{"example.test", "fat.example.test", "fat2.example.test", "web.example.test", "www.example.test", "none.example.test", "x.cut.example.test", "x.fatcut.example.test", "example.org", "."} {
 		for typ := range 300 {
 			in, out := 0, 0
@@ -146,7 +149,10 @@ func TestOrdinaryAnswersAreNotTruncated(t *testing.T) {
 				r := newResponder()
 				r.Amplification = 4
 				req := free.req
-				req.Packet, req.Client, req.Keys, req.Now = packet, resolver, keys, now
+				req.Packet = packet
+				req.Client = resolver
+				req.Keys = keys
+				req.Now = now
 				r.Respond(v, nil, &req)
 
 				whole := c.whole || free.what == "TCP"

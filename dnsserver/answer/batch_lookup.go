@@ -51,7 +51,8 @@ type steeredQuery struct {
 func (b *Batch) Add(v *View, i int, packet []byte) {
 	asked := &b.Asked[i]
 	asked.parse(packet)
-	if v.names.table.prefetch(asked.hash); v.names.overflow != nil {
+	v.names.table.prefetch(asked.hash)
+	if v.names.overflow != nil {
 		v.names.overflow.prefetch(asked.hash)
 	}
 }
@@ -97,7 +98,10 @@ func (a *BatchQuery) findEntry(names *nameIndex, likely *nameEntry) bool {
 	if likely != nil && (likely.owner == nil || !likely.hasName(a.name.suffix(0), names)) {
 		likely = names.find(a.name.suffix(0), a.hash)
 	}
-	if a.entry, a.depth = likely, a.name.labels; likely == nil {
+
+	a.entry = likely
+	a.depth = a.name.labels
+	if likely == nil {
 		a.entry, a.depth = names.closestAncestor(&a.name)
 	}
 	return likely != nil
@@ -132,7 +136,8 @@ func decideAll(v *View, list []steeredQuery) {
 			continue
 		}
 		s.decision = s.service.Decide(&s.client)
-		if s.query.steered = s; s.decision.Set >= 0 {
+		s.query.steered = s
+		if s.decision.Set >= 0 {
 			s.usage = &s.packed.usage[s.decision.Set]
 			prefetch.Line(s.usage)
 		}
@@ -166,7 +171,8 @@ func (b *Batch) PrefetchSignatures(i int, cache *sigcache.Cache) {
 // in memory.
 func (b *Batch) Release(n int) {
 	for i := range n {
-		if b.Asked[i].entry = nil; b.Asked[i].subject != nil {
+		b.Asked[i].entry = nil
+		if b.Asked[i].subject != nil {
 			b.subjects[i].ReleaseKeys()
 		}
 	}

@@ -19,9 +19,16 @@ func (r *Responder) identifyClient() {
 
 // fillClientQuery sets the client fields of a from an ECS option, the resolver's address and a random number.
 func fillClientQuery(a *snapshot.Query, s *wire.Subnet, resolver netip.Addr, rand uint64) {
-	a.Client, a.Bits, a.Rand, a.Told, a.Resolver = resolver, resolver.BitLen(), rand, false, resolver
+	a.Client = resolver
+	a.Bits = resolver.BitLen()
+	a.Rand = rand
+	a.Told = false
+	a.Resolver = resolver
+
 	if s.Present && s.Source > 0 {
-		a.Client, a.Bits, a.Told = s.Addr, int(s.Source), true
+		a.Client = s.Addr
+		a.Bits = int(s.Source)
+		a.Told = true
 	}
 }
 

@@ -22,7 +22,9 @@ func parseSubnetReference(data []byte) (netip.Prefix, bool) {
 		return netip.Prefix{}, false
 	}
 
-	family, source, rest := int(data[0])<<8|int(data[1]), int(data[2]), data[4:]
+	family := int(data[0])<<8 | int(data[1])
+	source := int(data[2])
+	rest := data[4:]
 	if family == 0 {
 		return netip.Prefix{}, source == 0 && len(rest) == 0
 	}

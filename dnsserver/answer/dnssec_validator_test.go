@@ -233,7 +233,9 @@ func (p proofs) optOut() bool {
 // covering returns the NSEC record that covers a name, or nil.
 func (p proofs) covering(name string) *dns.NSEC {
 	for _, n := range p.nsec {
-		from, key, to := keyOf(n.Hdr.Name), keyOf(name), keyOf(n.NextDomain)
+		from := keyOf(n.Hdr.Name)
+		key := keyOf(name)
+		to := keyOf(n.NextDomain)
 		foreign := strings.HasPrefix(key, from) && (isDelegationBitmap(n.TypeBitMap) || slices.Contains(n.TypeBitMap, dns.TypeDNAME))
 		if from < key && (key < to || to <= from) && !foreign {
 			return n

@@ -25,7 +25,8 @@ func (r *Responder) tryFastPath(a *BatchQuery) bool {
 	case a.depth == a.name.labels:
 		done = r.fastPathAddresses(a, nil)
 	case s.flags&(isDNAME|hasWildcard) == 0 && z.soa != nil:
-		if done = r.b.FromTemplate(wire.Authority, z.soa, wire.HeaderLen+len(q.Name)-len(z.name), z.NegativeTTL); done {
+		done = r.b.FromTemplate(wire.Authority, z.soa, wire.HeaderLen+len(q.Name)-len(z.name), z.NegativeTTL)
+		if done {
 			r.rcode = wire.NXDomain
 		}
 	}
@@ -78,7 +79,10 @@ func (r *Responder) fastPathAddresses(a *BatchQuery, signatures []byte) bool {
 			return false
 		}
 
-		if ttl, r.scope, r.clientQuery.Kind = d.TTL, d.Scope, steered.client.Kind; set.single {
+		ttl = d.TTL
+		r.scope = d.Scope
+		r.clientQuery.Kind = steered.client.Kind
+		if set.single {
 			r.b.Address(ttl, set.address)
 		} else {
 			r.b.Packed(wire.Ref{Off: wire.HeaderLen}, ttl, set.records, set.stride)

@@ -39,7 +39,8 @@ func compareWithBatch(r *Responder, v *View, req Request, want []byte) error {
 		ahead.PrefetchSignatures(i, r.Signatures)
 		req.Asked = &ahead.Asked[i]
 		got := other.Respond(v, nil, &req)
-		if other.Outcome.Cost = r.Outcome.Cost; !bytes.Equal(got, want) || other.Outcome != r.Outcome || !slices.Equal(other.Picks(), r.Picks()) {
+		other.Outcome.Cost = r.Outcome.Cost
+		if !bytes.Equal(got, want) || other.Outcome != r.Outcome || !slices.Equal(other.Picks(), r.Picks()) {
 			return fmt.Errorf("query %x\n ahead %x %+v %v\n alone %x %+v %v", req.Packet, got, other.Outcome, other.Picks(), want, r.Outcome, r.Picks())
 		}
 	}
@@ -63,7 +64,9 @@ func TestFastPathMatchesResolve(t *testing.T) {
 		for _, z := range l.view.snapshot.Zones() {
 			for key := range z.Owners.All {
 				for i := range 60 {
-					l.request.TCP, l.request.Rand, l.request.Keys = i%7 == 0, random.Uint64(), keys
+					l.request.TCP = i%7 == 0
+					l.request.Rand = random.Uint64()
+					l.request.Keys = keys
 					l.request.MaxUDP = uint16(random.IntN(2) * (60 + random.IntN(300)))
 					l.request.SigningTime += 86400 / 4
 					l.exchangeRaw(variedQuery(random, dnszone.NameOfKey(key).FQDN()))
@@ -86,7 +89,8 @@ func variedQuery(random *rand.Rand, name string) *dns.Msg {
 	}
 
 	opt := q.SetEdns0(1232, !oneIn(3)).IsEdns0()
-	if opt.SetCo(oneIn(2)); oneIn(20) {
+	opt.SetCo(oneIn(2))
+	if oneIn(20) {
 		opt.SetVersion(1)
 	}
 	if oneIn(2) {

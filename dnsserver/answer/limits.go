@@ -51,7 +51,9 @@ func (r *Responder) rateLimitClass() limit.Class {
 // from Respond. It must not be called for errors, which have nothing to omit.
 func (r *Responder) Slip(dst []byte) []byte {
 	r.Outcome.Truncated, r.Outcome.Rcode = true, wire.NoError
-	r.extra.NSID, r.extra.EDE, r.extra.Scope = nil, 0, 0
+	r.extra.NSID = nil
+	r.extra.EDE = 0
+	r.extra.Scope = 0
 	r.b.Start(dst, r.q, wire.MinUDP, 0)
 	extra := &r.extra
 	if !r.q.EDNS {

@@ -185,7 +185,8 @@ func (n *nameIndex) find(name []byte, hash uint64) *nameEntry {
 // closestAncestor returns the entry of w's closest indexed ancestor and its number of labels, or nil.
 func (n *nameIndex) closestAncestor(w *wireName) (*nameEntry, int) {
 	for at, depth := 0, w.labels-1; depth >= 0; depth-- {
-		if at += 1 + int(w.buf[at]); depth > n.maxLabels {
+		at += 1 + int(w.buf[at])
+		if depth > n.maxLabels {
 			continue
 		}
 		if s := n.find(w.suffix(at), w.hash(at)); s != nil {
@@ -352,7 +353,9 @@ func (e *nameEntry) prepack(name []byte, zoneLen int) {
 
 	e.service = e.owner.Service
 	if set := e.owner.Find(dnszone.TypeA); set != nil && len(set.Data) == 1 && len(set.Data[0]) == 4 && e.service == 0 {
-		e.flags, e.ttl, e.address = e.flags|hasSingleA, set.TTL, [4]byte(set.Data[0])
+		e.flags |= hasSingleA
+		e.ttl = set.TTL
+		e.address = [4]byte(set.Data[0])
 	}
 	e.packed = string(appendPrepacked(text, name, e.owner))
 }

@@ -148,7 +148,8 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 				packet[5] = 1
 				for _, packet := range [][]byte{packet[:len(packet):len(packet)], append(packet, make([]byte, 20)...)} {
 					var a BatchQuery
-					if a.parse(packet); a.hash != r.other.hash(0) || string(a.name.suffix(0)) != string(name) || a.name.labels != r.other.labels {
+					a.parse(packet)
+					if a.hash != r.other.hash(0) || string(a.name.suffix(0)) != string(name) || a.name.labels != r.other.labels {
 						rt.Fatalf("%q is %q in a packet, or has another hash", name, a.name.suffix(0))
 					}
 				}
@@ -211,7 +212,8 @@ via11 IN CNAME x.wild
 		t.Helper()
 		for i, name := range names {
 			for _, typ := range []uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeCNAME} {
-				got, chain := ask(t, view, name+".example.test", typ), ask(t, view, fmt.Sprintf("via%d.example.test", i+1), typ)
+				got := ask(t, view, name+".example.test", typ)
+				chain := ask(t, view, fmt.Sprintf("via%d.example.test", i+1), typ)
 				if typ == dnszone.TypeCNAME {
 					if len(got.Answer) != 1 {
 						t.Errorf("%s has no CNAME:\n%v", name, got)

@@ -81,7 +81,8 @@ func newNSEC3Chain(z *snapshot.Zone, params nsec3Params, before *nsec3Chain) *ns
 	build, quick := c.build, z.Owners.Len() <= maxSyncHashNames
 	if before != nil && bytes.Equal(before.params, params) && before.zone.Presigned == z.Presigned {
 		if changed, ok := z.Owners.Since(before.zone.Owners); ok {
-			build, quick = func() { c.buildIncrementally(before, changed) }, before.links.Load() != nil
+			build = func() { c.buildIncrementally(before, changed) }
+			quick = before.links.Load() != nil
 		}
 	}
 
@@ -101,7 +102,8 @@ func (c *nsec3Chain) build() {
 	var hiding *string // the last delegation or DNAME
 	for key, o := range c.zone.Owners.All {
 		if link, ok := c.linkOf(key); ok && c.includes(o, hiding != nil && strings.HasPrefix(key, *hiding)) {
-			if list = append(list, link); occludes(c.zone, o) {
+			list = append(list, link)
+			if occludes(c.zone, o) {
 				hiding = new(key)
 			}
 		}
@@ -138,7 +140,8 @@ func (c *nsec3Chain) buildIncrementally(before *nsec3Chain, changed []string) {
 	for _, key := range slices.Compact(changed) {
 		oldOwner, _ := before.zone.Owners.Get(key)
 		newOwner, _ := c.zone.Owners.Get(key)
-		if updateLink(key, newOwner); occludes(before.zone, oldOwner) != occludes(c.zone, newOwner) {
+		updateLink(key, newOwner)
+		if occludes(before.zone, oldOwner) != occludes(c.zone, newOwner) {
 			c.zone.Owners.Ascend(key, func(below string, o *dnszone.Owner) bool {
 				updateLink(below, o)
 				return strings.HasPrefix(below, key)
@@ -204,7 +207,8 @@ func (c *nsec3Chain) nextHash(hash sign.Hash) sign.Hash {
 // incrementHash returns hash plus one, as a big-endian number that wraps around.
 func incrementHash(hash sign.Hash) sign.Hash {
 	for i := len(hash) - 1; i >= 0; i-- {
-		if hash[i]++; hash[i] != 0 {
+		hash[i]++
+		if hash[i] != 0 {
 			break
 		}
 	}

@@ -38,7 +38,8 @@ func (z *zone) nsecPredecessor(last string) (key string, owner *dnszone.Owner) {
 // nsecSuccessor returns the name that follows the given one in the NSEC chain.
 func (r *Responder) nsecSuccessor(z *zone, name []byte, o *dnszone.Owner) []byte {
 	r.scratchKey.set(name)
-	key, next := r.scratchKey.ancestorString(r.scratchKey.labels), append(r.next.buf[:0], z.name...)
+	key := r.scratchKey.ancestorString(r.scratchKey.labels)
+	next := append(r.next.buf[:0], z.name...)
 	if occludes(z.Zone, o) {
 		if o == z.Apex {
 			return next
@@ -120,7 +121,8 @@ func (r *Responder) bitmapTypes(link *proof) []uint16 {
 
 // typesAt returns the types that an owner can answer with, whatever the health of its endpoints.
 func (r *Responder) typesAt(o *dnszone.Owner) []uint16 {
-	if r.types = r.types[:0]; o == nil {
+	r.types = r.types[:0]
+	if o == nil {
 		return append(r.types, typeNXNAME)
 	}
 

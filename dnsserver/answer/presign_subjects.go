@@ -73,7 +73,8 @@ type subjectLister struct {
 // yieldSets yields each RRset of owner as a subject to sign, and reports whether to continue.
 func (l *subjectLister) yieldSets(keys *sigcache.Keys, owner dnszone.Name, sets []dnszone.RRset) bool {
 	for _, set := range sets {
-		if l.subject.Set(keys, []byte(owner), set); !l.yield(&l.subject) {
+		l.subject.Set(keys, []byte(owner), set)
+		if !l.yield(&l.subject) {
 			return false
 		}
 	}

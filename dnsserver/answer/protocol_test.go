@@ -414,7 +414,9 @@ func FuzzServe(f *testing.F) {
 	f.Add(message(0, 0, 0, 0, 1, opt(0, 0, "000a 0018 0102030405060708"+goodCookie("0102030405060708", now))), false)
 	f.Add(message(0, 1, 0, 0, 1, soaQuestion, opt(0, 0, "000a 0010 01020304050607080000000000000000 000a 0000")), false)
 	r := newResponder()
-	r.NSID, r.Chaos, r.Amplification = []byte("ns1"), Chaos{"v1", "ns1"}, 4
+	r.NSID = []byte("ns1")
+	r.Chaos = Chaos{"v1", "ns1"}
+	r.Amplification = 4
 
 	f.Fuzz(func(t *testing.T, packet []byte, tcp bool) {
 		prefix := []byte("xy")
@@ -423,7 +425,8 @@ func FuzzServe(f *testing.F) {
 			t.Fatal("what the buffer held is gone")
 		}
 
-		if b = b[2:]; len(b) == 0 {
+		b = b[2:]
+		if len(b) == 0 {
 			if len(packet) >= 12 && packet[2]&0x80 == 0 {
 				t.Fatal("a query without a response")
 			}

@@ -43,7 +43,10 @@ const (
 // resolve looks up the question and writes the answer, following CNAMEs and DNAMEs (RFC 1034 section 4.3.2).
 func (r *Responder) resolve() {
 	name := wire.Ref{Name: r.q.Name, Off: wire.HeaderLen}
-	r.chainOffsets[0], r.dnameCount, r.svcb.data = name.Off, 0, nil
+	r.chainOffsets[0] = name.Off
+	r.dnameCount = 0
+	r.svcb.data = nil
+
 	for link := 0; ; {
 		var p match
 		if a := r.req.Asked; link == 0 && a != nil && a.entry != nil && r.q.Type != dnszone.TypeDS {
@@ -55,10 +58,6 @@ func (r *Responder) resolve() {
 			p = r.locate(r.name)
 		}
 
-		if link == 0 && p.zone != nil {
-			r.Outcome.Zone = p.zone.hash
-		}
-
 		if p.zone == nil {
 			if link == 0 { // a chain that leaves all zones just ends
 				r.rcode, r.extra.EDE = wire.Refused, wire.NotAuthoritative
@@ -66,6 +65,9 @@ func (r *Responder) resolve() {
 			return
 		}
 
+		if link == 0 {
+			r.Outcome.Zone = p.zone.hash
+		}
 		if r.hasSignedData && r.needsNSECOutside(p.zone) {
 			return // the resolver queries for the rest of the chain
 		}
@@ -85,10 +87,13 @@ func (r *Responder) resolve() {
 
 		r.flags |= wire.FlagAA
 		target, off := r.answerLink(&p, name)
-		if link++; target == nil || off == 0 || link == maxChain || r.inChain(link, target) {
+		link++
+		if target == nil || off == 0 || link == maxChain || r.inChain(link, target) {
 			return
 		}
-		r.chainOffsets[link], name = off, wire.Ref{Name: target, Off: off}
+
+		r.chainOffsets[link] = off
+		name = wire.Ref{Name: target, Off: off}
 	}
 }
 
@@ -168,14 +173,20 @@ func (r *Responder) matchFromEntry(w *wireName, s *nameEntry, depth int) match {
 		p.kind = nameBelowDNAME
 	default:
 		// This is the closest encloser. Only a wildcard directly below it applies (RFC 4592 section 3.3.1).
-		p.depth, p.kind, p.owner, p.entry, p.service = w.labels, nameMissing, nil, nil, 0
+		p.depth = w.labels
+		p.kind = nameMissing
+		p.owner = nil
+		p.entry = nil
+		p.service = 0
 		p.encloser = uint8(depth)
+
 		if s.flags&hasWildcard != 0 {
 			p.kind, p.wildcard = nameExists, true
 			star := &r.wildcardName
 			star.set(r.wildcardAt(w, depth))
 
-			if p.entry = names.find(star.suffix(0), star.hash(0)); p.entry != nil && p.entry.zone == s.zone {
+			p.entry = names.find(star.suffix(0), star.hash(0))
+			if p.entry != nil && p.entry.zone == s.zone {
 				p.owner = p.entry.owner
 			} else { // a child zone has the wildcard's name
 				p.entry = nil
@@ -325,7 +336,8 @@ func (r *Responder) followDNAME(p *match, name wire.Ref) (target []byte, off int
 	made := append(append(r.synthesized[r.synthesizedIndex][:0], prefix...), to...)
 	target, off = r.writeCNAME(name, set.TTL, made)
 	r.key.set(name.Name)
-	if r.scratchKey.set(to); bytes.HasPrefix(r.scratchKey.ancestor(r.scratchKey.labels), r.key.ancestor(p.depth)) {
+	r.scratchKey.set(to)
+	if bytes.HasPrefix(r.scratchKey.ancestor(r.scratchKey.labels), r.key.ancestor(p.depth)) {
 		return nil, 0 // the DNAME points below itself and would never end, so stop after one link
 	}
 	return target, off

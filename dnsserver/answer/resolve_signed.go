@@ -58,7 +58,8 @@ func (r *Responder) answerSignedLink(p *match, name wire.Ref) (target []byte, of
 	set, ttl, scope := r.chooseRRset(p, r.q.Type)
 	if p.service > 0 {
 		declined := r.failIfDeclined(name)
-		if r.picks.commit(); declined {
+		r.picks.commit()
+		if declined {
 			return nil, 0
 		}
 	}
@@ -127,7 +128,10 @@ func (r *Responder) answerRRSIGQuery(p *match, name wire.Ref) (found bool) {
 		if set.Data == nil || (aliased && set.Type == dnszone.TypeCNAME) {
 			continue
 		}
-		r.scope, found, aliased = max(r.scope, scope), true, aliased || set.Type == dnszone.TypeCNAME
+
+		r.scope = max(r.scope, scope)
+		found = true
+		aliased = aliased || set.Type == dnszone.TypeCNAME
 		r.truncateUnless(r.writeSignatures(wire.Answer, name, &from, set, ttl))
 	}
 

@@ -114,7 +114,8 @@ func TestOriginalTTLIsTheServicesLargest(t *testing.T) {
 }
 
 func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
-	l, q := newSignedFixture(t, zonesign.DenialNSEC3), dnssecQuery("far.example.test", dns.TypeA)
+	l := newSignedFixture(t, zonesign.DenialNSEC3)
+	q := dnssecQuery("far.example.test", dns.TypeA)
 	for range 3 * 14 {
 		l.request.SigningTime += 86400
 		left := int64(l.exchangeValidated(q).Answer[1].(*dns.RRSIG).Expiration) - l.request.SigningTime
@@ -130,7 +131,8 @@ func TestSignaturesAreRenewedAndFollowKeys(t *testing.T) {
 
 // Presigning covers the answers after a failover, even if the zone changes in between.
 func TestFailoverNeedsNoSignature(t *testing.T) {
-	l, q := newSignedFixture(t, zonesign.DenialNSEC), dnssecQuery("app.example.test", dns.TypeA)
+	l := newSignedFixture(t, zonesign.DenialNSEC)
+	q := dnssecQuery("app.example.test", dns.TypeA)
 	order := func(first, second string) {
 		s := policy.Service{Name: dnszone.MustName("app.example.test"), TTL: fixedTTL(30)}
 		s.Steer.Failover = []policy.Branch{{Steering: policy.Steering{Pool: first}}, {Steering: policy.Steering{Pool: second}}}
@@ -142,7 +144,8 @@ func TestFailoverNeedsNoSignature(t *testing.T) {
 	l.exchangeValidated(q)
 	cache, listed := l.responder.Signatures, 0
 	for subject := range l.view.PresignSubjects(nil) {
-		if listed++; listed == 1 && !cache.Has(subject, now) {
+		listed++
+		if listed == 1 && !cache.Has(subject, now) {
 			t.Error("the service in use does not come first")
 		}
 		_, err := cache.Sign(subject, now)

@@ -136,7 +136,8 @@ www IN A 192.0.2.3
 		prefix := "a." + strings.Repeat("x.", (i+2)/2)
 		next := prefix + []string{"pair2", "pair1"}[i%2] + ".example.test."
 		pair = append(pair, name+" 300 CNAME "+next)
-		if name = next; i == 0 {
+		name = next
+		if i == 0 {
 			pair = append(pair, "pair2.example.test. 300 DNAME pair1.example.test.")
 		}
 	}

@@ -116,10 +116,17 @@ type Responder struct {
 // Respond appends the response to a request to dst, or returns dst unchanged if there is none. No query should make it
 // panic, but servers recover from panics anyway.
 func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
-	r.Outcome.Answered, r.Outcome.Truncated, r.Outcome.Verified = true, false, false
-	r.Outcome.Rcode, r.Outcome.Zone = wire.NoError, 0
-	r.Outcome.Amplified, r.Outcome.Obstacle, r.hasSignedData, r.prepaid = false, NoObstacle, false, req.Waited
+	r.Outcome.Answered = true
+	r.Outcome.Truncated = false
+	r.Outcome.Verified = false
+	r.Outcome.Rcode = wire.NoError
+	r.Outcome.Zone = 0
+	r.Outcome.Amplified = false
+	r.Outcome.Obstacle = NoObstacle
+	r.hasSignedData = false
+	r.prepaid = req.Waited
 	r.picks.n = 0
+
 	verdict := wire.OK
 	if a := req.Asked; a != nil {
 		r.q, verdict = &a.query, a.verdict
@@ -156,7 +163,8 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 		r.writeChaos(text)
 	} else if verdict != wire.NoQuestion {
 		r.identifyClient()
-		if r.resolve(); r.hasSignedData {
+		r.resolve()
+		if r.hasSignedData {
 			r.endSigned()
 		}
 		r.addSVCBAdditionals()
@@ -177,7 +185,11 @@ func (r *Responder) headerOnly(dst []byte, rcode uint16) []byte {
 // begin resets the responder, computes the size limit and the EDNS options, and starts the response message.
 func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseResult) {
 	r.view, r.req = v, req
-	r.rcode, r.flags, r.scope, r.noDataScope = wire.NoError, r.q.Flags&wire.FlagRD, 0, 0
+	r.rcode = wire.NoError
+	r.flags = r.q.Flags & wire.FlagRD
+	r.scope = 0
+	r.noDataScope = 0
+
 	q := r.q
 	limit, reserve := wire.MinUDP, 0
 	if req.TCP {
@@ -190,7 +202,9 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.ParseR
 		}
 
 		r.extra = wire.OPT{}
-		r.extra.Size, r.extra.DO, r.extra.EDELimit = r.UDPSize, q.DO, wire.MaxTCP
+		r.extra.Size = r.UDPSize
+		r.extra.DO = q.DO
+		r.extra.EDELimit = wire.MaxTCP
 		r.processCookie(verdict)
 		if r.spoofable() {
 			r.extra.EDELimit = len(req.Packet)
@@ -269,7 +283,8 @@ const (
 func (r *Responder) finish() []byte {
 	r.Outcome.Rcode = r.rcode
 	r.Outcome.Truncated = r.flags&wire.FlagTC != 0
-	if r.Outcome.Class = r.rateLimitClass(); r.Outcome.Class == limit.Error {
+	r.Outcome.Class = r.rateLimitClass()
+	if r.Outcome.Class == limit.Error {
 		r.Outcome.Zone = 0 // errors are rate-limited per client network only
 	}
 	if !r.q.EDNS {

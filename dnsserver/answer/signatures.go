@@ -159,6 +159,8 @@ func (r *Responder) endSigned() {
 	r.b.Clear(r.q)
 	r.svcb.data = nil
 	if r.Outcome.Obstacle == NoKey {
-		r.rcode, r.flags, r.extra.EDE = wire.ServFail, r.flags&wire.FlagRD, wire.NotReady
+		r.rcode = wire.ServFail
+		r.flags &= wire.FlagRD
+		r.extra.EDE = wire.NotReady
 	}
 }

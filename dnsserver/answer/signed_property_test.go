@@ -78,7 +78,8 @@ func TestSignedAnswersValidate(t *testing.T) {
 				l.randomEdit(rt, zone, !presigned)
 			}
 
-			if l.publish(); denial != "" {
+			l.publish()
+			if denial != "" {
 				l.sign(zone, denial, dns.ECDSAP256SHA256)
 			}
 

@@ -49,7 +49,9 @@ func (r *Responder) failIfDeclined(name wire.Ref) bool {
 
 	pick.Set = -1
 	if name.Off == wire.HeaderLen {
-		r.rcode, r.extra.EDE, r.proofs = wire.ServFail, wire.NotReady, r.proofs[:0]
+		r.rcode = wire.ServFail
+		r.extra.EDE = wire.NotReady
+		r.proofs = r.proofs[:0]
 		r.flags &^= wire.FlagAA
 	}
 	return true

@@ -58,7 +58,8 @@ func recordsView(t testing.TB) *View {
 		state.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &location.Place{IATA: iata}}})
 	}
 
-	us, eu := endpoint("a", "203.0.113.1", "2001:db8::1"), endpoint("a", "203.0.113.2", "2001:db8::2")
+	us := endpoint("a", "203.0.113.1", "2001:db8::1")
+	eu := endpoint("a", "203.0.113.2", "2001:db8::2")
 	us.Records = map[string][]string{"HTTPS": {"1 . alpn=h2 ipv4hint=203.0.113.1"}, "MX": {"10 mail.us.example.test.", "20 MAIL.eu.example.test."}, "TXT": {`"region=us"`}, "SRV": {"1 2 443 us.example.test."}}
 	eu.Records = map[string][]string{"HTTPS": {"1 self.example.test."}, "MX": {"10 mail.eu.example.test."}}
 	flat := policy.Endpoint{Name: "a", Hostname: dnszone.MustName("lb4.example.test"), Resolve: "flatten", Records: map[string][]string{"SVCB": {"1 www.example.test."}}}

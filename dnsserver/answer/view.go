@@ -154,7 +154,8 @@ func packSets(sets []snapshot.AnswerSet) []packedSet {
 		out.typ, out.data = set.Type, set.Data
 		if set.Type == dnszone.TypeA || set.Type == dnszone.TypeAAAA {
 			out.records, out.stride = wire.Pack(set.Type, set.Data)
-			if out.single = set.Type == dnszone.TypeA && len(set.Data) == 1; out.single {
+			out.single = set.Type == dnszone.TypeA && len(set.Data) == 1
+			if out.single {
 				out.address = [4]byte(set.Data[0])
 			}
 		}

@@ -21,7 +21,8 @@ func TestChallengesDoNotHideAWildcardService(t *testing.T) {
 	view := viewOf(t, state, noLocal)
 	steer := func(name string, add bool) {
 		next := view.snapshot.State.Clone()
-		if next.Services.Delete(name); add {
+		next.Services.Delete(name)
+		if add {
 			next.Services.Set(name, policy.Object[policy.Service]{Rev: 1, Spec: policy.Service{Name: dnszone.MustName(name), Steer: policy.Steering{Pool: "p"}}})
 		}
 		s, err := snapshot.Compile(view.snapshot, next, noLocal)

@@ -65,14 +65,19 @@ func hashWord(hash, word uint64) uint64 {
 // parse parses a packet, and lowercases and hashes its name in one pass. If there is no question, the name keeps its
 // previous value.
 func (a *BatchQuery) parse(packet []byte) {
-	a.entry, a.steered, a.subject = nil, nil, nil
-	if a.verdict = a.query.Parse(packet); len(a.query.Name) == 0 {
+	a.entry = nil
+	a.steered = nil
+	a.subject = nil
+
+	a.verdict = a.query.Parse(packet)
+	if len(a.query.Name) == 0 {
 		return
 	}
 
 	w := &a.name
 	w.length, w.labels = len(a.query.Name), int(a.query.Labels)
-	if packet = packet[wire.HeaderLen:cap(packet)]; w.length+8 > len(packet) { // workers' buffers have spare capacity after the name
+	packet = packet[wire.HeaderLen:cap(packet)]
+	if w.length+8 > len(packet) { // workers' buffers have spare capacity after the name
 		w.set(packet[:w.length])
 		a.hash = w.hash(0)
 		return

@@ -53,7 +53,9 @@ func TestVectors(t *testing.T) {
 // A cookie is valid from five minutes before its timestamp until an hour after, even when the 32-bit timestamp wraps.
 // It is replaced after half an hour.
 func TestCookieLifetime(t *testing.T) {
-	k, client, option := NewKeys(Key{1}), netip.MustParseAddr("192.0.2.1"), []byte("12345678")
+	k := NewKeys(Key{1})
+	client := netip.MustParseAddr("192.0.2.1")
+	option := []byte("12345678")
 	for _, made := range []uint32{1_800_000_000, 5, 0, 1<<32 - 1, 1<<32 - 1000, 1<<31 - 1, 1 << 31} {
 		var first [Size]byte
 		if k.Answer(&first, option, client, made) {

@@ -87,7 +87,8 @@ func (l *Limiter) takeFromCells(a, b *atomic.Int64, now, n int64) bool {
 		low, high := a, b
 		was := low.Load()
 		if other := high.Load(); other < was {
-			low, high, was = high, low, other
+			low, high = high, low
+			was = other
 		}
 
 		paid := max(was, now) + n*l.interval

@@ -111,7 +111,10 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	c.signed.Add(uint64(len(records)))
 	window := signer.Window(owner, time.Unix(at, 0))
 	e := newEntry(s.content, wire.AppendPacked(make([]byte, 0, 256), dnszone.TypeRRSIG, 0, records))
-	e.keys, e.hash, e.start, e.renew = s.keys, s.hash, window.Start, window.Renew
+	e.keys = s.keys
+	e.hash = s.hash
+	e.start = window.Start
+	e.renew = window.Renew
 	c.tableOf(s).put(e)
 	return e.signatures(), nil
 }

@@ -73,26 +73,34 @@ func TestInventedNamesEvictNoOthers(t *testing.T) {
 		})
 	}
 
-	if flood.Wait(); !c.Has(unused, now) {
+	flood.Wait()
+	if !c.Has(unused, now) {
 		t.Error("the flood evicted a record of the zone")
 	}
 }
 
 func TestSweep(t *testing.T) {
 	c, keys := newTestCache(t, 1<<20)
-	hot, cold := mustSign(t, c, newSubject(keys, 1), now), mustSign(t, c, newSubject(keys, 2), now)
+	hot := mustSign(t, c, newSubject(keys, 1), now)
+	cold := mustSign(t, c, newSubject(keys, 2), now)
 	c.Find(hot, now)
 
 	sweep := func(at int64, keys *Keys) {
 		c.Sweep(at, now+hour, func(dnszone.Name) *Keys { return keys }, func(s *Subject) { mustSign(t, c, s, now+hour) })
 	}
-	if sweep(now, keys); !c.Has(hot, now) || !c.Has(hot, now+hour) || c.Has(cold, now+hour) {
+
+	sweep(now, keys)
+	if !c.Has(hot, now) || !c.Has(hot, now+hour) || c.Has(cold, now+hour) {
 		t.Error("want the set in use renewed ahead of time, and no other")
 	}
-	if sweep(now+hour, keys); c.Has(cold, now) || !c.Has(hot, now+hour) {
+
+	sweep(now+hour, keys)
+	if c.Has(cold, now) || !c.Has(hot, now+hour) {
 		t.Error("want only outdated signatures dropped")
 	}
-	if sweep(now+hour, nil); c.Size() != 0 {
+
+	sweep(now+hour, nil)
+	if c.Size() != 0 {
 		t.Errorf("%d bytes are left of a zone that is no longer signed", c.Size())
 	}
 }

@@ -39,7 +39,8 @@ func newEntry(content []byte, signatures Signatures) *entry {
 		return &entry{data: slices.Concat(content, signatures), split: int32(len(content))}
 	}
 	e := new(smallEntry)
-	e.data, e.split = append(append(e.inline[:0], content...), signatures...), int32(len(content))
+	e.data = append(append(e.inline[:0], content...), signatures...)
+	e.split = int32(len(content))
 	return &e.entry
 }
 
@@ -189,7 +190,8 @@ func (sh *shard) evictTo(limit int) []*entry {
 	}
 
 	for i, e := range entries {
-		if limit -= e.size(); limit < 0 {
+		limit -= e.size()
+		if limit < 0 {
 			for _, e := range entries[i:] {
 				e.evicted.Store(true)
 			}

@@ -61,7 +61,8 @@ func TestSignaturesVerifyAndRepeat(t *testing.T) {
 		here, there := must(Open(signing, unsealPlain)), must(Open(signing, unsealPlain))
 		key := toRRs(apex, dnszone.TypeDNSKEY, signing.Keys[0].DNSKEY)[0].(*dns.DNSKEY)
 		for i := range rounds {
-			wildcard, asked := dnszone.MustName(fmt.Sprintf("*.%d.example.com", i)), dnszone.MustName(fmt.Sprintf("a.b.%d.example.com", i))
+			wildcard := dnszone.MustName(fmt.Sprintf("*.%d.example.com", i))
+			asked := dnszone.MustName(fmt.Sprintf("a.b.%d.example.com", i))
 			got := must(here.Sign(wildcard, addresses, now))
 			rrsig := toRRs(asked, dnszone.TypeRRSIG, got...)[0].(*dns.RRSIG)
 			if err := rrsig.Verify(key, toRRs(asked, dnszone.TypeA, addresses.Data...)); err != nil || !rrsig.ValidityPeriod(now) {
@@ -100,7 +101,8 @@ func TestKeyRoles(t *testing.T) {
 
 func TestWindow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		seconds, at := rapid.Int64Range(2, 90*86400).Draw(t, "validity"), rapid.Int64Range(1e9, 5e9).Draw(t, "time")
+		seconds := rapid.Int64Range(2, 90*86400).Draw(t, "validity")
+		at := rapid.Int64Range(1e9, 5e9).Draw(t, "time")
 		window := func(at int64) dnskey.Window {
 			return dnskey.WindowAt(apex, time.Duration(seconds)*time.Second, time.Unix(at, 0))
 		}

@@ -57,7 +57,8 @@ func Accept(msg []byte, keys func(dnszone.Name) *Key, now time.Time) ([]byte, *S
 
 	for _, secret := range key.Secrets {
 		s.digest, s.signed = hmac.New(algorithms[key.Algorithm].hash, secret), 0
-		if s.failure = s.verifyMAC(bare, r, now); s.failure != BadSig {
+		s.failure = s.verifyMAC(bare, r, now)
+		if s.failure != BadSig {
 			break
 		}
 	}
@@ -118,7 +119,8 @@ func (s *Session) Verify(msg []byte, now time.Time) error {
 	case err != nil:
 		return err
 	case r == nil:
-		if s.unsigned++; s.signed == 1 || s.unsigned > maxUnsigned {
+		s.unsigned++
+		if s.signed == 1 || s.unsigned > maxUnsigned {
 			return fmt.Errorf("the response (%s) is not signed with TSIG key %s", dns.RcodeToString[int(msg[3]&0xf)], s.request.key)
 		}
 		s.digest.Write(msg)

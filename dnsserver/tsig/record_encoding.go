@@ -34,7 +34,8 @@ func splitTSIG(msg []byte) ([]byte, *record, error) {
 
 	off := headerLen
 	for range be.Uint16(msg[4:]) {
-		if off = skipName(msg, off) + 4; off > len(msg) {
+		off = skipName(msg, off) + 4
+		if off > len(msg) {
 			return nil, nil, Malformed
 		}
 	}
@@ -45,7 +46,9 @@ func splitTSIG(msg []byte) ([]byte, *record, error) {
 		if fixed+fixedLen > len(msg) {
 			return nil, nil, Malformed
 		}
-		if off = fixed + fixedLen + int(be.Uint16(msg[fixed+8:])); off > len(msg) {
+
+		off = fixed + fixedLen + int(be.Uint16(msg[fixed+8:]))
+		if off > len(msg) {
 			return nil, nil, Malformed
 		}
 		if be.Uint16(msg[fixed:]) != dns.TypeTSIG {

@@ -38,7 +38,8 @@ func (b *Builder) PackedWithOwner(s Section, owner Ref, ttl uint32, records []by
 	m := b.Mark()
 	for len(records) > 0 {
 		size := 12 + int(binary.BigEndian.Uint16(records[10:]))
-		if b.writeOwner(&owner); b.Available() < size-2 {
+		b.writeOwner(&owner)
+		if b.Available() < size-2 {
 			b.Rollback(m)
 			return false
 		}

@@ -113,7 +113,8 @@ func (q *Query) parseRecords(msg []byte, off int) ParseResult {
 	verdict := OK
 	for i := range count {
 		start := off
-		if off = skipName(msg, off); off < 0 || off+10 > len(msg) {
+		off = skipName(msg, off)
+		if off < 0 || off+10 > len(msg) {
 			return Malformed
 		}
 
@@ -196,7 +197,10 @@ func (s *Subnet) parse(value []byte) bool {
 		return false // SCOPE must be 0 in queries (RFC 7871 section 6)
 	}
 
-	s.Family, s.Source, s.raw = binary.BigEndian.Uint16(value), value[2], value[4:]
+	s.Family = binary.BigEndian.Uint16(value)
+	s.Source = value[2]
+	s.raw = value[4:]
+
 	var size int
 	switch s.Family {
 	case 0:
@@ -259,7 +263,9 @@ const maxHops = 127
 
 // skipName returns the offset after the name at off, or -1 if it is malformed.
 func skipName(msg []byte, off int) int {
-	end, hops, length := -1, 0, 1
+	end := -1
+	hops := 0
+	length := 1
 	floor := off // pointers must point before the part that was read last
 	for off < len(msg) {
 		l := int(msg[off])
@@ -271,7 +277,8 @@ func skipName(msg []byte, off int) int {
 			return end
 		case l < 64:
 			off += 1 + l
-			if length += 1 + l; length > 255 {
+			length += 1 + l
+			if length > 255 {
 				return -1
 			}
 		case l >= 0xc0 && off+1 < len(msg):
@@ -279,7 +286,9 @@ func skipName(msg []byte, off int) int {
 			if end < 0 {
 				end = off + 2
 			}
-			if hops++; to >= floor || to < HeaderLen || hops > maxHops {
+
+			hops++
+			if to >= floor || to < HeaderLen || hops > maxHops {
 				return -1
 			}
 			off, floor = to, to

@@ -56,8 +56,13 @@ type Ref struct {
 // prepacked get the question's class. limit is the largest size of the message, of which reserve bytes are kept for
 // Finish.
 func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
-	b.start, b.limit, b.questionLen = len(dst), limit-reserve, len(q.Name)
-	b.counts, b.n, b.class = [3]uint16{}, 0, q.Class
+	b.start = len(dst)
+	b.limit = limit - reserve
+	b.questionLen = len(q.Name)
+	b.counts = [3]uint16{}
+	b.n = 0
+	b.class = q.Class
+
 	questions := uint64(min(len(q.Question), 1))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(q.ID)<<48|questions<<16)
 	b.buf = append(append(dst, 0, 0, 0, 0), q.Question...)
@@ -85,7 +90,11 @@ func (b *Builder) Records(s Section) int { return int(b.counts[s]) }
 func (b *Builder) Mark() Mark { return Mark{len(b.buf), b.counts, b.n} }
 
 // Rollback discards everything written after m.
-func (b *Builder) Rollback(m Mark) { b.buf, b.counts, b.n = b.buf[:m.len], m.counts, m.n }
+func (b *Builder) Rollback(m Mark) {
+	b.buf = b.buf[:m.len]
+	b.counts = m.counts
+	b.n = m.n
+}
 
 // RRset writes all records of an RRset, or none if they do not all fit (RFC 2181 section 9). It reports whether it
 // wrote them. data is uncompressed RDATA.

@@ -23,7 +23,8 @@ func (d *oneReplyConn) SetDeadline(time.Time) error { return nil }
 
 func (d *oneReplyConn) Read(p []byte) (int, error) {
 	n := copy(p, d.reply)
-	if d.reply = nil; n == 0 {
+	d.reply = nil
+	if n == 0 {
 		return 0, io.EOF
 	}
 	return n, nil

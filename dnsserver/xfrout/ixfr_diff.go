@@ -43,7 +43,8 @@ func diffZones(old, next *zoneContent, cpu cpuSlots) (changes []rrsetChange, ok 
 		}
 
 		m.add(1, e)
-		if compared++; compared%yieldEvery == 0 {
+		compared++
+		if compared%yieldEvery == 0 {
 			cpu.release()
 			cpu.acquire()
 		}

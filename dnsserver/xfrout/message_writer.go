@@ -109,6 +109,8 @@ func (w *messageWriter) flush() error {
 	}
 	be.PutUint16(w.msg[answerCountOffset:], uint16(w.count))
 	err := w.send(append(w.msg, w.opt...))
-	w.msg, w.count, w.broken = w.msg[:w.head], 0, err != nil
+	w.msg = w.msg[:w.head]
+	w.count = 0
+	w.broken = err != nil
 	return err
 }

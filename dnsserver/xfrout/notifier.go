@@ -149,7 +149,8 @@ func (s *Server) newWatch(ctx context.Context, zone dnszone.Name, to policy.Seco
 func (s *Server) removeWatch(w *zoneWatch) {
 	w.removed = true
 	w.timer.Stop()
-	if w.peer.zones--; w.peer.zones == 0 {
+	w.peer.zones--
+	if w.peer.zones == 0 {
 		w.peer.stop()
 		delete(s.peers, w.Address)
 	}
@@ -157,7 +158,11 @@ func (s *Server) removeWatch(w *zoneWatch) {
 
 // scheduleNotify makes v the version that the secondary should have, and schedules a NOTIFY for it.
 func (w *zoneWatch) scheduleNotify(v edition.Version) {
-	w.wantSerial, w.soa, w.catalog, w.retryDelay = v.Serial, v.SOA(), v.Catalog, minRetryDelay
+	w.wantSerial = v.Serial
+	w.soa = v.SOA()
+	w.catalog = v.Catalog
+	w.retryDelay = minRetryDelay
+
 	if w.status.BehindSince.IsZero() {
 		w.status.BehindSince = time.Now().UTC()
 	}
@@ -201,7 +206,8 @@ func (s *Server) dequeue(p *peerQueue) (w *zoneWatch, urgent bool) {
 	for _, queue := range []*[]*zoneWatch{&p.urgent, &p.routine} {
 		for len(*queue) > 0 {
 			w = (*queue)[0]
-			if *queue = (*queue)[1:]; w.queued && !w.removed {
+			*queue = (*queue)[1:]
+			if w.queued && !w.removed {
 				w.queued, w.polling = false, true
 				return w, w.notifyPending
 			}
@@ -243,7 +249,10 @@ func (s *Server) runQueue(ctx context.Context, p *peerQueue) {
 // behind is notified again.
 func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 	s.mu.Lock()
-	announce, want, soa, mayNotify := w.notifyPending, w.wantSerial, w.soa, w.notifyDelay() == 0
+	announce := w.notifyPending
+	want := w.wantSerial
+	soa := w.soa
+	mayNotify := w.notifyDelay() == 0
 	w.notifyPending = false
 	s.mu.Unlock()
 	began := time.Now()
@@ -285,7 +294,10 @@ func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
 	seen := &w.status
 	advanced := err == nil && seen.Serial != nil && dnszone.SerialAfter(serial, *seen.Serial)
-	seen.CheckedAt, seen.Serial, seen.Problem = time.Now().UTC(), nil, ""
+	seen.CheckedAt = time.Now().UTC()
+	seen.Serial = nil
+	seen.Problem = ""
+
 	if err == nil {
 		seen.Serial = &serial
 	}

@@ -18,8 +18,11 @@ func TestRealSecondariesFollowSignedZone(t *testing.T) {
 			t.Parallel()
 			ns, r := peertest.NewNameserver(t, program), newTestPrimary(t)
 			zone := peertest.Zone{Name: "example.com", Primary: r.addr}
-			if ns.Key = peerKey; program != peertest.Knot {
-				zone.Primary, zone.TLSName, ns.CAFile = r.tlsAddr, "ns.example.com", peertest.PrivateFile(t, "", r.certificate)
+			ns.Key = peerKey
+			if program != peertest.Knot {
+				zone.Primary = r.tlsAddr
+				zone.TLSName = "ns.example.com"
+				ns.CAFile = peertest.PrivateFile(t, "", r.certificate)
 			}
 
 			r.load(300, "sub NS ns.sub\nns.sub A 127.0.0.1\n*.wild TXT any")

@@ -52,7 +52,9 @@ func applyIXFR(t *testing.T, zone map[string]bool, records []dns.RR) map[string]
 		if zone[rr.String()] == adding {
 			t.Fatalf("adding is %v, which does not fit %v", adding, rr)
 		}
-		if delete(zone, rr.String()); adding {
+
+		delete(zone, rr.String())
+		if adding {
 			zone[rr.String()] = true
 		}
 	}
@@ -64,7 +66,8 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 	for _, denial := range []zonesign.Denial{"", zonesign.DenialNSEC, zonesign.DenialNSEC3} {
 		r, random := newTestPrimary(t), rand.New(rand.NewPCG(1, uint64(len(denial))))
 		r.load(10, "")
-		if r.enable(loopback); denial != "" {
+		r.enable(loopback)
+		if denial != "" {
 			r.signWith(denial)
 		}
 
@@ -82,7 +85,8 @@ func TestEveryIXFRLeadsToTheAXFR(t *testing.T) {
 				r.set(owner, set)
 			}
 
-			serials, zones = append(serials, r.serial()), append(zones, asSet(r.requestTransfer(axfr())))
+			serials = append(serials, r.serial())
+			zones = append(zones, asSet(r.requestTransfer(axfr())))
 			for _, from := range []int{max(0, i-1), random.IntN(i + 1)} {
 				if !maps.Equal(applyIXFR(t, zones[from], r.requestTransfer(ixfr(serials[from]))), zones[i]) {
 					t.Fatalf("denial %q: IXFR from %d to %d gives another zone than AXFR", denial, serials[from], serials[i])
@@ -203,13 +207,16 @@ func TestHistoryIsBounded(t *testing.T) {
 }
 
 func TestNotifyIsPaced(t *testing.T) {
-	r, other, began := newTestPrimary(t), newTestPrimary(t), time.Now()
+	r := newTestPrimary(t)
+	other := newTestPrimary(t)
+	began := time.Now()
 	other.load(1, "")
 	r.enable(policy.ZoneTransfer{Secondaries: []string{other.addr}})
 	hosts := 0
 	peertest.Await(t, "a zone that keeps changing is notified three times", func() error {
 		hosts++
-		if r.load(hosts, ""); other.notifies.Load() < 3 {
+		r.load(hosts, "")
+		if other.notifies.Load() < 3 {
 			return errors.New("not yet")
 		}
 		return nil

@@ -28,7 +28,8 @@ func (s *Server) recordTransfer(r *dnsserver.Request, t policy.SentTransfer) {
 	}
 
 	sent := s.sent[r.Name]
-	if sent[r.Client] = t; len(sent) > maxClients {
+	sent[r.Client] = t
+	if len(sent) > maxClients {
 		delete(sent, slices.MinFunc(slices.Collect(maps.Keys(sent)), func(a, b netip.Addr) int { return sent[a].At.Compare(sent[b].At) }))
 	}
 

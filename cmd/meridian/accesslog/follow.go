@@ -104,7 +104,9 @@ func (f *Follower) Close() {
 func (f *logFile) read(yield func(string)) error {
 	found := make([]byte, len(f.mark))
 	if n, _ := f.ReadAt(found, f.offset-int64(len(found))); !bytes.Equal(found[:n], f.mark) {
-		f.offset, f.mark, f.line = 0, nil, nil
+		f.offset = 0
+		f.mark = nil
+		f.line = nil
 	}
 
 	info, err := f.Stat()

@@ -63,30 +63,76 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		return nil, fmt.Errorf("--dry-run cannot preview this command, so its API request (%s %s) was not sent; to make the change for real, run the command without --dry-run", req.Method, req.URL.Path)
 	}
 
-	f.once.Do(func() {
-		dialer := &net.Dialer{Timeout: 2 * time.Second}
-		tcpTransport := &http.Transport{
-			Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
-			TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
-			ResponseHeaderTimeout: f.headerTimeout, ForceAttemptHTTP2: true,
+	f.once.Do(f.makeClients)
+	f.setHeaders(req)
+
+	var failed []error
+	begin := int(f.last.Load())
+	for i := range f.bases {
+		at := (begin + i) % len(f.bases)
+		base := f.bases[at]
+		attempt, err := f.requestTo(base, req)
+		if err != nil {
+			return nil, err
 		}
 
-		f.clients = nil
-		for _, base := range f.bases {
-			t := tcpTransport
-			if base.Scheme == "unix" {
-				t = &http.Transport{ResponseHeaderTimeout: f.headerTimeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-					return dialer.DialContext(ctx, "unix", base.Path)
-				}}
+		res, err := f.clients[at].Do(attempt)
+		if err != nil {
+			err = unreachableError(base, err)
+			if req.Context().Err() != nil {
+				return nil, err
 			}
-
-			f.clients = append(f.clients, &http.Client{
-				Transport:     t,
-				CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to another address
-			})
+			failed = append(failed, err)
+			continue
 		}
-	})
 
+		isProblem := strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
+		isLast := i == len(f.bases)-1
+		if res.StatusCode != http.StatusServiceUnavailable || (isProblem && isLast) {
+			f.last.Store(int32(at))
+			return res, nil
+		}
+
+		if isProblem {
+			_, err = readResponse(res, nil)
+			err = fmt.Errorf("%s: %w", base, err)
+		} else {
+			err = fmt.Errorf("%s returned %s, which is not a Meridian API response; check that --addr or MERIDIAN_ADDR leads to a running Meridian node", base, res.Status)
+		}
+		res.Body.Close()
+		failed = append(failed, err)
+	}
+
+	return nil, errors.Join(failed...)
+}
+
+// makeClients creates an HTTP client for each address.
+func (f *failoverTransport) makeClients() {
+	dialer := &net.Dialer{Timeout: 2 * time.Second}
+	tcpTransport := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
+		TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
+		ResponseHeaderTimeout: f.headerTimeout, ForceAttemptHTTP2: true,
+	}
+
+	f.clients = nil
+	for _, base := range f.bases {
+		t := tcpTransport
+		if base.Scheme == "unix" {
+			t = &http.Transport{ResponseHeaderTimeout: f.headerTimeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				return dialer.DialContext(ctx, "unix", base.Path)
+			}}
+		}
+
+		f.clients = append(f.clients, &http.Client{
+			Transport:     t,
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to another address
+		})
+	}
+}
+
+// setHeaders adds the headers that all attempts at req share.
+func (f *failoverTransport) setHeaders(req *http.Request) {
 	req.Header.Set("Authorization", "Bearer "+f.token)
 	req.Header.Set("User-Agent", "meridian")
 	if req.Method != http.MethodGet {
@@ -98,48 +144,28 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 			req.Header.Set("X-Override", f.override)
 		}
 	}
+}
 
-	var failed []error
-	begin := int(f.last.Load())
-	for i := range f.bases {
-		at := (begin + i) % len(f.bases)
-		base := f.bases[at]
-		attempt := req.Clone(context.WithValue(req.Context(), textOutputKey{}, f.textOutput))
-		attempt.URL.Scheme, attempt.URL.Host, attempt.Host = base.Scheme, base.Host, ""
-		if base.Scheme == "unix" {
-			attempt.URL.Scheme, attempt.URL.Host = "http", "localhost"
-		} else if p := strings.TrimSuffix(base.Path, "/"); p != "" {
-			attempt.URL.Path, attempt.URL.RawPath = p+attempt.URL.Path, ""
-		}
-
-		if req.GetBody != nil {
-			body, err := req.GetBody()
-			if err != nil {
-				return nil, err
-			}
-			attempt.Body = body
-		}
-
-		res, err := f.clients[at].Do(attempt)
-		isProblem := err == nil && strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
-		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || (isProblem && i == len(f.bases)-1)) {
-			f.last.Store(int32(at))
-			return res, nil
-		}
-
-		if err == nil {
-			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response; check that --addr or MERIDIAN_ADDR leads to a running Meridian node", base, res.Status); isProblem {
-				_, err = readResponse(res, nil)
-				err = fmt.Errorf("%s: %w", base, err)
-			}
-			res.Body.Close()
-		} else if err = unreachableError(base, err); req.Context().Err() != nil {
-			return nil, err
-		}
-		failed = append(failed, err)
+// requestTo returns a copy of req that is addressed to base.
+func (f *failoverTransport) requestTo(base *url.URL, req *http.Request) (*http.Request, error) {
+	attempt := req.Clone(context.WithValue(req.Context(), textOutputKey{}, f.textOutput))
+	attempt.URL.Scheme, attempt.URL.Host = base.Scheme, base.Host
+	attempt.Host = ""
+	if base.Scheme == "unix" {
+		attempt.URL.Scheme, attempt.URL.Host = "http", "localhost"
+	} else if p := strings.TrimSuffix(base.Path, "/"); p != "" {
+		attempt.URL.Path, attempt.URL.RawPath = p+attempt.URL.Path, ""
 	}
 
-	return nil, errors.Join(failed...)
+	if req.GetBody != nil {
+		body, err := req.GetBody()
+		if err != nil {
+			return nil, err
+		}
+		attempt.Body = body
+	}
+
+	return attempt, nil
 }
 
 // unreachableError turns a network error at base into a message that suggests a remedy.

@@ -181,7 +181,9 @@ func printRoutes(w io.Writer, moves []api.ForecastMove) {
 		if countries[route] == nil {
 			routes = append(routes, route)
 		}
-		shares[route], countries[route] = shares[route]+m.Share, append(countries[route], cmp.Or(m.Country, "?"))
+
+		shares[route] += m.Share
+		countries[route] = append(countries[route], cmp.Or(m.Country, "?"))
 	}
 
 	for _, route := range routes {

@@ -176,7 +176,10 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 
 	var rows, machines [][]string
 	for _, m := range s.Members {
-		role, reach, applied, published := "voter", "yes", "-", "-"
+		role := "voter"
+		reach := "yes"
+		applied := "-"
+		published := "-"
 		switch {
 		case m.Node == s.Leader:
 			role = "leader"
@@ -189,7 +192,8 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 		if !m.Reachable {
 			reach = "no"
 		} else if role != "agent" {
-			applied, published = strconv.FormatUint(m.Applied, 10), strconv.FormatUint(m.Published.Index, 10)
+			applied = strconv.FormatUint(m.Applied, 10)
+			published = strconv.FormatUint(m.Published.Index, 10)
 		}
 
 		rows = append(rows, []string{m.Node, orDash(m.Region), role, reach, applied, published, roundDuration(m.LastHeard) + " ago", orDash(strings.Join(m.Dns, ","))})

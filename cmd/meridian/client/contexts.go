@@ -55,7 +55,10 @@ token is stored in the contexts file.`,
 				return err
 			}
 
-			v.Addr, v.CA, v.Token = g.addr, g.ca, g.token
+			v.Addr = g.addr
+			v.CA = g.ca
+			v.Token = g.token
+
 			if n := len(slices.DeleteFunc([]string{v.Token, v.TokenFile, v.TokenEnv}, func(s string) bool { return s == "" })); n > 1 {
 				return errors.New("use only one of --token, --token-file and --token-env")
 			}

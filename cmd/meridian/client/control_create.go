@@ -140,31 +140,7 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 
 	call := func() (*http.Response, error) { return conn.CreateControl(cmd.Context(), nil, body) }
 	if dryRun.enabled {
-		cfg, err := conn.config(cmd.Context())
-		if err != nil {
-			return err
-		}
-
-		covers, err := coverageOf(&cfg, body.Target)
-		if err != nil {
-			return err
-		}
-
-		dryRun.validate = func() error {
-			preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
-			if g.output == "table" {
-				if preview.Capacity != nil {
-					printForecast(cmd.OutOrStdout(), "Capacity", preview.Capacity, false)
-				}
-				printWarnings(cmd.OutOrStdout(), preview.Warnings)
-			} else {
-				printWarnings(cmd.ErrOrStderr(), preview.Warnings)
-			}
-			return err
-		}
-
-		_, err = dryRun.preview(cmd, g, conn, call, covers.String())
-		return err
+		return previewControl(cmd, g, conn, body, dryRun, call)
 	}
 
 	if ask {
@@ -186,6 +162,49 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 		return err
 	}
 
+	printCreatedControl(out, created)
+	if created.Local {
+		return nil
+	}
+	if wait != nil {
+		return awaitWindow(cmd, conn, created.Id, wait)
+	}
+
+	printRemainingWait(out, created)
+	return nil
+}
+
+// previewControl shows what call, the request that creates the control, would do.
+func previewControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, body api.ControlRequest, dryRun *dryRunner, call func() (*http.Response, error)) error {
+	cfg, err := conn.config(cmd.Context())
+	if err != nil {
+		return err
+	}
+
+	covers, err := coverageOf(&cfg, body.Target)
+	if err != nil {
+		return err
+	}
+
+	dryRun.validate = func() error {
+		preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+		if g.output == "table" {
+			if preview.Capacity != nil {
+				printForecast(cmd.OutOrStdout(), "Capacity", preview.Capacity, false)
+			}
+			printWarnings(cmd.OutOrStdout(), preview.Warnings)
+		} else {
+			printWarnings(cmd.ErrOrStderr(), preview.Warnings)
+		}
+		return err
+	}
+
+	_, err = dryRun.preview(cmd, g, conn, call, covers.String())
+	return err
+}
+
+// printCreatedControl prints what a new control does and how to undo it.
+func printCreatedControl(out io.Writer, created api.ControlCreated) {
 	until := "until lifted"
 	if !created.ExpiresAt.IsZero() {
 		until = "until " + formatTimeMillis(created.ExpiresAt)
@@ -202,7 +221,7 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
 		fmt.Fprintln(out, "Other nodes are unaffected. Once there is a leader again, drain it cluster-wide or lift this drain: meridian undrain", created.Id)
 		printWarnings(out, created.Outages)
-		return nil
+		return
 	case created.Phase == "planned" || created.Phase == "near":
 		fmt.Fprintf(out, "Scheduled to %s %s (%s) at %s, %s. Reason: %s\n", infinitive, created.Target, created.Id, formatTimeMillis(created.StartsAt), until, created.Reason)
 	case created.Ramp != nil:
@@ -216,11 +235,12 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 
 	printWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
 	printUndo(out, undoArgs...)
-	if wait != nil {
-		return awaitWindow(cmd, conn, created.Id, wait)
-	}
+}
+
+// printRemainingWait prints what must still happen before clients follow a new control.
+func printRemainingWait(out io.Writer, created api.ControlCreated) {
 	if created.Phase == "planned" || created.Phase == "near" || created.Action == "force-up" || created.Ramp != nil {
-		return nil
+		return
 	}
 
 	if len(created.Handovers) > 0 {
@@ -232,7 +252,6 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 	} else if w.State != api.WindowStateDrained {
 		fmt.Fprintf(out, "Resolvers may serve cached answers for one more TTL.\n%s\n", windowText(w, false))
 	}
-	return nil
 }
 
 // actionVerbs returns the infinitive and past tense of a control's action, such as "drain" and "Drained".

@@ -34,7 +34,8 @@ func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
 					notes = append(notes, fmt.Sprintf("%s has endpoints that are managed by %s", object, strings.Join(owners, ", ")))
 				}
 			}
-		} else if pool, endpoint, _ := strings.Cut(name, "/"); isEndpointID(object) {
+		} else if isEndpointID(object) {
+			pool, endpoint, _ := strings.Cut(name, "/")
 			for i := range cfg.Pools {
 				p := &cfg.Pools[i]
 				if j := p.EndpointIndex(endpoint); p.Name == pool && j >= 0 && p.Endpoints[j].Owner != nil {

@@ -26,7 +26,9 @@ func (a countryAnswer) sameQuery(b countryAnswer) bool {
 // roundPercentages formats shares to tenths of a percent and preserves their sum, by rounding up the largest
 // remainders.
 func roundPercentages(shares []float64) []string {
-	tenths, rests, order := make([]float64, len(shares)), make([]float64, len(shares)), make([]int, len(shares))
+	tenths := make([]float64, len(shares))
+	rests := make([]float64, len(shares))
+	order := make([]int, len(shares))
 	remainder := 0.0
 	for i, share := range shares {
 		tenths[i], rests[i] = math.Modf(share * 1000)

@@ -44,7 +44,9 @@ func startNameServer(t *testing.T, address string) string {
 }
 
 func TestDig(t *testing.T) {
-	a, b, c := startNameServer(t, "192.0.2.1"), startNameServer(t, "192.0.2.1"), startNameServer(t, "192.0.2.2")
+	a := startNameServer(t, "192.0.2.1")
+	b := startNameServer(t, "192.0.2.1")
+	c := startNameServer(t, "192.0.2.2")
 	run := func(args ...string) (string, int) {
 		return runArgs(t, "http://127.0.0.1:1", append([]string{"dig"}, args...)...)
 	}

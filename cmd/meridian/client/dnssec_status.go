@@ -76,7 +76,8 @@ func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, z
 		}
 
 		var text strings.Builder
-		if printSigningState(&text, status); text.String() != shown {
+		printSigningState(&text, status)
+		if text.String() != shown {
 			shown = text.String()
 			fmt.Fprint(progress, shown)
 		}

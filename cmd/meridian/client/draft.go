@@ -85,7 +85,8 @@ func reviewsText(v api.Draft) string {
 
 // withDraftIDArg makes c require and complete a draft ID, and returns c.
 func withDraftIDArg(g *globalFlags, c *cobra.Command) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactlyOneArg("ID", "a draft's ID from meridian draft list"), completeArgs(g, draftNames)
+	c.Args = exactlyOneArg("ID", "a draft's ID from meridian draft list")
+	c.ValidArgsFunction = completeArgs(g, draftNames)
 	return c
 }
 

@@ -85,7 +85,8 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 
 	total := 0
 	for _, r := range node.Residual(t.Context(), policy.ResidualQuery{Names: []string{"192.0.2.11"}}).Items {
-		if total += r.Count; r.Client.String() != "91.10.3.0/24" {
+		total += r.Count
+		if r.Client.String() != "91.10.3.0/24" {
 			t.Errorf("counted %+v", r)
 		}
 	}

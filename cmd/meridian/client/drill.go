@@ -322,9 +322,13 @@ func printTimelineEntry(out io.Writer, at time.Time, width int, phase, text stri
 
 // drillActionCommand returns drill abort or drill approve, depending on verb.
 func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
-	short, done, undoHint := "Stop a drill and roll back its changes", "Aborted", "start another drill"
+	short := "Stop a drill and roll back its changes"
+	done := "Aborted"
+	undoHint := "start another drill"
 	if verb == "approve" {
-		short, done, undoHint = "Approve someone else's drill so it can continue", "Approved", "abort the drill"
+		short = "Approve someone else's drill so it can continue"
+		done = "Approved"
+		undoHint = "abort the drill"
 	}
 
 	var dryRun *dryRunner

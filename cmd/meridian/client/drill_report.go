@@ -73,7 +73,8 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 
 		achieved := orDash(recoveryText(&v))
 		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
-			if achieved = roundDuration(o.Total); o.AtLeast {
+			achieved = roundDuration(o.Total)
+			if o.AtLeast {
 				achieved = "at least " + achieved
 			}
 		}

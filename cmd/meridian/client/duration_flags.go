@@ -28,7 +28,8 @@ type secondsByDefault struct {
 }
 
 func (v *secondsByDefault) Set(text string) error {
-	if v.seconds = bareSeconds(text); v.seconds > 0 {
+	v.seconds = bareSeconds(text)
+	if v.seconds > 0 {
 		text += "s"
 	}
 	return v.flagValue.Set(text)

@@ -26,7 +26,9 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 			if err := c.Flags().Set(name, "90"); err != nil {
 				t.Errorf("%s --%s 90: %v", c.CommandPath(), name, err)
 			}
-			if noteBareDurations(c); !strings.Contains(errs.String(), "--"+name+" 90 has no unit, so it was read as 90 seconds (1m30s)") {
+
+			noteBareDurations(c)
+			if !strings.Contains(errs.String(), "--"+name+" 90 has no unit, so it was read as 90 seconds (1m30s)") {
 				t.Errorf("%s --%s 90 does not say how it was read; add it to durationFlagNames", c.CommandPath(), name)
 			}
 		}

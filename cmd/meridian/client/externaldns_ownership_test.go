@@ -55,7 +55,8 @@ func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
 	w.wantRejected("lacks the scope service/www.example.com", webhookRecord("www", "A", "192.0.2.66", "pool=web-eu"))
 
 	log := w.restart(webtest.Token, "web-eu")
-	if w.write("create", http.StatusNoContent, intruder); !strings.Contains(log.String(), "changes the answers of service www.example.com") {
+	w.write("create", http.StatusNoContent, intruder)
+	if !strings.Contains(log.String(), "changes the answers of service www.example.com") {
 		t.Errorf("no warning in:\n%s", log)
 	}
 }

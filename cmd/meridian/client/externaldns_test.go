@@ -59,9 +59,11 @@ func newWebhookFixture(t *testing.T) *webhookFixture {
 // call sends a webhook request, requires the given status, and returns the response body.
 func (w *webhookFixture) call(method, path, body string, status int) string {
 	w.t.Helper()
-	req, res := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
+	req := httptest.NewRequest(method, path, strings.NewReader(body))
+	res := httptest.NewRecorder()
 	req.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
-	if w.handler.ServeHTTP(res, req); res.Code != status {
+	w.handler.ServeHTTP(res, req)
+	if res.Code != status {
 		w.t.Fatalf("%s %s: got %d, want %d: %s", method, path, res.Code, status, res.Body)
 	}
 	return strings.TrimSpace(res.Body.String())
@@ -139,7 +141,9 @@ func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
 		if !w.has(r) {
 			t.Errorf("missing: %s", r)
 		}
-		if w.write("delete", http.StatusNoContent, r); w.has(r) {
+
+		w.write("delete", http.StatusNoContent, r)
+		if w.has(r) {
 			t.Errorf("not deleted: %s", r)
 		}
 	}
@@ -197,13 +201,17 @@ func TestWebhookHostsShareEndpoints(t *testing.T) {
 	w := newWebhookFixture(t)
 	endpoints := func() int { return len(w.node.State().Pools.Ref("web-eu").Spec.Endpoints) }
 	before := endpoints()
-	one, two := webhookRecord("www", "A", "192.0.2.77", "pool=web-eu"), webhookRecord("two", "A", "192.0.2.77", "pool=web-eu")
+	one := webhookRecord("www", "A", "192.0.2.77", "pool=web-eu")
+	two := webhookRecord("two", "A", "192.0.2.77", "pool=web-eu")
 	w.write("create", http.StatusNoContent, one, two)
 
-	if w.write("delete", http.StatusNoContent, one); !w.has(two) || endpoints() != before+1 {
+	w.write("delete", http.StatusNoContent, one)
+	if !w.has(two) || endpoints() != before+1 {
 		t.Error("the endpoint left with the first of its two hosts")
 	}
-	if w.write("delete", http.StatusNoContent, two); endpoints() != before || !w.node.State().Services.Has("www.example.com") {
+
+	w.write("delete", http.StatusNoContent, two)
+	if endpoints() != before || !w.node.State().Services.Has("www.example.com") {
 		t.Error("the operator's pool or service is not as it was")
 	}
 }

@@ -32,7 +32,8 @@ func shortList(list []string) string { return shortListOf(list, len(list)) }
 // shortListOf is like shortList for the start of a longer list of total items.
 func shortListOf(list []string, total int) string {
 	const maxItems = 8
-	if list = list[:min(len(list), maxItems)]; total > len(list) {
+	list = list[:min(len(list), maxItems)]
+	if total > len(list) {
 		return fmt.Sprintf("%s and %d more", strings.Join(list, ", "), total-len(list))
 	}
 	return strings.Join(list, ", ")

@@ -86,7 +86,9 @@ func printPlaces(w io.Writer, places []api.Where) {
 	}
 
 	for _, p := range places {
-		number, by, point := "-", "no data", "-"
+		number := "-"
+		by := "no data"
+		point := "-"
 		if p.Asn != 0 {
 			number = fmt.Sprintf("AS%d", p.Asn)
 		}

@@ -45,7 +45,8 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 	if !ok || !term.IsTerminal(int(in.Fd())) {
 		data, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), policy.MaxPassword+2))
 		line, _, _ := strings.Cut(string(data), "\n")
-		if line = strings.TrimSuffix(line, "\r"); err == nil && line == "" {
+		line = strings.TrimSuffix(line, "\r")
+		if err == nil && line == "" {
 			err = errors.New("there is no password on standard input; pipe it in, or run this in a terminal")
 		}
 		return line, err

@@ -138,25 +138,8 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 
 	if g.output == "table" {
 		for _, v := range found {
-			recreate := append(controlCommandLine(v), "--reason", v.Reason)
-			if v.Phase == "planned" || v.Phase == "near" {
-				recreate = append(recreate, "--in", durationUntil(v.StartsAt))
-			}
-			if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
-				steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
-				recreate = append(recreate, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
-			}
-
-			if !v.ExpiresAt.IsZero() { // keep the remaining duration
-				lifetime := durationUntil(v.ExpiresAt)
-				if v.StartsAt.After(time.Now()) {
-					lifetime = v.ExpiresAt.Sub(v.StartsAt).String()
-				}
-				recreate = append(recreate, "--for", lifetime)
-			}
-			printUndo(out, recreate...)
+			printUndo(out, recreateArgs(v)...)
 		}
-
 		return nil
 	}
 
@@ -167,4 +150,26 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 
 	_, err = g.printStructured(out, append(all, '\n'))
 	return err
+}
+
+// recreateArgs returns the command line that brings back a lifted control.
+func recreateArgs(v api.Control) []string {
+	args := append(controlCommandLine(v), "--reason", v.Reason)
+	if v.Phase == "planned" || v.Phase == "near" {
+		args = append(args, "--in", durationUntil(v.StartsAt))
+	}
+	if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
+		steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
+		args = append(args, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
+	}
+
+	if !v.ExpiresAt.IsZero() { // keep the remaining duration
+		lifetime := durationUntil(v.ExpiresAt)
+		if v.StartsAt.After(time.Now()) {
+			lifetime = v.ExpiresAt.Sub(v.StartsAt).String()
+		}
+		args = append(args, "--for", lifetime)
+	}
+
+	return args
 }

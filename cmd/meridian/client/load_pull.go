@@ -186,7 +186,8 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 			loads = append(loads, api.LoadValue{Target: target, Value: value, MaxAge: max(3*p.every, 15*time.Second).String()})
 		}
 
-		if results[target]++; results[target] == 2 {
+		results[target]++
+		if results[target] == 2 {
 			skipped = append(skipped, target+": several series have this target; combine them with sum by (LABEL)")
 		}
 	}

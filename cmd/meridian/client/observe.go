@@ -232,7 +232,8 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 
 	size := 0
 	for i, p := range slices.Backward(o.backlog) {
-		if size += len(p); i < len(o.backlog)-1 && (size > maxObserveBacklog || to.Sub(p[0].At) > time.Hour) {
+		size += len(p)
+		if i < len(o.backlog)-1 && (size > maxObserveBacklog || to.Sub(p[0].At) > time.Hour) {
 			o.backlog = o.backlog[i+1:]
 			break
 		}
@@ -255,7 +256,9 @@ func (o *observer) send(ctx context.Context) error {
 		all = all[n:]
 		for n > 0 {
 			sent := min(n, len(o.backlog[0]))
-			if n, o.backlog[0] = n-sent, o.backlog[0][sent:]; len(o.backlog[0]) == 0 {
+			n -= sent
+			o.backlog[0] = o.backlog[0][sent:]
+			if len(o.backlog[0]) == 0 {
 				o.backlog = o.backlog[1:]
 			}
 		}

@@ -90,7 +90,8 @@ func TestCommandsRespectOwners(t *testing.T) {
 
 func TestWebhookMarksWhatItCreates(t *testing.T) {
 	w := newWebhookFixture(t)
-	first, second := webhookRecord("app", "A", "192.0.2.7", "pool=eu", "set=a"), webhookRecord("app", "A", "192.0.2.8", "pool=eu", "set=b")
+	first := webhookRecord("app", "A", "192.0.2.7", "pool=eu", "set=a")
+	second := webhookRecord("app", "A", "192.0.2.8", "pool=eu", "set=b")
 	w.node.SetFeature(feature.Owners - 1)
 	w.write("create", http.StatusNoContent, first)
 	w.wantOwners("eu", ": 192.0.2.7=")

@@ -138,7 +138,11 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
 func (r *restoreJob) send(cmd *cobra.Command, conn *apiClient, params *api.RestoreParams) (api.ConfigResult, *apiResponse, error) {
 	conn.extendTimeout(cmd.Context(), 15*time.Minute)
-	params.Access, params.Controls, params.Force, params.XPassphrase = r.access, &r.controls, r.force, r.passphraseText
+	params.Access = r.access
+	params.Controls = &r.controls
+	params.Force = r.force
+	params.XPassphrase = r.passphraseText
+
 	p, stop := startProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
 		if numBytes < r.size {
 			return fmt.Sprintf("%s of %s uploaded", formatSize(numBytes), formatSize(r.size))

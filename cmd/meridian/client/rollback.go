@@ -74,7 +74,8 @@ deleting objects. If a review rule applies, use meridian draft create --undo.`,
 
 // command adds the argument, flags and action to c, which supplies the help text.
 func (a *revertAction) command(g *globalFlags, c *cobra.Command) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactlyOneArg("REVISION", "from meridian history"), completeArgs(g, revisionNames)
+	c.Args = exactlyOneArg("REVISION", "from meridian history")
+	c.ValidArgsFunction = completeArgs(g, revisionNames)
 	c.RunE = func(cmd *cobra.Command, args []string) error { return a.run(cmd, g, args[0]) }
 	c.Flags().BoolVar(&a.dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&a.force, "force", false, forceUsage)

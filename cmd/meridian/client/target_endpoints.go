@@ -39,7 +39,8 @@ func coverageOfService(cfg *policy.Config, target, id string) coverage {
 	}
 
 	r := coverageWhere(cfg, target, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return used[p.Name] })
-	if r.services = nil; len(used) > 0 {
+	r.services = nil
+	if len(used) > 0 {
 		r.services = []string{id}
 	}
 	return r

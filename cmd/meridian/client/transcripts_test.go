@@ -102,7 +102,8 @@ func (s *transcriptSession) replay(transcript string) string {
 	var b strings.Builder
 	quiet := true // in a comment block, whose lines are not command output
 	for line := range strings.Lines(transcript) {
-		switch line = strings.TrimSuffix(line, "\n"); {
+		line = strings.TrimSuffix(line, "\n")
+		switch {
 		case strings.HasPrefix(line, "$ meridian "):
 			b.WriteString(line + "\n" + s.run(strings.TrimPrefix(line, "$ meridian ")) + "\n")
 			quiet = false

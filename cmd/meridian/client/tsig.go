@@ -191,7 +191,8 @@ func tsigRemovalCommand(g *globalFlags, c *cobra.Command, what string, remove fu
 	dryRun := addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
-	c.Args, c.ValidArgsFunction = exactlyOneArg("NAME", "from meridian tsig list"), completeArgs(g, tsigNames)
+	c.Args = exactlyOneArg("NAME", "from meridian tsig list")
+	c.ValidArgsFunction = completeArgs(g, tsigNames)
 
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, key, err := findTSIGKey(cmd, g, args[0])

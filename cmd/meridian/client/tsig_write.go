@@ -82,7 +82,9 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 		if _, err := fields.WriteString(out, tsigFormats[w.format]); err != nil {
 			return fmt.Errorf("the secret was stored but could not be written out, and cannot be shown again, so roll the key (meridian tsig roll) to get a new one: %w", err)
 		}
-		out, done = cmd.ErrOrStderr(), strings.Replace(done, "\n", " Save the secret now: it will not be shown again.\n", 1)
+
+		out = cmd.ErrOrStderr()
+		done = strings.Replace(done, "\n", " Save the secret now: it will not be shown again.\n", 1)
 	}
 
 	printWarnings(out, created.Written.Warnings)
@@ -146,7 +148,8 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 	c.MarkFlagsMutuallyExclusive("key-file", "algorithm")
 
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		switch key.Name = cmp.Or(args...); {
+		key.Name = cmp.Or(args...)
+		switch {
 		case keyFile != "":
 			var text []byte
 			if text, err = readText(cmd, keyFile); err == nil {
@@ -259,6 +262,8 @@ func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 		return fmt.Errorf("the file has no %s in the format of BIND, Knot DNS or NSD; for a bare secret, use --secret-file", strings.TrimSpace("key "+key.Name))
 	}
 
-	key.Name, key.Algorithm, key.Secret = found[0].Name, found[0].Algorithm, found[0].Secret
+	key.Name = found[0].Name
+	key.Algorithm = found[0].Algorithm
+	key.Secret = found[0].Secret
 	return nil
 }

@@ -140,10 +140,13 @@ ends their sessions and blocks login until you enable them again.`,
 				return err
 			}
 
-			to, done, undoArgs := api.UserUpdate{}, []string{}, []string{"user", "set", old.Name}
+			to := api.UserUpdate{}
+			done := []string{}
+			undoArgs := []string{"user", "set", old.Name}
 			if role != "" {
 				to.Role, to.Scopes = api.Role(role), old.Scopes // omitting the scopes would clear them
-				done, undoArgs = append(done, "now has the role "+role), append(undoArgs, "--role", string(old.Role))
+				done = append(done, "now has the role "+role)
+				undoArgs = append(undoArgs, "--role", string(old.Role))
 			}
 
 			var impact []string

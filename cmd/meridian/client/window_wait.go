@@ -47,6 +47,12 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 
 	out := cmd.OutOrStdout()
 	live := isTerminal(out)
+	endLine := func() { // a terminal shows the progress on one unfinished line
+		if live {
+			fmt.Fprintln(out)
+		}
+	}
+
 	seen, began := "", time.Now()
 	for {
 		v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
@@ -73,52 +79,51 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 		} else if text != seen {
 			fmt.Fprintln(out, text)
 		}
-
 		seen = text
+
 		switch {
 		case late != nil:
-			if live {
-				fmt.Fprintln(out)
-			}
+			endLine()
 			return late
 		case done:
-			if live {
-				fmt.Fprintln(out)
-			}
-
-			printTail(out, v)
-			if out == io.Discard && wait.below == 0 && v.Tail != nil && v.Tail.State != tail.Gone {
-				fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", v.Tail.Text)
-			}
-			if v.GiveWay && len(v.Outages) == 0 {
-				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
-			}
+			endLine()
+			printDrainResult(cmd, out, v, wait)
 			return checkSafeToPowerOff(v)
 		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
-			if live {
-				fmt.Fprintln(out)
-			}
+			endLine()
 			if w.State == api.WindowStateDrained {
 				text = curveOf(v.Tail).String()
 			}
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get control %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && time.Since(began) > unreachableTimeout(w):
-			if live {
-				fmt.Fprintln(out)
-			}
+			endLine()
 			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the zone's NS records", strings.Join(unconfirmedNodes(w), ", "))
-		}
-
-		pause := windowPollInterval
-		if left := time.Until(w.ClosesAt); !w.ClosesAt.IsZero() && left > 0 && left < pause {
-			pause = left + 10*time.Millisecond
 		}
 
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause):
+		case <-time.After(pollDelay(w)):
 		}
 	}
+}
+
+// printDrainResult prints the remaining traffic of a finished drain, and any reasons not to power its target off yet.
+func printDrainResult(cmd *cobra.Command, out io.Writer, v api.Control, wait *drainWait) {
+	printTail(out, v)
+	if out == io.Discard && wait.below == 0 && v.Tail != nil && v.Tail.State != tail.Gone {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", v.Tail.Text)
+	}
+	if v.GiveWay && len(v.Outages) == 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
+	}
+}
+
+// pollDelay returns the time until the next poll, which comes early if w is about to close.
+func pollDelay(w api.Window) time.Duration {
+	if left := time.Until(w.ClosesAt); !w.ClosesAt.IsZero() && left > 0 && left < windowPollInterval {
+		return left + 10*time.Millisecond
+	}
+	return windowPollInterval
 }
 
 // awaitWindowQuietly is like awaitWindow but prints nothing, to keep JSON and YAML output valid.
@@ -214,7 +219,8 @@ var windowsKind = resourceKind{
 		}
 		published, closes := formatTimeOfDay(d.PublishedAt), formatTimeOfDay(d.ClosesAt)
 		if len(d.Unconfirmed) > 0 {
-			published, closes = "unknown", "unknown: not confirmed by "+strings.Join(d.Unconfirmed, ", ")
+			published = "unknown"
+			closes = "unknown: not confirmed by " + strings.Join(d.Unconfirmed, ", ")
 		}
 		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
 	}),

@@ -152,7 +152,8 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 		return err
 	}
 
-	d.Adds, d.Removes = append(d.Adds, subtractSorted(now, old)...), append(d.Removes, subtractSorted(old, now)...)
+	d.Adds = append(d.Adds, subtractSorted(now, old)...)
+	d.Removes = append(d.Removes, subtractSorted(old, now)...)
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructuredValue(out, d); done || err != nil {
 		return err

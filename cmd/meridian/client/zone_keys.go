@@ -220,7 +220,8 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 			return nil, err
 		}
 
-		files[filepath.Join(dir, base+".key")], files[filepath.Join(dir, base+".private")] = public, private
+		files[filepath.Join(dir, base+".key")] = public
+		files[filepath.Join(dir, base+".private")] = private
 		if status.Keys[i].Role == string(zonesign.KeyCombined) {
 			if files[filepath.Join(dir, base+".state")], err = keyfile.WriteCombinedState(pair, status.Keys[i].CreatedAt); err != nil {
 				return nil, err

@@ -45,7 +45,8 @@ type secondaryWrite struct {
 
 // command gives c a ZONE argument and the common flags, and makes it connect and call run.
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactlyOneArg("ZONE", "such as example.com"), completeArgs(w.g, kindNames("secondary-zones"))
+	c.Args = exactlyOneArg("ZONE", "such as example.com")
+	c.ValidArgsFunction = completeArgs(w.g, kindNames("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		name, err := dnszone.ParseName(args[0])
 		if err != nil {
@@ -125,7 +126,8 @@ type secondaryFlags struct {
 func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	spec := f.SecondaryZone
 	spec.Primaries = trimEach(spec.Primaries)
-	if spec.Name = dnszone.MustName(zone); len(spec.Primaries) == 0 {
+	spec.Name = dnszone.MustName(zone)
+	if len(spec.Primaries) == 0 {
 		return nil, errors.New("name the server to transfer from, such as --primary 192.0.2.1")
 	}
 
@@ -275,9 +277,13 @@ you approve it with --member. Its primary then controls all names at and below i
 
 		params.Serial = status.Serial
 		zones := countText(len(status.Held), "zone") + ": " + shortList(status.Held)
-		danger, done, undoHint := "This deletes "+zones+".", "Deleted "+zones+".", "list the zones in the catalog again"
+		danger := "This deletes " + zones + "."
+		done := "Deleted " + zones + "."
+		undoHint := "list the zones in the catalog again"
 		if params.Keep || status.Hold == "" {
-			danger, done, undoHint = "", "Kept "+zones+".", "to transfer a zone again, run meridian zone secondary add"
+			danger = ""
+			done = "Kept " + zones + "."
+			undoHint = "to transfer a zone again, run meridian zone secondary add"
 		}
 
 		return w.send(func() (*http.Response, error) { return w.conn.ApproveCatalog(w.cmd.Context(), w.zone, params) },

@@ -86,7 +86,8 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 
 	if changed("parent") {
 		p.Parent.Servers = trimEach(f.given.Parent.Servers)
-		if p.Parent.None = slices.EqualFunc(p.Parent.Servers, []string{"none"}, strings.EqualFold); p.Parent.None {
+		p.Parent.None = slices.EqualFunc(p.Parent.Servers, []string{"none"}, strings.EqualFold)
+		if p.Parent.None {
 			p.Parent.Servers = nil
 		}
 	}

@@ -311,7 +311,8 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 var transferColumns = resourceKind{
 	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
 	rows: rowPerItem(func(t api.ZoneTransfer) []string {
-		list, health := func(items []string) string { return orDash(strings.Join(items, ",")) }, "ignored"
+		list := func(items []string) string { return orDash(strings.Join(items, ",")) }
+		health := "ignored"
 		if t.FollowHealth {
 			health = "followed"
 		}

@@ -105,7 +105,9 @@ func denialRRsets(response *dns.Msg) (sets []rrset) {
 // denialCovers reports whether an NSEC or NSEC3 record of the response matches or covers a name.
 func denialCovers(response *dns.Msg, name string) bool {
 	for _, nsec := range recordsOfType[*dns.NSEC](response.Ns) {
-		from, to, at := canonicalSortKey(nsec.Hdr.Name), canonicalSortKey(nsec.NextDomain), canonicalSortKey(name)
+		from := canonicalSortKey(nsec.Hdr.Name)
+		to := canonicalSortKey(nsec.NextDomain)
+		at := canonicalSortKey(name)
 		if from <= at && (at < to || to <= from) {
 			return true
 		}

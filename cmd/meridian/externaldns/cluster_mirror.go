@@ -50,7 +50,8 @@ func (m *mirror) refresh(ctx context.Context) error {
 	zones := make(map[string]*mirroredZone, len(list.Items))
 	for _, item := range list.Items {
 		name := normalizeName(item.Name)
-		if zones[name] = nil; item.Secondary || (len(m.zoneFilter) > 0 && !slices.Contains(m.zoneFilter, name)) {
+		zones[name] = nil
+		if item.Secondary || (len(m.zoneFilter) > 0 && !slices.Contains(m.zoneFilter, name)) {
 			continue
 		}
 
@@ -151,7 +152,10 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 		return err
 	}
 
-	m.configRevision, m.pools, m.services = revision, map[string]*policy.Pool{}, map[string]*policy.Service{}
+	m.configRevision = revision
+	m.pools = map[string]*policy.Pool{}
+	m.services = map[string]*policy.Service{}
+
 	for i := range config.Pools {
 		m.pools[config.Pools[i].Name] = &config.Pools[i]
 	}
@@ -162,7 +166,9 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 		}
 	}
 
-	m.members, m.config, m.poolUsers = membersOf(m.pools), &config, nil
+	m.members = membersOf(m.pools)
+	m.config = &config
+	m.poolUsers = nil
 	return nil
 }
 

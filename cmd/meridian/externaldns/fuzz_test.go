@@ -42,7 +42,9 @@ func post(t testing.TB, path, body string) (*httptest.ResponseRecorder, int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, w := httptest.NewRequest(http.MethodPost, path, strings.NewReader(body)), httptest.NewRecorder()
+
+	r := httptest.NewRequest(http.MethodPost, path, strings.NewReader(body))
+	w := httptest.NewRecorder()
 	r.Header.Set("Content-Type", contentType)
 	p.Handler().ServeHTTP(w, r)
 	return w, cluster.writes

@@ -24,7 +24,8 @@ func (m *mirror) refreshOwner(ctx context.Context) error {
 	}
 
 	var status struct{ Feature struct{ Level int } }
-	if _, err := m.cluster.Get(ctx, "/cluster", &status); status.Feature.Level == 0 {
+	_, err := m.cluster.Get(ctx, "/cluster", &status)
+	if status.Feature.Level == 0 {
 		return err
 	}
 	if status.Feature.Level >= feature.Owners {

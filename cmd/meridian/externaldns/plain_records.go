@@ -42,7 +42,8 @@ func recordsOf(key rrsetKey, rrset api.RRset) (list []record) {
 		text, set := cutSetIdentifier(text)
 		i := slices.IndexFunc(list, func(r record) bool { return r.Set == set })
 		if i < 0 {
-			i, list = len(list), append(list, record{Name: key.name, Type: key.typ, Set: set, TTL: rrset.Ttl})
+			i = len(list)
+			list = append(list, record{Name: key.name, Type: key.typ, Set: set, TTL: rrset.Ttl})
 		}
 		list[i].Targets = append(list[i].Targets, rdataToTarget(key.typ, text))
 	}
@@ -95,7 +96,8 @@ func (b *batchBuilder) addPlain(r record) error {
 		return errors.New("the record already exists with other data, so ExternalDNS may not overwrite it; to let ExternalDNS take over, delete the existing record with meridian zone unset")
 	}
 
-	rrset.Records, rrset.Ttl = append(slices.DeleteFunc(rrset.Records, r.inSet), texts...), cmp.Or(r.TTL, defaultTTL)
+	rrset.Records = append(slices.DeleteFunc(rrset.Records, r.inSet), texts...)
+	rrset.Ttl = cmp.Or(r.TTL, defaultTTL)
 	return nil
 }
 
@@ -107,7 +109,11 @@ func addUpdate(to *api.ZoneEdit, key rrsetKey, old, now api.RRset) {
 	}
 	update := api.Update{Op: "deleteRRset", Name: condition.Name, Type: key.typ}
 	if len(now.Records) > 0 {
-		update.Op, update.Ttl, update.Records = "replace", &now.Ttl, now.Records
+		update.Op = "replace"
+		update.Ttl = &now.Ttl
+		update.Records = now.Records
 	}
-	to.Prerequisites, to.Updates = append(to.Prerequisites, condition), append(to.Updates, update)
+
+	to.Prerequisites = append(to.Prerequisites, condition)
+	to.Updates = append(to.Updates, update)
 }

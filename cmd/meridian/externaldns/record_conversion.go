@@ -74,7 +74,10 @@ func (r *record) subjectName() string { return normalizeName(cmp.Or(r.Labels["ow
 // at every interval. Invalid values are kept, and reported when the record is written.
 func (r record) adjusted() record {
 	out := r
-	out.Name, out.Targets, out.Properties = normalizeName(r.Name), nil, nil
+	out.Name = normalizeName(r.Name)
+	out.Targets = nil
+	out.Properties = nil
+
 	for _, target := range r.Targets {
 		if text, err := targetToRData(r.Type, target); err == nil {
 			target = rdataToTarget(r.Type, text)

@@ -110,7 +110,8 @@ func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request)
 
 	adjusted := []record{}
 	for _, r := range wanted {
-		if r = r.adjusted(); p.mirror.zoneFor(r.Name) != nil {
+		r = r.adjusted()
+		if p.mirror.zoneFor(r.Name) != nil {
 			adjusted = append(adjusted, r)
 		}
 	}

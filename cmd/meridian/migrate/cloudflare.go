@@ -102,7 +102,11 @@ func (c *cloudflareImporter) addBalancer(lb *cfBalancer) {
 		return
 	}
 
-	c.balancer, c.name, c.used, c.prefix = lb, name, nil, strings.Replace(name.String(), "*", "wildcard", 1)
+	c.balancer = lb
+	c.name = name
+	c.used = nil
+	c.prefix = strings.Replace(name.String(), "*", "wildcard", 1)
+
 	c.noteBalancerFields()
 	steer, ok := c.policyTree()
 	fallback, hasFallback := c.poolTree(lb.FallbackPool, false)
@@ -161,7 +165,8 @@ func (c *cloudflareImporter) noteBalancerFields() {
 // policyTree returns the tree for the current load balancer's steering policy.
 func (c *cloudflareImporter) policyTree() (policy.Steering, bool) {
 	lb := c.balancer
-	kind, located := lb.SteeringPolicy, len(lb.CountryPools)+len(lb.RegionPools)+len(lb.PopPools) > 0
+	kind := lb.SteeringPolicy
+	located := len(lb.CountryPools)+len(lb.RegionPools)+len(lb.PopPools) > 0
 	if kind == "" && located {
 		kind = "geo"
 	}
@@ -255,7 +260,8 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 				continue
 			}
 
-			if taken[place] = true; branchOf[key] == nil {
+			taken[place] = true
+			if branchOf[key] == nil {
 				steer, ok := c.failoverOver(ids)
 				if !ok {
 					steer, ok = c.poolTree(lb.FallbackPool, false)
@@ -269,7 +275,8 @@ func (c *cloudflareImporter) geoTree() (policy.Steering, bool) {
 				tree.Geo = append(tree.Geo, policy.Branch{Steering: steer, Match: branchOf[key]})
 			}
 
-			if m := branchOf[key]; isSubdivision {
+			m := branchOf[key]
+			if isSubdivision {
 				m.Subdivisions = append(m.Subdivisions, place)
 				c.note(lb.at, "%s: some Cloudflare regions cover only part of a country, so Meridian needs a city-level GeoIP database to tell which clients are in them; set geo.database to such a database in each node's configuration", c.name)
 			} else {

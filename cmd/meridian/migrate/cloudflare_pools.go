@@ -142,7 +142,8 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 
 	c.noteUnknown(from.at, "monitor "+from.ID, from.unknown...)
 	kind := strings.ToLower(cmp.Or(from.Type, "http"))
-	interval, timeout := min(cmp.Or(from.Interval, 60), 3600), min(cmp.Or(from.Timeout, 5), 60)
+	interval := min(cmp.Or(from.Interval, 60), 3600)
+	timeout := min(cmp.Or(from.Timeout, 5), 60)
 
 	m := monitor.Monitor{
 		Name: kind, Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(time.Duration(min(timeout, interval)) * time.Second),

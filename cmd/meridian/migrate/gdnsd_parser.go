@@ -140,7 +140,8 @@ func (r *vscfParser) skipComma() {
 }
 
 func (r *vscfParser) parseValue() (*vscfValue, error) {
-	if r.depth++; r.depth > maxNesting {
+	r.depth++
+	if r.depth > maxNesting {
 		return nil, r.errorf("hashes and arrays are nested more than %d deep", maxNesting)
 	}
 	defer func() { r.depth-- }()

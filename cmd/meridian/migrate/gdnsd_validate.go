@@ -61,7 +61,8 @@ func (g *gdnsdImporter) readOptions(root *vscfValue) {
 		}
 	}
 
-	g.minTTL, g.maxTTL = parseTTLOr(options.get("min_ttl").str(), 5), parseTTLOr(options.get("max_ttl").str(), 3600000)
+	g.minTTL = parseTTLOr(options.get("min_ttl").str(), 5)
+	g.maxTTL = parseTTLOr(options.get("max_ttl").str(), 3600000)
 	if v := options.get("max_ncache_ttl"); v != nil {
 		g.note(v.at, `gdnsd's "max_ncache_ttl" option is ignored: Meridian takes the TTL of negative answers from each zone's SOA record, without a limit`)
 	}
@@ -152,7 +153,9 @@ func (g *gdnsdImporter) checkAddressResource(plugin, name string, s paramScope) 
 
 // checkKeys reports the keys of the resource and its map that are not translated. order lists its datacenters.
 func (m *metaResource) checkKeys(order []string) {
-	g, what, own := m.g, m.plugin+" resource "+m.name, "datacenters"
+	g := m.g
+	what := m.plugin + " resource " + m.name
+	own := "datacenters"
 	if m.plugin == "geoip" {
 		own = "map"
 	}

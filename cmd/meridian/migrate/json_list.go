@@ -83,7 +83,8 @@ func decodeElements[T any, P element[T]](values []jsonValue) ([]T, error) {
 	for i, v := range values {
 		var generic any
 		err := errors.Join(json.Unmarshal(v.text, &list[i]), json.Unmarshal(v.text, &generic))
-		if wrong := new(json.UnmarshalTypeError); !v.isObject() {
+		wrong := new(json.UnmarshalTypeError)
+		if !v.isObject() {
 			err = errors.New("expected an object")
 		} else if errors.As(err, &wrong) {
 			err = fmt.Errorf("%s cannot be a JSON %s: the value of this field has the wrong type", wrong.Field, wrong.Value)

@@ -34,8 +34,12 @@ func (o *octodnsImporter) readAliases(r *octoRecord) (list []octoAlias) {
 		origin := dnszone.Root
 		if r.Type != route53Alias {
 			err = n.Decode(&v.Name)
-		} else if err = n.Decode(&v); v.Zone == "" {
-			origin, v.Name = o.apex, cmp.Or(v.Name, "@")
+		} else {
+			err = n.Decode(&v)
+			if v.Zone == "" {
+				origin = o.apex
+				v.Name = cmp.Or(v.Name, "@")
+			}
 		}
 
 		if err != nil {

@@ -145,7 +145,8 @@ func (r *luaParser) describeNext() string {
 
 // parseStatement parses "return EXPR" or an if statement.
 func (r *luaParser) parseStatement() (*luaProgram, error) {
-	if r.depth++; r.depth > maxLuaDepth {
+	r.depth++
+	if r.depth > maxLuaDepth {
 		return nil, fmt.Errorf("the Lua code is nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
@@ -209,7 +210,8 @@ func (r *luaParser) parseStatement() (*luaProgram, error) {
 }
 
 func (r *luaParser) parseExpr() (e luaExpr, err error) {
-	if r.depth++; r.depth > maxLuaDepth {
+	r.depth++
+	if r.depth > maxLuaDepth {
 		return e, fmt.Errorf("the Lua code is nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()

@@ -145,7 +145,9 @@ func compareWithServer(t *testing.T, r *Result, server string, services int) {
 
 func TestAnswersMatchRealGdnsd(t *testing.T) {
 	t.Parallel()
-	outages, server, run := startOutages(t), peertest.Addr(t, "127.77.1.1"), peertest.Dir(t, "")
+	outages := startOutages(t)
+	server := peertest.Addr(t, "127.77.1.1")
+	run := peertest.Dir(t, "")
 	each := func(text string) string { return perOutage(outages, text+"\n") }
 	const timing = "port = $P, interval = 3, timeout = 2, up_thresh = 1, ok_thresh = 1, down_thresh = 1"
 	dir := writeFiles(t, map[string]string{
@@ -170,7 +172,9 @@ func TestAnswersMatchRealGdnsd(t *testing.T) {
 
 func TestAnswersMatchRealPowerDNS(t *testing.T) {
 	t.Parallel()
-	outages, server, dir := startOutages(t), peertest.Addr(t, "127.77.1.2"), peertest.Dir(t, "")
+	outages := startOutages(t)
+	server := peertest.Addr(t, "127.77.1.2")
+	dir := peertest.Dir(t, "")
 	zone := "$ORIGIN example.com.\n" + apexRecords + perOutage(outages, `
 p$P 60 IN LUA A "ifportup($P, {'$1', '$2', '$3'})"
 a$P 60 IN LUA A "ifportup($P, {'$1', '$2', '$3'}, {selector='all'})"

@@ -16,7 +16,10 @@ func (r *route53Importer) copyStaticTargets(list []recordSet) {
 			}
 			name, _ := parseRoute53Name(s.AliasTarget.DNSName) // translateRecordSet reports an invalid name
 			if target := r.setsOf(setKey{name, s.Type}); len(target) == 1 && !target[0].needsService() {
-				s.ResourceRecords, s.TTL, s.copied, changed = target[0].ResourceRecords, target[0].TTL, true, true
+				s.ResourceRecords = target[0].ResourceRecords
+				s.TTL = target[0].TTL
+				s.copied = true
+				changed = true
 				r.note(s.at, "%s %s: the alias became a copy of the records of %s, and will not follow changes to them", s.owner, s.Type, name)
 			}
 		}

@@ -10,14 +10,17 @@ import (
 
 // parseTTL parses a TTL in zone file syntax: 300, 30M, 1h30m.
 func parseTTL(text string) (units.Seconds, bool) {
-	total, n, digits := uint64(0), uint64(0), false
+	var total, n uint64
+	digits := false
 	for _, c := range strings.ToLower(text) {
 		unit := map[rune]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}[c]
 		switch {
 		case c >= '0' && c <= '9':
 			n, digits = n*10+uint64(c-'0'), true
 		case unit > 0 && digits:
-			total, n, digits = total+n*unit, 0, false
+			total += n * unit
+			n = 0
+			digits = false
 		default:
 			return 0, false
 		}
@@ -49,7 +52,8 @@ func (b *builder) serviceTTL(at position, longest, least units.Seconds) *policy.
 
 // mergeTTL lowers a service's fixed TTL to that of a further record of its name, and notes if they differ.
 func (b *builder) mergeTTL(at position, s *policy.Service, ttl units.Seconds) {
-	if ttl = min(ttl, maxServiceTTL); ttl != s.TTL.Max {
+	ttl = min(ttl, maxServiceTTL)
+	if ttl != s.TTL.Max {
 		b.note(at, "%s: its record sets have TTLs of %d and %d s, but a service has only one TTL; using the smaller", s.ID(), s.TTL.Max, ttl)
 		s.TTL = b.serviceTTL(at, min(ttl, s.TTL.Max), ttl)
 	}

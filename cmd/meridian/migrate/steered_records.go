@@ -151,16 +151,17 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 			rest.Write(blankLines)
 			continue
 		case strings.HasPrefix(e.tokens[0].text, "$"):
-			if strings.EqualFold(e.tokens[0].text, "$ORIGIN") && len(e.tokens) > 1 {
-				if n, err := absoluteName(e.tokens[1].text, origin); err == nil {
-					origin = n
+			if len(e.tokens) > 1 {
+				directive, value := e.tokens[0].text, e.tokens[1].text
+				switch {
+				case strings.EqualFold(directive, "$ORIGIN"):
+					if n, err := absoluteName(value, origin); err == nil {
+						origin = n
+					}
+				case strings.EqualFold(directive, "$TTL"):
+					defaultTTL = value
 				}
 			}
-
-			if strings.EqualFold(e.tokens[0].text, "$TTL") && len(e.tokens) > 1 {
-				defaultTTL = e.tokens[1].text
-			}
-
 			rest.Write(e.raw)
 			continue
 		}
@@ -172,12 +173,7 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 		}
 
 		r := steeredRecord{at: at, owner: owner, origin: origin, defaultTTL: defaultTTL}
-		for len(words) > 0 && !words[0].quoted && (ttlWord.MatchString(words[0].text) || classWord.MatchString(words[0].text)) {
-			if !classWord.MatchString(words[0].text) {
-				r.ttl = words[0].text
-			}
-			words = words[1:]
-		}
+		r.ttl, words = cutTTLAndClass(words)
 
 		if len(words) > 0 && steered(strings.ToUpper(words[0].text)) {
 			r.typ, r.data = strings.ToUpper(words[0].text), words[1:]
@@ -194,8 +190,8 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 		if e.inheritsOwner && ownerRemoved && owner != "" {
 			rest.WriteString(owner.FQDN())
 		}
-
 		ownerRemoved = ownerRemoved && e.inheritsOwner
+
 		if len(words) > 0 && (strings.EqualFold(words[0].text, "TXT") || strings.EqualFold(words[0].text, "SPF")) {
 			for _, w := range words[1:] {
 				e.raw = bytes.Replace(e.raw, w.raw, splitLongString(w), 1)
@@ -206,6 +202,21 @@ func (b *builder) extractSteeredRecords(text []byte, apex dnszone.Name, file str
 
 	b.parseZone(rest.Bytes(), apex, file, ttl)
 	return list
+}
+
+// cutTTLAndClass removes the optional TTL and class from the words after a record's owner.
+func cutTTLAndClass(words []zoneToken) (ttl string, rest []zoneToken) {
+	for ; len(words) > 0 && !words[0].quoted; words = words[1:] {
+		switch text := words[0].text; {
+		case classWord.MatchString(text):
+		case ttlWord.MatchString(text):
+			ttl = text
+		default:
+			return ttl, words
+		}
+	}
+
+	return ttl, words
 }
 
 // stringByte matches the text of one byte or character of a character string.
@@ -224,7 +235,8 @@ func splitLongString(w zoneToken) []byte {
 
 	out, n := []byte{'"'}, 0
 	add := func(format string, arg any) {
-		if n++; n > 255 {
+		n++
+		if n > 255 {
 			out, n = append(out, `" "`...), 1
 		}
 		out = fmt.Appendf(out, format, arg)

@@ -37,7 +37,10 @@ func Write(blocks []Block) string {
 			address = fmt.Sprint(base, "_", n)
 		}
 
-		taken[address], addresses[i], w.addresses[Target{b.Resource.Name, id}] = true, address, address
+		taken[address] = true
+		addresses[i] = address
+		w.addresses[Target{b.Resource.Name, id}] = address
+
 		if provider, ok := b.Object["provider"].(string); ok && b.Resource.Name == "region" {
 			w.regions[provider] = append(w.regions[provider], Target{"region", id})
 		}
@@ -131,7 +134,8 @@ func (w *writer) body(b Block) string {
 	}
 
 	maps.Copy(w.used, w.referred)
-	if slices.Sort(others); others != nil {
+	slices.Sort(others)
+	if others != nil {
 		text += "\n  depends_on = [" + strings.Join(others, ", ") + "]\n"
 	}
 	return text

@@ -109,7 +109,8 @@ func (r *Resource) ID(o Object) string {
 	for _, key := range r.Identity {
 		v := o[key]
 		if list, ok := v.([]any); ok { // a service's first name
-			if v = nil; len(list) > 0 {
+			v = nil
+			if len(list) > 0 {
 				v = list[0]
 			}
 		}

@@ -34,7 +34,11 @@ func zoneShape() *Shape {
 	optional := func(key string, s Shape, description string, args ...any) Field {
 		return Field{Key: key, Name: attributeName(key), Description: fmt.Sprintf(description, args...), Shape: &s}
 	}
-	text, seconds, d := Shape{String: true}, Shape{Number: true}, zoneDefaults
+
+	text := Shape{String: true}
+	seconds := Shape{Number: true}
+	d := zoneDefaults
+
 	return &Shape{Description: "A zone, with the SOA and NS records at its apex.", Object: true, Fields: []Field{
 		requiredString("name", "The zone's name."),
 		{Key: "nameservers", Name: "nameservers", Description: "The full names in the NS records.", Required: true, Shape: &Shape{ListItems: &text}},
@@ -166,7 +170,9 @@ func canonicalRecordSet(o Object) (Object, error) {
 	}
 
 	slices.Sort(set.Records)
-	set.Name, set.Type, set.Records = name.String(), zonefile.TypeString(typ), slices.Compact(set.Records)
+	set.Name = name.String()
+	set.Type = zonefile.TypeString(typ)
+	set.Records = slices.Compact(set.Records)
 	return ObjectOf(set), nil
 }
 

@@ -135,7 +135,8 @@ func (c *Comparison) Run(ctx context.Context) (*Report, error) {
 		Differences: []Difference{}, Warnings: []string{},
 	}
 	for _, f := range found {
-		r.Differences, r.Warnings = append(r.Differences, f.differences...), append(r.Warnings, f.warnings...)
+		r.Differences = append(r.Differences, f.differences...)
+		r.Warnings = append(r.Warnings, f.warnings...)
 	}
 	return r, nil
 }
@@ -180,7 +181,8 @@ func (c *Comparison) compareName(ctx context.Context, name dnszone.Name, types [
 	service, steered := c.Services[name]
 	dynamic, cut := slices.Contains(types, Dynamic), c.delegation(name)
 	if !steered && dynamic {
-		if service.Clients = c.Clients; len(c.Clients) == 0 {
+		service.Clients = c.Clients
+		if len(c.Clients) == 0 {
 			service.Clients = worldClients()
 		}
 	}

@@ -43,12 +43,14 @@ func (c *Comparison) exchange(ctx context.Context, query *dns.Msg) (response *dn
 
 		c.queries.Add(1)
 		response, _, err = (&dns.Client{Net: network, Timeout: queryTimeout}).ExchangeContext(ctx, query, c.Server)
-		if truncated = response != nil && response.Truncated; err == nil && !truncated {
+		truncated = response != nil && response.Truncated
+		if err == nil && !truncated {
 			break
 		}
 	}
 
-	if q := query.Question[0]; err != nil {
+	if err != nil {
+		q := query.Question[0]
 		return nil, fmt.Errorf("%s did not answer %s %s (%w); check the address, or try a lower --rate", c.Server, q.Name, dns.Type(q.Qtype), err)
 	}
 	return response, nil
@@ -73,7 +75,8 @@ func (c *Comparison) ask(ctx context.Context, name dnszone.Name, typ uint16, cli
 	}
 
 	records := response.Answer
-	switch r.status = dns.RcodeToString[response.Rcode]; {
+	r.status = dns.RcodeToString[response.Rcode]
+	switch {
 	case response.Rcode == dns.RcodeSuccess && !response.Authoritative && len(records) == 0:
 		r.status, records = "referral", slices.Concat(response.Ns, response.Extra)
 	case response.Rcode == dns.RcodeSuccess:
@@ -97,7 +100,9 @@ func (c *Comparison) ask(ctx context.Context, name dnszone.Name, typ uint16, cli
 		if err != nil {
 			return r, fmt.Errorf("%s sent an invalid %s record for %s: %w", c.Server, dns.Type(h.Rrtype), name, err)
 		}
-		r.records, r.ttl = append(r.records, recordText(h.Rrtype, wire[n-int(h.Rdlength):n])), h.Ttl
+
+		r.records = append(r.records, recordText(h.Rrtype, wire[n-int(h.Rdlength):n]))
+		r.ttl = h.Ttl
 	}
 
 	if opt := response.IsEdns0(); opt != nil {
@@ -132,7 +137,8 @@ func Transfer(ctx context.Context, server string, zone dnszone.Name, key *Key) (
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
-	transfer, query := &dns.Transfer{Conn: &dns.Conn{Conn: conn}, ReadTimeout: 10 * time.Second}, new(dns.Msg).SetAxfr(zone.FQDN())
+	transfer := &dns.Transfer{Conn: &dns.Conn{Conn: conn}, ReadTimeout: 10 * time.Second}
+	query := new(dns.Msg).SetAxfr(zone.FQDN())
 	if key != nil {
 		name := dns.CanonicalName(key.Name)
 		transfer.TsigSecret = map[string]string{name: key.Secret}

@@ -64,7 +64,8 @@ type sample struct {
 // add merges a reply's records into the sample. The sample keeps the status of its first failed reply.
 func (s *sample) add(r reply) {
 	s.records = slices.Compact(slices.Sorted(slices.Values(append(r.records, s.records...))))
-	if s.count++; !s.failed {
+	s.count++
+	if !s.failed {
 		s.status, s.failed = r.status, r.failed
 	}
 }

@@ -57,7 +57,8 @@ func (f *flipper) report(t *testing.T) {
 	moved, err := readMetric(f.Cluster, 0, `meridian_failovers_total{cause="verdict"}`)
 	f.Must(err)
 	want := (f.flips/(2*flipGroups)*flipGroups + min(f.flips%(2*flipGroups), flipGroups)) * benchNames / flipGroups
-	if t.Logf("%d flips made services fail over %.0f times", f.flips, moved); moved < 0.9*float64(want) {
+	t.Logf("%d flips made services fail over %.0f times", f.flips, moved)
+	if moved < 0.9*float64(want) {
 		t.Errorf("want %d failovers", want)
 	}
 }

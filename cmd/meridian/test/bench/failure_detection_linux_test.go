@@ -122,7 +122,8 @@ func TestBenchDetection(t *testing.T) {
 		}
 
 		time.Sleep(500*time.Millisecond + rand.N(time.Second)) // a random moment in every schedule
-		if trial.hanging.Store(true); !detectionFailures[trial.failure].hang {
+		trial.hanging.Store(true)
+		if !detectionFailures[trial.failure].hang {
 			trial.server.Close()
 		}
 
@@ -130,7 +131,8 @@ func TestBenchDetection(t *testing.T) {
 		for _, d := range detectors {
 			watching.Go(func() {
 				for checkFailover(d, trial, true) != nil {
-					if time.Sleep(50 * time.Millisecond); time.Since(failed) > 90*time.Second {
+					time.Sleep(50 * time.Millisecond)
+					if time.Since(failed) > 90*time.Second {
 						t.Errorf("%s did not fail %s over", d.name, trial.name)
 						break
 					}
@@ -247,7 +249,10 @@ const detectionZone = "$TTL 30\n@ SOA ns hostmaster 1 3600 600 86400 30\n@ NS ns
 // gdnsdDetector starts gdnsd, if it is installed. Like PowerDNS it takes whole seconds, so it probes every 3 s, a
 // little more often than the others.
 func gdnsdDetector(t *testing.T, trials []*detectionTrial) []detector {
-	dir, addr, zone, resources := t.TempDir(), harness.FreeAddr(t, "127.0.0.1"), detectionZone, ""
+	dir := t.TempDir()
+	addr := harness.FreeAddr(t, "127.0.0.1")
+	zone := detectionZone
+	resources := ""
 	for _, trial := range trials {
 		region := ""
 		for k, a := range trial.addrs {
@@ -270,7 +275,9 @@ plugins => { metafo => { resources => { %s } } }
 }
 
 func powerDNSDetector(t *testing.T, trials []*detectionTrial) []detector {
-	dir, addr, zone := t.TempDir(), harness.FreeAddr(t, "127.0.0.1"), detectionZone
+	dir := t.TempDir()
+	addr := harness.FreeAddr(t, "127.0.0.1")
+	zone := detectionZone
 	for _, trial := range trials {
 		zone += fmt.Sprintf("%s IN LUA A \"ifurlup('http://localhost/pdns', {{'%s'}, {'%s'}}, {timeout='1'})\"\n", trial.name, strings.Join(trial.addrs, "','"), detectionStandby)
 	}

@@ -53,7 +53,8 @@ func reportIdle(c *harness.Cluster, length time.Duration) {
 	}
 	<-time.After(length)
 	for i, p := range c.Nodes {
-		used, wrote := cpuTime(c.T, p.Cmd.Process.Pid)-cpu[i], bytesWritten(c.T, p.Cmd.Process.Pid)-written[i]
+		used := cpuTime(c.T, p.Cmd.Process.Pid) - cpu[i]
+		wrote := bytesWritten(c.T, p.Cmd.Process.Pid) - written[i]
 		c.T.Logf("| node %d of %d | %.2f%% of a core | %.2f GB a day |", i+1, len(c.Nodes), 100*used.Seconds()/length.Seconds(), float64(wrote)*24/length.Hours()/1e9)
 	}
 }

@@ -20,7 +20,8 @@ func TestBenchIncomingTransfer(t *testing.T) {
 	const zone = "example.org"
 	n, records := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
 	n.timedRequest(http.MethodPut, "/zones/example.com", scaleZone, nil)
-	primary, knot := peertest.NewNameserver(t, peertest.Knot), peertest.NewNameserver(t, peertest.Knot)
+	primary := peertest.NewNameserver(t, peertest.Knot)
+	knot := peertest.NewNameserver(t, peertest.Knot)
 	primary.Start(peertest.Zone{Name: zone, Text: harness.SerialZone(1, records)})
 
 	began := time.Now()

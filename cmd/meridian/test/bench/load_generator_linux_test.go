@@ -122,16 +122,21 @@ func (g *loadGenerator) run(length time.Duration, rate float64) (r loadResult) {
 
 	r.latencies = slices.Repeat([]int64{1}, int(1.1*rate*length.Seconds()))[:0]
 	began := time.Now()
-	end, sent, draining := began.Add(length), 0, false
+	end := began.Add(length)
+	sent := 0
+	draining := false
 
 	for _, s := range g.sockets {
-		if s.inFlight, s.progress = 0, began; rate > 0 {
+		s.inFlight = 0
+		s.progress = began
+		if rate > 0 {
 			r.wrong = cmp.Or(r.wrong, unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1))
 		}
 	}
 
 	for now := began; ; now = time.Now() {
-		if draining = now.After(end); draining && (g.inFlight() == 0 || now.After(end.Add(100*time.Millisecond))) {
+		draining = now.After(end)
+		if draining && (g.inFlight() == 0 || now.After(end.Add(100*time.Millisecond))) {
 			break
 		}
 
@@ -269,7 +274,8 @@ func (q *benchQuery) check(answer []byte) error {
 
 		typ := answer[at+1]
 		n := int(be.BigEndian.Uint16(answer[at+8:]))
-		if at += 10 + n; at > len(answer) {
+		at += 10 + n
+		if at > len(answer) {
 			return wrong()
 		}
 

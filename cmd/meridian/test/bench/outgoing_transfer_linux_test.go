@@ -16,7 +16,9 @@ import (
 // TestBenchOutgoingTransfer sends 1,000,000 records beside Knot DNS, and times queries, writes and verdicts meanwhile.
 func TestBenchOutgoingTransfer(t *testing.T) {
 	n, hosts := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
-	c, text, addr := n.Cluster, harness.SerialZone(1, hosts), n.Nodes[0].DNSAddr
+	c := n.Cluster
+	text := harness.SerialZone(1, hosts)
+	addr := n.Nodes[0].DNSAddr
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(text), nil))
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(`
 monitors: [{name: told, signal: {name: told}}]

@@ -85,10 +85,13 @@ func TestBenchProbing(t *testing.T) {
 	}
 	from := int(time.Since(began) / (100 * time.Millisecond))
 	calm := measure("all up")
-	peak, sum, n := int64(0), int64(0), 0
+	var peak, sum int64
+	n := 0
 	for i := from; i < int(time.Since(began)/(100*time.Millisecond)); i++ {
 		h := hits[i%len(hits)].Load()
-		peak, sum, n = max(peak, h), sum+h, n+1
+		peak = max(peak, h)
+		sum += h
+		n++
 	}
 	rss, err := readMetric(c, lead, "process_resident_memory_bytes")
 	c.Must(err)

@@ -55,7 +55,8 @@ func (n scaleNode) awaitIdle(period time.Duration) {
 	defer tick.Stop()
 	for range time.Minute / period {
 		before := cpuTime(n.T, n.pid())
-		if <-tick.C; cpuTime(n.T, n.pid())-before < period/20 {
+		<-tick.C
+		if cpuTime(n.T, n.pid())-before < period/20 {
 			return
 		}
 	}
@@ -150,7 +151,8 @@ func (n scaleNode) queryAllServices(services int) {
 	client := dns.Client{Timeout: 10 * time.Second}
 	for i := range services {
 		m, _, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion(fmt.Sprintf("s%d.example.com.", i), dns.TypeA), conn)
-		if n.Must(err); len(m.Answer) != 1 {
+		n.Must(err)
+		if len(m.Answer) != 1 {
 			n.T.Fatalf("service %d answers %v", i, m)
 		}
 	}

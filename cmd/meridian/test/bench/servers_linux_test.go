@@ -72,16 +72,23 @@ func TestBenchServers(t *testing.T) {
 func measureKind(t *testing.T, w *workload, servers []contender, kind string) map[string]*benchResults {
 	servers = slices.DeleteFunc(slices.Clone(servers), func(c contender) bool { return !slices.Contains(c.kinds, kind) })
 	questions, found := w.queries[kind], map[string]*benchResults{}
-	rounds, full, half := benchSetting(t, "ROUNDS", 101), time.Duration(benchSetting(t, "MS", 50))*time.Millisecond, time.Second
+	rounds := benchSetting(t, "ROUNDS", 101)
+	full := time.Duration(benchSetting(t, "MS", 50)) * time.Millisecond
+	half := time.Second
 	latencyRounds := 9
 	if kind == benchChanging { // each round must be long enough to include the node's periodic work
-		questions, rounds, full, half, latencyRounds = w.queries["steered"], 9, time.Second, 2*time.Second, 31
+		questions = w.queries["steered"]
+		rounds = 9
+		full = time.Second
+		half = 2 * time.Second
+		latencyRounds = 31
 	}
 
 	latencyRounds = benchSetting(t, "LATENCY_ROUNDS", latencyRounds)
 	flippers := map[string]*flipper{}
 	for _, c := range servers {
-		if found[c.name] = new(benchResults); kind == benchChanging && c.cluster != nil {
+		found[c.name] = new(benchResults)
+		if kind == benchChanging && c.cluster != nil {
 			flippers[c.name] = newFlipper(c.cluster)
 			defer flippers[c.name].report(t)
 		}
@@ -247,7 +254,8 @@ func startOtherServers(t *testing.T, w *workload, cores int) (list []contender) 
 		}
 
 		c := startContender(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinnedCommand(cores, file, p.args(dir)...))
-		if c.kinds = kinds; p.program == "gdnsd" {
+		c.kinds = kinds
+		if p.program == "gdnsd" {
 			c.kinds = append(kinds, benchChanging) // for reference: nothing changes for it
 		}
 		list = append(list, c)
@@ -274,7 +282,8 @@ func startMeridian(t *testing.T, w *workload, cores int, name, file string) cont
 	text = []byte(strings.Replace(string(text), fmt.Sprintf("dns: {listen: [%q]}", p.DNSAddr), limits, 1) + fmt.Sprintf("geo: {database: %q}\n", w.cityDatabase))
 	c.Must(os.WriteFile(p.ConfigFile, text, 0o600))
 
-	if p.Binary = file; file == "" {
+	p.Binary = file
+	if file == "" {
 		p.Binary, err = harness.Binary()
 		c.Must(err)
 	}

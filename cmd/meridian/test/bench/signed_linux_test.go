@@ -26,7 +26,8 @@ func TestBenchSigned(t *testing.T) {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
 
-	w, kinds := newWorkload(t), strings.Split(cmp.Or(os.Getenv("MERIDIAN_BENCH_SIGNED"), "steered,static,nxdomain"), ",")
+	w := newWorkload(t)
+	kinds := strings.Split(cmp.Or(os.Getenv("MERIDIAN_BENCH_SIGNED"), "steered,static,nxdomain"), ",")
 	w.moreLimits = ", signedBytesPerSecond: 0"
 	fixed := staticAddress(0)
 	knot := startPresignedKnot(t, benchZone, w.zone(func(name string) string { return name + " 30 A " + fixed.String() }))
@@ -39,7 +40,8 @@ func TestBenchSigned(t *testing.T) {
 	for _, kind := range kinds {
 		for i := range w.queries[kind] {
 			q := &w.queries[kind][i]
-			if awaitSigned(t, ours.addr, q.requestDNSSEC(t)); kind == "steered" {
+			awaitSigned(t, ours.addr, q.requestDNSSEC(t))
+			if kind == "steered" {
 				q.other = fixed.AsSlice()
 			}
 		}

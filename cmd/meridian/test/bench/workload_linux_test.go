@@ -146,7 +146,9 @@ func (w *workload) writeCityDatabase(t *testing.T) (clients []benchClient) {
 		if first := first.As4(); bits <= 24 && !slices.Contains([]byte{10, 100, 127, 169, 172, 192, 198, 203}, first[0]) { // these contain reserved ranges without a location
 			clients = append(clients, benchClient{netip.AddrFrom4(first), at % len(benchRegions)})
 		}
-		if next += 1 << (32 - bits); next>>24 >= 224 {
+
+		next += 1 << (32 - bits)
+		if next>>24 >= 224 {
 			break
 		}
 	}

@@ -78,7 +78,8 @@ func TestFerret(t *testing.T) {
 	start, bad := time.Now(), 0
 	for _, f := range cases {
 		if !f.run(c) {
-			if bad++; bad == 20 {
+			bad++
+			if bad == 20 {
 				t.Fatal("enough is wrong to stop here")
 			}
 		}

@@ -184,7 +184,8 @@ func TestMessages(t *testing.T) {
 		conforms := func(timeout time.Duration) bool {
 			count := map[string]int{}
 			for i, s := range servers {
-				if got[i] = describeResponse(exchangeRaw(t, s.addr, m.packet, timeout)); i > 0 {
+				got[i] = describeResponse(exchangeRaw(t, s.addr, m.packet, timeout))
+				if i > 0 {
 					count[got[i]]++
 				}
 			}

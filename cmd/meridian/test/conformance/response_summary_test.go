@@ -71,7 +71,8 @@ func majority(list []responseSummary) (parts [4]*string) {
 		count := map[string]int{}
 		for j := range list {
 			p := part(&list[j])
-			if count[*p]++; count[*p]*2 > len(list) && *p != truncated {
+			count[*p]++
+			if count[*p]*2 > len(list) && *p != truncated {
 				parts[i] = p
 			}
 		}

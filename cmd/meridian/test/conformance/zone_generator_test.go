@@ -224,7 +224,10 @@ func questionsOf(r *rand.Rand, at int, z harness.ZoneText) (list []zoneQuestion)
 			names[n] = true
 			names["q."+parentOf(n)] = true
 		}
-		names["a."+name], names["*."+name], names["q.a."+name] = true, true, true
+
+		names["a."+name] = true
+		names["*."+name] = true
+		names["q.a."+name] = true
 	}
 
 	for _, line := range strings.Split(strings.TrimSpace(z.Text), "\n") {

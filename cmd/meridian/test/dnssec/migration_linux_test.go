@@ -189,7 +189,8 @@ func (m *migration) setNS(hosts ...string) {
 
 	nsupdate := "nsupdate"
 	if m.program == "named" {
-		nsupdate, update = "nsupdate -4 -l -k DIR/session.key", strings.TrimPrefix(update, "server HOST\n")
+		nsupdate = "nsupdate -4 -l -k DIR/session.key"
+		update = strings.TrimPrefix(update, "server HOST\n")
 	}
 
 	m.sh("echo '%ssend' | %s", m.fill(update), m.fill(nsupdate))

@@ -53,7 +53,9 @@ var labZones = []string{"nsec.com", "nsec3.com", "compact.com"}
 
 // hostZones serves labZones from the cluster, unsigned, each with a secure and an insecure child.
 func (l *lab) hostZones() {
-	regions, pools, services := "regions:\n", "pools:\n", "services:"
+	regions := "regions:\n"
+	pools := "pools:\n"
+	services := "services:"
 	for _, s := range l.sites {
 		regions += fmt.Sprintf("  - {name: %s, place: {iata: %s}}\n", s.Name, s.IATA)
 		pools += fmt.Sprintf("  - {name: %s, region: %[1]s, monitor: web, endpoints: [{name: a, address: %s}]}\n", s.Name, s.Host)
@@ -145,7 +147,8 @@ func (l *lab) driveToState(zones []string, state string, inStep func()) {
 
 			if step := s.State + " " + s.Step; i == 0 && step != last && s.State != state {
 				l.T.Log(time.Now().Format(time.TimeOnly), zone, step)
-				if last = step; inStep != nil {
+				last = step
+				if inStep != nil {
 					inStep()
 				}
 			}

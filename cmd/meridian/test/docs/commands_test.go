@@ -37,7 +37,8 @@ func TestDocsCommands(t *testing.T) {
 	}
 	harness.Eventually(t, time.Minute, "the pages have lifted their drains", c.CheckUnanimouslyUp)
 
-	shown, declared := harness.HTTPGet(t, "http://"+c.Nodes[0].APIAddr+"/metrics"), declaredMetrics(t)
+	shown := harness.HTTPGet(t, "http://"+c.Nodes[0].APIAddr+"/metrics")
+	declared := declaredMetrics(t)
 	for file, text := range harness.DocFiles(t) {
 		if filepath.Base(file) == "terraform.md" { // its resource types look like metrics
 			continue

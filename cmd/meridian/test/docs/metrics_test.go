@@ -38,7 +38,8 @@ func declaredMetrics(t *testing.T) map[string]bool {
 }
 
 func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
-	runbook, tests := harness.ReadRepoFile(t, "docs/alerts.md"), harness.ReadRepoFile(t, "deploy/prometheus/alerts_test.yml")
+	runbook := harness.ReadRepoFile(t, "docs/alerts.md")
+	tests := harness.ReadRepoFile(t, "deploy/prometheus/alerts_test.yml")
 	alerts := regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(harness.ReadRepoFile(t, alertRules), -1)
 	if n := strings.Count(runbook, "`Meridian"); n != len(alerts) || n == 0 {
 		t.Errorf("docs/alerts.md lists %d alerts, but there are %d", n, len(alerts))
@@ -54,7 +55,8 @@ func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 // Alert rules and dashboards use only documented metrics. TestDocsCommands checks that those exist.
 func TestRulesAndDashboardsUseDocumentedMetrics(t *testing.T) {
 	panels, annotations := dashboardQueries(t)
-	reference, used := harness.ReadRepoFile(t, "docs/metrics.md"), harness.ReadRepoFile(t, alertRules)+strings.Join(append(panels, annotations...), " ")
+	reference := harness.ReadRepoFile(t, "docs/metrics.md")
+	used := harness.ReadRepoFile(t, alertRules) + strings.Join(append(panels, annotations...), " ")
 	for _, name := range metricPattern.FindAllString(used, -1) {
 		if !strings.Contains(reference, "`"+strings.TrimSuffix(name, "_bucket")+"`") {
 			t.Errorf("docs/metrics.md does not list %s", name)

@@ -93,7 +93,8 @@ func queryOnce(server, name string) answerSample {
 	m, _, err := (&dns.Client{Timeout: 5 * time.Second}).Exchange(new(dns.Msg).SetQuestion(name+".", dns.TypeA), server)
 	s := answerSample{at: time.Now(), err: err}
 	if err == nil {
-		if s.addresses = harness.AnswerAddresses(m); len(s.addresses) == 0 {
+		s.addresses = harness.AnswerAddresses(m)
+		if len(s.addresses) == 0 {
 			s.err = fmt.Errorf("rcode %s without an address", dns.RcodeToString[m.Rcode])
 		}
 	}

@@ -133,7 +133,8 @@ func TestOwnCertificate(t *testing.T) {
 		config, err := os.ReadFile(p.ConfigFile)
 		c.Must(err)
 		text := strings.Replace(string(config), "dns: {", fmt.Sprintf("dns: {tls: {listen: [%q]}, ", dot), 1) + section
-		if listeners = append(listeners, dot); i == 0 {
+		listeners = append(listeners, dot)
+		if i == 0 {
 			text += "  for: [dns]\n"
 		} else {
 			listeners = append(listeners, p.APIAddr)

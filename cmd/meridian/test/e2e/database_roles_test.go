@@ -93,10 +93,13 @@ services:
 // testPatroniRoles takes a Patroni cluster through a switchover, lag, a crash, a split brain and a partition.
 func testPatroniRoles(t *testing.T, c *harness.Cluster) {
 	p := peertest.StartPatroni(t, false)
-	pg1, pg2, pg3 := p.Members[0], p.Members[1], p.Members[2]
+	pg1 := p.Members[0]
+	pg2 := p.Members[1]
+	pg3 := p.Members[2]
 	pg1.Query(t, "CREATE TABLE filler (t text)")
 	mergeConfig(t, c, patroniConfig(p))
-	writers, readers := []string{"orders-rw.example.com", "sql-rw.example.com"}, []string{"orders-ro.example.com", "sql-ro.example.com"}
+	writers := []string{"orders-rw.example.com", "sql-rw.example.com"}
+	readers := []string{"orders-ro.example.com", "sql-ro.example.com"}
 	all := func(fn func(name string), names []string) {
 		for _, name := range names {
 			fn(name)
@@ -186,7 +189,9 @@ func checkMeasured(c *harness.Cluster, endpoint, want string) error {
 // writes again when it returns.
 func testMariaDBRoles(t *testing.T, c *harness.Cluster) {
 	group := peertest.StartMariaDB(t)
-	sql1, sql2, sql3 := group[0], group[1], group[2]
+	sql1 := group[0]
+	sql2 := group[1]
+	sql3 := group[2]
 	mergeConfig(t, c, fmt.Sprintf(`monitors:
   - {name: shop, %s, mysql: {port: %d, user: %s, password: {secret: db}, tls: disable, role: observe, maxLag: 2s}}
 pools:

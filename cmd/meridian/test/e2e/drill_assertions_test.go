@@ -92,7 +92,8 @@ func (d *drillRun) assertRegionOut() {
 
 	for _, i := range d.survivors {
 		a, err := d.c.QueryWWW(i, d.region.ClientSubnet)
-		if d.refresh(i); !d.hasRemovedRegion() {
+		d.refresh(i)
+		if !d.hasRemovedRegion() {
 			return // the drill has moved on
 		}
 		if err != nil || len(a) != 1 || a[0] == d.region.Host() {
@@ -106,7 +107,8 @@ func (d *drillRun) assertNodeSilent() {
 	d.c.T.Helper()
 	for _, i := range d.survivors {
 		a, err := d.c.QueryWWW(i, d.region.ClientSubnet)
-		if d.refresh(d.survivors[0]); string(d.run.Phase) != "holding" {
+		d.refresh(d.survivors[0])
+		if string(d.run.Phase) != "holding" {
 			return
 		}
 		if (err != nil) != (i == d.node) {
@@ -123,7 +125,8 @@ func (d *drillRun) assertSilentAfterRestart() {
 		return err
 	})
 	a, err := d.c.QueryWWW(d.node, d.region.ClientSubnet)
-	if d.refresh(d.survivors[0]); string(d.run.Phase) != "holding" {
+	d.refresh(d.survivors[0])
+	if string(d.run.Phase) != "holding" {
 		d.c.T.Logf("the killed node came back too late to be silent")
 	} else if err == nil {
 		d.c.T.Errorf("the silenced node answers %v when it is back", a)
@@ -134,7 +137,8 @@ func (d *drillRun) assertSilentAfterRestart() {
 func (d *drillRun) awaitEnd() {
 	d.c.T.Helper()
 	harness.Eventually(d.c.T, 90*time.Second, "the run is over", func() error {
-		if d.refresh(d.survivors[0]); !d.run.Over {
+		d.refresh(d.survivors[0])
+		if !d.run.Over {
 			return fmt.Errorf("it is %s: %+v", d.run.Phase, d.run.Timeline)
 		}
 		return nil
@@ -307,7 +311,8 @@ func (d *drillRun) assertControlsOnce() {
 	}
 
 	var left struct{ Items []struct{ ID, Drill string } }
-	if c.Must(c.CallAPI(d.dead, http.MethodGet, "/controls", "", nil, &left)); len(left.Items) > 0 {
+	c.Must(c.CallAPI(d.dead, http.MethodGet, "/controls", "", nil, &left))
+	if len(left.Items) > 0 {
 		t.Errorf("controls are left: %+v", left.Items)
 	}
 }

@@ -172,7 +172,8 @@ func (d *drillRun) awaitMoment(moment func(*drillRun) bool) {
 	c := d.c
 	c.T.Helper()
 	harness.Eventually(c.T, 60*time.Second, "the moment to kill in", func() error {
-		if d.refresh(d.survivors[0]); d.run.Over {
+		d.refresh(d.survivors[0])
+		if d.run.Over {
 			c.T.Fatalf("%s: the run was %s before (%s %s): %+v", d.testCase.name, d.run.Phase, d.run.Code, d.run.Problem, d.run.Timeline)
 		}
 		if !moment(d) {
@@ -217,7 +218,8 @@ func (d *drillRun) runAndKillLeader(plan string) time.Duration {
 	}
 
 	harness.Eventually(c.T, 60*time.Second, "the drill goes on", func() error {
-		if d.refresh(d.survivors[0]); d.etag == before {
+		d.refresh(d.survivors[0])
+		if d.etag == before {
 			return fmt.Errorf("it is %s, as it was when the leader died", d.run.Phase)
 		}
 		return nil

@@ -82,7 +82,8 @@ func (d *drillRun) awaitExpiryAlone(silent bool) time.Duration {
 	})
 
 	took := time.Since(end)
-	if d.refresh(d.node); d.run.Over {
+	d.refresh(d.node)
+	if d.run.Over {
 		t.Errorf("a node without a leader holds the run to be %s", d.run.Phase)
 	}
 	if err := c.CallAPI(d.node, http.MethodPost, "/drills/"+d.id+"/abort", "", nil, nil); err == nil {

@@ -59,13 +59,19 @@ func newIdempotentWrites(run, n int) (list []*idempotentWrite) {
 		w := &idempotentWrite{key: fmt.Sprintf("once-%d-%d", run, i)}
 		switch i % 3 {
 		case 0:
-			w.kind, w.method, w.path = "zone.edit", http.MethodPut, "/zones/example.com/rrsets/"+w.key+".example.com/TXT"
+			w.kind = "zone.edit"
+			w.method = http.MethodPut
+			w.path = "/zones/example.com/rrsets/" + w.key + ".example.com/TXT"
 			w.body = fmt.Sprintf(`{"ttl":60,"records":["\"%s\""]}`, w.key)
 		case 1:
-			w.kind, w.method, w.path = "object.put", http.MethodPut, "/pools/"+w.key
+			w.kind = "object.put"
+			w.method = http.MethodPut
+			w.path = "/pools/" + w.key
 			w.body = fmt.Sprintf(`{"name":%q,"endpoints":[{"name":"a","address":"10.%d.%d.%d"}]}`, w.key, run, i/250, i%250)
 		default: // each application would create another control
-			w.kind, w.method, w.path = "control.put", http.MethodPost, "/controls"
+			w.kind = "control.put"
+			w.method = http.MethodPost
+			w.path = "/controls"
 			w.body = fmt.Sprintf(`{"target":"region/us-east","action":"drain","reason":%q,"expiresIn":"2h"}`, w.key)
 		}
 		list = append(list, w)
@@ -283,7 +289,8 @@ func assertAppliedOnce(c *harness.Cluster, i int, before uint64, run int, writes
 
 	var page struct{ Items []struct{ Index uint64 } }
 	for _, w := range writes[:min(30, len(writes))] {
-		if c.Must(c.CallAPI(i, http.MethodGet, "/audit?refused=false&request="+w.key, "", nil, &page)); len(page.Items) != 1 || page.Items[0].Index != w.index {
+		c.Must(c.CallAPI(i, http.MethodGet, "/audit?refused=false&request="+w.key, "", nil, &page))
+		if len(page.Items) != 1 || page.Items[0].Index != w.index {
 			t.Errorf("node %d: %+v of %s, which was acknowledged as index %d", i, page.Items, w.key, w.index)
 		}
 	}

@@ -37,7 +37,9 @@ type operationResult struct {
 var objectModel = porcupine.NondeterministicModel{
 	Init: func() []any { return []any{uint64(0)} },
 	Step: func(state, input, output any) []any {
-		now, in, out := state.(uint64), input.(operation), output.(operationResult)
+		now := state.(uint64)
+		in := input.(operation)
+		out := output.(operationResult)
 		fits := (in.ifMatch == 0 || in.ifMatch == now) && (out.revision == 0 || out.revision > now)
 		switch {
 		case in.isRead && out.revision != now, out.stale && in.ifMatch == now:

@@ -55,7 +55,8 @@ func (h *webhookReceiver) handle(w http.ResponseWriter, req *http.Request) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if h.requests++; h.refusing {
+	h.requests++
+	if h.refusing {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}

@@ -138,7 +138,8 @@ func TestE2EProducedCatalog(t *testing.T) {
 // then with a drained one.
 func TestE2ESecondProvider(t *testing.T) {
 	t.Parallel()
-	ns, verify := peertest.NewNameserver(t, peertest.NSD), peertest.Program(t, "ldns-verify-zone")
+	ns := peertest.NewNameserver(t, peertest.NSD)
+	verify := peertest.Program(t, "ldns-verify-zone")
 	c := primaryCluster{secondaryCluster{harness.NewCluster(t)}}
 	c.StartAndConfigure(harness.FastMonitor, 5)
 	c.importKey()

@@ -216,7 +216,8 @@ func (env *recipeEnv) awaitPoolsUp(t *testing.T, pools ...string) {
 		seen := map[string]bool{}
 		for _, e := range h.Items {
 			if slices.Contains(pools, e.Pool) {
-				if seen[e.Pool] = true; e.Measured != "up" {
+				seen[e.Pool] = true
+				if e.Measured != "up" {
 					return fmt.Errorf("%s is %s", e.Endpoint, e.Measured)
 				}
 			}

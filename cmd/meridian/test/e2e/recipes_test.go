@@ -108,7 +108,9 @@ func putSecret(c *harness.Cluster, name, value string) {
 // startDistributedSQL starts the recipe with mocks of CockroachDB's health endpoint.
 func (env *recipeEnv) startDistributedSQL(t *testing.T) []runningRecipe {
 	const ready = "/health?ready=1"
-	us, eu, ap := []string{"192.0.2.81", "192.0.2.82"}, []string{"198.51.100.81", "198.51.100.82"}, []string{"203.0.113.81", "203.0.113.82"}
+	us := []string{"192.0.2.81", "192.0.2.82"}
+	eu := []string{"198.51.100.81", "198.51.100.82"}
+	ap := []string{"203.0.113.81", "203.0.113.82"}
 	s := env.startMockSites(t, true, append(append(us, eu...), ap...), ready)
 	mergeConfig(t, env.Cluster, recipeConfig(t, "distributed-sql", s.hosts, map[int]int{8080: s.port}))
 	env.awaitPoolsUp(t, "roach-us", "roach-eu", "roach-ap")
@@ -147,7 +149,10 @@ func (env *recipeEnv) startObjectStores(t *testing.T) []runningRecipe {
 
 // startCircuitBreaker starts the recipe with mocks of a service that becomes slow.
 func (env *recipeEnv) startCircuitBreaker(t *testing.T) []runningRecipe {
-	a, b, c, cache := "192.0.2.111", "192.0.2.112", "192.0.2.113", "198.51.100.111"
+	a := "192.0.2.111"
+	b := "192.0.2.112"
+	c := "192.0.2.113"
+	cache := "198.51.100.111"
 	s := env.startMockSites(t, false, []string{a, b, c}, "/healthz")
 	s.hosts[cache] = env.takeHost(t)
 	mergeConfig(t, env.Cluster, recipeConfig(t, "circuit-breaker", s.hosts, map[int]int{8080: s.port}))
@@ -183,8 +188,11 @@ func (env *recipeEnv) startTwoClouds(t *testing.T, external *fakeResolver) []run
 
 // startRings starts the recipe with mocks of Cassandra.
 func (env *recipeEnv) startRings(t *testing.T) []runningRecipe {
-	us, eu := []string{"192.0.2.71", "192.0.2.72", "192.0.2.73"}, []string{"198.51.100.71", "198.51.100.72", "198.51.100.73"}
-	hosts, stop, port := map[string]string{}, map[string]func(){}, 0
+	us := []string{"192.0.2.71", "192.0.2.72", "192.0.2.73"}
+	eu := []string{"198.51.100.71", "198.51.100.72", "198.51.100.73"}
+	hosts := map[string]string{}
+	stop := map[string]func(){}
+	port := 0
 	for _, a := range append(us, eu...) {
 		hosts[a] = env.takeHost(t)
 		if port == 0 {
@@ -249,7 +257,9 @@ func mockCassandra(c net.Conn) {
 // host name's address and promoting the replica.
 func (env *recipeEnv) startPostgresRecipes(t *testing.T, external *fakeResolver) []runningRecipe {
 	const rds, copied = "billing.abcdef.us-east-1.rds.amazonaws.com.", "billing-copy.abcdef.eu-central-1.rds.amazonaws.com."
-	a, standby, b := env.takeHost(t), env.takeHost(t), env.takeHost(t)
+	a := env.takeHost(t)
+	standby := env.takeHost(t)
+	b := env.takeHost(t)
 	port := peertest.CommonPort(t, []string{a, standby, b})
 	certificate, key := env.postgresTLSFiles(t)
 	primary := peertest.PostgresAt(t, a, port, "-c", "listen_addresses="+strings.Join([]string{a, standby}, ","), "-c", "ssl=on", "-c", "ssl_cert_file="+certificate, "-c", "ssl_key_file="+key)
@@ -290,7 +300,8 @@ func (env *recipeEnv) startPostgresRecipes(t *testing.T, external *fakeResolver)
 func (env *recipeEnv) startPatroniRecipes(t *testing.T) []runningRecipe {
 	const us, eu, pooled = "192.0.2.61", "198.51.100.61", "orders.example.com"
 	p := peertest.StartPatroni(t, false)
-	first, members := p.Members[0], map[string]string{"192.0.2.21": p.Members[0].Host, "198.51.100.21": p.Members[1].Host, "203.0.113.21": p.Members[2].Host}
+	first := p.Members[0]
+	members := map[string]string{"192.0.2.21": p.Members[0].Host, "198.51.100.21": p.Members[1].Host, "203.0.113.21": p.Members[2].Host}
 	mergeConfig(t, env.Cluster, recipeConfig(t, "patroni", members, map[int]int{8008: p.API}))
 	first.Query(t, "CREATE USER meridian PASSWORD '"+peertest.Password+"'")
 	first.Query(t, "CREATE DATABASE orders")
@@ -322,7 +333,8 @@ func (env *recipeEnv) startPatroniRecipes(t *testing.T) []runningRecipe {
 // startSessions starts the recipe with mock web servers, and a real Redis with Sentinels.
 func (env *recipeEnv) startSessions(t *testing.T) []runningRecipe {
 	const us, eu, app, sessions = "192.0.2.11", "198.51.100.11", "app.example.com", "sessions.example.com"
-	s, r := env.startMockSites(t, false, []string{us, eu}, "/healthz"), peertest.StartRedis(t, "sessions")
+	s := env.startMockSites(t, false, []string{us, eu}, "/healthz")
+	r := peertest.StartRedis(t, "sessions")
 	for i, address := range []string{"192.0.2.41", "198.51.100.41", "203.0.113.41"} {
 		s.hosts[address] = r.Members[i].Host
 	}

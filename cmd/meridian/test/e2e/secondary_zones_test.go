@@ -81,7 +81,8 @@ func (c secondaryCluster) missingRecords(node int, ns *peertest.Nameserver, zone
 		c.Must(err)
 		for i, packed := range responses {
 			var m dns.Msg
-			if c.Must(m.Unpack(packed)); len(m.Answer) != 1 || m.Answer[0].String() != batch[i] {
+			c.Must(m.Unpack(packed))
+			if len(m.Answer) != 1 || m.Answer[0].String() != batch[i] {
 				missing = append(missing, batch[i])
 			}
 		}

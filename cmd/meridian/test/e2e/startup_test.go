@@ -26,7 +26,10 @@ func TestDemo(t *testing.T) {
 	}
 	defer log.Close()
 	cmd := network.Command(program, "demo")
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "MERIDIAN_TOKEN="), log, log
+	cmd.Env = append(os.Environ(), "MERIDIAN_TOKEN=")
+	cmd.Stdout = log
+	cmd.Stderr = log
+
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -87,7 +87,8 @@ func watchWritable(t *testing.T, m *peertest.Member) func() writableSpan {
 			r := conn.ExecParams(ctx, "SELECT pg_is_in_recovery()", nil, nil, nil, nil).Read()
 			if r.Err == nil && len(r.Rows) == 1 && slices.Equal(r.Rows[0][0], []byte("f")) {
 				s := *seen.Load()
-				if s.last = time.Now(); s.first.IsZero() {
+				s.last = time.Now()
+				if s.first.IsZero() {
 					s.first = s.last
 				}
 				seen.Store(&s)

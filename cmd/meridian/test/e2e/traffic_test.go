@@ -119,7 +119,8 @@ func testTrafficLeaves(t *testing.T, server string) {
 	awaitClients()
 
 	out, err := c.RunCLI(1, "drain", target, "--reason", "test", "--wait", "--until-below", "1%", "--timeout", (2*trafficTTL + 5*time.Second).String())
-	if t.Log(out); err == nil || !strings.Contains(out, "traffic is at") {
+	t.Log(out)
+	if err == nil || !strings.Contains(out, "traffic is at") {
 		t.Fatalf("without the recipe: %v", err)
 	}
 	lab.cli("undrain", target)
@@ -137,7 +138,8 @@ func testTrafficLeaves(t *testing.T, server string) {
 	fmt.Fprint(idle, "GET / HTTP/1.1\r\nHost: www.example.com\r\n\r\n")
 	began := time.Now()
 	out = lab.cli("drain", target, "--reason", "test", "--wait", "--until-below", "1%", "--timeout", (2 * trafficTTL).String())
-	if t.Logf("with the recipe, after %v:\n%s", time.Since(began), out); !strings.Contains(out, "\nsafe to power off: ") || !strings.Contains(out, "99% gone: after") {
+	t.Logf("with the recipe, after %v:\n%s", time.Since(began), out)
+	if !strings.Contains(out, "\nsafe to power off: ") || !strings.Contains(out, "99% gone: after") {
 		t.Error("the output lacks the tail")
 	}
 	c.Must(idle.SetDeadline(time.Now().Add(10 * time.Second)))
@@ -166,7 +168,8 @@ func testTrafficLeaves(t *testing.T, server string) {
 		out, err = c.RunCLI(0, "drill", "report", id)
 		return err
 	})
-	if t.Log(out); !strings.Contains(out, "| Result | done |") || !strings.Contains(out, "99% gone: after") {
+	t.Log(out)
+	if !strings.Contains(out, "| Result | done |") || !strings.Contains(out, "99% gone: after") {
 		t.Error("the report lacks the tail")
 	}
 }
@@ -186,12 +189,15 @@ func (l *trafficLab) start(token string, args ...string) {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+l.Nodes[2].APIAddr, "MERIDIAN_TOKEN="+token)
 	var out strings.Builder
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &out, 10*time.Second
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	cmd.WaitDelay = 10 * time.Second
 	l.Must(cmd.Start())
 
 	l.T.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
-		if _ = cmd.Wait(); l.T.Failed() {
+		_ = cmd.Wait()
+		if l.T.Failed() {
 			l.T.Logf("output of %s:\n%s", args[0], harness.Tail([]byte(out.String()), 1500))
 		}
 	})
@@ -199,7 +205,9 @@ func (l *trafficLab) start(token string, args ...string) {
 
 // startServer starts nginx or HAProxy with the recipe in the manual, and returns the arguments for watch.sh.
 func (l *trafficLab) startServer(name string) (file, text string, reload []string) {
-	program, config, pid := harness.RequireProgram(l.T, name), filepath.Join(l.dir, "server.conf"), filepath.Join(l.dir, "pid")
+	program := harness.RequireProgram(l.T, name)
+	config := filepath.Join(l.dir, "server.conf")
+	pid := filepath.Join(l.dir, "pid")
 	manual := strings.ReplaceAll(harness.ReadRepoFile(l.T, "docs/traffic.md"), "/etc/"+name, l.dir)
 	m := regexp.MustCompile("```" + name + "\n(.*)\n```\n\n```\nwatch.sh \\S+ (\\S+) (?:'(.*)'|(\\S+))").FindStringSubmatch(manual)
 	if m == nil {

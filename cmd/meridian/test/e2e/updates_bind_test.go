@@ -58,7 +58,8 @@ func compareUpdates(t *testing.T, c *harness.Cluster, seed uint64, rounds int) {
 		u := signUpdate(t, m, key)
 
 		want, got := u.send(t, bind.Addr), u.send(t, node)
-		if seen[want]++; got != want {
+		seen[want]++
+		if got != want {
 			t.Fatalf("seed %d, round %d: got %s, BIND says %s to\n%v", seed, round, got, want, m)
 		}
 		if err := harness.Poll(20*time.Second, func() error { return checkSameZone(key, bind.Addr, node) }); err != nil {
@@ -66,7 +67,8 @@ func compareUpdates(t *testing.T, c *harness.Cluster, seed uint64, rounds int) {
 		}
 	}
 
-	if t.Log(seen); len(seen) < 7 || seen["NOERROR"] < rounds/3 {
+	t.Log(seen)
+	if len(seen) < 7 || seen["NOERROR"] < rounds/3 {
 		t.Errorf("the updates cover too little: %v", seen)
 	}
 }

@@ -72,7 +72,10 @@ func newAnycastSite(t *testing.T) *anycastSite {
 // startChecker runs the recipe's script with the recipe's settings.
 func (s *anycastSite) startChecker() {
 	s.checker = s.machine.Command("sh", "-c", "set -a; . ./anycast.env; exec ./meridian-anycast")
-	s.checker.Dir, s.checker.Stdout, s.checker.Stderr = filepath.Join(harness.Root, "deploy", "anycast"), os.Stdout, os.Stderr
+	s.checker.Dir = filepath.Join(harness.Root, "deploy", "anycast")
+	s.checker.Stdout = os.Stdout
+	s.checker.Stderr = os.Stderr
+
 	if err := s.checker.Start(); err != nil {
 		s.t.Fatal(err)
 	}
@@ -104,7 +107,8 @@ func (s *anycastSite) answers(from *harness.Namespace) error {
 			return err
 		}
 		r, _, err := (&dns.Client{Timeout: 5 * time.Second}).ExchangeWithConn(new(dns.Msg).SetQuestion("ns.example.com.", dns.TypeA), &dns.Conn{Conn: conn})
-		if conn.Close(); err != nil || len(r.Answer) != 1 {
+		conn.Close()
+		if err != nil || len(r.Answer) != 1 {
 			return fmt.Errorf("%s responds %v: %v", addr, r, err)
 		}
 	}
@@ -149,7 +153,8 @@ func TestAnycast(t *testing.T) {
 		t.Skip("run make anycast")
 	}
 	s, c := newAnycastSite(t), harness.NewCluster(t)
-	c.Nodes, c.Client = c.Nodes[:2], &http.Client{Transport: &http.Transport{DialContext: s.machine.DialContext}}
+	c.Nodes = c.Nodes[:2]
+	c.Client = &http.Client{Transport: &http.Transport{DialContext: s.machine.DialContext}}
 	node := c.Nodes[0]
 	config, err := os.ReadFile(node.ConfigFile)
 	c.Must(err)

@@ -67,7 +67,8 @@ func (f *faultCluster) addMachine(clusterSettings string) int {
 	host := fmt.Sprintf("45.33.%d.53", 11+i)
 	p := &harness.Process{Name: fmt.Sprintf("ns%d", i+1), DNSAddr: host + ":53", APIAddr: host + ":8080", ClusterAddr: host + ":7300"}
 	p.NS = f.net.AddHost(p.Name, host)
-	p.DataDir, p.ConfigFile = filepath.Join(f.Dir, p.Name), filepath.Join(f.Dir, p.Name+".yaml")
+	p.DataDir = filepath.Join(f.Dir, p.Name)
+	p.ConfigFile = filepath.Join(f.Dir, p.Name+".yaml")
 	f.Nodes = append(f.Nodes, p)
 	f.writeConfig(i, clusterSettings)
 	return i
@@ -247,7 +248,8 @@ func (w *bankWatcher) receive(conn net.Conn, over <-chan struct{}) {
 			w.first[answer] = time.Since(w.began)
 		}
 
-		if now := time.Now(); w.last.IsZero() {
+		now := time.Now()
+		if w.last.IsZero() {
 			w.last = now
 		} else {
 			w.longestGap, w.last = max(w.longestGap, now.Sub(w.last)), now

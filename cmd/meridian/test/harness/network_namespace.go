@@ -128,7 +128,10 @@ func (n *Namespace) Start(env []string, args ...string) {
 		n.t.Fatal(err)
 	}
 
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), log, log
+	cmd.Env = append(os.Environ(), env...)
+	cmd.Stdout = log
+	cmd.Stderr = log
+
 	if err := cmd.Start(); err != nil {
 		n.t.Fatal(err)
 	}
@@ -136,7 +139,8 @@ func (n *Namespace) Start(env []string, args ...string) {
 	n.t.Cleanup(func() {
 		StopProcess(cmd)
 		log.Close()
-		if text, _ := os.ReadFile(log.Name()); n.t.Failed() {
+		if n.t.Failed() {
+			text, _ := os.ReadFile(log.Name())
 			n.t.Logf("log of %s:\n%s", args[0], Tail(text, 2000))
 		}
 	})

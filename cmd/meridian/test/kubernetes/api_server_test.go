@@ -32,7 +32,8 @@ type apiServer struct {
 func startAPIServer(t *testing.T) *apiServer {
 	t.Helper()
 	files := &harness.Cluster{T: t, Dir: t.TempDir()}
-	etcd, peer := "http://"+harness.FreeAddr(t, "127.0.0.1"), "http://"+harness.FreeAddr(t, "127.0.0.1")
+	etcd := "http://" + harness.FreeAddr(t, "127.0.0.1")
+	peer := "http://" + harness.FreeAddr(t, "127.0.0.1")
 	startDaemon(t, exec.Command("etcd", "--data-dir="+filepath.Join(files.Dir, "etcd"), "--listen-client-urls="+etcd, "--advertise-client-urls="+etcd,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=default="+peer))
 

@@ -18,7 +18,8 @@ const chartDir = "deploy/helm/meridian"
 func (s *apiServer) helm(t *testing.T, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "helm", args...)
-	cmd.Dir, cmd.Env = harness.Root, append(os.Environ(), "KUBECONFIG="+s.kubeconfig, "HELM_CACHE_HOME="+t.TempDir())
+	cmd.Dir = harness.Root
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.kubeconfig, "HELM_CACHE_HOME="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)

@@ -55,7 +55,8 @@ func startDaemon(t *testing.T, cmd *exec.Cmd) *daemon {
 		close(d.exited)
 	}()
 	t.Cleanup(func() {
-		if d.kill(); t.Failed() {
+		d.kill()
+		if t.Failed() {
 			t.Logf("log of %s:\n%s", cmd.Args[0], harness.Tail([]byte(d.log()), 1500))
 		}
 	})

@@ -221,7 +221,8 @@ func (k *kubelet) schedule(pods ...*pod) {
 	for _, p := range pods {
 		k.starts++
 		p.ip = fmt.Sprintf("127.%d.%d.%d", k.subnet, os.Getpid()%256, k.starts)
-		p.DNSAddr, p.APIAddr = net.JoinHostPort(p.ip, k.dnsPort), net.JoinHostPort(p.ip, k.apiPort)
+		p.DNSAddr = net.JoinHostPort(p.ip, k.dnsPort)
+		p.APIAddr = net.JoinHostPort(p.ip, k.apiPort)
 		_, err := k.hosts.WriteAt(fmt.Appendf(nil, "%99s\n", p.ip+" "+p.hostname), int64(100*slices.Index(k.pods, p)))
 		k.Must(err)
 	}

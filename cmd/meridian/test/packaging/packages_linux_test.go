@@ -143,7 +143,8 @@ func (d *debian) withoutLoss(fn func()) {
 		client, count := dns.Client{Timeout: 10 * time.Second}, 0
 		for pace := time.Tick(time.Millisecond); ctx.Err() == nil; <-pace {
 			m, _, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion("mail.example.com.", dns.TypeA), &dns.Conn{Conn: conn})
-			if count++; err != nil || len(m.Answer) != 1 {
+			count++
+			if err != nil || len(m.Answer) != 1 {
 				d.t.Errorf("query %d: %v %v", count, err, m)
 				return
 			}

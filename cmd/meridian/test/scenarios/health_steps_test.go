@@ -134,7 +134,8 @@ func (s *scenario) changeLeader(next string) {
 	s.reported = map[string]bool{}
 
 	index := s.state.Index
-	if s.evaluate(); s.state.Index != index {
+	s.evaluate()
+	if s.state.Index != index {
 		s.Fatalf("%s has no reports, and changes verdicts", next)
 	}
 
@@ -281,7 +282,8 @@ func (s *scenario) flap(args []string) {
 			samples++
 		}
 
-		if s.evaluate(); samples/4 > before/4 { // after each vantage in turn, and in each phase of the flapping
+		s.evaluate()
+		if samples/4 > before/4 { // after each vantage in turn, and in each phase of the flapping
 			s.maybeChangeLeader()
 		}
 	}

@@ -91,7 +91,8 @@ func runScenario(t *testing.T, base, script scenarioScript, udp, leaders bool) {
 
 // assertNotRefused fails the test if a step was rejected and no "refused" step expected that.
 func (s *scenario) assertNotRefused(before string) {
-	if s.Helper(); s.refused != "" {
+	s.Helper()
+	if s.refused != "" {
 		s.Fatalf("before %s: refused: %s", before, s.refused)
 	}
 }
@@ -145,7 +146,8 @@ func (s *scenario) step(line string) {
 		s.applyConfig(args[0], verb == "config")
 	case "zone":
 		z, _, err := zonefile.Parse(strings.NewReader(s.files[args[0]]), dnszone.MustName("example.com"), args[0], zonefile.Limits{})
-		if s.recordRefusal(err); err == nil {
+		s.recordRefusal(err)
+		if err == nil {
 			s.apply("", change.PutZone{Zone: z})
 		}
 	case "latency", "load":
@@ -277,7 +279,8 @@ func (s *scenario) beacons(args []string) {
 
 func (s *scenario) applyConfig(file string, merge bool) {
 	c, err := document.Decode([]byte(s.files[file]), file)
-	if s.recordRefusal(err); err == nil {
+	s.recordRefusal(err)
+	if err == nil {
 		s.apply("", change.PutConfig{Config: *c, Merge: merge})
 	}
 }

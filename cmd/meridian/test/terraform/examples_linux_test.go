@@ -146,14 +146,16 @@ func exampleHCL(t *testing.T, text string) string {
 		case "monitor":
 			o["http"] = tfconfig.Object{"roles": tfconfig.Object{"primary": "/primary", "replica": "/replica"}}
 		case "pool":
-			o["region"], o["endpoints"] = "us-east", []any{tfconfig.Object{"name": "a", "address": fmt.Sprint("198.18.0.", len(blocks))}}
+			o["region"] = "us-east"
+			o["endpoints"] = []any{tfconfig.Object{"name": "a", "address": fmt.Sprint("198.18.0.", len(blocks))}}
 			if needsRoles {
 				o["monitor"] = "roles"
 			}
 		case "service":
 			o["steer"] = tfconfig.Object{"pool": "any"}
 		case "zone":
-			if o["nameservers"] = []any{"ns1.example.net"}; strings.Count(name, ".") != 1 || defined[tfconfig.Target{Resource: "secondary_zone", ID: name}] {
+			o["nameservers"] = []any{"ns1.example.net"}
+			if strings.Count(name, ".") != 1 || defined[tfconfig.Target{Resource: "secondary_zone", ID: name}] {
 				return
 			}
 		case "secret", "tsig_key":

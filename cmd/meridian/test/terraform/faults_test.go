@@ -57,7 +57,8 @@ resource "meridian_record_set" "r" {
 		mu.Lock()
 		defer mu.Unlock()
 		if strings.HasSuffix(res.Request.URL.Path, "/changes") {
-			if writes++; writes == each {
+			writes++
+			if writes == each {
 				dying.Kill()
 				return false
 			}
@@ -117,7 +118,8 @@ func TestLostResponses(t *testing.T) {
 		}
 
 		if strings.HasSuffix(res.Request.URL.Path, "/tokens") {
-			if tokens++; tokens > 1 { // a token is shown once, so one response must arrive
+			tokens++
+			if tokens > 1 { // a token is shown once, so one response must arrive
 				return true
 			}
 		}

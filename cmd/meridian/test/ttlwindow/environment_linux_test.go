@@ -81,7 +81,8 @@ func (w *windowEnv) addNode(net *harness.LAN, i int) {
 	host := fmt.Sprintf("45.33.%d.53", 11+i)
 	p := &harness.Process{Name: fmt.Sprintf("ns%d", i+1), DNSAddr: host + ":53", APIAddr: host + ":8080", ClusterAddr: host + ":7300"}
 	p.NS = net.AddHost(p.Name, host)
-	p.DataDir, p.ConfigFile = filepath.Join(w.Dir, p.Name), filepath.Join(w.Dir, p.Name+".yaml")
+	p.DataDir = filepath.Join(w.Dir, p.Name)
+	p.ConfigFile = filepath.Join(w.Dir, p.Name+".yaml")
 	how := "bootstrap: true"
 	if i > 0 {
 		how = fmt.Sprintf("join: [%q]", w.Nodes[0].ClusterAddr)

@@ -60,7 +60,8 @@ func (w *windowEnv) failoverWindow(s *harness.Site, since time.Time) (r windowRe
 		}
 	}
 
-	if r.State = "draining"; time.Now().After(r.ClosesAt) {
+	r.State = "draining"
+	if time.Now().After(r.ClosesAt) {
 		r.State = "drained" // past departures have no state field
 	}
 	return r, nil

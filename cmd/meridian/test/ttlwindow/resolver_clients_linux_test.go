@@ -186,7 +186,8 @@ func (c *resolverClients) newNameQuerier() func(*dns.Conn) error {
 		defer c.mu.Unlock()
 
 		for _, h := range hosts {
-			if c.fetched[h] = append(c.fetched[h], f); len(c.fetched[h]) > keepFetches {
+			c.fetched[h] = append(c.fetched[h], f)
+			if len(c.fetched[h]) > keepFetches {
 				c.fetched[h] = c.fetched[h][1:]
 			}
 		}
