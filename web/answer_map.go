@@ -43,7 +43,9 @@ func (m *answerMapCache) get(snap *snapshot.Snapshot, demand *capacity.Demand, k
 	defer m.mu.Unlock()
 
 	if m.snap != snap || m.demand != demand || len(m.entries) >= maxAnswerMaps {
-		m.snap, m.demand, m.entries = snap, demand, map[string]*answerMap{}
+		m.snap = snap
+		m.demand = demand
+		m.entries = map[string]*answerMap{}
 	}
 	if v := m.entries[key]; v != nil {
 		return v, nil

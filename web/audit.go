@@ -45,7 +45,9 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 
 	page := api.AuditPage{Items: []api.AuditEntry{}, First: 1}
 	if h := state.AuditHead; h != nil {
-		page.Head, page.First, page.Base = api.AuditHead{Seq: h.Seq, Hash: h.Hash}, h.First, h.Base
+		page.Head = api.AuditHead{Seq: h.Seq, Hash: h.Hash}
+		page.First = h.First
+		page.Base = h.Base
 	}
 
 	err = change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
@@ -124,7 +126,7 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(au
 func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) api.AuditEntry {
 	request, _, _ := strings.Cut(e.Request, "#")
 	summary := s.summarizeEntry(state, e, after)
-	resp := api.AuditEntry{
+	entry := api.AuditEntry{
 		Seq: e.Seq, Index: e.Index, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), From: e.From, Request: request,
 		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Revision: e.Revision, Refused: s.display(e.Refusal()),
 		Code: e.Code, Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
@@ -132,13 +134,13 @@ func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e audi
 	}
 
 	for _, edit := range e.Edits {
-		if len(resp.Edits) >= maxAuditEdits {
-			resp.More++
+		if len(entry.Edits) >= maxAuditEdits {
+			entry.More++
 			continue
 		}
-		resp.Edits = append(resp.Edits, renderAuditEdit(edit, after[edit.ID()])...)
+		entry.Edits = append(entry.Edits, renderAuditEdit(edit, after[edit.ID()])...)
 	}
-	return resp
+	return entry
 }
 
 // renderAuditEdit converts the audited change of one object to field-level edits.

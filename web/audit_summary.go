@@ -55,7 +55,9 @@ func (s *server) summarizeEntry(state *policy.State, e auditlog.Entry, after map
 	}
 
 	if controls > 1 {
-		summary.action, summary.target, summary.scheduled = "", "", false
+		summary.action = ""
+		summary.target = ""
+		summary.scheduled = false
 	}
 	return summary
 }

@@ -33,7 +33,10 @@ func TestOIDCAuditShowsTheMapping(t *testing.T) {
 		t.Fatalf("got %d entries, want 3", len(entries))
 	}
 
-	deleted, changed, added := entries[0].Edits[0], entries[1].Edits[0], entries[2].Edits[0]
+	deleted := entries[0].Edits[0]
+	changed := entries[1].Edits[0]
+	added := entries[2].Edits[0]
+
 	if !strings.Contains(deleted.Old, "other.example.com") || !strings.Contains(changed.Old, "id.example.com") || !strings.Contains(added.New, `"role":"admin"`) {
 		t.Errorf("the edits are %+v, %+v and %+v", deleted, changed, added)
 	}
@@ -82,7 +85,8 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 		}
 
 		sum := sha256.Sum256([]byte(prev + "\n" + string(line.Entry)))
-		if n++; line.Prev != prev || line.Hash != hex.EncodeToString(sum[:]) {
+		n++
+		if line.Prev != prev || line.Hash != hex.EncodeToString(sum[:]) {
 			t.Fatalf("line %d: %s", n, text)
 		}
 		prev = line.Hash

@@ -25,7 +25,10 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 		return err
 	}
 
-	note.Body, note.Override, note.Reason = change.NoteBackup{Node: b.Node}, nil, b.Describe(note.Reason)
+	note.Body = change.NoteBackup{Node: b.Node}
+	note.Override = nil
+	note.Reason = b.Describe(note.Reason)
+
 	if _, err := s.propose(c, note, 0); err == nil {
 		return nil
 	}

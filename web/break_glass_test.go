@@ -27,7 +27,8 @@ func (*fakeLocal) Is(token string) bool         { return token == "glass" }
 func (n *fakeLocal) Controls() []policy.Control { return n.controls }
 func (n *fakeLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (policy.Control, error) {
 	c.ID, c.Action = policy.LocalID("ABC"), policy.Drain
-	c.CreatedAt, c.ExpiresAt = webtest.Start.UnixNano(), webtest.Start.UnixNano()+int64(policy.LocalDrainLife)
+	c.CreatedAt = webtest.Start.UnixNano()
+	c.ExpiresAt = webtest.Start.UnixNano() + int64(policy.LocalDrainLife)
 	n.controls = append(n.controls, c)
 	return c, nil
 }
@@ -163,7 +164,8 @@ func TestAskingWhetherOneIsLoggedInIsNotAudited(t *testing.T) {
 
 	for _, ended := range []bool{false, true} {
 		r := httptest.NewRequest("GET", basePath+"/session", nil)
-		if name, _ := sessionCookieName(r); ended {
+		if ended {
+			name, _ := sessionCookieName(r)
 			r.AddCookie(&http.Cookie{Name: name, Value: "ended"})
 		}
 		if w := serve(s, r); w.Code != http.StatusUnauthorized || len(local.acts) != 0 {

@@ -57,7 +57,8 @@ func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
 	case !ok:
 		next, err = nil, apierr.Errorf(apierr.NotFound, "there is no draft %q", params.Draft)
 	case draft.Closed != "":
-		next, err = nil, apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed)
+		next = nil
+		err = apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed)
 	default:
 		next, err = s.cfg.Validated.ApplyDraft(state, draft)
 	}

@@ -57,7 +57,9 @@ func withTrustedProxies(proxies []netip.Prefix, next http.Handler) http.Handler 
 				if err != nil {
 					break
 				}
-				if r.RemoteAddr = netip.AddrPortFrom(client, 0).String(); !trusted(client) {
+
+				r.RemoteAddr = netip.AddrPortFrom(client, 0).String()
+				if !trusted(client) {
 					break
 				}
 			}

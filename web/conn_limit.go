@@ -94,7 +94,8 @@ func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
 	l.clock++
 	t := &trackedConn{client: rateLimitKey(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
 	if len(l.conns) >= l.limit {
-		if surplus = l.victim(); surplus == nil {
+		surplus = l.victim()
+		if surplus == nil {
 			return t, c
 		}
 		l.remove(surplus)
@@ -150,7 +151,8 @@ func (l *connLimiter) onStateChange(c net.Conn, state http.ConnState) {
 func (l *connLimiter) remove(c net.Conn) {
 	t := l.conns[c]
 	delete(l.conns, c)
-	if *t.clientConns--; *t.clientConns == 0 {
+	*t.clientConns--
+	if *t.clientConns == 0 {
 		delete(l.clients, t.client)
 	}
 }

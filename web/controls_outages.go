@@ -41,7 +41,8 @@ func describeOutages(all []safety.Outage, id string) (texts []string, gaveWay bo
 			continue
 		}
 
-		if gaveWay = gaveWay || o.GaveWay; len(texts) < maxOutages {
+		gaveWay = gaveWay || o.GaveWay
+		if len(texts) < maxOutages {
 			texts = append(texts, o.String())
 		} else {
 			more++

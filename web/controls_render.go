@@ -14,18 +14,22 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
 	}
 	if v.Local() { // a break-glass drain is served before its creation returns
-		a.Local, a.Window = true, api.Window{State: api.WindowStateDraining, PublishedAt: a.CreatedAt, Nodes: []api.NodeWindow{}}
+		a.Local = true
+		a.Window = api.Window{State: api.WindowStateDraining, PublishedAt: a.CreatedAt, Nodes: []api.NodeWindow{}}
 	}
 	if v.Phase == policy.InForce {
 		a.Phase = "in-force"
 	}
-	if a.Source = api.ControlSource(v.Source); v.Source == policy.ByOperator {
+
+	a.Source = api.ControlSource(v.Source)
+	if v.Source == policy.ByOperator {
 		a.Source = "operator"
 	}
 	if v.Action == policy.Share {
 		a.Share = &v.Share
 	}
-	if kept := v.KeptPercent(); v.Active() && (v.Action == policy.Drain || v.Action == policy.Share) {
+	if v.Active() && (v.Action == policy.Drain || v.Action == policy.Share) {
+		kept := v.KeptPercent()
 		a.Kept = &kept
 	}
 

@@ -44,18 +44,28 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 		}
 	}
 
-	forces := s.ActiveControls("")
+	noteUndrainedEndpoints(s, drained, note)
+	noteStaticRecords(s, drained, note)
+	return shared
+}
+
+// noteUndrainedEndpoints calls note for each undrained endpoint that has one of the drained addresses.
+func noteUndrainedEndpoints(s *policy.State, drained map[netip.Addr][]string, note func(a netip.Addr, user string)) {
+	controls := s.ActiveControls("")
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
 			for _, a := range e.Addrs() {
-				if drained[a] != nil && forces.EffectOn(&o.Spec, e).Drained == "" {
+				if drained[a] != nil && controls.EffectOn(&o.Spec, e).Drained == "" {
 					note(a, "endpoint "+name+"/"+e.Name)
 				}
 			}
 		}
 	}
+}
 
+// noteStaticRecords calls note for each A or AAAA record that is served and has one of the drained addresses.
+func noteStaticRecords(s *policy.State, drained map[netip.Addr][]string, note func(a netip.Addr, user string)) {
 	for _, z := range s.Zones.All {
 		for name, set := range z.SetsOf(dnszone.TypeA, dnszone.TypeAAAA) {
 			for _, data := range set.Data {
@@ -65,5 +75,4 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 			}
 		}
 	}
-	return shared
 }

@@ -36,7 +36,8 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 		for key, o := range z.Owners.All {
 			for i := range o.RRsets {
 				if set := &o.RRsets[i]; containsAddress(set, addresses) && !s.Hides(z, dnszone.NameOfKey(key), set.Type) {
-					if total++; len(named) < maxNamed {
+					total++
+					if len(named) < maxNamed {
 						named = append(named, dnszone.NameOfKey(key).String()+" "+addressTypes[set.Type])
 					}
 				}

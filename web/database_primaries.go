@@ -25,8 +25,8 @@ func (s *server) ListPrimaries(c *gin.Context) {
 			p.WithoutPrimary = v.Gap.String()
 		}
 		if h, ok := state.Handovers.Get(pool); ok {
-			resp := s.renderHandover(pool, h)
-			p.Handover = &resp
+			handover := s.renderHandover(pool, h)
+			p.Handover = &handover
 		}
 		list.Items = append(list.Items, p)
 	}

@@ -170,7 +170,8 @@ func TestWriteTimeoutFollowsGeneratedRecords(t *testing.T) {
 		p := newPipeServer(t, slowNode{webtest.New()})
 		zone := "@ 60 SOA ns.example.net. admin 1 3600 600 86400 60\n@ 60 NS ns.example.net.\n"
 		generate := "$GENERATE 1-1000 h$ 60 TXT " + strings.Repeat(strings.Repeat("x", 250)+" ", 8) + "\n"
-		small, large := p.send("PUT", "/zones/example.org", "text/dns", zone), p.send("PUT", "/zones/example.org", "text/dns", zone+generate)
+		small := p.send("PUT", "/zones/example.org", "text/dns", zone)
+		large := p.send("PUT", "/zones/example.org", "text/dns", zone+generate)
 		if small != http.StatusServiceUnavailable || large != http.StatusCreated {
 			t.Errorf("a small zone gets %d, and a large one %d", small, large)
 		}

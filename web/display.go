@@ -18,11 +18,11 @@ func (s *server) display(text string) string {
 
 // displayAll returns a copy of texts with display applied to each.
 func (s *server) displayAll(texts []string) []string {
-	resp := make([]string, len(texts))
+	shown := make([]string, len(texts))
 	for i, text := range texts {
-		resp[i] = s.display(text)
+		shown[i] = s.display(text)
 	}
-	return resp
+	return shown
 }
 
 // displayProblem applies display to an error response. Token IDs stay if the caller is not logged in, or is managing

@@ -37,7 +37,10 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 		return
 	}
 
-	note.Body, note.Override, note.Scopes = change.NoteKeyExport{Zone: z.Name}, nil, nil
+	note.Body = change.NoteKeyExport{Zone: z.Name}
+	note.Override = nil
+	note.Scopes = nil
+
 	if _, err := s.propose(c, note, 0); err != nil { // keys can still be rescued from a cluster without a leader
 		s.cfg.Log.Warn("a key export may be missing from the audit log", "zone", z.Name.String(), "error", err)
 	}

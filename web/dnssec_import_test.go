@@ -109,7 +109,11 @@ func (r *rig) recordParentDS(k signerKey) {
 }
 
 func TestKeyImportSkipsUnpublishedKeys(t *testing.T) {
-	ksk, zsk, spare, other := newSignerKey(t, 257), newSignerKey(t, 256), newSignerKey(t, 256), newSignerKey(t, 257)
+	ksk := newSignerKey(t, 257)
+	zsk := newSignerKey(t, 256)
+	spare := newSignerKey(t, 256)
+	other := newSignerKey(t, 257)
+
 	for name, c := range map[string]struct {
 		files    []api.KeyFile
 		stranger signerKey
@@ -143,7 +147,9 @@ func TestKeyImportSkipsUnpublishedKeys(t *testing.T) {
 }
 
 func TestKeyImportTakesABackupNewerThanTheZonesRecords(t *testing.T) {
-	from, to, current := newLoadedRig(t), newLoadedRig(t), newSignerKey(t, 257)
+	from := newLoadedRig(t)
+	to := newLoadedRig(t)
+	current := newSignerKey(t, 257)
 	from.importKeys(current.bind()).wantStatus(200)
 	file := from.send("POST", dnssecPath+"/export", passphraseBody).wantStatus(200).body
 	to.copyZone(newSignerKey(t, 257))
@@ -153,7 +159,9 @@ func TestKeyImportTakesABackupNewerThanTheZonesRecords(t *testing.T) {
 }
 
 func TestKeyImportCorrectsSwappedRoles(t *testing.T) {
-	r, ksk, zsk := newLoadedRig(t), newSignerKey(t, 257), newSignerKey(t, 256)
+	r := newLoadedRig(t)
+	ksk := newSignerKey(t, 257)
+	zsk := newSignerKey(t, 256)
 	r.importKeys(zsk.pem("ksk"), ksk.pem("zsk")).wantStatus(200)
 	r.importKeys(ksk.pem(""), zsk.pem("")).wantStatus(200) // a repair needs no roles
 	r.importKeys(ksk.pem("ksk"), zsk.pem("zsk")).wantStatus(409).contains("other role", "meridian zone unsign example.com")
@@ -163,7 +171,9 @@ func TestKeyImportCorrectsSwappedRoles(t *testing.T) {
 }
 
 func TestKeyImportTakesRolesFromTheCopiedZone(t *testing.T) {
-	r, ksk, zsk := newLoadedRig(t), newSignerKey(t, 257), newSignerKey(t, 256)
+	r := newLoadedRig(t)
+	ksk := newSignerKey(t, 257)
+	zsk := newSignerKey(t, 256)
 	r.copyZone(ksk, zsk)
 	r.importKeys(ksk.pem("zsk"), zsk.pem("ksk")).wantStatus(200).contains("its role is taken from")
 	r.checkSigningKeys(ksk, zsk)
@@ -175,7 +185,9 @@ func TestKeyImportRefusesOneKeyInBothRoles(t *testing.T) {
 }
 
 func TestKeyImportNamesAMissingZSK(t *testing.T) {
-	r, ksk, zsk := newLoadedRig(t), newSignerKey(t, 257), newSignerKey(t, 256)
+	r := newLoadedRig(t)
+	ksk := newSignerKey(t, 257)
+	zsk := newSignerKey(t, 256)
 	r.copyZone(ksk, zsk)
 	r.importKeys(ksk.bind()).wantStatus(200).contains("no file was given for ZSK "+zsk.tag(), "combined key")
 	r.call("GET", dnssecPath, "").contains("remove-foreign example.com all").omits("the other signer's DS record")

@@ -92,7 +92,11 @@ func (s *server) validationWarnings(ctx context.Context, state *policy.State, z 
 
 // addSigning fills in the settings, keys and parent's view from a zone's signing record.
 func (out *signingStatus) addSigning(s *zonesign.Signing) {
-	out.Policy, out.Denial, out.Validity, out.KeyTTL = s.Policy, string(s.Denial), s.Validity.String(), s.KeyTTL
+	out.Policy = s.Policy
+	out.Denial = string(s.Denial)
+	out.Validity = s.Validity.String()
+	out.KeyTTL = s.KeyTTL
+
 	for i, step := range s.Steps {
 		if i > 0 && s.Leaving == "" {
 			out.NextSteps = append(out.NextSteps, string(step))

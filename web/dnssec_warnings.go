@@ -70,7 +70,8 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 	var keys bool
 	for _, u := range edit.Updates {
 		if u.Op == change.Add || u.Op == change.Replace {
-			ttl, keys = max(ttl, u.TTL), keys || (u.Name == edit.Zone && slices.Contains(keyTypes, u.Type))
+			ttl = max(ttl, u.TTL)
+			keys = keys || (u.Name == edit.Zone && slices.Contains(keyTypes, u.Type))
 		}
 	}
 
@@ -104,7 +105,9 @@ func (l *largestTTLCache) get(state *policy.State, z *dnszone.Zone) uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if sums := [2]uint64{state.Services.Sum(), state.Zones.Sum()}; sums != l.sums || l.zones == nil {
-		l.sums, l.steered, l.zones = sums, rollover.SteeredTTLs(state), map[dnszone.Name]uint32{}
+		l.sums = sums
+		l.steered = rollover.SteeredTTLs(state)
+		l.zones = map[dnszone.Name]uint32{}
 	}
 	if _, known := l.zones[z.Name]; !known {
 		l.zones[z.Name] = rollover.LargestTTL(z, l.steered)

@@ -9,7 +9,9 @@ import (
 
 func TestSignedZoneOmitsImportedSignaturesWarning(t *testing.T) {
 	const alarm, apex = "imported signatures", "/zones/example.com/rrsets/@/"
-	r, ksk, next := newLoadedRig(t), newSignerKey(t, 257), newSignerKey(t, 256)
+	r := newLoadedRig(t)
+	ksk := newSignerKey(t, 257)
+	next := newSignerKey(t, 256)
 	r.copyZone(ksk).contains(alarm)
 	r.importKeys(ksk.bind()).wantStatus(200)
 	r.send("PUT", apex+"NS", `{"ttl":5,"records":["a.example.net.","b.example.net."]}`).wantStatus(200).omits(alarm).omits("add-foreign")

@@ -37,7 +37,8 @@ func TestExplainAgreesWithTheSignedExport(t *testing.T) {
 		"missing.example.com":     "example.com. SOA",
 		"example.com&type=DNSKEY": "example.com. DNSKEY",
 	} {
-		got, want := decode[api.Explanation](r.call("GET", explain+question, "").wantStatus(200)).Dnssec, signatures[set]
+		got := decode[api.Explanation](r.call("GET", explain+question, "").wantStatus(200)).Dnssec
+		want := signatures[set]
 		if want == nil || got.ValidFrom.Unix() != int64(want.Inception) || got.ValidUntil.Unix() != int64(want.Expiration) ||
 			!strings.HasPrefix(got.Chain[len(got.Chain)-1], fmt.Sprintf("key %d ", want.KeyTag)) {
 			t.Errorf("%s is explained as %+v, but signed as %v", question, got, want)

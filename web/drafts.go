@@ -190,7 +190,9 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 // answers and health.
 func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state, next *policy.State) error {
 	d := diffStates(state, next)
-	resp.Changes, resp.More, resp.Records = append(d.edits, signingEdits(state, next)...), d.more, d.records
+	resp.Changes = append(d.edits, signingEdits(state, next)...)
+	resp.More = d.more
+	resp.Records = d.records
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
 		return err

@@ -94,7 +94,8 @@ func (s *server) drainStatus(ctx context.Context, state *policy.State, ids []str
 
 	for _, id := range ids {
 		v := api.Control{Id: id}
-		if s.addOutages(&v, state); len(v.Outages) > 0 {
+		s.addOutages(&v, state)
+		if len(v.Outages) > 0 {
 			return "needed"
 		}
 	}

@@ -30,7 +30,10 @@ func (s *server) ListReports(c *gin.Context) {
 	list := api.ReportList{Items: []api.Report{}}
 	for i := range all {
 		practice := isPractice(state, &all[i])
-		all[i].Checks, all[i].Steps, all[i].Timeline, all[i].Tail = nil, nil, nil, nil
+		all[i].Checks = nil
+		all[i].Steps = nil
+		all[i].Timeline = nil
+		all[i].Tail = nil
 		list.Items = append(list.Items, s.renderReport(&all[i], practice))
 	}
 
@@ -154,7 +157,10 @@ func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport
 	}
 
 	v.Actor, v.Problem = s.displayName(v.Actor), s.replaceTokenIDs(v.Problem)
-	v.Checks, v.Steps, v.Timeline = slices.Clone(v.Checks), slices.Clone(v.Steps), slices.Clone(v.Timeline)
+	v.Checks = slices.Clone(v.Checks)
+	v.Steps = slices.Clone(v.Steps)
+	v.Timeline = slices.Clone(v.Timeline)
+
 	for i := range v.Checks {
 		v.Checks[i].Text = s.replaceTokenIDs(v.Checks[i].Text)
 	}

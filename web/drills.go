@@ -117,7 +117,8 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 
 	out := api.Preflight{Plan: name, Steps: s.renderSteps(o.Spec.Compile())}
 	checks := s.cfg.Node.Preflight(c.Request.Context(), &o.Spec)
-	out.Ok, out.Checks = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail }), s.renderChecks(checks)
+	out.Ok = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail })
+	out.Checks = s.renderChecks(checks)
 	s.writeJSON(c, http.StatusOK, out)
 }
 
@@ -128,7 +129,8 @@ func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse
 		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.display(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
 		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
 	}}
-	if v.Finished = drill.Finished(r); !v.Finished {
+	v.Finished = drill.Finished(r)
+	if !v.Finished {
 		return v
 	}
 
@@ -136,7 +138,9 @@ func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse
 	if !ok { // the run was skipped, or newer reports have replaced its own
 		report = policy.EvacuationReport{Result: r.Phase, RTO: r.Plan.RTO}
 	}
-	if v.TargetResult = drill.TargetResult(&report); v.TargetResult != drill.TargetNone {
+
+	v.TargetResult = drill.TargetResult(&report)
+	if v.TargetResult != drill.TargetNone {
 		v.Met = new(v.TargetResult == drill.TargetMet)
 	}
 	if report.Reached > 0 {

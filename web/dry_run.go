@@ -116,7 +116,10 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 	r.Warnings = append(r.Warnings, loadWarnings(next, r.Capacity)...)
 	r.Effects = append(r.Effects, effects...)
 	d := diffStates(state, next)
-	r.Changes, r.More, r.Records, r.Deletes = d.edits, d.more, d.records, &d.deletes
+	r.Changes = d.edits
+	r.More = d.more
+	r.Records = d.records
+	r.Deletes = &d.deletes
 	r.Warnings = append(r.Warnings, slices.Concat(dependentWarnings(state, next), truncationWarnings(d.more, more))...)
 	return r, nil
 }

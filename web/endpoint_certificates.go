@@ -22,7 +22,8 @@ func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesPar
 	list := s.cfg.Node.Certificates()
 	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
 	more := max(len(list)-limit, 0)
-	if list = list[:len(list)-more]; list == nil {
+	list = list[:len(list)-more]
+	if list == nil {
 		list = []policy.SeenCertificate{}
 	}
 	s.writeJSON(c, http.StatusOK, certificateList{Items: list, More: more})

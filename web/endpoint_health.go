@@ -91,7 +91,9 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		return
 	}
 
-	resp, pastCursor, last := healthPage{}, after == "", ""
+	resp := healthPage{}
+	pastCursor := after == ""
+	last := ""
 	list := s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		inPage := pastCursor
 		pastCursor = pastCursor || h.Endpoint == policy.EndpointID(pool, name)
@@ -112,7 +114,8 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		last = h.Endpoint
 		return true
 	})
-	if resp.Items = list; list == nil {
+	resp.Items = list
+	if list == nil {
 		resp.Items = []policy.EndpointHealth{}
 	}
 

@@ -77,7 +77,9 @@ func TestHealthPagination(t *testing.T) {
 			if n := len(list.Items); n > limit || n == 0 {
 				t.Fatalf("%d endpoints on a page of %d", n, limit)
 			}
-			if after = list.Next; after == "" {
+
+			after = list.Next
+			if after == "" {
 				break
 			}
 		}

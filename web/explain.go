@@ -159,7 +159,10 @@ func setSource(q *snapshot.ExplainQuery, text string, hasClient bool) error {
 		return apierr.Errorf(badRequest, "%q is not a valid source; use the IP address that the query comes from, such as 10.0.0.53", text)
 	}
 	a = a.Unmap()
-	if q.Source, q.Resolver, q.Told = a, a, hasClient; !hasClient {
+	q.Source = a
+	q.Resolver = a
+	q.Told = hasClient
+	if !hasClient {
 		q.Client = netip.PrefixFrom(a, a.BitLen())
 	}
 	return nil

@@ -44,12 +44,16 @@ func explainDNSSEC(state *policy.State, x *snapshot.Explanation, typ uint16, now
 	owner, subject := x.Owner, "the answer"
 	switch {
 	case x.Result == "nxdomain" || x.Result == "nodata":
-		owner, subject, typ = z.Name, "the SOA record and the denial", dnszone.TypeSOA
+		owner = z.Name
+		subject = "the SOA record and the denial"
+		typ = dnszone.TypeSOA
 	case len(x.Distribution) == 0:
 		subject = fmt.Sprintf("the DNAME, the DS or its denial at %s", owner)
 	}
 	w := dnskey.WindowAt(owner, time.Duration(signing.Validity), now)
-	out.ValidFrom, out.RenewsAt, out.ValidUntil = time.Unix(w.Inception, 0).UTC(), time.Unix(w.Renew, 0).UTC(), time.Unix(w.Expiration, 0).UTC()
+	out.ValidFrom = time.Unix(w.Inception, 0).UTC()
+	out.RenewsAt = time.Unix(w.Renew, 0).UTC()
+	out.ValidUntil = time.Unix(w.Expiration, 0).UTC()
 	out.Chain = chainOfTrust(zone.Keys, status, subject, dnskey.SignedByKSK(z.Name, owner, typ))
 	return out
 }
@@ -104,7 +108,8 @@ func (x explanation) dnssecText() string {
 		row("chain", link)
 	}
 
-	if layout := time.DateTime + "Z"; !d.ValidUntil.IsZero() {
+	if !d.ValidUntil.IsZero() {
+		layout := time.DateTime + "Z"
 		row("signature", fmt.Sprintf("valid from %s to %s, renewed at %s", d.ValidFrom.Format(layout), d.ValidUntil.Format(layout), d.RenewsAt.Format(layout)))
 	}
 

@@ -29,7 +29,10 @@ func newBrowser(t *testing.T, s *server) *browser {
 func (b *browser) do(method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	b.t.Helper()
 	r := httptest.NewRequest(method, basePath+path, strings.NewReader(body))
-	r.RemoteAddr, r.Host, r.TLS = b.peer, b.host, nil
+	r.RemoteAddr = b.peer
+	r.Host = b.host
+	r.TLS = nil
+
 	if b.tls {
 		r.TLS = &tls.ConnectionState{}
 	}

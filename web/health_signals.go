@@ -59,7 +59,8 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 
 	var out policy.Outcome
 	if err == nil {
-		ch.Reason, ch.Body = strings.TrimSpace(in.Reason), change.PutSignal{Name: name, Status: in.Status, MaxAge: in.MaxAge}
+		ch.Reason = strings.TrimSpace(in.Reason)
+		ch.Body = change.PutSignal{Name: name, Status: in.Status, MaxAge: in.MaxAge}
 		out, err = s.propose(c, ch, 0)
 	}
 	if err != nil {

@@ -82,7 +82,8 @@ func TestLatencyPages(t *testing.T) {
 			seen[l.Subject] = true
 		}
 		sizes = append(sizes, len(page.Items))
-		if after = page.Next; after == "" {
+		after = page.Next
+		if after == "" {
 			break
 		}
 	}

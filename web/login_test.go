@@ -186,7 +186,9 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 		{"192.0.2.7:1", "127.0.0.1:8080", false, "__Host-meridian"}, {"192.0.2.7:1", "gtm.example.com", true, "__Host-meridian"},
 	} {
 		b := newBrowser(t, s)
-		b.peer, b.host, b.tls = c.peer, c.host, c.tls
+		b.peer = c.peer
+		b.host = c.host
+		b.tls = c.tls
 		b.logIn("anna", annaPassword)
 
 		k := b.cookies[c.name]

@@ -61,8 +61,8 @@ var pollFingerprints = func() map[string]func(*policy.State) uint64 {
 // ends. With until, it holds a request for a drill until that has finished. It then authenticates again, in case the
 // token was revoked.
 func (s *server) longPoll(c *gin.Context) {
-	resp := pollFingerprints[routeOf(c)]
-	if resp == nil {
+	fingerprint := pollFingerprints[routeOf(c)]
+	if fingerprint == nil {
 		return
 	}
 
@@ -88,7 +88,7 @@ func (s *server) longPoll(c *gin.Context) {
 	if until {
 		s.waitForDrill(c, index, wait)
 	} else {
-		s.waitForChange(c, index, wait, resp)
+		s.waitForChange(c, index, wait, fingerprint)
 	}
 
 	s.longPolls.Add(-1)
@@ -121,10 +121,10 @@ func parseLongPoll(query url.Values) (index uint64, wait time.Duration, err erro
 
 // waitForChange waits up to wait until the state is past index and its fingerprint has changed. If the state is already
 // past index, it returns at once, because the client may have missed a change.
-func (s *server) waitForChange(c *gin.Context, index uint64, wait time.Duration, resp func(*policy.State) uint64) {
+func (s *server) waitForChange(c *gin.Context, index uint64, wait time.Duration, fingerprint func(*policy.State) uint64) {
 	first := s.cfg.Node.State()
 	s.waitForState(c, wait, func(state *policy.State) bool {
-		return first.Index > index || (state.Index > index && resp(state) != resp(first))
+		return first.Index > index || (state.Index > index && fingerprint(state) != fingerprint(first))
 	})
 }
 

@@ -191,7 +191,8 @@ func (p *requestCounter) acquire(key string, limit int) bool {
 func (p *requestCounter) release(key string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.count[key]--; p.count[key] == 0 {
+	p.count[key]--
+	if p.count[key] == 0 {
 		delete(p.count, key)
 	}
 }

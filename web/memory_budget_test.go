@@ -129,7 +129,8 @@ func TestTemplatesCountPerRequest(t *testing.T) {
 		r.send("PUT", "/config?merge=true&dryRun=true", distinct),
 		r.send("POST", "/changes/plan", `{"changes":[{"config":{"merge":true,"document":`+distinct+`}}]}`),
 	} {
-		if a.wantProblem(422, "invalid"); !strings.Contains(string(a.body), "templates would add") {
+		a.wantProblem(422, "invalid")
+		if !strings.Contains(string(a.body), "templates would add") {
 			t.Errorf("%s", a.body)
 		}
 	}
@@ -173,7 +174,8 @@ func TestAnonymousConnectionsAreClosedFirst(t *testing.T) {
 	var flood []keepAliveConn
 	for range 20 {
 		c := r.connect()
-		if flood = append(flood, c); c.get("/healthz", "") != 200 {
+		flood = append(flood, c)
+		if c.get("/healthz", "") != 200 {
 			t.Fatal("a new connection was not served")
 		}
 	}

@@ -127,7 +127,9 @@ func (p *oidcCache) getProvider(cfg *policy.OIDC, now time.Time) (*oidc.Provider
 		return nil, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
 	}
 
-	p.cfg, p.fetchedAt, p.provider = cfg, now, provider
+	p.cfg = cfg
+	p.fetchedAt = now
+	p.provider = provider
 	return provider, nil
 }
 

@@ -95,7 +95,10 @@ func (r *docsReference) view(operation, schema, query string) docsView {
 	for i := range r.Tags {
 		for j := range r.Tags[i].Calls {
 			if call := &r.Tags[i].Calls[j]; call.ID == operation {
-				v.Heading, v.Tag, v.Operation, v.Schemas = call.Summary, &r.Tags[i], call, r.schemasOf(call)
+				v.Heading = call.Summary
+				v.Tag = &r.Tags[i]
+				v.Operation = call
+				v.Schemas = r.schemasOf(call)
 				return v
 			}
 		}
@@ -105,7 +108,9 @@ func (r *docsReference) view(operation, schema, query string) docsView {
 		v.Heading, v.Schemas = found.Name, []*docsSchema{found}
 		return v
 	}
-	if v.Query = strings.TrimSpace(cmp.Or(operation, schema, query)); v.Query == "" {
+
+	v.Query = strings.TrimSpace(cmp.Or(operation, schema, query))
+	if v.Query == "" {
 		return v
 	}
 

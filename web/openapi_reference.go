@@ -124,7 +124,9 @@ func readOperation(doc, path, method specNode) docsOperation {
 	for _, p := range append(path.at("parameters").items(), method.at("parameters").items()...) {
 		p = resolveRef(doc, p)
 		f := readField(p.at("name").Value, p.at("schema"))
-		f.Description, f.Example, f.Required = p.at("description").Value, p.at("example").text(), p.at("required").Value == "true"
+		f.Description = p.at("description").Value
+		f.Example = p.at("example").text()
+		f.Required = p.at("required").Value == "true"
 		f.Type += " in " + p.at("in").Value
 		call.Parameters = append(call.Parameters, f)
 	}

@@ -23,7 +23,10 @@ func indexContract(c *docsContract) (index []docsEntry) {
 		for _, f := range fields {
 			parts = append(parts, f.Name, f.Limits, f.Description)
 		}
-		e.name, e.heading, e.text = strings.ToLower(name), strings.ToLower(name+" "+heading), strings.ToLower(strings.Join(parts, " "))
+
+		e.name = strings.ToLower(name)
+		e.heading = strings.ToLower(name + " " + heading)
+		e.text = strings.ToLower(strings.Join(parts, " "))
 		index = append(index, e)
 	}
 

@@ -55,7 +55,8 @@ func (s *server) PutPoolEndpoint(c *gin.Context, name, endpoint string, params a
 	}
 
 	var out policy.Outcome
-	if ch.Body = body; err == nil {
+	ch.Body = body
+	if err == nil {
 		out, err = s.propose(c, ch, len(data))
 	}
 	if err != nil {

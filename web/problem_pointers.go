@@ -31,7 +31,8 @@ func remapProblems(refusal *apierr.Error, from, to *policy.Config) *apierr.Error
 	for i := range moved.Problems {
 		p := &moved.Problems[i]
 		var elsewhere string
-		if p.Pointer, elsewhere = move(p.Pointer); elsewhere != "" {
+		p.Pointer, elsewhere = move(p.Pointer)
+		if elsewhere != "" {
 			p.Message = elsewhere + ", which is not in this document: " + p.Message
 		}
 	}
@@ -143,7 +144,8 @@ func (in changesRequest) relocateProblems(err error, before *policy.State) error
 				moves[n] = pointerMapper(resultingConfig(before, &item.Config.Document, item.Config.Merge), &item.Config.Document)
 			}
 			var elsewhere string
-			if rest, elsewhere = moves[n](rest); elsewhere != "" {
+			rest, elsewhere = moves[n](rest)
+			if elsewhere != "" {
 				p.Message = elsewhere + ", which is not in this document: " + p.Message
 			}
 			at += "/document"

@@ -59,7 +59,8 @@ func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) 
 		ch.IfMatch = &rev
 	}
 
-	if key = strings.Trim(key, `"`); key == "" {
+	key = strings.Trim(key, `"`)
+	if key == "" {
 		key = rand.Text()
 	} else if !idempotencyKeyPattern.MatchString(key) {
 		return ch, apierr.Errorf(badRequest, "Idempotency-Key must be 1 to 128 characters: letters, digits and ._:-")

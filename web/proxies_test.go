@@ -35,7 +35,9 @@ import (
 func listenAPI(t *testing.T, proxies ...netip.Prefix) (addr, socket string) {
 	t.Helper()
 	s := newTestServer()
-	s.cfg.Registry, s.cfg.Local, s.cfg.Proxies = prometheus.NewRegistry(), &fakeLocal{}, proxies
+	s.cfg.Registry = prometheus.NewRegistry()
+	s.cfg.Local = &fakeLocal{}
+	s.cfg.Proxies = proxies
 	server := NewServer(New(s.cfg))
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -71,7 +73,9 @@ func (s proxyClient) status(t *testing.T, path, token, host string) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if req.Host = host; token != "" {
+
+	req.Host = host
+	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 

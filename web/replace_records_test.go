@@ -110,7 +110,8 @@ func TestRecordOptionsNeedTheZonesScope(t *testing.T) {
 	var shop policy.Config
 	shop.Services = []policy.Service{{Name: "\x04shop\x07example\x03com\x00", Steer: policy.Steering{Pool: "web-eu"}}}
 
-	replace, keep := change.RecordOptions{ReplaceRecords: true}, change.RecordOptions{KeepRecords: true}
+	replace := change.RecordOptions{ReplaceRecords: true}
+	keep := change.RecordOptions{KeepRecords: true}
 	for _, body := range []change.Body{
 		change.PutConfig{Config: shop, Merge: true, RecordOptions: replace},
 		change.PutObject{Config: shop, RecordOptions: replace},

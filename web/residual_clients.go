@@ -95,7 +95,8 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 	n := 0
 	for line := range bytes.Lines(data) {
 		n++
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			continue
 		}
 
@@ -109,7 +110,9 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 		if err := document.DecodeInto(line, "", &o); err != nil {
 			return nil, apierr.Errorf(apierr.Invalid, "line %d: %v", n, err)
 		}
-		if list = append(list, o); len(list) > policy.MaxObserveBatch {
+
+		list = append(list, o)
+		if len(list) > policy.MaxObserveBatch {
 			break
 		}
 	}
@@ -163,7 +166,8 @@ func (o *observation) validate(at string, now time.Time, p *apierr.Problems) pol
 	}
 
 	if o.Count != nil {
-		if out.Count = *o.Count; out.Count < 1 || out.Count > maxObservationCount {
+		out.Count = *o.Count
+		if out.Count < 1 || out.Count > maxObservationCount {
 			p.Add(at+"/count", "the count %d is not between 1 and 1,000,000,000; to report no traffic, send a heartbeat", out.Count)
 		}
 	}

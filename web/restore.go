@@ -51,7 +51,9 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		return
 	}
 
-	body.Access, body.Controls, body.Force = params.Access, params.Controls == nil || *params.Controls, params.Force
+	body.Access = params.Access
+	body.Controls = params.Controls == nil || *params.Controls
+	body.Force = params.Force
 	ch.Body = body
 	if params.DryRun {
 		forced := body
@@ -158,12 +160,9 @@ const maxBackupProblems = 20
 // restore, because monitors need it. Users and tokens are included only if access is set.
 func (s *server) resealCredentials(from *policy.State, h backup.Header, passphrase string, access bool) ([]string, error) {
 	node := s.cfg.Node
-	open, why := node.Open, "they are encrypted with the key of cluster "+h.Cluster+". Use a backup with a passphrase, which works on any cluster"
-	if h.Lock != nil {
-		why = "they are protected by a passphrase. Provide it with --passphrase-file or X-Passphrase"
-	}
-
-	if h.Lock != nil && passphrase != "" {
+	open := node.Open
+	hasPassphrase := h.Lock != nil && passphrase != ""
+	if hasPassphrase {
 		key, err := h.Lock.DeriveKey(passphrase)
 		if err != nil {
 			return nil, err
@@ -171,8 +170,9 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		open = key.Open
 	}
 
-	current, all := change.Credentials(node.State()), change.Credentials(from)
-	var kept, lost, users, tokens []string
+	current := change.Credentials(node.State())
+	all := change.Credentials(from)
+	var unreadable unreadableCredentials
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		kind, id, isAccess := strings.Cut(name, "/")
 		if isAccess && !access {
@@ -182,21 +182,23 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		value, err := open(name, all[name])
 		now, found := current[name]
 		switch {
-		case err != nil && h.Lock != nil && passphrase != "":
+		case err == nil:
+		case hasPassphrase:
 			return nil, apierr.Errorf(apierr.Invalid, "wrong passphrase for this backup; nothing was changed")
-		case err != nil && found:
+		case found:
 			all[name] = now
 			if kind != "join" { // the same token has the same join key, so nothing is lost
-				kept = append(kept, name)
+				unreadable.kept = append(unreadable.kept, name)
 			}
 			continue
-		case err != nil && !isAccess:
-			lost = append(lost, name)
+		case !isAccess:
+			unreadable.secrets = append(unreadable.secrets, name)
 			continue
-		case err != nil && kind == "user":
-			users, value = append(users, id), nil // no password matches an empty hash
-		case err != nil:
-			tokens = append(tokens, id)
+		case kind == "user":
+			unreadable.users = append(unreadable.users, id)
+			value = nil // no password matches an empty hash
+		default:
+			unreadable.tokens = append(unreadable.tokens, id)
 			delete(all, name)
 			continue
 		}
@@ -208,9 +210,8 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 		}
 	}
 
-	if len(lost) > 0 {
-		return nil, apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set these secrets yourself with meridian secret set NAME, then restore again. Nothing was changed",
-			strings.Join(lost, ", "), why)
+	if len(unreadable.secrets) > 0 {
+		return nil, unreadable.secretsError(h)
 	}
 
 	change.Reseal(from, all)
@@ -230,18 +231,43 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 	}
 
 	warnings := append([]string{}, lostKeys...)
+	return append(warnings, unreadable.warnings()...), nil
+}
+
+// unreadableCredentials lists the credentials of a backup that cannot be decrypted.
+type unreadableCredentials struct {
+	kept    []string // the cluster's current value stays
+	secrets []string // the cluster has no value, so the restore fails
+	users   []string // restored without a password
+	tokens  []string // restored without a join key
+}
+
+// secretsError returns the error for the secrets, with advice that suits the backup's header.
+func (u *unreadableCredentials) secretsError(h backup.Header) error {
+	why := "they are encrypted with the key of cluster " + h.Cluster + ". Use a backup with a passphrase, which works on any cluster"
+	if h.Lock != nil {
+		why = "they are protected by a passphrase. Provide it with --passphrase-file or X-Passphrase"
+	}
+
+	return apierr.Errorf(apierr.Conflict, "cannot decrypt the backup's secrets %s: %s. Or set these secrets yourself with meridian secret set NAME, then restore again. Nothing was changed",
+		strings.Join(u.secrets, ", "), why)
+}
+
+// warnings describes the credentials that do not fail the restore.
+func (u *unreadableCredentials) warnings() []string {
+	var warnings []string
 	for _, w := range []struct {
 		names []string
 		text  string
 	}{
-		{kept, "%s: cannot decrypt the value in the backup, so the current value stays"},
-		{users, "%s: cannot decrypt the password in the backup; this user cannot log in until an admin sets a new one (meridian user passwd NAME)"},
-		{tokens, "%s: cannot decrypt the join key in the backup; the token works for the API, but nodes cannot join with it"},
+		{u.kept, "%s: cannot decrypt the value in the backup, so the current value stays"},
+		{u.users, "%s: cannot decrypt the password in the backup; this user cannot log in until an admin sets a new one (meridian user passwd NAME)"},
+		{u.tokens, "%s: cannot decrypt the join key in the backup; the token works for the API, but nodes cannot join with it"},
 	} {
 		for _, name := range w.names {
 			warnings = append(warnings, fmt.Sprintf(w.text, name))
 		}
 	}
 
-	return warnings, nil
+	return warnings
 }

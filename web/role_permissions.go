@@ -56,7 +56,8 @@ var requiredRoles = func() map[string]string {
 	}
 
 	for _, k := range policy.ObjectKinds {
-		rules["GET /"+k.Path], rules["GET /"+k.Path+"/:name"] = policy.RoleViewer, policy.RoleViewer
+		rules["GET /"+k.Path] = policy.RoleViewer
+		rules["GET /"+k.Path+"/:name"] = policy.RoleViewer
 		rules["PUT /"+k.Path+"/:name"] = policy.RoleEditor
 		if deletable(k) {
 			rules["DELETE /"+k.Path+"/:name"] = policy.RoleEditor

@@ -116,7 +116,9 @@ func TestRRsetPagination(t *testing.T) {
 			for _, rr := range page.Items {
 				list = append(list, rr.Name+" "+rr.Type)
 			}
-			if next = page.Next; next == "" {
+
+			next = page.Next
+			if next == "" {
 				return list, pages
 			}
 		}

@@ -32,7 +32,8 @@ func parseOverrides(c *gin.Context) (rules []string, err error) {
 	}
 
 	for _, name := range strings.Split(list, ",") {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			rules = append(rules, name)
 		}
 	}

@@ -19,7 +19,8 @@ import (
 // ListSecondaryStatus responds with the status of all secondary zones, catalogs and catalog members.
 func (s *server) ListSecondaryStatus(c *gin.Context) {
 	state := s.cfg.Node.State()
-	view, list := s.newSecondaryView(state), api.SecondaryStatusList{Items: []api.SecondaryStatus{}}
+	view := s.newSecondaryView(state)
+	list := api.SecondaryStatusList{Items: []api.SecondaryStatus{}}
 	for _, f := range state.Fetched.Refs {
 		list.Items = append(list.Items, view.status(f))
 	}
@@ -123,7 +124,8 @@ func (s *server) newSecondaryView(state *policy.State) secondaryView {
 	}
 
 	for _, f := range state.Fetched.Refs {
-		if v.members[f.Catalog]++; f.Held {
+		v.members[f.Catalog]++
+		if f.Held {
 			v.held[f.Catalog] = append(v.held[f.Catalog], f.Zone.String())
 		}
 	}
@@ -155,7 +157,10 @@ func (v secondaryView) status(f *policy.SecondaryZoneState) api.SecondaryStatus 
 		return out
 	}
 
-	out.Serial, out.Primary, out.Incremental = f.Last.Serial, f.Last.Primary, f.Last.Incremental
+	out.Serial = f.Last.Serial
+	out.Primary = f.Last.Primary
+	out.Incremental = f.Last.Incremental
+
 	if v.state.SecondaryZoneExpired(f, f.Expires()) {
 		out.ExpiresAt = clockTime(f.Expires())
 	}
@@ -163,7 +168,8 @@ func (v secondaryView) status(f *policy.SecondaryZoneState) api.SecondaryStatus 
 	if z, ok := v.state.Zones.Get(f.Zone.Key()); ok {
 		served, ok := v.served.Zones.Get(f.Zone.Key())
 		out.Pending = out.Pending || !ok || served.Rev < z.Rev
-		if out.Records = z.Records; v.state.Presigned(z) {
+		out.Records = z.Records
+		if v.state.Presigned(z) {
 			out.SignaturesExpireAt = time.Unix(f.Last.SignaturesExpire, 0).UTC()
 		}
 	}

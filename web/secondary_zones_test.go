@@ -20,7 +20,8 @@ func putHeldCatalog(r *rig) {
 	member := dnszone.MustName("example.org")
 	list := change.Fetch{Zone: dnszone.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.CompletedTransfer{}}
 	drop := list
-	list.Listed, drop.Dropped = []change.CatalogMember{{Zone: member, ID: "m1"}}, []dnszone.Name{member}
+	list.Listed = []change.CatalogMember{{Zone: member, ID: "m1"}}
+	drop.Dropped = []dnszone.Name{member}
 	if _, err := r.node.Apply(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list, drop}}}); err != nil {
 		r.t.Fatal(err)
 	}

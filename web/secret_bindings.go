@@ -53,9 +53,9 @@ func (s *server) ListSecretAccess(c *gin.Context) {
 		item := api.SecretAccess{Name: name, Binding: renderBinding(secret.Binding), Uses: []api.SecretUse{}, Holders: []api.SecretHolder{}}
 		seen := map[api.SecretUse]bool{} // hooks that differ only in their body look alike
 		for _, u := range uses[name] {
-			if resp := (api.SecretUse{Object: u.Object, Use: u.Purpose, Destination: u.Destination(), Via: u.Via}); !seen[resp] {
-				seen[resp] = true
-				item.Uses = append(item.Uses, resp)
+			if use := (api.SecretUse{Object: u.Object, Use: u.Purpose, Destination: u.Destination(), Via: u.Via}); !seen[use] {
+				seen[use] = true
+				item.Uses = append(item.Uses, use)
 			}
 		}
 

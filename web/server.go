@@ -124,8 +124,8 @@ func (s *server) newRouter() *gin.Engine {
 	e.GET("/readyz", s.handleReadyz)
 
 	if s.cfg.Registry != nil {
-		resp := cmp.Or[prometheus.Gatherer](s.cfg.Gatherer, s.cfg.Registry)
-		e.GET("/metrics", gin.WrapH(promhttp.HandlerFor(resp, promhttp.HandlerOpts{Registry: s.cfg.Registry})))
+		gatherer := cmp.Or[prometheus.Gatherer](s.cfg.Gatherer, s.cfg.Registry)
+		e.GET("/metrics", gin.WrapH(promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{Registry: s.cfg.Registry})))
 	}
 
 	for _, method := range []string{http.MethodGet, http.MethodHead} {

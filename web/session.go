@@ -99,15 +99,22 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 	switch {
 	case session.User != "":
 		u, _ := state.Users.Get(session.User)
-		who.name, who.role, who.scopes = "user "+u.Name, u.Role, u.Scopes
+		who.name = "user " + u.Name
+		who.role = u.Role
+		who.scopes = u.Scopes
 	case session.Token != "":
 		t, _ := state.Tokens.Get(session.Token)
 		if t.Expired(now) {
 			return who, session, apierr.Errorf(unauthenticated, "token %s has expired, which ended this session; log in again", t.Name)
 		}
-		who.name, who.role, who.scopes = "token "+t.Name, t.Role, t.Scopes
+
+		who.name = "token " + t.Name
+		who.role = t.Role
+		who.scopes = t.Scopes
 	default:
-		who.name, who.role, who.scopes = session.Subject, session.Role, session.Scopes
+		who.name = session.Subject
+		who.role = session.Role
+		who.scopes = session.Scopes
 	}
 
 	return who, session, nil

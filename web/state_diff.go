@@ -34,11 +34,13 @@ func diffStates(from, to *policy.State) stateDiff {
 	var all, objectsGone, setsGone, others []api.Edit // each at most maxEdits long
 	total := 0
 	add := func(group *[]api.Edit, render func() api.Edit) {
-		if total++; len(*group) == maxEdits {
+		total++
+		if len(*group) == maxEdits {
 			return
 		}
 		e := render()
-		if *group = append(*group, e); total <= maxEdits {
+		*group = append(*group, e)
+		if total <= maxEdits {
 			all = append(all, e)
 		}
 	}
@@ -172,9 +174,9 @@ func formatRRset(owner dnszone.Name, set *dnszone.RRset) string {
 	if set == nil {
 		return ""
 	}
-	resp, err := renderRRset(owner, *set)
+	rendered, err := renderRRset(owner, *set)
 	if err != nil {
 		return "records that cannot be shown as text"
 	}
-	return strconv.FormatUint(uint64(set.TTL), 10) + " " + strings.Join(resp.Records, " | ")
+	return strconv.FormatUint(uint64(set.TTL), 10) + " " + strings.Join(rendered.Records, " | ")
 }

@@ -53,7 +53,9 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 
 	head := state.AuditHead
 	maps.DeleteFunc(r.byID, func(_ string, t revokedToken) bool { return t.seq < head.First })
-	r.index, r.seq, r.hash = state.Index, head.Seq, head.Hash
+	r.index = state.Index
+	r.seq = head.Seq
+	r.hash = head.Hash
 }
 
 // addRecord indexes the tokens that an audit record deletes.

@@ -29,13 +29,13 @@ func (s *server) ListTokens(c *gin.Context) {
 }
 
 func (s *server) renderToken(t policy.Token) api.Token {
-	resp := api.Token{Id: t.ID, Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, CreatedBy: t.CreatedBy, CreatedByName: s.actorName(t.CreatedBy), Expired: t.Expired(s.stateClock())}
-	for at, to := range map[int64]*time.Time{t.CreatedAt: &resp.CreatedAt, t.ExpiresAt: &resp.ExpiresAt} {
+	token := api.Token{Id: t.ID, Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, CreatedBy: t.CreatedBy, CreatedByName: s.actorName(t.CreatedBy), Expired: t.Expired(s.stateClock())}
+	for at, to := range map[int64]*time.Time{t.CreatedAt: &token.CreatedAt, t.ExpiresAt: &token.ExpiresAt} {
 		if at != 0 {
 			*to = time.Unix(0, at).UTC()
 		}
 	}
-	return resp
+	return token
 }
 
 // stateClock returns the state's clock, or this node's if that is later, because the state's clock stops while nothing

@@ -91,12 +91,12 @@ func stripBatchDetails(err error) error {
 		return err
 	}
 
-	resp := &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
+	stripped := &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
 	for _, p := range refusal.Problems {
-		if p.Message != resp.Message {
+		if p.Message != stripped.Message {
 			p.Pointer = ""
-			resp.Problems = append(resp.Problems, p)
+			stripped.Problems = append(stripped.Problems, p)
 		}
 	}
-	return resp
+	return stripped
 }

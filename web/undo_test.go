@@ -101,7 +101,8 @@ func TestUndoExplainsConflicts(t *testing.T) {
 	r.undo(second, "").wantStatus(200)
 	r.undo(first, "").wantStatus(200)
 
-	first, second = r.commit(zoneChange("example.org", 1, "")), r.commit(recordChange("a", "example.org"))
+	first = r.commit(zoneChange("example.org", 1, ""))
+	second = r.commit(recordChange("a", "example.org"))
 	r.undo(first, "").wantStatus(409).mentions(fmt.Sprintf("revision %d also changed zone/example.org", second))
 
 	first = r.commit(regionChange("sa"), regionChange("af"))
@@ -166,7 +167,8 @@ func TestUndoCannotOverwriteAConcurrentWrite(t *testing.T) {
 func TestUndoNeedsForceForMassDeletion(t *testing.T) {
 	var regions, zones []string
 	for i := range 11 {
-		regions, zones = append(regions, regionChange(fmt.Sprint("r", i))), append(zones, zoneChange(fmt.Sprintf("z%d.example", i), 1, ""))
+		regions = append(regions, regionChange(fmt.Sprint("r", i)))
+		zones = append(zones, zoneChange(fmt.Sprintf("z%d.example", i), 1, ""))
 	}
 
 	r := newLoadedRig(t)

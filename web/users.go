@@ -71,9 +71,9 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 		}
 	}
 
-	resp := in
-	resp.Password = nil
-	if ch, err = s.newChange(c, "", key, encodeJSON(resp)); err != nil || in.Password == nil {
+	withoutPassword := in
+	withoutPassword.Password = nil
+	if ch, err = s.newChange(c, "", key, encodeJSON(withoutPassword)); err != nil || in.Password == nil {
 		return
 	}
 

@@ -37,7 +37,9 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 	scopes := policy.Scopes{"zone/example.com", "service/www.example.com", "region/us", "pool/us"}
 	with := func(change func(*policy.Config)) policy.Config {
 		c := *cl.s.Config()
-		c.Pools, c.Services, c.Regions = slices.Clone(c.Pools), slices.Clone(c.Services), slices.Clone(c.Regions)
+		c.Pools = slices.Clone(c.Pools)
+		c.Services = slices.Clone(c.Services)
+		c.Regions = slices.Clone(c.Regions)
 		change(&c)
 		return c
 	}
@@ -171,7 +173,9 @@ func TestScopesOfTokens(t *testing.T) {
 	tok := policy.Token{ID: "a1", Name: "ci", Role: policy.RoleEditor, Hash: make([]byte, 32), Scopes: policy.Scopes{"zone/example.com"}}
 	cl.reject(apierr.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
 	cl.withLevel(feature.Review).accept(PutToken{Token: tok})
-	tok.ID, tok.Name, tok.Scopes = "b1", "other", policy.Scopes{"monitor/x"}
+	tok.ID = "b1"
+	tok.Name = "other"
+	tok.Scopes = policy.Scopes{"monitor/x"}
 	cl.reject(apierr.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
 	roundTrip(t, cl.s)
 }

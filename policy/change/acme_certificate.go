@@ -51,7 +51,10 @@ func (b ClaimCertificate) apply(tx *txn) error {
 		return nil
 	}
 
-	c.ID, c.Directory, c.Names, c.Account = b.ID, b.Directory, b.Names, b.Account
+	c.ID = b.ID
+	c.Directory = b.Directory
+	c.Names = b.Names
+	c.Account = b.Account
 	c.Holder, c.Until = b.Holder, tx.Clock+int64(CertificateLease)
 	for id, other := range tx.base.Certificates.All {
 		if other.Directory == b.Directory {
@@ -99,7 +102,11 @@ func (b FinishCertificate) apply(tx *txn) error {
 	}
 
 	if len(b.Chain) > 0 {
-		c.Chain, c.Sealed, c.Expires, c.Failures = b.Chain, b.Sealed, b.Expires, 0
+		c.Chain = b.Chain
+		c.Sealed = b.Sealed
+		c.Expires = b.Expires
+		c.Failures = 0
+
 		// Even a node whose clock is far ahead does not renew at once.
 		c.Until = tx.Clock + max(b.Expires-tx.Clock, int64(firstRetry))/2
 	} else {

@@ -112,7 +112,8 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		for range rapid.IntRange(0, 3).Draw(t, "measurements") {
 			m := Measurement{Subject: pick("192.0.2.0/24", "192.0.2.9/24", "2001:db8::/48", "country/DE", "asn/1", "nonsense")}
 			if rapid.IntRange(0, 3).Draw(t, "gone") > 0 {
-				m.Region, m.Ms = pick("us", "eu", "ap", "mars"), rapid.Float64Range(-1, feed.MaxRTTMillis+1).Draw(t, "ms")
+				m.Region = pick("us", "eu", "ap", "mars")
+				m.Ms = rapid.Float64Range(-1, feed.MaxRTTMillis+1).Draw(t, "ms")
 			}
 			b.Measurements = append(b.Measurements, m)
 		}
@@ -346,7 +347,10 @@ func TestReplayIsDeterministic(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			log, hashes, states = append(log, b), append(hashes, cl.s.Hash()), append(states, cl.s)
+
+			log = append(log, b)
+			hashes = append(hashes, cl.s.Hash())
+			states = append(states, cl.s)
 		}
 
 		replay := func(s *policy.State, from int) error {

@@ -46,7 +46,9 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 		e.Refused = refused.Error()
 	default:
 		why := refused.Text().Reason()
-		e.Code, e.Refused, e.Note = why.Code, strings.Join(append([]string{why.Code}, why.Args...), " "), refused.Error()
+		e.Code = why.Code
+		e.Refused = strings.Join(append([]string{why.Code}, why.Args...), " ")
+		e.Note = refused.Error()
 	}
 
 	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
@@ -170,7 +172,8 @@ func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 			return
 		}
 		n++
-		if size += len(object) + len(zone) + len(before) + 64; size <= auditlog.MaxEditsSize {
+		size += len(object) + len(zone) + len(before) + 64
+		if size <= auditlog.MaxEditsSize {
 			list = append(list, auditlog.Edit{Object: object, Zone: zone, Before: before, After: auditlog.Sum(after)})
 		}
 	}

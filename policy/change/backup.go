@@ -41,12 +41,22 @@ func backupState(s *policy.State, history bool) *policy.State {
 	}
 
 	b.Editions, b.Fetched = s.Editions, s.Fetched
-	b.Signings, b.Takeovers, b.SigningPolicies, b.TSIGKeys = s.Signings.Copy(), s.Takeovers.Copy(), s.SigningPolicies.Copy(), s.TSIGKeys.Copy()
-	b.Zones, b.Controls, b.Verdicts, b.Primaries, b.Tokens = s.Zones, s.Controls, s.Verdicts, s.Primaries, s.Tokens
+	b.Signings = s.Signings.Copy()
+	b.Takeovers = s.Takeovers.Copy()
+	b.SigningPolicies = s.SigningPolicies.Copy()
+	b.TSIGKeys = s.TSIGKeys.Copy()
+	b.Zones = s.Zones
+	b.Controls = s.Controls
+	b.Verdicts = s.Verdicts
+	b.Primaries = s.Primaries
+	b.Tokens = s.Tokens
 	b.Secrets, b.Users = s.Secrets.Copy(), s.Users.Copy()
 
 	if history {
-		b.AuditHead, b.Audit, b.Reports = s.AuditHead, s.Audit, s.Reports
+		b.AuditHead = s.AuditHead
+		b.Audit = s.Audit
+		b.Reports = s.Reports
+
 		for id, r := range s.Drills.All {
 			if r.Ended() {
 				b.Drills.Set(id, r)

@@ -130,7 +130,10 @@ func (b EndCanary) apply(tx *txn) error {
 	}
 
 	c := *v.Canary
-	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, tx.Clock
+	c.State = policy.CanaryAborted
+	c.Problem = b.Problem
+	c.EndsAt = tx.Clock
+
 	switch {
 	case b.Passed:
 		c.State = policy.CanaryPassed

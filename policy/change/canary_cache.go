@@ -82,7 +82,9 @@ func (t *CanaryCache) ServedState(s *policy.State, node string, now int64) (*pol
 		*t = CanaryCache{Validated: t.Validated}
 		return s, nil
 	}
-	if t.refresh(s, v); t.err != nil {
+
+	t.refresh(s, v)
+	if t.err != nil {
 		return s, t.err
 	}
 	if err := checkCanaryDS(s, t.ds); err != nil {
@@ -95,8 +97,13 @@ func (t *CanaryCache) ServedState(s *policy.State, node string, now int64) (*pol
 // overlay returns s with the configuration, zones and controls of the cached result. Everything else stays current.
 func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 	tx := &txn{State: s.Clone(), base: s}
-	tx.NextID, tx.Revision, tx.ConfigRevision = t.after.NextID, t.after.Revision, t.after.ConfigRevision
-	tx.IDs, tx.Zones, tx.Controls = t.after.IDs, t.after.Zones, t.after.Controls
+	tx.NextID = t.after.NextID
+	tx.Revision = t.after.Revision
+	tx.ConfigRevision = t.after.ConfigRevision
+	tx.IDs = t.after.IDs
+	tx.Zones = t.after.Zones
+	tx.Controls = t.after.Controls
+
 	if t.after.SecondaryZones.Sum() != s.SecondaryZones.Sum() {
 		tx.Fetched = t.after.Fetched
 	}

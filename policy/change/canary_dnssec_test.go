@@ -33,7 +33,8 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 			cl, what := startCluster(t).withLevel(c.level).withEditors(), fmt.Sprint(KindOf(body), c)
 			start := cl.canaryOf(body)
 			cl.accept(start)
-			if cl.s = roundTrip(t, cl.s); c.ended {
+			cl.s = roundTrip(t, cl.s)
+			if c.ended {
 				cl.accept(CloseDraft{start.ID})
 			}
 

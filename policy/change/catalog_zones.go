@@ -35,7 +35,10 @@ func (tx *txn) catalogMembers(catalog dnszone.Name) (list []policy.SecondaryZone
 // held for an operator.
 func (tx *txn) applyCatalog(catalog *policy.SecondaryZoneState, step Fetch, steered steeredNameFunc) {
 	before := len(tx.catalogMembers(catalog.Zone))
-	catalog.Skipped, catalog.Awaiting, catalog.MoreAwaiting = nil, nil, 0
+	catalog.Skipped = nil
+	catalog.Awaiting = nil
+	catalog.MoreAwaiting = 0
+
 	for _, m := range step.Listed {
 		if tx.holdMember(catalog, m, steered) {
 			continue
@@ -97,7 +100,11 @@ func (tx *txn) addCatalogMember(catalog dnszone.Name, m CatalogMember) bool {
 	}
 
 	f.Full = f.Full || f.MemberID != m.ID // a new ID resets the zone (section 5.4)
-	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = m.Zone, catalog, m.ID, m.MovesTo, false
+	f.Zone = m.Zone
+	f.Catalog = catalog
+	f.MemberID = m.ID
+	f.MovesTo = m.MovesTo
+	f.Held = false
 	tx.requestRefresh(f)
 	return true
 }

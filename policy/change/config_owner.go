@@ -33,7 +33,9 @@ func (tx *txn) warnOfOwners(kind policy.ObjectKind, name string, old, given, nex
 		return
 	}
 
-	stored, named, changed := kind.OwnerOf(old), kind.OwnerOf(given), !sameJSON(old, next)
+	stored := kind.OwnerOf(old)
+	named := kind.OwnerOf(given)
+	changed := !sameJSON(old, next)
 	tx.warnOfOwner(kind.Text+" "+name, stored, named, changed)
 	if inDocument && changed && stored != nil && *stored == policy.OwnerName(named) { // an edited export names the owner too
 		tx.warnCoded(message.OwnedChanged, "%s %s is managed by %s, which may undo this change unless you also make the change there", kind.Text, name, *stored)

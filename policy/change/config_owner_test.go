@@ -147,7 +147,8 @@ func TestUndoAndRollbackRestoreOwnersExactly(t *testing.T) {
 
 		for _, back := range []Body{undo, Rollback{Revision: first}} {
 			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
-			if fresh.accept(back); !sameJSON(fresh.s.Config(), want) {
+			fresh.accept(back)
+			if !sameJSON(fresh.s.Config(), want) {
 				t.Errorf("%s after %s gives another configuration", KindOf(back), KindOf(b))
 			}
 		}

@@ -98,7 +98,8 @@ func (b PutControl) apply(tx *txn) error {
 
 	if b.StartsIn > 0 {
 		c.Phase = policy.Planned
-		if c.Phase, _ = c.NextPhase(tx.Clock, tx.TTLLeadTime()); c.Phase == policy.Imminent {
+		c.Phase, _ = c.NextPhase(tx.Clock, tx.TTLLeadTime())
+		if c.Phase == policy.Imminent {
 			tx.markTTLLowered(&c)
 		}
 		tx.Controls.Set(c.ID, c)

@@ -30,7 +30,10 @@ func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	}
 
 	r.Done, r.At = len(r.Steps), tx.Clock-int64(r.Every)
-	c.Phase, c.Problem, c.Why, c.Ramp = policy.Returning, "", nil, &r
+	c.Phase = policy.Returning
+	c.Problem = ""
+	c.Why = nil
+	c.Ramp = &r
 	next, gone := tx.StepRamp(c, tx.Clock)
 	tx.bumpRevision()
 	if gone {
@@ -118,7 +121,8 @@ func (tx *txn) advanceRamp(c policy.Control) {
 		r := *c.Ramp
 		c.Ramp = &r
 		c.Problem, c.Why = tx.Explain(message.Coded("step-refused", "%s", err))
-		if r.At = tx.Clock; c.Phase != policy.Returning { // a returning control waits but keeps its phase
+		r.At = tx.Clock
+		if c.Phase != policy.Returning { // a returning control waits but keeps its phase
 			r.Unsafe, c.Phase = true, policy.Paused
 		}
 		tx.Controls.Set(c.ID, c)

@@ -392,7 +392,10 @@ func (tx *txn) reviseSigning(s *zonesign.Signing) {
 
 // putSigning stores a Signing in Signings, or in Takeovers if it is on standby, and reports whether it changed.
 func (tx *txn) putSigning(s *zonesign.Signing) bool {
-	key, in, out := s.Zone.Key(), tx.Signings, tx.Takeovers
+	key := s.Zone.Key()
+	in := tx.Signings
+	out := tx.Takeovers
+
 	if sameJSON(tx.SigningOf(key), s) {
 		return false
 	}

@@ -123,7 +123,8 @@ func TestSigningRejectsNSEC3ForLongZoneName(t *testing.T) {
 
 func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
 	const apex, want = "example.org", "no NS records"
-	child, delegate := PutZone{zone(t, childZone)}, editAtChild(dnszone.TypeNS, []byte(name("ns.example")))
+	child := PutZone{zone(t, childZone)}
+	delegate := editAtChild(dnszone.TypeNS, []byte(name("ns.example")))
 	warns := func(cl *testCluster, b Body) {
 		t.Helper()
 		if got := cl.accept(b).Warnings; !strings.Contains(fmt.Sprint(got), want) {

@@ -130,7 +130,12 @@ func (b PutDraft) apply(tx *txn) error {
 		tx.usedOverrides[rule] = true
 	}
 
-	v.Title, v.Author, v.CreatedAt, v.Base, v.Version, v.Body = title, tx.change.Actor, tx.Clock, tx.base.Revision, tx.Index, b.Body
+	v.Title = title
+	v.Author = tx.change.Actor
+	v.CreatedAt = tx.Clock
+	v.Base = tx.base.Revision
+	v.Version = tx.Index
+	v.Body = b.Body
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Made, tx.outcome.Revision = v.ID, tx.Revision
 	return nil
@@ -207,7 +212,10 @@ func (b PublishDraft) apply(tx *txn) error {
 	}
 
 	tx.approvedDraft = &v
-	v.Body, v.Closed, v.ClosedAt, v.Revision = nil, policy.DraftPublished, tx.Clock, tx.outcome.Revision
+	v.Body = nil
+	v.Closed = policy.DraftPublished
+	v.ClosedAt = tx.Clock
+	v.Revision = tx.outcome.Revision
 	tx.closeDraft(v)
 	return nil
 }
@@ -289,7 +297,9 @@ func (b CloseDraft) apply(tx *txn) error {
 		return err
 	}
 
-	v.Body, v.Closed, v.ClosedAt = nil, policy.DraftWithdrawn, tx.Clock
+	v.Body = nil
+	v.Closed = policy.DraftWithdrawn
+	v.ClosedAt = tx.Clock
 	tx.closeDraft(v)
 	tx.outcome.Revision = tx.Revision
 	return nil

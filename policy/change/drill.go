@@ -119,7 +119,8 @@ func (b StartDrill) apply(tx *txn) error {
 		code, problem := drill.WindowsText(&r.Plan, tx.Clock)
 		switch {
 		case tx.Clock-b.Due > missedAfter:
-			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "this scheduled drill was skipped, because the cluster had no leader to start it when it was due, %v ago", time.Duration(tx.Clock-b.Due).Round(time.Second))
+			code = drill.CodeMissed
+			problem = message.Coded(drill.CodeMissed, "this scheduled drill was skipped, because the cluster had no leader to start it when it was due, %v ago", time.Duration(tx.Clock-b.Due).Round(time.Second))
 		case code == "" && !busy.Empty():
 			code, problem = drill.CodeBusy, busy
 		}

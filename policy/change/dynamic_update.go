@@ -247,7 +247,8 @@ func (u *zoneUpdater) checkPrerequisites(prerequisites []UpdateRecord) error {
 			return notZone.errorf("%s is not in zone %s", r.Name, u.zone.Name)
 		case r.Class == classIN:
 			id := r.String()
-			if wanted[id] = append(wanted[id], r.Data); len(wanted[id]) == 1 {
+			wanted[id] = append(wanted[id], r.Data)
+			if len(wanted[id]) == 1 {
 				sets = append(sets, r)
 			}
 		default:
@@ -268,9 +269,13 @@ func (u *zoneUpdater) checkPrerequisites(prerequisites []UpdateRecord) error {
 
 // checkExistence checks a prerequisite that a name or an RRset exists or does not exist.
 func (u *zoneUpdater) checkExistence(r UpdateRecord) error {
-	exists, missing, present := u.has(r.Name, r.Type), nxRRset, yxRRset
+	exists := u.has(r.Name, r.Type)
+	missing := nxRRset
+	present := yxRRset
 	if r.Type == dnszone.TypeANY {
-		exists, missing, present = len(u.owner(r.Name))+len(u.steered[r.Name]) > 0, nxDomain, yxDomain
+		exists = len(u.owner(r.Name))+len(u.steered[r.Name]) > 0
+		missing = nxDomain
+		present = yxDomain
 	}
 
 	switch {

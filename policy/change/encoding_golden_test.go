@@ -58,13 +58,16 @@ func sampleChanges(t testingT) []Change {
 		Name: "lb", Hostname: name("x.elb.example.net"), Region: "eu", AZ: "a", Weight: ptr(0), Labels: map[string]string{"tier": "gold", "a": "b"},
 		Probe: &monitor.ProbeTarget{Address: netip.MustParseAddr("10.0.0.5"), Port: 9000}})
 	conf.Services[0].Names = []dnszone.Name{name("*.app.example.com")}
-	conf.Services[0].LastResort, conf.Services[0].Families = &policy.LastResort{Mode: policy.ResortAll}, "independent"
+	conf.Services[0].LastResort = &policy.LastResort{Mode: policy.ResortAll}
+	conf.Services[0].Families = "independent"
 	conf.Services[0].Steer = policy.Steering{MinAvailable: 1, Nearest: []policy.Branch{
 		{Steering: policy.Steering{Pool: "us"}, Bias: 10, Weight: ptr(3)},
 		{Steering: policy.Steering{Failover: []policy.Branch{branch("eu"), {Steering: policy.Steering{Weighted: []policy.Branch{branch("us")}}}}}, Place: &location.Place{Cloud: "aws/eu-central-1"}},
 	}}
-	conf.Regions[0].Capacity, conf.Pools[0].Capacity = &policy.Capacity{Limit: 1e6}, &policy.Capacity{Limit: 1000.5, Low: 0.5, High: 0.75}
-	conf.Regions[0].Provider, conf.Regions[0].DownWhen = "aws", &policy.DownWhen{AZ: 50, Region: 60}
+	conf.Regions[0].Capacity = &policy.Capacity{Limit: 1e6}
+	conf.Pools[0].Capacity = &policy.Capacity{Limit: 1000.5, Low: 0.5, High: 0.75}
+	conf.Regions[0].Provider = "aws"
+	conf.Regions[0].DownWhen = &policy.DownWhen{AZ: 50, Region: 60}
 	conf.Providers = []policy.Provider{{Name: "aws", DownWhen: 70}}
 	conf.Pools[1].MinAvailable, conf.Pools[1].PanicThreshold = units.Amount{Share: 50}, 34
 	conf.Templates = []policy.Template{{Name: "near", Steer: policy.Steering{Latency: []policy.Branch{branch("us"), branch("eu")}, LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}}}

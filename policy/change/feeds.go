@@ -140,7 +140,8 @@ func (tx *txn) checkMeasurement(p *apierr.Problems, at string, m Measurement) {
 func NoRegion(s *policy.State, name string) string {
 	var known []string
 	for n := range s.Regions.All {
-		if known = append(known, n); len(known) == 8 {
+		known = append(known, n)
+		if len(known) == 8 {
 			known = append(known, "…")
 			break
 		}
@@ -305,7 +306,8 @@ func (tx *txn) filterRTTs(limit int, keep func(feed.RTT) bool) {
 			continue
 		}
 		l.Regions = slices.DeleteFunc(slices.Clone(l.Regions), func(r feed.RTT) bool { return !keep(r) })
-		if touched = append(touched, l); len(touched) == limit {
+		touched = append(touched, l)
+		if len(touched) == limit {
 			break
 		}
 	}

@@ -37,7 +37,8 @@ func (tx *txn) checkFlattened() error {
 		if s := steered[e.Hostname]; s != "" {
 			p.Add(at(), `%s cannot copy the addresses of %s, because service %s steers that name, so its addresses vary; add your DNS name to that service's "names", or use its pools in your own service`, id, e.Hostname, s)
 		} else if n := tx.ExternalName(e.Hostname); n != "" && tx.Feature >= feature.Roles {
-			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
+			outside[n] = true
+			if len(outside) == policy.MaxResolutions+1 {
 				p.Add(at(), "%s flattens %s (looks it up and answers with its addresses), but the cluster would exceed its limit of %d hostnames to resolve; give some endpoints addresses instead, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
 		} else if _, err := tx.Flatten(e.Hostname); err != nil && !tx.AwaitsPrimary(e.Hostname) {

@@ -114,7 +114,10 @@ func (cl *testCluster) checkUnchanged(before *policy.State, b Body) {
 	cl.t.Helper()
 	a, z := before.Clone(), cl.s.Clone()
 	for _, s := range []*policy.State{a, z} {
-		s.Index, s.Clock, s.AuditHead, s.Audit = 0, 0, nil, policy.NewState().Audit
+		s.Index = 0
+		s.Clock = 0
+		s.AuditHead = nil
+		s.Audit = policy.NewState().Audit
 		s.Requests, s.RequestLog = policy.NewState().Requests, policy.NewState().RequestLog
 		if _, ok := b.(CommitStaged); ok {
 			s.Staged = policy.NewState().Staged

@@ -89,7 +89,8 @@ func Unresolved(s *policy.State, c Change) (names []dnszone.Name, must bool) {
 		must = true
 	}
 
-	if names = inputs.externalNames(s); len(names) > 0 {
+	names = inputs.externalNames(s)
+	if len(names) > 0 {
 		known := s.ExternalNames()
 		names = slices.DeleteFunc(names, func(n dnszone.Name) bool {
 			r, _ := s.Resolutions.Get(n.Key())

@@ -123,7 +123,8 @@ func TestRecordResolutions(t *testing.T) {
 		many = append(many, of(fmt.Sprintf("n%d.example.net", i), 0))
 	}
 
-	if cl.accept(RecordResolutions{many}); cl.s.Resolutions.Len() != maxResolutions {
+	cl.accept(RecordResolutions{many})
+	if cl.s.Resolutions.Len() != maxResolutions {
 		t.Errorf("there are %d names", cl.s.Resolutions.Len())
 	}
 }

@@ -133,11 +133,13 @@ func TestAlarmOfTwoPrimaries(t *testing.T) {
 		got := "at once"
 		if !is.Alarmed {
 			cl.stepPrimaries(t, 29*time.Second, "one")
-			if is, _ = cl.s.Primaries.Get("db"); is.Alarmed {
+			is, _ = cl.s.Primaries.Get("db")
+			if is.Alarmed {
 				t.Error("the alarm is raised too early")
 			}
 			cl.stepPrimaries(t, 30*time.Second, "one")
-			if is, _ = cl.s.Primaries.Get("db"); is.Alarmed {
+			is, _ = cl.s.Primaries.Get("db")
+			if is.Alarmed {
 				got = "after 30 s"
 			}
 		}

@@ -56,7 +56,8 @@ func recordOptionsOf(b Body) RecordOptions {
 
 // useRecordOptions makes the options of b apply to the rest of the change.
 func (tx *txn) useRecordOptions(b Body) error {
-	if tx.records = recordOptionsOf(b); tx.records == (RecordOptions{}) {
+	tx.records = recordOptionsOf(b)
+	if tx.records == (RecordOptions{}) {
 		return nil
 	}
 	return CheckProposal(tx.State, b)

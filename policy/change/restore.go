@@ -199,7 +199,11 @@ func (tx *txn) restoreConfigAndZones(from *policy.State, force bool) error {
 // restoreHistory continues from the backup's audit log. It replaces this cluster's own entries, which cover only its
 // bootstrap.
 func (tx *txn) restoreHistory(from *policy.State) {
-	tx.AuditHead, tx.Audit, tx.Reports, tx.Drills = from.AuditHead, from.Audit.Copy(), from.Reports.Copy(), from.Drills.Copy()
+	tx.AuditHead = from.AuditHead
+	tx.Audit = from.Audit.Copy()
+	tx.Reports = from.Reports.Copy()
+	tx.Drills = from.Drills.Copy()
+
 	past := from.Clone()
 	past.Revision, past.Feature = tx.base.Revision, tx.base.Feature
 	tx.auditBase = past
@@ -276,7 +280,10 @@ func restoredControl(c policy.Control, now int64) (_ policy.Control, ok bool) {
 	if c.HasStepsLeft() {
 		r := *c.Ramp
 		r.Steps = r.Steps[:r.Done]
-		c.Ramp, c.Phase, c.Problem, c.Why = &r, policy.InForce, "", nil
+		c.Ramp = &r
+		c.Phase = policy.InForce
+		c.Problem = ""
+		c.Why = nil
 	}
 	return c, c.Ramp == nil || c.Phase != policy.InForce || c.Ramp.Done > 0
 }

@@ -344,7 +344,8 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 			return reflect.ValueOf(s).Elem().FieldByIndex(f.Index).MethodByName("Len").Call(nil)[0].Int()
 		}
 
-		was, n := size(full)+size(zones), size(backupState(full, true))+size(backupState(zones, true))
+		was := size(full) + size(zones)
+		n := size(backupState(full, true)) + size(backupState(zones, true))
 		if was == 0 || (n == 0) != slices.Contains(leave, f.Name) {
 			t.Errorf("%s has %d entries, and %d in a backup: put the table into backupState, or here", f.Name, was, n)
 		}

@@ -32,7 +32,8 @@ func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error)
 				whole = whole && k.Sealed != nil
 			}
 
-			if table.Set(key, signing); !whole {
+			table.Set(key, signing)
+			if !whole {
 				table.Delete(key)
 				s.SigningPolicies.Delete(signing.Zone.String()) // new keys would be in the way of importing the old ones
 				warnings = append(warnings, fmt.Sprintf("zone %s comes back unsigned, because its DNSSEC keys cannot be decrypted; validating resolvers "+
@@ -48,7 +49,9 @@ func ResealKeys(s *policy.State, reseal Resealer) (warnings []string, err error)
 		if err != nil {
 			return nil, err
 		}
-		if s.TSIGKeys.Set(key, k); k.Sealed == nil {
+
+		s.TSIGKeys.Set(key, k)
+		if k.Sealed == nil {
 			s.TSIGKeys.Delete(key)
 			warnings = append(warnings, fmt.Sprintf("TSIG key %s cannot be decrypted; add it again with meridian tsig import", k.Name))
 		}

@@ -57,7 +57,8 @@ func TestResealKeysDropsUndecryptableKeys(t *testing.T) {
 func TestRestoreLeavesSecondaryZonesToTheirPrimary(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Zones)
 	cl.accept(secondaryOf("example.org", false))
-	old, newer := zone(t, "example.org", "old.example.org A"), zone(t, "example.org", "new.example.org A")
+	old := zone(t, "example.org", "old.example.org A")
+	newer := zone(t, "example.org", "new.example.org A")
 	cl.transferIn(old)
 	r := restoreOf(t, cl.s, Backup{})
 	cl.transferIn(newer)

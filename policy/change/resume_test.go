@@ -15,7 +15,8 @@ func manualResumeCluster(t *testing.T) *testCluster {
 	cl.withLevel(feature.Health)
 	conf := config("us", "eu", "ap")
 	conf.Monitors = append(conf.Monitors, monitor.Monitor{Name: "disk", TCP: &monitor.TCPCheck{Port: 25}, Resume: monitor.ResumeManual})
-	conf.Pools[0].Monitor, conf.Pools[0].Monitors = "", &monitor.Set{All: []string{"web", "disk"}}
+	conf.Pools[0].Monitor = ""
+	conf.Pools[0].Monitors = &monitor.Set{All: []string{"web", "disk"}}
 	cl.accept(PutConfig{Config: conf})
 	return cl
 }

@@ -38,45 +38,12 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		return nil
 	}
 
-	list, omitted := auditEdits(tx.base, after)
-	kinds := map[string]string{} // one changed object of each kind
-	rules := map[string]bool{}
-	for _, e := range list {
-		kind, name, _ := strings.Cut(e.Object, "/")
-		kinds[kind] = cmp.Or(kinds[kind], e.Object)
-		if kind == "signing-policy" || (kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)]) {
-			kinds[policy.KeyRollover] = cmp.Or(kinds[policy.KeyRollover], e.Object)
-		}
-
-		switch kind {
-		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
-			kind = "zone"
-		case "review-rule":
-			rules[name] = true
-		}
-
-		if kinds[kind] == "" {
-			kinds[kind] = e.Object
-		}
-	}
-
+	changed := tx.summarizeForReview(after)
 	var overridable apierr.Problems
 	for name, o := range tx.base.ReviewRules.All {
-		covered := ""
-		for _, k := range o.Spec.Kinds {
-			if covered == "" {
-				covered = kinds[k]
-			}
-		}
-
-		if rules[name] {
-			covered = "review-rule/" + name
-		}
-		if covered == "" && omitted == 0 {
-			continue
-		}
+		covered := changed.coveredBy(name, &o.Spec)
 		if covered == "" {
-			covered = fmt.Sprintf("%d objects", omitted) // too many to list, so some may be of the rule's kinds
+			continue
 		}
 
 		var have []string
@@ -84,17 +51,19 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 			have, _ = tx.State.Approvers(*approved)
 		}
 
-		if need := o.Spec.Needed(); len(have) < need {
-			if tx.isRestore {
-				if !slices.Contains(tx.change.Override, name) {
-					overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but there is no way to approve the restore of a backup; to restore this backup, an admin must override the rule", name, otherPeople(need), covered)))
-				}
-				continue
-			}
+		need := o.Spec.Needed()
+		if len(have) >= need {
+			continue
+		}
 
-			if approved != nil {
-				return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
+		switch {
+		case tx.isRestore:
+			if !slices.Contains(tx.change.Override, name) {
+				overridable = append(overridable, apierr.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but there is no way to approve the restore of a backup; to restore this backup, an admin must override the rule", name, otherPeople(need), covered)))
 			}
+		case approved != nil:
+			return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
+		default:
 			return apierr.Errorf(apierr.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, otherPeople(need), covered).WithCode(message.NeedsReview)
 		}
 	}
@@ -103,6 +72,56 @@ func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error
 		return &apierr.Error{Kind: apierr.Unsafe, Message: "the restore is refused", Problems: overridable}
 	}
 	return nil
+}
+
+// reviewSummary is what the review rules need to know about a change.
+type reviewSummary struct {
+	firstOfKind map[string]string // the first changed object of each kind
+	reviewRules map[string]bool   // the names of the changed review rules
+	omitted     int               // the number of objects that were too many to list
+}
+
+// summarizeForReview summarizes the differences between the transaction's base and after.
+func (tx *txn) summarizeForReview(after *policy.State) reviewSummary {
+	edits, omitted := auditEdits(tx.base, after)
+	changed := reviewSummary{firstOfKind: map[string]string{}, reviewRules: map[string]bool{}, omitted: omitted}
+	note := func(kind, object string) {
+		changed.firstOfKind[kind] = cmp.Or(changed.firstOfKind[kind], object)
+	}
+
+	for _, e := range edits {
+		kind, name, _ := strings.Cut(e.Object, "/")
+		note(kind, e.Object)
+		if kind == "signing-policy" || (kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)]) {
+			note(policy.KeyRollover, e.Object)
+		}
+
+		switch kind {
+		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
+			note("zone", e.Object)
+		case "review-rule":
+			changed.reviewRules[name] = true
+		}
+	}
+	return changed
+}
+
+// coveredBy names a changed object that the review rule covers. It returns "" if there is none.
+func (c reviewSummary) coveredBy(name string, rule *policy.ReviewRule) string {
+	if c.reviewRules[name] {
+		return "review-rule/" + name
+	}
+
+	for _, kind := range rule.Kinds {
+		if object := c.firstOfKind[kind]; object != "" {
+			return object
+		}
+	}
+
+	if c.omitted != 0 {
+		return fmt.Sprintf("%d objects", c.omitted) // too many to list, so some may be of the rule's kinds
+	}
+	return ""
 }
 
 // checkReviewRules rejects a new or changed review rule that requires more approvals than there are other editors.

@@ -172,7 +172,8 @@ func TestARenamedServiceIsGuarded(t *testing.T) {
 	renamed := config("us", "eu", "ap")
 	renamed.SafetyRules = []policy.SafetyRule{rule}
 	s := &renamed.Services[0]
-	s.Names, s.Name = append([]dnszone.Name{s.Name}, s.Names...), dnszone.MustName("alt.example.com")
+	s.Names = append([]dnszone.Name{s.Name}, s.Names...)
+	s.Name = dnszone.MustName("alt.example.com")
 	cl.reject(apierr.Unsafe, `safety rule "keep-two" requires 2 undrained regions`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}}})
 	cl.reject(apierr.Unsafe, "no undrained IPv4 endpoint left", Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}, {Body: drain("region/ap")}}})
 	cl.accept(Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}}})
@@ -232,6 +233,7 @@ func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 	renamed := config("us", "eu", "ap")
 	renamed.SafetyRules = rules
 	s := &renamed.Services[0]
-	s.Names, s.Name = append([]dnszone.Name{s.Name}, s.Names...), dnszone.MustName("alt.example.com")
+	s.Names = append([]dnszone.Name{s.Name}, s.Names...)
+	s.Name = dnszone.MustName("alt.example.com")
 	cl.reject(apierr.Unsafe, `safety rule "apart"`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/eu")}}})
 }

@@ -56,7 +56,8 @@ func drawWorld(t *rapid.T) policy.Config {
 	}
 
 	declared := rapid.Bool().Draw(t, "capacity is declared")
-	all, www := policy.Service{Name: name("all.example.com")}, policy.Service{Name: name("www.example.com"), LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}
+	all := policy.Service{Name: name("all.example.com")}
+	www := policy.Service{Name: name("www.example.com"), LastResort: &policy.LastResort{Mode: policy.ResortLastGood}}
 	for i, w := range worldPools {
 		p := policy.Pool{Name: w.name, Region: w.region, Monitor: "web"}
 		for j := range rapid.IntRange(1, 3).Draw(t, "endpoints") {
@@ -99,7 +100,8 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 	case 0:
 		r.AtLeast = &policy.AtLeast{Regions: rapid.IntRange(1, 3).Draw(t, "regions")}
 	case 1:
-		r.AtLeast, r.Service = &policy.AtLeast{Capacity: units.Percent(rapid.IntRange(20, 90).Draw(t, "share"))}, name("www.example.com")
+		r.AtLeast = &policy.AtLeast{Capacity: units.Percent(rapid.IntRange(20, 90).Draw(t, "share"))}
+		r.Service = name("www.example.com")
 	case 2:
 		r.AtLeast, r.Overall = &policy.AtLeast{Providers: 2, Regions: 2}, true
 	case 3:
@@ -107,7 +109,9 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 	case 4:
 		r.NeverTogether = []string{"region/us", "pool/eu", "endpoint/ap/a"}
 	case 5:
-		r.Gate, r.TwoPeople, r.Targets = "g", rapid.Bool().Draw(t, "two"), []string{"region/us"}
+		r.Gate = "g"
+		r.TwoPeople = rapid.Bool().Draw(t, "two")
+		r.Targets = []string{"region/us"}
 	case 6:
 		r.MinBetween, r.Targets = units.Duration(10*time.Minute), []string{"provider/p1"}
 	default:
@@ -250,7 +254,8 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 
 			had, all := 0.0, 0.0
 			for a, part := range declaredCapacity(s, id) {
-				if all += part; served[id][a] {
+				all += part
+				if served[id][a] {
 					had += part
 				}
 			}
@@ -351,7 +356,8 @@ func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 	}
 	force := func() Body {
 		c := control().(PutControl)
-		if c.Action = rapid.SampledFrom(controlActions).Draw(t, "action"); c.Action == policy.Share {
+		c.Action = rapid.SampledFrom(controlActions).Draw(t, "action")
+		if c.Action == policy.Share {
 			share := rapid.SampledFrom([]int{0, 0, 50}).Draw(t, "share")
 			c.Share = &share
 		}

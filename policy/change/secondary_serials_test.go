@@ -60,7 +60,8 @@ func TestLargeRRsetsAtSecondaries(t *testing.T) {
 	var endpoints []string
 	add := Update{Add, name("many.example.com"), dnszone.TypeA, 60, nil}
 	for i := range byte(101) {
-		endpoints, add.Data = append(endpoints, fmt.Sprintf("{name: e%d, address: 192.0.2.%[1]d}", i+1)), append(add.Data, []byte{192, 0, 2, i})
+		endpoints = append(endpoints, fmt.Sprintf("{name: e%d, address: 192.0.2.%[1]d}", i+1))
+		add.Data = append(add.Data, []byte{192, 0, 2, i})
 	}
 
 	cl := startCluster(t).withLevel(feature.Latest)
@@ -144,7 +145,8 @@ func TestStrayDS(t *testing.T) {
 		}
 	}
 
-	s.Parent.Servers, s.Foreign = []zonesign.ParentAnswer{{DS: [][]byte{own, other}}}, foreignKey(2)
+	s.Parent.Servers = []zonesign.ParentAnswer{{DS: [][]byte{own, other}}}
+	s.Foreign = foreignKey(2)
 	mustList(t, "with another signer", rollover.StrayDS(&s))
 }
 

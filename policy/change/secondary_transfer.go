@@ -131,7 +131,10 @@ func (tx *txn) assembleZone(step Fetch) *dnszone.Zone {
 
 // finishFetch applies the last step of a refresh, and updates the zone's status in f.
 func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered steeredNameFunc) {
-	f.Pending, f.Blocked, f.Problem = false, step.Blocked, step.Problem
+	f.Pending = false
+	f.Blocked = step.Blocked
+	f.Problem = step.Problem
+
 	switch {
 	case step.Problem == "" || tx.Feature < feature.Codes:
 		f.Why = nil
@@ -155,7 +158,9 @@ func (tx *txn) finishFetch(f *policy.SecondaryZoneState, step Fetch, steered ste
 		f.Failing = cmp.Or(f.Failing, tx.Clock)
 		return
 	}
-	if f.Failing = 0; step.Version != nil {
+
+	f.Failing = 0
+	if step.Version != nil {
 		f.Last, f.Transferred = step.Version, tx.Clock
 	}
 }
@@ -187,7 +192,9 @@ func (tx *txn) finishTransfer(f *policy.SecondaryZoneState, step Fetch, steered 
 		}
 	}
 
-	if z.ID, z.Rev = tx.assignID("zone/"+z.Name.String()), tx.Revision; existed {
+	z.ID = tx.assignID("zone/" + z.Name.String())
+	z.Rev = tx.Revision
+	if existed {
 		z.Rev = max(z.Rev, old.Rev+1)
 	}
 	tx.Zones.Set(f.Zone.Key(), z)
@@ -243,7 +250,8 @@ func (tx *txn) steeredNameLookup() steeredNameFunc {
 		for _, o := range tx.Services.Refs {
 			for _, name := range o.Spec.Owners() {
 				for above := name; above != "" && found[above] == ""; above = above.Parent() {
-					if found[above] = name; tx.base.Zones.Has(above.Key()) {
+					found[above] = name
+					if tx.base.Zones.Has(above.Key()) {
 						break
 					}
 				}

@@ -37,7 +37,9 @@ func (b RefreshZone) apply(tx *txn) error {
 	if !ok {
 		return NoSecondary(b.Zone)
 	}
-	if tx.outcome.Revision = tx.Revision; b.Full {
+
+	tx.outcome.Revision = tx.Revision
+	if b.Full {
 		f.Full = true
 		tx.bumpRevision() // it can take the zone back in time, so it belongs in the audit log
 	}
@@ -48,7 +50,9 @@ func (b RefreshZone) apply(tx *txn) error {
 
 // requestRefresh stores f, marked so that the leader refreshes the zone.
 func (tx *txn) requestRefresh(f policy.SecondaryZoneState) {
-	f.Asked, f.Pending, f.Expired = tx.Index, true, tx.SecondaryZoneExpired(&f, tx.Clock)
+	f.Expired = tx.SecondaryZoneExpired(&f, tx.Clock)
+	f.Asked = tx.Index
+	f.Pending = true
 	tx.Fetched.Set(f.Zone.Key(), f)
 	tx.Released.Delete(f.Zone.Key())
 }
@@ -179,7 +183,11 @@ func (tx *txn) startSecondary(before *policy.State, spec *policy.SecondaryZone) 
 		f = policy.SecondaryZoneState{}
 	}
 
-	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = spec.Name, "", "", "", false
+	f.Zone = spec.Name
+	f.Catalog = ""
+	f.MemberID = ""
+	f.MovesTo = ""
+	f.Held = false
 	tx.requestRefresh(f)
 	if spec.Catalog {
 		for _, member := range tx.catalogMembers(spec.Name) {
@@ -203,7 +211,9 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 			if tx.Presigned(z) && f.Last != nil && !tx.isRestore {
 				return apierr.Errorf(apierr.Conflict, "zone %s is signed by its primary and would be served unsigned once it is no longer a secondary zone; take over signing first (meridian zone sign --help), or delete the zone with meridian zone secondary remove", f.Zone)
 			}
-			if kept = append(kept, f.Zone); f.Catalog != "" && !f.Held {
+
+			kept = append(kept, f.Zone)
+			if f.Catalog != "" && !f.Held {
 				tx.Released.Set(key, f.Catalog)
 			}
 
@@ -219,7 +229,8 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 	}
 
 	for _, h := range hidden {
-		if z, _ := tx.Zones.Get(h.Zone.Key()); !tx.Fetched.Has(h.Zone.Key()) {
+		if !tx.Fetched.Has(h.Zone.Key()) {
+			z, _ := tx.Zones.Get(h.Zone.Key())
 			z = z.Copy()
 			if err := z.Set(h.Name, dnszone.RRset{Type: h.Type}); err != nil {
 				return err

@@ -39,7 +39,8 @@ func (b BindSecret) apply(tx *txn) error {
 		return err
 	}
 
-	if tx.outcome.Revision = tx.Revision; !sameJSON(secret.Binding, b.Binding) {
+	tx.outcome.Revision = tx.Revision
+	if !sameJSON(secret.Binding, b.Binding) {
 		tx.bumpRevision()
 		secret.Binding = b.Binding
 		tx.Secrets.Set(b.Name, secret)

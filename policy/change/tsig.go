@@ -77,7 +77,10 @@ func (b EditTSIGKey) apply(tx *txn) error {
 		if len(k.Previous) > 0 {
 			return apierr.Errorf(apierr.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name)
 		}
-		k.Sealed, k.Previous, k.RolledAt = b.Roll, k.Sealed, tx.Clock
+
+		k.Previous = k.Sealed
+		k.Sealed = b.Roll
+		k.RolledAt = tx.Clock
 	}
 	return tx.putTSIGKey(k)
 }
@@ -143,7 +146,8 @@ func (tx *txn) putTSIGKey(k tsigkey.Key) error {
 
 	tx.warnOfGrants(&k)
 	before := tx.TSIGKeys.Sum()
-	if tx.TSIGKeys.Set(k.Name.Key(), k); tx.TSIGKeys.Sum() != before {
+	tx.TSIGKeys.Set(k.Name.Key(), k)
+	if tx.TSIGKeys.Sum() != before {
 		tx.bumpRevision()
 	}
 	return nil

@@ -141,7 +141,9 @@ func (u *zoneUpdater) edit(r UpdateRecord) {
 			set = &mutableRRset{records: map[string][]byte{}}
 		}
 
-		sets[r.Type], set.ttl, set.records[key] = set, r.TTL, r.Data
+		sets[r.Type] = set
+		set.ttl = r.TTL
+		set.records[key] = r.Data
 		if r.TTL > dnszone.MaxTTL { // RFC 2181 section 8
 			set.ttl = 0
 		}
@@ -225,7 +227,10 @@ func (u *zoneUpdater) commit() error {
 
 // store writes the changed RRsets of a name to z.
 func (u *zoneUpdater) store(z *dnszone.Zone, name dnszone.Name) error {
-	was, sets, is := u.originalOwner(name), u.owner(name), &dnszone.Owner{}
+	was := u.originalOwner(name)
+	sets := u.owner(name)
+	is := &dnszone.Owner{}
+
 	if sets[dnszone.TypeNS] == nil && (was.Find(dnszone.TypeNS) != nil || was.Find(dnszone.TypeDS) == nil) {
 		delete(sets, dnszone.TypeDS) // a DS is deleted with its delegation, and not added without one
 	}

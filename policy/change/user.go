@@ -31,7 +31,9 @@ func (b PutUser) apply(tx *txn) error {
 	}
 
 	u := b.User
-	u.CreatedAt, u.PasswordAt, u.CreatedBy = tx.Clock, tx.Clock, tx.change.Actor
+	u.CreatedAt = tx.Clock
+	u.PasswordAt = tx.Clock
+	u.CreatedBy = tx.change.Actor
 	tx.bumpRevision()
 	tx.Users.Set(u.Name, u)
 	return nil

@@ -84,7 +84,8 @@ func TestValidationCacheIsPassedOn(t *testing.T) {
 		},
 	} {
 		var cache ValidationCache
-		if use(&cache); len(cache.recent) == 0 {
+		use(&cache)
+		if len(cache.recent) == 0 {
 			t.Errorf("%s left the cache empty", name)
 		}
 	}

@@ -104,7 +104,8 @@ func randomPoolOrServiceChange(r *rand.Rand, s *policy.State) Body {
 
 	p := policy.Pool{Name: of(poolName(), poolName(), poolName(), of("busy", "bad name")), Endpoints: []policy.Endpoint{e}}
 	if o := s.Pools.Ref(p.Name); o != nil {
-		switch p = o.Spec; r.IntN(4) {
+		p = o.Spec
+		switch r.IntN(4) {
 		case 0:
 			p.Monitor = of("", "web", "db", "writer", "gone")
 		case 1:

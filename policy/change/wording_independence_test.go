@@ -76,7 +76,8 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 		if r.State == nil && before.Feature == feature.Codes {
 			other, n := reworded(t, before)
 			differed += n
-			if other, _, _ = r.apply(nil, other); other.Hash() != s.Hash() {
+			other, _, _ = r.apply(nil, other)
+			if other.Hash() != s.Hash() {
 				t.Errorf("line %d (%s): the hash depends on wording: %.300q", i+1, r.Test, r.Change)
 			}
 
@@ -125,7 +126,8 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 	states, invalid := make([]*policy.State, len(lines)+1), 0
 	for i, r := range lines {
 		s, o, err := r.apply(nil, states[r.After])
-		if states[i+1] = s; err != nil || r.State != nil || o.Replayed {
+		states[i+1] = s
+		if err != nil || r.State != nil || o.Replayed {
 			continue
 		}
 

@@ -40,7 +40,8 @@ func (q Prerequisite) failure(z *dnszone.Zone) string {
 			return fmt.Sprintf("%s has %s records: %s", q.Name, typ, formatRecords(q.Type, set.Data))
 		}
 	case RRsetEquals:
-		lacking, beyond := subtractRecords(q.Type, q.Data, set.Data), subtractRecords(q.Type, set.Data, q.Data)
+		lacking := subtractRecords(q.Type, q.Data, set.Data)
+		beyond := subtractRecords(q.Type, set.Data, q.Data)
 		var parts []string
 		if len(lacking) > 0 {
 			parts = append(parts, "lacks "+formatRecords(q.Type, lacking))

@@ -21,7 +21,9 @@ import (
 
 // transferOfAll returns a change that lets a secondary transfer all zones, with the other settings of t.
 func transferOfAll(t policy.ZoneTransfer) PutObject {
-	t.Name, t.Zones, t.Secondaries = "all", []dnszone.Name{name("*")}, append(t.Secondaries, "192.0.2.53")
+	t.Name = "all"
+	t.Zones = []dnszone.Name{name("*")}
+	t.Secondaries = append(t.Secondaries, "192.0.2.53")
 	return PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{t}}}
 }
 
@@ -50,7 +52,8 @@ func (cl *testCluster) transferredAnswer() string {
 			if owner != name("www.example.com") {
 				continue
 			}
-			if addr, _ := netip.AddrFromSlice(data); set.Type != dnszone.TypeCNAME {
+			if set.Type != dnszone.TypeCNAME {
+				addr, _ := netip.AddrFromSlice(data)
 				words = append(words, fmt.Sprintf("%s/%d", strings.TrimPrefix(addr.String(), "192.0.2."), set.TTL))
 			} else {
 				words = append(words, dnszone.Name(data).String())
@@ -132,7 +135,8 @@ func TestManagedSerial(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Zones).withSecondary(policy.ZoneTransfer{})
 	step := func(want uint32, b Body) {
 		t.Helper()
-		if cl.accept(b); cl.managedSerial("example.org") != want {
+		cl.accept(b)
+		if cl.managedSerial("example.org") != want {
 			t.Fatalf("serial %d after %s, want %d", cl.managedSerial("example.org"), KindOf(b), want)
 		}
 	}
@@ -176,9 +180,11 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 			}
 
 			cl.apply(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
-			if before := cl.s; rapid.Bool().Draw(t, "tick") {
+			before := cl.s
+			if rapid.Bool().Draw(t, "tick") {
 				cl.raiseSerials(checked)
-				if checked = before; len(edition.StaleServices(nil, cl.s)) > 0 {
+				checked = before
+				if len(edition.StaleServices(nil, cl.s)) > 0 {
 					t.Fatalf("the tick missed a service")
 				}
 			}

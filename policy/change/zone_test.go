@@ -46,7 +46,8 @@ func TestZoneLifeCycle(t *testing.T) {
 	cl.reject(apierr.NotFound, "no zone example.org", DeleteZone{name("example.org")})
 	cl.accept(DeleteZone{name("example.com")})
 	cl.accept(PutZone{zone(t, "example.com")})
-	if z, _ = cl.s.Zones.Get(name("example.com").Key()); z.ID == id {
+	z, _ = cl.s.Zones.Get(name("example.com").Key())
+	if z.ID == id {
 		t.Fatal("another zone has the id of a former one")
 	}
 }

@@ -93,7 +93,8 @@ func unreadable(problems apierr.Problems) error {
 // addProblem records a problem at a node, or about the whole document if n is nil.
 func (d *decoder) addProblem(n *yaml.Node, at, format string, args ...any) {
 	if len(d.problems) >= MaxProblems {
-		if d.more++; d.more > maxCounted && d.json.err == nil {
+		d.more++
+		if d.more > maxCounted && d.json.err == nil {
 			d.json.err = fmt.Errorf("and over %d more errors", maxCounted)
 		}
 		return
@@ -164,7 +165,8 @@ func (d *decoder) decodeUnparsed(n, key *yaml.Node, at string, v reflect.Value, 
 	delete(d.json.unparsed, n)
 	text := d.json.data[where.from:where.to]
 	tree, shares := v.Addr().Interface().(*policy.Steering)
-	if shares = shares && len(text) >= policy.MinCachedTreeSize && v.IsZero(); shares {
+	shares = shares && len(text) >= policy.MinCachedTreeSize && v.IsZero()
+	if shares {
 		if known, ok := d.trees[string(text)]; ok {
 			*tree = known
 			return
@@ -304,7 +306,8 @@ func (d *decoder) decodeList(n *yaml.Node, at string, v reflect.Value, depth int
 
 	list := reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content))
 	for i, item := range n.Content {
-		if d.decodeValue(item, nil, at+"/"+strconv.Itoa(i), list.Index(i), depth+1); d.json.err != nil {
+		d.decodeValue(item, nil, at+"/"+strconv.Itoa(i), list.Index(i), depth+1)
+		if d.json.err != nil {
 			return
 		}
 	}

@@ -169,7 +169,8 @@ func TestMergeReplacesByName(t *testing.T) {
 // The oracle is a map that has over's object if there is one, and otherwise base's.
 func TestMergeIsAMapUpdate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		base, over := uniqueNames(genConfig.Draw(t, "base")), uniqueNames(genConfig.Draw(t, "over"))
+		base := uniqueNames(genConfig.Draw(t, "base"))
+		over := uniqueNames(genConfig.Draw(t, "over"))
 		want := map[string]string{}
 		for _, c := range []*policy.Config{base, over} {
 			for _, e := range Diff(nil, c) {

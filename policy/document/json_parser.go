@@ -39,13 +39,17 @@ const lazyDepth = 4
 func parseJSON(data []byte) *yaml.Node { return new(jsonParser).parse(data) }
 
 func (p *jsonParser) parse(data []byte) *yaml.Node {
-	p.data, p.line, p.column = data, 1, 1
+	p.data = data
+	p.line = 1
+	p.column = 1
 	return p.next(1)
 }
 
 // expand parses the content of an unparsed node.
 func (p *jsonParser) expand(n *yaml.Node, at span) {
-	p.at, p.line, p.column = at.from, n.Line, n.Column
+	p.at = at.from
+	p.line = n.Line
+	p.column = n.Column
 	p.parseChildren(n, at.depth)
 }
 
@@ -74,7 +78,10 @@ func (p *jsonParser) release(n *yaml.Node) {
 
 // skip moves past a list or mapping.
 func (p *jsonParser) skip() {
-	rest, open, quoted := p.data[p.at:], 0, false
+	rest := p.data[p.at:]
+	open := 0
+	quoted := false
+
 	for i := 0; ; i++ {
 		switch c := rest[i]; {
 		case c == '"':
@@ -85,7 +92,8 @@ func (p *jsonParser) skip() {
 		case c == '{' || c == '[':
 			open++
 		case c == '}' || c == ']':
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				p.advance(i + 1)
 				return
 			}
@@ -112,26 +120,32 @@ func (p *jsonParser) next(depth int) *yaml.Node {
 	n := p.newNode()
 	switch first {
 	case '{', '[':
-		n.Kind, n.Tag, n.Style = yaml.SequenceNode, "!!seq", yaml.FlowStyle
+		n.Kind = yaml.SequenceNode
+		n.Tag = "!!seq"
+		n.Style = yaml.FlowStyle
 		if first == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
 
-		if from := p.at; p.unparsed != nil && depth > 1 && depth <= lazyDepth {
+		if p.unparsed != nil && depth > 1 && depth <= lazyDepth {
+			from := p.at
 			p.skip()
 			p.unparsed[n] = span{from, p.at, depth}
 		} else {
 			p.parseChildren(n, depth)
 		}
 	case '"':
-		n.Tag, n.Value, n.Style = "!!str", p.readString(), yaml.DoubleQuotedStyle
+		n.Tag = "!!str"
+		n.Value = p.readString()
+		n.Style = yaml.DoubleQuotedStyle
 	case 't', 'f':
 		n.Tag, n.Value = "!!bool", p.readLiteral()
 	case 'n':
 		n.Tag, n.Value = "!!null", p.readLiteral()
 	default:
 		n.Value = p.readLiteral()
-		if n.Tag = n.ShortTag(); n.Tag != "!!int" { // as YAML sees it, so that it can be written as YAML
+		n.Tag = n.ShortTag() // as YAML sees it, so that it can be written as YAML
+		if n.Tag != "!!int" {
 			n.Tag = "!!float"
 		}
 	}
@@ -155,7 +169,9 @@ func (p *jsonParser) newNode() *yaml.Node {
 
 	n := &p.spare[0]
 	p.spare = p.spare[1:]
-	n.Kind, n.Line, n.Column = yaml.ScalarNode, p.line, p.column
+	n.Kind = yaml.ScalarNode
+	n.Line = p.line
+	n.Column = p.column
 	return n
 }
 

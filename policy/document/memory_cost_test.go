@@ -26,7 +26,8 @@ func TestReadingStopsAtTheBudget(t *testing.T) {
 		runtime.ReadMemStats(&before)
 
 		_, err := DecodeWithin([]byte(text), "f", func(n int64) error {
-			if charged += n; charged > budget {
+			charged += n
+			if charged > budget {
 				return errors.New("no memory")
 			}
 			return nil

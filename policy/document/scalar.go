@@ -45,7 +45,8 @@ func (d *decoder) decodeText(n *yaml.Node, at string, v reflect.Value) {
 			return
 		}
 		before := len(d.problems)
-		if d.addProblem(n, at, "%s", policy.AddressMistake(fmt.Sprintf("%.300s", n.Value), endpointAddress.MatchString(at))); len(d.problems) > before {
+		d.addProblem(n, at, "%s", policy.AddressMistake(fmt.Sprintf("%.300s", n.Value), endpointAddress.MatchString(at)))
+		if len(d.problems) > before {
 			d.problems[before].Code = message.BadAddress
 		}
 	}

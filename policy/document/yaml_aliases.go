@@ -70,7 +70,8 @@ func (x *expander) expand(slot **yaml.Node) (size extent, p *apierr.Problem) {
 
 // count records that n adds to the document, and fails if too much has been added.
 func (x *expander) count(n *yaml.Node, size extent) *apierr.Problem {
-	if x.added.add(size); x.added.nodes > maxAliasNodes || x.added.bytes > MaxSize {
+	x.added.add(size)
+	if x.added.nodes > maxAliasNodes || x.added.bytes > MaxSize {
 		return problemAt(n, `the document's YAML aliases expand to more than %d values or %d MiB; use fewer aliases, or define repeated steering trees once under "templates"`, maxAliasNodes, MaxSize>>20)
 	}
 	return nil

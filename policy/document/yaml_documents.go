@@ -58,6 +58,8 @@ func joinDocuments(docs []*yaml.Node) (*yaml.Node, *apierr.Problem) {
 // appendList appends the items of more to list. Either may be null.
 func appendList(list, more *yaml.Node) {
 	if !isNull(more) {
-		list.Kind, list.Tag, list.Content = more.Kind, more.Tag, append(list.Content, more.Content...)
+		list.Kind = more.Kind
+		list.Tag = more.Tag
+		list.Content = append(list.Content, more.Content...)
 	}
 }

@@ -96,7 +96,8 @@ func TestAliasExpansionIsBounded(t *testing.T) {
 
 		left := int64(4 << 20)
 		_, err := DecodeWithin(text, "f", func(n int64) error {
-			if left -= n; left < 0 {
+			left -= n
+			if left < 0 {
 				return errors.New("over budget")
 			}
 			return nil

@@ -40,8 +40,11 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	}
 
 	published := min(at.Published, end)
-	o.Total, o.AtLeast = between(cmp.Or(at.First, at.Decided), end), at.First == 0 || (len(v.Missing) > 0 && !o.Recovered)
-	o.Detection, o.Publication, o.Caches = between(at.First, at.Decided), between(at.Decided, published), between(published, end)
+	o.Total = between(cmp.Or(at.First, at.Decided), end)
+	o.AtLeast = at.First == 0 || (len(v.Missing) > 0 && !o.Recovered)
+	o.Detection = between(at.First, at.Decided)
+	o.Publication = between(at.Decided, published)
+	o.Caches = between(published, end)
 	return o
 }
 

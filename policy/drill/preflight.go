@@ -338,26 +338,7 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 	var bad []string
 	for id, o := range s.Services.All {
 		for side := range o.Spec.Sides {
-			before, after := 0, 0
-			forces := s.ActiveControls(id)
-			for name := range s.PoolsOf(side) {
-				pool, ok := s.Pools.Get(name)
-				if !ok {
-					continue
-				}
-
-				for i := range pool.Spec.Endpoints {
-					v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
-					if f := forces.EffectOn(v.pool, v.e); !v.up(s) || f.Drained != "" || f.Down != "" {
-						continue
-					}
-					before++
-					if !affected[v.id()] {
-						after++
-					}
-				}
-			}
-
+			before, after := countUsable(s, id, side, affected)
 			if before > 0 && after == 0 {
 				bad = append(bad, id)
 				break
@@ -369,6 +350,32 @@ func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
 		return message.Text{}
 	}
 	return message.Coded(CheckLast, "the drill would remove the last healthy endpoints of %s", strings.Join(bad, ", "))
+}
+
+// countUsable counts the endpoints on one side of a service that are up and neither drained nor forced down, before and
+// after the affected ones are removed.
+func countUsable(s *policy.State, serviceID string, side *policy.Service, affected map[string]bool) (before, after int) {
+	controls := s.ActiveControls(serviceID)
+	for name := range s.PoolsOf(side) {
+		pool, ok := s.Pools.Get(name)
+		if !ok {
+			continue
+		}
+
+		for i := range pool.Spec.Endpoints {
+			v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
+			effect := controls.EffectOn(v.pool, v.e)
+			if !v.up(s) || effect.Drained != "" || effect.Down != "" {
+				continue
+			}
+
+			before++
+			if !affected[v.id()] {
+				after++
+			}
+		}
+	}
+	return before, after
 }
 
 // minRecoveryTime returns how long clients can cache answers from before the evacuation, allowing for a step that

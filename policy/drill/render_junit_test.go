@@ -21,7 +21,9 @@ func TestTargetResultAndJUnit(t *testing.T) {
 		{TargetMissed, func(r *policy.Drill) { r.Plan.RTO /= 2 }, []string{"recovery target"}},
 		{TargetNotMeasured, func(r *policy.Drill) { r.Steps[2].Nodes = []string{"ns3"} }, []string{"recovery target"}},
 		{TargetNotCompleted, func(r *policy.Drill) { // after its window had closed in time
-			r.Phase, r.Steps[3].State, r.Steps[3].Problem = policy.DrillFailed, policy.StepFailed, "]]></failure>\x00\x1b"
+			r.Phase = policy.DrillFailed
+			r.Steps[3].State = policy.StepFailed
+			r.Steps[3].Problem = "]]></failure>\x00\x1b"
 		}, []string{"run", "recovery target", "step hold"}},
 	} {
 		r := successfulRun()

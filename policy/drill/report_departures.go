@@ -69,7 +69,9 @@ func AddResidualTraffic(v policy.EvacuationReport, list []policy.ResidualTraffic
 // served the old answers throughout.
 func markIncomplete(v *policy.EvacuationReport, missing []string) {
 	if len(missing) > 0 {
-		v.At.Published, v.At.Closed, v.Missing = 0, 0, missing
+		v.At.Published = 0
+		v.At.Closed = 0
+		v.Missing = missing
 	}
 }
 
@@ -84,7 +86,9 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 	}
 
 	if len(list) > 0 {
-		v.At.Committed, v.At.Published, v.At.Closed = 0, 0, 0
+		v.At.Committed = 0
+		v.At.Published = 0
+		v.At.Closed = 0
 	}
 
 	for _, dep := range list {
@@ -94,8 +98,12 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 
 		for _, n := range dep.Nodes {
 			e := nodes[n.Node]
-			e.Node, e.Reachable, e.MaxTTL = n.Node, true, max(e.MaxTTL, n.MaxTTL)
-			e.Published, e.Closes, e.LastNamed = max(e.Published, nanos(n.PublishedAt)), max(e.Closes, nanos(n.ClosesAt)), max(e.LastNamed, nanos(n.LastAnswer))
+			e.Node = n.Node
+			e.Reachable = true
+			e.MaxTTL = max(e.MaxTTL, n.MaxTTL)
+			e.Published = max(e.Published, nanos(n.PublishedAt))
+			e.Closes = max(e.Closes, nanos(n.ClosesAt))
+			e.LastNamed = max(e.LastNamed, nanos(n.LastAnswer))
 			nodes[n.Node] = e
 			v.At.Published, v.At.Closed = max(v.At.Published, e.Published), max(v.At.Closed, e.Closes)
 		}
@@ -104,7 +112,10 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 	for _, o := range seen {
 		e := nodes[o.Node]
 		e.Reachable = e.Reachable || e.Node == "" // it may be silenced; d.Missing lists the unreachable nodes
-		e.Node, e.Asked, e.Answered, e.LastSeen = o.Node, e.Asked+o.Asked, e.Answered+o.Answered, max(e.LastSeen, nanos(o.Named))
+		e.Node = o.Node
+		e.Asked += o.Asked
+		e.Answered += o.Answered
+		e.LastSeen = max(e.LastSeen, nanos(o.Named))
 		nodes[o.Node] = e
 	}
 

@@ -13,7 +13,8 @@ const KindPractice = "practice"
 func displayCopy(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	v := *stored
 	if practiced(&v) {
-		v.Kind, v.Title = "practice run: no traffic was moved, and step times are estimates", "Practice run: "+v.Title
+		v.Kind = "practice run: no traffic was moved, and step times are estimates"
+		v.Title = "Practice run: " + v.Title
 	}
 	return &v
 }

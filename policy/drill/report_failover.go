@@ -66,38 +66,69 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 	}
 
 	slices.SortStableFunc(verdicts, func(a, b policy.Departure) int { return a.DecidedAt.Compare(b.DecidedAt) })
-	for _, period := range d.Leaderless {
-		one, endpoints := incident{elected: nanos(period.To)}, map[string]bool{}
-		for _, dep := range d.Items {
-			if at := nanos(dep.PublishedAt); dep.Cause == policy.DepartureIsland && at >= nanos(period.From) && (one.elected == 0 || at <= one.elected) {
-				one.departures, one.decided, endpoints[dep.Endpoint] = append(one.departures, dep), min(cmp.Or(one.decided, at), at), true
-			}
-		}
 
-		if len(one.departures) == 0 || one.elected == 0 {
-			pending = pending || len(one.departures) > 0
+	for _, period := range d.Leaderless {
+		one := islandIncident(d.Items, nanos(period.From), nanos(period.To))
+		if len(one.departures) == 0 {
+			continue
+		}
+		if one.elected == 0 {
+			pending = true
 			continue
 		}
 
-		verdicts = slices.DeleteFunc(verdicts, func(dep policy.Departure) bool {
-			at := nanos(dep.DecidedAt)
-			confirms := endpoints[dep.Endpoint] && at >= one.decided && at <= one.elected+confirmationWait
-			if confirms {
-				one.departures = append(one.departures, dep)
-			}
-			return confirms
-		})
+		verdicts = one.takeConfirmations(verdicts)
 		all = append(all, one)
 	}
 
+	return append(all, groupVerdicts(verdicts)...), pending
+}
+
+// islandIncident returns the incident of the island-mode removals during one leaderless period. elected is 0 if the
+// period has not ended.
+func islandIncident(departures []policy.Departure, from, elected int64) incident {
+	one := incident{elected: elected}
+	for _, dep := range departures {
+		at := nanos(dep.PublishedAt)
+		if dep.Cause == policy.DepartureIsland && at >= from && (elected == 0 || at <= elected) {
+			one.departures = append(one.departures, dep)
+			one.decided = min(cmp.Or(one.decided, at), at)
+		}
+	}
+	return one
+}
+
+// takeConfirmations moves the verdicts that confirm the incident's removals into the incident, and returns the rest.
+func (i *incident) takeConfirmations(verdicts []policy.Departure) []policy.Departure {
+	removed := map[string]bool{}
+	for _, dep := range i.departures {
+		removed[dep.Endpoint] = true
+	}
+
+	return slices.DeleteFunc(verdicts, func(dep policy.Departure) bool {
+		at := nanos(dep.DecidedAt)
+		confirms := removed[dep.Endpoint] && at >= i.decided && at <= i.elected+confirmationWait
+		if confirms {
+			i.departures = append(i.departures, dep)
+		}
+		return confirms
+	})
+}
+
+// groupVerdicts splits verdicts, which must be sorted by time, into incidents of at most incidentSpan.
+func groupVerdicts(verdicts []policy.Departure) []incident {
+	var groups []incident
 	for len(verdicts) > 0 {
-		first, n := nanos(verdicts[0].DecidedAt), 1
+		first := nanos(verdicts[0].DecidedAt)
+		n := 1
 		for n < len(verdicts) && nanos(verdicts[n].DecidedAt)-first <= incidentSpan {
 			n++
 		}
-		all, verdicts = append(all, incident{departures: verdicts[:n:n], decided: first}), verdicts[n:]
+
+		groups = append(groups, incident{departures: verdicts[:n:n], decided: first})
+		verdicts = verdicts[n:]
 	}
-	return all, pending
+	return groups
 }
 
 // reported reports whether the state already has a report of the incident. It compares decision times and not IDs,
@@ -140,12 +171,19 @@ func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int
 
 // failoverReport returns the report of one incident, and whether the incident is over.
 func failoverReport(s *policy.State, one incident, d *policy.Departures, noted FailureNotes, now int64) (v policy.EvacuationReport, over bool) {
-	endpoints, regions, services, decided := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[int64]bool{}
-	index, back, up := one.departures[0].Index, int64(0), true
+	endpoints := map[string]bool{}
+	regions := map[string]bool{}
+	services := map[string]bool{}
+	decided := map[int64]bool{}
+	index := one.departures[0].Index
+	up := true     // whether all endpoints are up again
+	var back int64 // when the last of them came back
 	v.At.Decided = one.decided
 
 	for _, dep := range one.departures {
-		index, services[dep.Service], decided[nanos(dep.DecidedAt)] = min(index, dep.Index), true, true
+		index = min(index, dep.Index)
+		services[dep.Service] = true
+		decided[nanos(dep.DecidedAt)] = true
 		if first := noted.firstFailure(&dep); first != 0 && first <= one.decided {
 			v.At.First = min(cmp.Or(v.At.First, first), first)
 		}
@@ -156,7 +194,8 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		endpoints[dep.Endpoint] = true
 		region, since, ok := endpointRecovery(s, dep.Endpoint)
 		regions[cmp.Or(region, dep.Endpoint)] = true
-		if up = up && ok; ok && since > one.decided {
+		up = up && ok
+		if ok && since > one.decided {
 			back = max(back, since)
 		}
 	}
@@ -170,7 +209,9 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		index++
 	}
 
-	v.ID, v.Kind, v.Result = fmt.Sprintf("f%d", index), "failover", "recovered"
+	v.ID = fmt.Sprintf("f%d", index)
+	v.Kind = "failover"
+	v.Result = "recovered"
 	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(services))
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool {
 		return o.Cause != policy.DepartureVerdict || !decided[o.Decided]
@@ -191,14 +232,17 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 	case up:
 		v.At.Restored, v.At.Ended = back, max(back, v.At.Closed, one.elected)
 	case now-v.At.Closed >= recoveryWait:
-		v.Result, v.At.Ended, back = "ended", now, 0
+		v.Result = "ended"
+		v.At.Ended = now
+		back = 0
 		v.Problem = "some endpoints were still down 30 minutes after the TTL window closed"
 	default:
 		return v, false
 	}
 
 	if up && back == 0 && one.elected != 0 {
-		v.Code, v.Problem = CodeNoLeader, "the cluster had no leader throughout the failure, so the time of the recovery was not measured"
+		v.Code = CodeNoLeader
+		v.Problem = "the cluster had no leader throughout the failure, so the time of the recovery was not measured"
 	}
 	if back != 0 && back < v.At.Closed { // the endpoints were back before the window could close
 		v.At.Closed = 0

@@ -70,7 +70,10 @@ func TestReport(t *testing.T) {
 // A run that was aborted while draining has no closed window and no recovery time.
 func TestReportOfAbortedRun(t *testing.T) {
 	r := successfulRun()
-	r.Phase, r.Code, r.EndedAt = policy.DrillAborted, CodeFailure, at(10)
+	r.Phase = policy.DrillAborted
+	r.Code = CodeFailure
+	r.EndedAt = at(10)
+
 	for i := 2; i < len(r.Steps); i++ {
 		r.Steps[i].State = policy.StepSkipped
 	}

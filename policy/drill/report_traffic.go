@@ -16,7 +16,8 @@ func OutNow(s *policy.State, r *policy.Drill) (endpoints []string, since int64) 
 	var out policy.DrillPlan
 	for i := range r.Steps {
 		if st := &r.Steps[i]; len(st.Drain)+len(st.ForceDown) > 0 && len(st.Controls) > 0 && !st.Restored {
-			if out.Evacuate = slices.Concat(out.Evacuate, st.Drain, st.ForceDown); since == 0 {
+			out.Evacuate = slices.Concat(out.Evacuate, st.Drain, st.ForceDown)
+			if since == 0 {
 				since = st.StartedAt
 			}
 		}

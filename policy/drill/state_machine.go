@@ -55,7 +55,8 @@ type Back struct {
 // note to the timeline.
 func (m *Transition) SetLeader(label, before string, now int64) {
 	r := &m.Run
-	if r.Led = label; before == "" || before == label || len(r.Timeline) >= policy.MaxDrillNotes {
+	r.Led = label
+	if before == "" || before == label || len(r.Timeline) >= policy.MaxDrillNotes {
 		return
 	}
 
@@ -257,7 +258,11 @@ func (rn *runner) end(code string, problem message.Text) {
 	}
 
 	rn.lift(func(*policy.Control) bool { return true })
-	rn.Put, rn.Back, r.Vantages, r.Silent = nil, nil, nil, nil
+	rn.Put = nil
+	rn.Back = nil
+	r.Vantages = nil
+	r.Silent = nil
+
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		st.Returning = false

@@ -74,7 +74,8 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 		m.finishStep(step, message.Coded("traffic-left", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s", st.UntilBelow))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
-		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {
+		left := time.Duration(st.Until - now).Round(time.Second)
+		if len(res.Nodes) > 0 {
 			m.note("window-open", "the TTL window closes in %s, when cached old answers expire; %s could not be reached and may still serve the old answers", left, strings.Join(res.Nodes, ", "))
 		} else {
 			m.note("window-open", "the TTL window closes in %s, when the old answers in resolvers' caches expire", left)
@@ -97,7 +98,10 @@ func (rn *runner) finishPreflight(step int, res Result) {
 	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, rn.s.Explain), res.Checks...)
 	for _, c := range r.Checks {
 		if c.Result == policy.CheckFail {
-			r.Steps[step].State, r.Steps[step].EndedAt, r.Steps[step].Problem, r.Steps[step].Why = policy.StepFailed, rn.now, c.Text, c.Why
+			r.Steps[step].State = policy.StepFailed
+			r.Steps[step].EndedAt = rn.now
+			r.Steps[step].Problem = c.Text
+			r.Steps[step].Why = c.Why
 			rn.end(c.Name, message.Raw(c.Text).WithReason(cmp.Or(c.Why, &policy.Reason{Code: c.Name})))
 			return
 		}
@@ -119,11 +123,16 @@ func (rn *runner) finishPreflight(step int, res Result) {
 // simulateSteps ends a practice run, and records for each step an estimate of when it would have run.
 func (rn *runner) simulateSteps() {
 	r := &rn.Run
-	at, group, longest := rn.now, 0, int64(0)
+	at := rn.now
+	group := 0
+	longest := int64(0)
+
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		if st.Group != group {
-			at, group, longest = at+longest, st.Group, 0
+			at += longest
+			group = st.Group
+			longest = 0
 		}
 		if st.State != "" {
 			continue
@@ -137,7 +146,9 @@ func (rn *runner) simulateSteps() {
 			takes = int64(Window(rn.s, &r.Plan))
 		}
 
-		st.State, st.StartedAt, st.EndedAt = policy.StepPracticed, at, at+takes
+		st.State = policy.StepPracticed
+		st.StartedAt = at
+		st.EndedAt = at + takes
 		longest = max(longest, takes)
 	}
 	rn.end("", message.Text{})

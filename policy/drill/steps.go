@@ -18,7 +18,10 @@ func (rn *runner) startStep(i int) {
 		rn.Run.StartedAt, rn.Run.ExpiresAt = rn.now, rn.now+int64(rn.Run.Plan.MaxDuration())
 	}
 
-	st.State, st.StartedAt, st.Index = policy.StepRunning, rn.now, rn.s.Index
+	st.State = policy.StepRunning
+	st.StartedAt = rn.now
+	st.Index = rn.s.Index
+
 	if d := stepTimeout(st); d > 0 {
 		st.Until = rn.now + int64(d)
 	}
@@ -52,7 +55,8 @@ func (rn *runner) startStep(i int) {
 		rn.Run.Silent = append(slices.Clone(rn.Run.Silent), st.SilenceNode)
 		rn.finishStep(i, message.Coded("node-silenced", "%s stopped answering queries", st.SilenceNode))
 	case policy.StepRestore:
-		if rn.restore(st); st.Over != 0 {
+		rn.restore(st)
+		if st.Over != 0 {
 			rn.note("restoring", "%s: restoring %s gradually over %v", st.Name, st.Restore, st.Over)
 			return
 		}
@@ -218,7 +222,9 @@ func (rn *runner) pollDrain(i int) bool {
 
 	switch {
 	case !ramping:
-		st.Problem, st.Why, st.Index = "", nil, rn.s.Index
+		st.Problem = ""
+		st.Why = nil
+		st.Index = rn.s.Index
 		rn.finishStep(i, message.Coded("drained", "drained %s", strings.Join(st.Drain, ", ")))
 		return true
 	case problem.Empty() == (st.Problem == ""):

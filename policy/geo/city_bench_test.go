@@ -108,7 +108,8 @@ func BenchmarkCityLookup(b *testing.B) {
 	for _, is4 := range []bool{true, false} {
 		clients := make([]netip.Addr, 1<<16)
 		for i := range clients {
-			if clients[i] = addr4(r.Uint32()); !is4 {
+			clients[i] = addr4(r.Uint32())
+			if !is4 {
 				clients[i] = addrOf(table.v6.starts[r.IntN(len(table.v6.starts))])
 			}
 		}

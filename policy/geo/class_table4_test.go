@@ -14,7 +14,8 @@ func TestClassTable4MatchesRuns(t *testing.T) {
 		at := uint64(0)
 		for range rapid.IntRange(0, 300).Draw(t, "runs") {
 			step := rapid.SampledFrom([]uint64{1, 1, 2, 16, 255, 256, 1 << 12, 1 << 16, 3 << 20, 1 << 27}).Draw(t, "step")
-			if at += step; at >= 1<<32 {
+			at += step
+			if at >= 1<<32 {
 				break
 			}
 			runs.append(uint32(at), rapid.SampledFrom([]uint16{0, 1, 2, MaxClasses - 1}).Draw(t, "class"))

@@ -84,7 +84,8 @@ func (t *Table) Fold(parts []Part, class func(place, asn uint32, prefix int) uin
 	list := slices.Clone(parts)
 	for i := range list {
 		p := &list[i]
-		if p.Class = c.zeroAddrClass; p.Place != 0 {
+		p.Class = c.zeroAddrClass
+		if p.Place != 0 {
 			p.Class = class(p.Place, 0, -1)
 		}
 		if p.Class >= MaxClasses {
@@ -152,7 +153,8 @@ func (d *divider) partSlow(place, matchIndex uint32) int32 {
 
 	i := int32(len(d.parts))
 	p := Part{Place: place, ASN: d.matches[matchIndex].asn, Prefix: int(d.matches[matchIndex].prefix) - 1}
-	if p.Class = d.class(p.Place, p.ASN, p.Prefix); p.Class >= MaxClasses {
+	p.Class = d.class(p.Place, p.ASN, p.Prefix)
+	if p.Class >= MaxClasses {
 		panic(fmt.Sprintf("geo: class %d for place %d, AS number %d and prefix %d; the largest is %d", p.Class, place, p.ASN, p.Prefix, MaxClasses-1))
 	}
 

@@ -10,7 +10,10 @@ import (
 
 func TestDistance(t *testing.T) {
 	london, paris := Point{51.5074, -0.1278}, Point{48.8566, 2.3522}
-	newYork, sydney, tokyo := Point{40.7128, -74.0060}, Point{-33.8688, 151.2093}, Point{35.6762, 139.6503}
+	newYork := Point{40.7128, -74.0060}
+	sydney := Point{-33.8688, 151.2093}
+	tokyo := Point{35.6762, 139.6503}
+
 	for _, c := range []struct {
 		name string
 		a, b Point

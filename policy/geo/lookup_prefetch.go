@@ -16,7 +16,8 @@ type Prefetch struct {
 
 // Start prefetches the /16 entry for address a in c, which may be nil.
 func (p *Prefetch) Start(c *Classes, a netip.Addr) {
-	if p.table = nil; c != nil && c.classOfPlace == nil && a.Is4() {
+	p.table = nil
+	if c != nil && c.classOfPlace == nil && a.Is4() {
 		p.table, p.address = c.v4, toUint32(a)
 		prefetch.Line(&p.table.nets[p.address>>16])
 	}

@@ -13,7 +13,8 @@ func TestPrefetch(t *testing.T) {
 		address := netip.MustParseAddr(text)
 		p.Start(classes, address)
 		p.Cell()
-		if p.Runs(); (p.table != nil) != address.Is4() {
+		p.Runs()
+		if (p.table != nil) != address.Is4() {
 			t.Errorf("%s: prefetched is %t", address, p.table != nil)
 		}
 	}

@@ -119,7 +119,9 @@ func readCity(result maxminddb.Result) (record, error) {
 	}
 
 	if c.Location.Latitude != nil && c.Location.Longitude != nil {
-		r.lat, r.lon, r.located = *c.Location.Latitude, *c.Location.Longitude, true
+		r.lat = *c.Location.Latitude
+		r.lon = *c.Location.Longitude
+		r.located = true
 	}
 	return r, nil
 }
@@ -156,7 +158,9 @@ func readGeneric(result maxminddb.Result) (record, error) {
 
 	lat, okLat := floatField(m, "location.latitude", "latitude", "lat")
 	lon, okLon := floatField(m, "location.longitude", "longitude", "lng", "lon")
-	r.lat, r.lon, r.located = lat, lon, okLat && okLon
+	r.lat = lat
+	r.lon = lon
+	r.located = okLat && okLon
 	return r, nil
 }
 
@@ -235,7 +239,8 @@ func (set *placeSet) add(result maxminddb.Result) (uint32, error) {
 		City:      set.intern(r.city),
 	}
 
-	p.Subdivision, p.InnerSubdivision = set.subdivision(p.Country, r.subdivision), set.subdivision(p.Country, r.inner)
+	p.Subdivision = set.subdivision(p.Country, r.subdivision)
+	p.InnerSubdivision = set.subdivision(p.Country, r.inner)
 	if r.located && math.Abs(r.lat) <= 90 && math.Abs(r.lon) <= 180 { // false for NaN too
 		p.Point, p.Located = Point{r.lat, r.lon}, true
 		set.hasCoordinates = true

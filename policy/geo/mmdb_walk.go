@@ -41,7 +41,8 @@ func (w *walker) run() error {
 
 		// A tree has one more leaf than it has nodes. More leaves mean that branches share subtrees, and the walk could
 		// take exponential time.
-		if leaves++; leaves > w.reader.Metadata.NodeCount+1 {
+		leaves++
+		if leaves > w.reader.Metadata.NodeCount+1 {
 			return errors.New("the MMDB file's search tree is damaged: it has more leaves than its nodes allow; download it again")
 		}
 		if !result.Found() {
@@ -111,7 +112,8 @@ func (w *walker) source(name, kind string) Source {
 	case strings.HasPrefix(s.Type, "DBIP"):
 		s.Attribution, s.Link = attributionDBIP, linkDBIP
 	case strings.HasPrefix(s.Type, "GeoLite2"):
-		s.Attribution, s.Link = "This product includes GeoLite Data created by MaxMind, available from https://www.maxmind.com", "https://www.maxmind.com"
+		s.Attribution = "This product includes GeoLite Data created by MaxMind, available from https://www.maxmind.com"
+		s.Link = "https://www.maxmind.com"
 	default:
 		s.Attribution = m.Description["en"]
 	}

@@ -112,7 +112,8 @@ func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 // prefix is the index + 1 of the longest of prefixes that contains the address, or 0.
 func (t *Table) combineRuns(byASN map[uint32]uint32, prefixes []netip.Prefix, join func(asn, prefix uint32) uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
 	prefix4, prefix6 := longestMatchRuns(prefixes)
-	asn4, asn6 := runs4[uint32]{starts: []uint32{0}, values: []uint32{0}}, runs6[uint32]{starts: []uint128{{}}, values: []uint32{0}}
+	asn4 := runs4[uint32]{starts: []uint32{0}, values: []uint32{0}}
+	asn6 := runs6[uint32]{starts: []uint128{{}}, values: []uint32{0}}
 	if t.asns != nil && len(byASN) > 0 {
 		asn4, asn6 = t.asns.v4, t.asns.v6
 	}

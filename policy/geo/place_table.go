@@ -124,7 +124,8 @@ func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 	}
 
 	x := toUint128(a)
-	if class, bits = c.v6.lookup(x); class == ^uint16(0) {
+	class, bits = c.v6.lookup(x)
+	if class == ^uint16(0) {
 		x4, shift, _ := extractIPv4(x)
 		class, bits = c.v4.lookup(x4)
 		bits += shift

@@ -47,7 +47,8 @@ func (s *addrMap[V]) lookup(a netip.Addr) (v V, bits int) {
 	}
 
 	x := toUint128(a)
-	if v, bits = s.v6.lookup(x); v == ^V(0) {
+	v, bits = s.v6.lookup(x)
+	if v == ^V(0) {
 		x4, shift, _ := extractIPv4(x)
 		v, bits = s.v4.lookup(x4)
 		bits += shift

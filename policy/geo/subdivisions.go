@@ -46,7 +46,8 @@ func withoutKind(name string) string {
 // subdivisionCode returns the ISO 3166-2 code, without the country, for what a database calls a subdivision. Some
 // databases, such as DB-IP's, have only names. A name that is unknown or ambiguous is returned unchanged.
 func subdivisionCode(country, text string) string {
-	if text = strings.TrimPrefix(text, country+"-"); len(text) <= 3 && text == strings.ToUpper(text) {
+	text = strings.TrimPrefix(text, country+"-")
+	if len(text) <= 3 && text == strings.ToUpper(text) {
 		return text
 	}
 

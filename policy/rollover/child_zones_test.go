@@ -17,13 +17,15 @@ func TestAcceptedDSRecordsValidate(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			old, next := dnskey.DS(sim.zone.Name, sim.generated[0]), dnskey.DS(sim.zone.Name, sim.generated[2])
+			old := dnskey.DS(sim.zone.Name, sim.generated[0])
+			next := dnskey.DS(sim.zone.Name, sim.generated[2])
 			for ; StateOf(sim.signing) == Rolling; sim.tick() {
 				if err := CheckDS(sim.signing, Describe(sim.signing).DS); err != nil {
 					t.Fatalf("step %s: %v", Step(sim.signing), err)
 				}
 				for keys, set := range map[keySet][][]byte{0b001: {old}, 0b100: {next}, 0b101: {old, next}} {
-					if trial := *sim; CheckDS(sim.signing, set) == nil {
+					if CheckDS(sim.signing, set) == nil {
+						trial := *sim
 						trial.ds = cache[keySet]{keys: 0}
 						trial.validate()
 					}

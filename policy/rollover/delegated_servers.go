@@ -13,7 +13,9 @@ import (
 // mergeDelegation merges a fresh check of the delegated servers into the stored view. largestTTL is the zone's.
 func mergeDelegation(s *zonesign.Signing, fresh zonesign.DelegationView, largestTTL uint32, clock int64) zonesign.DelegationView {
 	old, view := s.Delegation, s.Delegation
-	view.Servers, view.Problem, view.TTL = slices.Clone(fresh.Servers), fresh.Problem, fresh.TTL
+	view.Servers = slices.Clone(fresh.Servers)
+	view.Problem = fresh.Problem
+	view.TTL = fresh.TTL
 	if fresh.Problem != "" {
 		view.TTL = max(view.TTL, old.TTL)
 	}

@@ -190,10 +190,14 @@ func TestFormerSignerKeepsItsDSForTheNSTTL(t *testing.T) {
 	if got := Describe(m.signing); len(got.DS) > 0 || got.Action != "" {
 		t.Fatalf("the parent is asked to drop the DS record: %+v", got)
 	}
-	if m.run(testNSTTL); len(m.parentDS) != 2 {
+
+	m.run(testNSTTL)
+	if len(m.parentDS) != 2 {
 		t.Fatalf("the parent has %d DS records within the NS TTL", len(m.parentDS))
 	}
-	if m.run(50); len(m.parentDS) != 1 || len(m.signing.Foreign) > 0 {
+
+	m.run(50)
+	if len(m.parentDS) != 1 || len(m.signing.Foreign) > 0 {
 		t.Fatalf("the other signer stays: %+v", m.signing)
 	}
 }
@@ -223,7 +227,8 @@ func TestHandOverWaitsForTheNSTTL(t *testing.T) {
 	m.expect(50, Secure, "")
 	m.mustSet(BeginUnsign(m.signing, true, m.now), nil)
 	m.nsTTL = 5
-	if m.run(testNSTTL + 5); CheckDelete(m.signing, m.now.Clock) == nil {
+	m.run(testNSTTL + 5)
+	if CheckDelete(m.signing, m.now.Clock) == nil {
 		t.Error("the zone can be deleted while resolvers hold its delegation")
 	}
 	m.run(10)

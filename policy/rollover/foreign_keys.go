@@ -151,14 +151,16 @@ func RemoveForeign(was *zonesign.Signing, records []zonesign.ForeignRecord, cach
 		found := isOwnKey(s, r)
 		for i, have := range s.Foreign {
 			if sameKey(s.Zone, r, have) {
-				if found = true; isKept(have) {
+				found = true
+				if isKept(have) {
 					s.Foreign[i].DropAt = now.Clock + withMargin(s, max(cached, ttlNanos(s.KeyTTL)))
 					markChanged(s, now)
 				}
 			}
 		}
 
-		if tag, _ := Identify(r); !found {
+		if !found {
+			tag, _ := Identify(r)
 			return nil, apierr.Errorf(apierr.NotFound, "zone %[1]s has no foreign key %[2]d (a key of another provider that signs the zone); see meridian zone key list %[1]s", s.Zone, tag)
 		}
 	}
@@ -184,7 +186,8 @@ func WithdrawnTags(was *zonesign.Signing, records []zonesign.ForeignRecord) (tag
 	}
 
 	for _, r := range s.Foreign {
-		if tag, _ := Identify(r); isRemoved(r) {
+		if isRemoved(r) {
+			tag, _ := Identify(r)
 			tags = append(tags, tag)
 		}
 	}

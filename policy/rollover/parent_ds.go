@@ -195,7 +195,8 @@ func cdsRecords(s *zonesign.Signing) (cds, cdnskey [][]byte) {
 		return nil, nil
 	}
 
-	if cds, cdnskey = wantedDS(s); len(cds) != len(cdnskey) {
+	cds, cdnskey = wantedDS(s)
+	if len(cds) != len(cdnskey) {
 		return cds, nil
 	}
 	return cds, cdnskey

@@ -80,7 +80,9 @@ func Repair(was *zonesign.Signing, keys []zonesign.Key, now LogPosition) (*zones
 	for _, k := range keys {
 		tags = append(tags, dnskey.Tag(k.DNSKEY))
 		if i := keyIndex(s.Keys, k.DNSKEY); i >= 0 {
-			s.Keys[i].ID, s.Keys[i].Sealed, found = k.ID, k.Sealed, true
+			s.Keys[i].ID = k.ID
+			s.Keys[i].Sealed = k.Sealed
+			found = true
 		}
 	}
 
@@ -95,7 +97,10 @@ func Repair(was *zonesign.Signing, keys []zonesign.Key, now LogPosition) (*zones
 // Configure applies a signing policy. A different algorithm or key scheme makes a rollover [Due].
 func Configure(was *zonesign.Signing, z *dnszone.Zone, p zonesign.Policy, now LogPosition) *zonesign.Signing {
 	s := clone(was)
-	s.Policy, s.Denial, s.Validity = p, cmp.Or(p.Denial, zonesign.DenialNSEC), cmp.Or(p.Validity, zonesign.DefaultValidity)
+	s.Policy = p
+	s.Denial = cmp.Or(p.Denial, zonesign.DenialNSEC)
+	s.Validity = cmp.Or(p.Validity, zonesign.DefaultValidity)
+
 	quarter := uint32(time.Duration(s.Validity) / 4 / time.Second)
 	s.KeyTTL = cmp.Or(uint32(p.KeyTTL), max(1, min(maxDefaultKeyTTL, z.SOA().TTL, quarter)))
 	if s.KeyTTL < was.KeyTTL {

@@ -50,7 +50,9 @@ func newSimulation(t *testing.T, seed uint64) *simulation {
 		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: LogPosition{1, 1}, zone: dnszone.New(dnszone.MustName("example.com")),
 		ds: cache[keySet]{}, signatures: cache[keySet]{}, keys: cache[keyAnswer]{},
 	}
-	sim.zoneTTL, sim.parents = sim.ttl(), [2]zonesign.ParentAnswer{{Server: "a", TTL: sim.ttl()}, {Server: "b", TTL: sim.ttl()}}
+
+	sim.zoneTTL = sim.ttl()
+	sim.parents = [2]zonesign.ParentAnswer{{Server: "a", TTL: sim.ttl()}, {Server: "b", TTL: sim.ttl()}}
 	sim.mustSet(nil, sim.zone.Set(sim.zone.Name, dnszone.RRset{Type: dnszone.TypeSOA, TTL: 5, Data: [][]byte{make([]byte, 22)}}))
 	return sim
 }
@@ -117,7 +119,8 @@ func (sim *simulation) answer(s *zonesign.Signing) {
 		})
 	}
 
-	published, signers := those(func(k zonesign.Key) bool { return k.Published }), those(func(k zonesign.Key) bool { return k.SignsKeys })
+	published := those(func(k zonesign.Key) bool { return k.Published })
+	signers := those(func(k zonesign.Key) bool { return k.SignsKeys })
 	sim.keys.add(keyAnswer{published, signers}, sim.now.Clock, s.KeyTTL)
 	sim.signatures.add(those(func(k zonesign.Key) bool { return k.SignsZone }), sim.now.Clock, sim.zoneTTL)
 }
@@ -219,7 +222,8 @@ func (sim *simulation) randomOperation() {
 func (sim *simulation) runUntil(states ...string) {
 	sim.Helper()
 	for i := 0; !slices.Contains(states, StateOf(sim.signing)); i++ {
-		if sim.tick(); i > 3000 {
+		sim.tick()
+		if i > 3000 {
 			sim.Fatalf("stuck in %+v", Describe(sim.signing))
 		}
 	}
@@ -231,7 +235,8 @@ func TestNoMixOfCachedAnswersIsBogus(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim := newSimulation(t, seed)
 			for range 600 {
-				if sim.tick(); sim.oneIn(8) {
+				sim.tick()
+				if sim.oneIn(8) {
 					sim.randomOperation()
 				}
 				if sim.signing != nil {

@@ -21,7 +21,9 @@ func NextKeys(s *zonesign.Signing, r Request) (KeySpec, error) {
 	target := cmp.Or(s.Policy.Keys, keyScheme(s))
 	o := KeySpec{Algorithm: cmp.Or(r.Algorithm, s.Policy.Algorithm, Algorithm(s)), Roles: rolesOf(target)}
 	if r.Emergency { // a pending change of policy can wait
-		r.Role, o.Algorithm, target = cmp.Or(r.Role, zonesign.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), keyScheme(s)
+		r.Role = cmp.Or(r.Role, zonesign.KeyKSK)
+		o.Algorithm = cmp.Or(r.Algorithm, Algorithm(s))
+		target = keyScheme(s)
 	}
 
 	newAlgorithm := !slices.Equal(algorithms(s.Keys), []zonesign.Algorithm{o.Algorithm})

@@ -36,7 +36,9 @@ type stepSpec struct {
 // steps defines each step of signing a zone and rolling its keys.
 var steps = map[zonesign.Step]stepSpec{
 	stepSign: {waitsForZoneTTL: true, description: "signatures", change: func(k *zonesign.Key) {
-		k.Published, k.SignsKeys, k.SignsZone = true, isAnchor(*k), k.Role != zonesign.KeyKSK
+		k.Published = true
+		k.SignsKeys = isAnchor(*k)
+		k.SignsZone = k.Role != zonesign.KeyKSK
 	}},
 	stepShare: {waitsForZoneTTL: true, description: "Meridian's keys"},
 	stepPublish: {description: "the new keys", change: func(k *zonesign.Key) {
@@ -119,7 +121,8 @@ func Advance(was *zonesign.Signing, f Findings, lingering int64, now LogPosition
 	}
 
 	if Propagating(s) && s.Changed == f.Changed {
-		if s.Wait.Behind = f.Behind; f.Served {
+		s.Wait.Behind = f.Behind
+		if f.Served {
 			s.KeysLinger, s.FormerKeyTTL = KeysExpire(s, now.Clock), 0
 			s.Wait.Until = now.Clock + cacheTime(s, f.LargestTTL, lingering, now.Clock)
 		}

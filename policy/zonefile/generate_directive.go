@@ -65,7 +65,8 @@ func (p *parser) generateOne(name token, templates []template, i int64) *diagnos
 	}
 
 	tally := p.limits.Tally
-	if tally.text += int64(size); tally.text > p.limits.Bytes {
+	tally.text += int64(size)
+	if tally.text > p.limits.Bytes {
 		p.stop, tally.full = true, true
 		return name.errorf("$GENERATE makes more text than the limit of %d bytes", p.limits.Bytes)
 	}
@@ -248,7 +249,8 @@ func nibbles(v int64, width int, verb byte) string {
 	for {
 		b = append(b, digits[v&15])
 		v >>= 4
-		if width--; width > 0 || v != 0 {
+		width--
+		if width > 0 || v != 0 {
 			b = append(b, '.')
 			width--
 		}

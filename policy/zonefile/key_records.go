@@ -36,7 +36,8 @@ func NormalizeKeys(text string) string {
 // KeyRecords parses a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them. DS records become
 // CDS records, and signatures are skipped.
 func KeyRecords(zone dnszone.Name, text string) (list []zonesign.ForeignRecord, _ error) {
-	if text = string(textfile.Normalize([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
+	text = string(textfile.Normalize([]byte(text)))
+	if !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}
 

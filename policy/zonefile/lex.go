@@ -108,7 +108,8 @@ func (l *lexer) unclosed() *diagnostic {
 func (l *lexer) readLine() (string, *diagnostic) {
 	raw, err := l.r.ReadSlice('\n')
 	l.line++
-	if l.bytesLeft -= int64(len(raw)); l.bytesLeft < 0 {
+	l.bytesLeft -= int64(len(raw))
+	if l.bytesLeft < 0 {
 		return "", diagnosticAt(l.line, 0, "the file is larger than the limit of %d bytes; raise the limit or split the zone", l.maxBytes)
 	}
 
@@ -194,7 +195,8 @@ func (l *lexer) tokenize(tokens []token, text string) ([]token, *diagnostic) {
 
 			t.glued, t.line = glued, l.line
 			tokens = append(tokens, t)
-			if l.entryText += len(t.text) + 1; l.entryText > maxEntry {
+			l.entryText += len(t.text) + 1
+			if l.entryText > maxEntry {
 				l.ended = true
 				return tokens, t.errorf("the record has more than %d bytes of text; no RDATA needs that", maxEntry)
 			}
@@ -218,7 +220,8 @@ func scanToken(text string, at int) (token, int, *diagnostic) {
 	for ; i < len(text); i++ {
 		c := text[i]
 		if c == '\\' {
-			if i++; i == len(text) {
+			i++
+			if i == len(text) {
 				return t, 0, diagnosticAt(0, i, "a backslash ends the line; write \\\\ for a backslash itself")
 			}
 			continue

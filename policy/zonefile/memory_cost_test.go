@@ -32,7 +32,8 @@ func TestEmptyNonTerminalsAreCharged(t *testing.T) {
 	parse := func(owner string) error {
 		left := int64(500_000)
 		_, _, err := Parse(strings.NewReader(tallyZone+"$GENERATE 1-100 "+owner+" 60 A 192.0.2.$\n"), "", "f", Limits{Tally: &Tally{Charge: func(n int64) error {
-			if left -= n; left < 0 {
+			left -= n
+			if left < 0 {
 				return errors.New("no memory")
 			}
 			return nil

@@ -30,7 +30,10 @@ func parseSeconds(text string) (uint32, error) {
 			if !ok || !digits {
 				return 0, fmt.Errorf("%q is not a number of seconds; write 3600 or 1h30m", shorten(text))
 			}
-			sum, n, digits = sum+n*unit, 0, false
+
+			sum += n * unit
+			n = 0
+			digits = false
 		}
 
 		if sum > math.MaxUint32 || n > math.MaxUint32 {

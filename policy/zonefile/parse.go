@@ -221,7 +221,8 @@ func (p *parser) record(owner dnszone.Name, tokens []token) *diagnostic {
 	}
 
 	tally := p.limits.Tally
-	if tally.records++; tally.records > p.limits.Records {
+	tally.records++
+	if tally.records > p.limits.Records {
 		p.stop, tally.full = true, true
 		return diagnosticAt(tokens[0].line, 0, "the file has more than the limit of %d records; raise the limit or split the zone", p.limits.Records)
 	}

@@ -166,7 +166,8 @@ func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *
 		}
 
 		if i+1 < len(tokens) && tokens[i+1].glued {
-			if i++; !valued || value != "" || !tokens[i].quoted {
+			i++
+			if !valued || value != "" || !tokens[i].quoted {
 				return nil, nil, t.errorf("bad parameter %s: key=value or key=\"value\" is needed", shorten(t.text))
 			}
 			value = tokens[i].text

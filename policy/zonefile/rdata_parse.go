@@ -28,7 +28,8 @@ func ParseRData(typ uint16, text string, origin dnszone.Name) ([]byte, error) {
 	}
 
 	if f == nil {
-		if e, f = l.next(); len(e.tokens) > 0 {
+		e, f = l.next()
+		if len(e.tokens) > 0 {
 			f = e.tokens[0].errorf("expected the data of only one record")
 		}
 	}

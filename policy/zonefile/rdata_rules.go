@@ -91,7 +91,8 @@ func checkSubstitution(text string) error {
 		case text[i] == text[0]:
 			parts, start = append(parts, text[start:i]), i+1
 		case text[i] == '\\' && i+1 < len(text):
-			if i++; len(parts) == 1 && text[i] == '0' {
+			i++
+			if len(parts) == 1 && text[i] == '0' {
 				return errors.New("the regexp's replacement has \\0, which is not a valid back-reference; groups count from \\1")
 			} else if len(parts) == 1 && isDigit(text[i]) {
 				highest = max(highest, int(text[i]-'0'))
@@ -147,7 +148,9 @@ func countGroups(pattern string) (groups int, ok bool) {
 		case token[0] == '\\' && isDigit(token[1]) && int(token[1]-'0') > groups:
 			return 0, false
 		}
-		last, repeatable = token, !repeats && token != "(" && token != "|" && token != "^" && token != "$"
+
+		last = token
+		repeatable = !repeats && token != "(" && token != "|" && token != "^" && token != "$"
 	}
 
 	return groups, depth == 0 && last != "|"

@@ -50,7 +50,9 @@ func TestContentRulesAgreeWithBIND(t *testing.T) {
 		if err != nil { // stored records must stay readable
 			t.Fatalf("%s: %v", record, err)
 		}
-		zone, records = zone+fmt.Sprintf("a %s \\# %d %x\n", name, len(data), data), append(records, record)
+
+		zone = zone + fmt.Sprintf("a %s \\# %d %x\n", name, len(data), data)
+		records = append(records, record)
 	}
 
 	program, err := exec.LookPath("named-checkzone")

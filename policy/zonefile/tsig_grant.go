@@ -44,7 +44,8 @@ func ParseGrant(text string) (g tsigkey.Grant, err error) {
 // parseGrantName parses the first field of a grant, which selects the names.
 func parseGrantName(text string) (g tsigkey.Grant, err error) {
 	match, name, explicit := strings.Cut(text, ":")
-	if g.Match = tsigkey.GrantMatch(match); !explicit {
+	g.Match = tsigkey.GrantMatch(match)
+	if !explicit {
 		g.Match, name = tsigkey.GrantName, text
 	}
 	if g.Match != tsigkey.GrantName && g.Match != tsigkey.GrantSubtree && g.Match != tsigkey.GrantACME {
@@ -55,7 +56,8 @@ func parseGrantName(text string) (g tsigkey.Grant, err error) {
 	}
 
 	// Check the name as FormatGrants writes it, which drops escapes and the final dot.
-	if name = g.Name.String(); name == "*" && (explicit || strings.HasSuffix(text, ".")) {
+	name = g.Name.String()
+	if name == "*" && (explicit || strings.HasSuffix(text, ".")) {
 		name = "*."
 	}
 	if strings.Contains(name, ",") {

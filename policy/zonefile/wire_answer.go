@@ -46,7 +46,8 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 		}
 
 		data := messageReader{msg: msg[:end], at: r.at}
-		if rr.Data = data.rdata(rr.Type); data.broken || !wellFormed(rr.Type, rr.Data) {
+		rr.Data = data.rdata(rr.Type)
+		if data.broken || !wellFormed(rr.Type, rr.Data) {
 			return nil, fmt.Errorf("the %s record of %s is malformed", TypeString(rr.Type), rr.Name)
 		}
 		records, r.at = append(records, rr), end
@@ -88,7 +89,10 @@ func (r *messageReader) take(n int) []byte {
 
 // name appends the next name. Each pointer must lead further back, so there can be no loop.
 func (r *messageReader) name(out []byte) []byte {
-	start, earliest, resume := len(out), r.at, 0
+	start := len(out)
+	earliest := r.at
+	resume := 0
+
 	for !r.broken {
 		n := int(r.take(1)[0])
 		if n >= 0xc0 {
@@ -103,7 +107,8 @@ func (r *messageReader) name(out []byte) []byte {
 		}
 
 		out = append(append(out, byte(n)), r.take(n)...)
-		if r.broken = r.broken || n > 63 || len(out)-start > dnszone.MaxNameLength; n == 0 {
+		r.broken = r.broken || n > 63 || len(out)-start > dnszone.MaxNameLength
+		if n == 0 {
 			break
 		}
 	}

@@ -48,7 +48,8 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 			}
 
 			f := s.ActiveControls("").EffectOn(&o.Spec, e)
-			switch h.Controls = f.IDs(); {
+			h.Controls = f.IDs()
+			switch {
 			case f.Drained != "":
 				h.Effective = "drained"
 			case f.Up != "":
@@ -57,7 +58,8 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 				h.Effective = policy.Down.String()
 			}
 
-			if h.SetState(); take(&h) {
+			h.SetState()
+			if take(&h) {
 				list = append(list, h)
 			}
 		}

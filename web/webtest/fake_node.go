@@ -269,7 +269,8 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
 	for id, m := range n.State().Members.All {
 		if m.Node == label {
-			if n.mu.Lock(); !n.unreachable[label] {
+			n.mu.Lock()
+			if !n.unreachable[label] {
 				n.mu.Unlock()
 				return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is alive: stop it first", label)
 			}
@@ -289,16 +290,21 @@ func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 
 	s := n.state
 	c := policy.ClusterStatus{Node: "ns1", ID: "id-1", Role: "leader", Leader: "ns1", Term: 2, Commit: s.Index, Applied: s.Index, Feature: &policy.FeatureStatus{Level: s.Feature}}
-	if c.Feature.Able, c.Feature.Behind = s.SupportedFeatureLevel(); c.Feature.Able > s.Feature {
+	c.Feature.Able, c.Feature.Behind = s.SupportedFeatureLevel()
+	if c.Feature.Able > s.Feature {
 		c.Feature.RaisedIn = new(units.Duration(24 * time.Hour))
 	}
 
 	for _, m := range s.Members.All {
 		st := policy.MemberStatus{Member: m, LastHeard: units.Duration(9 * time.Second)}
 		if !n.unreachable[m.Node] {
-			st.Reachable, st.Applied, st.LastHeard = true, s.Index, units.Duration(40*time.Millisecond)
-			st.Published, st.Hash = policy.Position{Epoch: s.Epoch, Index: s.Index}, fmt.Sprintf("%016x", s.Hash())
-			st.Version, st.Certificate = "v0.7.0", &policy.NodeCertificate{Expires: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)}
+			st.Reachable = true
+			st.Applied = s.Index
+			st.LastHeard = units.Duration(40 * time.Millisecond)
+			st.Published = policy.Position{Epoch: s.Epoch, Index: s.Index}
+			st.Hash = fmt.Sprintf("%016x", s.Hash())
+			st.Version = "v0.7.0"
+			st.Certificate = &policy.NodeCertificate{Expires: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)}
 			if m.Node != "ns1" {
 				st.Clock = &policy.ClockDifference{Difference: units.Duration(-1200 * time.Microsecond), Uncertainty: units.Duration(400 * time.Microsecond)}
 			}

@@ -46,7 +46,9 @@ func (n *Node) memberWindow(q policy.WindowQuery, p policy.Publication) policy.N
 	w := policy.NodeWindow{Publication: p}
 	if !p.Done() {
 		if old, ok := n.lastWindows[key]; ok {
-			w, w.Reachable, w.Error = old, false, p.Error
+			w = old
+			w.Reachable = false
+			w.Error = p.Error
 		}
 		return w
 	}
@@ -84,7 +86,10 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 					}
 					continue
 				}
-				d.PublishedAt, d.ClosesAt, d.LastAnswer = p.PublishedAt, p.PublishedAt.Add(31*time.Second), p.PublishedAt.Add(-time.Millisecond)
+
+				d.PublishedAt = p.PublishedAt
+				d.ClosesAt = p.PublishedAt.Add(31 * time.Second)
+				d.LastAnswer = p.PublishedAt.Add(-time.Millisecond)
 				d.CommittedAt = p.PublishedAt.Add(-5 * time.Millisecond)
 				d.Nodes = append(d.Nodes, policy.NodeDeparture{Node: p.Node, Index: index, PublishedAt: p.PublishedAt, MaxTTL: 30, ClosesAt: d.ClosesAt, LastAnswer: d.LastAnswer})
 			}
