@@ -128,7 +128,9 @@ func cqlCall(conn net.Conn, opcode byte, body []byte) (replyOpcode byte, reply [
 	if head[1]&cqlHasWarnings != 0 {
 		reply = skipCQLWarnings(reply)
 	}
-	if replyOpcode = head[4]; replyOpcode == cqlError {
+
+	replyOpcode = head[4]
+	if replyOpcode == cqlError {
 		return replyOpcode, nil, cassandraError(reply)
 	}
 

@@ -78,10 +78,14 @@ func TestCassandraMock(t *testing.T) {
 		to := newTarget(t, serveTCP(t, cassandraMock(c.password, c.code, asked)), monitor.Monitor{Cassandra: &c.check})
 		to.Secret = func(string) (string, error) { return peertest.Password, nil }
 
-		if s := probeOnce(t, to); c.want != "" {
+		s := probeOnce(t, to)
+		if c.want != "" {
 			wantError(t, s, c.want)
 			continue
-		} else if wantOK(t, s); !s.OK {
+		}
+
+		wantOK(t, s)
+		if !s.OK {
 			continue
 		}
 

@@ -60,7 +60,9 @@ func newSimulation(t *testing.T, regions, perRegion int, confirm time.Duration) 
 	for i := range s.checks {
 		c := &s.checks[i]
 		c.Region = fmt.Sprint("r", i/perRegion)
-		c.Monitor.Interval, c.Monitor.Timeout, c.Monitor.Confirm = units.Duration(10*time.Second), units.Duration(time.Second), units.Duration(confirm)
+		c.Monitor.Interval = units.Duration(10 * time.Second)
+		c.Monitor.Timeout = units.Duration(time.Second)
+		c.Monitor.Confirm = units.Duration(confirm)
 	}
 
 	s.rule = health.Rule{Assigned: []health.Vantage{{ID: "0"}, {ID: "1"}, {ID: "2"}}, Of: make([][]int32, len(s.checks)), Reachable: true}
@@ -178,7 +180,8 @@ func (s *simulation) runUntil(t *testing.T, n int, status policy.Status) time.Du
 	t.Helper()
 	began := s.now
 	for s.count(status) != n {
-		if s.run(10 * time.Millisecond); s.now.Sub(began) > time.Minute {
+		s.run(10 * time.Millisecond)
+		if s.now.Sub(began) > time.Minute {
 			t.Fatalf("%d endpoints are %v after a minute, want %d", s.count(status), status, n)
 		}
 	}
@@ -225,7 +228,8 @@ func TestConfirmSendsNoExtraProbesWhenHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, confirm := range []time.Duration{0, 250 * time.Millisecond} {
 			s := newSimulation(t, 2, 10, confirm)
-			if s.run(10 * time.Minute); s.probes != 3*20*60 {
+			s.run(10 * time.Minute)
+			if s.probes != 3*20*60 {
 				t.Errorf("confirm %v: %d probes in ten minutes, want %d", confirm, s.probes, 3*20*60)
 			}
 		}
@@ -261,7 +265,8 @@ func TestConfirmIgnoresOneBadVantage(t *testing.T) {
 			return simPass
 		}
 
-		if s.run(5 * time.Minute); s.downs > 0 {
+		s.run(5 * time.Minute)
+		if s.downs > 0 {
 			t.Errorf("%d false failovers", s.downs)
 		}
 	})
@@ -315,7 +320,9 @@ func TestConfirmBoundsProbesPerEndpoint(t *testing.T) {
 			if c.Key != 1 {
 				return simPass
 			}
-			if n[v]++; n[v]%3 != 0 {
+
+			n[v]++
+			if n[v]%3 != 0 {
 				return simRefuse
 			}
 			return simPass

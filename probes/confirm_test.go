@@ -20,7 +20,9 @@ import (
 func confirmingChecks() []policy.Check {
 	c := makeChecks(1)
 	m := &c[0].Monitor
-	m.Interval, m.Timeout, m.Confirm = units.Duration(10*time.Second), units.Duration(time.Second), units.Duration(250*time.Millisecond)
+	m.Interval = units.Duration(10 * time.Second)
+	m.Timeout = units.Duration(time.Second)
+	m.Confirm = units.Duration(250 * time.Millisecond)
 	return c
 }
 

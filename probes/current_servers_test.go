@@ -92,7 +92,9 @@ func TestCurrentMySQLLogin(t *testing.T) {
 		} {
 			m.sql(t, "FLUSH PRIVILEGES") // as after a restart, the server wants the password itself
 			mon := mysqlMonitor(monitor.RolePrimary, 0)
-			if mon.MySQL.User, mon.MySQL.TLS = user, c.tls; c.pin != "" {
+			mon.MySQL.User = user
+			mon.MySQL.TLS = c.tls
+			if c.pin != "" {
 				mon.MySQL.Pin = &secrets.Ref{Secret: "pin"}
 			}
 
@@ -164,7 +166,8 @@ func TestCurrentGroupReplication(t *testing.T) {
 	peertest.Start(t, lock, syscall.SIGKILL)
 	var sleeper string
 	peertest.Await(t, "waiting for the lock", func() error {
-		if sleeper = group[1].sql(t, "SELECT id FROM performance_schema.processlist WHERE state = 'User sleep'"); sleeper == "" {
+		sleeper = group[1].sql(t, "SELECT id FROM performance_schema.processlist WHERE state = 'User sleep'")
+		if sleeper == "" {
 			return io.EOF
 		}
 		return nil
@@ -286,7 +289,9 @@ func TestCurrentObjectStore(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if resp.Body.Close(); resp.StatusCode != http.StatusCreated {
+
+			resp.Body.Close()
+			if resp.StatusCode != http.StatusCreated {
 				return fmt.Errorf("status %d", resp.StatusCode)
 			}
 			return nil

@@ -66,7 +66,8 @@ func (p *dbPool) await(t *testing.T, want ...string) {
 			got, errs = append(got, role), append(errs, s.Error)
 		}
 
-		if rounds++; !slices.Equal(got, want) {
+		rounds++
+		if !slices.Equal(got, want) {
 			rounds = 0
 		}
 		if rounds < 2 {
@@ -109,7 +110,9 @@ func TestPostgresPrimaryAcceptsWrites(t *testing.T) {
 // TestMariaDBPair has a and b replicate from each other, and c from a. Like any stock replica, c is writable.
 func TestMariaDBPair(t *testing.T) {
 	group := peertest.StartMariaDB(t)
-	a, b, c := group[0], group[1], group[2]
+	a := group[0]
+	b := group[1]
+	c := group[2]
 	a.Query(t, fmt.Sprintf("CREATE USER app@'%%' IDENTIFIED BY '%s'; GRANT ALL ON shop.* TO app@'%%'; SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos", peertest.Password))
 	var members []dbMember
 	for _, m := range group {
@@ -146,7 +149,11 @@ func TestMariaDBPair(t *testing.T) {
 // mysqlExec runs a statement over TCP, as user.
 func mysqlExec(t *testing.T, host string, port int, user, statement string) error {
 	cfg := mysql.NewConfig()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.ReadTimeout = user, peertest.Password, "tcp", net.JoinHostPort(host, strconv.Itoa(port)), 30*time.Second
+	cfg.User = user
+	cfg.Passwd = peertest.Password
+	cfg.Net = "tcp"
+	cfg.Addr = net.JoinHostPort(host, strconv.Itoa(port))
+	cfg.ReadTimeout = 30 * time.Second
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return err

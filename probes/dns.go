@@ -111,7 +111,8 @@ func unpackResponse(raw []byte, qtype uint16) (*dns.Msg, error) {
 			m.Answer = append(m.Answer, rr)
 		}
 
-		if off = fixed + 10 + int(binary.BigEndian.Uint16(raw[fixed+8:])); off > len(raw) {
+		off = fixed + 10 + int(binary.BigEndian.Uint16(raw[fixed+8:]))
+		if off > len(raw) {
 			return nil, dns.ErrBuf
 		}
 	}

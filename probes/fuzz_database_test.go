@@ -28,7 +28,9 @@ const replayName = "www.example.com"
 func databaseCheck(secure bool) *monitor.DatabaseCheck {
 	c := &monitor.DatabaseCheck{User: "u", Password: replayPassword, TLS: monitor.TLSDisable, Role: monitor.RoleObserve, MaxLag: units.Duration(time.Second)}
 	if secure {
-		c.TLS, c.SNI, c.TLSTrust = monitor.TLSVerify, replayName, replayTrust
+		c.TLS = monitor.TLSVerify
+		c.SNI = replayName
+		c.TLSTrust = replayTrust
 	}
 	return c
 }

@@ -181,7 +181,8 @@ func FuzzTLS(f *testing.F) {
 		r := &writeRecorder{Conn: server}
 
 		err := tls.Server(r, &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: version, MaxVersion: version, ClientAuth: tls.RequestClientCert}).Handshake()
-		if server.Close(); <-done != nil || err != nil {
+		server.Close()
+		if <-done != nil || err != nil {
 			f.Fatalf("recording a handshake: %v", err)
 		}
 
@@ -213,12 +214,18 @@ func FuzzDNS(f *testing.F) {
 		}
 
 		m := new(dns.Msg).SetQuestion(replayName+".", dns.StringToType[rrtype]).SetEdns0(1232, false)
-		m.Id, m.Response, m.Compress, m.Answer, m.Ns = 0, true, true, []dns.RR{rr}, []dns.RR{rr}
+		m.Id = 0
+		m.Response = true
+		m.Compress = true
+		m.Answer = []dns.RR{rr}
+		m.Ns = []dns.RR{rr}
 		raw, err := m.Pack()
 		if err != nil {
 			f.Fatal(err)
 		}
-		replayers, seeds = append(replayers, dnsReplayer(rrtype, data)), append(seeds, replaySeed{uint8(i), string(raw), true})
+
+		replayers = append(replayers, dnsReplayer(rrtype, data))
+		seeds = append(seeds, replaySeed{uint8(i), string(raw), true})
 	}
 	fuzzReplayers(f, replayers, seeds...)
 }

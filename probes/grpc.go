@@ -33,7 +33,8 @@ func probeGRPC(ctx context.Context, t *Target) error {
 
 	u := &url.URL{Scheme: "http", Host: net.JoinHostPort(t.Check.Host, strconv.Itoa(t.port(c.Port))), Path: grpcHealthPath}
 	if authority := t.expandService(cmp.Or(c.Host, c.SNI)); authority != "" { // an ingress routes by it
-		if u.Host = authority; net.ParseIP(authority) != nil && strings.Contains(authority, ":") {
+		u.Host = authority
+		if net.ParseIP(authority) != nil && strings.Contains(authority, ":") {
 			u.Host = "[" + authority + "]"
 		}
 	}
@@ -121,7 +122,9 @@ func (t *Target) checkGRPCServing(body []byte) error {
 		if field == 1 && typ == protowire.VarintType {
 			status, _ = protowire.ConsumeVarint(m)
 		}
-		if n = protowire.ConsumeFieldValue(field, typ, m); n < 0 {
+
+		n = protowire.ConsumeFieldValue(field, typ, m)
+		if n < 0 {
 			return malformed
 		}
 		m = m[n:]

@@ -57,7 +57,8 @@ func TestGRPC(t *testing.T) {
 	} {
 		to := newTarget(t, c.at, monitor.Monitor{GRPC: &c.check})
 		to.Roots = roots
-		if s := probeOnce(t, to); c.want == "" {
+		s := probeOnce(t, to)
+		if c.want == "" {
 			wantOK(t, s)
 		} else {
 			wantError(t, s, c.want)
@@ -81,7 +82,8 @@ func TestGRPCBehindIngress(t *testing.T) {
 		return l.Addr()
 	}
 
-	up, down := backend(grpc_health_v1.HealthCheckResponse_SERVING), backend(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
+	up := backend(grpc_health_v1.HealthCheckResponse_SERVING)
+	down := backend(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 	_, pem := newIdentity(t)
 	s := newWebSite(t, pem)
 	listen := eachAddress("listen %v http2;", s.plain) + eachAddress("listen %v ssl http2;", s.secure)

@@ -23,7 +23,8 @@ import (
 func TestHostileResponses(t *testing.T) {
 	const ok = "HTTP/1.1 200 OK\r\n"
 	hello := mysqlHello("mysql_native_password")
-	login, columns := hello+mysqlPackets(2, mysqlOKBody), "\xfe\x00\x00\x00\x00\x10\x00\x00\x00"
+	login := hello + mysqlPackets(2, mysqlOKBody)
+	columns := "\xfe\x00\x00\x00\x00\x10\x00\x00\x00"
 	question := "id\x80\x00\x00\x01\x00\x01\x00\x00\x00\x00\x03www\x07example\x03com\x00\x00\x01\x00\x01"
 	longName := strings.Repeat("\x3f"+strings.Repeat("\x01", 63), 3) + "\x00"
 	cert, _ := newIdentity(t)

@@ -73,7 +73,8 @@ func (t *Target) followRedirects(ctx context.Context, scheme string, c *monitor.
 			return err
 		}
 
-		if h = *next; h.host != t.Check.Host {
+		h = *next
+		if h.host != t.Check.Host {
 			switch name, serves := t.findSteeredName(ctx, h.host); {
 			case serves:
 				h.host = t.Check.Host

@@ -106,7 +106,10 @@ func webCases(s webSite, full bool) (cases []webCase) {
 				for _, names := range [][2]string{{www, ""}, {"", ""}, {"", www}, {"other.test", www}} {
 					for i, at := range s.plain {
 						c := webCase{r, mode != "off", at}
-						if c.Host, c.SNI, c.Insecure = names[0], names[1], mode == "insecure"; c.secure {
+						c.Host = names[0]
+						c.SNI = names[1]
+						c.Insecure = mode == "insecure"
+						if c.secure {
 							c.at = s.secure[i]
 						}
 

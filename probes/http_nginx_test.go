@@ -25,7 +25,10 @@ func TestNginx(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	one, clear2, secure := peertest.Port(t), peertest.Port(t), peertest.Port(t)
+
+	one := peertest.Port(t)
+	clear2 := peertest.Port(t)
+	secure := peertest.Port(t)
 	conf := fmt.Sprintf(`daemon off; master_process off; pid %[1]s/pid; error_log stderr;
 events {}
 http {

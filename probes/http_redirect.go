@@ -87,11 +87,16 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	switch {
 	// A server may add the port that the monitor connects to, though the Host header has none.
 	case sameOrigin(to, first.url), to.Scheme == first.url.Scheme && sameHost(to, first.url) && urlPort(to) == first.port:
-		n.host, n.port, n.serverName, n.origin = first.host, first.port, first.serverName, true
+		n.host = first.host
+		n.port = first.port
+		n.serverName = first.serverName
+		n.origin = true
 	case sameOrigin(to, h.url):
 		n.host, n.port = h.host, h.port
 	default:
-		if n.host, n.port = to.Hostname(), urlPort(to); n.port == 0 {
+		n.host = to.Hostname()
+		n.port = urlPort(to)
+		if n.port == 0 {
 			return nil, fail(monitor.CauseContent, 0, "redirected to a URL that is not http or https")
 		}
 		if sameHost(to, first.url) {

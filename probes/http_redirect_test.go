@@ -28,7 +28,8 @@ func aliasResolver(t *testing.T) *net.Resolver {
 	started := make(chan struct{})
 	server := &dns.Server{PacketConn: conn, NotifyStartedFunc: func() { close(started) }, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
 		m, name := new(dns.Msg).SetReply(q), q.Question[0].Name
-		if m.RecursionAvailable = true; name == "alias.example.net." {
+		m.RecursionAvailable = true
+		if name == "alias.example.net." {
 			m.Answer = append(m.Answer, &dns.CNAME{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeCNAME, Class: dns.ClassINET}, Target: "www.example.com."})
 			name = "www.example.com."
 		}

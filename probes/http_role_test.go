@@ -66,7 +66,8 @@ func TestHTTPRolesLag(t *testing.T) {
 			fmt.Fprintf(w, `{"state": "running", "role": "replica", "replication_state": %q, "xlog": {"received_location": 5, "replayed_location": 5}}`, state)
 		})
 		s := probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}))
-		if wantReplication(t, s, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}); s.Lag != want {
+		wantReplication(t, s, policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true})
+		if s.Lag != want {
 			t.Errorf("%s: lag %v, want %v", state, s.Lag, want)
 		}
 	}

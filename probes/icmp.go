@@ -86,9 +86,14 @@ func isEchoReply(packet []byte, v6 bool, token []byte) bool {
 
 // listenICMP opens a ping socket, or a raw one where only that is allowed.
 func listenICMP(to netip.Addr) (conn *icmp.PacketConn, raw bool, err error) {
-	ping, packets, unspecified := "udp4", "ip4:icmp", "0.0.0.0"
+	ping := "udp4"
+	packets := "ip4:icmp"
+	unspecified := "0.0.0.0"
+
 	if to.Is6() {
-		ping, packets, unspecified = "udp6", "ip6:ipv6-icmp", "::"
+		ping = "udp6"
+		packets = "ip6:ipv6-icmp"
+		unspecified = "::"
 	}
 	if conn, err = icmp.ListenPacket(ping, unspecified); err == nil {
 		return conn, false, nil

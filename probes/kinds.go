@@ -59,7 +59,9 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 				err = ctx.Err() // report the timeout, not the closed connection
 			}
 			f := t.explainAndCount(kindOf(t.Check.Monitor), err)
-			s.Cause, s.Detail, s.Error = f.cause, f.detail, f.text
+			s.Cause = f.cause
+			s.Detail = f.detail
+			s.Error = f.text
 		}
 
 		return s

@@ -48,7 +48,9 @@ func TestMongoDBMock(t *testing.T) {
 		return bson.E{Key: "lastWrite", Value: bson.D{
 			{Key: "opTime", Value: bson.D{{Key: "ts", Value: bson.Timestamp{T: 1777636800, I: 1}}, {Key: "t", Value: int64(7)}}}, {Key: "lastWriteDate", Value: now.Add(-ago)}}}
 	}
-	set, clock := bson.E{Key: "setName", Value: "orders"}, bson.E{Key: "localTime", Value: now}
+
+	set := bson.E{Key: "setName", Value: "orders"}
+	clock := bson.E{Key: "localTime", Value: now}
 	cluster := clusterID("mongodb orders")
 	replica := func(ago time.Duration) bson.D {
 		return bson.D{set, {Key: "isWritablePrimary", Value: false}, {Key: "secondary", Value: true}, wrote(ago), clock}
@@ -84,7 +86,9 @@ func TestMongoDBMock(t *testing.T) {
 				wantError(t, s, c.fails)
 				return
 			}
-			if wantReplication(t, s, c.want); s.Lag != units.Duration(c.lag) {
+
+			wantReplication(t, s, c.want)
+			if s.Lag != units.Duration(c.lag) {
 				t.Errorf("lag %v, want %v", s.Lag, c.lag)
 			}
 		})

@@ -26,7 +26,9 @@ func probeMySQL(ctx context.Context, t *Target) error {
 
 	s := &dbSession{t: t, port: c.Port}
 	cfg := mysql.NewConfig()
-	cfg.User, cfg.Passwd, cfg.DBName = c.User, password, c.Database
+	cfg.User = c.User
+	cfg.Passwd = password
+	cfg.DBName = c.Database
 	filter := &mysqlFilter{t: t, password: password}
 	if c.TLS != monitor.TLSDisable {
 		filter.startTLS = func(conn net.Conn) (net.Conn, error) {

@@ -163,7 +163,8 @@ func (c *mysqlFilter) filterLogin(body []byte, seq byte) ([]byte, error) {
 				return nil, errNotMySQL
 			}
 		case "sha256_password":
-			if c.substitutePassword = c.verified; c.encrypted && !c.verified && c.password != "" {
+			c.substitutePassword = c.verified
+			if c.encrypted && !c.verified && c.password != "" {
 				return nil, errUnverifiedPasswordRequest
 			}
 		}
@@ -214,7 +215,9 @@ func (c *mysqlFilter) Write(b []byte) (int, error) {
 			return 0, err
 		}
 
-		c.Conn, c.startTLS, c.seqOffset = conn, nil, 1
+		c.Conn = conn
+		c.startTLS = nil
+		c.seqOffset = 1
 		c.encrypted, c.verified = true, c.t.verifyPeer() == nil
 	case c.substitutePassword:
 		c.substitutePassword, body = false, []byte(c.password+"\x00")

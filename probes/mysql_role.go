@@ -37,7 +37,8 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 
 	writable := !mysqlOn(vars["read_only"]) && !mysqlOn(vars["innodb_read_only"]) // super_read_only sets the first; Aurora's readers set only the second
 	sources, err := mysqlSources(ctx, conn, strings.Contains(vars["version"], "MariaDB"))
-	denied, rds := hasMySQLErrorNumber(err, mysqlAccessDenied), strings.HasPrefix(vars["datadir"], "/rdsdbdata/")
+	denied := hasMySQLErrorNumber(err, mysqlAccessDenied)
+	rds := strings.HasPrefix(vars["datadir"], "/rdsdbdata/")
 	switch {
 	case !writable && (vars["aurora_version"] != "" || (denied && rds)): // Aurora's readers share storage; RDS for MariaDB denies the query
 		s.Role, s.reason = monitor.RoleReplica, "the service does not report it"
@@ -208,7 +209,9 @@ func mysqlSecondaryState(ctx context.Context, conn driver.Conn) (replicationStat
 		return s, unlessServerError(err)
 	}
 	if micros, err := strconv.ParseInt(rows[0]["micros"], 10, 54); err == nil {
-		s.reason, s.lagKnown, s.lag = "", true, max(0, time.Duration(micros)*time.Microsecond)
+		s.reason = ""
+		s.lagKnown = true
+		s.lag = max(0, time.Duration(micros)*time.Microsecond)
 	}
 	return s, nil
 }

@@ -68,7 +68,9 @@ func TestMariaDBWithTLS(t *testing.T) {
 	}
 
 	// With the server's CA and a client certificate, both modes succeed.
-	m.MySQL.SNI, m.MySQL.CA, m.MySQL.ClientCertificate = "www.example.com", &secrets.Ref{Secret: "pem"}, &secrets.Ref{Secret: "pem"}
+	m.MySQL.SNI = "www.example.com"
+	m.MySQL.CA = &secrets.Ref{Secret: "pem"}
+	m.MySQL.ClientCertificate = &secrets.Ref{Secret: "pem"}
 	sql("ALTER USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE X509")
 	for _, mode := range []string{monitor.TLSVerify, monitor.TLSRequire} {
 		m.MySQL.TLS = mode

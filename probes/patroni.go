@@ -180,7 +180,11 @@ func (t *Target) callPatroni(ctx context.Context, method, path, body string, rea
 	}
 
 	c := *from
-	c.Method, c.RequestBody, c.Roles, c.Body, c.Headers = method, body, nil, nil, nil
+	c.Method = method
+	c.RequestBody = body
+	c.Roles = nil
+	c.Body = nil
+	c.Headers = nil
 	var h hop
 	if err = t.loadTrust(c.TLSTrust); err == nil {
 		h, err = t.firstHop(scheme, &c, path)

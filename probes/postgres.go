@@ -137,7 +137,8 @@ func parsePostgresReplication(role, lag, term [][]byte, queryErr error) (replica
 	}
 
 	if string(role[0]) != "t" {
-		if s.Role = monitor.RolePrimary; string(role[1]) != "off" {
+		s.Role = monitor.RolePrimary
+		if string(role[1]) != "off" {
 			s.Role, s.reason = "", "is read-only (default_transaction_read_only)"
 		}
 		return s, nil
@@ -184,11 +185,19 @@ func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*
 
 	cfg := blank.Copy()
 	cfg.Host, cfg.Port = s.t.Check.Host, uint16(s.t.port(c.Port))
-	cfg.User, cfg.Password, cfg.Database = c.User, password, c.Database
-	cfg.TLSConfig, cfg.SSLNegotiation, cfg.SSLCertMode = s.t.databaseTLSConfig(c.TLS, c.SNI), "postgres", "allow"
-	cfg.RuntimeParams, cfg.Fallbacks, cfg.ConnectTimeout = nil, nil, 0
+	cfg.User = c.User
+	cfg.Password = password
+	cfg.Database = c.Database
+	cfg.TLSConfig = s.t.databaseTLSConfig(c.TLS, c.SNI)
+	cfg.SSLNegotiation = "postgres"
+	cfg.SSLCertMode = "allow"
+	cfg.RuntimeParams = nil
+	cfg.Fallbacks = nil
+	cfg.ConnectTimeout = 0
 	cfg.ValidateConnect, cfg.AfterConnect = nil, nil
-	cfg.MinProtocolVersion, cfg.MaxProtocolVersion, cfg.ChannelBinding = "3.0", "3.0", "prefer"
+	cfg.MinProtocolVersion = "3.0"
+	cfg.MaxProtocolVersion = "3.0"
+	cfg.ChannelBinding = "prefer"
 	cfg.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
 		return pgproto3.NewFrontend(&postgresFilter{r: bufio.NewReader(r)}, w)
 	}
@@ -286,7 +295,8 @@ func (f *postgresFilter) readMessage() ([]byte, error) {
 	}
 
 	size := binary.BigEndian.Uint32(message[1:]) - 4
-	if f.messages++; size > maxPostgresMessage || f.messages > maxPostgresMessages {
+	f.messages++
+	if size > maxPostgresMessage || f.messages > maxPostgresMessages {
 		return nil, errNotPostgres
 	}
 
@@ -302,7 +312,9 @@ func (f *postgresFilter) readMessage() ([]byte, error) {
 		if err != nil || f.challenged {
 			return nil, errNotPostgres
 		}
-		if f.challenged = true; n > maxSCRAMIterations {
+
+		f.challenged = true
+		if n > maxSCRAMIterations {
 			return nil, fail(monitor.CauseProtocol, 0, "the server asks for over %d SCRAM iterations; lower scram_iterations and set the password again", maxSCRAMIterations)
 		}
 	}

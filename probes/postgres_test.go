@@ -42,7 +42,9 @@ func pgMonitor(role string, lag time.Duration) monitor.Monitor {
 func TestPostgresRoles(t *testing.T) {
 	primary := peertest.Postgres(t)
 	replica := primary.Replica(t)
-	any, wantPrimary, wantReplica := pgMonitor("", 0), pgMonitor("primary", 0), pgMonitor("replica", 5*time.Second)
+	any := pgMonitor("", 0)
+	wantPrimary := pgMonitor("primary", 0)
+	wantReplica := pgMonitor("replica", 5*time.Second)
 	wantOK(t, probePeer(t, primary.Port, any))
 	wantOK(t, probePeer(t, replica.Port, any))
 	wantOK(t, probePeer(t, primary.Port, wantPrimary))
@@ -169,7 +171,10 @@ func TestPostgresRoles(t *testing.T) {
 
 // testThroughPgBouncer checks that roles are detected through a pooler.
 func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
-	program, dir, port := peertest.Program(t, "pgbouncer"), peertest.Dir(t, "postgres"), peertest.Port(t)
+	program := peertest.Program(t, "pgbouncer")
+	dir := peertest.Dir(t, "postgres")
+	port := peertest.Port(t)
+
 	for name, text := range map[string]string{
 		"users": fmt.Sprintf("%q %q\n", "postgres", peertest.Password),
 		"ini": fmt.Sprintf("[databases]\npostgres = host=%[1]s port=%[2]d\nother = host=%[1]s port=%[3]d dbname=postgres\n"+

@@ -277,8 +277,12 @@ func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace
 func applyInvert(s policy.Sample, m *monitor.Monitor) policy.Sample {
 	if m.Invert && !s.Refused {
 		s.OK = !s.OK
-		if s.Cause, s.Detail, s.Error = monitor.CauseNone, 0, ""; !s.OK {
-			s.Cause, s.Error = monitor.CauseContent, "the target responds, and the monitor is inverted"
+		s.Cause = monitor.CauseNone
+		s.Detail = 0
+		s.Error = ""
+		if !s.OK {
+			s.Cause = monitor.CauseContent
+			s.Error = "the target responds, and the monitor is inverted"
 		}
 	}
 	return s

@@ -73,7 +73,9 @@ func (w *testProber) probe(ctx context.Context, to Target) policy.Sample {
 	w.starts[id] = append(w.starts[id], start.Sub(w.startedAt))
 	w.inFlight++
 	w.maxInFlight = max(w.maxInFlight, w.inFlight)
-	down, refused, slow := w.down[id], w.refused[id], w.slow[id]
+	down := w.down[id]
+	refused := w.refused[id]
+	slow := w.slow[id]
 	w.mu.Unlock()
 	defer func() {
 		w.mu.Lock()

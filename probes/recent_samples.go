@@ -19,16 +19,18 @@ type recentSamples []policy.Sample
 // their memory, so a target that keeps failing stores one error text instead of ten.
 func (r recentSamples) add(s policy.Sample) recentSamples {
 	if n := len(r); n > 0 {
-		if before := &r[n-1]; !s.OK && !s.Refused {
-			if s.FailingSince = before.FailingSince; before.OK {
+		before := &r[n-1]
+		if !s.OK && !s.Refused {
+			s.FailingSince = before.FailingSince
+			if before.OK {
 				s.FailingSince = s.Started
 			}
 		}
 
-		if before := r[n-1]; before.Error == s.Error {
+		if before.Error == s.Error {
 			s.Error = before.Error
 		}
-		if before := r[n-1]; before.Address == s.Address {
+		if before.Address == s.Address {
 			s.Address = before.Address
 		}
 	}

@@ -36,13 +36,15 @@ func TestCertificates(t *testing.T) {
 		w.set(w.down, true, c[0].ID)
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		if seen = w.Certificates(); len(seen) != 2 || seen[0].Seen != want[0].Seen {
+		seen = w.Certificates()
+		if len(seen) != 2 || seen[0].Seen != want[0].Seen {
 			t.Errorf("while it is down: %+v", seen)
 		}
 
 		time.Sleep(MaxRecentSamples * time.Second)
 		synctest.Wait()
-		if seen = w.Certificates(); len(seen) != 1 || seen[0].Check != c[2].ID {
+		seen = w.Certificates()
+		if len(seen) != 1 || seen[0].Check != c[2].ID {
 			t.Errorf("when nobody remembers it: %+v", seen)
 		}
 		stop()

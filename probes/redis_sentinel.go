@@ -40,7 +40,9 @@ func (t *Target) pollSentinels(ctx context.Context, c *monitor.Sentinels) *senti
 	ctx, s.cancel = context.WithDeadline(ctx, end)
 	for host, port := range c.HostPorts() {
 		one := *t
-		one.Trace, one.Check.Host, one.Check.Port = new(Trace), host, 0
+		one.Trace = new(Trace)
+		one.Check.Host = host
+		one.Check.Port = 0
 		s.queries.Go(func() {
 			var vote sentinelVote
 			err := catchPanic(func() (err error) {

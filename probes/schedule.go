@@ -95,7 +95,8 @@ func (p *Prober) spread(list []*job, now time.Time) {
 		interval := time.Duration(list[0].key.Interval)
 		for i, j := range list[:n] {
 			share := (float64(i) + p.cfg.Rand()) / float64(n)
-			j.next, j.spreadShare = now.Add(time.Duration(share*float64(min(interval, maxFirstDelay)))), 0
+			j.next = now.Add(time.Duration(share * float64(min(interval, maxFirstDelay))))
+			j.spreadShare = 0
 			if interval > maxFirstDelay {
 				j.spreadShare = share
 			} else if wait, ok := j.untilPhase(now); ok {

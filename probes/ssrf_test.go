@@ -53,7 +53,9 @@ func (n *fakeResolver) answer(c net.Conn) error {
 		return err
 	}
 
-	m.Response, m.RecursionAvailable, m.Additionals = true, true, nil
+	m.Response = true
+	m.RecursionAvailable = true
+	m.Additionals = nil
 	q := m.Questions[0]
 	lists, ok := n.table[q.Name.String()]
 	if !ok {

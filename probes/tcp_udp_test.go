@@ -68,7 +68,8 @@ func TestUDP(t *testing.T) {
 			c.at = l.LocalAddr().String()
 		}
 
-		if s := probeOnce(t, newTarget(t, c.at, m)); c.want == "" {
+		s := probeOnce(t, newTarget(t, c.at, m))
+		if c.want == "" {
 			wantOK(t, s)
 		} else {
 			wantError(t, s, c.want)

@@ -100,7 +100,8 @@ func handshakeError(err error) error {
 // serverName returns the name for SNI and verification: sni, else host, else the check's host. It removes any port.
 func (t *Target) serverName(sni, host string) string {
 	for _, name := range []string{sni, host} {
-		if name = t.expandService(name); name == "" {
+		name = t.expandService(name)
+		if name == "" {
 			continue
 		}
 		if h, _, err := net.SplitHostPort(name); err == nil {

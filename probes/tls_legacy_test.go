@@ -86,7 +86,8 @@ func TestRenegotiation(t *testing.T) {
 
 			c.LegacyTLS = true
 			wantOK(t, c.probe(t, pem))
-			if c.ClientCertificate = nil; protocol == "TLSv1.2" {
+			c.ClientCertificate = nil
+			if protocol == "TLSv1.2" {
 				wantErrorContaining(t, c.probe(t, pem), "set clientCertificate")
 			}
 		})

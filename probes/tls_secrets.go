@@ -31,7 +31,9 @@ func (t *Target) loadTrust(m monitor.TLSTrust) error {
 		if err != nil {
 			return err
 		}
-		if t.pins = t.PEMs.parse(text).keys; t.pins == nil {
+
+		t.pins = t.PEMs.parse(text).keys
+		if t.pins == nil {
 			return notSent("not probed: secret %q contains no certificate or public key; store the servers' certificates in it as PEM", pin.Secret)
 		}
 	}

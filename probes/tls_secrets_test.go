@@ -145,7 +145,9 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 		server.Write(t, server.Query(t, "SHOW hba_file"), "hostssl all all all scram-sha-256 clientcert=verify-ca\n")
 		server.Query(t, "SELECT pg_reload_conf()")
 		m := pgMonitor("primary", 0)
-		m.Postgres.TLS, m.Postgres.SNI, m.Postgres.TLSTrust = monitor.TLSVerify, "www.example.com", own
+		m.Postgres.TLS = monitor.TLSVerify
+		m.Postgres.SNI = "www.example.com"
+		m.Postgres.TLSTrust = own
 
 		peertest.Await(t, "TLS is on", func() error {
 			if s := probe(server.Port, m); !s.OK {
@@ -172,7 +174,9 @@ func TestDatabasesWithClientCertificates(t *testing.T) {
 			"--port", "0", "--tls-port", strconv.Itoa(port), "--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file), syscall.SIGTERM)
 		peertest.AwaitPort(t, port)
 		m := redisMonitor("observe", 0)
-		m.Redis.TLS, m.Redis.SNI, m.Redis.TLSTrust = monitor.TLSVerify, "www.example.com", own
+		m.Redis.TLS = monitor.TLSVerify
+		m.Redis.SNI = "www.example.com"
+		m.Redis.TLSTrust = own
 		wantOK(t, probe(port, m))
 		m.Redis.ClientCertificate = nil
 

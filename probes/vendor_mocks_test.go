@@ -182,7 +182,8 @@ func TestObjectStoreMock(t *testing.T) {
 		to := newTarget(t, store.Listener.Addr().String(), monitor.Monitor{HTTPS: &monitor.HTTPCheck{Host: c.bucket + ".s3.example.com", Path: "/alive", SNI: "www.example.com",
 			Status: monitor.HTTPStatuses(c.status), TLSTrust: monitor.TLSTrust{CA: &secrets.Ref{Secret: "ca"}}}})
 		to.Secret = func(string) (string, error) { return text, nil }
-		if s := probeOnce(t, to); c.fails != "" {
+		s := probeOnce(t, to)
+		if c.fails != "" {
 			wantError(t, s, c.fails)
 		} else {
 			wantOK(t, s)

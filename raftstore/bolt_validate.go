@@ -89,7 +89,9 @@ func (w *boltWalker) readMeta() error {
 		}
 		if txid := le.Uint64(b[48:]); !found || txid > newest {
 			found, newest = true, txid
-			w.pageSize, w.root, w.limit = size, le.Uint64(b[16:]), le.Uint64(b[40:])
+			w.pageSize = size
+			w.root = le.Uint64(b[16:])
+			w.limit = le.Uint64(b[40:])
 		}
 	}
 
@@ -170,9 +172,14 @@ func (w *boltWalker) validateElements(b []byte, depth int, id uint64, in keyRang
 	for i := range count {
 		at := boltPageHeader + 16*i
 		e := b[at:]
-		pos, keySize, valueSize := uint64(le.Uint32(e)), uint64(le.Uint32(e[4:])), uint64(0)
+		pos := uint64(le.Uint32(e))
+		keySize := uint64(le.Uint32(e[4:]))
+		valueSize := uint64(0)
+
 		if flags == boltLeaf {
-			pos, keySize, valueSize = uint64(le.Uint32(e[4:])), uint64(le.Uint32(e[8:])), uint64(le.Uint32(e[12:]))
+			pos = uint64(le.Uint32(e[4:]))
+			keySize = uint64(le.Uint32(e[8:]))
+			valueSize = uint64(le.Uint32(e[12:]))
 		}
 		if at+pos+keySize+valueSize > uint64(len(b)) || pos < 16 {
 			return fmt.Errorf("entry %d of page %d in the database file points outside that page's data", i, id)

@@ -19,7 +19,9 @@ type ClockReading struct {
 
 // newClockReader returns a function that reads this machine's clocks.
 func newClockReader() func() ClockReading {
-	began, boot, ask := time.Now(), BootID(), canCallAdjtimex()
+	began := time.Now()
+	boot := BootID()
+	ask := canCallAdjtimex()
 	return func() ClockReading {
 		now := time.Now()
 		return ClockReading{Wall: now.UnixNano(), Mono: now.Sub(began), Boot: boot, Up: Uptime(), Unsynced: ask && wallClockUnsynced()}
@@ -143,7 +145,10 @@ func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
 	defer k.mu.Unlock()
 
 	own := k.reportLocked(now)
-	clock, known, walls := own.Clock, own.InStep, []int64{own.Wall}
+	clock := own.Clock
+	known := own.InStep
+	walls := []int64{own.Wall}
+
 	for _, o := range others {
 		clock, known = max(clock, o.Clock), known || o.InStep
 		if o.Wall != 0 {
@@ -157,7 +162,9 @@ func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
 		clock = max(clock, min(own.Wall, walls[(len(walls)-1)/2]))
 	}
 
-	k.clock, k.at, k.inSync = clock, now.Mono, true
+	k.clock = clock
+	k.at = now.Mono
+	k.inSync = true
 	return clock
 }
 

@@ -19,7 +19,10 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
 
-	misses, last, idleTicks := 0, uint64(0), 0
+	misses := 0
+	last := uint64(0)
+	idleTicks := 0
+
 	for {
 		select {
 		case <-tick.C:
@@ -35,16 +38,22 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan
 			misses, idleTicks = 0, 0
 			continue
 		}
-		if idleTicks++; misses == 0 && inst.inFlight.Load() == 0 && idleTicks < idleProbeTicks {
+
+		idleTicks++
+		if misses == 0 && inst.inFlight.Load() == 0 && idleTicks < idleProbeTicks {
 			continue
 		}
 
 		err := inst.barrier(ctx, s.cfg.WatchInterval)
 		if err == nil || inst.raft.State() != raft.Leader || inst.raft.CommitIndex() != commit {
-			misses, idleTicks, last = 0, 0, inst.raft.CommitIndex()
+			misses = 0
+			idleTicks = 0
+			last = inst.raft.CommitIndex()
 			continue
 		}
-		if misses++; misses >= maxWatchdogMisses {
+
+		misses++
+		if misses >= maxWatchdogMisses {
 			hung <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.describeHang(0))
 			return
 		}

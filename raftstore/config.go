@@ -134,7 +134,9 @@ func (c Config) withDefaults() Config {
 	def(&c.PromoteStable, 2*time.Second)
 	def(&c.SnapshotInterval, 2*time.Minute)
 	def(&c.hooks.backoff, 250*time.Millisecond)
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = scale(c.HeartbeatTimeout), scale(c.ElectionTimeout), scale(c.LeaseTimeout)
+	c.HeartbeatTimeout = scale(c.HeartbeatTimeout)
+	c.ElectionTimeout = scale(c.ElectionTimeout)
+	c.LeaseTimeout = scale(c.LeaseTimeout)
 
 	if c.SnapshotThreshold == 0 {
 		c.SnapshotThreshold = 65536
@@ -181,8 +183,12 @@ func (c Config) validate() error {
 func (c Config) raftConfig(logger *raftLogger) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(c.ServerID)
-	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout
-	r.SnapshotInterval, r.SnapshotThreshold, r.TrailingLogs = c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs
+	r.HeartbeatTimeout = c.HeartbeatTimeout
+	r.ElectionTimeout = c.ElectionTimeout
+	r.LeaderLeaseTimeout = c.LeaseTimeout
+	r.SnapshotInterval = c.SnapshotInterval
+	r.SnapshotThreshold = c.SnapshotThreshold
+	r.TrailingLogs = c.TrailingLogs
 	r.MaxAppendEntries = 32    // with 128 KiB chunks, a slow link must carry this within one RPC timeout
 	r.ShutdownOnRemove = false // a removed node keeps answering DNS, without a leader
 	r.NoLegacyTelemetry = true // keeps node IDs out of metric names

@@ -190,7 +190,9 @@ func TestOpenIsRetried(t *testing.T) {
 // its journal. If the whole log is damaged, the node reports that and keeps serving.
 func TestDamagedFiles(t *testing.T) {
 	c := newCluster(t, 1, func(_ int, cfg *Config) {
-		cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = 20*time.Millisecond, 8, 100
+		cfg.SnapshotInterval = 20 * time.Millisecond
+		cfg.SnapshotThreshold = 8
+		cfg.TrailingLogs = 100
 	})
 	nd := c.nodes[0]
 	snaps := func() []string {

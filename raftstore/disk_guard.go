@@ -65,7 +65,8 @@ func (g *diskGuard) describeHang(limit time.Duration) string {
 	worst, took := "", limit
 	for op := range g.pending {
 		if d := time.Since(op.since); d > took {
-			worst, took = fmt.Sprintf("the disk hangs: %s has taken %v so far", op.name, d.Round(time.Second)), d
+			worst = fmt.Sprintf("the disk hangs: %s has taken %v so far", op.name, d.Round(time.Second))
+			took = d
 		}
 	}
 	return worst

@@ -220,7 +220,8 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 		hooks: testHooks{backoff: 20 * time.Millisecond, disk: func(d disk) disk { return faultyDisk{d, nd.faults} }},
 	}
 
-	nd.cfg.ElectionTimeout, nd.cfg.LeaseTimeout = nd.cfg.HeartbeatTimeout, nd.cfg.HeartbeatTimeout
+	nd.cfg.ElectionTimeout = nd.cfg.HeartbeatTimeout
+	nd.cfg.LeaseTimeout = nd.cfg.HeartbeatTimeout
 	_ = l.Close()
 	for _, f := range adjust {
 		f(i, &nd.cfg)
@@ -256,7 +257,9 @@ func (nd *testNode) start() {
 		done <- nd.store.Run(ctx)
 		portCancel()
 	}()
-	nd.cancel, nd.done, nd.portEnd = cancel, done, portEnd
+	nd.cancel = cancel
+	nd.done = done
+	nd.portEnd = portEnd
 }
 
 // stop stops the node gracefully. It may be called twice.

@@ -108,7 +108,8 @@ func (scan *logScan) loadSnapshot(snaps raft.SnapshotStore) error {
 		_ = r.Close()
 	}
 
-	if scan.snapshotUnreadable = err != nil; !scan.snapshotUnreadable {
+	scan.snapshotUnreadable = err != nil
+	if !scan.snapshotUnreadable {
 		scan.snapshotIndex = scan.covered.Index
 	}
 	return nil
@@ -166,7 +167,9 @@ func (scan *logScan) scanEntry(d disk, index uint64) error {
 	if intact {
 		scan.covered.Term = l.Term
 		if l.Type == raft.LogConfiguration {
-			scan.covered.Configuration, scan.covered.ConfigurationIndex, scan.votersUnknown = raft.DecodeConfiguration(l.Data), index, false
+			scan.covered.Configuration = raft.DecodeConfiguration(l.Data)
+			scan.covered.ConfigurationIndex = index
+			scan.votersUnknown = false
 		}
 	}
 	return nil
@@ -178,7 +181,9 @@ func repairHeader(l *raft.Log, index, prevTerm uint64) bool {
 	for _, term := range []uint64{l.Term, prevTerm} {
 		for kind := raft.LogCommand; kind <= raft.LogConfiguration; kind++ {
 			if bytes.Equal(l.Extensions, checksum(&raft.Log{Index: index, Term: term, Type: kind, Data: l.Data})) {
-				l.Index, l.Term, l.Type = index, term, kind
+				l.Index = index
+				l.Term = term
+				l.Type = kind
 				return true
 			}
 		}

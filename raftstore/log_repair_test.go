@@ -202,13 +202,15 @@ func TestDamagedHeaderIsRepaired(t *testing.T) {
 			"index": func(l *raft.Log) { l.Index = 71 }, "term": func(l *raft.Log) { l.Term = 259 }, "type": func(l *raft.Log) { l.Type ^= 1 },
 		} {
 			got := l
-			if harm(&got); !repairHeader(&got, 7, 3) || got.Index != want.Index || got.Term != want.Term || got.Type != want.Type {
+			harm(&got)
+			if !repairHeader(&got, 7, 3) || got.Index != want.Index || got.Term != want.Term || got.Type != want.Type {
 				t.Errorf("%s of a %v: %+v", name, kind, got)
 			}
 		}
 
 		got := l
-		if got.Data = []byte("date"); repairHeader(&got, 7, 3) {
+		got.Data = []byte("date")
+		if repairHeader(&got, 7, 3) {
 			t.Errorf("other data is healed: %+v", got)
 		}
 	}

@@ -90,7 +90,9 @@ func (s *Store) applyMembership(ctx context.Context, inst *instance, m memberCha
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
 
-	r, id, addr := inst.raft, raft.ServerID(m.ID), raft.ServerAddress(m.Addr)
+	r := inst.raft
+	id := raft.ServerID(m.ID)
+	addr := raft.ServerAddress(m.Addr)
 	err := awaitFuture(ctx, inst, func() raft.Future {
 		switch m.Op {
 		case "nonvoter":

@@ -45,7 +45,10 @@ func TestRecover(t *testing.T) {
 
 	s := r.State.Clone()
 	s.Epoch, s.Index = s.Epoch+1, 2_000_000
-	last.cfg.Dir, last.cfg.Initial, last.cfg.ServerID = t.TempDir(), s, "n9"
+	last.cfg.Dir = t.TempDir()
+	last.cfg.Initial = s
+	last.cfg.ServerID = "n9"
+
 	if err := BootstrapFromState(last.cfg.Dir, "n9", last.cfg.LocalAddr, s, discardLogger()); err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,9 @@ func TestDamagedMeta(t *testing.T) {
 		t.Run(c.what, func(t *testing.T) {
 			t.Parallel()
 			cl := newCluster(t, c.nodes, func(_ int, cfg *Config) {
-				cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = time.Hour, 1000, 1
+				cfg.SnapshotInterval = time.Hour
+				cfg.SnapshotThreshold = 1000
+				cfg.TrailingLogs = 1
 			})
 			faulty := cl.nodes[c.nodes-1]
 			put := func(name string) { // adding a member would make the cluster multi-node

@@ -52,7 +52,10 @@ func (s *Store) Status() Status {
 	r := inst.raft
 	addr, id := r.LeaderWithID()
 	st.Leader, st.LeaderAddr = string(id), string(addr)
-	st.Term, st.LastLog, st.Commit, st.Applied = r.CurrentTerm(), r.LastIndex(), r.CommitIndex(), r.AppliedIndex()
+	st.Term = r.CurrentTerm()
+	st.LastLog = r.LastIndex()
+	st.Commit = r.CommitIndex()
+	st.Applied = r.AppliedIndex()
 
 	switch role := r.State(); role {
 	case raft.Leader:

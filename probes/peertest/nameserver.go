@@ -199,7 +199,8 @@ func (n *Nameserver) AwaitSerial(zone string, want uint32) {
 
 // Transfer fetches a zone by AXFR. It returns the records as sorted text, the SOA record once. key may be nil.
 func Transfer(addr, zone string, key *Key) ([]string, error) {
-	request, transfer := new(dns.Msg).SetAxfr(zone+"."), dns.Transfer{ReadTimeout: time.Minute}
+	request := new(dns.Msg).SetAxfr(zone + ".")
+	transfer := dns.Transfer{ReadTimeout: time.Minute}
 	if key != nil {
 		transfer.TsigSecret = map[string]string{key.Name + ".": key.Secret}
 		request.SetTsig(key.Name+".", dns.HmacSHA256, 300, time.Now().Unix())

@@ -242,8 +242,11 @@ func (n *Nameserver) fillDatabase(zones []Zone) {
 		if z.Text != "" {
 			kind = "MASTER"
 			util("load-zone", z.Name, z.Name+".zone")
-		} else if util("create-secondary-zone", z.Name, z.Primary); z.Catalog {
-			kind = "CONSUMER"
+		} else {
+			util("create-secondary-zone", z.Name, z.Primary)
+			if z.Catalog {
+				kind = "CONSUMER"
+			}
 		}
 
 		fmt.Fprintf(&sql, "UPDATE domains SET type = '%s' WHERE name = '%s';\n", kind, z.Name)

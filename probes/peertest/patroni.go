@@ -144,7 +144,8 @@ func (m *Member) processes() []int {
 // Patroni resumes a replay that is paused by SQL.
 func (m *Member) Lag(t testing.TB, on bool) {
 	t.Helper()
-	signal, found := map[bool]syscall.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[on], false
+	signal := map[bool]syscall.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[on]
+	found := false
 	for _, pid := range processTree(postmasterPID(m.dir)) {
 		title, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 		if strings.Contains(string(title), "startup recovering") {
@@ -189,7 +190,8 @@ func (p *Patroni) AwaitPrimary(t testing.TB, want *Member) *Member {
 	t.Helper()
 	var got *Member
 	Await(t, "waiting for a primary", func() error {
-		if got = p.Primary(); got == nil || (want != nil && got != want) {
+		got = p.Primary()
+		if got == nil || (want != nil && got != want) {
 			return errors.New("there is none")
 		}
 		recovering, err := got.Try(t, "SELECT pg_is_in_recovery()")
@@ -303,7 +305,8 @@ func (p *Patroni) Switchover(t testing.TB, from, to *Member) {
 	}
 	defer res.Body.Close()
 
-	if text, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusOK {
+	text, _ := io.ReadAll(res.Body)
+	if res.StatusCode != http.StatusOK {
 		t.Fatalf("switchover from %s to %s: %s: %s", from.Name, to.Name, res.Status, text)
 	}
 }

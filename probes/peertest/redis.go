@@ -135,7 +135,8 @@ func (s *Sentinels) AwaitNewPrimary(t testing.TB, old *Redis) *Redis {
 	t.Helper()
 	var now *Redis
 	Await(t, "waiting for another primary", func() error {
-		if now = s.Primary(t); now == old {
+		now = s.Primary(t)
+		if now == old {
 			return errors.New(old.Name + " still is")
 		}
 		return nil

@@ -84,7 +84,8 @@ func echo(_ context.Context, from string, body []byte) ([]byte, error) {
 
 func TestCalls(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
+	p1 := startPort(t, newTestIdentity(t, a, "n1"))
+	p2 := startPort(t, newTestIdentity(t, a, "n2"))
 	p2.Handle("echo", echo)
 	p2.Handle("refuse", func(context.Context, string, []byte) ([]byte, error) {
 		return nil, &apierr.Error{Kind: apierr.Invalid, Message: "no", Problems: apierr.Problems{{Pointer: "/a", Message: "b"}}}
@@ -121,7 +122,8 @@ func TestCalls(t *testing.T) {
 // Call returns when its context is done, whatever the other end does.
 func TestCallEndsWithContext(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
+	p1 := startPort(t, newTestIdentity(t, a, "n1"))
+	p2 := startPort(t, newTestIdentity(t, a, "n2"))
 	entered := make(chan struct{})
 	ended := make(chan struct{})
 	p2.Handle("hang", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {

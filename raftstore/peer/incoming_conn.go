@@ -55,7 +55,8 @@ func (c *trackedConn) Close() error {
 			c.timer.Stop()
 		}
 		delete(c.port.open, c)
-		if c.port.perAddr[c.from]--; c.port.perAddr[c.from] == 0 {
+		c.port.perAddr[c.from]--
+		if c.port.perAddr[c.from] == 0 {
 			delete(c.port.perAddr, c.from)
 		}
 	})

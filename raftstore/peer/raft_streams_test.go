@@ -32,7 +32,8 @@ func openStream(t *testing.T, from, to *Port) (out, in net.Conn) {
 
 func TestStreamsCutAndMend(t *testing.T) {
 	a := must(NewAuthority("c1"))
-	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, a, "n2"))
+	p1 := startPort(t, newTestIdentity(t, a, "n1"))
+	p2 := startPort(t, newTestIdentity(t, a, "n2"))
 	p1.Handle("echo", echo)
 	out, in := openStream(t, p1, p2)
 	in2, out2 := openStream(t, p2, p1)
@@ -77,7 +78,8 @@ func TestStreamsEndWithTheCertificate(t *testing.T) {
 	a := backdated(must(NewAuthority("c1")))
 	short := *a
 	short.Now = func() time.Time { return time.Now().Add(2*time.Second - clockTolerance - NodeLifetime) }
-	p1, p2 := startPort(t, newTestIdentity(t, a, "n1")), startPort(t, newTestIdentity(t, &short, "n2"))
+	p1 := startPort(t, newTestIdentity(t, a, "n1"))
+	p2 := startPort(t, newTestIdentity(t, &short, "n2"))
 
 	out, in := openStream(t, p1, p2)
 	if _, err := out.Read(make([]byte, 1)); err == nil {

@@ -50,7 +50,9 @@ type calls struct {
 }
 
 func (c *calls) init(p *Port) {
-	c.port, c.handlers, c.forAgents = p, map[string]Handler{}, map[string]bool{}
+	c.port = p
+	c.handlers = map[string]Handler{}
+	c.forAgents = map[string]bool{}
 	c.resetClient()
 }
 

@@ -25,7 +25,10 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id.Get(), Role: "none", Applied: s.Index, Authority: alarms.AuthorityStatus(s.Cluster, time.Now())}
 	if store := n.members.RaftStore(); store != nil && !n.members.IsRemoved() {
 		st := store.Status()
-		c.Role, c.Term, c.Commit, c.Problem = st.Role, st.Term, st.Commit, st.Problem
+		c.Role = st.Role
+		c.Term = st.Term
+		c.Commit = st.Commit
+		c.Problem = st.Problem
 		c.StateAge = units.Duration(n.leaders.Leaderless())
 		if m, ok := s.Members.Get(st.Leader); ok {
 			c.Leader = m.Node

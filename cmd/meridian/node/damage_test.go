@@ -17,7 +17,9 @@ import (
 // cluster key.
 func TestOneDamagedFile(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
-	n1, n2, stop := nodes[0], nodes[1], stops[1]
+	n1 := nodes[0]
+	n2 := nodes[1]
+	stop := stops[1]
 	old := n2.id.Get()
 	key := n1.dir.Key()
 	var files []string

@@ -72,7 +72,9 @@ func startThreeNodes(t *testing.T) (nodes []*Node, cfgs []Config, stops []func()
 			cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{cfgs[0].Cluster.Listen}
 		}
 		n, stop := startNode(t, cfg)
-		nodes, cfgs, stops = append(nodes, n), append(cfgs, cfg), append(stops, stop)
+		nodes = append(nodes, n)
+		cfgs = append(cfgs, cfg)
+		stops = append(stops, stop)
 	}
 
 	nodetest.Eventually(t, "all vote and answer", func() bool {

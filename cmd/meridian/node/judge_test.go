@@ -261,7 +261,8 @@ func (j *simJudge) sample(v *simVantage) *simAnswers {
 				reply := &answers[i][region][family]
 				for _, random := range []uint64{0, math.MaxUint64, j.rand.Uint64()} {
 					m := j.ask(v, simQuestion{name: svc.name + ".", typ: typ}, simClient(region), random)
-					if reply.failed = m.Rcode != dns.RcodeSuccess; len(m.Answer) == 0 {
+					reply.failed = m.Rcode != dns.RcodeSuccess
+					if len(m.Answer) == 0 {
 						reply.empty = true
 						break
 					}

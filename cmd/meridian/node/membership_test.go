@@ -29,7 +29,9 @@ func TestAMemberMovesRenewsAndComesBack(t *testing.T) {
 	old, _ := nodetest.MemberOf(n1, "ns2")
 
 	stop()
-	second.DNS.Listen, second.Cluster.Listen, second.Cluster.Advertise = []string{nodetest.FreeAddr(t)}, nodetest.FreeAddr(t), ""
+	second.DNS.Listen = []string{nodetest.FreeAddr(t)}
+	second.Cluster.Listen = nodetest.FreeAddr(t)
+	second.Cluster.Advertise = ""
 	n2, stop := startNode(t, second)
 	nodetest.Eventually(t, "the cluster knows where ns2 is now", func() bool {
 		m, ok := nodetest.MemberOf(n1, "ns2")
@@ -134,7 +136,9 @@ func TestAllHaveMoved(t *testing.T) {
 
 	was := []string{cfgs[0].Cluster.Listen, cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen}
 	for i := range cfgs {
-		cfgs[i].Cluster.Listen, cfgs[i].Cluster.Advertise, cfgs[i].Cluster.Bootstrap = nodetest.FreeAddr(t), "", false
+		cfgs[i].Cluster.Listen = nodetest.FreeAddr(t)
+		cfgs[i].Cluster.Advertise = ""
+		cfgs[i].Cluster.Bootstrap = false
 	}
 
 	cfgs[1].Cluster.Listen, cfgs[2].Cluster.Listen = was[2], was[1] // two swap theirs

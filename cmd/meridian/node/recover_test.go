@@ -160,7 +160,9 @@ func TestRecoverNeedsItsFiles(t *testing.T) {
 	nodetest.Must(t, os.Remove(filepath.Join(cfg.DataDir, datadir.ClusterKeyFile)))
 	expectRecoveryRefused(t, cfg, "copy cluster.key from any other node")
 	agent := nodetest.NodeConfig(t, "ns1", cfg.Cluster.Listen)
-	agent.Role, agent.DNS, agent.API = RoleAgent, DNS{}, API{}
+	agent.Role = RoleAgent
+	agent.DNS = DNS{}
+	agent.API = API{}
 	expectRecoveryRefused(t, agent, "is an agent")
 }
 
@@ -168,14 +170,19 @@ func TestRecoverNeedsItsFiles(t *testing.T) {
 // nodes that return with their old data, although they would be a majority of the old cluster.
 func TestOthersJoinWhatWasRecovered(t *testing.T) {
 	first := nodetest.NodeConfig(t, "ns1")
-	nodes, cfgs, stops := []*Node{}, []Config{}, []func(){}
+	nodes := []*Node{}
+	cfgs := []Config{}
+	stops := []func(){}
+
 	for i := range 5 {
 		cfg := first
 		if i > 0 {
 			cfg = nodetest.NodeConfig(t, fmt.Sprintf("ns%d", i+1), first.Cluster.Listen)
 		}
 		n, stop := startNode(t, cfg)
-		nodes, cfgs, stops = append(nodes, n), append(cfgs, cfg), append(stops, stop)
+		nodes = append(nodes, n)
+		cfgs = append(cfgs, cfg)
+		stops = append(stops, stop)
 	}
 
 	for i := range 4 {

@@ -19,7 +19,10 @@ import (
 // A member that has lost Raft's directory rejoins with its certificate, whatever else was lost.
 func TestMemberRejoinsWithCertificate(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
-	n1, n2, stop := nodes[0], nodes[1], stops[1]
+	n1 := nodes[0]
+	n2 := nodes[1]
+	stop := stops[1]
+
 	for _, how := range []string{"its journal is there", "the answer was lost", "its journal is gone", "raft.db alone is gone", "raft.db is damaged"} {
 		old, _ := nodetest.MemberOf(n1, "ns2")
 		stop()

@@ -130,7 +130,8 @@ func (n *Node) applyState(s *policy.State) {
 	before := n.State()
 	n.publisher.SetState(s)
 	n.dns.SetHandOff(needsHandOff(n.State()))
-	if s = n.State(); s != before {
+	s = n.State()
+	if s != before {
 		n.notifier.ObserveState(before, s)
 	}
 

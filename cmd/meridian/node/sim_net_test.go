@@ -146,7 +146,8 @@ func (p *simPort) Dial(id, addr string, timeout time.Duration) (net.Conn, error)
 	}
 
 	there, back := newSimPipe(p.net, p.addr, addr), newSimPipe(p.net, addr, p.addr)
-	local, far := &simConn{port: p, in: back, out: there}, &simConn{port: other, in: there, out: back}
+	local := &simConn{port: p, in: back, out: there}
+	far := &simConn{port: other, in: there, out: back}
 	if !p.add(local) || !other.add(far) {
 		_ = local.Close()
 		return nil, peer.ErrCut
@@ -314,7 +315,8 @@ func (p *simPipe) take(b []byte) (n int, due time.Time, news <-chan struct{}, er
 	}
 
 	n = copy(b, p.packets[0].data)
-	if p.packets[0].data = p.packets[0].data[n:]; len(p.packets[0].data) == 0 {
+	p.packets[0].data = p.packets[0].data[n:]
+	if len(p.packets[0].data) == 0 {
 		p.packets = p.packets[1:]
 	}
 	return n, due, news, nil

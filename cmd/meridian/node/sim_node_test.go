@@ -132,7 +132,9 @@ func (n *simNode) runStore(joins, found bool) {
 	}
 
 	if n.m.w.compacts { // so often that returning nodes need a snapshot
-		cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = 2*time.Second, 20, 10
+		cfg.SnapshotInterval = 2 * time.Second
+		cfg.SnapshotThreshold = 20
+		cfg.TrailingLogs = 10
 	}
 
 	store, err := raftstore.Open(cfg)

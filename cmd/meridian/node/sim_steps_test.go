@@ -199,7 +199,8 @@ func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
 		ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
 		err := n.expel(ctx, id)
 		cancel()
-		if why = fmt.Sprint(err); err == nil {
+		why = fmt.Sprint(err)
+		if err == nil {
 			break
 		}
 	}

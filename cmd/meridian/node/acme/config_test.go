@@ -14,12 +14,14 @@ func TestConfig(t *testing.T) {
 	var p apierr.Problems
 	good := Config{Names: []string{"B.example.com.", "*.bücher.example", "b.example.com"}, AgreeTerms: true}
 	same := Config{Names: []string{"*.xn--bcher-kva.example", "b.example.com"}}
-	if good.Validate(&p); len(p) > 0 || good.wantedCertificate().ID != same.wantedCertificate().ID {
+	good.Validate(&p)
+	if len(p) > 0 || good.wantedCertificate().ID != same.wantedCertificate().ID {
 		t.Fatal(p, good.wantedCertificate())
 	}
 
 	bad := Config{Names: []string{"192.0.2.1", "a.*.example", ""}, Email: "ops", Directory: "http://ca.example", For: []string{"ui"}, EAB: &EAB{}}
-	if bad.Validate(&p); len(p) != 8 {
+	bad.Validate(&p)
+	if len(p) != 8 {
 		t.Errorf("want 8 problems, got %v", p)
 	}
 }

@@ -74,7 +74,9 @@ func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCert
 		return errors.New("the certificate that the CA issued is for other names or another key than this node requested")
 	}
 
-	result.Chain, result.Sealed, result.Expires = chain, sealed, leaf.NotAfter.UnixNano()
+	result.Chain = chain
+	result.Sealed = sealed
+	result.Expires = leaf.NotAfter.UnixNano()
 	return nil
 }
 

@@ -148,7 +148,8 @@ func (m *Manager) Run(ctx context.Context) {
 		case err != nil:
 			m.setProblem(err)
 		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, time.Now().UnixNano())):
-			if err := m.renew(ctx, stored.Expires); ctx.Err() == nil {
+			err := m.renew(ctx, stored.Expires)
+			if ctx.Err() == nil {
 				m.setProblem(err)
 			}
 			stored, _ = m.node.State().Certificates.Get(m.want.ID)

@@ -24,7 +24,10 @@ func (r processRun) simulate(t *testing.T, dir string) time.Duration {
 	ctx, stop := context.WithTimeout(t.Context(), r.lasts+time.Second)
 	defer stop()
 
-	g, start, waited := New(dir, slog.New(slog.DiscardHandler)), time.Now(), make(chan time.Duration, 1)
+	g := New(dir, slog.New(slog.DiscardHandler))
+	start := time.Now()
+	waited := make(chan time.Duration, 1)
+
 	if paused := r.wait != 0; g.Paused() != paused || (g.Err() != nil) != paused {
 		t.Errorf("at the start, Paused = %v and Err = %v", g.Paused(), g.Err())
 	}

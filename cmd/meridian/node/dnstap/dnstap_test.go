@@ -55,7 +55,8 @@ func newFixture(t *testing.T) *fixture {
 	path := filepath.Join(t.TempDir(), "s")
 	r.listener, err = net.ListenUnix("unix", &net.UnixAddr{Name: path})
 	r.must(err)
-	r.dns, r.sender = server.Addrs()[0].String(), New(Config{Address: "unix:" + path, Every: new(1)}, server, "ns1", "v1", log)
+	r.dns = server.Addrs()[0].String()
+	r.sender = New(Config{Address: "unix:" + path, Every: new(1)}, server, "ns1", "v1", log)
 	var running sync.WaitGroup
 	running.Go(func() { _ = server.Run(t.Context()) })
 	running.Go(func() { r.sender.Run(t.Context()) })
@@ -92,7 +93,10 @@ func (f *fixture) query(network, name string) {
 
 // readResponse skips frames until it has read a DNS response.
 func (f *fixture) readResponse(reader pb.Reader) (*pb.Dnstap, *dns.Msg) {
-	frame, m, buf := new(pb.Dnstap), new(dns.Msg), make([]byte, 1<<16)
+	frame := new(pb.Dnstap)
+	m := new(dns.Msg)
+	buf := make([]byte, 1<<16)
+
 	for frame.GetMessage().GetType() != pb.Message_AUTH_RESPONSE {
 		n, err := reader.ReadFrame(buf)
 		f.must(err)
@@ -122,7 +126,8 @@ func TestCollectorHangsAndRestarts(t *testing.T) {
 
 	hung.Close()
 	peertest.Await(t, "the sender notices", func() error {
-		if r.query("udp", "before.test."); r.sender.connected.Load() == 1 {
+		r.query("udp", "before.test.")
+		if r.sender.connected.Load() == 1 {
 			return errors.New("still connected")
 		}
 		return nil

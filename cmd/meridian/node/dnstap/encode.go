@@ -47,7 +47,9 @@ func (e *encoder) write(w pb.Writer, t *dnsserver.TapSample) error {
 		return err
 	}
 
-	m.Type, m.QueryMessage, m.ResponseMessage = pb.Message_AUTH_RESPONSE.Enum(), nil, trimToQuestion(t.Response, t.ResponseSize)
+	m.Type = pb.Message_AUTH_RESPONSE.Enum()
+	m.QueryMessage = nil
+	m.ResponseMessage = trimToQuestion(t.Response, t.ResponseSize)
 	m.ResponseTimeSec, m.ResponseTimeNsec = m.QueryTimeSec, m.QueryTimeNsec
 	decision, err := json.Marshal(e.describe(t))
 	if err != nil {
@@ -82,7 +84,8 @@ func (e *encoder) describe(t *dnsserver.TapSample) steeringExtra {
 		x.Subnet = netip.PrefixFrom(t.Asked.Client, t.Asked.Bits)
 	}
 	if t.Pick.Set >= 0 {
-		x.Endpoints, x.Regions = service.Sets[t.Pick.Set].Endpoints, service.Sets[t.Pick.Set].Regions
+		x.Endpoints = service.Sets[t.Pick.Set].Endpoints
+		x.Regions = service.Sets[t.Pick.Set].Regions
 	}
 	return x
 }

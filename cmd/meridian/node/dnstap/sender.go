@@ -102,7 +102,8 @@ func (s *Sender) stream(ctx context.Context) error {
 func (s *Sender) drain(stream *framestream.Writer) (err error) {
 	var taken uint64
 	s.tap.Drain(func(t *dnsserver.TapSample) {
-		if taken++; err == nil {
+		taken++
+		if err == nil {
 			err = s.encoder.write(stream, t)
 		}
 	})

@@ -255,7 +255,9 @@ func TestVerdictLog(t *testing.T) {
 	s := Open(dir, discardLogger())
 	edge := func(check string, at int) {
 		e := policy.VerdictEvent{Index: uint64(at), At: start.Add(time.Duration(at) * time.Second)}
-		e.Check, e.Status, e.Ballots = check, policy.Down, []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}
+		e.Check = check
+		e.Status = policy.Down
+		e.Ballots = []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "why"}}
 		s.writeVerdictChange(e)
 	}
 

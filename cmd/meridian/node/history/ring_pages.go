@@ -129,7 +129,10 @@ func (p *page) readNames() error {
 		if crc32.ChecksumIEEE(body) != binary.LittleEndian.Uint32(buf[20:]) || json.Unmarshal(body, &h) != nil || len(h.Names) != columns {
 			continue
 		}
-		p.names, p.seq, found = [columns]string(h.Names), seq, true
+
+		p.names = [columns]string(h.Names)
+		p.seq = seq
+		found = true
 	}
 
 	if !found {

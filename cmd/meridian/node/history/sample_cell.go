@@ -48,7 +48,8 @@ func (c Cell) encode(to []byte, lap int64) {
 
 	binary.LittleEndian.PutUint16(to, encodeLatency(c.Latency))
 	binary.LittleEndian.PutUint16(to[2:], encodeLatency(c.Max))
-	to[4], to[5] = byte(math.Round(c.Loss*fractionSteps)), byte(math.Round(c.Down*fractionSteps))
+	to[4] = byte(math.Round(c.Loss * fractionSteps))
+	to[5] = byte(math.Round(c.Down * fractionSteps))
 	binary.LittleEndian.PutUint16(to[6:], uint16(lap%lapModulus)<<4|flags)
 }
 
@@ -58,8 +59,12 @@ func decodeCell(from []byte, lap int64) (c Cell) {
 	if tag>>4 != uint16(lap%lapModulus) || from[4] > fractionSteps || from[5] > fractionSteps {
 		return c
 	}
-	c.Judged, c.Unknown, c.Probed = tag&flagJudged != 0, tag&flagUnknown != 0, tag&flagProbed != 0
-	c.Latency, c.Max = decodeLatency(binary.LittleEndian.Uint16(from)), decodeLatency(binary.LittleEndian.Uint16(from[2:]))
+
+	c.Judged = tag&flagJudged != 0
+	c.Unknown = tag&flagUnknown != 0
+	c.Probed = tag&flagProbed != 0
+	c.Latency = decodeLatency(binary.LittleEndian.Uint16(from))
+	c.Max = decodeLatency(binary.LittleEndian.Uint16(from[2:]))
 	c.Loss, c.Down = float64(from[4])/fractionSteps, float64(from[5])/fractionSteps
 	return c
 }

@@ -264,7 +264,8 @@ func (s *Store) Tick(end time.Time, verdict func(check string) (policy.Status, b
 		}
 	}
 
-	if s.lastMinute = minute; len(s.unplacedChecks()) > 0 && !s.full {
+	s.lastMinute = minute
+	if len(s.unplacedChecks()) > 0 && !s.full {
 		s.placeChecks() // retry after an earlier failure
 	}
 
@@ -292,7 +293,10 @@ func (s *Store) recordSlot(p *page, slot int64, sums map[string]*sampleTotals, v
 		}
 
 		if a := sums[check]; a != nil {
-			c.Probed, c.Loss, c.Max = true, float64(a.lost)/float64(a.sent), a.longest
+			c.Probed = true
+			c.Loss = float64(a.lost) / float64(a.sent)
+			c.Max = a.longest
+
 			if n := a.sent - a.lost; n > 0 {
 				c.Latency = max(time.Microsecond, a.took/time.Duration(n)) // 0 means no success
 			}

@@ -142,7 +142,9 @@ func (s *Store) VerdictChanges(check string, from, to int64) ([]policy.VerdictEv
 		if json.Unmarshal(line, &e) != nil || e.Check != check || e.At.UnixNano() < from || e.At.UnixNano() > to {
 			return // torn by a crash, about another check, or out of range
 		}
-		if list = append(list, e); len(list) > 2*maxVerdictChanges {
+
+		list = append(list, e)
+		if len(list) > 2*maxVerdictChanges {
 			list = slices.Delete(list, 0, maxVerdictChanges)
 		}
 	})

@@ -119,8 +119,11 @@ func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
 	if j.state == nil || j.state.Epoch < s.Epoch || (j.state.Epoch == s.Epoch && j.state.Index < index) {
 		j.state = s
 		j.queue = append(j.queue, entry{index, data})
-		if j.queued += len(data); j.queued > maxQueueBytes {
-			j.queue, j.queued, j.rebase = nil, 0, true
+		j.queued += len(data)
+		if j.queued > maxQueueBytes {
+			j.queue = nil
+			j.queued = 0
+			j.rebase = true
 		}
 	}
 	j.mu.Unlock()
@@ -132,7 +135,10 @@ func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
 func (j *Journal) Replace(s *policy.State) {
 	j.mu.Lock()
 	if j.state == nil || j.state.Position().Before(s.Position()) {
-		j.state, j.queue, j.queued, j.rebase = s, nil, 0, true
+		j.state = s
+		j.queue = nil
+		j.queued = 0
+		j.rebase = true
 	}
 	j.mu.Unlock()
 	j.wakeWriter()
@@ -141,7 +147,11 @@ func (j *Journal) Replace(s *policy.State) {
 // Discard discards the whole journal, because its contents are wrong. The next Append or Replace starts a new one.
 func (j *Journal) Discard() {
 	j.mu.Lock()
-	j.state, j.queue, j.queued, j.rebase, j.discard = nil, nil, 0, true, true
+	j.state = nil
+	j.queue = nil
+	j.queued = 0
+	j.rebase = true
+	j.discard = true
 	j.mu.Unlock()
 	j.wakeWriter()
 }
@@ -181,8 +191,14 @@ func (j *Journal) Run(ctx context.Context) error {
 // flush writes and syncs the queue. After any error, the next flush starts a new generation.
 func (j *Journal) flush() error {
 	j.mu.Lock()
-	queue, state, rebase, forget := j.queue, j.state, j.rebase, j.discard
-	j.queue, j.queued, j.discard = nil, 0, false
+	queue := j.queue
+	state := j.state
+	rebase := j.rebase
+	forget := j.discard
+	j.queue = nil
+	j.queued = 0
+	j.discard = false
+
 	if !forget && (state == nil || (!rebase && len(queue) == 0)) {
 		j.mu.Unlock()
 		return nil
@@ -308,7 +324,10 @@ func (j *Journal) Durable() (policy.Position, time.Time, error) {
 func (j *Journal) Wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {
 		j.mu.Lock()
-		durable, at, err, advanced := j.durable, j.durableAt, j.err, j.advanced
+		durable := j.durable
+		at := j.durableAt
+		err := j.err
+		advanced := j.advanced
 		j.mu.Unlock()
 		if durable.Index >= index {
 			return at, nil

@@ -131,7 +131,9 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 
-	out, found, windows := sink(ch), p.summary(), c.sources.Windows()
+	out := sink(ch)
+	found := p.summary()
+	windows := c.sources.Windows()
 	out.sendTotals(found, windows)
 	shares := c.shares.get(p, c.sources.Demand)
 	for i, service := range found.services {

@@ -28,7 +28,9 @@ func (c *shareCache) get(p *published, currentDemand func() *capacity.Demand) []
 	defer c.mu.Unlock()
 
 	if c.of != p || c.demand != demand {
-		c.of, c.demand, c.shares = p, demand, nil
+		c.of = p
+		c.demand = demand
+		c.shares = nil
 		clients := p.snap.Compare(p.snap, demand)
 		for _, row := range rows {
 			c.shares = append(c.shares, regionShares(clients, row.service))

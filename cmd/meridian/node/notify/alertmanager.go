@@ -36,7 +36,8 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 
 			switch {
 			case v.Firing:
-				a.StartsAt, a.EndsAt = v.At.Format(time.RFC3339Nano), now.Add(4*resendEvery).Format(time.RFC3339Nano)
+				a.StartsAt = v.At.Format(time.RFC3339Nano)
+				a.EndsAt = now.Add(4 * resendEvery).Format(time.RFC3339Nano)
 			case v.Resolves: // Alertmanager keeps its start time if each resent end is earlier than the last
 				end := now
 				if v.At.Before(now) {
@@ -45,7 +46,8 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 				a.EndsAt = end.Add(-endBackdate).Format(time.RFC3339Nano)
 			default: // a one-off event fires long enough to be seen
 				a.Labels["event"] = v.ID
-				a.StartsAt, a.EndsAt = v.At.Format(time.RFC3339Nano), now.Add(4*resendEvery).Format(time.RFC3339Nano)
+				a.StartsAt = v.At.Format(time.RFC3339Nano)
+				a.EndsAt = now.Add(4 * resendEvery).Format(time.RFC3339Nano)
 			}
 			alerts = append(alerts, a)
 		}

@@ -108,7 +108,9 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 		}
 
 		up := down
-		up.Firing, up.Resolves, up.At = false, true, time.Now().Add(behind)
+		up.Firing = false
+		up.Resolves = true
+		up.At = time.Now().Add(behind)
 		post(time.Now().Add(behind), up)
 		if f := fires(); f == nil || len(f) != 0 {
 			t.Errorf("%v behind: %v fires", behind, f)

@@ -34,8 +34,80 @@ type conditions map[string]condition
 // evaluate returns the conditions of a state's endpoints, pools, regions, services, database primaries and signed
 // zones.
 func evaluate(s *policy.State) conditions {
-	conds := conditions{}
-	services := map[string][]string{} // by pool
+	ev := evaluation{
+		state:     s,
+		services:  servicesByPool(s),
+		controls:  s.ActiveControls(""),
+		conds:     conditions{},
+		regions:   map[string]*regionTally{},
+		unplanned: map[string]bool{},
+	}
+
+	for _, o := range s.Pools.Refs {
+		ev.addPool(&o.Spec)
+	}
+	ev.addRegions()
+	addPrimaries(s, ev.services, ev.conds)
+	addSignings(s, ev.conds)
+	ev.addServices()
+	addOutages(s, ev.conds)
+
+	return ev.conds
+}
+
+// evaluation holds what the steps of evaluate share.
+type evaluation struct {
+	state    *policy.State
+	services map[string][]string // by pool
+	controls policy.ActiveControls
+
+	conds     conditions
+	regions   map[string]*regionTally
+	unplanned map[string]bool // pools that are down without a drain
+}
+
+// tally counts the endpoints of a pool or a region.
+type tally struct {
+	all, down int
+	drained   int   // among the down endpoints
+	since     int64 // when the last of them went down
+}
+
+// countDown counts an endpoint as down.
+func (t *tally) countDown(since int64, drained bool) {
+	t.down++
+	if drained {
+		t.drained++
+	}
+	t.since = max(t.since, since)
+}
+
+// regionTally counts a region's monitored endpoints, and lists the services that use them.
+type regionTally struct {
+	tally
+	services []string
+	listed   map[string]bool // the set of services
+	pool     string          // the last pool whose services were added
+}
+
+// listServices adds those of a pool's services that are not listed yet.
+func (r *regionTally) listServices(pool string, services []string) {
+	if r.pool == pool {
+		return
+	}
+
+	r.pool = pool
+	for _, service := range services {
+		if !r.listed[service] {
+			r.listed[service] = true
+			r.services = append(r.services, service)
+		}
+	}
+}
+
+// servicesByPool returns the IDs of the services that use each pool.
+func servicesByPool(s *policy.State) map[string][]string {
+	services := map[string][]string{}
 	for id, o := range s.Services.Refs {
 		for pool := range s.PoolsOf(&o.Spec) {
 			if list := services[pool]; len(list) == 0 || list[len(list)-1] != id {
@@ -43,91 +115,80 @@ func evaluate(s *policy.State) conditions {
 			}
 		}
 	}
+	return services
+}
 
-	type count struct {
-		all, down int
-		drained   int // among the down endpoints
-		since     int64
-		services  []string
-		listed    map[string]bool // the set of services
-		pool      string          // the last pool whose services were added
+// addPool adds the conditions of a pool and of its endpoints.
+func (ev *evaluation) addPool(pool *policy.Pool) {
+	if len(pool.Endpoints) == 0 {
+		return
 	}
 
-	inRegion, forces := map[string]*count{}, s.ActiveControls("")
-	unplanned := map[string]bool{} // pools that are down without a drain
-	for _, o := range s.Pools.Refs {
-		pool := &o.Spec
-		total, down, drained, since := 0, 0, 0, int64(0)
-		var regions []string
-		for i := range pool.Endpoints {
-			e := &pool.Endpoints[i]
-			h := s.Health(pool, e, nil)
-			region := e.RegionOr(pool)
-			if region != "" && !slices.Contains(regions, region) {
-				regions = append(regions, region)
-			}
-
-			total++
-			if len(h.Checks) == 0 {
-				continue
-			}
-
-			isDown := h.Status == policy.Down
-			isDrained := isDown && forces.EffectOn(pool, e).Drained != ""
-			if isDrained {
-				drained++
-			}
-
-			c := condition{down: isDown, since: h.Since, severity: notification.Warning, services: services[pool.Name]}
-			if region != "" {
-				c.regions = []string{region}
-				if inRegion[region] == nil {
-					inRegion[region] = &count{listed: map[string]bool{}}
-				}
-
-				r := inRegion[region]
-				r.all++
-				if isDown && !isHealthyStandby(s, pool, e, h) {
-					if r.down++; isDrained {
-						r.drained++
-					}
-					r.since = max(r.since, h.Since)
-				}
-
-				for _, svc := range services[pool.Name] {
-					if r.pool != pool.Name && !r.listed[svc] {
-						r.services, r.listed[svc] = append(r.services, svc), true
-					}
-				}
-				r.pool = pool.Name
-			}
-
-			if isDown {
-				down++
-				since = max(since, h.Since)
-				if v, ok := s.DecisiveVerdict(pool, e, nil); ok {
-					c.text = describeDownVotes(v)
-				}
-			}
-			conds[policy.EndpointID(pool.Name, e.Name)] = c
+	count := tally{all: len(pool.Endpoints)}
+	var regions []string
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if region := e.RegionOr(pool); region != "" && !slices.Contains(regions, region) {
+			regions = append(regions, region)
 		}
-
-		if total == 0 {
-			continue
-		}
-
-		c := condition{
-			down: down > 0 && total-down < pool.MinAvailable.Of(total), since: since, severity: notification.Critical, regions: regions, services: services[pool.Name],
-			text: fmt.Sprintf("%d of its %d endpoints are down", down, total),
-		}
-		if c.down && (drained == down || inSwitchover(s, pool.Name)) {
-			c.markPlanned()
-		}
-		conds["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == notification.Critical
+		ev.addEndpoint(pool, e, &count)
 	}
 
-	domains := health.DownDomains(s, nil)
-	for name, r := range inRegion {
+	c := condition{
+		down:     count.down > 0 && count.all-count.down < pool.MinAvailable.Of(count.all),
+		since:    count.since,
+		severity: notification.Critical,
+		regions:  regions,
+		services: ev.services[pool.Name],
+		text:     fmt.Sprintf("%d of its %d endpoints are down", count.down, count.all),
+	}
+	if c.down && (count.drained == count.down || inSwitchover(ev.state, pool.Name)) {
+		c.markPlanned()
+	}
+
+	ev.conds["pool/"+pool.Name] = c
+	ev.unplanned[pool.Name] = c.down && c.severity == notification.Critical
+}
+
+// addEndpoint adds the condition of an endpoint if it is monitored, and counts it for its pool and its region.
+func (ev *evaluation) addEndpoint(pool *policy.Pool, e *policy.Endpoint, inPool *tally) {
+	h := ev.state.Health(pool, e, nil)
+	if len(h.Checks) == 0 {
+		return
+	}
+
+	down := h.Status == policy.Down
+	drained := down && ev.controls.EffectOn(pool, e).Drained != ""
+	c := condition{down: down, since: h.Since, severity: notification.Warning, services: ev.services[pool.Name]}
+
+	if region := e.RegionOr(pool); region != "" {
+		c.regions = []string{region}
+		if ev.regions[region] == nil {
+			ev.regions[region] = &regionTally{listed: map[string]bool{}}
+		}
+
+		inRegion := ev.regions[region]
+		inRegion.all++
+		if down && !isHealthyStandby(ev.state, pool, e, h) {
+			inRegion.countDown(h.Since, drained)
+		}
+		inRegion.listServices(pool.Name, c.services)
+	}
+
+	if down {
+		inPool.countDown(h.Since, drained)
+		if v, ok := ev.state.DecisiveVerdict(pool, e, nil); ok {
+			c.text = describeDownVotes(v)
+		}
+	}
+
+	ev.conds[policy.EndpointID(pool.Name, e.Name)] = c
+}
+
+// addRegions adds the conditions of the regions. The pools must have been added.
+func (ev *evaluation) addRegions() {
+	domains := health.DownDomains(ev.state, nil)
+	for name, r := range ev.regions {
 		why, ruled := domains["region/"+name]
 		c := condition{down: ruled || r.down == r.all, since: r.since, severity: notification.Critical, regions: []string{name}, services: r.services,
 			text: fmt.Sprintf("%d of its %d endpoints are down", r.down, r.all)}
@@ -137,17 +198,19 @@ func evaluate(s *policy.State) conditions {
 		if c.down && r.drained == r.down {
 			c.markPlanned()
 		}
-		conds["region/"+name] = c
+		ev.conds["region/"+name] = c
 	}
+}
 
-	addPrimaries(s, services, conds)
-	addSignings(s, conds)
-	for _, o := range s.Services.All {
+// addServices adds the conditions of the services. The pools must have been added.
+func (ev *evaluation) addServices() {
+	for _, o := range ev.state.Services.All {
 		c := condition{down: true, severity: notification.Critical, services: []string{o.Spec.ID()}, text: "all of its pools are down"}
 		known, urgent := false, false
-		for pool := range s.PoolsOf(&o.Spec) {
-			one, ok := conds["pool/"+pool]
-			known, urgent = known || ok, urgent || unplanned[pool]
+		for pool := range ev.state.PoolsOf(&o.Spec) {
+			one, ok := ev.conds["pool/"+pool]
+			known = known || ok
+			urgent = urgent || ev.unplanned[pool]
 			c.down = c.down && one.down
 			c.since = max(c.since, one.since)
 			for _, r := range one.regions {
@@ -161,12 +224,9 @@ func evaluate(s *policy.State) conditions {
 			c.markPlanned()
 		}
 		if known {
-			conds["service/"+o.Spec.ID()] = c
+			ev.conds["service/"+o.Spec.ID()] = c
 		}
 	}
-
-	addOutages(s, conds)
-	return conds
 }
 
 // describeDownVotes returns how many vantages voted a check down, with one of their errors.
@@ -205,7 +265,9 @@ func (c condition) notice(s *policy.State, key string) notification.Notice {
 	n := notification.Notice{Event: event, What: "down", Firing: true, Severity: c.severity, Key: key, Regions: c.regions, Services: c.services,
 		Text: fmt.Sprintf("%s %s is down: %s", event, name, c.text)}
 	if !c.down {
-		n.What, n.Firing, n.Resolves = "up", false, true
+		n.What = "up"
+		n.Firing = false
+		n.Resolves = true
 		n.Text = fmt.Sprintf("%s %s is up again", event, name)
 	}
 
@@ -240,7 +302,23 @@ func describeRejection(s *policy.State, e *apierr.Error) string {
 }
 
 // diffNotices returns the notices for the differences between two consecutive states and their conditions.
-func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list []notification.Notice) {
+func diffNotices(old, next *policy.State, oldConds, nextConds conditions) []notification.Notice {
+	l := noticeList{state: next, notices: diffConditions(next, oldConds, nextConds)}
+	l.addControls(old, next)
+	l.addRefusals(old, next)
+	l.addDrills(old, next)
+	l.notices = append(l.notices, leaderlessFailures(old, next)...)
+	if old.ConfigRevision != next.ConfigRevision {
+		l.add("config", "changed", "config", notification.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
+	}
+	l.addMembers(old, next)
+
+	return l.notices
+}
+
+// diffConditions returns the notices for the conditions that have changed, sorted by key. It updates nextConds, so that
+// a lasting problem keeps the severity with which it was announced.
+func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []notification.Notice) {
 	for key, c := range nextConds {
 		before, ok := oldConds[key]
 		switch {
@@ -248,7 +326,8 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			c.since = 0 // a new notice ID, because it is no longer planned
 			list = append(list, c.notice(next, key))
 		case before.down && c.severity != before.severity: // the recovery must reach the receivers that got the problem
-			if c.severity = before.severity; c.down {
+			c.severity = before.severity
+			if c.down {
 				nextConds[key] = c
 			}
 		}
@@ -270,24 +349,38 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 	}
 
 	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
-	add := func(event, what, key, severity, text string, at int64) {
-		list = append(list, stampNotice(next, notification.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}, at))
-	}
+	return list
+}
+
+// noticeList collects the notices that one state gives rise to.
+type noticeList struct {
+	state   *policy.State
+	notices []notification.Notice
+}
+
+// add appends a notice that neither fires nor resolves. A zero at means the state's clock.
+func (l *noticeList) add(event, what, key, severity, text string, at int64) {
+	n := notification.Notice{Event: event, What: what, Severity: severity, Key: key, Text: text}
+	l.notices = append(l.notices, stampNotice(l.state, n, at))
+}
+
+// addControls adds notices for controls that are new, have changed phase or have ended.
+func (l *noticeList) addControls(old, next *policy.State) {
 	for id, c := range next.Controls.All {
 		before, ok := old.Controls.Get(id)
 		switch {
 		case c.Phase == policy.Refused && before.Phase != policy.Refused:
-			add("safety", "refused", "control/"+id, notification.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
+			l.add("safety", "refused", "control/"+id, notification.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
 		case c.Phase == policy.Paused && before.Phase != policy.Paused && ok, c.Phase == policy.Returning && c.Problem != "" && before.Phase != policy.Returning:
 			what, phrase := "paused", "paused"
 			if c.Phase == policy.Returning {
 				what, phrase = "returning", "rolling back"
 			}
-			add("control", what, "control/"+id, notification.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
+			l.add("control", what, "control/"+id, notification.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
 		case !ok:
-			add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.CreatedAt)
+			l.add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.CreatedAt)
 		case c.Active() && !before.Active():
-			add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.Since())
+			l.add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.Since())
 		}
 	}
 
@@ -301,18 +394,24 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			what = "expired"
 		}
 		if why, ok := DescribeControlEnd(next, c); ok {
-			add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
+			l.add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
 		}
 	}
+}
 
+// addRefusals adds notices for changes that were rejected as unsafe.
+func (l *noticeList) addRefusals(old, next *policy.State) {
 	next.RequestLog.Ascend(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
 		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == apierr.Unsafe {
-			add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), notification.Warning, describeRejection(next, o.Refused), int64(o.Index))
-			list[len(list)-1].At = time.Unix(0, next.Clock).UTC()
+			l.add("safety", "refused", fmt.Sprintf("refusal/%d", o.Index), notification.Warning, describeRejection(next, o.Refused), int64(o.Index))
+			l.notices[len(l.notices)-1].At = time.Unix(0, next.Clock).UTC()
 		}
 		return true
 	})
+}
 
+// addDrills adds notices for drills that have started, have ended or have missed their recovery target.
+func (l *noticeList) addDrills(old, next *policy.State) {
 	for id, r := range next.Drills.All {
 		before, known := old.Drills.Get(id)
 		text := fmt.Sprintf("drill %s (%s)", id, r.Plan.Name)
@@ -326,9 +425,9 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 			} else {
 				text += " is done"
 			}
-			add("drill", r.Phase, "drill/"+id, severity, text, r.EndedAt)
+			l.add("drill", r.Phase, "drill/"+id, severity, text, r.EndedAt)
 		case !known:
-			add("drill", "put", "drill/"+id, notification.Info, fmt.Sprintf("%s was started by %s", text, wording.Actor(next, r.Actor)), r.CreatedAt)
+			l.add("drill", "put", "drill/"+id, notification.Info, fmt.Sprintf("%s was started by %s", text, wording.Actor(next, r.Actor)), r.CreatedAt)
 		}
 	}
 
@@ -336,26 +435,23 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) (list 
 		if v, _ := next.Reports.Get(id); v.Met != nil && !*v.Met && !old.Reports.Has(id) && next.Drills.Has(v.Drill) {
 			took := drill.RecoveryText(v.Reached, v.RTO)
 			text := fmt.Sprintf("drill %s (%s) missed its recovery target of %v: recovery took %v", v.Drill, v.Plan, v.RTO, took)
-			add("drill", "missed-rto", "drill/"+v.Drill, notification.Warning, text, v.At.Ended)
+			l.add("drill", "missed-rto", "drill/"+v.Drill, notification.Warning, text, v.At.Ended)
 		}
 	}
+}
 
-	list = append(list, leaderlessFailures(old, next)...)
-	if old.ConfigRevision != next.ConfigRevision {
-		add("config", "changed", "config", notification.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
-	}
-
+// addMembers adds notices for members that have joined or were removed.
+func (l *noticeList) addMembers(old, next *policy.State) {
 	for id, m := range next.Members.All {
 		if !old.Members.Has(id) {
-			add("member", "joined", "member/"+m.Node, notification.Info, fmt.Sprintf("%s has joined", m.Node), 0)
+			l.add("member", "joined", "member/"+m.Node, notification.Info, fmt.Sprintf("%s has joined", m.Node), 0)
 		}
 	}
 
 	for id, m := range old.Members.All {
 		if !next.Members.Has(id) {
 			n := notification.Notice{Event: "member", What: "removed", Resolves: true, Severity: notification.Critical, Key: "member/" + m.Node, Text: m.Node + " was removed"}
-			list = append(list, stampNotice(next, n, 0))
+			l.notices = append(l.notices, stampNotice(next, n, 0))
 		}
 	}
-	return list
 }

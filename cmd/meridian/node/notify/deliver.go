@@ -189,7 +189,9 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 		if len(list) > 0 && !n.deliver(ctx, r, list, open) {
 			return
 		}
-		if seq = next; index > 0 {
+
+		seq = next
+		if index > 0 {
 			n.markDelivered(r.Name, index)
 		}
 	}
@@ -291,7 +293,9 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, 
 			return false
 		}
 
-		d.At, d.Code, d.Error = time.Now(), code, ""
+		d.At = time.Now()
+		d.Code = code
+		d.Error = ""
 		d.Attempts++
 		switch {
 		case err == nil:
@@ -429,7 +433,8 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 
 		for _, m := range messages {
 			code, _, err := n.send(ctx, &o.Spec, m)
-			if d.Code = code; err != nil {
+			d.Code = code
+			if err != nil {
 				return fail(err)
 			}
 		}

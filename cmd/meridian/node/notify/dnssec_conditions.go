@@ -45,10 +45,12 @@ func (conds conditions) setSigning(zone dnszone.Name, s *zonesign.Signing) {
 	prefix := "zone " + zone.String() + ": "
 	c := condition{event: notification.EventDNSSEC, down: true, since: max(s.Wait.Began, s.Parent.Since), downText: prefix + status.Action}
 	if status.DSWithoutKey {
-		c.severity, c.upText = notification.Critical, prefix+"the parent's DS records no longer break validation"
+		c.severity = notification.Critical
+		c.upText = prefix + "the parent's DS records no longer break validation"
 		conds[failing] = c
 	} else {
-		c.severity, c.upText = notification.Warning, prefix+"no longer waiting for you to "+status.Action
+		c.severity = notification.Warning
+		c.upText = prefix + "no longer waiting for you to " + status.Action
 		conds[routine] = c
 	}
 }

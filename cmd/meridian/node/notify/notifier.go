@@ -131,7 +131,10 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 		v.Text = fmt.Sprintf("%s has not responded for %v; %s", node, silent.Round(time.Second), tolerance())
 	}
 	if !lost {
-		v.What, v.Firing, v.Resolves, v.Text = "back", false, true, node+" is responding again"
+		v.What = "back"
+		v.Firing = false
+		v.Resolves = true
+		v.Text = node + " is responding again"
 	}
 
 	v = stampNotice(s, v, 0)
@@ -226,7 +229,8 @@ func (n *Notifier) recordDelivery(d notification.Delivery) {
 		}
 	}
 
-	if n.deliveries = append(n.deliveries, d); len(n.deliveries) > maxDeliveries {
+	n.deliveries = append(n.deliveries, d)
+	if len(n.deliveries) > maxDeliveries {
 		n.deliveries = append(n.deliveries[:0:0], n.deliveries[1:]...)
 	}
 }

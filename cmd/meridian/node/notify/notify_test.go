@@ -27,7 +27,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	batchWindow, initialBackoff, maxBackoff, resendEvery = 20*time.Millisecond, 10*time.Millisecond, 20*time.Millisecond, 200*time.Millisecond
+	batchWindow = 20 * time.Millisecond
+	initialBackoff = 10 * time.Millisecond
+	maxBackoff = 20 * time.Millisecond
+	resendEvery = 200 * time.Millisecond
 	os.Exit(m.Run())
 }
 
@@ -47,7 +50,9 @@ func newFakeReceiver(t *testing.T, answer ...int) *fakeReceiver {
 		b, _ := io.ReadAll(r.Body)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.bodies, p.heads, p.paths = append(p.bodies, string(b)), append(p.heads, r.Header.Clone()), append(p.paths, r.URL.Path)
+		p.bodies = append(p.bodies, string(b))
+		p.heads = append(p.heads, r.Header.Clone())
+		p.paths = append(p.paths, r.URL.Path)
 		code := http.StatusAccepted
 		if len(p.statusCodes) > 0 {
 			code, p.statusCodes = p.statusCodes[0], p.statusCodes[1:]

@@ -23,15 +23,24 @@ func addOutages(s *policy.State, conds conditions) {
 
 		service := conds["service/"+o.Service]
 		if !o.GaveWay && (!service.down || service.severity != notification.Critical) {
-			service.down, service.severity, service.since = true, notification.Critical, 0
-			service.downText, service.upText, service.event = o.Summary(), "service "+o.Service+" is up again", "service"
+			service.down = true
+			service.severity = notification.Critical
+			service.since = 0
+			service.downText = o.Summary()
+			service.upText = "service " + o.Service + " is up again"
+			service.event = "service"
 			conds["service/"+o.Service] = service
 		}
 
 		for _, control := range o.Holding {
-			key, severity, text := "stranded/"+control.ID, notification.Critical, o.Summary()+"; "+safety.Remedy(control)
+			key := "stranded/" + control.ID
+			severity := notification.Critical
+			text := o.Summary() + "; " + safety.Remedy(control)
+
 			if o.GaveWay {
-				key, severity, text = "gave-way/"+control.ID, notification.Warning, o.String()
+				key = "gave-way/" + control.ID
+				severity = notification.Warning
+				text = o.String()
 			}
 
 			c, ok := conds[key]
@@ -82,8 +91,11 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 		}
 
 		delete(regions, "")
-		if n.Regions = slices.Sorted(maps.Keys(regions)); wholeRegion && len(regions) > 0 {
-			n.Event, n.Severity, subject = "region", notification.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
+		n.Regions = slices.Sorted(maps.Keys(regions))
+		if wholeRegion && len(regions) > 0 {
+			n.Event = "region"
+			n.Severity = notification.Critical
+			subject = fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
 		}
 
 		for service, o := range next.Services.Refs {

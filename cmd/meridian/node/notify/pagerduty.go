@@ -104,7 +104,9 @@ func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list 
 	case len(rest) > 0:
 		open[overflowKey] = true
 		v := rest[0]
-		v.Text, v.Key, v.Severity = summary(rest), overflowKey, notification.Critical
+		v.Text = summary(rest)
+		v.Key = overflowKey
+		v.Severity = notification.Critical
 		event("trigger", v, rest)
 	case open[overflowKey] && len(list) > 0 && !n.overflowFiring(r, open):
 		delete(open, overflowKey)

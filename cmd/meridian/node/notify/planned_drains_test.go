@@ -51,7 +51,8 @@ func (s *scenario) step(edit func(*policy.State), critical ...string) string {
 	list, _, _, _ := s.n.noticesSince(seq)
 	var got, texts []string
 	for _, v := range list {
-		if texts = append(texts, v.Text); v.Severity == notification.Critical {
+		texts = append(texts, v.Text)
+		if v.Severity == notification.Critical {
 			got = append(got, v.Key+" "+v.What)
 		}
 	}

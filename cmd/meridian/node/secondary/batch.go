@@ -52,7 +52,8 @@ func (b stepBatcher) run(ctx context.Context) {
 			return
 		case first := <-b.queue:
 			batch, full := b.collectBatch(first)
-			if b.commit(ctx, batch); !full { // every entry costs each node a compilation, so let steps accumulate
+			b.commit(ctx, batch)
+			if !full { // every entry costs each node a compilation, so let steps accumulate
 				time.Sleep(batchPause * time.Duration(min(len(batch), pausedSteps)))
 			}
 		}
@@ -64,7 +65,8 @@ func (b stepBatcher) run(ctx context.Context) {
 func (b stepBatcher) collectBatch(q queuedStep) (batch []queuedStep, full bool) {
 	for size := 0; ; {
 		batch = append(batch, q)
-		if size += stepBytes + len(q.step.Sets) + len(q.step.Problem); size >= entryBytes {
+		size += stepBytes + len(q.step.Sets) + len(q.step.Problem)
+		if size >= entryBytes {
 			return batch, true
 		}
 		select {

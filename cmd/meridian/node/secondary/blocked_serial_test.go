@@ -13,7 +13,9 @@ import (
 
 func TestBlockedSerialIsTransferredOnce(t *testing.T) {
 	t.Parallel()
-	plain, signed, r := startPrimary(t, peertest.Knot, nil, zoneText(10, 1)), peertest.NewNameserver(t, peertest.Knot), newFixture(t)
+	plain := startPrimary(t, peertest.Knot, nil, zoneText(10, 1))
+	signed := peertest.NewNameserver(t, peertest.Knot)
+	r := newFixture(t)
 	signed.Start(peertest.Zone{Name: apex, Text: zoneText(20, 1), Signed: true})
 	r.configure(policy.SecondaryZone{Primaries: []string{plain.Addr}}, "")
 	r.applyAndAwait(change.PutConfig{Merge: true, Config: policy.Config{

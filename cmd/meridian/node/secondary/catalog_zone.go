@@ -37,7 +37,9 @@ func readCatalog(z *dnszone.Zone) (map[dnszone.Name]change.CatalogMember, error)
 		if len(moves) == 1 {
 			m.MovesTo = dnszone.NameFromRData(moves[0])
 		}
-		if members[m.Zone] = m; len(members) > policy.MaxCatalogZones {
+
+		members[m.Zone] = m
+		if len(members) > policy.MaxCatalogZones {
 			return nil, fmt.Errorf("the catalog is over the limit of %d zones", policy.MaxCatalogZones)
 		}
 	}

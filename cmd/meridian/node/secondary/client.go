@@ -63,7 +63,8 @@ func (t *transfer) run(have *dnszone.Zone) (*dnszone.Zone, error) {
 	}
 
 	var z *dnszone.Zone
-	if t.incremental = have != nil && t.isSOA(second); t.incremental {
+	t.incremental = have != nil && t.isSOA(second)
+	if t.incremental {
 		z, err = t.readIXFR(have, serialOf(first), second)
 	} else {
 		z, err = t.readAXFR(first, second)
@@ -135,7 +136,8 @@ func (t *transfer) receive() (err error) {
 	}
 
 	if t.unread, _, err = t.conn.receive(messageTimeout); err == nil && len(t.unread) == 0 {
-		if t.empty++; t.empty > maxEmptyMessages {
+		t.empty++
+		if t.empty > maxEmptyMessages {
 			return errors.New("the primary keeps sending messages without records")
 		}
 	}

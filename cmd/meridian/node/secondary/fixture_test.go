@@ -77,7 +77,8 @@ func (r *fixture) apply(_ context.Context, b change.Body) error {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	next, out, err := change.Apply(r.State(), r.State().Index+1, change.Change{Clock: r.Clock(), Body: b})
-	if r.state.Store(next); out.Refused != nil {
+	r.state.Store(next)
+	if out.Refused != nil {
 		return out.Refused
 	}
 	return err
@@ -86,7 +87,8 @@ func (r *fixture) apply(_ context.Context, b change.Body) error {
 func (r *fixture) await(what string, holds func(policy.SecondaryZoneState) bool) (f policy.SecondaryZoneState) {
 	r.t.Helper()
 	peertest.Await(r.t, what, func() error {
-		if f, _ = r.State().Fetched.Get(zoneName.Key()); !holds(f) {
+		f, _ = r.State().Fetched.Get(zoneName.Key())
+		if !holds(f) {
 			return fmt.Errorf("the zone is %+v, %+v", f, f.Last)
 		}
 		return nil

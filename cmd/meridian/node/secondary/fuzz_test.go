@@ -93,7 +93,8 @@ func fuzzRefresh(f *testing.F, catalog bool, first string) {
 	state := policy.NewState()
 	state.Feature = feature.Latest
 	state = apply(f, state, change.PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{source}}})
-	if state = fetch(f, state, false, packAnswers(first)); state.Fetched.Ref(zoneName.Key()).Last == nil {
+	state = fetch(f, state, false, packAnswers(first))
+	if state.Fetched.Ref(zoneName.Key()).Last == nil {
 		f.Fatal("the first version was not taken")
 	}
 

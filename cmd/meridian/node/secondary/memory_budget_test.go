@@ -104,7 +104,8 @@ func TestSlowTransferYieldsToWaitingOnes(t *testing.T) {
 			lease := pool.Lease()
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			if _ = lease.Wait(ctx); waiting {
+			_ = lease.Wait(ctx)
+			if waiting {
 				go pool.Lease().Wait(ctx)
 			}
 

@@ -141,8 +141,10 @@ func TestGarbageInTheMiddleChangesNothing(t *testing.T) {
 func TestTimersAndSeveralPrimaries(t *testing.T) {
 	t.Parallel()
 	const last = math.MaxUint32
-	behind, ahead := startPrimary(t, peertest.Knot, nil, zoneText(last, 5)), startPrimary(t, peertest.Knot, nil, zoneText(last, 6))
-	r, spec := newFixture(t), policy.SecondaryZone{Primaries: []string{behind.Addr, ahead.Addr}}
+	behind := startPrimary(t, peertest.Knot, nil, zoneText(last, 5))
+	ahead := startPrimary(t, peertest.Knot, nil, zoneText(last, 6))
+	r := newFixture(t)
+	spec := policy.SecondaryZone{Primaries: []string{behind.Addr, ahead.Addr}}
 	r.configure(spec, "")
 
 	ahead.Load(apex, zoneText(1, 4)) // the serial wraps, and the IXFR deletes a record that the other primary never had

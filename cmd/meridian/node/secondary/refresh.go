@@ -75,7 +75,8 @@ func (r *refresh) tryPrimary(ctx context.Context, primary netip.AddrPort) (steps
 	defer func() {
 		if v := recover(); v != nil { // or the same response would crash each new leader in turn
 			r.Log.Error("a zone transfer panicked", "zone", r.Zone.String(), "panic", v, "stack", string(debug.Stack()))
-			steps, err = nil, errors.New("the primary's response caused an internal error; see the leader's log")
+			steps = nil
+			err = errors.New("the primary's response caused an internal error; see the leader's log")
 		}
 	}()
 
@@ -124,7 +125,8 @@ func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn,
 
 	var key *tsig.Key
 	if name := r.source.Key; name != "" {
-		if key = r.Key(name); key == nil {
+		key = r.Key(name)
+		if key == nil {
 			return nil, 0, fmt.Errorf("TSIG key %s is not available; see meridian tsig list", name)
 		}
 	}
@@ -137,7 +139,9 @@ func (r *refresh) connect(ctx context.Context, primary netip.AddrPort) (c *conn,
 			r.timedOut.Delete(primary)
 			return c, serial, nil
 		}
-		if c.close(); errors.Is(err, errTimeout) { // any other error may be about the secret: PowerDNS does not send BADSIG
+
+		c.close()
+		if errors.Is(err, errTimeout) { // any other error may be about the secret: PowerDNS does not send BADSIG
 			break
 		}
 	}
@@ -213,7 +217,8 @@ func splitIntoSteps(step change.Fetch, have, next *dnszone.Zone) (steps []change
 		step.Sets, last = dnszone.AppendRRset(append(step.Sets, name...), set), name
 	}
 
-	if step.Whole = have == nil; step.Whole {
+	step.Whole = have == nil
+	if step.Whole {
 		for name, set := range next.Sets {
 			add(name, set)
 		}

@@ -71,7 +71,9 @@ type lane struct {
 
 // Run refreshes and expires zones until ctx ends.
 func (f *Fetcher) Run(ctx context.Context) {
-	f.zones, f.lanes, f.batcher = map[string]*schedule{}, map[string]*lane{}, stepBatcher{f.Propose, make(chan queuedStep)}
+	f.zones = map[string]*schedule{}
+	f.lanes = map[string]*lane{}
+	f.batcher = stepBatcher{f.Propose, make(chan queuedStep)}
 	f.budget = budget.New(f.Memory)
 	defer f.running.Wait()
 
@@ -96,14 +98,19 @@ func (f *Fetcher) scan(ctx context.Context) (lapsed []change.Fetch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	notified, s, now := f.Inbox.Take(), f.State(), f.Clock()
+	notified := f.Inbox.Take()
+	s := f.State()
+	now := f.Clock()
 	settingsSum := s.Services.Sum() + s.TSIGKeys.Sum() + s.Secrets.Sum() + uint64(s.Signings.Len())
 	if len(notified) == 0 && now < f.nextDue && s.Fetched.Sum() == f.fetchedSum && settingsSum == f.settingsSum {
 		return nil
 	}
 
 	settingsChanged := settingsSum != f.settingsSum
-	f.fetchedSum, f.settingsSum, f.nextDue = s.Fetched.Sum(), settingsSum, now+int64(time.Hour)
+	f.fetchedSum = s.Fetched.Sum()
+	f.settingsSum = settingsSum
+	f.nextDue = now + int64(time.Hour)
+
 	for key, z := range s.Fetched.Refs {
 		if f.zones[key] == nil {
 			f.zones[key] = new(schedule)
@@ -155,7 +162,9 @@ func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.S
 	r := &refresh{Fetcher: f, SecondaryZoneState: *z, source: source, catalog: s.IsCatalog(z.Zone), notifier: plan.notifier}
 	r.have, _ = s.Zones.Get(z.Zone.Key())
 	l.zones++
-	plan.busy, plan.asked, plan.notifier = true, z.Asked, netip.Addr{}
+	plan.busy = true
+	plan.asked = z.Asked
+	plan.notifier = netip.Addr{}
 	f.running.Go(func() {
 		err := r.runAndRecord(ctx, l)
 		f.mu.Lock()
@@ -220,7 +229,8 @@ func (sch *schedule) reschedule(z policy.SecondaryZoneState, err error, now int6
 	if z.Last != nil && z.Problem == "" && err == nil {
 		// Rounding down lets many zones share one log entry.
 		interval := seconds(z.Last.Refresh)
-		sch.backoff, sch.due = 0, int64((time.Duration(z.Refreshed) + interval).Truncate(min(interval/10, time.Minute)))
+		sch.backoff = 0
+		sch.due = int64((time.Duration(z.Refreshed) + interval).Truncate(min(interval/10, time.Minute)))
 		return
 	}
 

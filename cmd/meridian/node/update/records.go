@@ -23,7 +23,9 @@ func readSections(r *dnsserver.Request, body *change.UpdateZone) error {
 	for i := 0; i < len(records) && err == nil; i++ {
 		records[i], off, err = readRecord(r.Packet, off)
 	}
-	body.Prerequisites, body.Updates = records[:len(r.Msg.Answer)], records[len(r.Msg.Answer):]
+
+	body.Prerequisites = records[:len(r.Msg.Answer)]
+	body.Updates = records[len(r.Msg.Answer):]
 	return err
 }
 

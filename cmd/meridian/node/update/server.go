@@ -110,7 +110,9 @@ func errorAnswer(rcode int, format string, args ...any) policy.UpdateAnswer {
 // process validates and rate-limits an update, proposes it, and returns the answer. Unsigned updates never reach the
 // Raft log.
 func (s *Server) process(ctx context.Context, r *dnsserver.Request) policy.UpdateAnswer {
-	state, now, zone := s.cluster.State(), time.Now(), r.Msg.Question[0]
+	state := s.cluster.State()
+	now := time.Now()
+	zone := r.Msg.Question[0]
 	key := state.TSIGKeys.Ref(r.Key.Key())
 	switch {
 	case zone.Qtype != dns.TypeSOA:

@@ -156,7 +156,9 @@ func (a *Agent) Run(outer context.Context) error {
 	work, ctx := errgroup.WithContext(outer)
 	a.oldProcess.Dismiss()
 	work.Go(func() error {
-		if a.newProcess = restart.AwaitNewProcess(ctx, a.opts.Succession, a.oldProcess, func() ([]*os.File, error) { return nil, nil }, a.log); a.newProcess != nil {
+		noSockets := func() ([]*os.File, error) { return nil, nil }
+		a.newProcess = restart.AwaitNewProcess(ctx, a.opts.Succession, a.oldProcess, noSockets, a.log)
+		if a.newProcess != nil {
 			return restart.ErrReplaced
 		}
 		return nil
@@ -195,7 +197,8 @@ func (a *Agent) Run(outer context.Context) error {
 
 	err := work.Wait()
 	if errors.Is(err, restart.ErrReplaced) {
-		if err = nil; !restart.HandOver(outer, a.newProcess, func() {}) && outer.Err() == nil {
+		err = nil
+		if !restart.HandOver(outer, a.newProcess, func() {}) && outer.Err() == nil {
 			err = errors.New("the replacement process exited while it was taking over from this one (see its log); restart the agent")
 		}
 	}

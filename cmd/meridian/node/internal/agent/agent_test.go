@@ -157,7 +157,11 @@ pools:
 	// It cannot announce that it is a node or absent, that it serves DNS, or that it has a node's address.
 	reply := a.TestSelf()
 	reply.Absent = true
-	reply.Agent, reply.Voter, reply.DNS, reply.API = false, true, []string{"192.0.2.1:53"}, "192.0.2.1:80"
+	reply.Agent = false
+	reply.Voter = true
+	reply.DNS = []string{"192.0.2.1:53"}
+	reply.API = "192.0.2.1:80"
+
 	if err := rpc.CallJSON(t.Context(), a.TestPort(), first.Cluster.Listen, "announce", reply, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -106,7 +106,8 @@ func (a *Agent) maintainMembership(ctx context.Context) {
 	}
 
 	m := a.ownRecord()
-	if m.Absent = t.Self.Absent; !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
+	m.Absent = t.Self.Absent
+	if !reflect.DeepEqual(m, t.Self) { // only the leader decides absence
 		a.tryEachNode(ctx, "sending this agent's details to the cluster", func(ctx context.Context, addr string) error {
 			return rpc.CallJSON(ctx, a.port, addr, "announce", m, nil)
 		})

@@ -74,7 +74,10 @@ func PrependOutages(a *policy.Alarms, outages []safety.Outage, now int64) {
 // addMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
 func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	var silent, absent []string
-	voters, reached, gone := 0, 0, false
+	voters := 0
+	reached := 0
+	gone := false
+
 	for _, m := range c.Members {
 		if m.Voter {
 			voters++
@@ -194,9 +197,13 @@ func AddUnresolvedHostnames(s *policy.State, a *policy.Alarms) {
 	const most = 10
 	more := 0
 	for _, name := range s.ExternalNames() {
-		if r, _ := s.Resolutions.Get(name.Key()); r.Failing == 0 {
+		r, _ := s.Resolutions.Get(name.Key())
+		if r.Failing == 0 {
 			continue
-		} else if more++; more <= most {
+		}
+
+		more++
+		if more <= most {
 			a.AddWarning("%s", r.Problem())
 		}
 	}

@@ -33,14 +33,19 @@ func SecondaryZoneProblem(f *policy.SecondaryZoneState) string {
 func AddSecondaryZones(s *policy.State, a *policy.Alarms) {
 	count := map[bool]int{}
 	for _, f := range s.Fetched.Refs {
-		text, critical, add := SecondaryZoneProblem(f), f.Expired || f.Blocked, a.AddWarning
+		text := SecondaryZoneProblem(f)
+		critical := f.Expired || f.Blocked
+		add := a.AddWarning
+
 		if text == "" || f.Held {
 			continue
 		}
 		if critical {
 			add = a.AddCritical
 		}
-		if count[critical]++; count[critical] <= MaxZonesListed {
+
+		count[critical]++
+		if count[critical] <= MaxZonesListed {
 			add("%s", text)
 		}
 	}

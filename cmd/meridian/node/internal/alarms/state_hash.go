@@ -47,42 +47,45 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 	}
 
 	for _, index := range slices.Sorted(maps.Keys(indexes)) {
-		of := indexes[index]
-		if len(of) < 2 {
-			continue
+		if byHash := indexes[index]; len(byHash) > 1 {
+			addHashMismatch(index, byHash, voters, a)
 		}
+	}
+}
 
-		var groups, diverged []string
-		hasMajority, builds := false, map[string]bool{}
-		for _, group := range of {
-			var nodes []string
-			votes := 0
-			for _, s := range group {
-				nodes = append(nodes, s.node)
-				builds[s.build] = true
-				if s.voter {
-					votes++
-				}
-			}
-
-			groups = append(groups, strings.Join(nodes, ", "))
-			if 2*votes > voters {
-				hasMajority = true
-			} else {
-				diverged = append(diverged, nodes...)
+// addHashMismatch raises the alarm for one index at which the members, grouped by hash, disagree. voters is the number of
+// voters in the cluster.
+func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a *policy.Alarms) {
+	var groups, diverged []string
+	hasMajority, builds := false, map[string]bool{}
+	for _, group := range byHash {
+		var nodes []string
+		votes := 0
+		for _, s := range group {
+			nodes = append(nodes, s.node)
+			builds[s.build] = true
+			if s.voter {
+				votes++
 			}
 		}
 
-		slices.Sort(groups)
-		slices.Sort(diverged)
-		text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
-		switch {
-		case len(builds) > 1:
-			a.AddWarning("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
-		case hasMajority:
-			a.AddCritical("%s", text+"wrong: "+strings.Join(diverged, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
-		default:
-			a.AddCritical("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
+		groups = append(groups, strings.Join(nodes, ", "))
+		if 2*votes > voters {
+			hasMajority = true
+		} else {
+			diverged = append(diverged, nodes...)
 		}
+	}
+
+	slices.Sort(groups)
+	slices.Sort(diverged)
+	text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
+	switch {
+	case len(builds) > 1:
+		a.AddWarning("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
+	case hasMajority:
+		a.AddCritical("%s", text+"wrong: "+strings.Join(diverged, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+	default:
+		a.AddCritical("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
 	}
 }

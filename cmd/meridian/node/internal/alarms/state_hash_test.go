@@ -10,7 +10,9 @@ import (
 // The alarm names the diverged nodes, and never those in the majority.
 func TestHashMismatchAlarms(t *testing.T) {
 	view := func(node, hash string, index uint64) MemberHash { return MemberHash{node, true, index, hash, "x"} }
-	gone, agent, older := view("ns9", "", 0), MemberHash{node: "a1"}, view("ns3", "b", 42)
+	gone := view("ns9", "", 0)
+	agent := MemberHash{node: "a1"}
+	older := view("ns3", "b", 42)
 	older.build = "y"
 
 	for name, c := range map[string]struct {

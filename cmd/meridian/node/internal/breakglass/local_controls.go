@@ -180,7 +180,8 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	}
 
 	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
-	c.CreatedAt, c.ExpiresAt = ctl.Now().UnixNano(), ctl.Now().Add(time.Duration(duration)).UnixNano()
+	c.CreatedAt = ctl.Now().UnixNano()
+	c.ExpiresAt = ctl.Now().Add(time.Duration(duration)).UnixNano()
 	before := ctl.State().WithControls(list)
 	next := append(list, c)
 

@@ -118,7 +118,9 @@ func (s *BackupScheduler) write(state *policy.State, now time.Time) error {
 		if err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
-		backupSpec.Passphrase, backupSpec.Salt = strings.TrimRight(string(text), "\r\n"), RandomBytes(backup.SaltSize)
+
+		backupSpec.Passphrase = strings.TrimRight(string(text), "\r\n")
+		backupSpec.Salt = RandomBytes(backup.SaltSize)
 		if err := backup.CheckPassphrase(backupSpec.Passphrase); err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
@@ -139,7 +141,9 @@ func (s *BackupScheduler) write(state *policy.State, now time.Time) error {
 func (s *BackupScheduler) recordAttempt(newest, now time.Time, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.err, s.lastAttempt = err, now; err == nil {
+	s.err = err
+	s.lastAttempt = now
+	if err == nil {
 		s.newest = newest
 	}
 }

@@ -64,7 +64,8 @@ func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
 		return
 	}
 
-	if j.Complete = len(find.Nodes(s, "")) == 1; j.Complete {
+	j.Complete = len(find.Nodes(s, "")) == 1
+	if j.Complete {
 		log.Warn("the newest journal file was missing or empty; recovering from Raft's files", "index", s.Index)
 		j.Initial = s
 		j.Replace(s)

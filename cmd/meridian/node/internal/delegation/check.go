@@ -80,29 +80,17 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 	}
 
 	req := func(name string, typ uint16) (*dns.Msg, error) { return zc.Query(ctx, via, check, true, name, typ) }
-	labels := dns.SplitDomainName(z.Name.FQDN())
-	parent, hosts := "", []string(nil)
-	for i := 1; i <= len(labels); i++ { // find the closest enclosing zone
-		name := dns.Fqdn(strings.Join(labels[i:], "."))
-		m, err := req(name, dns.TypeNS)
-		if err != nil {
-			out.State, out.Problem = dnszone.DelegationUnknown, fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
-			return out
-		}
-
-		for _, rr := range m.Answer {
-			if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, name) {
-				parent, hosts = name, append(hosts, ns.Ns)
-			}
-		}
-
-		if parent != "" {
-			break
-		}
+	parent, hosts, err := findParent(z.Name.FQDN(), req)
+	if err != nil {
+		out.State = dnszone.DelegationUnknown
+		out.Problem = fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
+		return out
 	}
 
-	if out.Parent = strings.TrimSuffix(parent, "."); parent == "" {
-		out.State, out.Problem = dnszone.DelegationUnknown, "this resolver cannot find the parent zone"
+	out.Parent = strings.TrimSuffix(parent, ".")
+	if parent == "" {
+		out.State = dnszone.DelegationUnknown
+		out.Problem = "this resolver cannot find the parent zone"
 		return out
 	}
 
@@ -113,50 +101,77 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 	return out
 }
 
+// findParent returns the closest zone that encloses zone, and its nameservers. parent is empty if there is none.
+func findParent(zone string, req func(string, uint16) (*dns.Msg, error)) (parent string, hosts []string, err error) {
+	labels := dns.SplitDomainName(zone)
+	for i := 1; i <= len(labels); i++ {
+		name := dns.Fqdn(strings.Join(labels[i:], "."))
+		m, err := req(name, dns.TypeNS)
+		if err != nil {
+			return "", nil, err
+		}
+
+		for _, rr := range m.Answer {
+			if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, name) {
+				hosts = append(hosts, ns.Ns)
+			}
+		}
+		if len(hosts) > 0 {
+			return name, hosts, nil
+		}
+	}
+
+	return "", nil, nil
+}
+
 // queryParents asks each of the parent's servers for the zone's NS records, glue and DS records.
 func (zc *zoneCheck) queryParents(ctx context.Context, out *dnszone.Delegation, zone string, hosts []string, req func(string, uint16) (*dns.Msg, error)) {
 	out.Parents = make([]dnszone.ParentServer, len(hosts))
 	var all sync.WaitGroup
 	for i, host := range hosts {
-		all.Go(func() {
-			p := &out.Parents[i]
-			*p = dnszone.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
-			to := dnsquery.ResolveHost(req, host)
-
-			m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeNS)
-			if err != nil {
-				p.Error = err.Error()
-				return
-			}
-
-			for _, rr := range append(m.Answer, m.Ns...) {
-				if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, zone) {
-					p.NS = append(p.NS, dnsquery.NormalizeName(ns.Ns))
-				}
-			}
-
-			slices.Sort(p.NS)
-			p.NS = slices.Compact(p.NS)
-			for _, rr := range m.Extra {
-				name := dnsquery.NormalizeName(rr.Header().Name)
-				switch rr := rr.(type) {
-				case *dns.A:
-					p.Glue[name] = append(p.Glue[name], rr.A.String())
-				case *dns.AAAA:
-					p.Glue[name] = append(p.Glue[name], rr.AAAA.String())
-				}
-			}
-
-			if m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
-				for _, rr := range m.Answer {
-					if ds, ok := rr.(*dns.DS); ok {
-						p.DS = append(p.DS, fmt.Sprintf("%d %d %d %s", ds.KeyTag, ds.Algorithm, ds.DigestType, strings.ToUpper(ds.Digest)))
-					}
-				}
-			}
-		})
+		all.Go(func() { out.Parents[i] = zc.queryParent(ctx, zone, host, req) })
 	}
 	all.Wait()
+}
+
+// queryParent is like queryParents, but for one server.
+func (zc *zoneCheck) queryParent(ctx context.Context, zone, host string, req func(string, uint16) (*dns.Msg, error)) dnszone.ParentServer {
+	p := dnszone.ParentServer{Name: dnsquery.NormalizeName(host), NS: []string{}, DS: []string{}, Glue: map[string][]string{}}
+	to := dnsquery.ResolveHost(req, host)
+
+	m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeNS)
+	if err != nil {
+		p.Error = err.Error()
+		return p
+	}
+
+	for _, rr := range append(m.Answer, m.Ns...) {
+		if ns, ok := rr.(*dns.NS); ok && strings.EqualFold(rr.Header().Name, zone) {
+			p.NS = append(p.NS, dnsquery.NormalizeName(ns.Ns))
+		}
+	}
+	slices.Sort(p.NS)
+	p.NS = slices.Compact(p.NS)
+
+	for _, rr := range m.Extra {
+		name := dnsquery.NormalizeName(rr.Header().Name)
+		switch rr := rr.(type) {
+		case *dns.A:
+			p.Glue[name] = append(p.Glue[name], rr.A.String())
+		case *dns.AAAA:
+			p.Glue[name] = append(p.Glue[name], rr.AAAA.String())
+		}
+	}
+
+	if m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
+		for _, rr := range m.Answer {
+			if ds, ok := rr.(*dns.DS); ok {
+				p.DS = append(p.DS, fmt.Sprintf("%d %d %d %s", ds.KeyTag, ds.Algorithm, ds.DigestType, strings.ToUpper(ds.Digest)))
+			}
+		}
+	}
+
+	return p
 }
 
 // queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
@@ -208,13 +223,13 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 // is served with signatures.
 func evaluate(out *dnszone.Delegation, signed bool) {
 	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
-	reply := 0
+	responding := 0
 	for _, p := range out.Parents {
 		if p.Error != "" {
 			continue
 		}
 
-		reply++
+		responding++
 		if len(p.NS) == 0 {
 			warn("%s does not delegate %s: give the registrar the nameservers %s", p.Name, out.Zone, strings.Join(out.Wanted, ", "))
 			continue
@@ -240,8 +255,9 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 		}
 	}
 
-	if reply == 0 {
-		out.State, out.Problem = dnszone.DelegationUnknown, "no server of the parent zone responds; check from a machine with network access"
+	if responding == 0 {
+		out.State = dnszone.DelegationUnknown
+		out.Problem = "no server of the parent zone responds; check from a machine with network access"
 		return
 	}
 
@@ -253,7 +269,8 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
-	if out.State = dnszone.DelegationOK; len(out.Warnings) > 0 {
+	out.State = dnszone.DelegationOK
+	if len(out.Warnings) > 0 {
 		out.State = dnszone.DelegationWarnings
 	}
 }

@@ -95,7 +95,8 @@ func TestDelegation(t *testing.T) {
 	} {
 		d := zoneCheck{Client: dnsquery.Client{Guard: probes.Guard{Allow: c.allow}, Port: startParentServer(t, c.referral, c.records...)}}
 		var resolver netip.Addr
-		if d.Resolvers = []string{"127.0.0.1:" + d.Port}; c.named {
+		d.Resolvers = []string{"127.0.0.1:" + d.Port}
+		if c.named {
 			d.Resolvers, resolver = nil, netip.MustParseAddr("127.0.0.1")
 		}
 

@@ -35,7 +35,8 @@ func isInternal(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a
 // nodes. It cannot tell, and does nothing, if the nodes have only private addresses and the servers have public ones.
 func checkDelegatedToCluster(out *dnszone.Delegation, nodes []netip.Addr) {
 	var names []string
-	seen, public := false, slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !isInternal(a) })
+	seen := false
+	public := slices.ContainsFunc(nodes, func(a netip.Addr) bool { return !isInternal(a) })
 	for _, s := range out.Servers {
 		names = append(names, s.Name)
 		for _, text := range s.Addresses {

@@ -116,7 +116,9 @@ func (c *apexClient) findParent(ctx context.Context) (parent dnszone.Name, hosts
 		if len(hosts) > zonesign.MaxParentServers {
 			return "", nil, fmt.Errorf("the parent zone %s has more than %d nameservers, which is too many to check", parent, zonesign.MaxParentServers)
 		}
-		if slices.Sort(hosts); len(hosts) > 0 {
+
+		slices.Sort(hosts)
+		if len(hosts) > 0 {
 			return parent, hosts, nil
 		}
 	}

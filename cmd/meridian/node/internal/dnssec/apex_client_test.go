@@ -21,7 +21,8 @@ func TestApexClient(t *testing.T) {
 	)
 	asker := func(zone string, parent zonesign.ParentSettings) *apexClient {
 		var cfg nodeconfig.Config
-		cfg.Probing.Allow, cfg.Probing.Resolvers = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, []string{ns.Addr}
+		cfg.Probing.Allow = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+		cfg.Probing.Resolvers = []string{ns.Addr}
 		k := newApexClient(cfg, zonesign.Policy{Name: dnszone.MustName(zone), Parent: &parent})
 		_, k.Port, _ = strings.Cut(ns.Addr, ":")
 		return k

@@ -146,7 +146,8 @@ func (c *apexClient) referral(ctx context.Context) referral {
 
 // checkServers queries the servers of a referral, and judges their answers at the time now.
 func (c *apexClient) checkServers(ctx context.Context, r referral, s *zonesign.Signing, now time.Time) *zonesign.DelegationView {
-	view, hosts := &zonesign.DelegationView{TTL: r.ttl, Problem: r.problem}, slices.Sorted(maps.Keys(r.glue))
+	view := &zonesign.DelegationView{TTL: r.ttl, Problem: r.problem}
+	hosts := slices.Sorted(maps.Keys(r.glue))
 	for n, host := range hosts {
 		if n == dnsquery.MaxNameservers {
 			view.Servers = append(view.Servers, zonesign.ServerCheck{Server: host, Error: fmt.Sprintf("the zone has more than %d nameservers", n)})
@@ -223,7 +224,9 @@ func (c *apexClient) checkAddress(ctx context.Context, addr netip.AddrPort, know
 		if failure == "" && !m.Authoritative {
 			failure = "its answer is not authoritative"
 		}
-		if check.failure = failure; failure != "" {
+
+		check.failure = failure
+		if failure != "" {
 			return check
 		}
 		answers[typ] = slices.DeleteFunc(m.Answer, func(rr dns.RR) bool { return !ownedBy(rr, c.policy.Name) })
@@ -262,7 +265,9 @@ func signersOf(answer []dns.RR, typ uint16, keys [][]byte, now time.Time) (signe
 			if !ok || sig.TypeCovered != typ || sig.KeyTag != tag || !sig.ValidityPeriod(now) || budget == 0 {
 				continue
 			}
-			if budget--; sig.Verify(key, set) == nil {
+
+			budget--
+			if sig.Verify(key, set) == nil {
 				signers = append(signers, data)
 				break
 			}

@@ -22,7 +22,8 @@ const testSOA = "@ 60 SOA ns.example. admin 1 60 60 60 60\n"
 // loopbackClient returns a client for a zone, whose parent, resolver and nameservers are all on the port of addr.
 func loopbackClient(zone, addr string) *apexClient {
 	var cfg nodeconfig.Config
-	cfg.Probing.Allow, cfg.Probing.Resolvers = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, []string{addr}
+	cfg.Probing.Allow = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+	cfg.Probing.Resolvers = []string{addr}
 	c := newApexClient(cfg, zonesign.Policy{Name: dnszone.MustName(zone), Parent: &zonesign.ParentSettings{Servers: []string{addr}}})
 	_, c.Port, _ = strings.Cut(addr, ":")
 	return c

@@ -63,7 +63,8 @@ func (i *signingInspector) inspect(ctx context.Context, state *policy.State, zon
 			behind = i.holdForDelegation(ctx, state, s, behind)
 		}
 
-		if f.Served = len(behind) == 0; f.Served {
+		f.Served = len(behind) == 0
+		if f.Served {
 			f.LargestTTL = rollover.LargestTTL(z, i.steeredTTLs(state))
 		} else if i.clock()-s.Wait.Began >= int64(behindAfter) {
 			f.Behind = behind
@@ -130,7 +131,9 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 				i.behind = append(i.behind, "node "+p.Node)
 			}
 		}
-		if i.askedAt = time.Now(); len(i.behind) == 0 {
+
+		i.askedAt = time.Now()
+		if len(i.behind) == 0 {
 			i.served = index
 		}
 	}

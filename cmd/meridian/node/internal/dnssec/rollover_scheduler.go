@@ -123,10 +123,10 @@ func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 	var changed []change.ZoneFindings
 	s := rs.State()
 	for range len(rs.done) {
-		insp := <-rs.done
-		finished = append(finished, insp)
-		if next := insp.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: rs.Clock()}); !reflect.DeepEqual(next, s.SigningOf(insp.Zone.Key())) {
-			changed = append(changed, insp.ZoneFindings)
+		inspected := <-rs.done
+		finished = append(finished, inspected)
+		if next := inspected.Next(s, rollover.LogPosition{Index: s.Index + 1, Clock: rs.Clock()}); !reflect.DeepEqual(next, s.SigningOf(inspected.Zone.Key())) {
+			changed = append(changed, inspected.ZoneFindings)
 		}
 	}
 
@@ -134,15 +134,15 @@ func (rs *rolloverScheduler) commitFindings(ctx context.Context) {
 		rs.TryCommit(ctx, change.StepSignings{Zones: changed})
 	}
 
-	for _, insp := range finished {
-		key := insp.Zone.Key()
+	for _, inspected := range finished {
+		key := inspected.Zone.Key()
 		delete(rs.inspecting, key)
 		signing := rs.State().SigningOf(key)
 		if signing != nil {
-			rs.schedule(key, rollover.NextCheck(signing, insp.began))
+			rs.schedule(key, rollover.NextCheck(signing, inspected.began))
 		}
 
-		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == insp.Zone })
+		proposed := slices.ContainsFunc(changed, func(f change.ZoneFindings) bool { return f.Zone == inspected.Zone })
 		if signing == nil || (proposed && signing == s.SigningOf(key)) {
 			rs.schedule(key, rs.Clock()+int64(signingRetry))
 		}

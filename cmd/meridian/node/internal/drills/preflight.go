@@ -96,7 +96,8 @@ func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.Dri
 // checkCapacity compares the loads that the remaining regions and pools would carry with their capacities.
 func checkCapacity(s *policy.State, f *capacity.Forecast) policy.DrillCheck {
 	out := policy.DrillCheck{Name: drill.CheckCapacity}
-	if out.Result, out.Text, out.Forecast = f.Check(); s.Feature < feature.Forecasts { // older nodes would drop it from the state
+	out.Result, out.Text, out.Forecast = f.Check()
+	if s.Feature < feature.Forecasts { // older nodes would drop it from the state
 		out.Forecast = nil
 	}
 	return out

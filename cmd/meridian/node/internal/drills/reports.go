@@ -25,11 +25,11 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 
 	v := drill.Report(&r)
 	if v.At.Decided != 0 {
-		reply := d.env.Departures(ctx)
-		if len(reply.Missing) > 0 && d.Clock()-r.EndedAt < int64(missingNodeWait) {
+		departures := d.env.Departures(ctx)
+		if len(departures.Missing) > 0 && d.Clock()-r.EndedAt < int64(missingNodeWait) {
 			return
 		}
-		v = d.addResidualTraffic(ctx, drill.AddNodeReports(v, &r, reply), drill.Endpoints(s, &r.Plan))
+		v = d.addResidualTraffic(ctx, drill.AddNodeReports(v, &r, departures), drill.Endpoints(s, &r.Plan))
 		v = d.addTail(ctx, v, drill.Endpoints(s, &r.Plan))
 	}
 
@@ -55,7 +55,8 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 		d.noted.AddFirstFailure(&promoted[i])
 	}
 
-	due, pending = append(due, promoted...), pending || open || (len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait)
+	due = append(due, promoted...)
+	pending = pending || open || (len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait)
 	for _, v := range due {
 		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
 			continue
@@ -63,7 +64,8 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 		d.TryCommit(ctx, change.PutReport{Report: d.addTail(ctx, d.addResidualTraffic(ctx, v, v.Targets), v.Targets)})
 	}
 
-	if d.idle = len(due) == 0 && !pending; d.idle {
+	d.idle = len(due) == 0 && !pending
+	if d.idle {
 		d.reportedUpTo, d.noted = newest, drill.FailureNotes{}
 	}
 }

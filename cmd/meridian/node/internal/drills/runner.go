@@ -189,7 +189,8 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 		return out, ok
 	case policy.StepWebhook:
 		code, err := d.env.callStepWebhook(ctx, r, a.Step)
-		if out.Code = code; err != nil {
+		out.Code = code
+		if err != nil {
 			out.Problem = err.Error()
 		}
 	}

@@ -39,8 +39,11 @@ func (log *Log) Emit(ev notification.Event) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	log.seq++
-	ev.Seq, ev.At, ev.Node = log.seq, time.Now(), log.node
-	if log.ring = append(log.ring, ev); len(log.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
+	ev.Seq = log.seq
+	ev.At = time.Now()
+	ev.Node = log.node
+	log.ring = append(log.ring, ev)
+	if len(log.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
 		log.ring = append(log.ring[:0:0], log.ring[len(log.ring)-maxEvents:]...)
 	}
 	close(log.added)

@@ -44,28 +44,35 @@ func (log *Log) EmitChanges(old, next *policy.State) {
 	}
 
 	if old.Members.Sum() != next.Members.Sum() {
-		for id, m := range next.Members.All {
-			if was, ok := old.Members.Get(id); !ok {
-				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s has joined", m.Node)})
-			} else if was.Voter != m.Voter {
-				text := "node %s is no longer a voter"
-				if m.Voter {
-					text = "node %s is now a voter"
-				}
-				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
-			} else if was.Absent != m.Absent {
-				text := "agent %s is reporting again, and its votes count"
-				if m.Absent {
-					text = "agent %s is absent: other vantages take over its probes"
-				}
-				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(text, m.Node)})
-			}
-		}
+		log.emitMembers(old, next)
+	}
+}
 
-		for id, m := range old.Members.All {
-			if !next.Members.Has(id) {
-				log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf("node %s was removed", m.Node)})
-			}
+// emitMembers emits events for members that have joined, were removed, or have changed their vote or presence.
+func (log *Log) emitMembers(old, next *policy.State) {
+	emit := func(m policy.Member, format string) {
+		log.Emit(notification.Event{Type: "member", Index: next.Index, Object: "member/" + m.Node, Data: m, Text: fmt.Sprintf(format, m.Node)})
+	}
+
+	for id, m := range next.Members.All {
+		was, known := old.Members.Get(id)
+		switch {
+		case !known:
+			emit(m, "node %s has joined")
+		case m.Voter && !was.Voter:
+			emit(m, "node %s is now a voter")
+		case !m.Voter && was.Voter:
+			emit(m, "node %s is no longer a voter")
+		case m.Absent && !was.Absent:
+			emit(m, "agent %s is absent: other vantages take over its probes")
+		case !m.Absent && was.Absent:
+			emit(m, "agent %s is reporting again, and its votes count")
+		}
+	}
+
+	for id, m := range old.Members.All {
+		if !next.Members.Has(id) {
+			emit(m, "node %s was removed")
 		}
 	}
 }

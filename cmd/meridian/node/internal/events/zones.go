@@ -31,9 +31,10 @@ func (log *Log) emitZones(old, next *policy.State) {
 // emitSecondaryZones emits events for secondary zones whose problem began, changed or ended, and for records that
 // became hidden.
 func (log *Log) emitSecondaryZones(old, next *policy.State) {
-	reply, transferred := 0, false
+	changes, transferred := 0, false
 	emit := func(zone dnszone.Name, text string) {
-		if reply++; reply <= alarms.MaxZonesListed {
+		changes++
+		if changes <= alarms.MaxZonesListed {
 			log.Emit(notification.Event{Type: "zone", Index: next.Index, Object: "zone/" + zone.String(), Text: text})
 		}
 	}
@@ -63,7 +64,7 @@ func (log *Log) emitSecondaryZones(old, next *policy.State) {
 		}
 	}
 
-	if more := reply - alarms.MaxZonesListed; more > 0 {
+	if more := changes - alarms.MaxZonesListed; more > 0 {
 		log.Emit(notification.Event{Type: "zone", Index: next.Index, Text: fmt.Sprintf("%d more changes in secondary zones; see meridian zone secondary status", more)})
 	}
 }

@@ -160,7 +160,8 @@ func lookupFamily(ctx context.Context, req func(context.Context, string, uint16)
 		}
 
 		a, ok := netip.AddrFromSlice(ip)
-		if a = a.Unmap(); !ok || a.Is4() != (typ == dns.TypeA) || a.IsUnspecified() || a.IsMulticast() {
+		a = a.Unmap()
+		if !ok || a.Is4() != (typ == dns.TypeA) || a.IsUnspecified() || a.IsMulticast() {
 			continue // blocking resolvers return 0.0.0.0
 		}
 
@@ -189,8 +190,11 @@ func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 			}
 		}
 
-		if next.Addresses = append(next.Addresses, o.Addresses...); len(o.Addresses) > 0 && errs[i] == nil {
-			next.TTL, next.Owner, next.Aliases = min(next.TTL, o.TTL), o.Owner, append(next.Aliases, o.Aliases...)
+		next.Addresses = append(next.Addresses, o.Addresses...)
+		if len(o.Addresses) > 0 && errs[i] == nil {
+			next.TTL = min(next.TTL, o.TTL)
+			next.Owner = o.Owner
+			next.Aliases = append(next.Aliases, o.Aliases...)
 		}
 	}
 
@@ -205,11 +209,14 @@ func (e *cacheEntry) store(of [2]health.Lookup, errs [2]error, now time.Time) {
 		if e.failingSince.IsZero() {
 			e.failingSince = now
 		}
-		if e.due = now.Add(retryInterval); len(e.result.Addresses) == 0 || now.Sub(e.failingSince) >= keepFailingFor {
+
+		e.due = now.Add(retryInterval)
+		if len(e.result.Addresses) == 0 || now.Sub(e.failingSince) >= keepFailingFor {
 			e.result = health.Lookup{Error: health.TruncateError(strings.ReplaceAll(err.Error(), "\n", "; "))}
 		}
 	} else {
-		e.failingSince, e.due = time.Time{}, now.Add(max(minRefresh, time.Duration(next.TTL+1)*time.Second))
+		e.failingSince = time.Time{}
+		e.due = now.Add(max(minRefresh, time.Duration(next.TTL+1)*time.Second))
 		e.ttls = append(e.ttls, next.TTL)
 		e.ttls = e.ttls[max(0, len(e.ttls)-ttlHistory):]
 		next.TTL = slices.Max(e.ttls)

@@ -63,7 +63,8 @@ func (svc *Service) changedResolutions(ctx context.Context, s *policy.State, nam
 	for i, name := range names {
 		results := make([]health.VantageLookup, len(replies))
 		for j, r := range replies {
-			if results[j].Vantage = r.Node; i < len(r.Value) {
+			results[j].Vantage = r.Node
+			if i < len(r.Value) {
 				results[j].Lookup = r.Value[i]
 			}
 			if id, ok := steered[results[j].Owner]; ok { // a loop, in which the addresses would sustain themselves forever

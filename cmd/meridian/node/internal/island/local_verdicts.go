@@ -41,7 +41,9 @@ func (v *localView) step(s *policy.State, list *vantage.CheckList, self string, 
 
 // apply copies the view into a node's local inputs.
 func (v *localView) apply(l *snapshot.Local) {
-	l.Down, l.Passing, l.Writers = v.local.Down, v.local.Passing, v.local.Writers
+	l.Down = v.local.Down
+	l.Passing = v.local.Passing
+	l.Writers = v.local.Writers
 }
 
 // events describes how the view differs from an earlier value of local.

@@ -45,7 +45,10 @@ func TestWriterGuard(t *testing.T) {
 		"back, with two claims": {{0, grace, claims, lost, unconfirmed}, {time.Second, 0, claims, claims, unconfirmed}, {0, 0, claims, replica, steer.Writers{}}},
 		"the leader misses it":  {{0, 0, claims, named(2), steer.Writers{}}, {LeaderReturnGrace, 0, claims, named(2), follows}},
 	} {
-		g, list, now := writerGuard{grace: grace, self: "m1"}, vantage.NewCheckList(s), time.Now()
+		g := writerGuard{grace: grace, self: "m1"}
+		list := vantage.NewCheckList(s)
+		now := time.Now()
+
 		for i, m := range moments {
 			now = now.Add(m.after)
 			g.step(s, list, []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, m.leaderless, now)

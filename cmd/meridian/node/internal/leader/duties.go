@@ -100,11 +100,11 @@ func (d *Duties) Run(ctx context.Context) {
 // ExpireControls lifts expired controls, starts planned ones that are due, and advances gradual ones once a second.
 func (d *Duties) ExpireControls(ctx context.Context) {
 	s, now := d.State(), d.Clock()
-	insp := now-d.lastRampCheck >= int64(time.Second) || now < d.lastRampCheck
-	if insp {
+	rampCheckDue := now-d.lastRampCheck >= int64(time.Second) || now < d.lastRampCheck
+	if rampCheckDue {
 		d.lastRampCheck = now
 	}
-	if change.ControlsDue(s, now) || (insp && change.RampStepsDue(s, now)) {
+	if change.ControlsDue(s, now) || (rampCheckDue && change.RampStepsDue(s, now)) {
 		d.TryCommit(ctx, change.ExpireControls{})
 	}
 }

@@ -115,7 +115,8 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 			inSlot[c.At/VerdictSlot]++
 		}
 
-		first, last := time.Duration(10), (10*VerdictSlot+30*time.Millisecond+(storm-1)*5*time.Millisecond)/VerdictSlot
+		first := time.Duration(10)
+		last := (10*VerdictSlot + 30*time.Millisecond + (storm-1)*5*time.Millisecond) / VerdictSlot
 		for i, n := range inSlot {
 			if n > 1 || i < first || i > last+1 {
 				t.Errorf("%d entries in slot %d: %v", n, i, l.Summary())
@@ -178,7 +179,8 @@ func TestDutiesWriteInBoundedEntries(t *testing.T) {
 			}
 		}
 
-		if l.DecideVerdicts(t.Context()); l.Latest().Verdicts.Len() != len(statuses) {
+		l.DecideVerdicts(t.Context())
+		if l.Latest().Verdicts.Len() != len(statuses) {
 			t.Errorf("%d verdicts after the second entry", l.Latest().Verdicts.Len())
 		}
 	})

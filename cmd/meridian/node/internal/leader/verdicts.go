@@ -42,7 +42,8 @@ func limitToOneEntry(edges []policy.VerdictChange) []policy.VerdictChange {
 	slices.SortStableFunc(edges, func(a, b policy.VerdictChange) int { return cmp.Compare(b.Status, a.Status) })
 	size = 0
 	for i := range edges {
-		if size += encodedSize(&edges[i]); i > 0 && (i == maxVerdictChanges || size > maxEntryBytes) {
+		size += encodedSize(&edges[i])
+		if i > 0 && (i == maxVerdictChanges || size > maxEntryBytes) {
 			return edges[:i]
 		}
 	}

@@ -23,7 +23,9 @@ func TestJoinKeys(t *testing.T) {
 		if s.Cluster.JoinKeys[id], err = n.Dir.Seal("join/"+id, []byte(id)); err != nil {
 			t.Fatal(err)
 		}
-		if token.ID = id; id != "revoked" {
+
+		token.ID = id
+		if id != "revoked" {
 			s.Tokens.Set(id, token)
 		}
 	}

@@ -93,9 +93,15 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, apierr.Errorf(apierr.Unavailable, "node %s asked to update its details, such as its addresses, but this node cannot record them: either the cluster has no leader, or the sender is not a known member; see meridian cluster status", from)
 	}
 
-	member.Voter, member.Agent, member.Absent = record.Voter, record.Agent, record.Absent // members may not set these themselves
+	// Members may not set these themselves.
+	member.Voter = record.Voter
+	member.Agent = record.Agent
+	member.Absent = record.Absent
+
 	if member.Agent {
-		member.Node, member.API, member.DNS = record.Node, "", nil
+		member.Node = record.Node
+		member.API = ""
+		member.DNS = nil
 	}
 	if reflect.DeepEqual(member, record) {
 		return nil, nil

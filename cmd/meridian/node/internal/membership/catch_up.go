@@ -49,49 +49,39 @@ type Progress struct {
 	AheadFor time.Duration // how long it has been ahead of the asking node; 0 if it is not
 }
 
+// catchUpAttempt is the state of one call of CatchUp.Run.
+type catchUpAttempt struct {
+	outdated atomic.Bool   // a peer has shown the stored state to be stale
+	lastWait time.Duration // how long it last took to reach a peer's position while the gap was shrinking
+	askAgain bool          // the peers must be asked once more before the node may finish
+}
+
 // Run returns when the node has caught up, or ctx is done.
 func (c *CatchUp) Run(ctx context.Context) {
-	var outdated atomic.Bool
+	attempt := catchUpAttempt{lastWait: math.MaxInt64}
 	if c.HasStoredState {
-		serveStoredTimer := time.AfterFunc(serveStoredAfter, func() {
-			if !outdated.Load() {
-				c.StartServing()
-			}
-		})
-		late := time.AfterFunc(serveStaleAfter, c.StartServing)
-		defer serveStoredTimer.Stop()
-		defer late.Stop()
+		stop := c.serveStoredLater(&attempt.outdated)
+		defer stop()
 	}
 
-	last, lastReply, pause := time.Duration(math.MaxInt64), time.Now(), progressPoll
+	lastReply := time.Now()
+	pause := progressPoll
 
 	// A node without a state asks twice, because the first replies may come from the minority in a partition that has
 	// ended since. It does not insist on a majority: serving a recent state is better than serving nothing.
 	empty := c.Position().Index == 0
-	askAgain := empty
-	for !c.Finished() && ctx.Err() == nil {
-		newest, ok := c.furthestPeer(ctx, empty)
-		switch {
-		case ok:
-			if newest.AheadFor >= serveStaleAfter {
-				outdated.Store(true)
-			}
+	attempt.askAgain = empty
 
+	for !c.Finished() && ctx.Err() == nil {
+		newest, replied := c.furthestPeer(ctx, empty)
+		switch {
+		case replied:
 			lastReply = time.Now()
-			took, reached := c.waitFor(ctx, newest.At)
-			if !reached {
-				continue
-			}
-			if took > maxCaughtUpLag && took < last { // more changes came in meanwhile, but the gap is shrinking
-				last, askAgain = took, false
-				continue
-			}
-			if askAgain {
-				askAgain = false
-				continue
+			if !c.followPeer(ctx, &attempt, newest) {
+				continue // ask again without a pause
 			}
 			c.Finish()
-		case c.HasLeader() && time.Since(lastReply) > serveStaleAfter && c.Position().Index > 0: // the leader reaches this node, but its own calls fail
+		case c.hearsOnlyLeader(lastReply):
 			c.Finish()
 		}
 
@@ -101,6 +91,48 @@ func (c *CatchUp) Run(ctx context.Context) {
 		}
 		pause = min(2*pause, serveStoredAfter/2)
 	}
+}
+
+// serveStoredLater starts serving the stored state after serveStoredAfter, or after serveStaleAfter if it is known to be
+// outdated by then. Calling stop cancels that.
+func (c *CatchUp) serveStoredLater(outdated *atomic.Bool) (stop func()) {
+	early := time.AfterFunc(serveStoredAfter, func() {
+		if !outdated.Load() {
+			c.StartServing()
+		}
+	})
+	late := time.AfterFunc(serveStaleAfter, c.StartServing)
+
+	return func() {
+		late.Stop()
+		early.Stop()
+	}
+}
+
+// followPeer waits until this node has reached a peer's position, and reports whether it has then caught up. If it has
+// not, the peers must be asked again.
+func (c *CatchUp) followPeer(ctx context.Context, attempt *catchUpAttempt, newest Progress) (caughtUp bool) {
+	if newest.AheadFor >= serveStaleAfter {
+		attempt.outdated.Store(true)
+	}
+
+	took, reached := c.waitFor(ctx, newest.At)
+	if !reached {
+		return false
+	}
+
+	askAgain := attempt.askAgain
+	attempt.askAgain = false
+	if took > maxCaughtUpLag && took < attempt.lastWait { // more changes came in meanwhile, but the gap is shrinking
+		attempt.lastWait = took
+		return false
+	}
+	return !askAgain
+}
+
+// hearsOnlyLeader reports whether the leader reaches this node and it has a state, while its own calls have long failed.
+func (c *CatchUp) hearsOnlyLeader(lastReply time.Time) bool {
+	return c.HasLeader() && time.Since(lastReply) > serveStaleAfter && c.Position().Index > 0
 }
 
 // furthestPeer returns the furthest progress among the other nodes, and whether any answered. It waits for a majority,
@@ -146,7 +178,9 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 		if newest.At.Before(t.At) {
 			newest.At = t.At
 		}
-		if needed--; needed == 0 {
+
+		needed--
+		if needed == 0 {
 			break
 		}
 	}

@@ -33,7 +33,7 @@ func (m *Manager) isClusterKey(key []byte) bool {
 // recoverClusterKey fetches the cluster key from another node if this node's copy is damaged. It returns once the key
 // is right, or ctx is done.
 func (m *Manager) recoverClusterKey(ctx context.Context) {
-	reply := false
+	warned := false
 	for ; ctx.Err() == nil; timing.Sleep(ctx, time.Second) {
 		if m.State().Cluster.CAKey == nil { // no state yet to test the key against
 			continue
@@ -56,8 +56,8 @@ func (m *Manager) recoverClusterKey(ctx context.Context) {
 			return
 		}
 
-		if !reply {
-			reply = true
+		if !warned {
+			warned = true
 			m.Log.Error(fmt.Sprintf("%s is damaged or missing, and no other node has provided it, so this node cannot decrypt secrets. "+
 				"Copy the file from any other node, or from a backup of this directory, and restart this node", m.Dir.Path(datadir.ClusterKeyFile)))
 		}

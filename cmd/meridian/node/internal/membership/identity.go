@@ -15,7 +15,8 @@ import (
 // obtainIdentity blocks until the node has an identity: its stored one, that of a new cluster, or one obtained by
 // joining. bootstrap is the first change of a new cluster, and joined reports that the ID is new to an existing one.
 func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change, joined bool, err error) {
-	id, votes := m.Dir.ReadID(datadir.ServerIDFile), raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir))
+	id := m.Dir.ReadID(datadir.ServerIDFile)
+	votes := raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir))
 	identity, damage := m.loadIdentity(id)
 	if identity != nil && votes {
 		m.useIdentity(identity)

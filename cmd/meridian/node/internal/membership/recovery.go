@@ -200,7 +200,10 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 
 // checkNeeded returns an error if the cluster is still alive or already recovered, or if another node has newer data.
 func (r *Recovery) checkNeeded() error {
-	s, voters, liveVoters := r.remains.State, 0, 0
+	s := r.remains.State
+	voters := 0
+	liveVoters := 0
+
 	if r.remains.Short == nil { // a node with incomplete data cannot vote
 		liveVoters++
 	}

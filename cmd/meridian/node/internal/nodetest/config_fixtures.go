@@ -28,7 +28,9 @@ func NodeConfig(t *testing.T, name string, join ...string) nodeconfig.Config {
 // AgentConfig returns the configuration of an agent that joins at the given address.
 func AgentConfig(t *testing.T, name, join string) nodeconfig.Config {
 	c := NodeConfig(t, name, join)
-	c.Role, c.DNS, c.Region = nodeconfig.RoleAgent, nodeconfig.DNS{}, "us-east"
+	c.Role = nodeconfig.RoleAgent
+	c.DNS = nodeconfig.DNS{}
+	c.Region = "us-east"
 	return c
 }
 

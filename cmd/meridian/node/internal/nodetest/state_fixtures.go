@@ -20,7 +20,10 @@ import (
 // "web", with the endpoints a, b and c.
 func State(members int) *policy.State {
 	s := policy.NewState()
-	s.Index, s.Clock, s.ConfigRevision = 10, int64(time.Hour), 1
+	s.Index = 10
+	s.Clock = int64(time.Hour)
+	s.ConfigRevision = 1
+
 	for i := range members {
 		id := string(rune('1' + i))
 		s.Members.Set("m"+id, policy.Member{ID: "m" + id, Node: "ns" + id, Cluster: "192.0.2." + id + ":7300", Feature: feature.Latest, Voter: true})

@@ -30,7 +30,8 @@ func (c *Confirmer) Confirm(ctx context.Context, index uint64) []policy.Publicat
 	replies := rpc.Broadcast(ctx, c.Peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, "settle", rpc.ConfirmRequest{Index: index}, local)
 	list := make([]policy.Publication, len(replies))
 	for i, r := range replies {
-		if list[i] = r.Value; r.Err != nil {
+		list[i] = r.Value
+		if r.Err != nil {
 			list[i] = policy.Publication{Error: r.Err.Error()}
 		}
 		list[i].Node, list[i].ID = r.Node, r.ID

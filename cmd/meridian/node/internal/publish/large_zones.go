@@ -91,7 +91,8 @@ func largeTransfers(was, is *policy.State) []string {
 // Keys stay current: they sign any version, and rollovers count on their publication.
 func withZonesOf(s, other *policy.State, keys []string) *policy.State {
 	mixed := *s
-	mixed.Zones, mixed.Editions = withEntriesOf(s.Zones, other.Zones, keys), withEntriesOf(s.Editions, other.Editions, keys)
+	mixed.Zones = withEntriesOf(s.Zones, other.Zones, keys)
+	mixed.Editions = withEntriesOf(s.Editions, other.Editions, keys)
 	return &mixed
 }
 

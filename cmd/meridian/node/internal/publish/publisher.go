@@ -80,7 +80,9 @@ func (p *Publisher) UseValidationCache(c *change.ValidationCache) { p.trial.Vali
 // Resume prepares the publisher to continue from an earlier process, and holds back serving until Release. base is
 // the journal's state, or nil, and old serves DNS until this process does. It must be called before Run.
 func (p *Publisher) Resume(base *policy.State, old *restart.OldProcess) {
-	p.base, p.old, p.held = base, old, true
+	p.base = base
+	p.old = old
+	p.held = true
 }
 
 // OnSwap has f called for each swap once the previous view is out of use. It must be called before Run.
@@ -219,7 +221,11 @@ func (p *Publisher) Run(ctx context.Context) error {
 		}
 
 		p.mu.Lock()
-		state, local, changed, held, stopped := p.state, p.local, p.dirty, p.held, p.stopped
+		state := p.state
+		local := p.local
+		changed := p.dirty
+		held := p.held
+		stopped := p.stopped
 		p.dirty = changed && held
 		corrupt := p.isCorruptLocked()
 		p.mu.Unlock()

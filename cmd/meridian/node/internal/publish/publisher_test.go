@@ -261,13 +261,15 @@ func TestPublisherEmitsEvents(t *testing.T) {
 		p.SetState(bad)
 		synctest.Wait()
 
-		if list, _ = p.events.Since(seen); len(list) != 0 {
+		list, _ = p.events.Since(seen)
+		if len(list) != 0 {
 			t.Errorf("events for a state that is not served: %v", list)
 		}
 
 		p.SetState(nodetest.WithVerdicts(nodetest.AtIndex(s, 7), map[string]policy.Status{"web/b@tcp": policy.Up}))
 		synctest.Wait()
-		if list, _ = p.events.Since(seen); len(list) != 1 || list[0].Object != "endpoint/web/b" || list[0].Index != 7 {
+		list, _ = p.events.Since(seen)
+		if len(list) != 1 || list[0].Object != "endpoint/web/b" || list[0].Index != 7 {
 			t.Errorf("emitted %v", list)
 		}
 	})

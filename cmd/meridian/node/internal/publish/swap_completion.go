@@ -84,7 +84,9 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 		l.LastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastServed(d.old, service, yield) }
 	}
 
-	found, settled, before := make(chan struct{}), make(chan struct{}), p.processed
+	found := make(chan struct{})
+	settled := make(chan struct{})
+	before := p.processed
 	p.processed = settled
 	p.processors.Go(func() {
 		defer close(settled)
@@ -132,7 +134,8 @@ func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct
 
 // appendBounded appends p to a list of at most maxPublications entries, dropping the older half when it is full.
 func appendBounded(list []timedPosition, p timedPosition) []timedPosition {
-	if list = append(list, p); len(list) > maxPublications {
+	list = append(list, p)
+	if len(list) > maxPublications {
 		list = append(list[:0:0], list[maxPublications/2:]...)
 	}
 	return list

@@ -32,7 +32,10 @@ type testAggregator struct {
 func newTestAggregator(t *testing.T) *testAggregator {
 	t.Helper()
 	s := nodetest.State(1)
-	s.Cluster.ID, s.Feature, s.Clock = "c", feature.Steering, time.Now().UnixNano()
+	s.Cluster.ID = "c"
+	s.Feature = feature.Steering
+	s.Clock = time.Now().UnixNano()
+
 	for _, r := range []string{"us", "eu"} {
 		s.Regions.Set(r, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: r}})
 	}
@@ -199,7 +202,8 @@ func TestBeaconsAreMarked(t *testing.T) {
 
 	g.Current.Latencies.Set("91.10.4.0/24", feed.Latency{Subject: "91.10.4.0/24", Regions: []feed.RTT{{Region: "eu", Ms: 9, Samples: 1}}})
 	g.from("91.10.4.77", "eu", 140)
-	if g.flush(t.Context()); len(g.Proposals()) != 1 {
+	g.flush(t.Context())
+	if len(g.Proposals()) != 1 {
 		t.Errorf("it proposed %s", g.Summary())
 	}
 }

@@ -116,7 +116,8 @@ func (c *census) restore(now time.Time, r *censusRecord) {
 			case hour == counter.hour:
 				counter.open.add(rows)
 			case max(hour-counter.hour, counter.hour-hour) < keptHours:
-				if counter.past[hour] = thin(rows, maxHourRows); hour == counter.hour-1 {
+				counter.past[hour] = thin(rows, maxHourRows)
+				if hour == counter.hour-1 {
 					counter.previous = thin(rows, maxFreshRows)
 				}
 			}

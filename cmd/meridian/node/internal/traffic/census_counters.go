@@ -121,7 +121,8 @@ func (c *hourlyCounter) advance(hour int64) {
 	c.previous, c.pastSum = nil, nil
 	if len(c.open) > 0 {
 		rows := c.open.rows()
-		if c.past[c.hour] = thin(rows, maxHourRows); hour == c.hour+1 {
+		c.past[c.hour] = thin(rows, maxHourRows)
+		if hour == c.hour+1 {
 			c.previous = thin(rows, maxFreshRows)
 		}
 	}
@@ -196,7 +197,9 @@ func (c *hourlyCounter) sumPast() []countRow {
 			if hour == c.hour-1 && c.previous != nil {
 				rows = c.previous
 			}
-			if sum.add(rows); len(sum) > 2*maxFreshRows {
+
+			sum.add(rows)
+			if len(sum) > 2*maxFreshRows {
 				rows = thin(sum.rows(), maxFreshRows)
 				clear(sum)
 				sum.add(rows)

@@ -98,7 +98,8 @@ func BenchmarkFloodedWeek(b *testing.B) {
 		c, now := new(census), start
 		for hour := range keptHours + 1 {
 			n := 2 * maxHourRows
-			if now = now.Add(time.Hour); hour >= keptHours-1 {
+			now = now.Add(time.Hour)
+			if hour >= keptHours-1 {
 				n = 3 * maxOpenRows
 			}
 			c.at(now).mu.Unlock()

@@ -232,7 +232,10 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 		return m.Demand
 	}
 
-	d, requests, queries, all := new(capacity.Demand), countTable{}, countTable{}, peaks{}
+	d := new(capacity.Demand)
+	requests := countTable{}
+	queries := countTable{}
+	all := peaks{}
 	add := func(r *censusRecord) {
 		requests.add(r.Requests[0].rows())
 		queries.add(r.Queries[0].rows())
@@ -251,7 +254,10 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 		}
 	}
 
-	d.Requests, d.Queries, d.Peaks = bySubject(requests), bySubject(queries), all.list()
+	d.Requests = bySubject(requests)
+	d.Queries = bySubject(queries)
+	d.Peaks = all.list()
+
 	if svc.merges == nil {
 		svc.merges = map[bool]mergedCensus{}
 	}

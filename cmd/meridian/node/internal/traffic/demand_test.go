@@ -13,13 +13,15 @@ func TestLaterObservationsKeepTheMerge(t *testing.T) {
 	s := policy.NewState()
 	svc := &Demand{State: func() *policy.State { return s }, pools: map[string][]string{"192.0.2.1": {"pool/web"}}, poolsSum: s.Pools.Sum()}
 	batch := []policy.Observation{{Client: netip.MustParsePrefix("91.10.0.0/24"), Endpoint: "192.0.2.1", Count: 1}}
-	if svc.Observe(batch); !svc.observed.Load() {
+	svc.Observe(batch)
+	if !svc.observed.Load() {
 		t.Fatal("the first observation does not outdate earlier merges")
 	}
 
 	cached := new(capacity.Demand)
 	svc.merges = map[bool]mergedCensus{false: {cached, time.Now().Add(time.Hour), svc.observed.Load()}}
-	if svc.Observe(batch); svc.Merged(t.Context(), false) != cached {
+	svc.Observe(batch)
+	if svc.Merged(t.Context(), false) != cached {
 		t.Error("the second observation outdated the merge")
 	}
 }

@@ -21,12 +21,16 @@ func TestTrafficRates(t *testing.T) {
 
 	for range 200 { // 100 queries a second, of which 10 are refused
 		now = now.Add(readInterval)
-		totals.UDP, totals.NoError, totals.Refused = totals.UDP+500, totals.NoError+450, totals.Refused+50
+		totals.UDP = totals.UDP + 500
+		totals.NoError = totals.NoError + 450
+		totals.Refused = totals.Refused + 50
 		tr.read(now)
 	}
 
 	now = now.Add(readInterval)
-	totals.TCP, totals.NXDomain, totals.Dropped = 1000, 900, 100
+	totals.TCP = 1000
+	totals.NXDomain = 900
+	totals.Dropped = 100
 	tr.read(now)
 
 	s := tr.stats(now)

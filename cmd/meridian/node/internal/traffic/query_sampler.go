@@ -48,11 +48,17 @@ func (qs *querySampler) configure(r querystats.SampleRequest, now time.Time) {
 	qs.mu.Lock()
 	defer qs.mu.Unlock()
 	qs.set(r.Every)
-	if qs.every = r.Every; r.Every == 0 {
+	qs.every = r.Every
+	if r.Every == 0 {
 		qs.until = now
 		return
 	}
-	qs.until, qs.sampled, qs.dropped, qs.items, qs.top = now.Add(time.Duration(r.For)), 0, 0, nil, [3]topSketch{}
+
+	qs.until = now.Add(time.Duration(r.For))
+	qs.sampled = 0
+	qs.dropped = 0
+	qs.items = nil
+	qs.top = [3]topSketch{}
 }
 
 // Run collects samples from the DNS server until ctx is done.
@@ -88,7 +94,8 @@ func (qs *querySampler) collect(now time.Time) {
 // add stores a query and counts it in the top lists. The caller must hold the lock.
 func (qs *querySampler) add(q querystats.SampledQuery) {
 	qs.sampled++
-	if qs.items = append(qs.items, q); len(qs.items) >= 2*querystats.MaxSampledQueries {
+	qs.items = append(qs.items, q)
+	if len(qs.items) >= 2*querystats.MaxSampledQueries {
 		qs.items = append(qs.items[:0:0], qs.items[querystats.MaxSampledQueries:]...)
 	}
 
@@ -160,7 +167,9 @@ func (qs *querySampler) result(limit int, now time.Time) querystats.QuerySample 
 		out.Ago = units.Duration(now.Sub(out.Items[0].At))
 	}
 
-	out.Names, out.Countries, out.Answers = qs.top[0].list(), qs.top[1].list(), qs.top[2].list()
+	out.Names = qs.top[0].list()
+	out.Countries = qs.top[1].list()
+	out.Answers = qs.top[2].list()
 	return out
 }
 

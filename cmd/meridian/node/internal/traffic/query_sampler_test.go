@@ -60,7 +60,8 @@ func TestQuerySampler(t *testing.T) {
 
 	now := time.Now()
 	waiting = []dnsserver.Sample{sampleOf(t, "www.example.com.", "91.10.3.77")}
-	if tp.collect(now); tp.sampled != 0 || every != -1 {
+	tp.collect(now)
+	if tp.sampled != 0 || every != -1 {
 		t.Error("it samples though nobody has asked for it")
 	}
 
@@ -86,16 +87,21 @@ func TestQuerySampler(t *testing.T) {
 	}
 
 	tp.collect(now)
-	if got = tp.result(1<<20, now); len(got.Items) != querystats.MaxSampledQueries || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > querystats.MaxSampledQueries || got.Names[0].Count < querystats.MaxSampledQueries {
+	got = tp.result(1<<20, now)
+	if len(got.Items) != querystats.MaxSampledQueries || len(got.Names) != sketchSlots || got.Names[0].Key != "often.example.com" || got.Names[0].Count-got.Names[0].Over > querystats.MaxSampledQueries || got.Names[0].Count < querystats.MaxSampledQueries {
 		t.Errorf("%d items, %d names, %+v", len(got.Items), len(got.Names), got.Names[0])
 	}
 	if len(tp.items) > 2*querystats.MaxSampledQueries {
 		t.Errorf("%d are kept", len(tp.items))
 	}
-	if tp.collect(now.Add(time.Minute)); every != 0 || tp.result(1, now).Every != 0 || len(tp.result(1, now).Items) != 1 {
+
+	tp.collect(now.Add(time.Minute))
+	if every != 0 || tp.result(1, now).Every != 0 || len(tp.result(1, now).Items) != 1 {
 		t.Errorf("after its time one of %d is sampled", every)
 	}
-	if tp.collect(now.Add(time.Minute + sampleRetention + 1)); len(tp.result(1, now).Items) != 0 || len(tp.result(1, now).Names) != 0 {
+
+	tp.collect(now.Add(time.Minute + sampleRetention + 1))
+	if len(tp.result(1, now).Items) != 0 || len(tp.result(1, now).Names) != 0 {
 		t.Error("it is not forgotten")
 	}
 }

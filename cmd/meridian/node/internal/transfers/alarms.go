@@ -36,7 +36,8 @@ func AddExpiredSignatures(s *policy.State, now time.Time, a *policy.Alarms) {
 	count := 0
 	for _, f := range s.Fetched.Refs {
 		if text := edition.ExpiredSignatures(s, f, now); text != "" {
-			if count++; count <= maxAlarms {
+			count++
+			if count <= maxAlarms {
 				a.AddCritical("%s", text)
 			}
 		}

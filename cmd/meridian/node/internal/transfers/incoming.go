@@ -103,7 +103,9 @@ func (in *Incoming) RunRefresh(ctx context.Context, d *leader.Term) {
 
 // HandleNotify answers a NOTIFY (RFC 1996). It is only a hint: the leader asks the configured primaries.
 func (in *Incoming) HandleNotify(_ context.Context, r *dnsserver.Request) {
-	s, from, result := in.State(), r.Client.Unmap(), "refused"
+	s := in.State()
+	from := r.Client.Unmap()
+	result := "refused"
 	var source *policy.SecondaryZone
 	if zone := s.Fetched.Ref(r.Name.Key()); zone != nil {
 		source = s.SecondarySettings(zone)
@@ -143,7 +145,8 @@ func (in *Incoming) RunRelay(ctx context.Context) error {
 		for batch := range slices.Chunk(list, relayBatch) {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			err := in.Peers.Call(ctx, in.AddressOf(id, leader.Cluster), callZoneNotify, batch, nil)
-			if cancel(); err != nil {
+			cancel()
+			if err != nil {
 				in.inbox.Add(notices)
 				return
 			}
@@ -160,11 +163,14 @@ func (in *Incoming) RunExpiry(ctx context.Context) error {
 	return timing.Every(ctx, leader.SlowTick, func() {
 		s := in.State()
 		if in.Leaders.Leaderless() == 0 && s.Clock != seen {
-			seen, clock, seenAt = s.Clock, s.Clock, time.Now()
+			seen = s.Clock
+			clock = s.Clock
+			seenAt = time.Now()
 		}
 
 		var expired []string
-		if now := clock + int64(time.Since(seenAt)); in.Leaders.Leaderless() > 0 {
+		now := clock + int64(time.Since(seenAt))
+		if in.Leaders.Leaderless() > 0 {
 			for key, zone := range s.Fetched.Refs {
 				if !zone.Expired && s.SecondaryZoneExpired(zone, now) {
 					expired = append(expired, key)

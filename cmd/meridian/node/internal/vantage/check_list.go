@@ -138,7 +138,9 @@ func (c *CheckCache) Get(s *policy.State) *CheckList {
 		c.list = NewCheckList(s)
 	}
 
-	c.sums, c.pools, c.services = sums, s.Pools, s.Services
+	c.sums = sums
+	c.pools = s.Pools
+	c.services = s.Services
 	return c.list
 }
 

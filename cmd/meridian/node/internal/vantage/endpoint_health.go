@@ -109,11 +109,14 @@ func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 
 	if st := v.state.ReplicationStatusOf(pool, e); st != nil {
 		primary, _ := v.state.Primaries.Get(pool.Name)
-		h.Role, h.Lagging, h.Writers = st.Role, st.Lagging, primary.Endpoint == e.Name
+		h.Role = st.Role
+		h.Lagging = st.Lagging
+		h.Writers = primary.Endpoint == e.Name
 	}
 
 	f := v.forces.EffectOn(pool, e)
-	if h.Controls = f.IDs(); f.Drained != "" {
+	h.Controls = f.IDs()
+	if f.Drained != "" {
 		h.Effective = "drained"
 	}
 

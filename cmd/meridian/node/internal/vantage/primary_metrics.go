@@ -52,7 +52,8 @@ func (m primaryMetrics) Collect(ch chan<- prometheus.Metric) {
 
 		for i := range o.Spec.Endpoints {
 			h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i])
-			if v.addReports(&h); h.Role == monitor.RoleReplica && h.Lag != nil {
+			v.addReports(&h)
+			if h.Role == monitor.RoleReplica && h.Lag != nil {
 				gauge(lagDesc, time.Duration(*h.Lag).Seconds(), pool, o.Spec.Endpoints[i].Name)
 			}
 		}

@@ -140,7 +140,8 @@ func (r *Reporter) sendTo(ctx context.Context, addr string) {
 			cancel()
 
 			r.mu.Lock()
-			if again = r.sending[addr] && ctx.Err() == nil; again {
+			again = r.sending[addr] && ctx.Err() == nil
+			if again {
 				r.sending[addr] = false
 			} else {
 				delete(r.sending, addr)

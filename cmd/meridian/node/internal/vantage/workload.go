@@ -34,7 +34,11 @@ func (w *workload) update(list *CheckList, id string, present []health.VantageRe
 	if !same || !slices.Equal(standIn, w.standIn) {
 		set(health.Workload(list.Checks, list.Rule(true), id, standIn))
 	}
-	w.list, w.id, w.present, w.standIn = list, id, present, standIn
+
+	w.list = list
+	w.id = id
+	w.present = present
+	w.standIn = standIn
 }
 
 // standbysFor is health.Standbys with a cache.

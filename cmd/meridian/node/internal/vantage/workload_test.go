@@ -27,7 +27,9 @@ func TestNodeStandsIn(t *testing.T) {
 				seq++
 				h.Add(policy.Report{Vantage: id, Seq: seq})
 			}
-			if w.update(list, "m2", h.present(s), func(c []policy.Check) { probing = c }); len(probing) != want {
+
+			w.update(list, "m2", h.present(s), func(c []policy.Check) { probing = c })
+			if len(probing) != want {
 				t.Errorf("with reports from %v it probes %d checks, want %d", reporting, len(probing), want)
 			}
 		}

@@ -118,7 +118,8 @@ func (p *answerProber) enqueue(l *answerWatch) {
 	}
 
 	p.busy++
-	if p.list = append(p.list, l); len(p.list) > maxKeptWatches {
+	p.list = append(p.list, l)
+	if len(p.list) > maxKeptWatches {
 		p.list = p.list[1:]
 	}
 	p.todo <- l // never blocks: the channel has space for every running watch
@@ -303,7 +304,9 @@ func (p *answerProber) results() []observedReply {
 		l.mu.Lock()
 		for node, v := range l.byNode {
 			t := observedReply{AnswerObservation: l.AnswerObservation, NamedAgo: age(v.Named), WithoutAgo: age(v.Without)}
-			t.Node, t.Asked, t.Answered = node, v.Asked, v.Answered
+			t.Node = node
+			t.Asked = v.Asked
+			t.Answered = v.Answered
 			list = append(list, t)
 		}
 		l.mu.Unlock()

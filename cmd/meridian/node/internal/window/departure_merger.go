@@ -137,7 +137,9 @@ func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 	}
 
 	d.Index, d.MaxTTL = min(d.Index, t.Index), max(d.MaxTTL, t.TTL)
-	d.PublishedAt, d.ClosesAt, d.LastAnswer = timing.Later(d.PublishedAt, n.PublishedAt), timing.Later(d.ClosesAt, n.ClosesAt), timing.Later(d.LastAnswer, n.LastAnswer)
+	d.PublishedAt = timing.Later(d.PublishedAt, n.PublishedAt)
+	d.ClosesAt = timing.Later(d.ClosesAt, n.ClosesAt)
+	d.LastAnswer = timing.Later(d.LastAnswer, n.LastAnswer)
 	d.Nodes = append(d.Nodes, n)
 }
 

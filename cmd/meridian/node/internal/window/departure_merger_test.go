@@ -18,7 +18,12 @@ func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 	j := departureMerger{byDecision: map[string]*policy.Departure{}}
 	verdict := departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureVerdict, Decided: 7, Index: 20, TTL: 30, Left: time.Second, ToGo: 30 * time.Second, Applied: ms(1500)}
 	j.add("ns1", verdict, now)
-	verdict.Index, verdict.Left, verdict.ToGo, verdict.TTL, verdict.Applied, verdict.Last = 21, 800*time.Millisecond, 31*time.Second, 31, ms(1400), ms(900)
+	verdict.Index = 21
+	verdict.Left = 800 * time.Millisecond
+	verdict.ToGo = 31 * time.Second
+	verdict.TTL = 31
+	verdict.Applied = ms(1400)
+	verdict.Last = ms(900)
 	j.add("ns2", verdict, now)
 	j.add("ns1", departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureIsland, Index: 20, Left: time.Minute}, now)
 	j.add("ns2", departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureIsland, Index: 20, Left: time.Minute}, now)
@@ -41,7 +46,9 @@ func TestRestartIsNoTimeOfPublication(t *testing.T) {
 	if !e.predatesProcess(started) {
 		t.Error("the restart counts as the node's removal")
 	}
-	if e.lastAnswer = e.leftAt; e.predatesProcess(started) {
+
+	e.lastAnswer = e.leftAt
+	if e.predatesProcess(started) {
 		t.Error("answers after the restart do not count")
 	}
 }

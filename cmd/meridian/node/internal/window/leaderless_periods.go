@@ -29,7 +29,8 @@ func (l *leaderLog) record(hasLeader bool, now time.Time) {
 	case open && !hasLeader:
 		l.periods[last].To = now
 	case !open && hasLeader:
-		if l.periods = append(l.periods, policy.Period{From: now}); len(l.periods) > maxLeaderPeriods {
+		l.periods = append(l.periods, policy.Period{From: now})
+		if len(l.periods) > maxLeaderPeriods {
 			l.periods[1].From = l.periods[0].From // forget the oldest gap
 			l.periods = slices.Delete(l.periods, 0, 1)
 		}
@@ -46,7 +47,8 @@ func (l *leaderLog) ages(now time.Time) leaderPeriodsReply {
 	defer l.mu.Unlock()
 	reply := make(leaderPeriodsReply, len(l.periods))
 	for i, p := range l.periods {
-		if reply[i][0] = now.Sub(p.From); !p.To.IsZero() {
+		reply[i][0] = now.Sub(p.From)
+		if !p.To.IsZero() {
 			reply[i][1] = max(1, now.Sub(p.To))
 		}
 	}

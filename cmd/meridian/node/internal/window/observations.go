@@ -63,7 +63,10 @@ func (c *observationCell) within(q *policy.ResidualQuery) (count int, first, las
 		}
 
 		second := c.start().Add(time.Duration(i) * time.Second)
-		from, to, n := second.Add(time.Duration(s.first)), second.Add(time.Duration(s.last)), int(s.count)
+		from := second.Add(time.Duration(s.first))
+		to := second.Add(time.Duration(s.last))
+		n := int(s.count)
+
 		switch {
 		case !in(from) && !in(to):
 			continue
@@ -131,7 +134,10 @@ func (o *observationStore) find(q policy.ResidualQuery) []policy.ResidualTraffic
 	defer o.mu.Unlock()
 
 	o.dropExpired(time.Now())
-	found, named, used := map[observationKey]*policy.ResidualTraffic{}, map[string]bool{}, map[string]bool{}
+	found := map[observationKey]*policy.ResidualTraffic{}
+	named := map[string]bool{}
+	used := map[string]bool{}
+
 	for _, n := range q.Names {
 		named[n] = true
 	}
@@ -189,7 +195,10 @@ type logSources struct {
 
 // sources returns the sources that bear on q, among those that reported to this node.
 func (o *observationStore) sources(q policy.ResidualQuery) logSources {
-	found, named, used := logSources{map[string]bool{}, map[string]bool{}}, map[string]bool{}, map[string]bool{}
+	found := logSources{map[string]bool{}, map[string]bool{}}
+	named := map[string]bool{}
+	used := map[string]bool{}
+
 	for _, name := range q.Names {
 		named[name] = true
 	}

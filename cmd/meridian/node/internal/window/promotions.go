@@ -22,8 +22,12 @@ func aheadOfPromotion(s *snapshot.Snapshot, endpoint string) bool {
 func (t *tracker) confirmPromotions(old, next *snapshot.Snapshot, swap Departure) (confirmed []Departure) {
 	t.unconfirmed = slices.DeleteFunc(t.unconfirmed, func(e Departure) bool {
 		var promoted bool
-		if e.cause, e.by, e.decided, promoted = promotionCause(old.State, next.State, e.endpoint); promoted {
-			e.index, e.applied, e.leftAt = swap.index, swap.applied, swap.leftAt
+		e.cause, e.by, e.decided, promoted = promotionCause(old.State, next.State, e.endpoint)
+		if promoted {
+			e.index = swap.index
+			e.applied = swap.applied
+			e.leftAt = swap.leftAt
+
 			if e.until.Before(e.leftAt) {
 				e.until = e.leftAt
 			}

@@ -88,7 +88,9 @@ func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, w
 		for i := range replies {
 			nodes[i] = nodeWindow(&replies[i], k, len(list))
 		}
-		if known := svc.cache.merge(q, nodes); !svc.mayServeAgain(q) {
+
+		known := svc.cache.merge(q, nodes)
+		if !svc.mayServeAgain(q) {
 			nodes = known
 		}
 		windows[k] = policy.MergeNodeWindows(q, nodes, time.Now())
@@ -131,7 +133,11 @@ func (r *Reply) atTime(now time.Time) policy.NodeWindow {
 	}
 
 	w := policy.NodeWindow{MaxTTL: r.TTL, StillServed: r.Served, AppliedAt: ago(r.Applied), LastAnswer: ago(r.Last)}
-	w.Reachable, w.PublishedAt, w.JournalledAt, w.Error = true, ago(r.Published), ago(r.Journalled), r.Error
+	w.Reachable = true
+	w.PublishedAt = ago(r.Published)
+	w.JournalledAt = ago(r.Journalled)
+	w.Error = r.Error
+
 	if r.Out != nil {
 		w.PublishedAt, w.Pending = ago(r.Out), true
 	}
@@ -213,7 +219,11 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		published, applied = h.left, h.applied
 	}
 
-	t.Published, t.Journalled, t.Applied, t.Last = age(published), age(p.JournalledAt), age(applied), age(h.last)
+	t.Published = age(published)
+	t.Journalled = age(p.JournalledAt)
+	t.Applied = age(applied)
+	t.Last = age(h.last)
+
 	if len(t.Served) == 0 {
 		closes := published // if nothing was ever served
 		if !h.until.IsZero() {
@@ -247,7 +257,9 @@ func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []
 		if c.byQuery == nil {
 			c.byQuery = map[string][]policy.NodeWindow{}
 		}
-		if c.order = append(c.order, key); len(c.order) > maxCachedWindows {
+
+		c.order = append(c.order, key)
+		if len(c.order) > maxCachedWindows {
 			delete(c.byQuery, c.order[0])
 			c.order = c.order[1:]
 		}

@@ -381,7 +381,8 @@ func (t *tracker) newestFirst(yield func(Departure) bool) {
 	defer t.mu.Unlock()
 	for i, n := len(t.list)-1, 0; i >= 0 && n < keepDepartures; i-- {
 		if e := &t.list[i]; !e.stillServed && e.cause != policy.DepartureRestart {
-			if n++; !yield(*e) {
+			n++
+			if !yield(*e) {
 				return
 			}
 		}
