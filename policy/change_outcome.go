@@ -78,7 +78,9 @@ func (o Outcome) Decision() Outcome {
 	if !o.Unhashed {
 		return o
 	}
-	if o.Warnings, o.Codes = nil, nil; o.Refused != nil {
+
+	o.Warnings, o.Codes = nil, nil
+	if o.Refused != nil {
 		o.Refused = &apierr.Error{Kind: o.Refused.Kind}
 	}
 	return o

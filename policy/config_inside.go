@@ -55,8 +55,11 @@ func (s *Service) InsideService() *Service {
 	if s.Inside == nil {
 		return nil
 	}
+
 	in := *s
-	in.Steer, in.LastResort, in.Inside = s.Inside.Steer, s.Inside.LastResort, nil
+	in.Steer = s.Inside.Steer
+	in.LastResort = s.Inside.LastResort
+	in.Inside = nil
 	return &in
 }
 

@@ -123,10 +123,12 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Monitors[0].Resume = "never" }, mon + "/resume", `unknown resume value "never"; use auto or manual`},
 		{func(c *Config) { c.Pools[0].Monitors = &monitor.Set{All: []string{"web"}} }, "/pools/0/monitors", "has both monitor (web) and monitors"},
 		{func(c *Config) {
-			c.Pools[0].Monitor, c.Pools[0].Monitors = "", &monitor.Set{AtLeast: 2, Of: []string{"web"}}
+			c.Pools[0].Monitor = ""
+			c.Pools[0].Monitors = &monitor.Set{AtLeast: 2, Of: []string{"web"}}
 		}, "/pools/0/monitors/atLeast", "atLeast must be between 1 and the number of monitors (1), not 2"},
 		{func(c *Config) {
-			c.Pools[0].Monitor, c.Pools[0].Monitors = "", &monitor.Set{Any: []string{"web", "nope", "web"}}
+			c.Pools[0].Monitor = ""
+			c.Pools[0].Monitors = &monitor.Set{Any: []string{"web", "nope", "web"}}
 		}, "/pools/0/monitors/any/1", `there is no monitor "nope"`},
 		{func(c *Config) { c.Pools[0].Monitor, c.Pools[0].Monitors = "", &monitor.Set{} }, "/pools/0/monitors", "the key \"monitors\" needs exactly one of all: [...], any: [...]"},
 		{func(c *Config) { c.Monitors[0].HTTP.Path = "healthz" }, mon + "/http/path", `path "healthz" must start with /`},
@@ -167,7 +169,8 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Pools[0].Endpoints[0].Resolve = "yes" }, ep + "/resolve", `resolve value "yes"; use flatten, or omit`},
 		{func(c *Config) {
 			records(c, "MX", "1 x.")
-			c.Pools[0].Endpoints[0].Address, c.Pools[0].Endpoints[0].Hostname = netip.Addr{}, dnszone.MustName("x.net")
+			c.Pools[0].Endpoints[0].Address = netip.Addr{}
+			c.Pools[0].Endpoints[0].Hostname = dnszone.MustName("x.net")
 		}, ep + "/records", "which cannot coexist with other records (RFC 2181 section 10.1); set resolve: flatten"},
 		{func(c *Config) {
 			records(c, "MX", "1 x.")
@@ -235,7 +238,8 @@ func TestValidate(t *testing.T) {
 	limits.Pools[1].Endpoints = endpoints(256)
 	limits.Services[0].Steer = deep(16)
 	limits.Services[0].TTL = &TTL{Min: 86400, Max: 86400}
-	limits.Monitors[0].Interval, limits.Monitors[0].Timeout = units.Duration(200*time.Millisecond), units.Duration(200*time.Millisecond)
+	limits.Monitors[0].Interval = units.Duration(200 * time.Millisecond)
+	limits.Monitors[0].Timeout = units.Duration(200 * time.Millisecond)
 	limits.Regions = append(limits.Regions, Region{Name: strings.Repeat("x", 63)})
 
 	if err := limits.Validate(); err != nil {

@@ -93,7 +93,7 @@ func (f ActiveControls) Removing(pool *Pool, e *Endpoint) (list []*Control) {
 //
 // If visit is not nil, it is called for each active control that covers the endpoint, with the ID of the control that
 // overrides it, or "".
-func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Control, by string)) ControlEffect {
+func (f ActiveControls) combine(pool *Pool, e *Endpoint, visit func(c *Control, by string)) ControlEffect {
 	r := ControlEffect{Share: 100}
 	if len(f.list) == 0 {
 		return r
@@ -143,8 +143,8 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, reported func(c *Contro
 		}
 
 		r.Near = r.Near || (by == "" && c.HasStepsLeft())
-		if reported != nil {
-			reported(c, by)
+		if visit != nil {
+			visit(c, by)
 		}
 	}
 
@@ -232,7 +232,8 @@ func (s *State) collectOverlaps(found map[string]*ControlOverlap, service string
 					r.addEndpoint(s, &o.Spec, e, by)
 				}
 				if other := found[by]; other != nil {
-					r.OverriddenBy, other.Overrides = append(r.OverriddenBy, by), append(other.Overrides, c.ID)
+					r.OverriddenBy = append(r.OverriddenBy, by)
+					other.Overrides = append(other.Overrides, c.ID)
 				}
 			})
 		}
@@ -241,7 +242,8 @@ func (s *State) collectOverlaps(found map[string]*ControlOverlap, service string
 
 // addEndpoint counts a covered endpoint, and lists it unless the list is full.
 func (r *ControlOverlap) addEndpoint(s *State, pool *Pool, e *Endpoint, by string) {
-	if r.Count++; r.Count <= MaxCoveredEndpoints {
+	r.Count++
+	if r.Count <= MaxCoveredEndpoints {
 		r.Endpoints = append(r.Endpoints, CoveredEndpoint{EndpointID(pool.Name, e.Name), s.Health(pool, e, nil).Status, by})
 	}
 }

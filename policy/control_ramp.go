@@ -126,7 +126,9 @@ func (s *State) StepRamp(c Control, now int64) (next Control, gone bool) {
 	held, why := s.evalConditions(r.PauseWhen, "pauseWhen", now)
 	switch {
 	case back == conditionHolds:
-		r.Done, r.At, r.Unsafe = r.Done-1, now, false
+		r.Done--
+		r.At = now
+		r.Unsafe = false
 		next.Phase = Returning
 		next.Problem, next.Why = s.Explain(problem)
 		return next, r.Done <= 0
@@ -143,14 +145,21 @@ func (s *State) StepRamp(c Control, now int64) (next Control, gone bool) {
 		return next, false
 	case c.Phase == Paused && !r.Unsafe: // resume only after a full interval, because the condition may come back
 		r.At = now
-		next.Phase, next.Problem, next.Why = Ramping, "", nil
+		next.Phase = Ramping
+		next.Problem = ""
+		next.Why = nil
 		return next, false
 	case !due:
 		return c, false
 	}
 
-	r.Done, r.At, r.Unsafe = r.Done+1, now, false
-	next.Phase, next.Problem, next.Why = Ramping, "", nil
+	r.Done++
+	r.At = now
+	r.Unsafe = false
+
+	next.Phase = Ramping
+	next.Problem = ""
+	next.Why = nil
 	if r.Done >= len(r.Steps) {
 		next.Phase = InForce
 	}
@@ -299,13 +308,15 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	switch t, _ := ParseTarget(id); t.Kind {
 	case "pool":
 		o, ok := s.Pools.Get(t.Name)
-		if exists = ok; ok {
+		exists = ok
+		if ok {
 			capacity = o.Spec.Capacity
 			load, known = s.PoolLoad(&o.Spec)
 		}
 	case "region":
 		r := s.Region(t.Name)
-		if exists = r != nil; exists {
+		exists = r != nil
+		if exists {
 			capacity = r.Capacity
 			load, known = s.RegionLoad(t.Name)
 		}

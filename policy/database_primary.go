@@ -211,23 +211,26 @@ type claimant struct {
 func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	was, known := s.Primaries.Get(pool.Name)
 	next = was
+
 	var claims []claimant
-	seen, exists := false, false
-	var gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
+	var seen bool                  // some endpoint has a role
+	var exists, gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		st := s.ReplicationStatusOf(pool, e)
 		if e.Name == was.Endpoint {
-			exists = true
 			if st == nil && s.observesRoleOf(pool, e) { // a new monitor has no verdict yet; keep the primary until it has
 				next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
 				return next, !next.equal(was)
 			}
+
+			exists = true
 			follows = st != nil && st.Role == monitor.RoleReplica
 			gone = follows || s.Health(pool, e, nil).Status == Down
 		}
 
-		if seen = seen || st != nil; st != nil && st.Role == monitor.RolePrimary {
+		seen = seen || st != nil
+		if st != nil && st.Role == monitor.RolePrimary {
 			claims = append(claims, claimant{e.Name, *st})
 		}
 	}
@@ -239,37 +242,58 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 		next = Primary{Before: was.Endpoint, Lost: now}
 	}
 
-	at := next.choose(claims, gone, follows)
-	switch {
-	case at < 0 && next.Lost == 0:
+	winner := next.choose(claims, gone, follows)
+	if winner >= 0 {
+		next.accept(claims[winner], now)
+	} else if next.Lost == 0 {
 		next.Lost = now
-	case at >= 0:
-		c := claims[at]
-		if c.name != next.Endpoint {
-			next.Before, next.Endpoint, next.Since, next.Gap = cmp.Or(next.Endpoint, next.Before), c.name, now, 0
-			if next.Lost != 0 && next.Before != "" {
-				next.Gap = units.Duration(max(0, now-next.Lost))
-			}
-		}
-		next.Lost, next.Decided, next.Term, next.Cluster = 0, c.Decided, c.Term, c.Cluster
 	}
 
-	next.Rivals, next.Settled = nil, ""
-	for i, c := range claims {
-		if i != at {
-			next.Rivals = append(next.Rivals, c.name)
-		}
-	}
-
-	slices.Sort(next.Rivals)
-	if len(next.Rivals) == 0 {
-		next.Contested, next.Alarmed = 0, false
-	} else if next.Settled = decidedBy(claims, at); next.Contested == 0 {
-		next.Contested = now
-	}
-
+	next.setRivals(claims, winner, now)
 	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
 	return next, !known || !next.equal(was)
+}
+
+// accept makes c the primary, or confirms it if it is the primary already.
+func (p *Primary) accept(c claimant, now int64) {
+	if c.name != p.Endpoint {
+		p.Before = cmp.Or(p.Endpoint, p.Before)
+		p.Endpoint = c.name
+		p.Since = now
+
+		p.Gap = 0
+		if p.Lost != 0 && p.Before != "" {
+			p.Gap = units.Duration(max(0, now-p.Lost))
+		}
+	}
+
+	p.Lost = 0
+	p.Decided = c.Decided
+	p.Term = c.Term
+	p.Cluster = c.Cluster
+}
+
+// setRivals records all claims but claims[winner] as rivals, and starts or ends the conflict. winner may be -1.
+func (p *Primary) setRivals(claims []claimant, winner int, now int64) {
+	p.Rivals = nil
+	for i, c := range claims {
+		if i != winner {
+			p.Rivals = append(p.Rivals, c.name)
+		}
+	}
+	slices.Sort(p.Rivals)
+
+	if len(p.Rivals) == 0 {
+		p.Settled = ""
+		p.Contested = 0
+		p.Alarmed = false
+		return
+	}
+
+	p.Settled = decidedBy(claims, winner)
+	if p.Contested == 0 {
+		p.Contested = now
+	}
 }
 
 // choose returns the index of the claim that becomes or stays the primary, or -1. gone and follows describe the current

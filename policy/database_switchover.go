@@ -178,7 +178,10 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 			continue
 		}
 
-		st, h, force := s.ReplicationStatusOf(pool, e), s.Health(pool, e, nil), f.EffectOn(pool, e)
+		st := s.ReplicationStatusOf(pool, e)
+		h := s.Health(pool, e, nil)
+		force := f.EffectOn(pool, e)
+
 		problem := ""
 		switch {
 		case force.Drained != "" || (out != nil && out(e)):
@@ -264,16 +267,23 @@ func (s *State) nextHandover(f ActiveControls, ttls func() map[string]units.Seco
 	h.Control = control
 	if h.Phase == HandoverLowering && now >= h.Until && call != "" {
 		to, why := s.Successor(pool, nil)
-		if h.At = now; to == "" {
+		h.At = now
+		if to == "" {
 			h.Phase, h.Until = HandoverWaiting, 0
 			h.Problem, h.Why = s.Explain(message.Coded("no-successor", "no replica can take over: %s", message.Raw(strings.Join(why, ", "))))
 		} else {
-			h.Phase, h.To, h.Call, h.Until = HandoverSwitching, to, call, now+int64(pool.Switchover.TimeoutOrDefault())
+			h.Phase = HandoverSwitching
+			h.To = to
+			h.Call = call
+			h.Until = now + int64(pool.Switchover.TimeoutOrDefault())
 		}
 	}
 
 	if h.Phase == HandoverSwitching && now >= h.Until {
-		h.Phase, h.At, h.Until, h.Call = HandoverWaiting, now, 0, ""
+		h.Phase = HandoverWaiting
+		h.At = now
+		h.Until = 0
+		h.Call = ""
 		if h.Problem == "" {
 			h.Problem, h.Why = s.Explain(message.Coded("switchover-timeout", "no new primary appeared within %s of the switchover", pool.Switchover.TimeoutOrDefault()))
 		}

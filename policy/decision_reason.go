@@ -71,7 +71,10 @@ func (d Draft) Decision() Draft {
 // Decision returns r without its explanations.
 func (r Drill) Decision() Drill {
 	r.Problem = hashedText(r.Problem, r.Why)
-	r.Steps, r.Checks, r.Timeline = slices.Clone(r.Steps), slices.Clone(r.Checks), slices.Clone(r.Timeline)
+	r.Steps = slices.Clone(r.Steps)
+	r.Checks = slices.Clone(r.Checks)
+	r.Timeline = slices.Clone(r.Timeline)
+
 	for i, st := range r.Steps {
 		r.Steps[i].Problem = hashedText(st.Problem, st.Why)
 	}

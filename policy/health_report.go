@@ -215,8 +215,12 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	got.Opinions = make([]Opinion, n)
 	for i := range got.Opinions {
 		o := &got.Opinions[i]
-		o.Key, o.Status, o.Against, o.Cause = order.Uint64(b), Status(b[8]), b[9], monitor.Cause(b[10])
-		o.Detail, o.Latency = order.Uint16(b[11:]), order.Uint32(b[13:])
+		o.Key = order.Uint64(b)
+		o.Status = Status(b[8])
+		o.Against = b[9]
+		o.Cause = monitor.Cause(b[10])
+		o.Detail = order.Uint16(b[11:])
+		o.Latency = order.Uint32(b[13:])
 		if o.Status > Down {
 			return apierr.Errorf(apierr.Invalid, "probe result %d of a health report has the unknown status %d; check that all nodes and agents run the same release", i, b[8])
 		}

@@ -141,8 +141,12 @@ func TestMicros(t *testing.T) {
 func TestReportWithRoles(t *testing.T) {
 	r := fullReport()
 	r.Roles = true
-	r.Opinions[0].Roles, r.Opinions[0].Standing, r.Opinions[0].Lag = true, ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1 << 40, Cluster: 1 << 63}, units.Duration(1500*time.Millisecond)
-	r.Opinions[2].Roles, r.Opinions[2].Standing, r.Opinions[2].Lag = true, ReplicationStatus{Role: monitor.RolePrimary, Decided: true}, LagUnknown
+	r.Opinions[0].Roles = true
+	r.Opinions[0].Standing = ReplicationStatus{Role: monitor.RoleReplica, Lagging: true, Term: 1 << 40, Cluster: 1 << 63}
+	r.Opinions[0].Lag = units.Duration(1500 * time.Millisecond)
+	r.Opinions[2].Roles = true
+	r.Opinions[2].Standing = ReplicationStatus{Role: monitor.RolePrimary, Decided: true}
+	r.Opinions[2].Lag = LagUnknown
 
 	b, err := r.MarshalBinary()
 	if err != nil {
@@ -164,7 +168,8 @@ func TestReportWithRoles(t *testing.T) {
 	}
 
 	r.Roles = false // the format for older nodes
-	if b, _ = r.MarshalBinary(); got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
+	b, _ = r.MarshalBinary()
+	if got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
 		t.Error("roles are sent to nodes that cannot read them")
 	}
 }

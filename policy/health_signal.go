@@ -77,7 +77,8 @@ func (s *State) ReadSignal(m *monitor.Monitor, now int64) SignalReading {
 	r := SignalReading{check: m.Signal, now: now}
 	r.Signal, r.Given = s.Signals.Get(m.Signal.Name)
 	r.Fresh = r.Given && now < r.Signal.StaleAt()
-	if r.Told = r.Signal.Status; r.Given && m.Invert {
+	r.Told = r.Signal.Status
+	if r.Given && m.Invert {
 		r.Told = Up + Down - r.Told
 	}
 

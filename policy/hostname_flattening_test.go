@@ -70,7 +70,8 @@ func TestLookup(t *testing.T) {
 		o, at, hidden := dnszone.Lookup(z.Owners, z.Name, dnszone.MustName(n))
 		got := "-"
 		if o != nil {
-			if got = at.String(); hidden {
+			got = at.String()
+			if hidden {
 				got += " hidden"
 			}
 		}

@@ -23,7 +23,9 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			id, region, pool := EndpointID(name, e.Name), "region/"+e.RegionOr(&o.Spec), "pool/"+name
+			id := EndpointID(name, e.Name)
+			region := "region/" + e.RegionOr(&o.Spec)
+			pool := "pool/" + name
 			if out[id] {
 				q.Endpoints = append(q.Endpoints, tail.Endpoint{ID: id, Names: s.ObservableNames(id), Loads: []string{region, pool, id}})
 			} else {

@@ -228,7 +228,8 @@ func (s *State) ServedApex(z *dnszone.Zone) []dnszone.RRset {
 		return slices.Contains([]uint16{dnszone.TypeDNSKEY, dnszone.TypeCDS, dnszone.TypeCDNSKEY, dnszone.TypeNSEC3PARAM, dnszone.TypeNSEC, dnszone.TypeRRSIG}, set.Type)
 	})
 	for _, set := range signing.Apex() {
-		if set.Data = slices.CompactFunc(slices.SortedFunc(slices.Values(set.Data), bytes.Compare), bytes.Equal); len(set.Data) > 0 {
+		set.Data = slices.CompactFunc(slices.SortedFunc(slices.Values(set.Data), bytes.Compare), bytes.Equal)
+		if len(set.Data) > 0 {
 			sets = append(sets, set)
 		}
 	}

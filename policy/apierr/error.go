@@ -97,7 +97,10 @@ func (e *Error) WithSummary(t message.Text) *Error {
 func (e *Error) WithLegacyText() *Error {
 	legacy := &Error{Kind: e.Kind, Message: e.Summary().Legacy(), Problems: slices.Clone(e.Problems)}
 	for i, p := range e.Problems {
-		p.Message, p.Code, p.text, p.missing = p.Text().Legacy(), "", message.Text{}, ""
+		p.Message = p.Text().Legacy()
+		p.Code = ""
+		p.text = message.Text{}
+		p.missing = ""
 		legacy.Problems[i] = p
 	}
 	return legacy

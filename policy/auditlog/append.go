@@ -47,7 +47,9 @@ func Append(records *cowtree.Tree[Record], last *Head, revision uint64, e Entry)
 	for records.Len() > 1 && (records.Len() > MaxEntries || head.Size > MaxSize) {
 		for key, old := range records.All {
 			records.Delete(key)
-			head.First, head.Base, head.Size = old.Seq+1, old.Hash, head.Size-len(old.Entry)
+			head.First = old.Seq + 1
+			head.Base = old.Hash
+			head.Size -= len(old.Entry)
 			if e, err := old.Decode(); err == nil {
 				head.Since = max(head.Since, e.Revision)
 				if e.Refused != "" {

@@ -135,7 +135,8 @@ func readHeader(in io.Reader) (*bufio.Reader, Header, error) {
 	}
 
 	name, err := r.ReadString('\n')
-	if name = strings.TrimSpace(strings.TrimPrefix(name, magic)); err == nil && name != format {
+	name = strings.TrimSpace(strings.TrimPrefix(name, magic))
+	if err == nil && name != format {
 		return nil, h, apierr.Errorf(apierr.Invalid, "the backup is in format %.20q, and this version reads format %s; restore it with the version that wrote it, or a later one", name, format)
 	}
 
@@ -174,7 +175,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 // Read reads decompressed content.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.decoder.Read(p)
-	if r.remaining -= int64(n); r.remaining < 0 {
+	r.remaining -= int64(n)
+	if r.remaining < 0 {
 		return 0, apierr.Errorf(apierr.Invalid, "the backup exceeds the limit of %d GiB", maxContent>>30)
 	}
 	if err != nil && !errors.Is(err, io.EOF) && apierr.KindOf(err) == "" {

@@ -34,7 +34,8 @@ func FuzzReader(f *testing.F) {
 }
 
 func FuzzZoneKeys(f *testing.F) {
-	zone, lock := dnszone.MustName("example.org"), Lock{Salt: make([]byte, SaltSize), Passes: 1, Memory: 32}
+	zone := dnszone.MustName("example.org")
+	lock := Lock{Salt: make([]byte, SaltSize), Passes: 1, Memory: 32}
 	pair, _ := dnskey.PairOf(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), dnskey.FlagsKSK)
 	key, _ := lock.DeriveKey("passphrase")
 

@@ -157,7 +157,8 @@ func (l *Lease) Reset() {
 
 // Release empties the lease and gives up its turn.
 func (l *Lease) Release() {
-	if l.Reset(); l.hasTurn {
+	l.Reset()
+	if l.hasTurn {
 		l.hasTurn = false
 		<-l.pool.turn
 	}

@@ -24,7 +24,10 @@ func newPool(stale, live int64) *Pool {
 
 func TestOneJobAtATimeExceedsTheShare(t *testing.T) {
 	p := newPool(0, 0)
-	large, medium, late, small := p.Lease(), p.Lease(), p.Lease(), p.Lease()
+	large := p.Lease()
+	medium := p.Lease()
+	late := p.Lease()
+	small := p.Lease()
 	if err := errors.Join(large.Grow(90*mib), large.Grow(600*mib), medium.Grow(100*mib), small.Grow(Small)); err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +74,8 @@ func TestJobsTakeTurnsInOrder(t *testing.T) {
 			synctest.Wait()
 		}
 
-		if first.Reset(); !first.Blocking() {
+		first.Reset()
+		if !first.Blocking() {
 			t.Error("Reset gave up the turn")
 		}
 

@@ -63,7 +63,9 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 		changes       bool
 	}
 
-	known, byKey, volumes := map[steering]layouts{}, map[string]Clients{}, map[string]float64{}
+	known := map[steering]layouts{}
+	byKey := map[string]Clients{}
+	volumes := map[string]float64{}
 	clients := map[string]Clients{}
 	for id, o := range before.Services.Refs {
 		key := steering{o.Spec.SteeringID(), o.Spec.Families, o.Spec.Answers}
@@ -88,7 +90,8 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 		case !l.ordered:
 			w = policy.ClientWeights{Source: Population, Volume: 1, Classes: []policy.ClassWeight{{Share: 1}}}
 		default:
-			if w = (policy.ClientWeights{Key: "missing", Volume: 1}); l.changes {
+			w = policy.ClientWeights{Key: "missing", Volume: 1}
+			if l.changes {
 				missing = append(missing, id)
 			}
 		}

@@ -124,59 +124,94 @@ func (t *TargetLoad) rank() int {
 // targetLoad returns the forecast for one region or pool. ok is false if it is not worth listing.
 func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLoads, changes []siteChange) (t TargetLoad, ok bool) {
 	t = TargetLoad{Target: l.target, Result: Unknown}
-	knownNow, knownThen, survives, unlimited := true, true, false, false
+	limited := l.capacity != nil
+	var survives, unlimited bool
 	for _, i := range l.sites {
-		s, c, known := &m.sites[i], changes[i], loads[i].known || loads[i].idle
-		knownNow, knownThen = knownNow && known, knownThen && (known || c.stays < negligible) && c.unknown < negligible
-		survives = survives || len(s.endpoints) == 0 || slices.ContainsFunc(s.endpoints, func(id string) bool {
-			_, gone := lost[id]
-			return !gone
-		})
-		t.Gain += c.volume / m.volume
+		s := &m.sites[i]
+		survives = survives || s.survives(lost)
+		t.Gain += changes[i].volume / m.volume
 
-		if gains := c.gained > negligible; l.capacity != nil {
-			t.Affected = t.Affected || gains
-		} else if l.region || s.region == "" {
-			// Without any capacity for the site, its region or else its pool stands for it.
-			t.Affected, unlimited = t.Affected || (gains && !s.bounded), unlimited || (l.region && !s.bounded)
+		gains := changes[i].gained > negligible
+		if gains {
+			t.pools = append(t.pools, s.pool)
 		}
 
-		if c.gained > negligible {
-			t.pools = append(t.pools, s.pool)
+		switch {
+		case limited:
+			t.Affected = t.Affected || gains
+		case !s.bounded && (l.region || s.region == ""):
+			// Without any capacity for the site, its region or else its pool stands for it.
+			t.Affected = t.Affected || gains
+			unlimited = unlimited || l.region
 		}
 	}
 
 	now, then := l.sum(loads, changes)
-	if l.capacity != nil && knownNow && knownThen && then <= now*margin && t.Gain < 1e-12 {
+	knownNow, knownThen := l.known(loads, changes)
+	if limited && knownNow && knownThen && then <= now*margin && t.Gain < 1e-12 {
 		t.Affected = false // clients only move within it
 	}
-	if was := l.former; l.capacity != nil && (was == nil || l.capacity.Limit < was.Limit) && then > l.capacity.Limit*margin {
+	if l.tightened() && then > l.capacity.Limit*margin {
 		t.Affected = true
 	}
-	if m.volume == 0 || !survives || (!t.Affected && !unlimited && !(l.region && l.capacity != nil) && (l.capacity == nil || now+then == 0)) {
+
+	worthListing := t.Affected || unlimited || (limited && (l.region || now+then != 0))
+	if m.volume == 0 || !survives || !worthListing {
 		return t, false
 	}
-	if t.AtLeast, t.Gain = round(then), round(t.Gain); knownNow {
+
+	t.AtLeast = round(then)
+	t.Gain = round(t.Gain)
+	if knownNow {
 		t.Now = new(round(now))
 	}
 	if knownThen {
 		t.Predicted = new(t.AtLeast)
 	}
-
-	if l.capacity != nil {
-		c := l.capacity.WithDefaults()
-		switch t.Limit = c.Limit; {
-		case t.Exceeds(c.High):
-			t.Result = Overloaded
-		case !knownThen:
-		case t.Exceeds(c.Low):
-			t.Result = Tight
-		default:
-			t.Result = OK
-		}
+	if limited {
+		t.compareWith(l.capacity.WithDefaults())
 	}
 
 	return t, true
+}
+
+// survives reports whether the site has an endpoint that is not lost, or has no endpoints yet.
+func (s *site) survives(lost map[string]policy.Status) bool {
+	return len(s.endpoints) == 0 || slices.ContainsFunc(s.endpoints, func(id string) bool {
+		_, gone := lost[id]
+		return !gone
+	})
+}
+
+// known reports whether the loads that sum returns are exact, rather than lower bounds.
+func (l *limit) known(loads siteLoads, changes []siteChange) (now, then bool) {
+	now, then = true, true
+	for _, i := range l.sites {
+		known := loads[i].known || loads[i].idle
+		now = now && known
+		then = then && (known || changes[i].stays < negligible) && changes[i].unknown < negligible
+	}
+	return now, then
+}
+
+// tightened reports whether the change adds or lowers the capacity.
+func (l *limit) tightened() bool {
+	return l.capacity != nil && (l.former == nil || l.capacity.Limit < l.former.Limit)
+}
+
+// compareWith sets the target's limit and result from its capacity.
+func (t *TargetLoad) compareWith(c policy.Capacity) {
+	t.Limit = c.Limit
+	switch {
+	case t.Exceeds(c.High):
+		t.Result = Overloaded
+	case t.Predicted == nil:
+		t.Result = Unknown
+	case t.Exceeds(c.Low):
+		t.Result = Tight
+	default:
+		t.Result = OK
+	}
 }
 
 // margin is the factor by which a load must exceed another to count as larger. Like negligible, it is not round.
@@ -290,7 +325,9 @@ func (f *Forecast) Check() (result, text string, loads *policy.LoadForecast) {
 	if f.Result == Stranded {
 		texts = append(texts, "some clients would get no answer")
 	}
-	if texts = append(texts, f.insideTexts()...); len(texts) == 0 {
+
+	texts = append(texts, f.insideTexts()...)
+	if len(texts) == 0 {
 		return policy.CheckOK, "no other region or pool would gain clients", nil
 	}
 

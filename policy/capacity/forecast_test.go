@@ -227,7 +227,8 @@ func TestMaxLoadRule(t *testing.T) {
 		{"", "region/us=700 region/eu=700", false, ""},
 	} {
 		s := stateOf(t, threeRegions+c.rules, c.loads)
-		if snap = compile(t, snap, s); c.weights {
+		snap = compile(t, snap, s)
+		if c.weights {
 			s = s.Clone()
 			for _, w := range snap.Compare(snap, &capacity.Demand{Requests: counts(germany+"=500", america+"=500")}).CoarseWeights() {
 				s.Weights.Set(w.Key, w)
@@ -282,7 +283,8 @@ func TestRoundSharesAreOffTheThreshold(t *testing.T) {
 // BenchmarkLosses predicts five losses for 10,000 services with three pools each, and 50,000 networks.
 func BenchmarkLosses(b *testing.B) {
 	s := stateOf(b, threeRegions, "region/us=700 region/eu=700 region/ap=700")
-	pools, demand := s.Pools.Copy(), &capacity.Demand{Queries: map[string][]capacity.NetworkCount{}}
+	pools := s.Pools.Copy()
+	demand := &capacity.Demand{Queries: map[string][]capacity.NetworkCount{}}
 	for i := range 10_000 {
 		text := fmt.Sprintf("services: [{name: s%d.example.com, steer: {nearest: [{pool: us%[1]d}, {pool: eu%[1]d}, {pool: ap%[1]d}]}}]", i)
 		c, err := document.Decode([]byte(text), "test")
@@ -297,7 +299,8 @@ func BenchmarkLosses(b *testing.B) {
 		}
 
 		for n := 5 * i; n < 5*i+5; n++ {
-			subject, addr := "service/"+c.Services[0].ID(), netip.AddrFrom4([4]byte{byte(1 + n%223), byte(n / 223), 0, 0})
+			subject := "service/" + c.Services[0].ID()
+			addr := netip.AddrFrom4([4]byte{byte(1 + n%223), byte(n / 223), 0, 0})
 			demand.Queries[subject] = append(demand.Queries[subject], capacity.NetworkCount{Network: netip.PrefixFrom(addr, 24), Count: 100})
 		}
 	}

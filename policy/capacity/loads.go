@@ -58,7 +58,9 @@ func (s *site) endpointLoad(loads Loads) (l siteLoad) {
 	missing := false
 	for i, id := range s.endpoints {
 		v, ok := loads[id]
-		l.own, l.known, missing = l.own+v, l.known || ok, missing || (!ok && s.serving[i])
+		l.own += v
+		l.known = l.known || ok
+		missing = missing || (!ok && s.serving[i])
 	}
 	l.known = (l.known && !missing) || len(s.endpoints) == 0 // a site that the change creates starts empty
 	return l
@@ -86,7 +88,7 @@ func (m *Model) divide(sites []int, load float64, set func(site int, part float6
 // divideRegionLoad gives the part of a region's load that no pool reported to the sites without a report.
 func (m *Model) divideRegionLoad(sites []int, load float64, list siteLoads) {
 	var unreported []int
-	reported, unreportedFlow, flow := 0.0, 0.0, 0.0
+	var reported, unreportedFlow, flow float64
 	for _, i := range sites {
 		reported, flow = reported+list[i].own, flow+m.sites[i].flow
 		if !list[i].known {
@@ -168,7 +170,10 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 	}
 
 	for _, t := range transfers {
-		from, to, l := &list[t.from], &list[(t.to+len(list))%len(list)], loads[t.from]
+		from := &list[t.from]
+		to := &list[(t.to+len(list))%len(list)]
+		l := loads[t.from]
+
 		from.stays -= t.fraction
 		to.arrives += float64(t.fraction * (l.own + l.extra))
 		if t.pending {
@@ -176,7 +181,9 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 		}
 
 		volume := float64(t.unit.weights[t.class] * t.part)
-		from.volume, to.volume, to.gained = from.volume-volume, to.volume+volume, to.gained+t.fraction
+		from.volume -= volume
+		to.volume += volume
+		to.gained += t.fraction
 		if !l.known {
 			to.unknown += t.fraction
 		}
@@ -239,7 +246,8 @@ func (m *Model) highestUse(transfers []transfer, loads siteLoads) (use float64) 
 	for i := range m.limits {
 		l := &m.limits[i]
 		_, then := l.sum(loads, changes)
-		if total += then; l.capacity != nil {
+		total += then
+		if l.capacity != nil {
 			use = max(use, then/l.capacity.Limit)
 		}
 	}
@@ -265,7 +273,9 @@ func ReportedLoad(s *policy.State, target string, loads Loads) (load float64, ok
 			id = policy.EndpointID(pool.Name, e.Name)
 		}
 		if v, reported := loads[id]; reported && !counted[id] {
-			load, ok, counted[id] = load+v, true, true
+			load += v
+			ok = true
+			counted[id] = true
 		}
 	}
 

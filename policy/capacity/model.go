@@ -121,7 +121,8 @@ func (m *Model) addSites() {
 					}
 				}
 
-				if s := &m.sites[i]; n == 0 {
+				if n == 0 {
+					s := &m.sites[i]
 					s.endpoints = append(s.endpoints, member.ID)
 					s.serving = append(s.serving, member.Drained == "" && member.Status != policy.Down && member.Weight > 0)
 				}
@@ -147,13 +148,15 @@ func (m *Model) addUnits(clients func(service string) Clients) {
 		u := byKey[c.Key]
 		if u == nil {
 			u = &unit{id: id, classes: c.Classes, weights: make([]float64, len(c.Classes))}
-			if m.units = append(m.units, u); c.Key != nil {
+			m.units = append(m.units, u)
+			if c.Key != nil {
 				byKey[c.Key] = u
 			}
 		}
 
 		if len(c.Classes) > len(u.classes) { // the caller may have found more classes since
-			u.classes, u.weights = c.Classes, append(u.weights, make([]float64, len(c.Classes)-len(u.weights))...)
+			u.classes = c.Classes
+			u.weights = append(u.weights, make([]float64, len(c.Classes)-len(u.weights))...)
 		}
 
 		u.services = append(u.services, "service/"+id)
@@ -272,7 +275,8 @@ func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.Ans
 func spread(picks []steer.Pick, n int) []steer.Pick {
 	n = min(n, len(picks))
 	for range n - 1 {
-		most, excess, rest := 1/float64(n), 0.0, 0.0
+		most := 1 / float64(n)
+		var excess, rest float64
 		for i := range picks {
 			if p := picks[i].Probability; p >= most {
 				excess, picks[i].Probability = excess+p-most, most

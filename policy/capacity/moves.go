@@ -37,16 +37,48 @@ func (s *moveSum) addedKm() *float64 {
 	return new(round(s.km / s.located))
 }
 
+// A regionMove describes the clients of one group that go from one region to another, or move within one.
+type regionMove struct {
+	group    *Group
+	from, to string
+}
+
 // addMoves adds to f who moves between regions, how much farther they travel, and which weights that rests on.
 func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
-	type route struct {
-		group    *Group
-		from, to string
+	moves, sums, moved := m.sumByRegion(transfers, loads)
+	f.Moved = min(1, round(moved))
+	f.Sources = MainSources(m.sourceVolumes(transfers))
+
+	byCountry, all := m.sumByCountry(moves, sums)
+	if all.located >= f.Moved*m.volume/100 {
+		f.AddedKm = all.addedKm()
 	}
-	var routes []route
-	sums, sources := map[route]*moveSum{}, map[string]float64{}
+
+	f.Moves = []Move{}
+	for move, s := range byCountry {
+		move.Share = min(1, s.volume/m.volume)
+		move.AddedKm = s.addedKm()
+		if !s.unknown {
+			move.Load = new(round(s.load))
+		}
+
+		if move.Share >= f.Moved*negligible/10 {
+			f.Moves = append(f.Moves, move)
+		}
+	}
+
+	slices.SortFunc(f.Moves, func(a, b Move) int {
+		return cmp.Or(cmp.Compare(b.Share, a.Share), strings.Compare(a.Country, b.Country), strings.Compare(a.From, b.From), strings.Compare(a.To, b.To))
+	})
+	f.Moves = f.Moves[:min(len(f.Moves), maxMoves)]
+}
+
+// sumByRegion adds up the transfers by group and pair of regions. moves lists the keys of sums in a stable order, and
+// moved is the share of all clients that they make up.
+func (m *Model) sumByRegion(transfers []transfer, loads siteLoads) (moves []regionMove, sums map[regionMove]*moveSum, moved float64) {
+	sums = map[regionMove]*moveSum{}
 	for _, t := range transfers {
-		if t.pending {
+		if t.pending || t.to == nowhere {
 			continue
 		}
 
@@ -56,22 +88,43 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 				continue
 			}
 
-			volume, l := float64(a.Share*g.Share*t.part), loads[t.from]
-			sources[a.Source] += volume
-			if t.to == nowhere {
-				continue
-			}
-
-			f.Moved += volume / m.volume
-			r := route{g, m.sites[t.from].region, m.sites[t.to].region}
-			s := sums[r]
+			move := regionMove{g, m.sites[t.from].region, m.sites[t.to].region}
+			s := sums[move]
 			if s == nil {
 				s = new(moveSum)
-				routes, sums[r] = append(routes, r), s
+				sums[move] = s
+				moves = append(moves, move)
 			}
-			s.volume, s.load, s.unknown = s.volume+volume, s.load+(l.own+l.extra)*volume/m.sites[t.from].flow, s.unknown || !l.known
+
+			volume := float64(a.Share * g.Share * t.part)
+			moved += volume / m.volume
+
+			l := loads[t.from]
+			s.volume += volume
+			s.load += (l.own + l.extra) * volume / m.sites[t.from].flow
+			s.unknown = s.unknown || !l.known
 		}
 	}
+
+	return moves, sums, moved
+}
+
+// sourceVolumes returns the volume of the clients that leave a site, by the source of their weights. If none leave, it
+// counts all clients.
+func (m *Model) sourceVolumes(transfers []transfer) map[string]float64 {
+	sources := map[string]float64{}
+	for _, t := range transfers {
+		if t.pending {
+			continue
+		}
+
+		for _, a := range t.unit.audiences {
+			if g := a.group(t.class); g != nil {
+				sources[a.Source] += float64(a.Share * g.Share * t.part)
+			}
+		}
+	}
+
 	if len(sources) == 0 { // nobody moves, according to these sources
 		for _, u := range m.units {
 			for _, a := range u.audiences {
@@ -79,49 +132,47 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 			}
 		}
 	}
-	f.Moved, f.Sources = min(1, round(f.Moved)), MainSources(sources)
 
-	var all moveSum
-	byCountry := map[Move]*moveSum{}
-	for _, r := range routes {
-		if r.from == r.to {
+	return sources
+}
+
+// sumByCountry divides the moves between different regions among the countries of their clients. all holds the
+// distances of all of them.
+func (m *Model) sumByCountry(moves []regionMove, sums map[regionMove]*moveSum) (byCountry map[Move]*moveSum, all moveSum) {
+	byCountry = map[Move]*moveSum{}
+	for _, move := range moves {
+		if move.from == move.to {
 			continue
 		}
 
-		from, ok := pointOf(m.before.state, r.from)
-		to, ok2 := pointOf(m.after.state, r.to)
-		sum := sums[r]
-		for _, p := range r.group.Places {
-			key, part := Move{Country: p.Country, From: r.from, To: r.to}, p.Share/r.group.Share
-			s, volume := byCountry[key], sum.volume*part
+		from, fromLocated := pointOf(m.before.state, move.from)
+		to, toLocated := pointOf(m.after.state, move.to)
+		sum := sums[move]
+		for _, p := range move.group.Places {
+			key := Move{Country: p.Country, From: move.from, To: move.to}
+			s := byCountry[key]
 			if s == nil {
 				s = new(moveSum)
 				byCountry[key] = s
 			}
 
-			s.volume, s.load, s.unknown = s.volume+volume, s.load+sum.load*part, s.unknown || sum.unknown
-			if ok && ok2 && p.Located {
+			part := p.Share / move.group.Share
+			volume := sum.volume * part
+			s.volume += volume
+			s.load += sum.load * part
+			s.unknown = s.unknown || sum.unknown
+
+			if fromLocated && toLocated && p.Located {
 				km := volume * (geo.Distance(p.Point, to) - geo.Distance(p.Point, from))
-				s.located, s.km, all.located, all.km = s.located+volume, s.km+km, all.located+volume, all.km+km
+				s.located += volume
+				s.km += km
+				all.located += volume
+				all.km += km
 			}
 		}
 	}
-	f.Moves = []Move{}
-	if all.located >= f.Moved*m.volume/100 {
-		f.AddedKm = all.addedKm()
-	}
-	for move, s := range byCountry {
-		if move.Share, move.AddedKm = min(1, s.volume/m.volume), s.addedKm(); !s.unknown {
-			move.Load = new(round(s.load))
-		}
-		if move.Share >= f.Moved*negligible/10 {
-			f.Moves = append(f.Moves, move)
-		}
-	}
-	slices.SortFunc(f.Moves, func(a, b Move) int {
-		return cmp.Or(cmp.Compare(b.Share, a.Share), strings.Compare(a.Country, b.Country), strings.Compare(a.From, b.From), strings.Compare(a.To, b.To))
-	})
-	f.Moves = f.Moves[:min(len(f.Moves), maxMoves)]
+
+	return byCountry, all
 }
 
 // pointOf returns the coordinates of a region, if it has any.

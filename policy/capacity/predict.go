@@ -36,7 +36,9 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		for i := range losses {
 			l := &losses[i]
 			if use := m.highestUse(l.transfers, loads); use > l.use {
-				l.worst, l.at, l.use = loads, at, use
+				l.worst = loads
+				l.at = at
+				l.use = use
 			}
 		}
 	}

@@ -198,7 +198,8 @@ func LossTargets(s *policy.State) []string {
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			if r := s.Region(o.Spec.Endpoints[i].RegionOr(&o.Spec)); r != nil {
-				if regions["region/"+r.Name] = true; r.Provider != "" {
+				regions["region/"+r.Name] = true
+				if r.Provider != "" {
 					providers["provider/"+r.Provider] = true
 				}
 			}

@@ -32,7 +32,8 @@ func drawResolvers(r *rand.Rand, snap *snapshot.Snapshot) []resolver {
 	list, total := make([]resolver, 1000), 0.0
 	for i := range list {
 		at := located()
-		if list[i] = (resolver{at, at, 1 / float64(i+10)}); r.IntN(10) == 0 {
+		list[i] = resolver{at, at, 1 / float64(i+10)}
+		if r.IntN(10) == 0 {
 			list[i].seen = located()
 		}
 		total += list[i].share

@@ -74,7 +74,8 @@ func TestTreeAgainstMap(t *testing.T) {
 		})
 		want := slices.Sorted(maps.Keys(now().want))
 		at, _ := slices.BinarySearch(want, start)
-		if want = want[at:min(at+5, len(want))]; !slices.Equal(keys, want) {
+		want = want[at:min(at+5, len(want))]
+		if !slices.Equal(keys, want) {
 			t.Fatalf("From(%s) goes through %v, want %v", start, keys, want)
 		}
 	})
@@ -128,7 +129,9 @@ func TestTreeCopyConcurrent(t *testing.T) {
 						t.Errorf("a reader of the frozen tree saw %s = %d", k, v)
 						return
 					}
-					if n++; n == 100 {
+
+					n++
+					if n == 100 {
 						break
 					}
 				}

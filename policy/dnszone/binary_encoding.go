@@ -159,7 +159,8 @@ func (z *Zone) Extend(sets []byte) error {
 func readSets(sets []byte, put func(Name, RRset) error) error {
 	r := zoneReader{b: sets}
 	for len(r.b) > 0 && r.err == nil {
-		if name, set := r.name(), r.rrset(); r.err == nil {
+		name, set := r.name(), r.rrset()
+		if r.err == nil {
 			r.err = put(name, set)
 		}
 	}

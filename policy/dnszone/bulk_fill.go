@@ -90,7 +90,9 @@ func (f *Filler) Put(name Name, set RRset) error {
 
 	o.set[0] = set
 	o.RRsets, o.self = o.set[:], &o.Owner
-	f.name, f.key, f.owner = name, key, &o.Owner
+	f.name = name
+	f.key = key
+	f.owner = &o.Owner
 	f.zone.Owners.Load(key, &o.self)
 	return nil
 }

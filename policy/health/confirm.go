@@ -139,7 +139,8 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 	for i := range checks {
 		c := checks[i]
 		if rule.Of[i] != nil && !slices.Contains(rule.Of[i], me) {
-			if _, c.StandIn = slices.BinarySearch(standIn, i); c.StandIn {
+			_, c.StandIn = slices.BinarySearch(standIn, i)
+			if c.StandIn {
 				list = append(list, c)
 			}
 			continue

@@ -11,7 +11,8 @@ import (
 // promoted, and it must not compete with that one. A replica keeps its role until it is down, so that one lost probe
 // does not cost it its readers.
 func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []policy.Ballot) *policy.ReplicationStatus {
-	voted, routers, roles := 0, 0, map[string]int{}
+	var voted, routers int
+	roles := map[string]int{}
 	for i := range ballots {
 		if b := &ballots[i]; b.Absent == "" {
 			voted++
@@ -47,7 +48,7 @@ func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []
 // mergeRoleBallots combines the replication statuses in the ballots that report the given role.
 func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationStatus {
 	merged := policy.ReplicationStatus{Role: role}
-	all, decided, lagging, hidden := 0, 0, 0, 0
+	var all, decided, lagging, hidden int
 	for i := range ballots {
 		b := &ballots[i]
 		if b.Absent != "" || b.Standing.Role != role {
@@ -69,7 +70,9 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 		}
 	}
 
-	merged.Decided, merged.Lagging, merged.Hidden = 2*decided > all, 2*lagging > all, 2*hidden > all
+	merged.Decided = 2*decided > all
+	merged.Lagging = 2*lagging > all
+	merged.Hidden = 2*hidden > all
 	return merged
 }
 

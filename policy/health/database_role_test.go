@@ -44,7 +44,8 @@ func TestAgreedRole(t *testing.T) {
 		}
 	}
 
-	if is = agreedRole(&policy.ReplicationStatus{Role: monitor.RoleReplica}, policy.Down, parseRoleBallots("---")); is.Role != "" {
+	is = agreedRole(&policy.ReplicationStatus{Role: monitor.RoleReplica}, policy.Down, parseRoleBallots("---"))
+	if is.Role != "" {
 		t.Error("who is down is a replica still")
 	}
 }

@@ -43,36 +43,21 @@ func resolveExclusive(checks []policy.Check, claims []claim, box *ballotBox, now
 
 // resolveExclusiveGroup applies resolveExclusive's rule to the claims of one pool and monitor.
 func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox, now int64) (edges []policy.VerdictChange) {
-	holder, claiming := -1, 0 // holder is the endpoint that has been up longest, if any
-	for i, c := range group {
-		if c.prev.Status == policy.Up && c.v.Status == policy.Up && (holder < 0 || c.prev.Since < group[holder].prev.Since) {
-			holder = i
-		}
-		if c.passing {
-			claiming++
-		}
-	}
-
+	holder := longestUp(group)
 	if i := choosePrimary(group, holder); i >= 0 {
 		holder = i
 	}
 
-	for i, c := range group {
-		v := c.v
-		if v.Status == policy.Up && i != holder && (holder >= 0 || claiming > 1) {
-			v = c.prev
-			v.Waits, v.Revision = policy.WaitsForRival, c.v.Revision
-			if v.Status != policy.Down {
-				v.Status, v.Since = policy.Down, now
-			}
+	passing := 0
+	for _, c := range group {
+		if c.passing {
+			passing++
 		}
+	}
 
-		if !c.passing && v.Waits == policy.WaitsForRival {
-			v.Waits = ""
-		}
-		if v.Waits == policy.WaitsForPenalty && i != holder && (holder >= 0 || claiming > 1) {
-			v.Waits = "" // it would be down even without the penalty
-		}
+	for i, c := range group {
+		fenced := i != holder && (holder >= 0 || passing > 1)
+		v := c.verdict(fenced, now)
 
 		v.Rivals = nil
 		for j, other := range group {
@@ -88,6 +73,40 @@ func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox,
 	}
 
 	return edges
+}
+
+// longestUp returns the index of the endpoint that has been up longest and stays up, or -1.
+func longestUp(group []claim) int {
+	longest := -1
+	for i, c := range group {
+		staysUp := c.prev.Status == policy.Up && c.v.Status == policy.Up
+		if staysUp && (longest < 0 || c.prev.Since < group[longest].prev.Since) {
+			longest = i
+		}
+	}
+	return longest
+}
+
+// verdict returns the final verdict on the claim, apart from its rivals and ballots. A fenced endpoint may not be up.
+func (c claim) verdict(fenced bool, now int64) policy.Verdict {
+	v := c.v
+	if fenced && v.Status == policy.Up {
+		v = c.prev
+		v.Waits = policy.WaitsForRival
+		v.Revision = c.v.Revision
+		if v.Status != policy.Down {
+			v.Status, v.Since = policy.Down, now
+		}
+	}
+
+	if !c.passing && v.Waits == policy.WaitsForRival {
+		v.Waits = ""
+	}
+	if fenced && v.Waits == policy.WaitsForPenalty {
+		v.Waits = "" // it would be down even without the penalty
+	}
+
+	return v
 }
 
 // choosePrimary returns the index of the claimant that the cluster manager names or that was promoted last. It returns

@@ -80,7 +80,8 @@ func markDownDomains(s *policy.State, list []domainMember, kind string, found ma
 				continue
 			}
 			c := counts[id]
-			if c.all++; list[i].down {
+			c.all++
+			if list[i].down {
 				c.down++
 			}
 			counts[id] = c

@@ -54,7 +54,8 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 		case len(v.Addresses) > 0:
 			answers = append(answers, v.Lookup)
 		case v.Error != "":
-			if failed++; why == "" {
+			failed++
+			if why == "" {
 				why = v.Vantage + ": " + v.Error
 			}
 		}
@@ -65,7 +66,9 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 		if 2*(len(answers)+failed) <= len(lookups) || prev.Failing != 0 {
 			return prev, false // too few reported, or it is already marked as failing
 		}
-		next.Failing, next.Error = now, TruncateError(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
+
+		next.Failing = now
+		next.Error = TruncateError(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
 		return next, true
 	}
 
@@ -78,12 +81,18 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 	since := time.Duration(now - prev.At)
 	switch {
 	case len(prev.Addresses) == 0:
-		next.Addresses, next.TTL, next.At = addresses, ttl, now
+		next.Addresses = addresses
+		next.TTL = ttl
+		next.At = now
 	case !slices.Equal(addresses, prev.Addresses):
 		if since < holdTime(prev.Quick) {
 			break
 		}
-		next.Addresses, next.TTL, next.At, next.Quick = addresses, ttl, now, 0
+
+		next.Addresses = addresses
+		next.TTL = ttl
+		next.At = now
+		next.Quick = 0
 		if since < quickChangeWindow {
 			next.Quick = min(prev.Quick+1, 10)
 		}
@@ -132,7 +141,8 @@ func electAddresses(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) 
 	votes := map[netip.Addr]int{}
 	for _, set := range sets {
 		for _, a := range set {
-			if votes[a]++; 2*votes[a] > len(sets) && !slices.Contains(list, a) {
+			votes[a]++
+			if 2*votes[a] > len(sets) && !slices.Contains(list, a) {
 				list = append(list, a)
 			}
 		}

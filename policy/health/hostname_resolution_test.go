@@ -119,11 +119,11 @@ const pastQuickWindow = quickChangeWindow + time.Second
 func TestResolveKeepsAddresses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		address := rapid.Custom(func(t *rapid.T) netip.Addr {
-			if last := byte(rapid.IntRange(1, 4).Draw(t, "last")); rapid.Bool().Draw(t, "v4") {
+			last := byte(rapid.IntRange(1, 4).Draw(t, "last"))
+			if rapid.Bool().Draw(t, "v4") {
 				return netip.AddrFrom4([4]byte{192, 0, 2, last})
-			} else {
-				return netip.AddrFrom16([16]byte{0x20, 1, 15: last})
 			}
+			return netip.AddrFrom16([16]byte{0x20, 1, 15: last})
 		})
 
 		lookup := rapid.Custom(func(t *rapid.T) (v Lookup) {

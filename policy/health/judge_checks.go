@@ -147,7 +147,9 @@ func (b *ballotBox) ballotsFor(check int) []policy.Ballot {
 		b.ballots = append(b.ballots, b.blank[i])
 		if list := b.reports[i]; check < len(list) && list[check].Status != policy.Unknown {
 			last := &b.ballots[len(b.ballots)-1]
-			last.Status, last.Absent, last.Standing = list[check].Status, "", list[check].Standing
+			last.Status = list[check].Status
+			last.Absent = ""
+			last.Standing = list[check].Standing
 		}
 	}
 

@@ -103,7 +103,8 @@ func TestStepAgainstOracle(t *testing.T) {
 		}
 
 		before := s.Hash()
-		got, want := Step(s, checks, reports, rule, int64(time.Hour)), judgeAll(s, checks, reports, rule, int64(time.Hour))
+		got := Step(s, checks, reports, rule, int64(time.Hour))
+		want := judgeAll(s, checks, reports, rule, int64(time.Hour))
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("got  %+v\nwant %+v", got, want)
 		}

@@ -20,7 +20,8 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 
 	v = advanceVerdict(prev, check.Monitor, status, now)
 	v.Check, v.Revision = check.ID, check.Revision
-	if v.Rivals = nil; v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive
+	v.Rivals = nil
+	if v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive
 		v.Waits = ""
 	}
 	if !verdictChanged(prev, v) {

@@ -85,7 +85,8 @@ func TestExclusive(t *testing.T) {
 		checks = append(checks, policy.Check{ID: id, Endpoint: "endpoint/" + id[:strings.IndexByte(id, '@')], Revision: 1, Monitor: monitor.Monitor{Name: "m", Exclusive: true}})
 	}
 
-	rule, now := Rule{Reachable: true, Assigned: []Vantage{{ID: "1", Label: "ns1"}}}, int64(1e12)
+	rule := Rule{Reachable: true, Assigned: []Vantage{{ID: "1", Label: "ns1"}}}
+	now := int64(1e12)
 	step := func(votes, want string) {
 		t.Helper()
 		var o []policy.Opinion

@@ -88,7 +88,8 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	v = advanceVerdict(prev, check.Monitor, majority, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if !check.Monitor.Exclusive { // it may have been exclusive before
-		if v.Rivals = nil; v.Waits == policy.WaitsForRival {
+		v.Rivals = nil
+		if v.Waits == policy.WaitsForRival {
 			v.Waits = ""
 		}
 	}
@@ -122,7 +123,10 @@ func verdictChanged(a, b policy.Verdict) bool {
 func storedBallots(ballots []policy.Ballot) []policy.Ballot {
 	list := slices.Clone(ballots)
 	for i := range list {
-		list[i].Region, list[i].Provider, list[i].Continent, list[i].Standing = "", "", "", policy.ReplicationStatus{}
+		list[i].Region = ""
+		list[i].Provider = ""
+		list[i].Continent = ""
+		list[i].Standing = policy.ReplicationStatus{}
 	}
 	return list
 }

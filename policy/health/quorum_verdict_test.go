@@ -308,7 +308,8 @@ func TestFlappingIsBounded(t *testing.T) {
 		for now := int64(1); now < 1000; now++ {
 			prev := v
 			votes := rapid.SampledFrom([]string{"u", "d"}).Draw(t, "vote")
-			if v, _ = Judge(prev, c, parseBallots(votes), Rule{Reachable: true}, now); prev.Status == policy.Down && v.Status == policy.Up {
+			v, _ = Judge(prev, c, parseBallots(votes), Rule{Reachable: true}, now)
+			if prev.Status == policy.Down && v.Status == policy.Up {
 				recoveries = append(recoveries, now)
 			}
 		}

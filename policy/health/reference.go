@@ -30,7 +30,9 @@ func Standbys(s *policy.State) (list []policy.Check) {
 			if t := monitor.Target; t != nil && t.Port != 0 {
 				c.Port = t.Port
 			}
-			if list = append(list, c); len(list) == maxStandbys {
+
+			list = append(list, c)
+			if len(list) == maxStandbys {
 				return list
 			}
 		}
@@ -53,7 +55,8 @@ func standbysOf(s *policy.State, svc *policy.Service) (monitor *monitor.Monitor,
 			probed := false
 			for _, name := range names {
 				if m := s.Monitors.Ref(name); m != nil && m.Spec.Signal == nil {
-					if probed = true; monitor == nil {
+					probed = true
+					if monitor == nil {
 						monitor = &m.Spec
 					}
 				}

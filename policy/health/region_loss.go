@@ -142,7 +142,8 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 				loss.Outcome = Island
 			}
 		case !leaderless && afterAbsence.canDecide(*afterAbsence.electorate(i), m.Quorum):
-			loss.Outcome, loss.Within = Delayed, AbsentAfter+units.Duration(m.Fall)*m.Interval+m.Timeout
+			loss.Outcome = Delayed
+			loss.Within = AbsentAfter + units.Duration(m.Fall)*m.Interval + m.Timeout
 		default:
 			loss.Outcome = Never
 		}
@@ -167,7 +168,8 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 			var within units.Duration
 			for _, l := range losses[:n] {
 				if l.Outcome == outcome {
-					domains, within = append(domains, strings.Replace(l.Domain, "/", " ", 1)), max(within, l.Within)
+					domains = append(domains, strings.Replace(l.Domain, "/", " ", 1))
+					within = max(within, l.Within)
 				}
 			}
 

@@ -57,8 +57,11 @@ func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 
 	if observed == t.status {
 		t.against = 0
-	} else if t.against++; t.against >= need {
-		t.status, t.against = observed, 0
+	} else {
+		t.against++
+		if t.against >= need {
+			t.status, t.against = observed, 0
+		}
 	}
 
 	if t.status == policy.Up && s.OK {
@@ -71,7 +74,8 @@ func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 // follow a promotion. The lagging flag follows rise and fall, so a replica that falls behind briefly keeps its readers.
 func (t Track) withRole(s policy.Sample, rule monitor.Monitor) Track {
 	was := t.replication
-	if t.replication, t.lag = s.Standing, s.Lag; s.Standing.Role != monitor.RoleReplica {
+	t.replication, t.lag = s.Standing, s.Lag
+	if s.Standing.Role != monitor.RoleReplica {
 		t.lagAgainst = 0
 		return t
 	}
@@ -85,7 +89,8 @@ func (t Track) withRole(s policy.Sample, rule monitor.Monitor) Track {
 		need = rule.Fall
 	}
 
-	if t.lagAgainst++; t.lagAgainst >= need {
+	t.lagAgainst++
+	if t.lagAgainst >= need {
 		t.lagAgainst = 0
 	} else {
 		t.replication.Lagging = was.Lagging

@@ -61,10 +61,13 @@ func TestTrack(t *testing.T) {
 func TestTrackOfAnInvertedMonitor(t *testing.T) {
 	rule := monitor.Monitor{Fall: 1, Rise: 1, Invert: true}
 	track := Track{}.Next(policy.Sample{}, rule)
-	if track = track.Next(policy.Sample{OK: true, Blind: true}, rule); track.Status() != policy.Unknown {
+	track = track.Next(policy.Sample{OK: true, Blind: true}, rule)
+	if track.Status() != policy.Unknown {
 		t.Errorf("a probe that failed in a cut makes it %v", track.Status())
 	}
-	if track = track.Next(policy.Sample{Blind: true}, rule); track.Status() != policy.Down {
+
+	track = track.Next(policy.Sample{Blind: true}, rule)
+	if track.Status() != policy.Down {
 		t.Errorf("a probe that was answered makes it %v", track.Status())
 	}
 }

@@ -28,7 +28,10 @@ func FailureTolerance(checks []policy.Check, reports []VantageReport, rule Rule)
 		if checks[i].Monitor.Signal != nil || (probed && slices.Equal(e.voters, last)) {
 			continue
 		}
-		least, probed, last = min(least, max(margin(e.voters), margin(box.withNodes(*e).voters))), true, e.voters
+
+		least = min(least, max(margin(e.voters), margin(box.withNodes(*e).voters)))
+		probed = true
+		last = e.voters
 	}
 
 	if !probed {

@@ -25,13 +25,18 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 			v.Penalty, v.PenaltyAt = flapPenalty(v, now), now
 			v.Ramp = 100
 		}
-		v.Status, v.Since, v.Ramp = majority, now, cmp.Or(v.Ramp, 100)
+
+		v.Status = majority
+		v.Since = now
+		v.Ramp = cmp.Or(v.Ramp, 100)
 	case v.Status == policy.Up && majority == policy.Unknown:
 		v.Penalty = RemainingPenalty(v, now)
 		v.Status, v.Since = policy.Unknown, now
 	case v.Status == policy.Up && majority == policy.Down:
 		v.Penalty = flapPenalty(v, now)
-		v.Status, v.Since, v.PenaltyAt = policy.Down, now, now
+		v.Status = policy.Down
+		v.Since = now
+		v.PenaltyAt = now
 		v.Ramp = 100 // unused while down, but fallback tiers must not see a weight of zero
 	case v.Status == policy.Down && majority != policy.Down:
 		switch {
@@ -42,7 +47,10 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 		case m.Resume == monitor.ResumeManual && !v.Resumed:
 			v.Waits = policy.WaitsForOperator
 		default:
-			v.Status, v.Since, v.Waits, v.Resumed = majority, now, "", false
+			v.Status = majority
+			v.Since = now
+			v.Waits = ""
+			v.Resumed = false
 			v.Ramp = rampPercent(m.Ramp, 0)
 		}
 	case v.Status == policy.Up:
@@ -76,7 +84,8 @@ func RemainingPenalty(v policy.Verdict, now int64) units.Duration {
 	p := v.Penalty
 	if v.Status != policy.Down {
 		for e := elapsed(v.Since, now); e >= penaltyHalfLife && p > 0; e -= penaltyHalfLife {
-			if p /= 2; p < firstPenalty {
+			p /= 2
+			if p < firstPenalty {
 				p = 0
 			}
 		}

@@ -47,7 +47,10 @@ func (b *ballotBox) electorate(check int) *electorate {
 		q = b.checks[check].Monitor.Quorum
 	}
 	if last := &b.last; !last.valid || last.quorum != q || !slices.Equal(last.assigned, assigned) {
-		last.valid, last.quorum, last.assigned, last.electorate = true, q, assigned, b.elect(assigned, q)
+		last.valid = true
+		last.quorum = q
+		last.assigned = assigned
+		last.electorate = b.elect(assigned, q)
 	}
 	return &b.last.electorate
 }
@@ -90,7 +93,8 @@ func (b *ballotBox) tryComplete(e electorate, q monitor.Quorum) (electorate, boo
 func (b *ballotBox) canDecide(e electorate, q monitor.Quorum) bool {
 	ballots := make([]policy.Ballot, len(e.voters))
 	for k, i := range e.voters {
-		if ballots[k] = b.blank[i]; !b.missing(i) {
+		ballots[k] = b.blank[i]
+		if !b.missing(i) {
 			ballots[k].Status, ballots[k].Absent = policy.Down, ""
 		}
 	}
@@ -141,7 +145,8 @@ func (b *ballotBox) lostDomain(v *Vantage) string {
 	provider, region := v.Provider != "", v.Region != ""
 	for i := range b.blank {
 		if other := &b.blank[i]; other.Absent != Silent {
-			provider, region = provider && other.Provider != v.Provider, region && other.Region != v.Region
+			provider = provider && other.Provider != v.Provider
+			region = region && other.Region != v.Region
 		}
 	}
 

@@ -19,7 +19,8 @@ func resolve(s *policy.State, host string) (found []string) {
 		start := len(found)
 		for _, host := range pending {
 			for _, next := range resolveStep(s, host) {
-				if next = canonicalHost(next); !seen[next] {
+				next = canonicalHost(next)
+				if !seen[next] {
 					seen[next] = true
 					found = append(found, next)
 				}

@@ -110,7 +110,8 @@ func Overrides(before, after *policy.State) (list []Override) {
 		case at != oldAt || !sameData(&old, &set):
 			list = append(list, Override{is[name], name, at, set.Type, false})
 		case at == "":
-			a, b := recordsBesideService(before, was[name], name), recordsBesideService(after, is[name], name)
+			a := recordsBesideService(before, was[name], name)
+			b := recordsBesideService(after, is[name], name)
 			for _, typ := range bypassTypes {
 				if !sameData(a.Find(typ), b.Find(typ)) {
 					list = append(list, Override{is[name], name, name, typ, b.Find(typ) == nil})

@@ -35,7 +35,8 @@ func TestEverySecretReferenceIsKnown(t *testing.T) {
 	}
 
 	walk(reflect.TypeFor[policy.Config](), "")
-	if slices.Sort(found); !slices.Equal(found, known) {
+	slices.Sort(found)
+	if !slices.Equal(found, known) {
 		t.Errorf("the configuration has the references %q; make sure that Uses finds their destinations, and list them here", found)
 	}
 }

@@ -108,7 +108,9 @@ func takenFromWildcards(before, after *policy.State) (list []Diversion) {
 		if name == "" || name == wildcard || name[1] == '_' || seen[name] || before.SteeredBy(wildcard)[wildcard] == "" {
 			return
 		}
-		if seen[name] = true; steered == nil {
+
+		seen[name] = true
+		if steered == nil {
 			steered = steeredAndAbove(before)
 		}
 		if at, _ := findCut(before, wildcard); at == "" && !steered[name] {

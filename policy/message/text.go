@@ -117,7 +117,8 @@ func Of(err error) Text {
 	t := Raw(err.Error())
 	if wrapped := errors.Unwrap(err); wrapped != nil {
 		inner := Of(wrapped)
-		if t.reason = inner.reason; inner.legacy != "" {
+		t.reason = inner.reason
+		if inner.legacy != "" {
 			t.legacy = strings.Replace(t.plain, inner.plain, inner.legacy, 1)
 		}
 	}

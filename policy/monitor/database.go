@@ -123,7 +123,8 @@ func parseSentinelAddress(address string) (host string, port int, err error) {
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(address, ":") {
 		at := strings.LastIndexByte(address, ':')
 		text := address[at+1:]
-		if host = strings.Trim(address[:at], "[]"); strings.Contains(host, ":") != strings.HasPrefix(address, "[") {
+		host = strings.Trim(address[:at], "[]")
+		if strings.Contains(host, ":") != strings.HasPrefix(address, "[") {
 			return "", 0, apierr.Errorf(apierr.Invalid, "%q is not an address; write HOST or HOST:PORT", address)
 		}
 		if port, err = strconv.Atoi(text); err != nil || port < 1 || port > 65535 {
@@ -158,7 +159,8 @@ func (c *RedisCheck) withDefaults() *RedisCheck {
 			s.TLS = d.TLS
 		}
 		if s.TLS != TLSDisable {
-			s.CA, s.ClientCertificate = cmp.Or(s.CA, d.CA), cmp.Or(s.ClientCertificate, d.ClientCertificate)
+			s.CA = cmp.Or(s.CA, d.CA)
+			s.ClientCertificate = cmp.Or(s.ClientCertificate, d.ClientCertificate)
 		}
 		d.Sentinels = &s
 	}

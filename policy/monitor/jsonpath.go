@@ -31,7 +31,9 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 		if err != nil {
 			return nil, fmt.Errorf("JSON path %q: %w", text, err)
 		}
-		if steps = append(steps, step); len(steps) > MaxPathSteps {
+
+		steps = append(steps, step)
+		if len(steps) > MaxPathSteps {
 			return nil, message.Errorf("a JSON path can have at most %d steps", MaxPathSteps)
 		}
 		rest = after
@@ -47,7 +49,9 @@ func parsePathStep(s string) (step PathStep, rest string, err error) {
 		if end < 0 {
 			end = len(name)
 		}
-		if name, rest = name[:end], name[end:]; name == "" || strings.ContainsAny(name, `*"'] `) {
+
+		name, rest = name[:end], name[end:]
+		if name == "" || strings.ContainsAny(name, `*"'] `) {
 			return step, "", message.Errorf(`expected a name after the dot, as in $.status; write a name that has spaces or special characters in quotes and brackets, as in $["a b"]`)
 		}
 		return PathStep{Name: &name}, rest, nil

@@ -198,10 +198,15 @@ func (m Monitor) WithDefaults() Monitor {
 		m.Rise = 2
 	}
 
-	m.HTTP, m.HTTPS = m.HTTP.withDefaults(80), m.HTTPS.withDefaults(443)
-	m.TLS, m.DNS = m.TLS.withDefaults(), m.DNS.withDefaults()
-	m.Postgres, m.MySQL = m.Postgres.withDefaults(5432, "postgres"), m.MySQL.withDefaults(3306, "")
-	m.Redis, m.Cassandra, m.MongoDB = m.Redis.withDefaults(), m.Cassandra.withDefaults(), m.MongoDB.withDefaults()
+	m.HTTP = m.HTTP.withDefaults(80)
+	m.HTTPS = m.HTTPS.withDefaults(443)
+	m.TLS = m.TLS.withDefaults()
+	m.DNS = m.DNS.withDefaults()
+	m.Postgres = m.Postgres.withDefaults(5432, "postgres")
+	m.MySQL = m.MySQL.withDefaults(3306, "")
+	m.Redis = m.Redis.withDefaults()
+	m.Cassandra = m.Cassandra.withDefaults()
+	m.MongoDB = m.MongoDB.withDefaults()
 	return m
 }
 

@@ -174,7 +174,8 @@ func TestMonitorDefaults(t *testing.T) {
 	}
 
 	given := &HTTPCheck{}
-	if (Monitor{HTTP: given}).WithDefaults(); given.Port != 0 {
+	(Monitor{HTTP: given}).WithDefaults()
+	if given.Port != 0 {
 		t.Error("WithDefaults writes into what it was given")
 	}
 }

@@ -26,9 +26,15 @@ type availability struct {
 
 // add merges b into a.
 func (a *availability) add(b availability) {
-	a.has, a.addressed, a.undrained = a.has|b.has, a.addressed|b.addressed, a.undrained|b.undrained
-	a.working, a.held, a.yielding = a.working|b.working, a.held|b.held, a.yielding|b.yielding
-	a.controls, a.holding = union(a.controls, b.controls), union(a.holding, b.holding)
+	a.has |= b.has
+	a.addressed |= b.addressed
+	a.undrained |= b.undrained
+	a.working |= b.working
+	a.held |= b.held
+	a.yielding |= b.yielding
+
+	a.controls = union(a.controls, b.controls)
+	a.holding = union(a.holding, b.holding)
 	a.general = a.general || b.general
 	if a.poolWithoutPrimary == "" {
 		a.poolWithoutPrimary = b.poolWithoutPrimary

@@ -180,7 +180,8 @@ func (s stateView) undrainedOf(id string) (l steer.EndpointCounts, ok bool) {
 // formerID returns the ID that a service had before the change: its own, or that of a deleted service that had one of
 // its names, as after a rename.
 func (ck checker) formerID(svc *policy.Service) (id string, ok bool) {
-	if id = svc.ID(); ck.before.Services.Has(id) {
+	id = svc.ID()
+	if ck.before.Services.Has(id) {
 		return id, true
 	}
 	for _, n := range svc.Owners() {

@@ -100,7 +100,8 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 			pools = append(pools, name)
 		}
 
-		if all = append(all, pools...); !rule.Overall {
+		all = append(all, pools...)
+		if !rule.Overall {
 			note(pools, "service "+id, &o.Spec)
 		}
 	}

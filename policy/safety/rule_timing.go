@@ -128,7 +128,8 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 		texts = append(texts, message.Sprintf("requires %v between control changes (such as drains), and the last was at %s; wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
 	}
 
-	if at := max(now, ck.by.Planned); len(puts)+len(ck.coveredControls(rule, ck.after.State, ck.controls.tightened)) > 0 {
+	if len(puts)+len(ck.coveredControls(rule, ck.after.State, ck.controls.tightened)) > 0 {
+		at := max(now, ck.by.Planned)
 		for _, f := range rule.Freeze {
 			if end, in := f.Until(time.Unix(0, at)); in {
 				texts = append(texts, message.Sprintf("blocks taking anything out of service during the change freeze from %v; wait until %s", f, untilText(end.UnixNano())))
@@ -142,7 +143,8 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 func (ck checker) coveredControls(rule *policy.SafetyRule, s *policy.State, list []policy.Control) (found []policy.Control) {
 	var svc *policy.Service
 	if rule.Service != "" {
-		if svc = (stateView{State: s}).guardedService(rule); svc == nil {
+		svc = stateView{State: s}.guardedService(rule)
+		if svc == nil {
 			return nil
 		}
 	}

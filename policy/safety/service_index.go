@@ -81,7 +81,9 @@ const maxRecentTrees = 1 << 14
 // newIndex groups the services of s by steering tree, and records the pools that each tree uses.
 func newIndex(s *policy.State) *index {
 	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // copied, because s may still be modified
-	trees, sites, shapes := map[policy.SteeringID]int32{}, map[[3]string]int32{}, map[string]int{}
+	trees := map[policy.SteeringID]int32{}
+	sites := map[[3]string]int32{}
+	shapes := map[string]int{}
 	for id, o := range s.Services.Refs {
 		key := o.Spec.SteeringID()
 		if at, ok := trees[key]; ok {

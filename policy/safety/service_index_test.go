@@ -37,7 +37,8 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 		putPool(fmt.Sprint("p", i))
 	}
 
-	x, found, spared := newIndex(s), 0, 0
+	x := newIndex(s)
+	var found, spared int
 	for step := range 2000 {
 		id := fmt.Sprintf("s%d.example.com", r.IntN(20))
 		switch r.IntN(5) {
@@ -67,7 +68,8 @@ func TestIndexFindsEveryAffectedService(t *testing.T) {
 
 			for k := range policy.AnswerKinds {
 				if left.Endpoints[k] == 0 && left.Out[k] > 0 {
-					if found++; !listed {
+					found++
+					if !listed {
 						t.Fatalf("step %d: %s has no %s endpoint left and is not listed", step, id, k)
 					}
 				}

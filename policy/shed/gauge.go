@@ -28,7 +28,10 @@ type reading struct {
 
 // add adds another reading to r.
 func (r *reading) add(o reading) {
-	r.load, r.known, r.partial = r.load+o.load, r.known || o.known, r.partial || o.partial
+	r.load += o.load
+	r.known = r.known || o.known
+	r.partial = r.partial || o.partial
+
 	switch {
 	case r.reported == 0:
 		r.reported = o.reported

@@ -142,9 +142,13 @@ func (c *controller) step(src *source) policy.Shedding {
 	last, next := &src.last, src.last
 	ttls := min(1, float64(c.now-last.At)/src.ttl)
 	next.At, next.Cached = c.now, src.reached(last.Share, last.Cached, c.now)
-	next.Low, next.High, next.Stale = src.low, src.high, !src.known
+	next.Low = src.low
+	next.High = src.high
+	next.Stale = !src.known
+
 	if src.known && (src.reported == 0 || src.reported != last.Reported) {
-		next.Demand, next.Reported = src.load/(1-src.reached(last.Share, last.Cached, src.reported)), src.reported
+		next.Demand = src.load / (1 - src.reached(last.Share, last.Cached, src.reported))
+		next.Reported = src.reported
 	}
 
 	demand := max(next.Demand, src.low/2) // a divisor; anything this low releases at full pace
@@ -207,7 +211,8 @@ func (c *controller) stepLimit(src *source, target string, demand, ttls float64)
 		}
 	}
 
-	l.Cached, l.Share = src.reached(l.Share, l.Cached, c.now), fast.move(l.Share, l.Goal, ttls)
+	l.Cached = src.reached(l.Share, l.Cached, c.now)
+	l.Share = fast.move(l.Share, l.Goal, ttls)
 	return l
 }
 

@@ -203,7 +203,8 @@ func TestNowhereToGo(t *testing.T) {
 
 	w.configure("pools: [{name: us, region: us, endpoints: [{name: a, address: 192.0.2.1}]}]")
 	loads := w.spread(1500)
-	if w.tick(1); loads["eu"] != 0 || w.state.Sheds.Len() != 0 {
+	w.tick(1)
+	if loads["eu"] != 0 || w.state.Sheds.Len() != 0 {
 		t.Errorf("without a capacity, the loads are %v, and %d targets shed", loads, w.state.Sheds.Len())
 	}
 }
@@ -241,7 +242,8 @@ func TestNetworksStayPut(t *testing.T) {
 			}
 		}
 
-		if before = maps.Clone(gone); math.Abs(float64(len(gone))-share*100) > 12 {
+		before = maps.Clone(gone)
+		if math.Abs(float64(len(gone))-share*100) > 12 {
 			t.Errorf("a share of %v sheds %d of 100 networks", share, len(gone))
 		}
 	}

@@ -82,7 +82,8 @@ func simulate(w world, a audience, seed uint64, reportsPerTTL int, demand float6
 			load -= m.load * followed[t-m.at]
 		}
 
-		if loads = append(loads, load); load < 800*0.95 || load > 1000*1.02 {
+		loads = append(loads, load)
+		if load < 800*0.95 || load > 1000*1.02 {
 			settled = float64(t+1) / ttl
 		}
 
@@ -112,9 +113,17 @@ const simulatedService = `services: [{name: www.example.com, ttl: 60, steer: {ne
 // TestSimulation runs the real controller and steering in a closed loop. Every run is seeded. MERIDIAN_SIM selects the
 // long form, whose figures are in docs/steering.md.
 func TestSimulation(t *testing.T) {
-	seeds, rates, demands, ttls, list := uint64(1), []int{1, 10}, []float64{1200, 2000}, 20, audiences[1:2]
+	seeds := uint64(1)
+	rates := []int{1, 10}
+	demands := []float64{1200, 2000}
+	ttls := 20
+	list := audiences[1:2]
 	if os.Getenv("MERIDIAN_SIM") != "" {
-		seeds, rates, demands, ttls, list = 4, []int{1, 2, 5, 10}, []float64{950, 1200, 2000}, 40, audiences
+		seeds = 4
+		rates = []int{1, 2, 5, 10}
+		demands = []float64{950, 1200, 2000}
+		ttls = 40
+		list = audiences
 	}
 
 	w := newWorld(t, feature.Shedding, simulatedService)

@@ -53,7 +53,8 @@ type census struct {
 func (c *census) load(t *geo.Table) *census {
 	c.once.Do(func() {
 		_, c.parts = t.Divide(nil, nil, func(uint32, uint32, int) uint16 { return 0 })
-		if c.countries = countryBlocksOf(t.Places(), c.parts); len(c.countries) == 0 {
+		c.countries = countryBlocksOf(t.Places(), c.parts)
+		if len(c.countries) == 0 {
 			c.countries = []countryBlock{{addresses: 1}} // without data, all clients form one block
 		}
 	})

@@ -32,11 +32,18 @@ func (z *Zone) updateApex(s *policy.State) {
 		z.edit(z.Name, func(o *dnszone.Owner) { o.RRsets = s.ServedApex(z.static) })
 	}
 
-	z.managed, z.SOA, z.NegativeTTL, z.Presigned = managed, nil, 0, false
-	if z.Apex, _ = z.Owners.Get(key); z.Apex == nil {
+	z.managed = managed
+	z.SOA = nil
+	z.NegativeTTL = 0
+	z.Presigned = false
+
+	z.Apex, _ = z.Owners.Get(key)
+	if z.Apex == nil {
 		return
 	}
-	if z.SOA = z.Apex.Find(dnszone.TypeSOA); z.SOA != nil {
+
+	z.SOA = z.Apex.Find(dnszone.TypeSOA)
+	if z.SOA != nil {
 		z.NegativeTTL = min(z.SOA.TTL, soaMinimum(z.SOA.Data[0]))
 	}
 	z.Presigned = fetched != nil && z.Signing == nil && z.Apex.Find(dnszone.TypeRRSIG) != nil

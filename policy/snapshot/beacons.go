@@ -208,12 +208,15 @@ func compare(c audience, networks []sampledNetwork, challenger, incumbent []feed
 
 	gains, votes := make([]float64, len(ballots)), 0
 	for i, v := range ballots {
-		if gains[i] = v.gain; v.margin >= 0 {
+		gains[i] = v.gain
+		if v.margin >= 0 {
 			votes++
 		}
 	}
 
-	result.audience, result.gain, result.won = c, median(gains), 3*votes >= 2*len(ballots)
+	result.audience = c
+	result.gain = median(gains)
+	result.won = 3*votes >= 2*len(ballots)
 	return result, result.networks >= minNetworks && len(ballots) >= minVoters
 }
 
@@ -258,7 +261,9 @@ func promote(order []uint8, costs []childCost, list []*tally, moved func(child, 
 	}
 
 	for at := range order {
-		incumbent, winner, best := order[at], 0, contest{gain: math.Inf(-1)}
+		incumbent := order[at]
+		winner := 0
+		best := contest{gain: math.Inf(-1)}
 		for i := at + 1; i < len(order); i++ {
 			if c, _ := contestOf(list, order[i], incumbent); c.won && c.gain > best.gain && (costs[order[i]].subject == "" || costs[incumbent].subject == "") {
 				winner, best = i, c
@@ -271,7 +276,8 @@ func promote(order []uint8, costs []childCost, list []*tally, moved func(child, 
 
 		child := order[winner]
 		copy(order[at+1:], order[at:winner])
-		if order[at] = child; moved != nil {
+		order[at] = child
+		if moved != nil {
 			moved(child, incumbent, best)
 		}
 	}

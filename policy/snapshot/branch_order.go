@@ -239,7 +239,10 @@ func (t *latencies) lowest(c *client, regions []string, l *childCost) {
 	try := func(subject string) bool {
 		for _, r := range t.bySubject[subject] {
 			if slices.Contains(regions, r.Region) && (l.subject != subject || r.Ms < l.ms) {
-				l.ms, l.subject, l.region, l.at = r.Ms, subject, r.Region, r.At
+				l.ms = r.Ms
+				l.subject = subject
+				l.region = r.Region
+				l.at = r.At
 			}
 		}
 		return l.subject != ""

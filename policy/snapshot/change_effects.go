@@ -123,14 +123,16 @@ func (c *Comparison) effects(limit int) (list []Effect, more int) {
 			}
 		}
 
-		if e.Service = id; e.Moved > 0 {
+		e.Service = id
+		if e.Moved > 0 {
 			list = append(list, e)
 		}
 
 		if was, is := insideOf(oldSvc), insideOf(newSvc); was != nil || is != nil {
 			// Without an inside, those sources get the outside answers.
 			e = c.serviceEffect(id, cmp.Or(was, oldSvc), cmp.Or(is, newSvc), c.blendOf(cmp.Or(is, was)))
-			if e.Inside = true; e.Moved > 0 {
+			e.Inside = true
+			if e.Moved > 0 {
 				list = append(list, e)
 			}
 		}
@@ -174,13 +176,17 @@ func (c *Comparison) serviceEffect(id string, before, after *Service, b blend) E
 // effectForKind compares two versions of a service for one kind of answer.
 func (c *Comparison) effectForKind(id string, before, after *Service, k policy.AnswerKind, b blend) Effect {
 	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}, Source: b.source()}
-	flows, perCountry, places := map[Move]float64{}, map[string]float64{}, c.after.geo.Places()
+	flows := map[Move]float64{}
+	perCountry := map[string]float64{}
+	places := c.after.geo.Places()
 	type classes struct{ was, now uint16 }
 
 	known := map[classes]map[[2]string]float64{}
 	for _, part := range b.parts {
 		for _, p := range c.cohorts(part.origin, before, after) {
-			pair, country, share := classes{p.was, p.now}, places[p.place].Country, part.share*p.share
+			pair := classes{p.was, p.now}
+			country := places[p.place].Country
+			share := part.share * p.share
 			if known[pair] == nil {
 				known[pair] = minimalMoves(before.distribution(k, p.was), after.distribution(k, p.now))
 			}
@@ -240,7 +246,9 @@ func (svc *Service) distribution(k policy.AnswerKind, class uint16) map[answerKe
 // replaces another. It assumes that the share common to both stays where it is.
 func minimalMoves(before, after map[answerKey]float64) map[[2]string]float64 {
 	var from, to []answerKey
-	loses, gains, total := map[answerKey]float64{}, map[answerKey]float64{}, 0.0
+	loses := map[answerKey]float64{}
+	gains := map[answerKey]float64{}
+	total := 0.0
 	order := func(a, b answerKey) int {
 		return cmp.Or(strings.Compare(a.regions, b.regions), strings.Compare(a.endpoints, b.endpoints))
 	}

@@ -180,7 +180,9 @@ func (cf *classifier) nestPrefixes() {
 func (cf *classifier) build(parts []geo.Part) {
 	if len(cf.rankers) == 0 || cf.table == nil {
 		orders, _ := cf.orderOf(&client{})
-		cf.orders, cf.weight, cf.extraCost = [][][]uint8{orders}, []float64{1}, []float64{0}
+		cf.orders = [][][]uint8{orders}
+		cf.weight = []float64{1}
+		cf.extraCost = []float64{0}
 		return
 	}
 

@@ -63,7 +63,8 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 			i := int32(r.IntN(a.Services.Len()))
 			q := Query{Service: i, Kind: policy.IPv4, Client: netip.AddrFrom4([4]byte{byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32())}), Bits: 32}
 			if r.IntN(4) == 0 {
-				q.Client, q.Bits = netip.AddrFrom16([16]byte{0x2a, byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32())}), 128
+				q.Client = netip.AddrFrom16([16]byte{0x2a, byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32())})
+				q.Bits = 128
 			}
 
 			p := q

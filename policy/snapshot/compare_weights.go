@@ -51,7 +51,8 @@ func (c *Comparison) samplesOf(o origin) sampleList {
 		addr := n.Network.Addr()
 		place, _ := c.after.geo.Lookup(addr)
 		if loopback := addr.IsLoopback() || addr.IsUnspecified(); place != 0 || !loopback { // ::1 is truncated to ::
-			l.list, l.total = append(l.list, sample{addr, n.Network.Bits(), place, n.Count}), l.total+n.Count
+			l.list = append(l.list, sample{addr, n.Network.Bits(), place, n.Count})
+			l.total += n.Count
 		}
 	}
 
@@ -233,7 +234,8 @@ func (c *Comparison) blends() (blends map[string]blend, volumes map[string]float
 	requests, queries := 0.0, 0.0
 	for _, svc := range c.before.Services.All() {
 		b := c.blendOf(svc)
-		if blends[svc.ID] = b; b.requests > 0 && b.queries > 0 {
+		blends[svc.ID] = b
+		if b.requests > 0 && b.queries > 0 {
 			requests, queries = requests+b.requests, queries+b.queries
 		}
 	}

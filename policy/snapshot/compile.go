@@ -202,7 +202,8 @@ func (s *Snapshot) poolIndex(name string) (i int32, ok bool) {
 func (s *Snapshot) loadClientData(prev *Snapshot) {
 	s.geo, s.census = prev.geo, prev.census
 	if s.geo == nil || prev.local.Geo != s.local.Geo || prev.State.Places.Sum() != s.State.Places.Sum() {
-		if s.geo = s.local.Geo; s.geo == nil {
+		s.geo = s.local.Geo
+		if s.geo == nil {
 			s.geo = geo.EmptyTable()
 		}
 		if list := placeOverrides(s.State); len(list) > 0 {
@@ -211,7 +212,8 @@ func (s *Snapshot) loadClientData(prev *Snapshot) {
 		s.census = new(census)
 	}
 
-	if s.rtt = prev.rtt; s.rtt == nil || s.rtt.sum != latenciesSum(s.State) || s.geo != prev.geo {
+	s.rtt = prev.rtt
+	if s.rtt == nil || s.rtt.sum != latenciesSum(s.State) || s.geo != prev.geo {
 		s.rtt = newLatencies(s.State, s.geo)
 	}
 }

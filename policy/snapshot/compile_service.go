@@ -24,7 +24,8 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 		return old, nil
 	}
 
-	key, shares := serviceKeyOf(&o.Spec), !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec) && o.Spec.Inside == nil
+	key := serviceKeyOf(&o.Spec)
+	shares := !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec) && o.Spec.Inside == nil
 	if like := s.interned[key]; like != nil && shares {
 		return like.cloneAs(id, o), nil
 	}
@@ -181,7 +182,8 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 	w := evalScratchPool.Get().(*evalScratch)
 	clear(w.known)
 	b := outcomeBuilder{svc: svc, known: w.known}
-	svc.Sets, w.classes = append(w.sets[:0], earlier...), s.appendWeightedClasses(w.classes[:0], svc)
+	svc.Sets = append(w.sets[:0], earlier...)
+	w.classes = s.appendWeightedClasses(w.classes[:0], svc)
 	for k := range policy.AnswerKinds {
 		list := w.table[k][:0]
 		for i := 0; i < len(w.classes) && svc.tree.Serves[k]; i++ {

@@ -109,7 +109,8 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 	}
 
 	r.Type = k.TypeName()
-	w, b := newReachTally(), c.blendOf(cmp.Or(c.before.serviceByID(service), s.serviceByID(service)))
+	w := newReachTally()
+	b := c.blendOf(cmp.Or(c.before.serviceByID(service), s.serviceByID(service)))
 	if inside {
 		b = c.blendOf(svc)
 	}
@@ -339,7 +340,8 @@ func topShares(of map[ReachShare]float64, total float64, most int) (list []Reach
 	slices.SortFunc(list, func(a, b ReachShare) int {
 		return cmp.Or(cmp.Compare(b.Probability, a.Probability), compareShares(a, b))
 	})
-	if more = max(0, len(list)-most); more > 0 {
+	more = max(0, len(list)-most)
+	if more > 0 {
 		list = list[:most]
 	}
 	return list, more

@@ -73,7 +73,8 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 
 		id = policy.CanonicalTarget(id)
 		t, err := policy.ParseTarget(id)
-		if c.Target = id; !ok || err != nil {
+		c.Target = id
+		if !ok || err != nil {
 			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 
@@ -83,7 +84,8 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 		case "down", "up":
 			for pool, e := range s.State.CoveredEndpoints(t) {
 				at := policy.EndpointID(pool.Name, e.Name)
-				if status[at] = policy.Up; verb == "down" {
+				status[at] = policy.Up
+				if verb == "down" {
 					status[at] = policy.Down
 				}
 			}

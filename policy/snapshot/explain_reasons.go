@@ -104,7 +104,9 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 			age := time.Duration(max(0, s.State.Clock-l.at)).Round(time.Second)
 			to.Source = fmt.Sprintf("measured for %s to %s %s ago", l.subject, l.region, age)
 		case beacons.networks > 0:
-			to.Ms, to.Samples, to.Networks = beacons.ms, beacons.samples, beacons.networks
+			to.Ms = beacons.ms
+			to.Samples = beacons.samples
+			to.Networks = beacons.networks
 			to.Source = "median of " + samplesText(beacons.samples, beacons.networks, of)
 		case math.IsInf(l.km, 1):
 			continue

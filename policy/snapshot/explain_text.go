@@ -87,7 +87,9 @@ func (x *Explanation) Text(sections ...string) string {
 
 // perMille rounds shares to tenths of a percent and keeps their sum: the largest remainders round up.
 func perMille(shares []Share) []float64 {
-	whole, rests, order := make([]float64, len(shares)), make([]float64, len(shares)), make([]int, len(shares))
+	whole := make([]float64, len(shares))
+	rests := make([]float64, len(shares))
+	order := make([]int, len(shares))
 	spare := 0.0
 	for i := range shares {
 		whole[i], rests[i] = math.Modf(shares[i].Probability * 1000)

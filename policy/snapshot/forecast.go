@@ -106,7 +106,8 @@ func (c *Comparison) model(after *capacity.World, loads capacity.Loads) *capacit
 	return capacity.New(c.before.world(), after, func(id string) capacity.Clients {
 		was, now := c.before.serviceByID(id), c.after.serviceByID(id)
 		clients := tables.clients(c, blends[id], was, now)
-		if clients.Volume = volumes[id]; now != nil && !c.before.hasAutomationRule(was.Spec()) && !c.after.hasAutomationRule(now.Spec()) {
+		clients.Volume = volumes[id]
+		if now != nil && !c.before.hasAutomationRule(was.Spec()) && !c.after.hasAutomationRule(now.Spec()) {
 			clients.Key = unitKey{serviceKeyOf(was.Spec()), serviceKeyOf(now.Spec())}
 		}
 		return clients
@@ -181,7 +182,8 @@ func (t *classTable) audience(c *Comparison, o origin, cohorts []cohort) *capaci
 
 	for _, k := range cohorts {
 		g := group(t.class(k.was, k.now))
-		g.Share, g.Places = g.Share+k.share, append(g.Places, capacity.Place{Place: &places[k.place], Share: k.share})
+		g.Share += k.share
+		g.Places = append(g.Places, capacity.Place{Place: &places[k.place], Share: k.share})
 	}
 
 	if o.source == capacity.Population && t.now != nil && t.was.key == t.now.key && c.before.State.Places.Sum() == c.after.State.Places.Sum() {

@@ -183,10 +183,23 @@ func changedKeys(a, b map[string]units.Duration) (keys []string) {
 // update compiles s incrementally. It reuses the unchanged parts of prev, and marks the rest to be rebuilt on first
 // access. Only edited services, and those whose pools changed shape, are compiled at once.
 func (s *Snapshot) update(prev *Snapshot, d delta) error {
-	s.geo, s.census, s.rtt, s.index, s.dependents, s.classifiers, s.zones, s.sharesClassifiers = prev.geo, prev.census, prev.rtt, prev.index, prev.dependents, prev.classifiers, prev.zones, true
-	s.pools, s.Services, s.moved, s.newPools = prev.pools, prev.Services, prev.moved, prev.newPools
+	s.geo = prev.geo
+	s.census = prev.census
+	s.rtt = prev.rtt
+	s.index = prev.index
+	s.dependents = prev.dependents
+	s.classifiers = prev.classifiers
+	s.zones = prev.zones
+	s.sharesClassifiers = true
+
+	s.pools = prev.pools
+	s.Services = prev.Services
+	s.moved = prev.moved
+	s.newPools = prev.newPools
+
 	if d.all {
-		s.pools, s.Services = s.pools.InvalidateAll(s.refreshPool), s.Services.InvalidateAll(s.refreshService)
+		s.pools = s.pools.InvalidateAll(s.refreshPool)
+		s.Services = s.Services.InvalidateAll(s.refreshService)
 	}
 	if len(d.added)+len(d.deleted) > 0 {
 		s.moved = cloneIndexes(s.moved)
@@ -335,7 +348,9 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 			spec = s.State.Services.Ref(id)
 			s.updateDependents(i, was, &spec.Spec)
 		} else {
-			id, old, spec = last.ID, last, last.spec
+			id = last.ID
+			old = last
+			spec = last.spec
 		}
 
 		svc, err := s.compileService(prev, old, id, spec)

@@ -73,9 +73,12 @@ func (x *Explanation) explainSide(svc *Service, q *ExplainQuery) *Service {
 	source := q.source()
 	side := svc.For(source)
 	reason := fmt.Sprintf("the query comes from %s, which is not among the service's inside sources, so it gets the outside answer", source)
-	switch x.Side = "outside"; {
+	x.Side = "outside"
+
+	switch {
 	case side.isInside:
-		x.Side, reason = "inside", fmt.Sprintf("the query comes from %s, which is among the service's inside sources, so it gets the inside answer", source)
+		x.Side = "inside"
+		reason = fmt.Sprintf("the query comes from %s, which is among the service's inside sources, so it gets the inside answer", source)
 	case !source.IsValid():
 		reason = "this is the outside answer; to see the inside answer, give one of the service's inside addresses as the source"
 	}

@@ -128,7 +128,8 @@ func (l *List[T]) Finish(more func() bool) (ok bool) {
 		}
 
 		for i := n << chunkBits; i < min(l.length, (n+1)<<chunkBits); i++ {
-			if l.At(int32(i)); i&15 == 0 && !more() {
+			l.At(int32(i))
+			if i&15 == 0 && !more() {
 				return false
 			}
 		}
@@ -184,7 +185,8 @@ func (l List[T]) With(indexes []int32, at func(int32) *T) List[T] {
 // also replaces the function of any element that is still unbuilt.
 func (l List[T]) Invalidate(indexes []int32, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
 	return l.edit(indexes, build, func(c *chunk[T], i int32) {
-		if c.elems[i&chunkMask].Store(nil); last != nil {
+		c.elems[i&chunkMask].Store(nil)
+		if last != nil {
 			c.builder.Load().last[i&chunkMask] = last(i)
 		}
 	})
@@ -194,7 +196,8 @@ func (l List[T]) Invalidate(indexes []int32, last func(int32) *T, build func(i i
 func (l List[T]) InvalidateAll(build func(i int32, last *T) *T) List[T] {
 	old := l.resized(l.length) // create all of l's chunks, so that creating a new one does not recurse
 	later := func(n int) *chunk[T] { return old.chunk(n).invalidated(build) }
-	l.chunks, l.lazyChunk = make([]atomic.Pointer[chunk[T]], len(l.chunks)), new(atomic.Pointer[func(int) *chunk[T]])
+	l.chunks = make([]atomic.Pointer[chunk[T]], len(l.chunks))
+	l.lazyChunk = new(atomic.Pointer[func(int) *chunk[T]])
 	l.lazyChunk.Store(&later)
 	return l
 }
@@ -239,7 +242,9 @@ func (c *chunk[T]) copy(build func(i int32, last *T) *T) *chunk[T] {
 		if builder == nil {
 			continue
 		}
-		if builder.last[i] = v; v == nil && oldBuilder != nil {
+
+		builder.last[i] = v
+		if v == nil && oldBuilder != nil {
 			builder.last[i] = oldBuilder.previous(int32(i))
 		}
 	}

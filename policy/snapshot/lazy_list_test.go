@@ -93,7 +93,8 @@ func TestListFinishReleasesPreviousElements(t *testing.T) {
 	previous := weak.Make(base.At(1))
 	l := base.InvalidateAll(addThousand(new(int)))
 	l.Finish(keepGoing)
-	if runtime.GC(); previous.Value() != nil {
+	runtime.GC()
+	if previous.Value() != nil {
 		t.Error("the finished list keeps a previous element alive")
 	}
 	runtime.KeepAlive(l)

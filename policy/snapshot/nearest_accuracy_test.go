@@ -45,7 +45,8 @@ func (g *syntheticDB) drawSpots(r *rand.Rand, n int) {
 	add := func(lat, lon float64) { g.spots, g.codes = append(g.spots, &[2]float64{lat, lon}), append(g.codes, "") }
 	for i := range accuracyRegions { // equidistant from two regions, within about 3 km
 		for j := range i {
-			a, b := vector(accuracyRegions[i][0], accuracyRegions[i][1]), vector(accuracyRegions[j][0], accuracyRegions[j][1])
+			a := vector(accuracyRegions[i][0], accuracyRegions[i][1])
+			b := vector(accuracyRegions[j][0], accuracyRegions[j][1])
 			for range n / 100 {
 				lat := math.Asin((a[2]+b[2])/length(sum(a, b))) * 180 / math.Pi
 				lon := math.Atan2(a[1]+b[1], a[0]+b[0]) * 180 / math.Pi

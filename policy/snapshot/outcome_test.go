@@ -70,8 +70,12 @@ func TestMultiVariants(t *testing.T) {
 				if sure[i] {
 					continue
 				}
-				if want[i] = p.Probability * left / rest; want[i] > 1-1e-12 {
-					want[i], sure[i], again = 1, true, true
+
+				want[i] = p.Probability * left / rest
+				if want[i] > 1-1e-12 {
+					want[i] = 1
+					sure[i] = true
+					again = true
 					break
 				}
 			}

@@ -35,7 +35,9 @@ func (u *dependents) appendTo(list []int32) []int32 {
 		list = slices.Grow(list, u.len())
 		for _, index := range u.toggles.indexes {
 			at, left := slices.BinarySearch(rest, index)
-			if list, rest = append(list, rest[:at]...), rest[at:]; left {
+			list = append(list, rest[:at]...)
+			rest = rest[at:]
+			if left {
 				rest = rest[1:]
 			} else {
 				list = append(list, index)

@@ -173,7 +173,8 @@ func TestDecideMatchesExplain(t *testing.T) {
 				sum := 0.0
 				left := map[string]float64{}
 				for _, d := range x.Distribution {
-					if left[strings.Join(d.Endpoints, " ")] = d.Probability; d.Probability <= 0 {
+					left[strings.Join(d.Endpoints, " ")] = d.Probability
+					if d.Probability <= 0 {
 						t.Fatalf("%s: %s has a probability of %v", svc.ID, d.Endpoints, d.Probability)
 					}
 					sum += d.Probability

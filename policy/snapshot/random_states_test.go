@@ -198,7 +198,8 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 	for i := range n {
 		e := policy.Endpoint{Name: string(rune('a' + i)), Region: rapid.SampledFrom([]string{"", "", "r0", "r3"}).Draw(t, "in"), AZ: rapid.SampledFrom([]string{"", "y", "z"}).Draw(t, "zone")}
 		k := byte(rapid.IntRange(1, 250).Draw(t, "address"))
-		v4, v6 := netip.AddrFrom4([4]byte{192, 0, name[1], k}), netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 14: name[1], 15: k})
+		v4 := netip.AddrFrom4([4]byte{192, 0, name[1], k})
+		v6 := netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 14: name[1], 15: k})
 		switch rapid.SampledFrom(families).Draw(t, "family") {
 		case "4":
 			e.Address = v4
@@ -233,7 +234,8 @@ func drawRules(t *rapid.T, s *policy.State) {
 
 		s.Regions.Set(name, o)
 		provider := policy.Provider{Name: o.Spec.Provider, DownWhen: rapid.SampledFrom(percents).Draw(t, "provider")}
-		if s.Providers.Delete(provider.Name); provider.DownWhen != 0 {
+		s.Providers.Delete(provider.Name)
+		if provider.DownWhen != 0 {
 			s.Providers.Set(provider.Name, policy.Object[policy.Provider]{Rev: s.Revision, Spec: provider})
 		}
 	}

@@ -239,7 +239,8 @@ func TestNeverEmpty(t *testing.T) {
 						continue
 					}
 
-					switch carries[id][k], some[k] = true, true; k {
+					carries[id][k], some[k] = true, true
+					switch k {
 					case policy.IPv4:
 						e.Addresses = append(e.Addresses, netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}))
 					case policy.IPv6:

@@ -32,7 +32,8 @@ func TestAutomationRulesNeverMixDownWithUp(t *testing.T) {
 					continue
 				}
 
-				a, b := explain(t, plain, svc, f, client), explain(t, kept, kept.Services.At(int32(i)), f, client)
+				a := explain(t, plain, svc, f, client)
+				b := explain(t, kept, kept.Services.At(int32(i)), f, client)
 				if c := explain(t, again, again.Services.At(int32(i)), f, client); !sameShares(b, c) {
 					t.Fatalf("by another way it is %+v, not %+v", c.Distribution, b.Distribution)
 				}

@@ -56,7 +56,9 @@ func TestServicesHideThePrimarysRecords(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if check(s, types[kind]); prev != nil {
+
+		check(s, types[kind])
+		if prev != nil {
 			check(prev, types[before])
 		}
 		prev = s

@@ -61,7 +61,9 @@ func (b *outcomeBuilder) withOverflows(stay outcome, overflows []steer.Overflow,
 		for j, set := range o.sets {
 			at := slices.Index(whole.sets, set)
 			if at < 0 {
-				at, whole.sets, whole.probs = len(whole.sets), append(whole.sets, set), append(whole.probs, 0)
+				at = len(whole.sets)
+				whole.sets = append(whole.sets, set)
+				whole.probs = append(whole.probs, 0)
 			}
 			whole.probs[at] += d.choices[i].weight * o.probs[j]
 		}
@@ -180,7 +182,9 @@ func (s *Snapshot) Spill(pools []string) (spill Spill) {
 				for _, name := range others {
 					found[name] = true
 				}
-				if spill.Served = spill.Served || served; done() {
+
+				spill.Served = spill.Served || served
+				if done() {
 					break
 				}
 			}

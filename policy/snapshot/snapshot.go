@@ -80,7 +80,8 @@ func (s *Snapshot) Effective(pool, endpoint string) (status policy.Status, why s
 	id := policy.EndpointID(pool, endpoint)
 	for i := range p.Members {
 		if m := &p.Members[i]; m.ID == id {
-			if why = m.Why; p.Panic != "" {
+			why = m.Why
+			if p.Panic != "" {
 				why = p.Panic
 			}
 			return m.Status, why, true

@@ -85,7 +85,9 @@ func (s *Snapshot) warningsOf(indexes iter.Seq[int32]) (list []string) {
 				clear(whole)
 				clear(quiet)
 			}
-			if tree = s.fullTree(svc); len(s.treeWarnings(svc, tree)) == 0 {
+
+			tree = s.fullTree(svc)
+			if len(s.treeWarnings(svc, tree)) == 0 {
 				tree = nil
 			}
 			whole[svc.tree] = tree
@@ -216,7 +218,8 @@ func (s *Snapshot) geoAdvice() string {
 func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	serves := tree.Serves
 	if tree.Mixed() { // aliases do not count for keeping the families together
-		serves[policy.IPv4], serves[policy.IPv6] = tree.HasAddresses(policy.IPv4), tree.HasAddresses(policy.IPv6)
+		serves[policy.IPv4] = tree.HasAddresses(policy.IPv4)
+		serves[policy.IPv6] = tree.HasAddresses(policy.IPv6)
 	}
 
 	has := map[string][policy.AnswerKinds]bool{}

@@ -67,7 +67,8 @@ func (z *Zone) addWildcardCopies() {
 		name := dnszone.NameOfKey(key)
 		if wildcard, ok := leaves.DisplacedWildcard(name); ok {
 			if o, _ := z.Owners.Get(wildcard.Key()); o != nil && o.Service > 0 && !z.Owners.Has(name.WildcardChild().Key()) {
-				z.wildcards.copies, sources = append(z.wildcards.copies, name.WildcardChild(), name), append(sources, o, o)
+				z.wildcards.copies = append(z.wildcards.copies, name.WildcardChild(), name)
+				sources = append(sources, o, o)
 			}
 		}
 	}

@@ -54,7 +54,8 @@ func TestOneFormForAllFamilies(t *testing.T) {
 		picks := 0
 		for k := range policy.IPv6 + 1 {
 			for _, p := range tree.Evaluate(k, Class{Orders: orders}, true, nil).Picks {
-				if picks++; p.Pool.Members[p.Member].Alias {
+				picks++
+				if p.Pool.Members[p.Member].Alias {
 					aliased[k] += p.Probability
 				}
 			}

@@ -84,7 +84,8 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 			w = s.Region(p.region).Capacity.Limit * w / ofRegion[p.region]
 		}
 
-		if all += w; p.in {
+		all += w
+		if p.in {
 			had += w
 		}
 	}

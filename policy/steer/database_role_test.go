@@ -17,7 +17,8 @@ func forRole(role string, b policy.Branch) policy.Branch {
 }
 
 func TestRoles(t *testing.T) {
-	writers, readers := forRole(monitor.RolePrimary, pool("p")).Steering, forRole(monitor.RoleReplica, pool("p")).Steering
+	writers := forRole(monitor.RolePrimary, pool("p")).Steering
+	readers := forRole(monitor.RoleReplica, pool("p")).Steering
 	fresh := failover(forRole(monitor.RoleReplica, pool("p")), forRole(monitor.RolePrimary, pool("p")))
 	of := func(endpoints ...string) *world { return newWorld().pool("p", "us", 0, endpoints...) }
 	for _, c := range []struct {

@@ -232,7 +232,8 @@ func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	e.trace = trace
 	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.drainsGiveWay, Together: e.regions != nil}
 	r.Shares, r.Need = e.branch(e.tree.Root, k)
-	if r.Shares = normalized(r.Shares); e.class.Shed != nil {
+	r.Shares = normalized(r.Shares)
+	if e.class.Shed != nil {
 		r.Shares = normalized(pruned(r.Shares, 1))
 	}
 

@@ -46,8 +46,10 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 	count := 0
 	for _, i := range order {
 		c := e.evalChild(n, k, children, i)
-		if need = sooner(need, c.need); len(c.shares) > 0 {
-			if count++; stopAtFirst {
+		need = sooner(need, c.need)
+		if len(c.shares) > 0 {
+			count++
+			if stopAtFirst {
 				break
 			}
 		}
@@ -110,10 +112,13 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 		list := n.splitByWeight(group, children)
 		total := sumParts(list)
 		stage := Share{Name: n.Children[i].Name, Part: left * total, Of: list}
-		if left *= 1 - total; left < 1e-6 && stages == nil {
+		left *= 1 - total
+		if left < 1e-6 && stages == nil {
 			return list, need
 		}
-		if stages = append(stages, stage); left < 1e-6 {
+
+		stages = append(stages, stage)
+		if left < 1e-6 {
 			break
 		}
 	}
@@ -160,7 +165,8 @@ func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 
 		children[i].kept, last = true, i
 		stays := min(sumParts(children[i].shares), 1)
-		if shed += part * (1 - stays); stays > 1-1e-9 {
+		shed += part * (1 - stays)
+		if stays > 1-1e-9 {
 			whole += part
 		}
 		shares = append(shares, Share{Name: n.Children[i].Name, Part: part * stays, Of: children[i].shares})

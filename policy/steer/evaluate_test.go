@@ -171,7 +171,8 @@ func TestFamilies(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tree := c.w.tree(t, c.steer)
-			r4, r6 := tree.Evaluate(v4, Class{Orders: c.orders}, c.together, nil), tree.Evaluate(v6, Class{Orders: c.orders}, c.together, nil)
+			r4 := tree.Evaluate(v4, Class{Orders: c.orders}, c.together, nil)
+			r6 := tree.Evaluate(v6, Class{Orders: c.orders}, c.together, nil)
 			if !approxEqual(shares(r4), parseShares(t, c.want4)) || !approxEqual(shares(r6), parseShares(t, c.want6)) {
 				t.Fatalf("IPv4: %s\nIPv6: %s\nwant  %s\nand   %s", formatShares(shares(r4)), formatShares(shares(r6)), c.want4, c.want6)
 			}
@@ -428,7 +429,8 @@ func TestPoolEqual(t *testing.T) {
 		},
 		"address": edit(func(p *policy.Pool) { p.Endpoints[0].Addresses = p.Endpoints[0].Addresses[:1] }),
 		"hostname": edit(func(p *policy.Pool) {
-			p.Endpoints[1].Address, p.Endpoints[1].Hostname = p.Endpoints[0].Address, dnszone.MustName("x.y")
+			p.Endpoints[1].Address = p.Endpoints[0].Address
+			p.Endpoints[1].Hostname = dnszone.MustName("x.y")
 		}),
 		"records": edit(func(p *policy.Pool) { p.Endpoints[0].Records = map[string][]string{"TXT": {"other"}} }),
 		"weight":  edit(func(p *policy.Pool) { p.Endpoints[0].Weight = ptr(0) }),

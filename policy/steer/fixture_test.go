@@ -52,7 +52,8 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 		w.next++
 		e := policy.Endpoint{Name: f[0]}
 		v := policy.Verdict{Check: name + "/" + f[0] + "@m", Ramp: 100}
-		v4, v6 := netip.AddrFrom4([4]byte{192, 0, 2, w.next}), netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: w.next})
+		v4 := netip.AddrFrom4([4]byte{192, 0, 2, w.next})
+		v6 := netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: w.next})
 
 		family := "4"
 		for _, word := range f[1:] {

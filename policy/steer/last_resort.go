@@ -40,7 +40,10 @@ func (t *Tree) ApplySafetyRules(s *policy.State, svc *policy.Service) {
 
 // ruleStatus evaluates the minimum of one safety rule for a kind of answer.
 func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) RuleStatus {
-	resort, whole, alive := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	resort := map[string]bool{}
+	whole := map[string]bool{}
+	alive := map[string]bool{}
+
 	t.Root.collectResort(k, 0, resort)
 	for _, p := range t.Pools {
 		for i := range p.Members {

@@ -43,7 +43,8 @@ func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
 		return p
 	}
 
-	total, pools, unreported := 0.0, 0, 0
+	total := 0.0
+	var pools, unreported int
 	hasLoad := false
 	for _, o := range s.Pools.All {
 		if o.Spec.Region != r.Name {
@@ -66,7 +67,8 @@ func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
 
 	c := r.Capacity.WithDefaults()
 	p.addCapacity(c, pools)
-	if p.Known = p.Known || hasLoad; hasLoad {
+	p.Known = p.Known || hasLoad
+	if hasLoad {
 		p.addLoad(c, total, pools)
 	}
 	return p
@@ -134,80 +136,104 @@ func (t *Tree) Shed(classes []WeightedClass, k policy.AnswerKind, together bool,
 		return
 	}
 
-	now, next := make([]map[string]float64, len(classes)), make([]map[string]float64, len(classes))
-	served, all := map[string]float64{}, 0.0
+	home := t.sharesByClass(classes, k, together, nil)
+	served := map[string]float64{} // by pool: the weight of its clients
+	totalWeight := 0.0
 	for i := range classes {
-		now[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders}, together, nil))
-		for name, part := range now[i] {
+		for name, part := range home[i] {
 			served[name] += classes[i].Weight * part
 		}
-		all += classes[i].Weight
+		totalWeight += classes[i].Weight
 	}
 
-	full := map[string]float64{}
+	pressure := map[string]Pressure{}
 	headroom := map[string]float64{}
-	own := map[string]Pressure{}
+	overloaded := map[string]float64{} // as a Class.Shed that skips them all
 	for _, p := range t.Pools {
-		o := d.pressureOn(p, served[p.Name]/all)
-		if o.Shed > 0 {
-			full[p.Name] = 1
+		own := d.pressureOn(p, served[p.Name]/totalWeight)
+		pressure[p.Name] = own
+		headroom[p.Name] = own.Room
+		if own.Shed > 0 {
+			overloaded[p.Name] = 1
 		}
-		own[p.Name], headroom[p.Name] = o, o.Room
 	}
 
-	if len(full) == 0 {
+	if len(overloaded) == 0 {
 		return
 	}
 
-	for i := range classes {
-		next[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders, Shed: full}, together, nil))
-	}
+	away := t.sharesByClass(classes, k, together, overloaded)
+	order := cheapestFirst(classes)
+	for _, p := range t.Pools {
+		if overloaded[p.Name] == 0 || served[p.Name] == 0 {
+			continue
+		}
 
+		load := pressure[p.Name].Load
+		excess := pressure[p.Name].Shed * load
+		for _, i := range order {
+			classLoad := load * classes[i].Weight * home[i][p.Name] / served[p.Name]
+			if classLoad == 0 || away[i][p.Name] > 1e-6 {
+				continue
+			}
+
+			part := min(excess/classLoad, partThatFits(classLoad, away[i], headroom))
+			if part <= 0 {
+				continue
+			}
+
+			excess -= part * classLoad
+			for name, share := range away[i] {
+				headroom[name] -= part * classLoad * share
+			}
+			classes[i].shedFrom(p.Name, part, overloaded, home[i])
+		}
+	}
+}
+
+// sharesByClass returns each class's distribution by pool, with shed as its [Class.Shed].
+func (t *Tree) sharesByClass(classes []WeightedClass, k policy.AnswerKind, together bool, shed map[string]float64) []map[string]float64 {
+	shares := make([]map[string]float64, len(classes))
+	for i := range classes {
+		shares[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders, Shed: shed}, together, nil))
+	}
+	return shares
+}
+
+// cheapestFirst returns the indexes of the classes, ordered by the added cost of their second choice.
+func cheapestFirst(classes []WeightedClass) []int {
 	order := make([]int, len(classes))
 	for i := range order {
 		order[i] = i
 	}
 
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(classes[a].Extra, classes[b].Extra) })
-	for _, p := range t.Pools {
-		if full[p.Name] == 0 || served[p.Name] == 0 {
-			continue
+	return order
+}
+
+// partThatFits returns the largest part of a load, at most 1, that the pools have headroom for if it is divided among
+// them by shares.
+func partThatFits(load float64, shares, headroom map[string]float64) float64 {
+	part := 1.0
+	for name, share := range shares {
+		if gain := load * share; gain > 0 {
+			part = min(part, headroom[name]/gain)
 		}
+	}
+	return part
+}
 
-		load := own[p.Name].Load
-		want := own[p.Name].Shed * load
-		for _, i := range order {
-			amount := load * classes[i].Weight * now[i][p.Name] / served[p.Name]
-			if amount == 0 || next[i][p.Name] > 1e-6 {
-				continue
-			}
+// shedFrom records that a part of the class leaves a pool. Those clients also skip the overloaded pools that are not in
+// home, the class's usual distribution.
+func (c *WeightedClass) shedFrom(pool string, part float64, overloaded, home map[string]float64) {
+	if c.Shed == nil {
+		c.Shed = map[string]float64{}
+	}
 
-			part := min(1, want/amount)
-			for name, to := range next[i] {
-				if gains := amount * to; gains > 0 {
-					part = min(part, headroom[name]/gains)
-				}
-			}
-
-			if part <= 0 {
-				continue
-			}
-
-			want -= part * amount
-			for name, to := range next[i] {
-				headroom[name] -= part * amount * to
-			}
-
-			if classes[i].Shed == nil {
-				classes[i].Shed = map[string]float64{}
-			}
-
-			classes[i].Shed[p.Name] = part
-			for other := range full { // shed clients also skip the other overloaded pools
-				if now[i][other] == 0 {
-					classes[i].Shed[other] = 1
-				}
-			}
+	c.Shed[pool] = part
+	for other := range overloaded {
+		if home[other] == 0 {
+			c.Shed[other] = 1
 		}
 	}
 }

@@ -146,7 +146,8 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 		return 1
 	}
 
-	keeps, settled, up := 100, false, false
+	keeps := 100
+	var settled, up bool
 	for _, c := range o.covering(p, e) {
 		up = up || c.Action == policy.ForceUp
 		switch {
@@ -163,10 +164,12 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 // panics reports whether a pool is in panic mode: too few of the counted endpoints are up, but at least one that of
 // accepts is.
 func (o *oracle) panics(p *policy.Pool, of func(*policy.Endpoint) bool) bool {
-	all, up, wanted := 0.0, 0.0, false
+	var all, up float64
+	wanted := false
 	for i := range p.Endpoints {
 		if e := &p.Endpoints[i]; o.countsForPanic(p, e) {
-			if all++; o.status(p, e) == policy.Up {
+			all++
+			if o.status(p, e) == policy.Up {
 				up++
 				wanted = wanted || of(e)
 			}
@@ -415,7 +418,8 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 	dist := make([]map[endpoint]float64, len(children))
 	available := 0
 	for _, i := range order {
-		if dist[i] = o.eval(&children[i].Steering, fmt.Sprintf("%s %d", path, i)); len(dist[i]) > 0 {
+		dist[i] = o.eval(&children[i].Steering, fmt.Sprintf("%s %d", path, i))
+		if len(dist[i]) > 0 {
 			available++
 		}
 	}
@@ -621,7 +625,8 @@ func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map
 						c := count[r]
 						c[family] = true
 						count[r] = c
-						if both[r] = c[0] && c[1] && r != ""; !both[r] {
+						both[r] = c[0] && c[1] && r != ""
+						if !both[r] {
 							delete(both, r)
 						}
 					}
@@ -907,7 +912,8 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 		t.Fatalf("%s: %d picks, though endpoints that have it exist: %v", f, len(r.Picks), exists)
 	}
 
-	sum, live, down := 0.0, 0, 0
+	sum := 0.0
+	var live, down int
 	seen := map[string]bool{}
 	for _, p := range r.Picks {
 		m := &p.Pool.Members[p.Member]

@@ -117,7 +117,8 @@ func (r *route) without(skip []string) (c Class, gains map[string]float64) {
 	}
 
 	for name := range gains {
-		if gains[name] -= r.home[name]; gains[name] <= negligible || c.Shed[name] > 0 {
+		gains[name] -= r.home[name]
+		if gains[name] <= negligible || c.Shed[name] > 0 {
 			delete(gains, name)
 		}
 	}
@@ -127,65 +128,103 @@ func (r *route) without(skip []string) (c Class, gains map[string]float64) {
 // divert appends the overflows that move a part of the class away from the pools in from. It fills the alternatives in
 // order, each up to its limit in e. targets holds each pool's capacity targets.
 func (r *route) divert(list []Overflow, e *policy.Shedding, part float64, from []string, targets map[string][]string) []Overflow {
-	left, free := part, policy.MaxShedShare
-	for _, o := range list {
-		if free -= o.Part; !slices.ContainsFunc(from, func(name string) bool { return o.Shed[name] == 0 }) {
-			left -= o.Part // these have left already, for another target's sake
-		}
-	}
+	left := leftToDivert(list, part, from)
+	limits := r.intakeLimits(e, part, from, targets)
+	atHome := sumOf(r.home, from)
 
-	left = min(left, free)
-	room := map[string]float64{} // by limited target or pool: the part of the clients of from that it still accepts
-	limits := map[string][]string{}
-	for _, p := range r.tree.Pools {
-		for _, id := range targets[p.Name] {
-			if !slices.Contains(targets[from[0]], id) { // a move within a region does not add to its load
-				room[id], limits[p.Name] = e.Limit(id).Share, append(limits[p.Name], id)
-			}
-		}
-		if kept := p.keptShare(); kept < 1 { // a share control holds for shed clients too
-			room[p.Name], limits[p.Name] = part*kept, append(limits[p.Name], p.Name)
-		}
-	}
-
-	inside := sumOf(r.home, from)
-	for skip := slices.Clone(from); left > negligible; {
+	// Each round sends clients to the best alternatives until one of them is full. The next round skips that one too.
+	skip := slices.Clone(from)
+	for left > negligible {
 		class, gains := r.without(skip)
 		if len(gains) == 0 {
 			break
 		}
 
-		gained := map[string]float64{} // by the keys of room
-		for _, p := range r.tree.Pools {
-			for _, id := range limits[p.Name] {
-				gained[id] += gains[p.Name] / inside
-			}
+		taken := limits.fill(r.tree.Pools, gains, atHome, left)
+		if taken > negligible {
+			list = append(list, Overflow{Name: e.Target + " " + strings.Join(skip, " "), Part: taken, From: e.Target, Class: class})
 		}
-
-		take := left
-		for id, gain := range gained {
-			if gain > 0 {
-				take = min(take, room[id]/gain)
-			}
-		}
-
-		if take > negligible {
-			list = append(list, Overflow{Name: e.Target + " " + strings.Join(skip, " "), Part: take, From: e.Target, Class: class})
-		}
-
-		left -= take
-		for id, gain := range gained {
-			room[id] -= take * gain
-		}
+		left -= taken
 
 		for _, p := range r.tree.Pools {
-			if gains[p.Name] > 0 && slices.ContainsFunc(limits[p.Name], func(id string) bool { return room[id] <= negligible }) {
+			if gains[p.Name] > 0 && limits.full(p.Name) {
 				skip = append(skip, p.Name)
 			}
 		}
 	}
 
 	return list
+}
+
+// leftToDivert returns how much of part must still leave the pools in from, given the class's earlier overflows. All
+// overflows together stay within [policy.MaxShedShare].
+func leftToDivert(earlier []Overflow, part float64, from []string) float64 {
+	left, free := part, policy.MaxShedShare
+	for _, o := range earlier {
+		free -= o.Part
+
+		stays := slices.ContainsFunc(from, func(name string) bool { return o.Shed[name] == 0 })
+		if !stays {
+			left -= o.Part // these have left already, for another target's sake
+		}
+	}
+
+	return min(left, free)
+}
+
+// intakeLimits tracks how many diverted clients the alternatives accept. A limit is named after its capacity target,
+// or after its pool if it comes from a share control.
+type intakeLimits struct {
+	room   map[string]float64  // by limit: the part of the shedding pools' clients that it still accepts
+	byPool map[string][]string // the limits that apply to each pool
+}
+
+// intakeLimits returns the limits on diverting a part of the class away from the pools in from.
+func (r *route) intakeLimits(e *policy.Shedding, part float64, from []string, targets map[string][]string) intakeLimits {
+	l := intakeLimits{room: map[string]float64{}, byPool: map[string][]string{}}
+	for _, p := range r.tree.Pools {
+		for _, id := range targets[p.Name] {
+			if !slices.Contains(targets[from[0]], id) { // a move within a region does not add to its load
+				l.room[id] = e.Limit(id).Share
+				l.byPool[p.Name] = append(l.byPool[p.Name], id)
+			}
+		}
+
+		if kept := p.keptShare(); kept < 1 { // a share control holds for shed clients too
+			l.room[p.Name] = part * kept
+			l.byPool[p.Name] = append(l.byPool[p.Name], p.Name)
+		}
+	}
+
+	return l
+}
+
+// fill returns the largest part of the class, up to want, that the limits accept, and deducts it from their room. gains
+// is the probability that each pool gains, and atHome is the probability that the shedding pools lose.
+func (l intakeLimits) fill(pools []*Pool, gains map[string]float64, atHome, want float64) float64 {
+	fractions := map[string]float64{} // by limit: the fraction of the diverted clients that count against it
+	for _, p := range pools {
+		for _, id := range l.byPool[p.Name] {
+			fractions[id] += gains[p.Name] / atHome
+		}
+	}
+
+	taken := want
+	for id, fraction := range fractions {
+		if fraction > 0 {
+			taken = min(taken, l.room[id]/fraction)
+		}
+	}
+
+	for id, fraction := range fractions {
+		l.room[id] -= taken * fraction
+	}
+	return taken
+}
+
+// full reports whether any limit on the pool is used up.
+func (l intakeLimits) full(pool string) bool {
+	return slices.ContainsFunc(l.byPool[pool], func(id string) bool { return l.room[id] <= negligible })
 }
 
 // keptShare returns the fraction of its usual clients that share controls leave to the pool.

@@ -13,10 +13,11 @@ import (
 // It counts only undrained members with a weight that have a verdict or are forced. A member that awaits its first
 // verdict was never served, so health does not remove it, and a reserve stays a reserve.
 func (p *Pool) UpdatePanic() {
-	up, passing, counted := 0, 0, 0
+	var up, passing, counted int
 	for i := range p.Members {
 		if m := &p.Members[i]; m.countsForPanic() {
-			if counted++; m.Status == policy.Up {
+			counted++
+			if m.Status == policy.Up {
 				up++
 			} else if m.Fallback == Passing {
 				passing++

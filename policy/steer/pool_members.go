@@ -71,7 +71,9 @@ func (r Remarks) intern() *Remarks {
 // Assume sets a hypothetical status for the member, for explanations.
 func (m *Member) Assume(status policy.Status) {
 	m.Remarks = new(*m.Remarks)
-	m.Status, m.Why, m.Fallback = status, "assumed", NoFallback
+	m.Status = status
+	m.Why = "assumed"
+	m.Fallback = NoFallback
 }
 
 // sameMember reports whether a and b are equal, comparing their remarks by value.
@@ -212,7 +214,8 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	primary, _ := s.Primaries.Get(spec.Name)
 	writers := inputs.Writers[spec.Name]
 	primary.Endpoint = cmp.Or(writers.Primary, primary.Endpoint)
-	p.Unconfirmed, p.Refuses = writers.Unconfirmed, writers.Unconfirmed && spec.Unconfirmed == policy.UnconfirmedRefuse
+	p.Unconfirmed = writers.Unconfirmed
+	p.Refuses = writers.Unconfirmed && spec.Unconfirmed == policy.UnconfirmedRefuse
 
 	for i := range spec.Endpoints {
 		e := &spec.Endpoints[i]
@@ -241,7 +244,9 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 
 		m.Need = sooner(m.Need, m.Doubt)
 		if st := s.ReplicationStatusOf(spec, e); st != nil {
-			remarks.Role, m.Lagging, m.Hidden = st.Role, st.Lagging, st.Hidden
+			remarks.Role = st.Role
+			m.Lagging = st.Lagging
+			m.Hidden = st.Hidden
 		}
 
 		m.Primary = e.Name == primary.Endpoint
@@ -297,16 +302,26 @@ func (m *Member) applyDomainOutage(r *Remarks, s *policy.State, spec *policy.Poo
 
 // applyControls applies the combined effect of the controls on a member. It leaves Measured unchanged.
 func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
-	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
+	r.Drained = f.Drained
+	m.Share = f.Share
+	r.Shared = f.Shared
+	m.Near = f.Near
 	r.GivesWay = f.GivesWay
+
 	if f.Up != "" {
-		m.Status, m.Pending, r.Forced, m.Fell = policy.Up, false, f.Up, 0
+		m.Status = policy.Up
+		m.Pending = false
+		r.Forced = f.Up
+		m.Fell = 0
 		m.Fallback = NoFallback
 		r.Why = "forced up by control " + f.Up + ", measured " + m.Measured.String()
 	}
 
 	if f.Down != "" {
-		m.Status, m.Pending, r.Forced, m.Fell = policy.Down, false, f.Down, f.DownSince
+		m.Status = policy.Down
+		m.Pending = false
+		r.Forced = f.Down
+		m.Fell = f.DownSince
 		m.Fallback = NoFallback
 		r.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
 	}

@@ -127,7 +127,8 @@ func (e *evaluation) memberParts(p *Pool, k policy.AnswerKind, members []int) (p
 	sum := 0.0
 	for j, i := range members {
 		m := &p.Members[i]
-		if parts[j] = 1; total > 0 {
+		parts[j] = 1
+		if total > 0 {
 			parts[j] = float64(weight(m))
 		}
 		if m.Share != most {
@@ -164,7 +165,9 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 			if e.tier > current.tier {
 				break
 			}
-			if shares, need = e.branch(n.Resort.Branch, k); len(shares) > 0 {
+
+			shares, need = e.branch(n.Resort.Branch, k)
+			if len(shares) > 0 {
 				return shares, need
 			}
 		}

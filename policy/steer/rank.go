@@ -31,7 +31,8 @@ func fallbackRank(s *policy.State, h *policy.Health, need int, inputs PoolInputs
 
 	good := len(h.Checks) - len(h.Down)
 	for rank := Passing; rank <= PassingElsewhere; rank++ {
-		if good += count[rank]; good >= need {
+		good += count[rank]
+		if good >= need {
 			return rank
 		}
 	}

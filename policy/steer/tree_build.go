@@ -88,7 +88,8 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 		return nil, err
 	}
 
-	if t.Root = root; root.Resort == nil {
+	t.Root = root
+	if root.Resort == nil {
 		if root.Resort, err = b.resort(s.LastResort, "", 1); err != nil {
 			return nil, err
 		}
@@ -109,7 +110,9 @@ func (t *Tree) summarizeMembers() {
 			for k := range t.addresses {
 				t.addresses[k] = t.addresses[k] || (m.Has[k] && !m.Alias)
 			}
-			t.aliases, t.fallbacks = t.aliases || m.Alias, t.fallbacks || m.Fallback != NoFallback || m.GivesWay
+
+			t.aliases = t.aliases || m.Alias
+			t.fallbacks = t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 		}
 	}
 }
@@ -132,7 +135,9 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 		if err := t.pool(n, s.Pool); err != nil {
 			return nil, err
 		}
-		if n.Role = s.Role; n.Role != "" {
+
+		n.Role = s.Role
+		if n.Role != "" {
 			n.Path += " (" + n.Role + ")"
 			n.Name += "/" + n.Role
 		}
@@ -186,7 +191,8 @@ func (t builder) template(s *policy.Steering, path string, depth int) (*Node, er
 
 // pool makes n a leaf for the named pool.
 func (t builder) pool(n *Node, name string) error {
-	if n.Pool = t.pools(name); n.Pool == nil {
+	n.Pool = t.pools(name)
+	if n.Pool == nil {
 		return fmt.Errorf("there is no pool %q", name)
 	}
 	if !slices.Contains(t.Pools, n.Pool) {
@@ -277,7 +283,8 @@ func (n *Node) assignName() {
 	seen := map[string]int{}
 	for i, c := range n.Children {
 		names[i] = c.Name
-		if seen[c.Name]++; seen[c.Name] > 1 {
+		seen[c.Name]++
+		if seen[c.Name] > 1 {
 			c.Name = fmt.Sprintf("%s#%d", c.Name, seen[c.Name])
 		}
 	}

@@ -133,13 +133,17 @@ func (c *Curve) Sparkline(width int) string {
 	columns := min(int64(width), length)
 	line := make([]rune, columns)
 	for i := range columns {
-		from, to, share := i*length/columns, (i+1)*length/columns, -1.0
+		from := i * length / columns
+		to := (i + 1) * length / columns
+		share := -1.0
 		for _, p := range c.Points {
 			if p.From < to && p.To > from {
 				share = max(share, p.Share)
 			}
 		}
-		if line[i] = '?'; share >= 0 {
+
+		line[i] = '?'
+		if share >= 0 {
 			line[i] = bars[int(math.Ceil(min(share, 1)*8))]
 		}
 	}

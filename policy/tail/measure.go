@@ -95,7 +95,9 @@ func slower(requests, load *Curve) *Curve {
 		c, other = load, requests
 	}
 	if other.Problem == "" && len(other.Points) > 0 {
-		c.Gone50, c.Gone90, c.Gone99 = later(c.Gone50, other.Gone50), later(c.Gone90, other.Gone90), later(c.Gone99, other.Gone99)
+		c.Gone50 = later(c.Gone50, other.Gone50)
+		c.Gone90 = later(c.Gone90, other.Gone90)
+		c.Gone99 = later(c.Gone99, other.Gone99)
 	}
 	return c
 }
@@ -176,7 +178,9 @@ func measure(q Query, now int64, kind string, sources func(Endpoint) []*Series) 
 		c.Points = g.points(c, bin, maxPoints)
 		if len(lacking) == 0 || len(fresh) == 0 {
 			fine := g.points(c, bin, maxBins)
-			c.Gone50, c.Gone90, c.Gone99 = c.milestone(fine, 0.5), c.milestone(fine, 0.1), c.milestone(fine, 0.01)
+			c.Gone50 = c.milestone(fine, 0.5)
+			c.Gone90 = c.milestone(fine, 0.1)
+			c.Gone99 = c.milestone(fine, 0.01)
 		}
 	}
 	return c
@@ -237,7 +241,9 @@ func (g group) binWidth(start int64, before *float64) int64 {
 		if rate, ok := g.mean(t, t+1); !ok {
 			pause = 0
 		} else if rate > 0 {
-			longest, pause, busy = max(longest, pause), 0, true
+			longest = max(longest, pause)
+			pause = 0
+			busy = true
 		} else if busy {
 			pause++
 		}

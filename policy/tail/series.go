@@ -91,8 +91,11 @@ func (s *Series) SetLoad(at int64, value float64, maxAge int64) {
 		return
 	case end == at+1:
 		last := &s.Samples[len(s.Samples)-1]
-		if from = last.From; from < at { // the earlier seconds keep their value
-			last.Total, last.To, from = last.rate()*float64(at-from), at, at
+		from = last.From
+		if from < at { // the earlier seconds keep their value
+			last.Total = last.rate() * float64(at-from)
+			last.To = at
+			from = at
 		} else {
 			s.Samples = s.Samples[:len(s.Samples)-1]
 		}
@@ -166,7 +169,9 @@ func (s *Series) Merge(other Series) {
 			s.Samples = append(s.Samples, next)
 		case !s.Load:
 			last := &s.Samples[len(s.Samples)-1]
-			last.To, last.Total, last.Exact = max(end, next.To), last.Total+next.Total, last.Exact || next.Exact
+			last.To = max(end, next.To)
+			last.Total += next.Total
+			last.Exact = last.Exact || next.Exact
 		case next.To > end:
 			s.Samples = append(s.Samples, Sample{From: end, To: next.To, Total: next.rate() * float64(next.To-end), Exact: true})
 		}

@@ -158,7 +158,8 @@ func TestCompactIsBoundedDespiteGaps(t *testing.T) {
 	var s Series
 	for i := range int64(1000) {
 		s.Cover(start+2*i, start+2*i+1)
-		if s.Compact(64); len(s.Samples) > 64 {
+		s.Compact(64)
+		if len(s.Samples) > 64 {
 			t.Fatalf("%d samples", len(s.Samples))
 		}
 	}

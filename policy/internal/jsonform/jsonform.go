@@ -21,7 +21,8 @@ func TextOrNumber(b []byte, read func([]byte) error) error {
 
 // ShortOrLong decodes a JSON object into long, and passes the text of any other JSON value to short.
 func ShortOrLong(b []byte, short func([]byte) error, long any) error {
-	if b = bytes.TrimSpace(b); len(b) > 0 && b[0] == '{' {
+	b = bytes.TrimSpace(b)
+	if len(b) > 0 && b[0] == '{' {
 		return json.Unmarshal(b, long)
 	}
 	return TextOrNumber(b, short)
