@@ -4,30 +4,38 @@ import (
 	"flag"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 )
 
-var generate = flag.String("generate", "", "write "+releasedFile+" from the source tree in this `directory`")
+var generate = flag.String("generate", "", "write testdata/COMMIT.txt from the source tree in this `directory`, named COMMIT")
 
-const (
-	releasedFile   = "testdata/released.txt"
-	releasedHeader = "# The exported API of a release. Generated: see ../doc.go. DO NOT EDIT.\n"
-)
+const releasedHeader = "# The exported API of a release. Generated: see ../doc.go. DO NOT EDIT.\n"
 
 // TestReleasedAPI checks that every released name still exists with the same type.
 func TestReleasedAPI(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("the list is of the API on Linux")
+		t.Skip("the lists are of the API on Linux")
 	}
 	if *generate != "" {
-		writeList(t, loadModule(t, *generate))
+		writeList(t, filepath.Base(*generate), loadModule(t, *generate))
 	}
 
-	released := readList(t)
-	current := describe(loadModule(t, "../../../.."), released)
+	pkgs := loadModule(t, "../../../..")
+	for _, commit := range []string{"2cb4030", "28b444f2"} {
+		t.Run(commit, func(t *testing.T) {
+			released := readList(t, commit)
+			compare(t, released, describe(pkgs, released))
+		})
+	}
+}
+
+func listFile(commit string) string { return filepath.Join("testdata", commit+".txt") }
+
+func compare(t *testing.T, released, current apiList) {
 	for _, path := range slices.Sorted(maps.Keys(released)) {
 		if current[path] == nil {
 			t.Errorf("package %s is gone", path)
@@ -44,7 +52,7 @@ func TestReleasedAPI(t *testing.T) {
 	}
 }
 
-func writeList(t *testing.T, pkgs packageSet) {
+func writeList(t *testing.T, commit string, pkgs packageSet) {
 	var b strings.Builder
 	b.WriteString(releasedHeader)
 	api := describe(pkgs, nil)
@@ -55,13 +63,13 @@ func writeList(t *testing.T, pkgs packageSet) {
 		}
 	}
 
-	if err := os.WriteFile(releasedFile, []byte(b.String()), 0o644); err != nil {
+	if err := os.WriteFile(listFile(commit), []byte(b.String()), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func readList(t *testing.T) apiList {
-	text, err := os.ReadFile(releasedFile)
+func readList(t *testing.T, commit string) apiList {
+	text, err := os.ReadFile(listFile(commit))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,12 +83,12 @@ func readList(t *testing.T) apiList {
 		} else if name, typ, ok := strings.Cut(line, ": "); ok && names != nil {
 			names[name] = typ
 		} else if line != "" {
-			t.Fatalf("%s: bad line %q", releasedFile, line)
+			t.Fatalf("%s: bad line %q", listFile(commit), line)
 		}
 	}
 
 	if len(api) == 0 {
-		t.Fatalf("%s is empty", releasedFile)
+		t.Fatalf("%s is empty", listFile(commit))
 	}
 	return api
 }
