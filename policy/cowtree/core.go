@@ -8,10 +8,11 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// core implements Tree without a type parameter, so that it is compiled once. Its methods are not inlined, because the
-// compiler would then copy them into each instance of Tree.
+// core implements Tree without a type parameter, so that it is compiled once. Whatever Tree does not export is a
+// function, because each promoted method costs a wrapper for each value type. go:noinline keeps the compiler from
+// copying the logic into each instance of Tree.
 type core struct {
-	copyMu  *sync.Mutex // copying writes a mark into the source, which only set and delete read
+	copyMu  *sync.Mutex // copying writes a mark into the source, which only set and Delete read
 	entries btree.Map[string, entry]
 	marked  btree.Map[string, entry]
 	sum     uint64
@@ -36,14 +37,14 @@ type logEntry struct {
 const maxLogLength = 4096
 
 //go:noinline
-func (c *core) init(hash func(key string, v any) uint64) {
+func initCore(c *core, hash func(key string, v any) uint64) {
 	c.copyMu = new(sync.Mutex)
 	c.hash = hash
 	c.last = new(logEntry)
 }
 
 //go:noinline
-func (c *core) copyTo(dst *core) {
+func copyTo(c *core, dst *core) {
 	c.copyMu.Lock()
 	defer c.copyMu.Unlock()
 
@@ -61,19 +62,21 @@ func (c *core) copyTo(dst *core) {
 // get returns the pointer that is stored under key, or nil.
 //
 //go:noinline
-func (c *core) get(key string) any {
+func get(c *core, key string) any {
 	e, _ := c.entries.Get(key)
 	return e.v
 }
 
+// Has reports whether the tree has the key.
+//
 //go:noinline
-func (c *core) has(key string) bool {
+func (c *core) Has(key string) bool {
 	_, ok := c.entries.Get(key)
 	return ok
 }
 
 //go:noinline
-func (c *core) set(key string, v any, hash uint64, marked bool) {
+func set(c *core, key string, v any, hash uint64, marked bool) {
 	if old, ok := c.entries.Set(key, entry{v}); ok {
 		c.sum -= c.hash(key, old.v)
 		c.marked.Delete(key)
@@ -83,39 +86,60 @@ func (c *core) set(key string, v any, hash uint64, marked bool) {
 	}
 
 	c.sum += hash
-	c.logChange(key)
+	logChange(c, key)
 }
 
 //go:noinline
-func (c *core) load(key string, v any) { c.entries.Load(key, entry{v}) }
+func load(c *core, key string, v any) { c.entries.Load(key, entry{v}) }
 
+// Delete removes an entry, and reports whether it existed.
+//
 //go:noinline
-func (c *core) delete(key string) bool {
+func (c *core) Delete(key string) bool {
 	old, ok := c.entries.Delete(key)
 	if ok {
 		c.sum -= c.hash(key, old.v)
 		c.marked.Delete(key)
-		c.logChange(key)
+		logChange(c, key)
 	}
 	return ok
 }
 
+// LastKey returns the highest key. ok is false if the tree is empty.
+//
 //go:noinline
-func (c *core) lastKey() (key string, ok bool) {
+func (c *core) LastKey() (key string, ok bool) {
 	key, _, ok = c.entries.Max()
 	return key, ok
 }
 
+// Rank returns the number of entries that sort before key.
+//
 //go:noinline
-func (c *core) rank(key string) int {
+func (c *core) Rank(key string) int {
 	return sort.Search(c.entries.Len(), func(i int) bool {
 		at, _, _ := c.entries.GetAt(i)
 		return at >= key
 	})
 }
 
+// Len returns the number of entries.
+func (c *core) Len() int { return c.entries.Len() }
+
+// Sum returns the hash of the content. It does not depend on the order of the changes that produced the content.
+func (c *core) Sum() uint64 { return c.sum }
+
+// AddToSum adds the hash of an entry that was added with Load.
+func (c *core) AddToSum(hash uint64) { c.sum += hash }
+
+// Compact halves the memory of a tree that was filled in order. Each split leaves a node with an array that is
+// half unused. Writing to a copy of the tree moves each node to an array of its own size.
+func (c *core) Compact() { c.CompactFrom("") }
+
+// CompactFrom is like Compact, but only for the entries from key on.
+//
 //go:noinline
-func (c *core) compactFrom(key string) {
+func (c *core) CompactFrom(key string) {
 	c.entries = *c.entries.IsoCopy()
 	c.entries.AscendMut(key, func(string, entry) bool { return true })
 }
@@ -131,7 +155,7 @@ const (
 )
 
 //go:noinline
-func (c *core) walk(order walkOrder, start string, yield func(string, entry) bool) {
+func walk(c *core, order walkOrder, start string, yield func(string, entry) bool) {
 	switch order {
 	case allEntries:
 		c.entries.Scan(yield)
@@ -145,7 +169,7 @@ func (c *core) walk(order walkOrder, start string, yield func(string, entry) boo
 }
 
 // logChange records that a key was set or deleted.
-func (c *core) logChange(key string) {
+func logChange(c *core, key string) {
 	next := &logEntry{key: key, prev: c.last, depth: c.last.depth + 1}
 	if next.depth == maxLogLength {
 		c.older = c.last
@@ -155,7 +179,7 @@ func (c *core) logChange(key string) {
 }
 
 //go:noinline
-func (c *core) since(earlier *core) (keys []string, ok bool) {
+func since(c *core, earlier *core) (keys []string, ok bool) {
 	for _, at := range []*logEntry{c.last, c.older} {
 		for ; at != nil; at = at.prev {
 			if at == earlier.last {
@@ -168,14 +192,14 @@ func (c *core) since(earlier *core) (keys []string, ok bool) {
 }
 
 //go:noinline
-func (c *core) touched(earlier *core) []string {
+func touched(c *core, earlier *core) []string {
 	if earlier.entries.Len() == c.entries.Len() && earlier.sum == c.sum {
 		return nil
 	}
 
-	keys, ok := c.since(earlier)
+	keys, ok := since(c, earlier)
 	if !ok {
-		return c.diffKeys(earlier)
+		return diffKeys(c, earlier)
 	}
 
 	slices.Sort(keys)
@@ -183,7 +207,7 @@ func (c *core) touched(earlier *core) []string {
 }
 
 // diffKeys returns the sorted keys whose values the two trees do not share.
-func (c *core) diffKeys(other *core) (keys []string) {
+func diffKeys(c *core, other *core) (keys []string) {
 	a, b := c.entries.Iter(), other.entries.Iter()
 	for inA, inB := a.First(), b.First(); inA || inB; {
 		switch {

@@ -11,7 +11,8 @@ package cowtree
 //
 // A published Tree is frozen: any goroutine may read or copy it, and none may call Set or Delete on it.
 type Tree[V any] struct {
-	core   core
+	core // has the methods that do not depend on V
+
 	intern func(v *V)      // optional; see InternWith
 	mark   func(v *V) bool // optional; see MarkWith
 }
@@ -19,7 +20,7 @@ type Tree[V any] struct {
 // New returns an empty tree that hashes its entries with hash.
 func New[V any](hash func(key string, v V) uint64) *Tree[V] {
 	t := new(Tree[V])
-	t.core.init(func(key string, v any) uint64 { return hash(key, *v.(*V)) })
+	initCore(&t.core, func(key string, v any) uint64 { return hash(key, *v.(*V)) })
 	return t
 }
 
@@ -35,7 +36,7 @@ func (t *Tree[V]) MarkWith(mark func(v *V) bool) { t.mark = mark }
 //go:noinline
 func (t *Tree[V]) Copy() *Tree[V] {
 	c := &Tree[V]{intern: t.intern, mark: t.mark}
-	t.core.copyTo(&c.core)
+	copyTo(&t.core, &c.core)
 	return c
 }
 
@@ -43,7 +44,7 @@ func (t *Tree[V]) Copy() *Tree[V] {
 //
 //go:noinline
 func (t *Tree[V]) Get(key string) (v V, ok bool) {
-	if p, ok := t.core.get(key).(*V); ok {
+	if p, ok := get(&t.core, key).(*V); ok {
 		return *p, true
 	}
 	return v, false
@@ -54,19 +55,16 @@ func (t *Tree[V]) Get(key string) (v V, ok bool) {
 //
 //go:noinline
 func (t *Tree[V]) Ref(key string) *V {
-	p, _ := t.core.get(key).(*V)
+	p, _ := get(&t.core, key).(*V)
 	return p
 }
-
-// Has reports whether the tree has the key.
-func (t *Tree[V]) Has(key string) bool { return t.core.has(key) }
 
 // Set adds or replaces an entry.
 //
 //go:noinline
 func (t *Tree[V]) Set(key string, v V) {
 	kept := t.Prepare(v)
-	t.SetPrepared(key, kept, t.core.hash(key, kept))
+	t.SetPrepared(key, kept, t.hash(key, kept))
 }
 
 // Prepare returns v in the form that the tree stores, for SetPrepared. Hash the result and not v: equal values may be
@@ -85,46 +83,21 @@ func (t *Tree[V]) Prepare(v V) *V {
 //
 //go:noinline
 func (t *Tree[V]) SetPrepared(key string, v *V, hash uint64) {
-	t.core.set(key, v, hash, t.mark != nil && t.mark(v))
+	set(&t.core, key, v, hash, t.mark != nil && t.mark(v))
 }
 
 // Load adds an entry during a bulk load, and is fastest if key sorts after all others. It retains v, and skips
 // interning, marking, hashing and the change log. The caller must pass the entry's hash to AddToSum once v is final.
-func (t *Tree[V]) Load(key string, v *V) { t.core.load(key, v) }
-
-// AddToSum adds the hash of an entry that was added with Load.
-func (t *Tree[V]) AddToSum(hash uint64) { t.core.sum += hash }
-
-// Delete removes an entry, and reports whether it existed.
-func (t *Tree[V]) Delete(key string) bool { return t.core.delete(key) }
-
-// LastKey returns the highest key. ok is false if the tree is empty.
-func (t *Tree[V]) LastKey() (key string, ok bool) { return t.core.lastKey() }
-
-// Rank returns the number of entries that sort before key.
-func (t *Tree[V]) Rank(key string) int { return t.core.rank(key) }
-
-// Len returns the number of entries.
-func (t *Tree[V]) Len() int { return t.core.entries.Len() }
-
-// Sum returns the hash of the content. It does not depend on the order of the changes that produced the content.
-func (t *Tree[V]) Sum() uint64 { return t.core.sum }
+func (t *Tree[V]) Load(key string, v *V) { load(&t.core, key, v) }
 
 // Since returns the keys that were set or deleted since an earlier copy, possibly with duplicates. ok is false if the
 // trees are unrelated, or if the change log does not reach back that far.
 func (t *Tree[V]) Since(earlier *Tree[V]) (keys []string, ok bool) {
-	return t.core.since(&earlier.core)
+	return since(&t.core, &earlier.core)
 }
 
 // Touched returns the sorted keys whose values may differ between t and an earlier tree.
-func (t *Tree[V]) Touched(earlier *Tree[V]) []string { return t.core.touched(&earlier.core) }
-
-// Compact halves the memory of a tree that was filled in order. Each split leaves a node with an array that is
-// half unused. Writing to a copy of the tree moves each node to an array of its own size.
-func (t *Tree[V]) Compact() { t.core.compactFrom("") }
-
-// CompactFrom is like Compact, but only for the entries from key on.
-func (t *Tree[V]) CompactFrom(key string) { t.core.compactFrom(key) }
+func (t *Tree[V]) Touched(earlier *Tree[V]) []string { return touched(&t.core, &earlier.core) }
 
 // All iterates over the entries in key order: for key, v := range t.All.
 func (t *Tree[V]) All(yield func(key string, v V) bool) { t.values(allEntries, "", yield) }
@@ -148,10 +121,10 @@ func (t *Tree[V]) MarkedRefs(yield func(key string, v *V) bool) { t.refs(markedE
 
 //go:noinline
 func (t *Tree[V]) values(order walkOrder, start string, yield func(string, V) bool) {
-	t.core.walk(order, start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
+	walk(&t.core, order, start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 
 //go:noinline
 func (t *Tree[V]) refs(order walkOrder, yield func(string, *V) bool) {
-	t.core.walk(order, "", func(key string, e entry) bool { return yield(key, e.v.(*V)) })
+	walk(&t.core, order, "", func(key string, e entry) bool { return yield(key, e.v.(*V)) })
 }

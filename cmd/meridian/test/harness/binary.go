@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -55,18 +57,33 @@ func build() (string, error) {
 		return "", fmt.Errorf("locking %s: %w", lock.Name(), err)
 	}
 
-	// The compiler flags are those of `make build`, so that the two share Go's build cache.
 	shared := filepath.Join(dir, "meridian")
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", shared, "./cmd/meridian")
-	cmd.Dir, cmd.Env = Root, append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building: %w\n%s", err, out)
+	if err := Build("./cmd/meridian", shared); err != nil {
+		return "", err
 	}
 	if privateDir, err = os.MkdirTemp(dir, "run-"); err != nil {
 		return "", err
 	}
 	file := filepath.Join(privateDir, "meridian")
 	return file, os.Link(shared, file)
+}
+
+// Build compiles a program of this repository into file.
+func Build(pkg, file string) error {
+	if out, err := GoCommand("build", "-ldflags=-s -w", "-o", file, pkg).CombinedOutput(); err != nil {
+		return fmt.Errorf("building %s: %w\n%s", pkg, err, out)
+	}
+	return nil
+}
+
+// GoCommand returns a go command that runs in the repository's root. It has the compiler flags of `make build`, so that
+// the two share Go's build cache.
+func GoCommand(verb string, args ...string) *exec.Cmd {
+	flags := strings.Fields(string(mustRead("deploy/goflags")))
+	cmd := exec.Command("go", slices.Concat([]string{verb}, flags, args)...)
+	cmd.Dir = Root
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	return cmd
 }
 
 // dependOnSources lists the repository's directories, so that go test does not reuse a cached result after a source
