@@ -61,8 +61,8 @@ func classifyError(err error, t *Target) failure {
 // mayNeedTLS reports whether a monitor disables TLS for a protocol whose servers just close the connection if they
 // require it.
 func mayNeedTLS(m monitor.Monitor) bool {
-	return (m.Redis != nil && m.Redis.TLS == monitor.TLSDisable) ||
-		(m.Cassandra != nil && m.Cassandra.TLS == monitor.TLSDisable) || (m.MongoDB != nil && m.MongoDB.TLS == monitor.TLSDisable)
+	conn := m.Connection()
+	return conn.Cleartext && conn.ClosesWithoutTLS
 }
 
 // sanitizeError returns err if recognizeError can describe it without quoting the target, and otherwise a failure with

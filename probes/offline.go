@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	mathrand "math/rand/v2"
@@ -264,12 +265,7 @@ func gotReply(s *policy.Sample, m *monitor.Monitor) bool {
 		monitor.CauseProtocol, monitor.CauseRole, monitor.CauseLag:
 		return true
 	}
-	return s.OK || (s.Phases.Connect > 0 && !isConnectionless(m)) // a hanging server's kernel still accepts connections
-}
-
-// isConnectionless reports whether a monitor probes over UDP or ICMP.
-func isConnectionless(m *monitor.Monitor) bool {
-	return m.ICMP != nil || m.UDP != nil || (m.DNS != nil && m.DNS.Protocol != "tcp")
+	return s.OK || (s.Phases.Connect > 0 && !m.Connection().Datagram) // a hanging server's kernel still accepts connections
 }
 
 // AnyReplies tries the targets of checks once, subject to the Guard, and reports whether any of them replied. It only opens a TCP
@@ -285,8 +281,9 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 	var found atomic.Bool
 	var attempts sync.WaitGroup
 	for _, c := range checks {
-		if !isConnectionless(&c.Monitor) {
-			c.Monitor = monitor.Monitor{TCP: &monitor.TCPCheck{Port: monitorTCPPort(&c.Monitor)}}
+		if conn := c.Monitor.Connection(); !conn.Datagram {
+			// An exec monitor has no port, and a refusal is as good as a connection.
+			c.Monitor = monitor.Monitor{TCP: &monitor.TCPCheck{Port: cmp.Or(conn.Port, 443)}}
 		}
 
 		c.Monitor.Timeout = units.Duration(ReferenceInterval)
@@ -300,34 +297,4 @@ func (p *Prober) AnyReplies(ctx context.Context, checks []policy.Check) bool {
 
 	attempts.Wait()
 	return found.Load()
-}
-
-// monitorTCPPort returns the TCP port of a monitor that has its defaults.
-func monitorTCPPort(m *monitor.Monitor) int {
-	switch {
-	case m.HTTP != nil:
-		return m.HTTP.Port
-	case m.HTTPS != nil:
-		return m.HTTPS.Port
-	case m.TCP != nil:
-		return m.TCP.Port
-	case m.TLS != nil:
-		return m.TLS.Port
-	case m.DNS != nil:
-		return m.DNS.Port
-	case m.GRPC != nil:
-		return m.GRPC.Port
-	case m.Postgres != nil:
-		return m.Postgres.Port
-	case m.MySQL != nil:
-		return m.MySQL.Port
-	case m.Redis != nil:
-		return m.Redis.Port
-	case m.Cassandra != nil:
-		return m.Cassandra.Port
-	case m.MongoDB != nil:
-		return m.MongoDB.Port
-	}
-
-	return 443 // exec has no port, and a refusal is as good as a connection
 }

@@ -281,7 +281,7 @@ func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *monitor.
 // probeTargets returns the hosts and the port to which a monitor may connect to check an endpoint. The monitor must
 // have its defaults.
 func probeTargets(e *policy.Endpoint, m *monitor.Monitor) (hosts []string, port int) {
-	hosts, port = hostsOf(e), portOf(m)
+	hosts, port = hostsOf(e), m.Connection().Port
 	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
 		if t == nil {
 			continue
@@ -304,28 +304,6 @@ func hostsOf(e *policy.Endpoint) (hosts []string) {
 		hosts = append(hosts, e.Hostname.String())
 	}
 	return hosts
-}
-
-// portOf returns the port of a monitor whose kind can have secrets.
-func portOf(m *monitor.Monitor) int {
-	switch {
-	case m.HTTP != nil || m.HTTPS != nil:
-		return cmp.Or(m.HTTP, m.HTTPS).Port
-	case m.Postgres != nil || m.MySQL != nil:
-		return cmp.Or(m.Postgres, m.MySQL).Port
-	case m.TLS != nil:
-		return m.TLS.Port
-	case m.GRPC != nil:
-		return m.GRPC.Port
-	case m.Redis != nil:
-		return m.Redis.Port
-	case m.Cassandra != nil:
-		return m.Cassandra.Port
-	case m.MongoDB != nil:
-		return m.MongoDB.Port
-	}
-
-	return 0
 }
 
 // canonicalHost returns the canonical spelling of an address or a name.

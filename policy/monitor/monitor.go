@@ -62,6 +62,8 @@ type checkSpec interface {
 	validate(at, key string, p *apierr.Problems)
 	// summary describes the probe on one line, without the name of its kind.
 	summary() string
+	// connection describes how the probe reaches its server. key is the name of the kind.
+	connection(key string) Connection
 }
 
 // Optional methods of a checkSpec. One that can refer to secrets has secretFields. One with settings that are newer

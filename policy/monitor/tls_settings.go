@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"slices"
+
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -97,10 +99,8 @@ func (m *Monitor) tlsFeature() int {
 
 // cleartext reports whether a monitor of a kind that has TLS settings does not use TLS.
 func (m *Monitor) cleartext() bool {
-	return m.HTTP != nil || (m.GRPC != nil && !m.GRPC.TLS) ||
-		(m.Postgres != nil && m.Postgres.TLS == TLSDisable) || (m.MySQL != nil && m.MySQL.TLS == TLSDisable) ||
-		(m.Redis != nil && m.Redis.TLS == TLSDisable) || (m.Cassandra != nil && m.Cassandra.TLS == TLSDisable) ||
-		(m.MongoDB != nil && m.MongoDB.TLS == TLSDisable)
+	// Validation calls this for invalid monitors too, which may have several kinds.
+	return slices.ContainsFunc(m.kinds(), func(k monitorKind) bool { return k.spec.connection(k.key).Cleartext })
 }
 
 // validateTLS checks legacyTLS, pin and a gRPC host. at is the monitor's JSON pointer.
