@@ -25,46 +25,30 @@ func (n *Node) Certificates() []policy.SeenCertificate {
 // Health returns the verdicts in the state, each with one agreeing report from ns1.
 func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
 	s := n.State()
-	checks := s.Checks()
+	view := snapshot.HealthView{State: s, Controls: s.ActiveControls("")}
+	view.Served, _ = snapshot.Compile(nil, s, snapshot.Local{}) // nil after an error, as in a node
+
+	checks := map[string][]policy.CheckHealth{}
+	for _, c := range s.Checks() {
+		h := s.HealthOf(&c, s.Clock)
+		if c.Monitor.Signal == nil {
+			h.Reports = append(h.Reports, policy.VantageOpinion{
+				Vantage: "ns1", Status: h.Verdict.Status, Fresh: true, Latency: units.Duration(12 * time.Millisecond), Age: units.Duration(time.Second),
+			})
+		}
+		checks[c.Endpoint] = append(checks[c.Endpoint], h)
+	}
+
 	var list []policy.EndpointHealth
 	for _, o := range s.Pools.All {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			v := s.Health(&o.Spec, e, nil)
-			h := policy.EndpointHealth{
-				Endpoint: policy.EndpointID(o.Spec.Name, e.Name), Pool: o.Spec.Name, Region: e.RegionOr(&o.Spec),
-				Measured: v.Status, Effective: v.Status.String(), Checks: []policy.CheckHealth{},
-			}
-			for i := range checks {
-				if checks[i].Endpoint == h.Endpoint {
-					c := s.HealthOf(&checks[i], s.Clock)
-					if checks[i].Monitor.Signal != nil {
-						h.Checks = append(h.Checks, c)
-						continue
-					}
-					c.Reports = append(c.Reports, policy.VantageOpinion{Vantage: "ns1", Status: v.Status, Fresh: true, Latency: units.Duration(12 * time.Millisecond), Age: units.Duration(time.Second)})
-					h.Checks = append(h.Checks, c)
-				}
-			}
-
-			f := s.ActiveControls("").EffectOn(&o.Spec, e)
-			h.Controls = f.IDs()
-			switch {
-			case f.Drained != "":
-				h.Effective = "drained"
-			case f.Up != "":
-				h.Effective = policy.Up.String()
-			case f.Down != "":
-				h.Effective = policy.Down.String()
-			}
-
-			h.SetState()
+			h := view.Endpoint(&o.Spec, e, checks[policy.EndpointID(o.Spec.Name, e.Name)])
 			if take(&h) {
 				list = append(list, h)
 			}
 		}
 	}
-
 	return list
 }
 

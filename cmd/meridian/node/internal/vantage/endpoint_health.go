@@ -81,59 +81,19 @@ func (svc *Inspector) view() *healthView {
 
 // endpointHealth returns an endpoint's health, without the vantages' reports.
 func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
-	is := v.state.Health(pool, e, nil)
-	h := policy.EndpointHealth{
-		Endpoint: policy.EndpointID(pool.Name, e.Name), Pool: pool.Name, Region: e.RegionOr(pool),
-		Measured: is.Status, Effective: is.Status.String(), Checks: []policy.CheckHealth{},
-	}
-	if is.Since != 0 {
-		h.Since = time.Unix(0, is.Since)
-	}
-
-	for _, at := range v.checks.ByEndpoint[h.Endpoint] {
-		h.Checks = append(h.Checks, v.state.HealthOf(&v.checks.Checks[at], v.now))
-		if c := &v.checks.Checks[at]; h.Warning == "" && FollowsRedirects(*c) && v.prober != nil {
-			h.Warning = v.prober.RedirectWarning(c.ID)
+	var checks []policy.CheckHealth
+	var warning string
+	for _, at := range v.checks.ByEndpoint[policy.EndpointID(pool.Name, e.Name)] {
+		c := &v.checks.Checks[at]
+		checks = append(checks, v.state.HealthOf(c, v.now))
+		if warning == "" && FollowsRedirects(*c) && v.prober != nil {
+			warning = v.prober.RedirectWarning(c.ID)
 		}
 	}
 
-	if r, ok := v.state.ResolutionOf(e); ok {
-		h.Resolved = r.View()
-	}
-
-	if v.snap != nil {
-		if status, why, ok := v.snap.Effective(pool.Name, e.Name); ok {
-			h.Effective, h.Why = status.String(), why
-		}
-	}
-
-	if st := v.state.ReplicationStatusOf(pool, e); st != nil {
-		primary, _ := v.state.Primaries.Get(pool.Name)
-		h.Role = st.Role
-		h.Lagging = st.Lagging
-		h.Writers = primary.Endpoint == e.Name
-	}
-
-	f := v.forces.EffectOn(pool, e)
-	h.Controls = f.IDs()
-	if f.Drained != "" {
-		h.Effective = "drained"
-	}
-
-	h.SetState()
-	if v.isHealthyStandby(&h) {
-		h.State = policy.Up.String()
-	}
+	h := snapshot.HealthView{State: v.state, Served: v.snap, Controls: v.forces}.Endpoint(pool, e, checks)
+	h.Warning = warning
 	return h
-}
-
-// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the
-// primary.
-func (v *healthView) isHealthyStandby(h *policy.EndpointHealth) bool {
-	return h.State == policy.Down.String() && h.Role == monitor.RoleReplica && h.Measured == policy.Down && !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
-		m, ok := v.state.Monitors.Get(c.Monitor)
-		return c.Verdict.Status == policy.Down && !(ok && m.Spec.RequiresPrimary())
-	})
 }
 
 // addReports adds the vantages' opinions and the replication lag to h.

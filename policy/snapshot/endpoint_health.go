@@ -1,0 +1,72 @@
+package snapshot
+
+import (
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// HealthView describes endpoints' health to operators, as it is at one moment.
+type HealthView struct {
+	State    *policy.State
+	Served   *Snapshot             // may be nil
+	Controls policy.ActiveControls // the state's, and the node's local ones
+}
+
+// Endpoint returns the health of an endpoint that has the given checks.
+func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []policy.CheckHealth) policy.EndpointHealth {
+	measured := v.State.Health(pool, e, nil)
+	h := policy.EndpointHealth{
+		Endpoint: policy.EndpointID(pool.Name, e.Name), Pool: pool.Name, Region: e.RegionOr(pool),
+		Measured: measured.Status, Effective: measured.Status.String(), Checks: checks,
+	}
+	if checks == nil {
+		h.Checks = []policy.CheckHealth{}
+	}
+	if measured.Since != 0 {
+		h.Since = time.Unix(0, measured.Since)
+	}
+	if r, ok := v.State.ResolutionOf(e); ok {
+		h.Resolved = r.View()
+	}
+
+	if st := v.State.ReplicationStatusOf(pool, e); st != nil {
+		primary, _ := v.State.Primaries.Get(pool.Name)
+		h.Role = st.Role
+		h.Lagging = st.Lagging
+		h.Writers = primary.Endpoint == e.Name
+	}
+
+	if v.Served != nil {
+		if status, why, ok := v.Served.Effective(pool.Name, e.Name); ok {
+			h.Effective, h.Why = status.String(), why
+		}
+	}
+
+	effect := v.Controls.EffectOn(pool, e)
+	h.Controls = effect.IDs()
+	if effect.Drained != "" {
+		h.Effective = "drained"
+	}
+
+	h.SetState()
+	if v.isHealthyStandby(&h) {
+		h.State = policy.Up.String()
+	}
+	return h
+}
+
+// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the
+// primary.
+func (v HealthView) isHealthyStandby(h *policy.EndpointHealth) bool {
+	if h.State != policy.Down.String() || h.Role != monitor.RoleReplica || h.Measured != policy.Down {
+		return false
+	}
+
+	return !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
+		m, ok := v.State.Monitors.Get(c.Monitor)
+		return c.Verdict.Status == policy.Down && !(ok && m.Spec.RequiresPrimary())
+	})
+}
