@@ -25,7 +25,7 @@ func (j *simJudge) checkClaims() {
 	}
 }
 
-// checkWindows checks that no answer with a drained endpoint outlives the drain's window.
+// checkWindows checks that no answer with a drained endpoint outlives the drain's window, and that the window closes.
 func (j *simJudge) checkWindows(v *simVantage) {
 	s := v.State()
 	for _, id := range slices.Sorted(maps.Keys(j.drains)) {
@@ -42,7 +42,21 @@ func (j *simJudge) checkWindows(v *simVantage) {
 					v.name, c.Target, w.State, time.Until(w.ClosesAt), name, time.Until(until))
 			}
 		}
+
+		if w.State != policy.WindowDrained && j.expiredEverywhere(v, q.Endpoints) {
+			j.fault("open window", "%s says that the window of %s is %s, but no node has served it for over a TTL", v.name, c.Target, w.State)
+		}
 	}
+}
+
+// expiredEverywhere reports whether v can know that no resolver holds any of the endpoints.
+func (j *simJudge) expiredEverywhere(v *simVantage, endpoints []string) bool {
+	if !j.stableFor(j.ttl) || slices.ContainsFunc(j.servers, func(other *simVantage) bool { return !other.led || !j.connected(v, other) }) {
+		return false
+	}
+
+	lifetime := j.ttl + time.Duration(policy.WindowSlack) + simTick
+	return !slices.ContainsFunc(endpoints, func(id string) bool { return time.Since(j.offered[j.byID[id].index]) <= lifetime })
 }
 
 // checkOutages checks the list of outages that cluster check, drains and "safe to power off" go by.

@@ -15,12 +15,13 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
@@ -48,13 +49,14 @@ type simVantage struct {
 	agent  bool
 
 	started time.Time
-	health  *island.Watcher
+	steps   []timing.Step
 	led     bool               // it has a leader
 	applied int                // number of log entries applied
 	list    *vantage.CheckList // an agent's assigned checks come from this list
 
-	view    *dnsserver.View // that answers were sampled from
-	answers *simAnswers
+	view     *dnsserver.View // that answers were sampled from
+	answers  *simAnswers
+	withheld []uint32 // by service, the endpoints that the view does not hand out
 }
 
 // simLog stands in for Raft, which TestSimulation covers: a leader needs connections to a majority, and replicates at
@@ -67,7 +69,7 @@ type simLog struct {
 	vacant  time.Time   // since when there has been no leader
 	resign  context.CancelFunc
 	duties  *leader.Duties
-	drills  *drills.Runner
+	steps   []timing.Step // of the leader
 	leading context.Context
 }
 
@@ -170,9 +172,20 @@ func (j *simJudge) lead(v *simVantage) {
 		Actor: v.actor(), State: v.State, Clock: func() int64 { return time.Now().UnixNano() }, Log: v.log,
 		Propose: func(_ context.Context, c change.Change) (policy.Outcome, error) { return j.propose(v, c) },
 	}
-	j.duties = &leader.Duties{Term: term, Reports: v.vantage.Reports, Checks: v.vantage.Checks}
+	j.duties = v.newDuties(term)
+	j.duties.Promote = func(context.Context) error { return nil } // simLog replaces Raft
+	j.duties.RollCookies = func(context.Context) {}               // the nodes have no cluster key
 	j.duties.Begin()
-	j.drills = drills.NewRunner(term, simDrillEnv{v.drillEnv})
+	j.steps = slices.Concat(j.duties.Steps(), drills.NewRunner(term, simDrillEnv{v.drillEnv}).Steps())
+}
+
+// runSteps runs the steps that are due at a tick. Those with a shorter interval than a tick run once.
+func runSteps(ctx context.Context, steps []timing.Step, tick int) {
+	for _, s := range steps {
+		if tick%max(1, int(s.Interval/simTick)) == 0 {
+			s.Do(ctx)
+		}
+	}
 }
 
 // work does one tick's worth of the periodic tasks of every member.
@@ -196,18 +209,13 @@ func (j *simJudge) work(tick int) {
 		}
 	}
 
-	if d, ctx := j.duties, j.leading; j.leader != nil {
-		d.DecideVerdicts(ctx)
-		d.MarkAbsentAgents(ctx)
-		d.ExpireControls(ctx)
-		j.drills.Tick(ctx)
-		if tick%4 == 0 {
-			j.drills.ReportFailovers(ctx)
-		}
+	if j.leader != nil {
+		j.duties.DecideVerdicts(j.leading)
+		runSteps(j.leading, j.steps, tick)
 	}
 
 	for _, v := range j.servers {
-		v.health.Update()
+		runSteps(j.ctx, v.steps, tick)
 	}
 }
 
@@ -272,9 +280,11 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 	n.publisher, n.started = publish.New(name, n.dns, n.events, log), time.Now()
 	n.recorder = &window.Recorder{Tracker: window.NewTracker(time.Now), Prober: window.NewAnswerProber(name, n.State)}
 	n.publisher.OnSwap(func(l publish.Swap) { n.recorder.Tracker.Record(l) })
-	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), n.newHealthWatcher()
+	n.notifier = notify.New(notify.Config{Node: name, State: n.State, Log: log})
+	n.breakGlass = new(breakglass.Controller)
 	n.connectCluster()
 	n.connectReporting()
+	v.steps = n.steps()
 	n.confirmer.CatchingUp = func() bool { return false } // simLog replaces Raft
 	n.peers.Call = func(ctx context.Context, addr, name string, in, out any) error {
 		return j.handleCall(ctx, v, addr, name, in, out)

@@ -83,8 +83,25 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 	return true
 }
 
-// simExpectation classifies endpoints for one node, which must never serve a bad one while a good one exists.
-type simExpectation struct{ good, bad [simMaxEndpoints]bool }
+// simExpectation classifies endpoints for one node, which must never serve a bad or drained one while a good one exists.
+type simExpectation struct{ good, bad, drained [simMaxEndpoints]bool }
+
+// drained returns the endpoints that a drain in full force covers. It reads the controls, and not what the product makes
+// of them.
+func (j *simJudge) drained(s *policy.State) (drained [simMaxEndpoints]bool) {
+	for _, c := range s.Controls.All {
+		if c.Action != policy.Drain || c.Phase != policy.InForce {
+			continue
+		}
+
+		for _, e := range j.endpoints {
+			if c.Target == fmt.Sprint("region/r", e.region) {
+				drained[e.index] = true
+			}
+		}
+	}
+	return drained
+}
 
 // usable reports whether no choice of the operator keeps an endpoint out.
 func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bool {
@@ -100,6 +117,7 @@ func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bo
 // expectation returns the expectation for nodes that have a leader, once the world is stable.
 func (j *simJudge) expectation() (d simExpectation) {
 	t, s := j.truth.Load(), j.state()
+	d.drained = j.drained(s)
 	list := j.leader.vantage.Checks(s)
 	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
 	for _, e := range j.endpoints {
@@ -113,6 +131,7 @@ func (j *simJudge) expectation() (d simExpectation) {
 // leaderlessExpectation returns the expectation for a node without a leader, which goes by its own probes.
 func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
+	d.drained = j.drained(s)
 	for _, e := range j.endpoints {
 		if j.probes(v, e, v.vantage.Checks(s)) {
 			d.good[e.index], d.bad[e.index] = t.passes(v.region, e) && j.usable(s, e, false), !t.passes(v.region, e) && !e.pool.panics
@@ -125,6 +144,7 @@ func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 // verdicts that are right.
 func (j *simJudge) verdictExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
+	d.drained = j.drained(s)
 	for _, e := range j.endpoints {
 		pool, spec, err := find.Endpoint(s, e.String())
 		simCheck(err)
@@ -195,6 +215,9 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 	for _, e := range j.endpoints {
 		if reply.has(e) && d.bad[e.index] {
 			got, wrong = "the failed "+e.String(), true
+		}
+		if reply.has(e) && d.drained[e.index] {
+			got, wrong = "the drained "+e.String(), true
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -29,7 +30,7 @@ import (
 // variables as TestSimulation.
 func TestSimulationOfClients(t *testing.T) {
 	first := simSetting("MERIDIAN_SIM_SEED", 1)
-	for seed := first; seed < first+simSetting("MERIDIAN_SIM", 50); seed++ {
+	for seed := first; seed < first+simSeeds(); seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { judgeSchedule(t, uint64(seed)) })
@@ -64,6 +65,7 @@ type simJudge struct {
 
 	history []simMoment
 	held    [simMaxEndpoints]time.Time // until when a resolver may hold each endpoint
+	offered [simMaxEndpoints]time.Time // when a node last had each endpoint in any answer
 	story   []string
 	faults  map[string]bool
 }
@@ -215,16 +217,24 @@ func (j *simJudge) run(d time.Duration) {
 func (j *simJudge) observe() {
 	m := simMoment{at: time.Now(), truth: j.truth.Load(), answers: make([]*simAnswers, len(j.servers))}
 	for i, v := range j.servers {
+		if view := v.dns.View(); view != v.view {
+			v.view = view
+			v.answers = j.sample(v)
+			v.withheld = j.withheld(v)
+		}
 		if v == j.leader {
-			m.withheld = j.withheld(v)
+			m.withheld = v.withheld
+		}
+
+		for _, e := range j.endpoints {
+			if slices.ContainsFunc(v.withheld, func(bits uint32) bool { return bits&(1<<e.index) == 0 }) {
+				j.offered[e.index] = m.at
+			}
 		}
 
 		m.led = append(m.led, v.led)
 		if m.truth.vanished[v.region] {
 			continue
-		}
-		if view := v.dns.View(); view != v.view {
-			v.view, v.answers = view, j.sample(v)
 		}
 
 		m.answers[i] = v.answers

@@ -77,7 +77,10 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.resolver.Run(workCtx) })
 	work.Go(func() error { return n.incoming.RunRelay(workCtx) })
 	work.Go(func() error { return n.incoming.RunExpiry(workCtx) })
-	work.Go(func() error { return n.runTicks(workCtx) })
+	work.Go(func() error {
+		timing.RunSteps(workCtx, n.steps())
+		return nil
+	})
 	work.Go(func() error { return n.runReporter(workCtx) })
 	work.Go(func() error { return n.members.RunMaintenance(workCtx) })
 	work.Go(func() error { return n.signing.RunClock(workCtx) })
@@ -150,21 +153,23 @@ func needsHandOff(s *policy.State) bool {
 	return s.TSIGKeys.Len()+s.Editions.Len()+s.Fetched.Len() > 0
 }
 
-// tickInterval is the period of runTicks.
+// tickInterval is the period of the node's steps.
 const tickInterval = 100 * time.Millisecond
 
-// runTicks updates what changes with time alone, until ctx is done: the leader, local drains, silent members and island
+// steps returns the tasks that update what changes with time alone: the leader, local drains, silent members and island
 // mode.
-func (n *Node) runTicks(ctx context.Context) error {
+func (n *Node) steps() []timing.Step {
 	w := n.newHealthWatcher()
-	return timing.Every(ctx, tickInterval, func() {
+	tick := func(ctx context.Context) {
 		n.members.RefreshLeader()
 		n.breakGlass.RemoveExpired(ctx)
+
 		s := n.State()
 		n.reportLostMembers(s)
 		n.upgradeTimer.Update(s, time.Now())
 		w.Update()
-	})
+	}
+	return []timing.Step{{Interval: tickInterval, Do: tick}}
 }
 
 // runReporter sends this node's opinions to the other nodes until ctx is done.
@@ -188,11 +193,6 @@ func (n *Node) runReporter(ctx context.Context) error {
 // lead runs all of the leader's duties until ctx is done.
 func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	term := &leader.Term{Actor: n.actor(), State: store.State, Clock: store.Clock, Propose: store.Propose, Log: n.log}
-	roller := &leader.CookieRoller{Term: term, Seal: n.dir.Seal}
-	d := leader.Duties{
-		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
-		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated,
-	}
 	var duties sync.WaitGroup
 	defer duties.Wait()
 
@@ -206,5 +206,14 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	})
 	duties.Go(func() { leader.RunHandovers(ctx, term, n.switcher.Switchover) })
 	duties.Go(func() { n.notifier.RunDelivery(ctx, n.Changed) })
-	d.Run(ctx)
+	n.newDuties(term).Run(ctx)
+}
+
+// newDuties returns the leader's basic duties for a term.
+func (n *Node) newDuties(term *leader.Term) *leader.Duties {
+	roller := &leader.CookieRoller{Term: term, Seal: n.dir.Seal}
+	return &leader.Duties{
+		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
+		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated,
+	}
 }

@@ -23,17 +23,25 @@ import (
 // The seed determines which fault hits which machine, and when. The nodes' reactions vary a little, because synctest
 // does not control goroutine order, select or Raft's random timers. A failing seed may need several runs to fail again.
 //
-//	MERIDIAN_SIM       how many schedules; 50 if it is not set
+//	MERIDIAN_SIM       how many schedules; 50 if it is not set, and 5 in the quick suite
 //	MERIDIAN_SIM_SEED  the first seed; 1 if it is not set
 //	MERIDIAN_SIM_LOG   a directory for the logs of what failed
 func TestSimulation(t *testing.T) {
 	first := simSetting("MERIDIAN_SIM_SEED", 1)
-	for seed := first; seed < first+simSetting("MERIDIAN_SIM", 50); seed++ {
+	for seed := first; seed < first+simSeeds(); seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { simulate(t, uint64(seed)) })
 		})
 	}
+}
+
+// simSeeds returns how many schedules to run.
+func simSeeds() int {
+	if testing.Short() {
+		return simSetting("MERIDIAN_SIM", 5)
+	}
+	return simSetting("MERIDIAN_SIM", 50)
 }
 
 // simSetting returns the number in an environment variable, or otherwise if it is not set.

@@ -81,8 +81,12 @@ func NewRunner(term *leader.Term, env Env) *Runner {
 // Run advances drills and reports failovers until ctx is done.
 func (d *Runner) Run(ctx context.Context) {
 	defer d.tasks.Wait()
-	d.tasks.Go(func() { _ = timing.Every(ctx, failureTick, func() { d.ReportFailovers(ctx) }) })
-	_ = timing.Every(ctx, drillTick, func() { d.Tick(ctx) })
+	timing.RunSteps(ctx, d.Steps())
+}
+
+// Steps returns the periodic tasks of Run.
+func (d *Runner) Steps() []timing.Step {
+	return []timing.Step{{Interval: drillTick, Do: d.Tick}, {Interval: failureTick, Do: d.ReportFailovers}}
 }
 
 // Tick starts scheduled drills, advances running ones and reports those that have ended.

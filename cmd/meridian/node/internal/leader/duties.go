@@ -46,23 +46,35 @@ type Duties struct {
 // Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
 func (d *Duties) Begin() { d.startClock, d.startTime = d.Clock(), time.Now() }
 
+// Steps returns the duties other than DecideVerdicts, which waits for none of them.
+func (d *Duties) Steps() []timing.Step {
+	return []timing.Step{{Interval: SlowTick, Do: d.maintainMembers}, {Interval: SlowTick, Do: d.maintainState}}
+}
+
+// maintainMembers is a step of its own, because it may wait for a hung joining node.
+func (d *Duties) maintainMembers(ctx context.Context) {
+	if err := d.Promote(ctx); err != nil && ctx.Err() == nil {
+		d.Log.Warn("promoting a node to voter", "error", err)
+	}
+	d.MarkAbsentAgents(ctx)
+}
+
+// maintainState makes the changes that become due as time passes.
+func (d *Duties) maintainState(ctx context.Context) {
+	d.ExpireControls(ctx)
+	d.expireMeasurements(ctx)
+	d.raiseFeatureLevel(ctx)
+	d.RollCookies(ctx)
+	d.advanceCanaries(ctx)
+	d.logAuditHead()
+}
+
 // Run performs the duties until ctx is done.
 func (d *Duties) Run(ctx context.Context) {
 	d.Begin()
 	var background sync.WaitGroup
 	defer background.Wait()
-
-	background.Go(func() { // verdicts must not wait for a hung joining node, or for many agents that vanish at once
-		_ = timing.Every(ctx, SlowTick, func() {
-			if err := d.Promote(ctx); err != nil && ctx.Err() == nil {
-				d.Log.Warn("promoting a node to voter", "error", err)
-			}
-			d.MarkAbsentAgents(ctx)
-		})
-	})
-
-	slow := time.NewTimer(cadence.Next(SlowTick))
-	defer slow.Stop()
+	background.Go(func() { timing.RunSteps(ctx, d.Steps()) })
 
 	end := time.NewTimer(cadence.Next(VerdictSlot))
 	defer end.Stop()
@@ -85,14 +97,6 @@ func (d *Duties) Run(ctx context.Context) {
 				d.DecideVerdicts(ctx)
 			}
 			wrote = false
-		case <-slow.C:
-			slow.Reset(cadence.Next(SlowTick))
-			d.ExpireControls(ctx)
-			d.expireMeasurements(ctx)
-			d.raiseFeatureLevel(ctx)
-			d.RollCookies(ctx)
-			d.advanceCanaries(ctx)
-			d.logAuditHead()
 		}
 	}
 }

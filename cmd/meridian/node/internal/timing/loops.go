@@ -2,6 +2,7 @@ package timing
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
@@ -22,6 +23,21 @@ func Every(ctx context.Context, interval time.Duration, do func()) error {
 		tick.Reset(cadence.Next(interval))
 		do()
 	}
+}
+
+// A Step is one periodic task. Loops are lists of steps, so that a simulation can run the same list on its own clock.
+type Step struct {
+	Interval time.Duration
+	Do       func(context.Context)
+}
+
+// RunSteps repeats the steps until ctx is done. Each has its own goroutine, so a slow step delays no other.
+func RunSteps(ctx context.Context, steps []Step) {
+	var loops sync.WaitGroup
+	for _, s := range steps {
+		loops.Go(func() { _ = Every(ctx, s.Interval, func() { s.Do(ctx) }) })
+	}
+	loops.Wait()
 }
 
 // Sleep waits for d, or until ctx is done.
