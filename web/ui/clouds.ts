@@ -10,8 +10,12 @@ export function clouds(): Plugin {
     resolveId: (source) => (source === id ? '\0' + id : undefined),
     load(source) {
       if (source !== '\0' + id) return
-      const lines = readFileSync(new URL('../../policy/geo/gen/clouds.tsv', import.meta.url), 'utf8').split('\n').filter((line) => line && !line.startsWith('#'))
-      const places = lines.map((line) => line.split('\t')).map((fields) => [fields[0], fields.at(-1)?.replace('IATA:', '')])
+      const lines = readFileSync(new URL('../../policy/geo/gen/clouds.tsv', import.meta.url), 'utf8')
+        .split('\n')
+        .filter((line) => line && !line.startsWith('#'))
+      const places = lines
+        .map((line) => line.split('\t'))
+        .map((fields) => [fields[0], fields.at(-1)?.replace('IATA:', '')])
       return `export default ${JSON.stringify(Object.fromEntries(places))}`
     },
   }

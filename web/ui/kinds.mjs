@@ -11,6 +11,9 @@ for (const [path, { get }] of Object.entries(paths)) {
   const [list] = lists.find(([, { items }]) => items.$ref === schema)
   kinds.push({ name: get['x-object'], list, path: path.replace('/{name}', '') })
 }
-writeFileSync('src/api/kinds.gen.ts', `/** The kinds of object of the configuration: how a change names one, its list in the document, and its path. */
+writeFileSync(
+  'src/api/kinds.gen.ts',
+  `/** The kinds of object of the configuration: how a change names one, its list in the document, and its path. */
 export const kinds: readonly { name: string, list: string, path: string }[] = ${JSON.stringify(kinds, null, 2)}
-`)
+`,
+)

@@ -30,7 +30,9 @@ function differences() {
 
 const stale = differences()
 if (stale.length > 0 && process.argv.includes('--check')) {
-  console.error(`web/ui/dist.zip does not match its sources, starting with ${stale[0]}. Run make ui and commit the result.`)
+  console.error(
+    `web/ui/dist.zip does not match its sources, starting with ${stale[0]}. Run make ui and commit the result.`,
+  )
   process.exitCode = 1
 } else if (stale.length > 0) {
   const files = entries.map(({ name, data, coding }) => [name, [coding.encode(data), { level: coding.level }]])

@@ -22,12 +22,18 @@ export async function readReport(id: string): Promise<string | undefined> {
 }
 
 export async function readReportAsJUnit(id: string): Promise<string | undefined> {
-  const { data } = await client.GET('/reports/{id}', { params: { path: { id } }, headers: { Accept: 'application/xml' }, parseAs: 'text' })
+  const { data } = await client.GET('/reports/{id}', {
+    params: { path: { id } },
+    headers: { Accept: 'application/xml' },
+    parseAs: 'text',
+  })
   return data
 }
 
 export async function explain(): Promise<string | undefined> {
-  const { data } = await client.GET('/explain', { params: { query: { name: 'www.example.com', assume: ['down:region/us-east'] } } })
+  const { data } = await client.GET('/explain', {
+    params: { query: { name: 'www.example.com', assume: ['down:region/us-east'] } },
+  })
   return data?.distribution[0]?.answers[0]
 }
 
@@ -41,24 +47,29 @@ export async function readZone(zone: string): Promise<number | undefined> {
   return data?.rrsets.length
 }
 
-export const drain = () => client.POST('/controls', { body: { target: 'region/us-east', action: 'drain', reason: 'maintenance' } })
+export const drain = () =>
+  client.POST('/controls', { body: { target: 'region/us-east', action: 'drain', reason: 'maintenance' } })
 
-export const putMonitor = (name: string) => client.PUT('/monitors/{name}', { params: { path: { name } }, body: { name, http: { path: '/healthz' } } })
+export const putMonitor = (name: string) =>
+  client.PUT('/monitors/{name}', { params: { path: { name } }, body: { name, http: { path: '/healthz' } } })
 
-export const putPool = (name: string) => client.PUT('/pools/{name}', {
-  params: { path: { name } },
-  body: { name, region: 'us-east', monitor: 'web', endpoints: [{ name: 'a', address: '192.0.2.10' }] },
-})
+export const putPool = (name: string) =>
+  client.PUT('/pools/{name}', {
+    params: { path: { name } },
+    body: { name, region: 'us-east', monitor: 'web', endpoints: [{ name: 'a', address: '192.0.2.10' }] },
+  })
 
-export const putService = (name: string) => client.PUT('/services/{name}', {
-  params: { path: { name } },
-  body: { name, ttl: 30, steer: { nearest: [{ pool: 'web-us' }, { pool: 'web-eu' }] } },
-})
+export const putService = (name: string) =>
+  client.PUT('/services/{name}', {
+    params: { path: { name } },
+    body: { name, ttl: 30, steer: { nearest: [{ pool: 'web-us' }, { pool: 'web-eu' }] } },
+  })
 
-export const putDrillPlan = (name: string) => client.PUT('/drill-plans/{name}', {
-  params: { path: { name } },
-  body: { name, evacuate: ['region/us-east'], rto: '90s' },
-})
+export const putDrillPlan = (name: string) =>
+  client.PUT('/drill-plans/{name}', {
+    params: { path: { name } },
+    body: { name, evacuate: ['region/us-east'], rto: '90s' },
+  })
 
 // @ts-expect-error The types still reject a body without its required field.
 export const withoutPlan: components['schemas']['DrillStart'] = { reason: 'game day' }

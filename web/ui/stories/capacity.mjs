@@ -5,7 +5,9 @@ import { spawnSync } from 'node:child_process'
 import { bin } from './lib/world.mjs'
 
 export default {
-  title: 'capacity bars and moves, the forecast of a drain, its tail, and the loads of a report', variants: true, fresh: true,
+  title: 'capacity bars and moves, the forecast of a drain, its tail, and the loads of a report',
+  variants: true,
+  fresh: true,
   async run(s) {
     const page = await s.login()
     const panel = (name) => page.locator('section').filter({ has: page.getByRole('heading', { name, exact: true }) })
@@ -17,11 +19,18 @@ export default {
       const loss = panel('If region/us-east is lost')
       await s.sees(loss.getByText(bar), 90_000)
       await s.sees(page.getByText('If any one region or provider fails, the other regions can take the traffic.'))
-      await s.until('the shares agree', async () => {
-        const cli = spawnSync(bin, ['capacity', 'region/us-east'], { encoding: 'utf8', env: { ...process.env, MERIDIAN_ADDR: s.addr, MERIDIAN_TOKEN: s.token } })
-        const share = /[\d.]+ % of clients move/.exec(cli.stdout)
-        assert.ok(share && (await loss.innerText()).includes(share[0]), cli.stdout + cli.stderr)
-      }, 60_000)
+      await s.until(
+        'the shares agree',
+        async () => {
+          const cli = spawnSync(bin, ['capacity', 'region/us-east'], {
+            encoding: 'utf8',
+            env: { ...process.env, MERIDIAN_ADDR: s.addr, MERIDIAN_TOKEN: s.token },
+          })
+          const share = /[\d.]+ % of clients move/.exec(cli.stdout)
+          assert.ok(share && (await loss.innerText()).includes(share[0]), cli.stdout + cli.stderr)
+        },
+        60_000,
+      )
     })
     await s.step('the map shows who moves', async () => {
       await page.getByRole('button', { name: 'Show on the map: region/us-east' }).click()
@@ -45,7 +54,10 @@ export default {
       id = (await s.put('GET', '/controls')).body.items[0].id
     })
     await s.step('the control page draws the traffic as it leaves', async () => {
-      await page.getByRole('region', { name: 'Planned work' }).getByRole('link', { name: `Drain ${id}` }).click()
+      await page
+        .getByRole('region', { name: 'Planned work' })
+        .getByRole('link', { name: `Drain ${id}` })
+        .click()
       const tail = panel('Traffic leaving')
       await s.sees(tail.locator('canvas'), 60_000)
       await s.sees(tail.getByText(/^after /).nth(2), 90_000)
@@ -54,11 +66,19 @@ export default {
       await s.put('DELETE', `/controls/${id}`)
     })
     await s.step('a report sets the predicted loads beside those that were seen', async () => {
-      await s.until('the clients are back', async () => {
-        const [loss] = (await s.put('GET', '/capacity?lose=region/ap-southeast')).body.losses
-        assert.equal(loss.targets.find((t) => t.target === 'region/eu-central').now, 350)
-      }, 90_000)
-      await s.put('PUT', '/drill-plans/singapore', { name: 'singapore', evacuate: ['region/ap-southeast'], hold: '15s' })
+      await s.until(
+        'the clients are back',
+        async () => {
+          const [loss] = (await s.put('GET', '/capacity?lose=region/ap-southeast')).body.losses
+          assert.equal(loss.targets.find((t) => t.target === 'region/eu-central').now, 350)
+        },
+        90_000,
+      )
+      await s.put('PUT', '/drill-plans/singapore', {
+        name: 'singapore',
+        evacuate: ['region/ap-southeast'],
+        hold: '15s',
+      })
       const drill = (await s.put('POST', '/drills', { plan: 'singapore' }, { headers: { 'X-Reason': 'a story' } })).body
       await s.go(page, `/drills/${drill.id}`)
       await page.getByRole('link', { name: 'View report' }).click({ timeout: 180_000 })

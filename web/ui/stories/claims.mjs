@@ -2,14 +2,23 @@
 import assert from 'node:assert/strict'
 
 /** The state that the first status icon within a locator is coloured as. */
-const colourOf = async (within) => /--m-(\w+)/.exec(await within.locator('path[fill^="var(--m-"]').first().getAttribute('fill'))[1]
+const colourOf = async (within) =>
+  /--m-(\w+)/.exec(await within.locator('path[fill^="var(--m-"]').first().getAttribute('fill'))[1]
 const heading = (page) => page.locator('h1').locator('..')
 
 export default {
-  title: 'practice runs, a missed target and unprobed endpoints look like what they are', variants: true, order: 9,
+  title: 'practice runs, a missed target and unprobed endpoints look like what they are',
+  variants: true,
+  order: 9,
   async run(s) {
     const plan = `tight-${s.variant.name}`
-    await s.put('PUT', `/drill-plans/${plan}`, { name: plan, title: 'Singapore outage', evacuate: ['region/ap-southeast'], hold: '1s', rto: '1s' })
+    await s.put('PUT', `/drill-plans/${plan}`, {
+      name: plan,
+      title: 'Singapore outage',
+      evacuate: ['region/ap-southeast'],
+      hold: '1s',
+      rto: '1s',
+    })
     const page = await s.login()
     const run = async (practice) => {
       const { body } = await s.put('POST', '/drills', { plan, practice })
@@ -28,7 +37,13 @@ export default {
       await s.sees(page.getByText('Recovery time', { exact: true }))
       await check(heading(page), 'report')
       await s.go(page, '/drills', 'Drills')
-      await s.sees(page.getByRole('table', { name: 'Drill plans' }).getByRole('row').filter({ hasText: plan }).getByText(word, { exact: true }))
+      await s.sees(
+        page
+          .getByRole('table', { name: 'Drill plans' })
+          .getByRole('row')
+          .filter({ hasText: plan })
+          .getByText(word, { exact: true }),
+      )
       await check(page.getByRole('row').filter({ has: page.getByRole('link', { name: id, exact: true }) }), 'list')
     }
 
@@ -36,7 +51,10 @@ export default {
       await s.go(page, `/drills/plans/${plan}`, 'Singapore outage')
       await s.sees(page.locator('.legend .num'))
       const shares = await page.locator('.legend .num').allInnerTexts()
-      assert.equal(shares.reduce((sum, text) => sum + Math.round(Number.parseFloat(text) * 10), 0), 1000)
+      assert.equal(
+        shares.reduce((sum, text) => sum + Math.round(Number.parseFloat(text) * 10), 0),
+        1000,
+      )
     })
     await s.step('a practice run is marked everywhere', async () => {
       const id = await run(true)
@@ -44,22 +62,37 @@ export default {
       await s.go(page, '/changes/audit', 'Changes')
       await s.sees(page.getByRole('row').filter({ hasText: id }).getByText('Practice', { exact: true }))
     })
-    await s.step('a missed recovery target is never green', async () => marked(await run(false), 'target missed', 'degraded'))
+    await s.step('a missed recovery target is never green', async () =>
+      marked(await run(false), 'target missed', 'degraded'),
+    )
     await s.step('the list links to the form of the plan', async () => {
       await page.getByRole('link', { name: `Edit ${plan}` }).click()
-      await s.until('the form has the plan', async () => assert.equal(await s.field(page, 'Title').inputValue(), 'Singapore outage'))
+      await s.until('the form has the plan', async () =>
+        assert.equal(await s.field(page, 'Title').inputValue(), 'Singapore outage'),
+      )
     })
     await s.step('an endpoint that was never probed is not red', async () => {
-      const pool = { name: 'unprobed', region: 'us-east', monitor: 'web', endpoints: [{ name: 'a', address: '127.0.1.9' }] }
+      const pool = {
+        name: 'unprobed',
+        region: 'us-east',
+        monitor: 'web',
+        endpoints: [{ name: 'a', address: '127.0.1.9' }],
+      }
       const service = { name: 'unprobed.example.com', steer: { pool: pool.name } }
-      const { body } = await s.put('POST', '/drafts', { title: 'Add a service', changes: [{ putObject: { pool } }, { putObject: { service } }] })
+      const { body } = await s.put('POST', '/drafts', {
+        title: 'Add a service',
+        changes: [{ putObject: { pool } }, { putObject: { service } }],
+      })
       await s.go(page, `/changes/drafts/${body.id}`, 'Add a service')
       assert.equal(await colourOf(page.getByRole('listitem').filter({ hasText: '1 not probed yet' })), 'unknown')
       await s.look(page, 'unprobed')
       await s.put('DELETE', `/drafts/${body.id}`)
     })
     await s.step('an endpoint links to its form and to the form of its monitor', async () => {
-      for (const [link, url] of [['Edit endpoint', /\/edit\/pool\/web-us-east\?endpoint=a$/], ['Edit monitor', /\/edit\/monitor\/web$/]]) {
+      for (const [link, url] of [
+        ['Edit endpoint', /\/edit\/pool\/web-us-east\?endpoint=a$/],
+        ['Edit monitor', /\/edit\/monitor\/web$/],
+      ]) {
         await s.go(page, '/health/web-us-east/a', 'web-us-east/a')
         await page.getByRole('link', { name: link }).click()
         await page.waitForURL(url)

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict'
 import { forms } from './lib/forms.mjs'
 
 export default {
-  title: 'gradual and scheduled drains, share, force, and safety rules', fresh: true, variants: true,
+  title: 'gradual and scheduled drains, share, force, and safety rules',
+  fresh: true,
+  variants: true,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)
@@ -25,7 +27,9 @@ export default {
       return (await controls()).at(-1)
     }
     const lift = async (fill) => {
-      await s.confirm(page, page.getByRole('table', { name: 'Controls' }).getByRole('button', { name: 'Lift' }), { fill })
+      await s.confirm(page, page.getByRole('table', { name: 'Controls' }).getByRole('button', { name: 'Lift' }), {
+        fill,
+      })
       await s.sees(page.getByText('No controls are set'))
     }
     await s.step('a reason and Enter drain, and the drain does not lift itself', async () => {
@@ -36,7 +40,10 @@ export default {
       await page.keyboard.type('INC-7\n')
       await s.gone(box)
       const [drain] = await controls()
-      assert.deepEqual([drain.action, drain.reason, drain.expiresAt, drain.ramp], ['drain', 'INC-7', undefined, undefined])
+      assert.deepEqual(
+        [drain.action, drain.reason, drain.expiresAt, drain.ramp],
+        ['drain', 'INC-7', undefined, undefined],
+      )
     })
     await s.step('clients return gradually', async () => {
       await s.go(page, '/controls', 'Controls')
@@ -103,7 +110,10 @@ export default {
       await s.look(page, 'rule form')
       await f.save('Create safety rule')
       assert.deepEqual(await f.stored('/safety-rules/keep-three'), {
-        name: 'keep-three', atLeast: { regions: 3 }, gate: 'change-window', freeze: [{ from: '2099-01-01T00:00:00Z', to: '2099-01-02T00:00:00Z' }],
+        name: 'keep-three',
+        atLeast: { regions: 3 },
+        gate: 'change-window',
+        freeze: [{ from: '2099-01-01T00:00:00Z', to: '2099-01-02T00:00:00Z' }],
       })
       await s.confirm(page, page.getByRole('button', { name: 'Turn on' }), { reason: 'CHG-8' })
       await s.sees(page.getByRole('button', { name: 'Turn off' }))

@@ -3,16 +3,28 @@ const zone = 'shop.signed.test'
 
 const records = (name, ...more) => ({
   rrsets: [
-    { name: `${name}.`, type: 'SOA', ttl: 1, records: ['ns1.example.com. hostmaster.example.com. 1 3600 900 1209600 1'] },
+    {
+      name: `${name}.`,
+      type: 'SOA',
+      ttl: 1,
+      records: ['ns1.example.com. hostmaster.example.com. 1 3600 900 1209600 1'],
+    },
     { name: `${name}.`, type: 'NS', ttl: 1, records: ['ns1.example.com.'] },
     ...more,
   ],
 })
 
 export default {
-  title: 'sign a zone, roll its key and unsign it', fresh: true, variants: true, order: 5,
+  title: 'sign a zone, roll its key and unsign it',
+  fresh: true,
+  variants: true,
+  order: 5,
   async run(s) {
-    await s.put('PUT', '/zones/signed.test', records('signed.test', { name: `${zone}.`, type: 'NS', ttl: 1, records: ['ns1.example.com.'] }))
+    await s.put(
+      'PUT',
+      '/zones/signed.test',
+      records('signed.test', { name: `${zone}.`, type: 'NS', ttl: 1, records: ['ns1.example.com.'] }),
+    )
     await s.put('PUT', `/zones/${zone}`, records(zone))
     const page = await s.login()
     const state = (word) => s.sees(page.getByText(word, { exact: true }), 90_000)

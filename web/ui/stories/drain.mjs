@@ -10,14 +10,18 @@ async function seconds(timer) {
 }
 
 export default {
-  title: 'a drain counts down to "safe to power off", apart from faults', short: true, order: 4, variants: true,
+  title: 'a drain counts down to "safe to power off", apart from faults',
+  short: true,
+  order: 4,
+  variants: true,
   async run(s) {
     const page = await s.login()
     const regions = page.getByRole('table', { name: 'Regions' })
     const row = regions.getByRole('row').filter({ has: page.getByRole('link', { name: 'eu-central', exact: true }) })
     const planned = page.getByRole('region', { name: 'Planned work' })
     const problems = page.getByRole('region', { name: 'Problems' })
-    const control = async (body) => (await s.put('POST', '/controls', { action: 'drain', reason: 'CHG-2', ...body })).body.id
+    const control = async (body) =>
+      (await s.put('POST', '/controls', { action: 'drain', reason: 'CHG-2', ...body })).body.id
     const declared = (await s.put('GET', service)).body
     await s.put('PUT', service, { ...declared, ttl: 20 }) // a countdown that a slow machine cannot miss
     await s.go(page, '/', 'Overview')
@@ -77,13 +81,15 @@ export default {
       const timer = fast.getByText(/^Safe to power off in about/)
       const left = await seconds(timer)
       assert.ok(left > 660 && left < 1500, `${left} s left, with two steps of 10 min to go`)
-      await s.until('the countdown runs', async () => assert.ok(await seconds(timer) < left))
+      await s.until('the countdown runs', async () => assert.ok((await seconds(timer)) < left))
       await fast.close()
       for (const id of ids) await s.put('DELETE', `/controls/${id}`)
     })
     await s.step('a safety rule disables the button and gives the reason', async () => {
       await s.put('PUT', '/safety-rules/keep-three', { name: 'keep-three', atLeast: { regions: 3 } })
-      await s.until('the button says why', async () => s.refused(page, row.getByRole('button', { name: 'Drain' }), /keep-three/))
+      await s.until('the button says why', async () =>
+        s.refused(page, row.getByRole('button', { name: 'Drain' }), /keep-three/),
+      )
       await s.axe(page, 'overview with a safety rule')
     })
     await s.put('DELETE', '/safety-rules/keep-three')

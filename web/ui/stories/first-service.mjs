@@ -3,7 +3,11 @@ import assert from 'node:assert/strict'
 import { forms } from './lib/forms.mjs'
 
 export default {
-  title: 'create a service with two pools in an empty cluster', short: true, fresh: true, variants: true, order: 20,
+  title: 'create a service with two pools in an empty cluster',
+  short: true,
+  fresh: true,
+  variants: true,
+  order: 20,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)
@@ -42,9 +46,13 @@ export default {
     await s.step('one revision creates everything', async () => {
       await f.save('Create service')
       assert.equal(await revision(), before + 1)
-      assert.deepEqual((await f.stored('/services/app.example.org')).steer, { nearest: [{ pool: 'app-1' }, { pool: 'app-eu' }] })
+      assert.deepEqual((await f.stored('/services/app.example.org')).steer, {
+        nearest: [{ pool: 'app-1' }, { pool: 'app-eu' }],
+      })
       await s.sees(page.getByText('2/2 up'), 90_000)
-      assert.deepEqual((await f.stored('/explain?name=app.example.org&client=country/DE')).distribution[0].answers, ['127.0.2.1'])
+      assert.deepEqual((await f.stored('/explain?name=app.example.org&client=country/DE')).distribution[0].answers, [
+        '127.0.2.1',
+      ])
       await s.look(page, 'service')
     })
   },

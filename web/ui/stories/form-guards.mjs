@@ -4,16 +4,27 @@ import { forms } from './lib/forms.mjs'
 
 // No pool uses these monitors, so nothing is probed.
 const monitors = [
-  ['https', 'HTTPS'], ['http', 'HTTP'], ['tcp', 'TCP', { Port: '25' }], ['tls', 'TLS'], ['icmp', 'Ping (ICMP)'],
-  ['dns', 'DNS', { 'Query name': 'example.com' }], ['grpc', 'gRPC', { Port: '50051' }],
+  ['https', 'HTTPS'],
+  ['http', 'HTTP'],
+  ['tcp', 'TCP', { Port: '25' }],
+  ['tls', 'TLS'],
+  ['icmp', 'Ping (ICMP)'],
+  ['dns', 'DNS', { 'Query name': 'example.com' }],
+  ['grpc', 'gRPC', { Port: '50051' }],
   ['udp', 'UDP', { Port: '7', 'Text to send': 'ping', 'Reply contains': 'ping' }],
-  ['postgres', 'PostgreSQL', { User: 'probe' }], ['mysql', 'MySQL', { User: 'probe' }], ['redis', 'Redis'],
-  ['cassandra', 'Cassandra or ScyllaDB'], ['mongodb', 'MongoDB'], ['exec', 'Command', { Command: 'check' }],
+  ['postgres', 'PostgreSQL', { User: 'probe' }],
+  ['mysql', 'MySQL', { User: 'probe' }],
+  ['redis', 'Redis'],
+  ['cassandra', 'Cassandra or ScyllaDB'],
+  ['mongodb', 'MongoDB'],
+  ['exec', 'Command', { Command: 'check' }],
   ['signal', 'External signal', { 'Signal name': 'slo' }],
 ]
 
 export default {
-  title: 'forms keep unsaved work, never overwrite, and respect roles and review rules', fresh: true, order: 20,
+  title: 'forms keep unsaved work, never overwrite, and respect roles and review rules',
+  fresh: true,
+  order: 20,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)
@@ -27,7 +38,7 @@ export default {
         await f.select('Type', label)
         await f.fill({ Name: `new-${kind}`, ...values })
         await f.save('Create monitor')
-        assert.ok(kind in await f.stored(`/monitors/new-${kind}`))
+        assert.ok(kind in (await f.stored(`/monitors/new-${kind}`)))
       })
     }
     await s.step('a tree takes latency, a template, a last resort and a new pool; only Ctrl-Enter saves', async () => {
@@ -49,7 +60,9 @@ export default {
       await page.keyboard.press('Control+Enter')
       await s.sees(page.getByText(/Saved fast.example.com/))
       assert.deepEqual(await f.stored('/services/fast.example.com'), {
-        name: 'fast.example.com', ttl: { max: 30, min: 10 }, lastResort: { pool: 'fast-1' },
+        name: 'fast.example.com',
+        ttl: { max: 30, min: 10 },
+        lastResort: { pool: 'fast-1' },
         steer: { latency: [{ template: 'europe' }, { pool: 'web-us-east' }] },
       })
     })
@@ -64,7 +77,10 @@ export default {
       assert.equal(await s.field(first, 'Weight').inputValue(), '7')
     })
     await s.step('YAML of the wrong shape does not break a form', async () => {
-      for (const [kind, text] of [['service', '{name: 1, steer: {geo: [null, 2]}}\n'], ['drill-plan', 'name: x\nsteps: [null, {parallel: 3}]']]) {
+      for (const [kind, text] of [
+        ['service', '{name: 1, steer: {geo: [null, 2]}}\n'],
+        ['drill-plan', 'name: x\nsteps: [null, {parallel: 3}]'],
+      ]) {
         await s.go(page, `/new/${kind}`)
         await f.view('YAML')
         await f.fill({ 'YAML or JSON': text })
@@ -84,7 +100,10 @@ export default {
     await s.step('a concurrent edit is merged, not overwritten', async () => {
       const theirs = { ...pool.endpoints[0], labels: { rack: '4' } }
       await overtake(path, { ...pool, endpoints: pool.endpoints.with(0, theirs) })
-      const [response] = await Promise.all([page.waitForResponse((r) => r.request().method() === 'PUT'), f.button('Save changes').click()])
+      const [response] = await Promise.all([
+        page.waitForResponse((r) => r.request().method() === 'PUT'),
+        f.button('Save changes').click(),
+      ])
       assert.equal(response.status(), 412)
       await s.refused(page, f.button('Save as draft'), /latest version/)
       assert.deepEqual((await f.stored(path)).endpoints[0], theirs)
@@ -111,7 +130,10 @@ export default {
     })
     await s.step('a missing role or scope disables saving and says why', async () => {
       const password = 'a-password-for-the-story'
-      for (const [name, access, why] of [['reader', { role: 'viewer' }, /editor role/], ['scoped', { role: 'editor', scopes: ['pool/race'] }, /scope/]]) {
+      for (const [name, access, why] of [
+        ['reader', { role: 'viewer' }, /editor role/],
+        ['scoped', { role: 'editor', scopes: ['pool/race'] }, /scope/],
+      ]) {
         await s.put('POST', '/users', { name, password, ...access })
         const other = await s.login({ user: name, password })
         await s.go(other, '/edit/pool/web-us-east')

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { forms } from './lib/forms.mjs'
 
 export default {
-  title: 'create, edit and delete a region, monitor, pool, endpoint, service and drill plan', variants: true,
+  title: 'create, edit and delete a region, monitor, pool, endpoint, service and drill plan',
+  variants: true,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)
@@ -34,7 +35,12 @@ export default {
       await s.field(page, 'Bring clients back when load is below').pressSequentially('0.05')
       await previewed('region')
       await f.save('Save changes')
-      assert.deepEqual(await f.stored('/regions/iberia'), { name: 'iberia', place: { lat: 36.7, lon: -4.4 }, azs: ['a', 'b'], capacity: { limit: 100, low: 0.05 } })
+      assert.deepEqual(await f.stored('/regions/iberia'), {
+        name: 'iberia',
+        place: { lat: 36.7, lon: -4.4 },
+        azs: ['a', 'b'],
+        capacity: { limit: 100, low: 0.05 },
+      })
       await s.look(page, 'regions')
     })
     await s.step('monitor', async () => {
@@ -73,7 +79,12 @@ export default {
       await f.open('Pool options')
       await previewed('pool')
       await f.save('Save changes')
-      assert.deepEqual((await f.stored('/pools/store')).endpoints[1], { name: 'b', address: '127.0.2.1', az: 'b', weight: 3 })
+      assert.deepEqual((await f.stored('/pools/store')).endpoints[1], {
+        name: 'b',
+        address: '127.0.2.1',
+        az: 'b',
+        weight: 3,
+      })
       await s.look(page, 'pools')
     })
     await s.step('a service with a nested tree', async () => {
@@ -120,7 +131,10 @@ export default {
       await f.fill({ Address: '127.0.3.1' })
       await s.sees(f.preview.getByText(/get the new address/))
       await f.save('Save changes')
-      assert.deepEqual((await f.stored('/pools/store')).endpoints.map((e) => e.address), ['127.0.1.1', '127.0.3.1'])
+      assert.deepEqual(
+        (await f.stored('/pools/store')).endpoints.map((e) => e.address),
+        ['127.0.1.1', '127.0.3.1'],
+      )
     })
     await s.step('drill plan', async () => {
       await s.go(page, '/new/drill-plan', 'New drill')
@@ -134,13 +148,21 @@ export default {
       await previewed('drill')
       await f.save('Save, then preflight')
       const { evacuate, ramp, blocked } = await f.stored('/drill-plans/weekly')
-      assert.deepEqual([evacuate, ramp.steps, blocked], [['region/eu-central'], [75, 50, 25, 0], [{ from: '22:00', to: '22:01' }]])
+      assert.deepEqual(
+        [evacuate, ramp.steps, blocked],
+        [['region/eu-central'], [75, 50, 25, 0], [{ from: '22:00', to: '22:01' }]],
+      )
       await s.sees(page.getByText(/ready to run|cannot run now/))
       await s.look(page, 'plan')
       await s.put('DELETE', '/drill-plans/weekly')
     })
     await s.step('delete', async () => {
-      for (const [kind, name] of [['service', 'store.example.com'], ['pool', 'store'], ['monitor', 'ready'], ['region', 'iberia']]) {
+      for (const [kind, name] of [
+        ['service', 'store.example.com'],
+        ['pool', 'store'],
+        ['monitor', 'ready'],
+        ['region', 'iberia'],
+      ]) {
         await s.go(page, `/edit/${kind}/${name}`)
         await s.confirm(page, 'Delete', { type: kind === 'service' ? name : undefined })
         assert.equal((await s.api('GET', `/${kind}s/${name}`)).status, 404)

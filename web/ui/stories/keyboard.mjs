@@ -2,10 +2,19 @@
 import assert from 'node:assert/strict'
 
 export default {
-  title: 'by keyboard: skip link, a drain in a few keys, lists and distinct button names', short: true, order: 2, variants: true,
+  title: 'by keyboard: skip link, a drain in a few keys, lists and distinct button names',
+  short: true,
+  order: 2,
+  variants: true,
   async run(s) {
     await s.step('opening the login page writes nothing to the audit log', async () => {
-      const logs = () => Promise.all(['/audit', '/audit/node'].map(async (path) => (await s.put('GET', path)).body.items.filter((e) => e.refused || e.kind === 'refused').length))
+      const logs = () =>
+        Promise.all(
+          ['/audit', '/audit/node'].map(
+            async (path) =>
+              (await s.put('GET', path)).body.items.filter((e) => e.refused || e.kind === 'refused').length,
+          ),
+        )
       const before = await logs()
       const visitor = await s.visitor()
       for (const path of ['/', '/login']) {
@@ -18,7 +27,8 @@ export default {
     const page = await s.login()
     const keys = page.keyboard
     const focused = (locator) => s.sees(locator.and(page.locator(':focus')))
-    const controls = async () => (await s.put('GET', '/controls')).body.items.map((c) => `${c.action} ${c.target}: ${c.reason}`)
+    const controls = async () =>
+      (await s.put('GET', '/controls')).body.items.map((c) => `${c.action} ${c.target}: ${c.reason}`)
     const act = async (command, reason, look) => {
       await keys.press('Control+k')
       await keys.type(`${command}\n`)
@@ -61,11 +71,19 @@ export default {
       assert.deepEqual(await controls(), [])
     })
     await s.step('no two buttons of a page have the same name', async () => {
-      for (const [path, ready] of [['/', 'Drain us-east'], ['/services/www.example.com', 'Drain us-east'], ['/health', 'web-us-east/a from']]) {
+      for (const [path, ready] of [
+        ['/', 'Drain us-east'],
+        ['/services/www.example.com', 'Drain us-east'],
+        ['/health', 'web-us-east/a from'],
+      ]) {
         await s.go(page, path)
         await s.sees(page.getByRole('button', { name: ready }))
         const names = (await page.locator('main').ariaSnapshot()).match(/button "[^\n]*"/g)
-        assert.deepEqual(names.filter((name, i) => names.indexOf(name) !== i), [], path)
+        assert.deepEqual(
+          names.filter((name, i) => names.indexOf(name) !== i),
+          [],
+          path,
+        )
       }
     })
   },

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { forms } from './lib/forms.mjs'
 
 export default {
-  title: 'pasted input works like clean input, or the error names the cause', fresh: true, order: 20,
+  title: 'pasted input works like clean input, or the error names the cause',
+  fresh: true,
+  order: 20,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict'
 
 export default {
-  title: 'Ctrl-K loses no letter, and finds countries, cities and forms', short: true, order: 2, variants: true,
+  title: 'Ctrl-K loses no letter, and finds countries, cities and forms',
+  short: true,
+  order: 2,
+  variants: true,
   async run(s) {
     const page = await s.login()
     const field = page.getByRole('combobox', { name: 'Search' })
@@ -12,7 +15,9 @@ export default {
     }
     await s.step('letters and Enter typed before the results have loaded all count', async () => {
       let release
-      const held = new Promise((resolve) => { release = resolve })
+      const held = new Promise((resolve) => {
+        release = resolve
+      })
       await page.route(/PaletteResults/, (route) => held.then(() => route.continue()))
       await s.go(page, '/', 'Overview')
       await search('ghana\n') // outside the field, "g h" is the shortcut for Health

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict'
 import { forms } from './lib/forms.mjs'
 
 export default {
-  title: 'templates, inside answers, cloud regions, several YAML documents, owners and a token for servers', fresh: true, variants: true,
+  title: 'templates, inside answers, cloud regions, several YAML documents, owners and a token for servers',
+  fresh: true,
+  variants: true,
   async run(s) {
     const page = await s.login()
     const f = forms(s, page)
@@ -17,8 +19,14 @@ export default {
       await s.sees(f.preview.getByText('template/europe-first'))
       await s.look(page, 'template form')
       await f.save('Create template')
-      assert.deepEqual((await f.stored('/templates/europe-first')).steer, { failover: [{ pool: 'web-eu-central' }, { pool: 'web-us-east' }] })
-      await s.put('PUT', '/services/shop.example.com', { name: 'shop.example.com', owner: 'terraform', steer: { template: 'europe-first' } })
+      assert.deepEqual((await f.stored('/templates/europe-first')).steer, {
+        failover: [{ pool: 'web-eu-central' }, { pool: 'web-us-east' }],
+      })
+      await s.put('PUT', '/services/shop.example.com', {
+        name: 'shop.example.com',
+        owner: 'terraform',
+        steer: { template: 'europe-first' },
+      })
       await s.sees(page.getByRole('row', { name: 'europe-first' }).getByText('shop.example.com'))
       await s.look(page, 'templates')
     })
@@ -32,14 +40,24 @@ export default {
       await s.sees(f.preview.getByText('(inside)'))
       await s.look(page, 'inside form')
       await f.save('Save changes')
-      assert.deepEqual(await f.stored(service), { name: 'shop.example.com', owner: 'terraform', steer: { template: 'europe-first' }, inside })
+      assert.deepEqual(await f.stored(service), {
+        name: 'shop.example.com',
+        owner: 'terraform',
+        steer: { template: 'europe-first' },
+        inside,
+      })
       await s.go(page, '/edit/service/shop.example.com', 'Edit service')
       await page.getByLabel('Give no addresses to other networks').check()
       await f.save('Save changes')
       assert.deepEqual((await f.stored(service)).inside, inside)
       await s.go(page, `${service}?client=10.0.0.1`)
       await s.sees(page.getByText('Queries from outside your networks get no records.'))
-      await s.sees(page.getByRole('region', { name: 'The inside steering tree' }).locator('[data-kept=true]').getByText('web-ap-southeast'))
+      await s.sees(
+        page
+          .getByRole('region', { name: 'The inside steering tree' })
+          .locator('[data-kept=true]')
+          .getByText('web-ap-southeast'),
+      )
       await s.sees(page.getByText('Top countries'))
       await s.look(page, 'inside tree')
     })
@@ -54,15 +72,25 @@ export default {
       await s.go(page, '/edit/region/spare', 'Edit region spare')
       await f.fill({ Location: 'malaga' })
       await page.getByRole('option', { name: /laga, Spain/ }).click()
-      await s.until('the field shows the city', async () => assert.match(await s.field(page, 'Location').inputValue(), /laga, Spain/))
+      await s.until('the field shows the city', async () =>
+        assert.match(await s.field(page, 'Location').inputValue(), /laga, Spain/),
+      )
       await f.save('Save changes')
       await s.sees(page.getByRole('row', { name: 'spare' }).getByText(/laga, Spain/))
     })
     await s.step('the YAML editor joins several documents', async () => {
-      const text = (region) => [
-        'pools:', '  - name: shared', '    owner: terraform', '    endpoints:', '      - {name: a, address: 192.0.2.1}', '      - {name: b, address: 192.0.2.2, owner: external-dns}',
-        '---', 'pools:', `  - {name: second, region: ${region}, endpoints: [{name: a, address: 192.0.2.3}]}`,
-      ].join('\n')
+      const text = (region) =>
+        [
+          'pools:',
+          '  - name: shared',
+          '    owner: terraform',
+          '    endpoints:',
+          '      - {name: a, address: 192.0.2.1}',
+          '      - {name: b, address: 192.0.2.2, owner: external-dns}',
+          '---',
+          'pools:',
+          `  - {name: second, region: ${region}, endpoints: [{name: a, address: 192.0.2.3}]}`,
+        ].join('\n')
       await s.go(page, '/new/pool', 'New pool')
       await f.view('YAML')
       await page.getByLabel('YAML or JSON').fill(text('nowhere'))
@@ -76,8 +104,18 @@ export default {
       await s.sees(page.getByRole('row', { name: 'shared' }).getByText('terraform', { exact: true }))
       await s.sees(page.getByText('192.0.2.2 (managed by external-dns)'))
       await s.look(page, 'pools')
-      await s.put('PUT', '/notifications/oncall', { name: 'oncall', owner: 'terraform', webhook: { url: 'https://127.0.0.1:9/' }, route: { events: ['drill'] } })
-      for (const [path, owner] of [['/services', 'terraform'], ['/services/shop.example.com', 'terraform'], ['/health/shared/b', 'external-dns'], ['/access?tab=notifications', 'terraform']]) {
+      await s.put('PUT', '/notifications/oncall', {
+        name: 'oncall',
+        owner: 'terraform',
+        webhook: { url: 'https://127.0.0.1:9/' },
+        route: { events: ['drill'] },
+      })
+      for (const [path, owner] of [
+        ['/services', 'terraform'],
+        ['/services/shop.example.com', 'terraform'],
+        ['/health/shared/b', 'external-dns'],
+        ['/access?tab=notifications', 'terraform'],
+      ]) {
         await s.go(page, path)
         await s.sees(page.getByText(owner, { exact: true }))
       }
@@ -102,7 +140,10 @@ export default {
       await s.sees(f.preview.getByText(/192\.0\.2\.2/))
       await s.look(page, 'removed endpoint')
       await f.save('Save changes')
-      assert.deepEqual((await f.stored('/pools/shared')).endpoints.map((e) => e.name), ['a'])
+      assert.deepEqual(
+        (await f.stored('/pools/shared')).endpoints.map((e) => e.name),
+        ['a'],
+      )
     })
     await s.step('a token for servers that ask whether they are drained', async () => {
       await s.go(page, '/access?tab=tokens', 'Access')

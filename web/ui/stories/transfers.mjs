@@ -12,17 +12,25 @@ const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` }
 
 /** Starts BIND with the key as the UI showed it: the primary of example.org, and a secondary of the demo's example.com. */
 function startBind(dir, key) {
-  writeFileSync(join(dir, 'org.zone'), '$TTL 60\n@ SOA ns1 hostmaster 7 3600 900 1209600 60\n@ NS ns1\nns1 A 127.0.0.1\nshop A 192.0.2.80\n')
-  writeFileSync(join(dir, 'named.conf'), `${key}
+  writeFileSync(
+    join(dir, 'org.zone'),
+    '$TTL 60\n@ SOA ns1 hostmaster 7 3600 900 1209600 60\n@ NS ns1\nns1 A 127.0.0.1\nshop A 192.0.2.80\n',
+  )
+  writeFileSync(
+    join(dir, 'named.conf'),
+    `${key}
     options { directory "${dir}"; pid-file none; session-keyfile none; listen-on port ${port} { 127.0.0.1; }; listen-on-v6 { none; }; recursion no; dnssec-validation no; notify no; };
     controls { };
     zone "example.org" { type primary; file "org.zone"; allow-transfer { key move; }; };
-    zone "example.com" { type secondary; primaries { 127.0.0.1 port 5301 key move; }; };`)
+    zone "example.com" { type secondary; primaries { 127.0.0.1 port 5301 key move; }; };`,
+  )
   return spawn('named', ['-g', '-n', '1', '-c', join(dir, 'named.conf')], { env, stdio: 'ignore' })
 }
 
 export default {
-  title: 'TSIG keys, an outgoing transfer and a secondary zone, against BIND', fresh: true, variants: true,
+  title: 'TSIG keys, an outgoing transfer and a secondary zone, against BIND',
+  fresh: true,
+  variants: true,
   async run(s) {
     if (spawnSync('named', ['-v'], { env }).error) return s.note('skipped: named is not installed')
     const page = await s.login()
@@ -129,19 +137,32 @@ export default {
       await s.sees(page.getByText('No TSIG keys yet'))
     })
     await s.step('a key is imported, and its grants are changed', async () => {
-      await s.confirm(page, 'New TSIG key', { fill: (box) => f.fill({ 'Key name': 'dhcp', 'Existing secret': btoa('a secret of the story') }, box) })
-      await s.confirm(page, inRow('dhcp', 'Edit'), { fill: (box) => f.fill({ 'Names it may update': '*.dyn.example.com A,AAAA', 'Updates per minute': '60' }, box) })
+      await s.confirm(page, 'New TSIG key', {
+        fill: (box) => f.fill({ 'Key name': 'dhcp', 'Existing secret': btoa('a secret of the story') }, box),
+      })
+      await s.confirm(page, inRow('dhcp', 'Edit'), {
+        fill: (box) => f.fill({ 'Names it may update': '*.dyn.example.com A,AAAA', 'Updates per minute': '60' }, box),
+      })
       const [{ grants, updatesPerMinute }] = (await f.stored('/tsig-keys')).items
       assert.deepEqual([grants, updatesPerMinute], [['*.dyn.example.com A,AAAA'], 60])
     })
     await s.step('an admin stops waiting for a nameserver that cannot be checked', async () => {
       const head = '$TTL 1\n@ SOA ns1.example.com. hostmaster 1 3600 900 1209600 1\n@ NS ns1.example.com.\n'
-      await s.put('PUT', '/zones/signed.test', `${head}shop NS ns1.example.com.\nshop NS hidden\nhidden A 127.0.0.9\n`, { type: 'text/dns' })
+      await s.put(
+        'PUT',
+        '/zones/signed.test',
+        `${head}shop NS ns1.example.com.\nshop NS hidden\nhidden A 127.0.0.9\n`,
+        { type: 'text/dns' },
+      )
       await s.put('PUT', '/zones/shop.signed.test', head, { type: 'text/dns' })
       await s.put('PUT', '/zones/shop.signed.test/dnssec', { name: 'shop.signed.test' })
       await s.go(page, '/zones/shop.signed.test/dnssec', 'DNSSEC for shop.signed.test')
       await s.sees(page.getByText(/hidden\.signed\.test cannot be checked/), 90_000)
-      await s.confirm(page, 'Stop waiting', { reason: 'it is behind a firewall', type: 'shop.signed.test', fill: () => s.look(page, 'stop waiting') })
+      await s.confirm(page, 'Stop waiting', {
+        reason: 'it is behind a firewall',
+        type: 'shop.signed.test',
+        fill: () => s.look(page, 'stop waiting'),
+      })
       await s.sees(page.getByText('DS records for your registrar'), 90_000)
       await s.gone(f.button('Stop waiting'))
     })

@@ -2,9 +2,13 @@
 import assert from 'node:assert/strict'
 
 export default {
-  title: 'undo one revision, with a preview', variants: true, fresh: true, order: 18,
+  title: 'undo one revision, with a preview',
+  variants: true,
+  fresh: true,
+  order: 18,
   async run(s) {
-    const first = 'shop.example.com', second = 'blog.example.com'
+    const first = 'shop.example.com',
+      second = 'blog.example.com'
     const { body: bot } = await s.put('POST', '/tokens', { name: 'deploy-bot', role: 'editor' })
     const steer = async (name, pool) => {
       await s.put('PUT', `/services/${name}`, { name, ttl: 5, steer: { pool } }, { as: bot.token })
@@ -25,7 +29,12 @@ export default {
     await s.step('history and the audit log name the token, even after it is revoked', async () => {
       for (const list of ['history', 'audit']) {
         await s.go(page, `/changes/${list}`, 'Changes')
-        await s.sees(page.getByRole('row').filter({ hasText: `saved service ${second}` }).getByText('deploy-bot'))
+        await s.sees(
+          page
+            .getByRole('row')
+            .filter({ hasText: `saved service ${second}` })
+            .getByText('deploy-bot'),
+        )
         assert.doesNotMatch(await page.locator('main').innerText(), new RegExp(bot.id))
         await s.look(page, list)
       }

@@ -6,29 +6,36 @@ function flaws() {
   const found = []
   const map = document.querySelector('svg[aria-label^="World map"]')
   const frame = map.getBoundingClientRect()
-  const boxes = (selector) => [...map.querySelectorAll(selector)].map((el) => [el.textContent || 'a marker', el.getBoundingClientRect()])
+  const boxes = (selector) =>
+    [...map.querySelectorAll(selector)].map((el) => [el.textContent || 'a marker', el.getBoundingClientRect()])
   const labels = boxes('text')
   for (const [name, a] of labels) {
     if (a.left < frame.left || a.right > frame.right) found.push(`${name} leaves the map`)
     for (const [other, b] of [...labels, ...boxes('circle')]) {
-      if (a !== b && a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1) found.push(`${name} overlaps ${other}`)
+      if (a !== b && a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1)
+        found.push(`${name} overlaps ${other}`)
     }
   }
   if (labels.length < 3) found.push(`the map has only ${labels.length} labels`)
   for (const el of document.querySelectorAll('.counter, .counter *, [role=cell], .legend span')) {
-    if (/\d/.test(el.textContent) && el.clientWidth > 0 && el.scrollWidth > el.clientWidth + 1) found.push(`"${el.textContent}" is cut off`)
+    if (/\d/.test(el.textContent) && el.clientWidth > 0 && el.scrollWidth > el.clientWidth + 1)
+      found.push(`"${el.textContent}" is cut off`)
   }
   return found
 }
 
 export default {
-  title: 'the overview and Health put failures first, and the map shows them', variants: true, fresh: true,
+  title: 'the overview and Health put failures first, and the map shows them',
+  variants: true,
+  fresh: true,
   async run(s) {
     const page = await s.login()
     const users = page.getByRole('region', { name: 'Your users' })
-    const pool = (name, region, more) => s.put('PUT', `/pools/${name}`, { name, region, endpoints: [{ name: 'a', address: '127.0.2.9' }], ...more })
+    const pool = (name, region, more) =>
+      s.put('PUT', `/pools/${name}`, { name, region, endpoints: [{ name: 'a', address: '127.0.2.9' }], ...more })
     const service = (name, steer, more) => s.put('PUT', `/services/${name}`, { name, steer, ...more })
-    const state = (table, row, word) => s.sees(page.getByRole('table', { name: table }).getByRole('row', { name: row }).getByText(word, { exact: true }))
+    const state = (table, row, word) =>
+      s.sees(page.getByRole('table', { name: table }).getByRole('row', { name: row }).getByText(word, { exact: true }))
 
     await s.step('the first thing on the overview is that the service is up', async () => {
       await s.go(page, '/', 'Overview')
@@ -81,7 +88,11 @@ export default {
       await state('Services', /shop/, 'down')
     })
     await s.step('a service whose inside is down is down, although its outside is up', async () => {
-      await service('git.example.com', { pool: 'web-eu-central' }, { inside: { sources: ['10.0.0.0/8'], steer: { pool: 'web-us-east' } } })
+      await service(
+        'git.example.com',
+        { pool: 'web-eu-central' },
+        { inside: { sources: ['10.0.0.0/8'], steer: { pool: 'web-us-east' } } },
+      )
       await state('Services', /git\./, 'inside down')
       const steering = page.getByRole('table', { name: 'Services' }).getByText('inside: pool web-us-east')
       assert.ok(await steering.evaluate((el) => el.scrollWidth <= el.clientWidth), 'the inside steering is cut off')
@@ -97,14 +108,22 @@ export default {
       await s.go(page, '/health', 'Health')
       await s.sees(first.getByText('web-us-east/a'))
       await s.look(page, 'health')
-      await pool('many', 'eu-central', { endpoints: Array.from({ length: 210 }, (_, i) => ({ name: `e${i}`, address: `127.0.9.${i + 1}` })) })
+      await pool('many', 'eu-central', {
+        endpoints: Array.from({ length: 210 }, (_, i) => ({ name: `e${i}`, address: `127.0.9.${i + 1}` })),
+      })
       await s.go(page, '/health', 'Health')
       await s.sees(page.getByRole('button', { name: 'Next 200' }))
       await s.sees(first.getByText('web-us-east/a'))
       await s.put('DELETE', '/pools/many?force=true')
     })
     await s.step('labels of regions that are close together do not overlap, and no figure is cut off', async () => {
-      for (const [name, iata] of Object.entries({ 'eu-west-london': 'LHR', 'eu-west-paris': 'CDG', 'eu-amsterdam': 'AMS', 'us-new-york': 'JFK', 'ap-new-zealand': 'AKL' })) {
+      for (const [name, iata] of Object.entries({
+        'eu-west-london': 'LHR',
+        'eu-west-paris': 'CDG',
+        'eu-amsterdam': 'AMS',
+        'us-new-york': 'JFK',
+        'ap-new-zealand': 'AKL',
+      })) {
         await s.put('PUT', `/regions/${name}`, { name, place: { iata } })
       }
       await s.go(page, '/', 'Overview')
@@ -112,7 +131,11 @@ export default {
       await s.look(page, 'many regions')
       for (const width of s.phone ? [390] : [1440, 1366, 1220, 800]) {
         await page.setViewportSize({ width, height: s.variant.height })
-        await s.until(`nothing overlaps at ${width} pixels`, async () => assert.deepEqual(await page.evaluate(flaws), []), 5_000)
+        await s.until(
+          `nothing overlaps at ${width} pixels`,
+          async () => assert.deepEqual(await page.evaluate(flaws), []),
+          5_000,
+        )
       }
     })
   },

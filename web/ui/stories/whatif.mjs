@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict'
 
 export default {
-  title: 'what-if by map, city, country, address and AS number', short: true, order: 2, variants: true,
+  title: 'what-if by map, city, country, address and AS number',
+  short: true,
+  order: 2,
+  variants: true,
   async run(s) {
     const page = await s.login()
     const client = s.field(page, 'Client')
-    const answer = (who) => page.locator('section').filter({ has: page.getByRole('heading', { name: new RegExp(`^Answer for ${who}:`) }) })
+    const answer = (who) =>
+      page.locator('section').filter({ has: page.getByRole('heading', { name: new RegExp(`^Answer for ${who}:`) }) })
     const ask = async (text) => {
       await client.fill(text)
       await client.press('Enter')
@@ -15,7 +19,10 @@ export default {
       await s.go(page, '/', 'Overview')
       for (const cells of ['.legend .num', '.sharecell']) {
         await s.sees(page.locator(cells))
-        assert.equal((await page.locator(cells).allInnerTexts()).reduce((sum, text) => sum + Math.round(parseFloat(text) * 10), 0), 1000)
+        assert.equal(
+          (await page.locator(cells).allInnerTexts()).reduce((sum, text) => sum + Math.round(parseFloat(text) * 10), 0),
+          1000,
+        )
       }
     })
     await s.step('a click on the map opens What-if at that place', async () => {
@@ -25,7 +32,10 @@ export default {
     })
     await s.step('a city, a country, an address and an AS number each get an answer', async () => {
       for (const [text, who, address] of [
-        ['lagos', 'Lagos, Nigeria', '127.0.2.1'], ['Japan', 'Japan', '127.0.3.1'], ['91.10.0.1', '91.10.0.1', '127.0.2.1'], ['as 3320', 'AS3320', '127.0.'],
+        ['lagos', 'Lagos, Nigeria', '127.0.2.1'],
+        ['Japan', 'Japan', '127.0.3.1'],
+        ['91.10.0.1', '91.10.0.1', '127.0.2.1'],
+        ['as 3320', 'AS3320', '127.0.'],
       ]) {
         await ask(text)
         await s.sees(answer(who).getByText(address))

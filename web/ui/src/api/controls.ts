@@ -13,7 +13,8 @@ const actionNames: Record<string, string> = { drain: 'Drain', share: 'Traffic li
 /** "Drain c17". */
 export const controlName = (c: Control): string => `${actionNames[c.action] ?? 'Override'} ${c.id}`
 
-const underWay = (c: Control) => drains(c) && !c.local && c.kept !== undefined && (c.window.state !== 'drained' || c.tail?.state === 'flowing')
+const underWay = (c: Control) =>
+  drains(c) && !c.local && c.kept !== undefined && (c.window.state !== 'drained' || c.tail?.state === 'flowing')
 
 function pollEvery(controls: Control[] = []): number | false {
   if (controls.some(underWay)) return 2_000

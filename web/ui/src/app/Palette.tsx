@@ -3,10 +3,17 @@ import { type KeyboardEvent, useLayoutEffect, useRef, useState } from 'react'
 
 import { later } from '../shared/later'
 
-const Results = later(() => import('./PaletteResults'), () => <p>Loading…</p>)
+const Results = later(
+  () => import('./PaletteResults'),
+  () => <p>Loading…</p>,
+)
 
 /** What the user has done in the search field. `moves` counts arrow keys, down as +1. */
-export interface Typed { text: string; moves: number; entered: boolean }
+export interface Typed {
+  text: string
+  moves: number
+  entered: boolean
+}
 
 /** Ctrl-K. The field is part of the first load and takes keys at once, Enter included. Only the results load later. */
 export function Palette({ close }: { close: () => void }) {
@@ -15,7 +22,9 @@ export function Palette({ close }: { close: () => void }) {
   const [active, setActive] = useState<string>()
   useLayoutEffect(() => {
     const box = dialog.current!
-    const onBackdrop = (e: MouseEvent) => { if (e.target === box) close() }
+    const onBackdrop = (e: MouseEvent) => {
+      if (e.target === box) close()
+    }
     box.showModal()
     box.addEventListener('click', onBackdrop)
     return () => {
@@ -33,9 +42,21 @@ export function Palette({ close }: { close: () => void }) {
     <dialog ref={dialog} className="palette" aria-label="Search" aria-modal="true" onCancel={close}>
       <label>
         <IconSearch size={17} />
-        <input role="combobox" aria-label="Search" aria-expanded={!!active} aria-controls="palette-results" aria-activedescendant={active}
-          placeholder="Search, or type “drain” and a region…" autoComplete="off" autoCapitalize="none" spellCheck={false} data-mantine-stop-propagation
-          value={typed.text} onChange={(e) => setTyped({ text: e.currentTarget.value, moves: 0, entered: false })} onKeyDown={press} />
+        <input
+          role="combobox"
+          aria-label="Search"
+          aria-expanded={!!active}
+          aria-controls="palette-results"
+          aria-activedescendant={active}
+          placeholder="Search, or type “drain” and a region…"
+          autoComplete="off"
+          autoCapitalize="none"
+          spellCheck={false}
+          data-mantine-stop-propagation
+          value={typed.text}
+          onChange={(e) => setTyped({ text: e.currentTarget.value, moves: 0, entered: false })}
+          onKeyDown={press}
+        />
       </label>
       <Results {...typed} close={close} setActive={setActive} />
     </dialog>

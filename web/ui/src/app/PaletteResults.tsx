@@ -4,7 +4,10 @@ import { useEffect, useEffectEvent } from 'react'
 import type { Typed } from './Palette'
 import { useMatches } from './search'
 
-interface Props extends Typed { close: () => void; setActive: (id?: string) => void }
+interface Props extends Typed {
+  close: () => void
+  setActive: (id?: string) => void
+}
 
 /** The list below the Ctrl-K field. An early Enter waits until everything has loaded. */
 export default function PaletteResults({ text, moves, entered, close, setActive }: Props) {
@@ -18,7 +21,9 @@ export default function PaletteResults({ text, moves, entered, close, setActive 
   }
   const chosen = entered && !loading ? selected?.href : undefined
   const onChosen = useEffectEvent(open)
-  useEffect(() => { if (chosen) onChosen(chosen) }, [chosen])
+  useEffect(() => {
+    if (chosen) onChosen(chosen)
+  }, [chosen])
   useEffect(() => {
     setActive(id)
     if (id) document.getElementById(id)?.scrollIntoView({ block: 'nearest' })
@@ -27,8 +32,18 @@ export default function PaletteResults({ text, moves, entered, close, setActive 
   return (
     <div id="palette-results" role="listbox" aria-label="Results">
       {matches.map((m, i) => (
-        <button key={i} id={`palette-${i}`} type="button" role="option" tabIndex={-1} aria-selected={m === selected} onClick={() => open(m.href)}>
-          <b>{m.label}</b><span>{m.about}</span><small>{m.kind}</small>
+        <button
+          key={i}
+          id={`palette-${i}`}
+          type="button"
+          role="option"
+          tabIndex={-1}
+          aria-selected={m === selected}
+          onClick={() => open(m.href)}
+        >
+          <b>{m.label}</b>
+          <span>{m.about}</span>
+          <small>{m.kind}</small>
         </button>
       ))}
     </div>

@@ -11,14 +11,30 @@ import { hostIn } from '../shared/pasted'
 import { creators, pages } from './nav'
 
 /** A place that Ctrl-K can go to. `keys` are the folded names it is found by. */
-export interface Match { kind: string; label: string; href: string; keys: string[]; about?: string }
+export interface Match {
+  kind: string
+  label: string
+  href: string
+  keys: string[]
+  about?: string
+}
 
 const most = 40
 const part = encodeURIComponent
 const spellings = (name: string) => [name, readable(name) ?? name].map(fold)
-const entry = (kind: string, label: string, href: string, more?: Partial<Match>): Match => ({ kind, label, href, keys: spellings(label), ...more })
-const whatIf = (kind: string, client: string) => entry(kind, clientText(client), `/what-if?client=${part(client)}`, { about: 'Open in What-if' })
-const drain = (kind: string, name: string) => entry('Action', `Drain ${name}`, `/?drain=${part(`${kind}/${name}`)}`, { about: `Take this ${kind} out of DNS answers` })
+const entry = (kind: string, label: string, href: string, more?: Partial<Match>): Match => ({
+  kind,
+  label,
+  href,
+  keys: spellings(label),
+  ...more,
+})
+const whatIf = (kind: string, client: string) =>
+  entry(kind, clientText(client), `/what-if?client=${part(client)}`, { about: 'Open in What-if' })
+const drain = (kind: string, name: string) =>
+  entry('Action', `Drain ${name}`, `/?drain=${part(`${kind}/${name}`)}`, {
+    about: `Take this ${kind} out of DNS answers`,
+  })
 
 const fixed = [
   ...pages.map((p) => entry('Page', p.label, p.to, { about: p.about })),
@@ -48,26 +64,41 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
   const monitors = useQuery(get('/monitors'))
   const zones = useQuery(get('/zones'))
   const controls = useQuery(get('/controls'))
-  const actions = useMemo(() => [
-    ...(regions.data?.body.items ?? []).map((r) => drain('region', r.name)),
-    ...(pools.data?.body.items ?? []).map((p) => drain('pool', p.name)),
-    ...(controls.data?.body.items ?? []).filter((c) => !c.local).map((c) => entry('Action', `Lift ${targetText(c.target)}`, `/?lift=${part(c.id)}`, { about: controlName(c) })),
-  ], [regions.data, pools.data, controls.data])
-  const objects = useMemo(() => [
-    ...(services.data?.body.items ?? []).map((s) => {
-      const name = serviceName(s)
-      return entry('Service', name, `/services/${part(name)}`, { keys: [name, ...(s.names ?? [])].flatMap(spellings) })
-    }),
-    ...(regions.data?.body.items ?? []).map((r) => entry('Region', r.name, `/health?q=${part(r.name)}`)),
-    ...(pools.data?.body.items ?? []).map((p) => entry('Pool', p.name, `/edit/pool/${part(p.name)}`)),
-    ...(monitors.data?.body.items ?? []).map((m) => entry('Monitor', m.name, `/edit/monitor/${part(m.name)}`)),
-    ...(zones.data?.body.items ?? []).map((z) => z.name.replace(/\.$/, '')).map((name) => entry('Zone', name, `/zones/${part(name)}`)),
-  ], [services.data, regions.data, pools.data, monitors.data, zones.data])
+  const actions = useMemo(
+    () => [
+      ...(regions.data?.body.items ?? []).map((r) => drain('region', r.name)),
+      ...(pools.data?.body.items ?? []).map((p) => drain('pool', p.name)),
+      ...(controls.data?.body.items ?? [])
+        .filter((c) => !c.local)
+        .map((c) => entry('Action', `Lift ${targetText(c.target)}`, `/?lift=${part(c.id)}`, { about: controlName(c) })),
+    ],
+    [regions.data, pools.data, controls.data],
+  )
+  const objects = useMemo(
+    () => [
+      ...(services.data?.body.items ?? []).map((s) => {
+        const name = serviceName(s)
+        return entry('Service', name, `/services/${part(name)}`, {
+          keys: [name, ...(s.names ?? [])].flatMap(spellings),
+        })
+      }),
+      ...(regions.data?.body.items ?? []).map((r) => entry('Region', r.name, `/health?q=${part(r.name)}`)),
+      ...(pools.data?.body.items ?? []).map((p) => entry('Pool', p.name, `/edit/pool/${part(p.name)}`)),
+      ...(monitors.data?.body.items ?? []).map((m) => entry('Monitor', m.name, `/edit/monitor/${part(m.name)}`)),
+      ...(zones.data?.body.items ?? [])
+        .map((z) => z.name.replace(/\.$/, ''))
+        .map((name) => entry('Zone', name, `/zones/${part(name)}`)),
+    ],
+    [services.data, regions.data, pools.data, monitors.data, zones.data],
+  )
   const q = fold(hostIn(text))
   const found = rank([...fixed, ...objects, ...(q ? [...places, ...actions] : [])], q)
   const client = readClient(text)
   if (client && !client.startsWith('country/')) found.push(whatIf('Client', client))
-  const cities = useQuery({ ...get('/geo/cities', { params: { query: { q, limit: 5 } } }), enabled: q.length > 2 && mayBeCity(q) && found.length === 0 })
+  const cities = useQuery({
+    ...get('/geo/cities', { params: { query: { q, limit: 5 } } }),
+    enabled: q.length > 2 && mayBeCity(q) && found.length === 0,
+  })
   return {
     matches: found.length > 0 ? found : (cities.data?.body.items ?? []).map((c) => whatIf('City', c.client)),
     loading: [services, regions, pools, monitors, zones, controls, cities].some((query) => query.isLoading),

@@ -6,7 +6,11 @@ import { type Progress, progress } from './progress'
 import { StateIcon } from './Status'
 import { useNow } from './Time'
 
-const unknown: Progress = { state: 'unknown', text: 'Status unknown', detail: 'This page lost its connection to the node.' }
+const unknown: Progress = {
+  state: 'unknown',
+  text: 'Status unknown',
+  detail: 'This page lost its connection to the node.',
+}
 
 /** A control's live status. For a drain: when it is safe to power off, or why it is not. Read the control with `useControls`. */
 export function Countdown({ control, large }: { control: Control; large?: boolean }) {
@@ -17,7 +21,10 @@ export function Countdown({ control, large }: { control: Control; large?: boolea
   const { state, text, detail } = lost || silent || stale ? unknown : progress(control, now)
   return (
     <div className="countdown" data-large={large || undefined}>
-      <b className="num" role="timer"><StateIcon state={state} size={large ? 18 : 13} />{text}</b>
+      <b className="num" role="timer">
+        <StateIcon state={state} size={large ? 18 : 13} />
+        {text}
+      </b>
       {detail && <small>{detail}</small>}
     </div>
   )

@@ -23,13 +23,30 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
   const scale = Math.max(load.limit ?? 0, load.atLeast, load.now ?? 0) * 1.05 || 1
   const width = (value: number) => `${(100 * value) / scale}%`
   const color = stateColor[states[load.result] ?? 'unknown']
-  const predicted = load.predicted === undefined && load.result === 'overloaded' ? `over ${loadText(load.atLeast)}` : loadText(load.predicted)
+  const predicted =
+    load.predicted === undefined && load.result === 'overloaded'
+      ? `over ${loadText(load.atLeast)}`
+      : loadText(load.predicted)
   const unused = load.now === 0 && load.predicted === 0 // drained, down or a standby, so its capacity does not help
   return (
     <Stack gap={4}>
       <Group justify="space-between" gap="xs">
-        <Group gap="xs"><Text size="sm" className="mono">{load.target}</Text>{unused ? <Text size="sm" c="dimmed">takes no load</Text> : <ResultBadge result={load.result} />}</Group>
-        <Text size="sm" className="num">{loadText(load.now)} now, <b>{predicted}</b> predicted, {load.limit ? `capacity ${loadText(load.limit)}` : 'no capacity set'}</Text>
+        <Group gap="xs">
+          <Text size="sm" className="mono">
+            {load.target}
+          </Text>
+          {unused ? (
+            <Text size="sm" c="dimmed">
+              takes no load
+            </Text>
+          ) : (
+            <ResultBadge result={load.result} />
+          )}
+        </Group>
+        <Text size="sm" className="num">
+          {loadText(load.now)} now, <b>{predicted}</b> predicted,{' '}
+          {load.limit ? `capacity ${loadText(load.limit)}` : 'no capacity set'}
+        </Text>
       </Group>
       <div className={css.bar} aria-hidden>
         <i style={{ width: width(load.atLeast), background: color, opacity: 0.5 }} />
@@ -40,17 +57,36 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
   )
 }
 
-export const barKey = 'The solid part of a bar is the load now, and the faint part is the load that would be added. The line marks the capacity.'
+export const barKey =
+  'The solid part of a bar is the load now, and the faint part is the load that would be added. The line marks the capacity.'
 
 /** Draws the current and predicted loads of a forecast against their limits. With `explained`, the page says how to read them. */
-export function LoadBars({ forecast, onlyAffected, explained }: { forecast: Schemas['Forecast']; onlyAffected?: boolean; explained?: boolean }) {
+export function LoadBars({
+  forecast,
+  onlyAffected,
+  explained,
+}: {
+  forecast: Schemas['Forecast']
+  onlyAffected?: boolean
+  explained?: boolean
+}) {
   const loads = forecast.targets.filter((t) => t.affected || !onlyAffected)
   if (loads.length === 0) return null
   return (
     <Stack gap="sm">
-      {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => <LoadBar key={load.target} load={load} />)}
-      {!explained && <Text size="xs" c="dimmed">{barKey} Client percentages are {weightedBy(forecast.sources)}.</Text>}
-      {!!forecast.unreported?.length && <Text size="xs" c="dimmed">No load is reported for {forecast.unreported.slice(0, 5).join(', ')}.</Text>}
+      {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => (
+        <LoadBar key={load.target} load={load} />
+      ))}
+      {!explained && (
+        <Text size="xs" c="dimmed">
+          {barKey} Client percentages are {weightedBy(forecast.sources)}.
+        </Text>
+      )}
+      {!!forecast.unreported?.length && (
+        <Text size="xs" c="dimmed">
+          No load is reported for {forecast.unreported.slice(0, 5).join(', ')}.
+        </Text>
+      )}
     </Stack>
   )
 }

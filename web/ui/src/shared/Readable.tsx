@@ -5,5 +5,10 @@ import { readable } from './idn'
 /** What people read a name as, beside it, where that is another. */
 export function Readable({ name }: { name: string }) {
   const text = readable(name)
-  return text ? <Text span size="xs" c="dimmed"> {text}</Text> : null
+  return text ? (
+    <Text span size="xs" c="dimmed">
+      {' '}
+      {text}
+    </Text>
+  ) : null
 }

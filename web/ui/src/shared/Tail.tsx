@@ -37,19 +37,38 @@ export function TailPanel({ tail }: { tail: Tail }) {
   const { times, values } = curve(tail)
   const most = 25 * Math.ceil(Math.max(100, ...values.map((v) => v ?? 0)) / 25)
   const pending = tail.problem || times.length === 0 ? 'unknown' : 'not reached'
-  const milestones = [[50, tail.gone50], [90, tail.gone90], [99, tail.gone99]] as const
+  const milestones = [
+    [50, tail.gone50],
+    [90, tail.gone90],
+    [99, tail.gone99],
+  ] as const
   return (
-    <Panel title="Traffic leaving" note={tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'}>
+    <Panel
+      title="Traffic leaving"
+      note={
+        tail.source === 'load' ? 'Measured from the loads that your servers report.' : 'Measured from your access logs.'
+      }
+    >
       {times.length > 1 && (
-        <Chart label="Remaining traffic, as a percentage of the earlier rate" times={times} format={percent} most={most}
-          lines={[{ label: 'Still arriving', color: 'var(--m-accent)', values, fill: true }]} />
+        <Chart
+          label="Remaining traffic, as a percentage of the earlier rate"
+          times={times}
+          format={percent}
+          most={most}
+          lines={[{ label: 'Still arriving', color: 'var(--m-accent)', values, fill: true }]}
+        />
       )}
       <dl className="facts">
         {milestones.map(([share, seconds]) => (
-          <div key={share}><dt>{share}&nbsp;% gone</dt><dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd></div>
+          <div key={share}>
+            <dt>{share}&nbsp;% gone</dt>
+            <dd className="num">{seconds === undefined ? pending : `after ${span(seconds * 1000)}`}</dd>
+          </div>
         ))}
       </dl>
-      <Text size="sm" mt="xs">{tail.text.replace(/^./, (c) => c.toUpperCase())}.</Text>
+      <Text size="sm" mt="xs">
+        {tail.text.replace(/^./, (c) => c.toUpperCase())}.
+      </Text>
     </Panel>
   )
 }

@@ -4,10 +4,17 @@ import { alpha2 } from './map/iso'
 import { hostIn, visible } from './pasted'
 
 /** Text for comparing: lower case, without accents. */
-export const fold = (text: string): string => visible(text).normalize('NFD').replace(/\p{M}/gu, '').replace(/\s+/g, ' ').toLowerCase()
+export const fold = (text: string): string =>
+  visible(text).normalize('NFD').replace(/\p{M}/gu, '').replace(/\s+/g, ' ').toLowerCase()
 
 const aliases: Record<string, string[]> = {
-  US: ['USA'], GB: ['UK', 'Great Britain'], TR: ['Turkey'], CZ: ['Czech Republic'], AE: ['UAE'], CI: ['Ivory Coast'], HK: ['Hong Kong'],
+  US: ['USA'],
+  GB: ['UK', 'Great Britain'],
+  TR: ['Turkey'],
+  CZ: ['Czech Republic'],
+  AE: ['UAE'],
+  CI: ['Ivory Coast'],
+  HK: ['Hong Kong'],
 }
 
 /** Every country, with the folded names and codes it can be typed as. */
@@ -53,6 +60,9 @@ export function clientText(client: string): string {
 /** The client for a click on the map: the nearest city in the clicked country, or else the country. At sea, the nearest city. */
 export async function clientAt(country: string, [lat, lon]: [number, number]): Promise<string | undefined> {
   const near = `${lat.toFixed(2)},${lon.toFixed(2)}`
-  const cities = await read('/geo/cities', { params: { query: { near, limit: 20 } } }).then((got) => got.body.items, () => [])
-  return country ? cities.find((c) => c.country === country)?.client ?? `country/${country}` : cities[0]?.client
+  const cities = await read('/geo/cities', { params: { query: { near, limit: 20 } } }).then(
+    (got) => got.body.items,
+    () => [],
+  )
+  return country ? (cities.find((c) => c.country === country)?.client ?? `country/${country}`) : cities[0]?.client
 }

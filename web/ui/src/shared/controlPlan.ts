@@ -26,16 +26,40 @@ export interface ControlPlan {
 
 /** The defaults of `meridian drain`: at once, now, and until somebody lifts it. */
 export const plainDrain: ControlPlan = {
-  action: 'drain', share: '50', pace: 'once', over: '10m', steps: '', every: '2m', pauseWhen: [], backWhen: [],
-  start: 'now', delay: '1h', time: '', utc: true, end: '', duration: '', giveWay: false, override: [],
+  action: 'drain',
+  share: '50',
+  pace: 'once',
+  over: '10m',
+  steps: '',
+  every: '2m',
+  pauseWhen: [],
+  backWhen: [],
+  start: 'now',
+  delay: '1h',
+  time: '',
+  utc: true,
+  end: '',
+  duration: '',
+  giveWay: false,
+  override: [],
 }
 
-export const verbs: Record<Action, string> = { drain: 'Drain', share: 'Limit traffic', 'force-up': 'Force up', 'force-down': 'Force down' }
+export const verbs: Record<Action, string> = {
+  drain: 'Drain',
+  share: 'Limit traffic',
+  'force-up': 'Force up',
+  'force-down': 'Force down',
+}
 
 /** The title of the dialog: "Force pool web up?". */
 export function question(action: Action, target: string): string {
   const name = targetText(target)
-  return { drain: `Drain ${name}?`, share: `Limit the traffic to ${name}?`, 'force-up': `Force ${name} up?`, 'force-down': `Force ${name} down?` }[action]
+  return {
+    drain: `Drain ${name}?`,
+    share: `Limit the traffic to ${name}?`,
+    'force-up': `Force ${name} up?`,
+    'force-down': `Force ${name} down?`,
+  }[action]
 }
 
 /** Whether an action can be applied in steps. */
@@ -43,7 +67,11 @@ export const canRamp = (action: string): boolean => action === 'drain' || action
 
 /** A duration as the API reads it: "1 hour 30 min" is 1h30m. Returns undefined for other text, and for a number without a unit. */
 export function durationOf(text: string): string | undefined {
-  const short = text.trim().toLowerCase().replace(/\s*(second|sec|minute|min|hour|hr|day)s?/g, (word) => word.trim()[0]!).replace(/\s+(?=[a-z])|(?<=[a-z])\s+/g, '')
+  const short = text
+    .trim()
+    .toLowerCase()
+    .replace(/\s*(second|sec|minute|min|hour|hr|day)s?/g, (word) => word.trim()[0]!)
+    .replace(/\s+(?=[a-z])|(?<=[a-z])\s+/g, '')
   return /^(\d+(\.\d+)?[smhd])+$/.test(short) ? short : undefined
 }
 
@@ -66,8 +94,12 @@ export function requestOf(target: string, plan: ControlPlan, now: number): { req
     if (!(request.share <= 100)) mistakes.share = 'Enter a whole number from 0 to 100.'
   }
   if (canRamp(plan.action) && plan.pace !== 'once') {
-    const steps = plan.steps.split(/[\s,;%]+/).filter(Boolean).map(Number)
-    if (plan.pace === 'steps' && (steps.length === 0 || !steps.every(Number.isInteger))) mistakes.steps = 'Enter whole percentages, separated by commas.'
+    const steps = plan.steps
+      .split(/[\s,;%]+/)
+      .filter(Boolean)
+      .map(Number)
+    if (plan.pace === 'steps' && (steps.length === 0 || !steps.every(Number.isInteger)))
+      mistakes.steps = 'Enter whole percentages, separated by commas.'
     request.ramp = plan.pace === 'even' ? { over: duration('over') } : { steps, every: duration('every') }
     if (plan.pauseWhen.length > 0) request.ramp.pauseWhen = plan.pauseWhen
     if (plan.backWhen.length > 0) request.ramp.backWhen = plan.backWhen
@@ -85,14 +117,23 @@ export function requestOf(target: string, plan: ControlPlan, now: number): { req
 }
 
 /** A flag for each value that is set. */
-export const flags = (name: string, ...values: (string | number | undefined)[]): string => values.map((v) => (v ? ` --${name} ${shell(String(v))}` : '')).join('')
+export const flags = (name: string, ...values: (string | number | undefined)[]): string =>
+  values.map((v) => (v ? ` --${name} ${shell(String(v))}` : '')).join('')
 
 /** The command that makes the same request, after "meridian". */
 export function commandOf(r: Request, reason: string): string {
   return [
-    `${r.action.replace('-', ' ')} ${shell(r.target)}`, r.share === undefined ? '' : ` ${r.share}`,
-    flags('over', r.ramp?.over), flags('steps', r.ramp?.steps?.join()), flags('every', r.ramp?.every),
-    flags('pause-when', ...r.ramp?.pauseWhen ?? []), flags('back-when', ...r.ramp?.backWhen ?? []),
-    flags('in', r.startsIn), flags('for', r.expiresIn), r.giveWay ? ' --give-way' : '', flags('override', ...r.override ?? []), because(reason),
+    `${r.action.replace('-', ' ')} ${shell(r.target)}`,
+    r.share === undefined ? '' : ` ${r.share}`,
+    flags('over', r.ramp?.over),
+    flags('steps', r.ramp?.steps?.join()),
+    flags('every', r.ramp?.every),
+    flags('pause-when', ...(r.ramp?.pauseWhen ?? [])),
+    flags('back-when', ...(r.ramp?.backWhen ?? [])),
+    flags('in', r.startsIn),
+    flags('for', r.expiresIn),
+    r.giveWay ? ' --give-way' : '',
+    flags('override', ...(r.override ?? [])),
+    because(reason),
   ].join('')
 }

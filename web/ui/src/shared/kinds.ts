@@ -1,38 +1,90 @@
 /** The fields of a revision or an audit entry that say what it did. */
-export interface Change { kind: string; object?: string; objectName?: string; action?: string; target?: string; scheduled?: boolean }
+export interface Change {
+  kind: string
+  object?: string
+  objectName?: string
+  action?: string
+  target?: string
+  scheduled?: boolean
+}
 
 // `%` stands for the object's name, `@` for its kind and name.
 const phrases: Record<string, string> = {
-  'config.put': 'applied a configuration', 'object.put': 'saved @', 'object.delete': 'deleted @', 'batch': 'changed @',
-  'endpoint.put': 'saved an endpoint of @', 'endpoint.delete': 'deleted an endpoint of @',
-  'zone.put': 'imported zone %', 'zone.edit': 'edited records in %', 'zone.delete': 'deleted zone %',
-  'zone.update': 'sent a dynamic update for %', 'secondary.refresh': 'transferred % again', 'secondary.remove': 'removed secondary zone %',
-  'catalog.approve': 'approved the changes of catalog %', 'tsig.put': 'created TSIG key %', 'tsig.edit': 'updated TSIG key %', 'tsig.delete': 'deleted TSIG key %',
-  'catalog.admit': 'approved catalog member %', 'backup.create': 'downloaded a backup from %', 'secret.bind': 'changed the binding of secret %',
-  'dnssec.export': 'exported the private keys of %', 'dnssec.override': 'stopped waiting for the nameservers of %',
-  'dnssec.sign': 'signed zone %', 'dnssec.roll': 'started a key rollover for %', 'dnssec.foreign': 'changed the other signers of %',
-  'dnssec.unsign': 'started unsigning %', 'dnssec.step': 'DNSSEC advanced for %',
-  'certificate.claim': 'ordered a certificate', 'certificate.finish': 'finished a certificate order',
-  'control.put': 'set a control on %', 'control.delete': 'lifted a control on %', 'control.expire': 'controls advanced or expired',
-  'revision.rollback': 'rolled back @', 'state.restore': 'restored a backup',
-  'draft.put': 'saved draft %', 'draft.review': 'reviewed draft %', 'draft.publish': 'published draft %', 'draft.close': 'withdrew draft %',
-  'canary.start': 'started a canary for @', 'canary.end': 'ended the canary for @',
-  'drill.start': 'started drill %', 'drill.step': 'drill % advanced', 'drill.result': 'drill % recorded a result',
-  'drill.approve': 'approved drill %', 'drill.abort': 'aborted drill %', 'drill.schedule': 'scheduled the next run of %',
-  'report.put': 'wrote report %', 'switch.put': 'set switch %', 'switch.delete': 'deleted switch %',
-  'user.put': 'created user %', 'user.update': 'updated user %', 'user.delete': 'deleted user %',
-  'token.put': 'created token %', 'token.delete': 'revoked token %',
-  'secret.put': 'set secret %', 'secret.delete': 'deleted secret %', 'oidc.put': 'changed single sign-on',
-  'member.put': 'added or updated node %', 'member.delete': 'removed node %', 'verdict.resume': 'resumed %',
-  'signal.put': 'set signal %', 'signal.delete': 'cleared signal %',
-  'feature.raise': 'raised the feature level', 'cluster.init': 'created the cluster', 'cluster.recover': 'recovered the cluster on %',
+  'config.put': 'applied a configuration',
+  'object.put': 'saved @',
+  'object.delete': 'deleted @',
+  batch: 'changed @',
+  'endpoint.put': 'saved an endpoint of @',
+  'endpoint.delete': 'deleted an endpoint of @',
+  'zone.put': 'imported zone %',
+  'zone.edit': 'edited records in %',
+  'zone.delete': 'deleted zone %',
+  'zone.update': 'sent a dynamic update for %',
+  'secondary.refresh': 'transferred % again',
+  'secondary.remove': 'removed secondary zone %',
+  'catalog.approve': 'approved the changes of catalog %',
+  'tsig.put': 'created TSIG key %',
+  'tsig.edit': 'updated TSIG key %',
+  'tsig.delete': 'deleted TSIG key %',
+  'catalog.admit': 'approved catalog member %',
+  'backup.create': 'downloaded a backup from %',
+  'secret.bind': 'changed the binding of secret %',
+  'dnssec.export': 'exported the private keys of %',
+  'dnssec.override': 'stopped waiting for the nameservers of %',
+  'dnssec.sign': 'signed zone %',
+  'dnssec.roll': 'started a key rollover for %',
+  'dnssec.foreign': 'changed the other signers of %',
+  'dnssec.unsign': 'started unsigning %',
+  'dnssec.step': 'DNSSEC advanced for %',
+  'certificate.claim': 'ordered a certificate',
+  'certificate.finish': 'finished a certificate order',
+  'control.put': 'set a control on %',
+  'control.delete': 'lifted a control on %',
+  'control.expire': 'controls advanced or expired',
+  'revision.rollback': 'rolled back @',
+  'state.restore': 'restored a backup',
+  'draft.put': 'saved draft %',
+  'draft.review': 'reviewed draft %',
+  'draft.publish': 'published draft %',
+  'draft.close': 'withdrew draft %',
+  'canary.start': 'started a canary for @',
+  'canary.end': 'ended the canary for @',
+  'drill.start': 'started drill %',
+  'drill.step': 'drill % advanced',
+  'drill.result': 'drill % recorded a result',
+  'drill.approve': 'approved drill %',
+  'drill.abort': 'aborted drill %',
+  'drill.schedule': 'scheduled the next run of %',
+  'report.put': 'wrote report %',
+  'switch.put': 'set switch %',
+  'switch.delete': 'deleted switch %',
+  'user.put': 'created user %',
+  'user.update': 'updated user %',
+  'user.delete': 'deleted user %',
+  'token.put': 'created token %',
+  'token.delete': 'revoked token %',
+  'secret.put': 'set secret %',
+  'secret.delete': 'deleted secret %',
+  'oidc.put': 'changed single sign-on',
+  'member.put': 'added or updated node %',
+  'member.delete': 'removed node %',
+  'verdict.resume': 'resumed %',
+  'signal.put': 'set signal %',
+  'signal.delete': 'cleared signal %',
+  'feature.raise': 'raised the feature level',
+  'cluster.init': 'created the cluster',
+  'cluster.recover': 'recovered the cluster on %',
 }
 
 const controlPhrases: Record<string, string> = {
-  'control.put drain': 'drained @', 'control.delete drain': 'lifted the drain on @',
-  'control.put share': 'limited traffic to @', 'control.delete share': 'lifted the traffic limit on @',
-  'control.put force-up': 'forced @ up', 'control.delete force-up': 'stopped forcing @ up',
-  'control.put force-down': 'forced @ down', 'control.delete force-down': 'stopped forcing @ down',
+  'control.put drain': 'drained @',
+  'control.delete drain': 'lifted the drain on @',
+  'control.put share': 'limited traffic to @',
+  'control.delete share': 'lifted the traffic limit on @',
+  'control.put force-up': 'forced @ up',
+  'control.delete force-up': 'stopped forcing @ up',
+  'control.put force-down': 'forced @ down',
+  'control.delete force-down': 'stopped forcing @ down',
 }
 
 /** A control's target: "eu-central" for a region, otherwise with its kind, as in "pool web". */
@@ -40,12 +92,15 @@ export const targetText = (target: string): string => target.replace(/^region\//
 
 /** What a change did: "drained eu-central", "drill d7 advanced". An unknown kind is shown as the API names it. */
 export function changeText({ kind, object, objectName, action, target, scheduled }: Change): string {
-  if (scheduled && target && kind === 'control.put') return `scheduled a ${action === 'drain' ? 'drain' : 'control'} for ${targetText(target)}`
+  if (scheduled && target && kind === 'control.put')
+    return `scheduled a ${action === 'drain' ? 'drain' : 'control'} for ${targetText(target)}`
   const control = controlPhrases[`${kind} ${action}`]
   if (control && target) return control.replace('@', () => targetText(target))
   const phrase = phrases[kind] ?? `${kind} @`
   if (!object) return phrase.replace(/( (in|on|of|for))? [%@]/, '')
-  return phrase.replace(/[%@]/, (slot) => (slot === '@' ? object.replace('/', ' ') : objectName ?? object.slice(object.indexOf('/') + 1)))
+  return phrase.replace(/[%@]/, (slot) =>
+    slot === '@' ? object.replace('/', ' ') : (objectName ?? object.slice(object.indexOf('/') + 1)),
+  )
 }
 
 /** A kind of change without its object: "edited records". */

@@ -4,5 +4,8 @@ export const visible = (text: string): string => text.replace(/[\u00ad\u200b\u20
 /** The host in a URL, in "host:port" or in "[IPv6]", without a final dot. A prefix keeps its length. */
 export function hostIn(text: string): string {
   const host = visible(text).replace(/^[a-z]+:\/\/(?:[^/@]*@)?([^/?#]+).*$/i, '$1')
-  return host.replace(/^\[([\da-f:.]+)\](:\d+)?$/i, '$1').replace(/^([^:]+\.[^:]+):\d+$/, '$1').replace(/([^.])\.$/, '$1')
+  return host
+    .replace(/^\[([\da-f:.]+)\](:\d+)?$/i, '$1')
+    .replace(/^([^:]+\.[^:]+):\d+$/, '$1')
+    .replace(/([^.])\.$/, '$1')
 }

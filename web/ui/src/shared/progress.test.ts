@@ -8,7 +8,14 @@ const open: Control['window'] = { state: 'draining', maxTTL: 60, nodes: [] }
 const closed: Control['window'] = { ...open, state: 'drained' }
 const served = { ...open, stillServed: ['endpoint/web/a'] }
 const drain: Control = {
-  id: 'c1', target: 'region/eu', action: 'drain', reason: 'upgrade', actor: 'user/ops', createdAt: at(0), phase: 'in-force', kept: 0,
+  id: 'c1',
+  target: 'region/eu',
+  action: 'drain',
+  reason: 'upgrade',
+  actor: 'user/ops',
+  createdAt: at(0),
+  phase: 'in-force',
+  kept: 0,
   window: { ...open, closesAt: at(52) },
 }
 const ramp = { steps: [75, 50, 25, 0], every: '2m', done: 2, nextAt: at(10) }
@@ -41,13 +48,22 @@ test.each<[Partial<Control>, string]>([
   [{ window: { state: 'incomplete', nodes: [{ node: 'ns2', id: '2', reachable: false }] } }, 'Cannot reach node ns2'],
   [{ window: served }, 'web/a because a service has no other endpoint to use'],
   [{ window: served, overriddenBy: ['c2'] }, 'overridden by c2'],
-  [{ window: closed, handovers: [{ pool: 'orders', from: 'pg1', control: 'c1', phase: 'waiting', at: at(0) }] }, 'new primary in orders'],
-  [{ window: { ...served, nodes: [{ node: 'ns1', id: '1', reachable: true }] } }, 'Secondary nameservers may still return web/a'],
+  [
+    { window: closed, handovers: [{ pool: 'orders', from: 'pg1', control: 'c1', phase: 'waiting', at: at(0) }] },
+    'new primary in orders',
+  ],
+  [
+    { window: { ...served, nodes: [{ node: 'ns1', id: '1', reachable: true }] } },
+    'Secondary nameservers may still return web/a',
+  ],
   [{ window: closed, outages: ['service www has no working endpoint'] }, 'Service www has no working endpoint'],
   [{ local: true }, 'this node only'],
   [{ expiresAt: at(30) }, 'will end before'],
 ])('%j is not safe: %s', (change, why) => {
-  expect(progress({ ...drain, ...change }, 0)).toMatchObject({ text: 'Not safe to power off', detail: expect.stringContaining(why) })
+  expect(progress({ ...drain, ...change }, 0)).toMatchObject({
+    text: 'Not safe to power off',
+    detail: expect.stringContaining(why),
+  })
 })
 
 test('only measurements turn a drain green', () => {

@@ -4,7 +4,11 @@ import type { State } from './Status'
 import { parseDuration, span } from './Time'
 
 /** Where a control stands: a headline, and a sentence that explains it. */
-export interface Progress { state: State; text: string; detail?: string }
+export interface Progress {
+  state: State
+  text: string
+  detail?: string
+}
 
 const safe = 'Safe to power off'
 const windowSlack = 1000 // the node adds this to each TTL window, because resolvers count whole seconds
@@ -17,7 +21,8 @@ export function timeLeft(ms: number): string {
   return s < 3600 ? `${Math.floor(s / 60)}:${two(s)}` : `${Math.floor(s / 3600)}:${two(s / 60)}:${two(s)}`
 }
 
-const some = (names: string[]) => names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')
+const some = (names: string[]) =>
+  names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')
 const keeps = (c: Control) => `${c.kept}\u00a0% of its usual traffic`
 
 /** Where a control stands at the node's time `now`. */
@@ -36,13 +41,21 @@ export function progress(c: Control, now: number): Progress {
   if (c.outages?.length) return outage(c, c.outages)
   if (drains(c)) return withSharing(c, now)
   if (c.action !== 'share') return { state: 'drained', text: c.action === 'force-up' ? 'Forced up' : 'Forced down' }
-  return { state: 'drained', text: `Gets ${keeps(c)}`, detail: c.phase === 'ramping' ? `Ramping down to ${c.share}\u00a0%.` : undefined }
+  return {
+    state: 'drained',
+    text: `Gets ${keeps(c)}`,
+    detail: c.phase === 'ramping' ? `Ramping down to ${c.share}\u00a0%.` : undefined,
+  }
 }
 
 /** A control that leaves a service with no working endpoint, whatever its window says. */
 function outage(c: Control, [first = '', ...others]: string[]): Progress {
   const detail = `${first.replace(/^s/, 'S')}.${others.length > 0 ? ' Other services are affected too.' : ''}`
-  return { state: c.gaveWay ? 'degraded' : 'down', text: drains(c) ? 'Not safe to power off' : 'A service is down', detail }
+  return {
+    state: c.gaveWay ? 'degraded' : 'down',
+    text: drains(c) ? 'Not safe to power off' : 'A service is down',
+    detail,
+  }
 }
 
 /** A drain says nothing about powering off while its addresses stay in use elsewhere. */
@@ -63,8 +76,14 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   if (!ramping && c.window.state === 'drained') return afterWindow(c, goal)
   const end = ramping ? rampEnd(c, now) : Date.parse(c.window.closesAt ?? '')
   if (Number.isNaN(end)) return notYet('Waiting for every node to apply the drain.', 'drained')
-  if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end) return notYet('This drain will end before cached DNS answers expire, so some clients may never leave.')
-  if (ramping) return { state: 'drained', text: `${goal} in about ${timeLeft(end - now)}`, detail: `Ramping down. The target still gets ${keeps(c)}.` }
+  if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end)
+    return notYet('This drain will end before cached DNS answers expire, so some clients may never leave.')
+  if (ramping)
+    return {
+      state: 'drained',
+      text: `${goal} in about ${timeLeft(end - now)}`,
+      detail: `Ramping down. The target still gets ${keeps(c)}.`,
+    }
   if (end <= now) return { state: 'drained', text: 'Confirming with every node…' }
   const detail = `Waiting for cached DNS answers to expire${c.tail ? ', and then for the measured traffic to drop' : ''}.`
   return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail }
@@ -81,28 +100,37 @@ function afterWindow({ tail, giveWay }: Control, goal: string): Progress {
 }
 
 /** Whether every node has dropped the endpoints that are still served. */
-const onlySecondariesServe = ({ nodes }: Control['window']) => nodes.length > 0 && nodes.every((n) => !n.stillServed?.length)
+const onlySecondariesServe = ({ nodes }: Control['window']) =>
+  nodes.length > 0 && nodes.every((n) => !n.stillServed?.length)
 
 /** Why a drain has no predictable end, if it has none. */
 function blocker(c: Control): string | undefined {
   const { state, nodes, stillServed } = c.window
-  if (c.local) return 'This emergency (break-glass) drain applies to this node only. Other nodes may still send clients here.'
+  if (c.local)
+    return 'This emergency (break-glass) drain applies to this node only. Other nodes may still send clients here.'
   if (c.covers?.count === 0) return 'This drain no longer covers any endpoint.'
   if (c.handovers?.length) {
     const waiting = c.handovers.some((h) => h.phase === 'waiting')
-    const next = waiting ? 'Promote a database replica to primary, or lift (end) the drain.' : 'A switchover is under way.'
+    const next = waiting
+      ? 'Promote a database replica to primary, or lift (end) the drain.'
+      : 'A switchover is under way.'
     return `Waiting for a new primary in ${some(c.handovers.map((h) => h.pool))}. ${next}`
   }
-  if (state === 'incomplete') return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`
+  if (state === 'incomplete')
+    return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`
   if (state !== 'draining' || c.phase === 'ramping' || !stillServed?.length) return undefined
-  if (onlySecondariesServe(c.window)) return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or the outgoing transfer is not set to pass drains on to them.`
-  const cause = c.overriddenBy?.length ? `this drain is overridden by ${some(c.overriddenBy)}` : 'a service has no other endpoint to use'
+  if (onlySecondariesServe(c.window))
+    return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or the outgoing transfer is not set to pass drains on to them.`
+  const cause = c.overriddenBy?.length
+    ? `this drain is overridden by ${some(c.overriddenBy)}`
+    : 'a service has no other endpoint to use'
   return `DNS still returns ${some(stillServed.map(bare))} because ${cause}.`
 }
 
 /** When the TTL window closes if no step of the ramp is delayed. NaN if no step is due. */
 function rampEnd({ ramp, window }: Control, now: number): number {
   if (!ramp?.nextAt) return NaN
-  const lastStep = Math.max(Date.parse(ramp.nextAt), now) + (ramp.steps.length - ramp.done - 1) * parseDuration(ramp.every)
+  const lastStep =
+    Math.max(Date.parse(ramp.nextAt), now) + (ramp.steps.length - ramp.done - 1) * parseDuration(ramp.every)
   return lastStep + (window.maxTTL ?? 0) * 1000 + windowSlack
 }

@@ -1,4 +1,8 @@
-const names: Record<string, string> = { requests: 'request counts', queries: 'DNS query counts', population: 'the population of each place' }
+const names: Record<string, string> = {
+  requests: 'request counts',
+  queries: 'DNS query counts',
+  population: 'the population of each place',
+}
 
 /** Names the sources of the clients' weights, as in "estimated from request counts". */
 export function weightedBy(sources: readonly string[] | undefined): string {

@@ -7,7 +7,8 @@ export function forms(s, page) {
     button,
     preview: page.getByRole('region', { name: 'Preview' }),
     group: (name) => page.getByRole('group', { name, exact: true }),
-    select: (label, option, within = page) => within.getByRole('combobox', { name: label, exact: true }).selectOption({ label: option }),
+    select: (label, option, within = page) =>
+      within.getByRole('combobox', { name: label, exact: true }).selectOption({ label: option }),
     open: (heading) => page.getByRole('button', { name: new RegExp(`^${heading}`), expanded: false }).click(),
     view: (name) => page.getByRole('radiogroup', { name: 'Edit as' }).getByText(name).click(),
     async fill(values, within = page) {
@@ -21,10 +22,17 @@ export function forms(s, page) {
       await page.keyboard.press('Enter')
     },
     /** Waits until a field is marked invalid and described by the error. */
-    error: (label, pattern, within = page) => s.until(`${label} shows ${pattern}`, async () => {
-      const described = (el) => el.ariaInvalid === 'true' && el.getAttribute('aria-describedby').split(' ').map((id) => document.getElementById(id)?.textContent).join()
-      assert.match(await s.field(within, label).evaluate(described) || '', pattern)
-    }),
+    error: (label, pattern, within = page) =>
+      s.until(`${label} shows ${pattern}`, async () => {
+        const described = (el) =>
+          el.ariaInvalid === 'true' &&
+          el
+            .getAttribute('aria-describedby')
+            .split(' ')
+            .map((id) => document.getElementById(id)?.textContent)
+            .join()
+        assert.match((await s.field(within, label).evaluate(described)) || '', pattern)
+      }),
     async save(name) {
       await button(name).click()
       await s.gone(page.getByRole('region', { name: 'Save', exact: true }))

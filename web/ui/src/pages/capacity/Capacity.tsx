@@ -18,15 +18,34 @@ import type { CapacitySearch } from './route'
 const route = getRouteApi('/app/capacity')
 
 function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => void }) {
-  const button = show && forecast.moves.length > 0 && <Button size="compact-xs" variant="default" aria-label={`Show on the map: ${forecast.lost ?? ''}`} onClick={show}>Show on the map</Button>
+  const button = show && forecast.moves.length > 0 && (
+    <Button size="compact-xs" variant="default" aria-label={`Show on the map: ${forecast.lost ?? ''}`} onClick={show}>
+      Show on the map
+    </Button>
+  )
   return (
-    <Panel title={forecast.lost ? `If ${forecast.lost} is lost` : 'Before any loss'} actions={<Group gap="xs">{button}<ResultBadge result={forecast.result} /></Group>}>
+    <Panel
+      title={forecast.lost ? `If ${forecast.lost} is lost` : 'Before any loss'}
+      actions={
+        <Group gap="xs">
+          {button}
+          <ResultBadge result={forecast.result} />
+        </Group>
+      }
+    >
       <Stack gap="sm">
         <Text size="sm">
           {forecast.moved > 0 ? `${percent(forecast.moved)} of clients move to another region.` : 'No clients move.'}
-          {forecast.moved > 0 && forecast.addedKm !== undefined && ` For these clients, the new region is on average ${distanceText(forecast.addedKm)}.`}
+          {forecast.moved > 0 &&
+            forecast.addedKm !== undefined &&
+            ` For these clients, the new region is on average ${distanceText(forecast.addedKm)}.`}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
-          {forecast.at && <> These loads were reported at <Time at={forecast.at} full />.</>}
+          {forecast.at && (
+            <>
+              {' '}
+              These loads were reported at <Time at={forecast.at} full />.
+            </>
+          )}
         </Text>
         <LoadBars forecast={forecast} explained />
       </Stack>
@@ -38,28 +57,72 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
 const summaries = {
   overloaded: 'Some regions would get more load than they can take.',
   stranded: 'Some clients would have no available endpoint left.',
-  unknown: 'Meridian cannot predict the effect of every outage, because some regions have no capacity set or report no load.',
-  tight: 'If any one region or provider fails, the other regions can take the traffic, but some would be close to their capacity.',
+  unknown:
+    'Meridian cannot predict the effect of every outage, because some regions have no capacity set or report no load.',
+  tight:
+    'If any one region or provider fails, the other regions can take the traffic, but some would be close to their capacity.',
   ok: 'If any one region or provider fails, the other regions can take the traffic.',
 }
 const rank = (f: Schemas['Forecast']) => Object.keys(summaries).indexOf(f.result)
 
-function Report({ report, lose, show }: { report: Schemas['CapacityReport']; lose?: string; show: (lose?: string) => void }) {
+function Report({
+  report,
+  lose,
+  show,
+}: {
+  report: Schemas['CapacityReport']
+  lose?: string
+  show: (lose?: string) => void
+}) {
   const map = useRef<HTMLDivElement>(null)
   const losses = report.losses.toSorted((a, b) => rank(a) - rank(b))
   const worst = losses.at(0)
-  if (!worst) return <EmptyState title="No regions yet" command="meridian explain region">To get a forecast, put your pools in regions and set a capacity for each region. Then have your monitoring send each region’s load to Meridian.</EmptyState>
+  if (!worst)
+    return (
+      <EmptyState title="No regions yet" command="meridian explain region">
+        To get a forecast, put your pools in regions and set a capacity for each region. Then have your monitoring send
+        each region’s load to Meridian.
+      </EmptyState>
+    )
   const shown = losses.find((f) => f.lost === lose) ?? worst
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} style={{ alignItems: 'start' }}>
-      <Panel title={summaries[worst.result as keyof typeof summaries]} actions={<ResultBadge result={worst.result} />} style={{ gridColumn: '1 / -1' }}>
-        <Text size="sm" c="dimmed">Outages that the other regions could not absorb are listed first. {barKey} Client percentages are {weightedBy(worst.sources)}.</Text>
+      <Panel
+        title={summaries[worst.result as keyof typeof summaries]}
+        actions={<ResultBadge result={worst.result} />}
+        style={{ gridColumn: '1 / -1' }}
+      >
+        <Text size="sm" c="dimmed">
+          Outages that the other regions could not absorb are listed first. {barKey} Client percentages are{' '}
+          {weightedBy(worst.sources)}.
+        </Text>
       </Panel>
-      <div ref={map} className="beside"><Panel title={`Who moves if ${shown.lost ?? ''} is lost`}><Moves moves={shown.moves} /></Panel></div>
+      <div ref={map} className="beside">
+        <Panel title={`Who moves if ${shown.lost ?? ''} is lost`}>
+          <Moves moves={shown.moves} />
+        </Panel>
+      </div>
       <Stack>
-        {report.missing?.length ? <Alert color="yellow" variant="light">The query counts from {report.missing.join(', ')} are missing, so this forecast may be less accurate.</Alert> : null}
+        {report.missing?.length ? (
+          <Alert color="yellow" variant="light">
+            The query counts from {report.missing.join(', ')} are missing, so this forecast may be less accurate.
+          </Alert>
+        ) : null}
         {report.change && <Loss forecast={report.change} />}
-        {losses.map((f) => <Loss key={f.lost} forecast={f} show={f === shown ? undefined : () => { show(f.lost); map.current?.scrollIntoView({ block: 'nearest' }) }} />)}
+        {losses.map((f) => (
+          <Loss
+            key={f.lost}
+            forecast={f}
+            show={
+              f === shown
+                ? undefined
+                : () => {
+                    show(f.lost)
+                    map.current?.scrollIntoView({ block: 'nearest' })
+                  }
+            }
+          />
+        ))}
       </Stack>
     </SimpleGrid>
   )
@@ -68,20 +131,70 @@ function Report({ report, lose, show }: { report: Schemas['CapacityReport']; los
 export default function Capacity() {
   const { lose, at, assume, draft } = route.useSearch()
   const navigate = route.useNavigate()
-  const set = (change: CapacitySearch) => void navigate({ search: (old) => ({ ...old, ...change }), replace: true, resetScroll: false })
-  const report = useQuery({ ...get('/capacity', { params: { query: { at, assume, draft } } }), retry: false, refetchInterval: 10_000 })
+  const set = (change: CapacitySearch) =>
+    void navigate({ search: (old) => ({ ...old, ...change }), replace: true, resetScroll: false })
+  const report = useQuery({
+    ...get('/capacity', { params: { query: { at, assume, draft } } }),
+    retry: false,
+    refetchInterval: 10_000,
+  })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
-  const drafts = useQuery(get('/drafts')).data?.body.items.filter((d) => d.state === 'open').map((d) => d.id) ?? []
-  const assumptions = new Set([...(assume ?? []), ...regions.flatMap((r) => ['down', 'drain', 'up'].map((verb) => `${verb}:region/${r.name}`))])
+  const drafts =
+    useQuery(get('/drafts'))
+      .data?.body.items.filter((d) => d.state === 'open')
+      .map((d) => d.id) ?? []
+  const assumptions = new Set([
+    ...(assume ?? []),
+    ...regions.flatMap((r) => ['down', 'drain', 'up'].map((verb) => `${verb}:region/${r.name}`)),
+  ])
   return (
     <Page title="Capacity" lead="See whether the other regions can take the traffic if one region or provider is lost.">
       <Group align="flex-end">
-        <SegmentedControl aria-label="Loads" value={at ?? 'now'} onChange={(v) => { set({ at: v === 'peak' ? 'peak' : undefined }) }}
-          data={[{ value: 'now', label: 'Now' }, { value: 'peak', label: 'The week’s peak' }]} />
-        <MultiSelect label="Assume" placeholder={assume ? undefined : 'A region is down or drained'} w={300} maw="100%" searchable data={[...assumptions]} value={assume ?? []} onChange={(v) => { set({ assume: v.length > 0 ? v : undefined }) }} />
-        {(drafts.length > 0 || draft) && <Select label="Draft" data={[...new Set([...drafts, ...(draft ? [draft] : [])])]} value={draft ?? null} onChange={(v) => { set({ draft: v ?? undefined }) }} />}
+        <SegmentedControl
+          aria-label="Loads"
+          value={at ?? 'now'}
+          onChange={(v) => {
+            set({ at: v === 'peak' ? 'peak' : undefined })
+          }}
+          data={[
+            { value: 'now', label: 'Now' },
+            { value: 'peak', label: 'The week’s peak' },
+          ]}
+        />
+        <MultiSelect
+          label="Assume"
+          placeholder={assume ? undefined : 'A region is down or drained'}
+          w={300}
+          maw="100%"
+          searchable
+          data={[...assumptions]}
+          value={assume ?? []}
+          onChange={(v) => {
+            set({ assume: v.length > 0 ? v : undefined })
+          }}
+        />
+        {(drafts.length > 0 || draft) && (
+          <Select
+            label="Draft"
+            data={[...new Set([...drafts, ...(draft ? [draft] : [])])]}
+            value={draft ?? null}
+            onChange={(v) => {
+              set({ draft: v ?? undefined })
+            }}
+          />
+        )}
       </Group>
-      <Loaded of={report}>{({ body }) => <Report report={body} lose={lose} show={(target) => { set({ lose: target }) }} />}</Loaded>
+      <Loaded of={report}>
+        {({ body }) => (
+          <Report
+            report={body}
+            lose={lose}
+            show={(target) => {
+              set({ lose: target })
+            }}
+          />
+        )}
+      </Loaded>
     </Page>
   )
 }

@@ -21,23 +21,56 @@ export function Moves({ moves }: { moves: Schemas['ForecastMove'][] }) {
   const color = useRegionColors(points.map((p) => p.region))
   const shade = (country: string) => {
     const move = moves.find((m) => m.country === country)
-    return move && { fill: color(move.to), title: `${percent(move.share)} of all clients move from ${move.from} to ${move.to}.` }
+    return (
+      move && {
+        fill: color(move.to),
+        title: `${percent(move.share)} of all clients move from ${move.from} to ${move.to}.`,
+      }
+    )
   }
   const markers = points.flatMap((p): Marker[] => {
     const gains = moves.some((m) => m.to === p.region)
     if (!gains && !moves.some((m) => m.from === p.region)) return []
-    return [{ id: p.region, lat: p.lat, lon: p.lon, state: gains ? 'up' : 'down', label: p.region, title: p.region, color: color(p.region) }]
+    return [
+      {
+        id: p.region,
+        lat: p.lat,
+        lon: p.lon,
+        state: gains ? 'up' : 'down',
+        label: p.region,
+        title: p.region,
+        color: color(p.region),
+      },
+    ]
   })
-  const arcs = markers.flatMap((from) => markers
-    .filter((to) => moves.some((m) => m.from === from.id && m.to === to.id))
-    .map((to): Arc => ({ id: `${from.id} ${to.id}`, from: [from.lat, from.lon], to: [to.lat, to.lon], color: color(to.id) })))
+  const arcs = markers.flatMap((from) =>
+    markers
+      .filter((to) => moves.some((m) => m.from === from.id && m.to === to.id))
+      .map((to): Arc => ({
+        id: `${from.id} ${to.id}`,
+        from: [from.lat, from.lon],
+        to: [to.lat, to.lon],
+        color: color(to.id),
+      })),
+  )
   if (moves.length === 0) return <Text size="sm">No clients move to another region.</Text>
   return (
     <Stack gap="sm">
-      <WorldMap label="World map: the region that each country's clients move to. The table lists the largest moves." shade={shade} markers={markers} arcs={arcs} />
+      <WorldMap
+        label="World map: the region that each country's clients move to. The table lists the largest moves."
+        shade={shade}
+        markers={markers}
+        arcs={arcs}
+      />
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead>
-          <Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>Move to</Table.Th><Table.Th>Of all clients</Table.Th><Table.Th>Load</Table.Th><Table.Th>Distance</Table.Th></Table.Tr>
+          <Table.Tr>
+            <Table.Th>Clients in</Table.Th>
+            <Table.Th>Move to</Table.Th>
+            <Table.Th>Of all clients</Table.Th>
+            <Table.Th>Load</Table.Th>
+            <Table.Th>Distance</Table.Th>
+          </Table.Tr>
         </Table.Thead>
         <Table.Tbody>
           {moves.slice(0, 10).map((m) => (

@@ -13,9 +13,19 @@ const text = (value: unknown) => (typeof value === 'string' && value ? value : u
 
 function validateSearch(search: Record<string, unknown>): CapacitySearch {
   const assume = [search.assume].flat().flatMap((value) => text(value) ?? [])
-  return { lose: text(search.lose), at: search.at === 'peak' ? 'peak' : undefined, assume: assume.length > 0 ? assume : undefined, draft: text(search.draft) }
+  return {
+    lose: text(search.lose),
+    at: search.at === 'peak' ? 'peak' : undefined,
+    assume: assume.length > 0 ? assume : undefined,
+    draft: text(search.draft),
+  }
 }
 
-const index = createRoute({ getParentRoute: () => appRoute, path: '/capacity', validateSearch, component: lazyRouteComponent(() => import('./Capacity')) })
+const index = createRoute({
+  getParentRoute: () => appRoute,
+  path: '/capacity',
+  validateSearch,
+  component: lazyRouteComponent(() => import('./Capacity')),
+})
 
 export const routes = [index] as const

@@ -23,11 +23,19 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
   const url = `/revisions/{revision}/${action}` as const
   const path = { revision }
   const plan = useQuery({
-    queryKey: ['/revisions', action, revision, current], enabled: opened, retry: false, gcTime: 0,
+    queryKey: ['/revisions', action, revision, current],
+    enabled: opened,
+    retry: false,
+    gcTime: 0,
     queryFn: () => write('post', url, { params: { path, query: { dryRun: true } } }),
   })
   const apply = useWrite(async (reason: string) => {
-    const done = await write('post', url, { params: { path, query: force ? { force } : {} } }, { etag: plan.data?.etag, reason })
+    const done = await write(
+      'post',
+      url,
+      { params: { path, query: force ? { force } : {} } },
+      { etag: plan.data?.etag, reason },
+    )
     await navigate({ to: '/changes/history/$revision', params: { revision: String((done.body as Result).revision) } })
   }, touches)
   const preview = plan.error ? undefined : (plan.data?.body as Result | undefined)
@@ -45,7 +53,13 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
 type Revert = ReturnType<typeof useRevert>
 
 function Force({ of }: { of: Revert }) {
-  return <Checkbox checked={of.force} onChange={(e) => of.setForce(e.currentTarget.checked)} label="Allow this large deletion" />
+  return (
+    <Checkbox
+      checked={of.force}
+      onChange={(e) => of.setForce(e.currentTarget.checked)}
+      label="Allow this large deletion"
+    />
+  )
 }
 
 function Preview({ of }: { of: Revert }) {
@@ -57,11 +71,19 @@ function Preview({ of }: { of: Revert }) {
   return (
     <>
       <Effects list={effects} records={records} edits={changes} />
-      <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}><Diff edits={changes} more={of.preview.more} /></div>
+      <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}>
+        <Diff edits={changes} more={of.preview.more} />
+      </div>
       {warnings.length > 0 && (
         <details className="reasons" open={needsForce}>
-          <summary>{warnings.length} warning{warnings.length === 1 ? '' : 's'} about the resulting configuration</summary>
-          <List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List>
+          <summary>
+            {warnings.length} warning{warnings.length === 1 ? '' : 's'} about the resulting configuration
+          </summary>
+          <List size="sm">
+            {warnings.map((w) => (
+              <List.Item key={w}>{w}</List.Item>
+            ))}
+          </List>
         </details>
       )}
       {needsForce && <Force of={of} />}
@@ -81,36 +103,78 @@ export function Undo({ revision, current }: { revision: Schemas['Revision']; cur
     const { body } = await write('post', '/drafts', { body: draft }, { reason })
     await navigate({ to: '/changes/drafts/$id', params: { id: body.id } })
   }, touches)
-  const common = { title: `Undo revision ${n}?`, needs: 'editor', reason: 'optional', danger: false, button: { variant: 'filled' } } as const
+  const common = {
+    title: `Undo revision ${n}?`,
+    needs: 'editor',
+    reason: 'optional',
+    danger: false,
+    button: { variant: 'filled' },
+  } as const
   if (needsReview(undo.error) || needsReview(undo.apply.error)) {
     return (
-      <ConfirmAction {...common} label="Propose undo" run={propose.mutateAsync} does={(reason) => ({ curl: { method: 'POST', path: '/drafts', body: draft, reason } })}>
-        <Text size="sm">A review rule requires approval for this change, so the undo is saved as a draft. Nothing changes until the draft is approved and published.</Text>
+      <ConfirmAction
+        {...common}
+        label="Propose undo"
+        run={propose.mutateAsync}
+        does={(reason) => ({ curl: { method: 'POST', path: '/drafts', body: draft, reason } })}
+      >
+        <Text size="sm">
+          A review rule requires approval for this change, so the undo is saved as a draft. Nothing changes until the
+          draft is approved and published.
+        </Text>
         {(undo.force || problemOf(propose.error).code === 'needs-force') && <Force of={undo} />}
       </ConfirmAction>
     )
   }
   return (
-    <ConfirmAction {...common} label="Undo this revision" run={undo.apply.mutateAsync} does={undo.does} onOpen={undo.open} refused={undo.refused}>
-      <Text size="sm">This undoes only the changes of revision {n}, and keeps all later changes. The undo is recorded as a new revision.</Text>
+    <ConfirmAction
+      {...common}
+      label="Undo this revision"
+      run={undo.apply.mutateAsync}
+      does={undo.does}
+      onOpen={undo.open}
+      refused={undo.refused}
+    >
+      <Text size="sm">
+        This undoes only the changes of revision {n}, and keeps all later changes. The undo is recorded as a new
+        revision.
+      </Text>
       <Preview of={undo} />
     </ConfirmAction>
   )
 }
 
 /** Restores the configuration and zones of a revision, which discards all later changes to them. */
-export function Rollback({ to, label, current, oldest = 0 }: { to: number; label: string; current?: number; oldest?: number }) {
+export function Rollback({
+  to,
+  label,
+  current,
+  oldest = 0,
+}: {
+  to: number
+  label: string
+  current?: number
+  oldest?: number
+}) {
   const rollback = useRevert('rollback', to, current)
   let refused = rollback.refused
   if (current === undefined) refused = 'Loading the latest revision…'
   else if (to >= current) refused = 'This is the current revision.'
   else if (to < oldest) refused = `You can only roll back as far as revision ${oldest}.`
   return (
-    <ConfirmAction label={label} title={`Roll back to revision ${to}?`} needs="editor" refused={refused}
-      run={rollback.apply.mutateAsync} does={rollback.does} onOpen={rollback.open}>
+    <ConfirmAction
+      label={label}
+      title={`Roll back to revision ${to}?`}
+      needs="editor"
+      refused={refused}
+      run={rollback.apply.mutateAsync}
+      does={rollback.does}
+      onOpen={rollback.open}
+    >
       <Text size="sm">
-        This reverts <b>every change after revision {to}</b> to the configuration and zones. The rollback is checked like any
-        other change and creates a new revision. Controls (such as drains), tokens, secrets and cluster members are not affected.
+        This reverts <b>every change after revision {to}</b> to the configuration and zones. The rollback is checked
+        like any other change and creates a new revision. Controls (such as drains), tokens, secrets and cluster members
+        are not affected.
       </Text>
       <Preview of={rollback} />
     </ConfirmAction>

@@ -16,27 +16,77 @@ import { Time } from '../../shared/Time'
 import { servicesAt, targetsOf } from './targets'
 
 const columns: Column<Control>[] = [
-  { key: 'id', title: 'Control', width: '170px', cell: (c) => <Go to="/controls/$id" params={{ id: c.id }} fw={600}>{controlName(c)}</Go> },
-  { key: 'target', title: 'Target', width: 'minmax(150px, 1fr)', wrap: true, sort: (c) => c.target, cell: (c) => <span className="mono">{c.target}</span> },
+  {
+    key: 'id',
+    title: 'Control',
+    width: '170px',
+    cell: (c) => (
+      <Go to="/controls/$id" params={{ id: c.id }} fw={600}>
+        {controlName(c)}
+      </Go>
+    ),
+  },
+  {
+    key: 'target',
+    title: 'Target',
+    width: 'minmax(150px, 1fr)',
+    wrap: true,
+    sort: (c) => c.target,
+    cell: (c) => <span className="mono">{c.target}</span>,
+  },
   { key: 'state', title: 'State', width: 'minmax(200px, 1.6fr)', wrap: true, cell: (c) => <Countdown control={c} /> },
-  { key: 'reason', title: 'Reason', width: 'minmax(140px, 1.2fr)', wrap: true, cell: (c) => <span>{c.reason} · <Actor id={c.actor} name={c.actorName} /></span> },
-  { key: 'ends', title: 'Ends', width: '120px', cell: (c) => (c.expiresAt ? <Time at={c.expiresAt} /> : c.drill ? 'with the drill' : 'when lifted') },
-  { key: 'act', title: '', width: '70px', align: 'right', cell: (c) => !c.local && <LiftAction id={c.id} what={c.target} button={{ size: 'compact-xs' }} /> },
+  {
+    key: 'reason',
+    title: 'Reason',
+    width: 'minmax(140px, 1.2fr)',
+    wrap: true,
+    cell: (c) => (
+      <span>
+        {c.reason} · <Actor id={c.actor} name={c.actorName} />
+      </span>
+    ),
+  },
+  {
+    key: 'ends',
+    title: 'Ends',
+    width: '120px',
+    cell: (c) => (c.expiresAt ? <Time at={c.expiresAt} /> : c.drill ? 'with the drill' : 'when lifted'),
+  },
+  {
+    key: 'act',
+    title: '',
+    width: '70px',
+    align: 'right',
+    cell: (c) => !c.local && <LiftAction id={c.id} what={c.target} button={{ size: 'compact-xs' }} />,
+  },
 ]
 
 /** Every drain, share and forced state, and the way to set one on any target. */
 export default function Controls() {
   const controls = useControls()
   return (
-    <Page title="Controls" lead="A control is a manual override that leaves the configuration unchanged. For example, a drain takes a region out of DNS answers until you lift (end) it."
-      actions={<><NewControl /><CopyAs curl={{ path: '/controls' }} cli="get controls" json={controls.data?.body} /></>}>
+    <Page
+      title="Controls"
+      lead="A control is a manual override that leaves the configuration unchanged. For example, a drain takes a region out of DNS answers until you lift (end) it."
+      actions={
+        <>
+          <NewControl />
+          <CopyAs curl={{ path: '/controls' }} cli="get controls" json={controls.data?.body} />
+        </>
+      }
+    >
       <Loaded of={controls}>
-        {({ body: { items } }) => (items.length > 0 ? <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} /> : (
-          <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
-            Nobody has moved any traffic by hand, so traffic follows your configuration and health checks. Choose New control to drain a target (take it out of DNS answers), such as a region or a pool. You can also limit the target’s share of
-            the traffic, or override its health checks.
-          </EmptyState>
-        ))}
+        {({ body: { items } }) =>
+          items.length > 0 ? (
+            <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} />
+          ) : (
+            <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
+              Nobody has moved any traffic by hand, so traffic follows your configuration and health checks. Choose New
+              control to drain a target (take it out of DNS answers), such as a region or a pool. You can also limit the
+              target’s share of the traffic, or override its health checks.
+            </EmptyState>
+          )
+        }
       </Loaded>
     </Page>
   )
@@ -48,10 +98,28 @@ function NewControl() {
   const targets = useMemo(() => targetsOf(config ?? {}), [config])
   const services = useMemo(() => servicesAt(config ?? {}, target), [config, target])
   return (
-    <ControlAction label="New control" target={target} services={services} button={{ variant: 'filled' }} onOpen={() => setTarget('')}>
-      <Select label="Target" placeholder="Type the name of a region, provider, pool, service or endpoint" nothingFoundMessage="No target has this name."
-        data={targets} value={target || null} onChange={(chosen) => setTarget(chosen ?? '')} searchable selectFirstOptionOnChange openOnFocus={false}
-        allowDeselect={false} limit={80} required data-autofocus />
+    <ControlAction
+      label="New control"
+      target={target}
+      services={services}
+      button={{ variant: 'filled' }}
+      onOpen={() => setTarget('')}
+    >
+      <Select
+        label="Target"
+        placeholder="Type the name of a region, provider, pool, service or endpoint"
+        nothingFoundMessage="No target has this name."
+        data={targets}
+        value={target || null}
+        onChange={(chosen) => setTarget(chosen ?? '')}
+        searchable
+        selectFirstOptionOnChange
+        openOnFocus={false}
+        allowDeselect={false}
+        limit={80}
+        required
+        data-autofocus
+      />
     </ControlAction>
   )
 }

@@ -13,10 +13,15 @@ function poolsByTarget({ regions = [], pools = [] }: Config): Map<string, Set<st
       const region = e.region ?? pool.region ?? ''
       const provider = providers.get(region)
       const targets = [
-        region && `region/${region}`, provider && `provider/${provider}`, e.az && `az/${region}/${e.az}`, `pool/${pool.name}`, `endpoint/${pool.name}/${e.name}`,
+        region && `region/${region}`,
+        provider && `provider/${provider}`,
+        e.az && `az/${region}/${e.az}`,
+        `pool/${pool.name}`,
+        `endpoint/${pool.name}/${e.name}`,
         ...Object.entries(e.labels ?? {}).map(([key, value]) => `label/${key}=${value}`),
       ]
-      for (const target of targets) if (target) found.set(target, (found.get(target) ?? new Set<string>()).add(pool.name))
+      for (const target of targets)
+        if (target) found.set(target, (found.get(target) ?? new Set<string>()).add(pool.name))
     }
   }
   return found

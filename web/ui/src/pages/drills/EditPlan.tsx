@@ -7,5 +7,9 @@ import { EditLink } from '../edit/EditLink'
 export function EditPlan({ name }: { name: string }) {
   const plans = useQuery(get('/drill-plans')).data?.body.items
   if (!plans?.some((p) => p.name === name)) return null
-  return <EditLink variant="default" to={`/edit/drill-plan/${name}`}>Edit plan</EditLink>
+  return (
+    <EditLink variant="default" to={`/edit/drill-plan/${name}`}>
+      Edit plan
+    </EditLink>
+  )
 }

@@ -26,10 +26,19 @@ export default function NewPlan() {
   const search = route.useSearch()
   const { from } = search
   return (
-    <Page title={from ? `Edit ${from}` : 'New drill'} lead="Plan a failure to rehearse. No traffic moves until the drill starts.">
-      <Editor id={`drillPlan/${from ?? JSON.stringify(scenario(search))}`} kind={kindOfList('drillPlans')} name={from}
+    <Page
+      title={from ? `Edit ${from}` : 'New drill'}
+      lead="Plan a failure to rehearse. No traffic moves until the drill starts."
+    >
+      <Editor
+        id={`drillPlan/${from ?? JSON.stringify(scenario(search))}`}
+        kind={kindOfList('drillPlans')}
+        name={from}
         start={from ? undefined : () => ({ drillPlans: [{ name: '', ...scenario(search) }] })}
-        next={(name = from) => (name ? `/drills/plans/${encodeURIComponent(name)}` : '/drills')} saveLabel="Save, then preflight" preview={<Moves />}>
+        next={(name = from) => (name ? `/drills/plans/${encodeURIComponent(name)}` : '/drills')}
+        saveLabel="Save, then preflight"
+        preview={<Moves />}
+      >
         <DrillForm />
         <Related subject="/drillPlans/0" />
       </Editor>
@@ -48,5 +57,11 @@ function Moves() {
       return [] // half-typed YAML can have any shape
     }
   }, [plan])
-  return <Preview assume={assume} service={search.service} set={(service) => void navigate({ search: { ...search, service }, replace: true })} />
+  return (
+    <Preview
+      assume={assume}
+      service={search.service}
+      set={(service) => void navigate({ search: { ...search, service }, replace: true })}
+    />
+  )
 }

@@ -9,11 +9,23 @@ export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
     <>
       <div>
         <dt>{of.recovered ? 'First failure to recovery' : 'First failure to cache expiry'}</dt>
-        <dd className="num">{of.total && of.atLeast && 'at least '}{measured(of.total)}</dd>
+        <dd className="num">
+          {of.total && of.atLeast && 'at least '}
+          {measured(of.total)}
+        </dd>
       </div>
-      <div><dt>Detection</dt><dd className="num">{measured(of.detection)}</dd></div>
-      <div><dt>Publication</dt><dd className="num">{measured(of.publication)}</dd></div>
-      <div><dt>Caches</dt><dd className="num">{measured(of.caches)}</dd></div>
+      <div>
+        <dt>Detection</dt>
+        <dd className="num">{measured(of.detection)}</dd>
+      </div>
+      <div>
+        <dt>Publication</dt>
+        <dd className="num">{measured(of.publication)}</dd>
+      </div>
+      <div>
+        <dt>Caches</dt>
+        <dd className="num">{measured(of.caches)}</dd>
+      </div>
     </>
   )
 }

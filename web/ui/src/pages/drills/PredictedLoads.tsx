@@ -10,9 +10,19 @@ export function PredictedLoads({ checks }: { checks?: Schemas['DrillCheck'][] })
   const forecast = checks?.find((c) => c.forecast)?.forecast
   if (!forecast) return null
   return (
-    <Panel title="Loads" note={`These loads were predicted before the drill. Client percentages were ${weightedBy(forecast.sources)}.`}>
+    <Panel
+      title="Loads"
+      note={`These loads were predicted before the drill. Client percentages were ${weightedBy(forecast.sources)}.`}
+    >
       <Table verticalSpacing={3} fz="sm" className="num moves">
-        <Table.Thead><Table.Tr><Table.Th>Target</Table.Th><Table.Th>Predicted</Table.Th><Table.Th>Highest seen</Table.Th><Table.Th>Capacity</Table.Th></Table.Tr></Table.Thead>
+        <Table.Thead>
+          <Table.Tr>
+            <Table.Th>Target</Table.Th>
+            <Table.Th>Predicted</Table.Th>
+            <Table.Th>Highest seen</Table.Th>
+            <Table.Th>Capacity</Table.Th>
+          </Table.Tr>
+        </Table.Thead>
         <Table.Tbody>
           {forecast.loads.map((load) => (
             <Table.Tr key={load.target}>

@@ -4,7 +4,11 @@ import { resultOf } from './words'
 
 /** Marks a run that moves no traffic, or a record of one. */
 export function Practice() {
-  return <span className={css.practice} title="A practice run checks the plan without moving traffic.">Practice</span>
+  return (
+    <span className={css.practice} title="A practice run checks the plan without moving traffic.">
+      Practice
+    </span>
+  )
 }
 
 interface Props {

@@ -9,6 +9,11 @@ import { useRowLabel } from '../../shared/rowName'
 export function EditLink({ to, ...props }: { to: string } & ButtonProps) {
   const why = useWhyNot('editor')
   const name = useRowLabel(props.children)
-  if (why) return <Guarded why={why}><Button size="compact-sm" aria-label={name} {...props} data-disabled aria-disabled /></Guarded>
+  if (why)
+    return (
+      <Guarded why={why}>
+        <Button size="compact-sm" aria-label={name} {...props} data-disabled aria-disabled />
+      </Guarded>
+    )
   return <Button size="compact-sm" aria-label={name} {...props} component={Link} to={to} />
 }

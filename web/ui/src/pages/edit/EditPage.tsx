@@ -23,7 +23,11 @@ import { type Json, listOf, same, valueAt } from './model/json'
 import { idOf, kindOfList, nameOf, newMonitor, nounOf } from './model/objects'
 import { OwnerNotice } from './OwnerNotice'
 
-const poolForm = <Section title="Pool" at="/pools/0"><PoolFields at="/pools/0" /></Section>
+const poolForm = (
+  <Section title="Pool" at="/pools/0">
+    <PoolFields at="/pools/0" />
+  </Section>
+)
 
 interface Form {
   list: string
@@ -35,34 +39,64 @@ interface Form {
 }
 
 const forms: Form[] = [
-  { list: 'services', lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints.', start: newService, fields: <ServiceForm /> },
   {
-    list: 'pools', lead: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
-    start: () => withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), fields: poolForm,
+    list: 'services',
+    lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints.',
+    start: newService,
+    fields: <ServiceForm />,
   },
   {
-    list: 'monitors', lead: 'A monitor checks the health of the endpoints in the pools that use it.',
-    start: () => ({ monitors: [newMonitor('')] }), fields: <Section title="Monitor" at="/monitors/0"><MonitorFields at="/monitors/0" /></Section>,
+    list: 'pools',
+    lead: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
+    start: () => withEndpoint({ pools: [{ name: '' }] }, '/pools/0'),
+    fields: poolForm,
   },
   {
-    list: 'regions', lead: 'A region is a location whose endpoints can fail or be drained together.',
-    start: () => ({ regions: [{ name: '' }] }), fields: <Section title="Region" at="/regions/0"><RegionFields at="/regions/0" /></Section>,
+    list: 'monitors',
+    lead: 'A monitor checks the health of the endpoints in the pools that use it.',
+    start: () => ({ monitors: [newMonitor('')] }),
+    fields: (
+      <Section title="Monitor" at="/monitors/0">
+        <MonitorFields at="/monitors/0" />
+      </Section>
+    ),
   },
   {
-    list: 'templates', lead: 'A template is a reusable set of rules for choosing which pool a client is sent to. Changing a template changes every service that uses it.',
-    start: () => ({ templates: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }), fields: <TemplateForm />,
+    list: 'regions',
+    lead: 'A region is a location whose endpoints can fail or be drained together.',
+    start: () => ({ regions: [{ name: '' }] }),
+    fields: (
+      <Section title="Region" at="/regions/0">
+        <RegionFields at="/regions/0" />
+      </Section>
+    ),
   },
   {
-    list: 'safetyRules', lead: 'A safety rule makes Meridian refuse risky changes, such as taking too many regions out of DNS answers at once.',
-    start: () => ({ safetyRules: [{ name: '' }] }), fields: <SafetyRuleForm />,
+    list: 'templates',
+    lead: 'A template is a reusable set of rules for choosing which pool a client is sent to. Changing a template changes every service that uses it.',
+    start: () => ({ templates: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }),
+    fields: <TemplateForm />,
   },
   {
-    list: 'secondaryZones', lead: 'Meridian copies a secondary zone from your other nameservers, called its primaries.',
-    start: () => ({ secondaryZones: [{ name: '', primaries: [] }] }), fields: <SecondaryZoneForm />, home: '/zones?tab=secondary', undeletable: true,
+    list: 'safetyRules',
+    lead: 'A safety rule makes Meridian refuse risky changes, such as taking too many regions out of DNS answers at once.',
+    start: () => ({ safetyRules: [{ name: '' }] }),
+    fields: <SafetyRuleForm />,
   },
   {
-    list: 'zoneTransfers', lead: 'An outgoing transfer lets other nameservers, called secondaries, copy zones from Meridian.',
-    start: () => ({ zoneTransfers: [{ name: '', zones: [] }] }), fields: <ZoneTransferForm />, home: '/zones?tab=transfers',
+    list: 'secondaryZones',
+    lead: 'Meridian copies a secondary zone from your other nameservers, called its primaries.',
+    start: () => ({ secondaryZones: [{ name: '', primaries: [] }] }),
+    fields: <SecondaryZoneForm />,
+    home: '/zones?tab=secondary',
+    undeletable: true,
+  },
+  {
+    list: 'zoneTransfers',
+    lead: 'An outgoing transfer lets other nameservers, called secondaries, copy zones from Meridian.',
+    start: () => ({ zoneTransfers: [{ name: '', zones: [] }] }),
+    fields: <ZoneTransferForm />,
+    home: '/zones?tab=transfers',
   },
 ]
 
@@ -79,7 +113,14 @@ export default function EditPage() {
   const next = (saved = name) => (kind === 'service' && saved ? `${list}/${encodeURIComponent(saved)}` : list)
   return (
     <Page title={name ? `Edit ${nounOf(of)} ${name}` : `New ${nounOf(of)}`} lead={form.lead}>
-      <Editor id={`${kind}/${name ?? ''}`} kind={of} name={name} start={name ? undefined : form.start} next={next} afterDelete={form.undeletable ? undefined : list}>
+      <Editor
+        id={`${kind}/${name ?? ''}`}
+        kind={of}
+        name={name}
+        start={name ? undefined : form.start}
+        next={next}
+        afterDelete={form.undeletable ? undefined : list}
+      >
         {form.fields}
         <Related subject={`/${form.list}/0`} />
       </Editor>
@@ -93,8 +134,17 @@ function ChoosePool() {
   if (pools?.length === 0) return <Navigate to="/new/$kind" params={{ kind: 'pool' }} replace />
   return (
     <Page title="New endpoint" lead="Choose the pool that the endpoint belongs to.">
-      <Select label="Pool" placeholder="Choose a pool" data={pools} searchable limit={80} maw={360}
-        onChange={(pool) => void navigate({ to: '/new/$kind', params: { kind: 'endpoint' }, search: { pool: pool ?? undefined } })} />
+      <Select
+        label="Pool"
+        placeholder="Choose a pool"
+        data={pools}
+        searchable
+        limit={80}
+        maw={360}
+        onChange={(pool) =>
+          void navigate({ to: '/new/$kind', params: { kind: 'endpoint' }, search: { pool: pool ?? undefined } })
+        }
+      />
     </Page>
   )
 }
@@ -103,11 +153,25 @@ function ChoosePool() {
 function EndpointPage({ pool, endpoint }: { pool: string; endpoint?: string }) {
   const { service } = useSearch({ strict: false })
   const back = service ? `/services/${encodeURIComponent(service)}` : '/pools'
-  const lead = <>A server or load balancer in pool <Go to="/edit/$kind/$name" params={{ kind: 'pool', name: pool }} className="underlined">{pool}</Go>.</>
+  const lead = (
+    <>
+      A server or load balancer in pool{' '}
+      <Go to="/edit/$kind/$name" params={{ kind: 'pool', name: pool }} className="underlined">
+        {pool}
+      </Go>
+      .
+    </>
+  )
   return (
     <Page title={endpoint ? `Edit endpoint ${pool}/${endpoint}` : 'New endpoint'} lead={lead}>
-      <Editor id={`endpoint/${pool}/${endpoint ?? ''}`} kind={kindOfList('pools')} name={pool} next={() => back}
-        start={(_, stored) => (endpoint ? stored : withEndpoint(stored, '/pools/0'))} saveLabel={endpoint ? undefined : 'Create endpoint'}>
+      <Editor
+        id={`endpoint/${pool}/${endpoint ?? ''}`}
+        kind={kindOfList('pools')}
+        name={pool}
+        next={() => back}
+        start={(_, stored) => (endpoint ? stored : withEndpoint(stored, '/pools/0'))}
+        saveLabel={endpoint ? undefined : 'Create endpoint'}
+      >
         <OneEndpoint name={endpoint} />
         <Related subject="/pools/0" />
       </Editor>
@@ -122,5 +186,10 @@ function OneEndpoint({ name }: { name?: string }) {
   const edited = listOf(valueAt(doc, '/pools/0/endpoints'))
   const index = name ? stored.map(nameOf).indexOf(name) : stored.length
   if (!edited[index] || !same(stored.toSpliced(index, 1), edited.toSpliced(index, 1))) return poolForm
-  return <Section title="Endpoint" at="/pools/0"><OwnerNotice of={stored[index]} noun="endpoint" /><EndpointFields pool="/pools/0" index={index} /></Section>
+  return (
+    <Section title="Endpoint" at="/pools/0">
+      <OwnerNotice of={stored[index]} noun="endpoint" />
+      <EndpointFields pool="/pools/0" index={index} />
+    </Section>
+  )
 }

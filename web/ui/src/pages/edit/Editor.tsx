@@ -33,11 +33,23 @@ export function Editor(props: Props) {
   const path = `${kind?.path}/{name}` as '/pools/{name}' // all kinds have the same route
   const object = useQuery({ ...get(path, { params: { path: { name } } }), enabled: !!name, staleTime: 0 })
   const waiting = [config, zones, ...(name ? [object] : [])].find((q) => !q.data)
-  if (waiting) return <Loaded<unknown> of={waiting} lines={8}>{() => null}</Loaded>
+  if (waiting)
+    return (
+      <Loaded<unknown> of={waiting} lines={8}>
+        {() => null}
+      </Loaded>
+    )
   if (name && !object.isFetchedAfterMount && object.isFetching) return <Waiting lines={8} />
   const deleted = !!object.error && problemOf(object.error).status === 404
-  const stored = kind && object.data && { doc: { [kind.list]: [object.data.body] }, revision: Number(object.data.etag?.replace(/\D/g, '')) }
-  return <Ready key={props.id} {...props} current={{ config: config.data!.body, zones: zones.data!.body.items.map((z) => z.name), stored, deleted }} />
+  const stored = kind &&
+    object.data && { doc: { [kind.list]: [object.data.body] }, revision: Number(object.data.etag?.replace(/\D/g, '')) }
+  return (
+    <Ready
+      key={props.id}
+      {...props}
+      current={{ config: config.data!.body, zones: zones.data!.body.items.map((z) => z.name), stored, deleted }}
+    />
+  )
 }
 
 function Ready({ current, children, preview, saveLabel, afterDelete, ...subject }: Props & { current: Current }) {
@@ -47,22 +59,55 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
   const noun = kind ? nounOf(kind) : 'document'
   const changes = editor.parts.map((p) => p.change)
   const title = work.title || editor.defaultTitle
-  useEffect(() => document.querySelector<HTMLElement>('.edit-main input[required][value=""]:not([aria-haspopup])')?.focus({ preventScroll: true }), [])
+  useEffect(
+    () =>
+      document
+        .querySelector<HTMLElement>('.edit-main input[required][value=""]:not([aria-haspopup])')
+        ?.focus({ preventScroll: true }),
+    [],
+  )
   return (
     <FormContext value={form}>
       <div className="edit">
         <Group gap="xs" className="edit-bar">
           {!proposal && (
-            <SegmentedControl size="xs" aria-label="Edit as" value={work.asText ? 'YAML' : 'Form'} onChange={(v) => editor.showText(v === 'YAML')}
-              data={[{ value: 'Form', label: 'Form', disabled: work.unreadable }, 'YAML']} />
+            <SegmentedControl
+              size="xs"
+              aria-label="Edit as"
+              value={work.asText ? 'YAML' : 'Form'}
+              onChange={(v) => editor.showText(v === 'YAML')}
+              data={[{ value: 'Form', label: 'Form', disabled: work.unreadable }, 'YAML']}
+            />
           )}
-          {!work.asText && editor.undo && <Button size="compact-sm" variant="default" onClick={editor.undo}>Undo</Button>}
-          {editor.dirty && <p className="edit-note from-sm">Not saved yet. This browser remembers your edits if you leave the page.</p>}
+          {!work.asText && editor.undo && (
+            <Button size="compact-sm" variant="default" onClick={editor.undo}>
+              Undo
+            </Button>
+          )}
+          {editor.dirty && (
+            <p className="edit-note from-sm">Not saved yet. This browser remembers your edits if you leave the page.</p>
+          )}
           <Group gap="xs" ml="auto">
-            {kind && name && work.base && afterDelete && <DeleteObject kind={kind} name={name} revision={work.base.revision} next={afterDelete} done={editor.forget} />}
+            {kind && name && work.base && afterDelete && (
+              <DeleteObject
+                kind={kind}
+                name={name}
+                revision={work.base.revision}
+                next={afterDelete}
+                done={editor.forget}
+              />
+            )}
             {editor.dirty && (
-              <CopyAs json={work.doc} cli={`${proposal ? `draft create --title ${shell(title)}` : 'apply'} -f - <<< ${shell(JSON.stringify(work.doc))}`}
-                curl={{ method: 'POST', path: proposal ? '/drafts' : '/changes', body: proposal ? { title, changes } : { changes }, reason: work.reason }} />
+              <CopyAs
+                json={work.doc}
+                cli={`${proposal ? `draft create --title ${shell(title)}` : 'apply'} -f - <<< ${shell(JSON.stringify(work.doc))}`}
+                curl={{
+                  method: 'POST',
+                  path: proposal ? '/drafts' : '/changes',
+                  body: proposal ? { title, changes } : { changes },
+                  reason: work.reason,
+                }}
+              />
             )}
           </Group>
         </Group>
@@ -80,7 +125,11 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
             </section>
             {preview}
           </div>
-          <SavePanel editor={editor} proposal={proposal} label={saveLabel ?? (name ? 'Save changes' : `Create ${noun}`)} />
+          <SavePanel
+            editor={editor}
+            proposal={proposal}
+            label={saveLabel ?? (name ? 'Save changes' : `Create ${noun}`)}
+          />
         </div>
       </div>
     </FormContext>
@@ -90,35 +139,67 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
 const reveal = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'center' })
 
 function Notice({ editor, noun }: { editor: EditorState; noun: string }) {
-  const discard = <Button size="compact-sm" variant="default" onClick={editor.discard}>Discard my changes</Button>
+  const discard = (
+    <Button size="compact-sm" variant="default" onClick={editor.discard}>
+      Discard my changes
+    </Button>
+  )
   if (editor.outdated) {
     return (
       <Alert ref={reveal} color="yellow" title={`Someone else changed this ${noun}`}>
-        You can load the latest version and keep your edits on top of it. If you and someone else changed the same field, your value replaces theirs. Check the preview before you save.
+        You can load the latest version and keep your edits on top of it. If you and someone else changed the same
+        field, your value replaces theirs. Check the preview before you save.
         <Group gap="xs" mt="xs">
-          <Button size="compact-sm" disabled={editor.work.unreadable} onClick={editor.loadLatest}>Load latest and keep my changes</Button>{discard}
+          <Button size="compact-sm" disabled={editor.work.unreadable} onClick={editor.loadLatest}>
+            Load latest and keep my changes
+          </Button>
+          {discard}
         </Group>
       </Alert>
     )
   }
-  return editor.restored && editor.dirty && <Alert role="status" py="xs"><Group justify="space-between" gap="xs">Your unsaved changes were restored.{discard}</Group></Alert>
+  return (
+    editor.restored &&
+    editor.dirty && (
+      <Alert role="status" py="xs">
+        <Group justify="space-between" gap="xs">
+          Your unsaved changes were restored.{discard}
+        </Group>
+      </Alert>
+    )
+  )
 }
 
 /** The preview, or the reason why there is none. */
 function Outlook({ editor, effects }: { editor: EditorState; effects: boolean }) {
-  const { form: { issues }, missing, plan } = editor
+  const {
+    form: { issues },
+    missing,
+    plan,
+  } = editor
   const general = issues.filter((i) => !i.slot && !i.line)
   const placed = issues.length - general.length
-  const note = (text: string) => <Text size="sm" c="dimmed">{text}</Text>
+  const note = (text: string) => (
+    <Text size="sm" c="dimmed">
+      {text}
+    </Text>
+  )
   if (editor.saving) return note('Saving…')
   if (editor.outdated) return note('Load the latest version to see the preview.')
   if (issues.length > 0) {
     return (
       <div className="edit-list" role="status">
-        {general.slice(0, 20).map((issue, i) => <p key={i} className="edit-error" tabIndex={-1} data-invalid>{issue.message}</p>)}
+        {general.slice(0, 20).map((issue, i) => (
+          <p key={i} className="edit-error" tabIndex={-1} data-invalid>
+            {issue.message}
+          </p>
+        ))}
         {placed > 0 && (
           <p className="edit-error">
-            <button type="button" className="edit-link" onClick={focusFirstError}>Fix {placed} {placed > 1 ? 'errors' : 'error'}</button> to see the preview.
+            <button type="button" className="edit-link" onClick={focusFirstError}>
+              Fix {placed} {placed > 1 ? 'errors' : 'error'}
+            </button>{' '}
+            to see the preview.
           </p>
         )}
       </div>

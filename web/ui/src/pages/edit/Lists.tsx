@@ -21,7 +21,9 @@ import { placeText } from './model/cities'
 import { textOf, valueAt } from './model/json'
 import { Saved } from './Saved'
 
-interface Named { name: string }
+interface Named {
+  name: string
+}
 type Pool = Schemas['Pool']
 
 interface ListProps<T> {
@@ -38,14 +40,35 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
   const navigate = useNavigate()
   const create = <EditLink to={`/new/${kind}`}>New {kind}</EditLink>
   const all: Column<T>[] = [
-    { ...text('Name', (r) => r.name), cell: ({ name }) => <Go to="/edit/$kind/$name" params={{ kind, name }} fw={600} className="mono">{name}</Go> },
+    {
+      ...text('Name', (r) => r.name),
+      cell: ({ name }) => (
+        <Go to="/edit/$kind/$name" params={{ kind, name }} fw={600} className="mono">
+          {name}
+        </Go>
+      ),
+    },
     ...columns,
-    { key: 'edit', title: '', width: '68px', align: 'right', cell: (r) => <EditLink to={`/edit/${kind}/${r.name}`} size="compact-xs" variant="default">Edit</EditLink> },
+    {
+      key: 'edit',
+      title: '',
+      width: '68px',
+      align: 'right',
+      cell: (r) => (
+        <EditLink to={`/edit/${kind}/${r.name}`} size="compact-xs" variant="default">
+          Edit
+        </EditLink>
+      ),
+    },
   ]
   const actions = !!query.data?.body.items.length && (
     <>
       {create}
-      {kind === 'pool' && <EditLink to="/new/endpoint" variant="default">New endpoint</EditLink>}
+      {kind === 'pool' && (
+        <EditLink to="/new/endpoint" variant="default">
+          New endpoint
+        </EditLink>
+      )}
       <CopyAs curl={{ path: `/${kind}s` }} cli={`get ${kind}s`} json={query.data.body} />
     </>
   )
@@ -53,12 +76,27 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
     <Page title={title} lead={lead} actions={actions}>
       <Saved />
       <Loaded of={query} lines={8}>
-        {({ body: { items } }) => (items.length === 0
-          ? <EmptyState title={`No ${kind}s yet`} action={create}>{empty ?? `Create a ${kind} here, or as part of a new service.`}</EmptyState>
-          : <DataTable label={title} rows={items} columns={withOwners(all, items)} id={(r) => r.name} sortBy={{ key: 'Name' }}
+        {({ body: { items } }) =>
+          items.length === 0 ? (
+            <EmptyState title={`No ${kind}s yet`} action={create}>
+              {empty ?? `Create a ${kind} here, or as part of a new service.`}
+            </EmptyState>
+          ) : (
+            <DataTable
+              label={title}
+              rows={items}
+              columns={withOwners(all, items)}
+              id={(r) => r.name}
+              sortBy={{ key: 'Name' }}
               open={({ name }) => void navigate({ to: '/edit/$kind/$name', params: { kind, name } })}
-              filter={{ value: q, placeholder: `Filter ${kind}s`, set: (v) => void navigate({ to: '.', search: { q: v || undefined }, replace: true }) }} />
-        )}
+              filter={{
+                value: q,
+                placeholder: `Filter ${kind}s`,
+                set: (v) => void navigate({ to: '.', search: { q: v || undefined }, replace: true }),
+              }}
+            />
+          )
+        }
       </Loaded>
     </Page>
   )
@@ -73,14 +111,26 @@ function text<T>(title: string, of: (row: T) => string | undefined): Column<T> {
 function names<T>(title: string, of: (row: T) => string[] | undefined): Column<T> {
   const cell = (row: T) => {
     const list = of(row) ?? []
-    return list.length === 0 ? 'None' : list.slice(0, 2).join(', ') + (list.length > 2 ? ` and ${list.length - 2} more` : '')
+    return list.length === 0
+      ? 'None'
+      : list.slice(0, 2).join(', ') + (list.length > 2 ? ` and ${list.length - 2} more` : '')
   }
   return { ...text(title, (row) => of(row)?.join(' ')), width: 'minmax(120px, 1.6fr)', wrap: true, cell }
 }
 
 /** For each name, the objects that use it. */
-function useUsers<T extends Named>(objects: readonly T[] | undefined, uses: (object: T) => string[]): (used: Named) => string[] | undefined {
-  const users = useMemo(() => Map.groupBy((objects ?? []).flatMap((o) => uses(o).map((used) => ({ used, by: o.name }))), (u) => u.used), [objects, uses])
+function useUsers<T extends Named>(
+  objects: readonly T[] | undefined,
+  uses: (object: T) => string[],
+): (used: Named) => string[] | undefined {
+  const users = useMemo(
+    () =>
+      Map.groupBy(
+        (objects ?? []).flatMap((o) => uses(o).map((used) => ({ used, by: o.name }))),
+        (u) => u.used,
+      ),
+    [objects, uses],
+  )
   return ({ name }) => users.get(name)?.map((u) => u.by)
 }
 
@@ -89,12 +139,35 @@ function useHealth(by: 'pool' | 'region'): Column<Named> {
   const health = useMemo(() => groupBy(groups ?? [], (g) => g[by]), [groups, by])
   const cell = ({ name }: Named) => {
     const s = health.get(name)
-    return s && <StatusBadge state={s.state} word={s.unchecked === s.all ? 'not monitored' : ['up', 'degraded'].includes(s.state) ? `${s.up}/${s.all} up` : undefined} />
+    return (
+      s && (
+        <StatusBadge
+          state={s.state}
+          word={
+            s.unchecked === s.all
+              ? 'not monitored'
+              : ['up', 'degraded'].includes(s.state)
+                ? `${s.up}/${s.all} up`
+                : undefined
+          }
+        />
+      )
+    )
   }
-  return { key: 'health', title: 'Health', width: '150px', sort: (r) => urgency[health.get(r.name)?.state ?? 'unknown'], cell }
+  return {
+    key: 'health',
+    title: 'Health',
+    width: '150px',
+    sort: (r) => urgency[health.get(r.name)?.state ?? 'unknown'],
+    cell,
+  }
 }
 
-const monitorsOf = (pool: Pool) => [...new Set([pool, ...pool.endpoints].flatMap(({ monitor, monitors: m }) => monitor ?? m?.all ?? m?.any ?? m?.of ?? []))]
+const monitorsOf = (pool: Pool) => [
+  ...new Set(
+    [pool, ...pool.endpoints].flatMap(({ monitor, monitors: m }) => monitor ?? m?.all ?? m?.any ?? m?.of ?? []),
+  ),
+]
 const regionsOf = (pool: Pool) => [...new Set([pool, ...pool.endpoints].flatMap((o) => o.region ?? []))]
 const poolsOf = (service: Named & { pools: string[] }) => service.pools
 
@@ -102,11 +175,25 @@ export function Pools() {
   const columns: Column<Pool>[] = [
     useHealth('pool'),
     text('Region', (p) => regionsOf(p).join(', ')),
-    names('Endpoints', (p) => p.endpoints.flatMap((e) => [e.address ?? e.addresses ?? e.hostname ?? e.name].flat().map((a) => (ownerOf(e) ? `${a} (managed by ${ownerOf(e)})` : a)))),
+    names('Endpoints', (p) =>
+      p.endpoints.flatMap((e) =>
+        [e.address ?? e.addresses ?? e.hostname ?? e.name]
+          .flat()
+          .map((a) => (ownerOf(e) ? `${a} (managed by ${ownerOf(e)})` : a)),
+      ),
+    ),
     text('Monitor', (p) => monitorsOf(p).join(', ')),
     names('Services', useUsers(useServices().rows, poolsOf)),
   ]
-  return <List kind="pool" title="Pools" lead="Groups of endpoints that services send clients to" query={useQuery(get('/pools'))} columns={columns} />
+  return (
+    <List
+      kind="pool"
+      title="Pools"
+      lead="Groups of endpoints that services send clients to"
+      query={useQuery(get('/pools'))}
+      columns={columns}
+    />
+  )
 }
 
 export function Monitors() {
@@ -114,11 +201,23 @@ export function Monitors() {
   const setting = (m: Named, key: string) => textOf(valueAt(m, `/${kind(m)}/${key}`))
   const columns: Column<Schemas['Monitor']>[] = [
     text('Type', (m) => checks[kind(m)]?.label),
-    text('Checks', (m) => [setting(m, 'port').replace(/./, 'port $&'), ...['path', 'name', 'command/0'].map((key) => setting(m, key))].filter(Boolean).join(', ')),
+    text('Checks', (m) =>
+      [setting(m, 'port').replace(/./, 'port $&'), ...['path', 'name', 'command/0'].map((key) => setting(m, key))]
+        .filter(Boolean)
+        .join(', '),
+    ),
     text('Interval', (m) => (m.signal ? '' : textOf(m.interval ?? '10s'))),
     names('Pools', useUsers(useQuery(get('/pools')).data?.body.items, monitorsOf)),
   ]
-  return <List kind="monitor" title="Monitors" lead="Health checks for your endpoints" query={useQuery(get('/monitors'))} columns={columns} />
+  return (
+    <List
+      kind="monitor"
+      title="Monitors"
+      lead="Health checks for your endpoints"
+      query={useQuery(get('/monitors'))}
+      columns={columns}
+    />
+  )
 }
 
 const Place = ({ of }: { of: unknown }) => usePlaceText(of)
@@ -130,13 +229,25 @@ export function Regions() {
     text('Provider', (r) => r.provider),
     names('Pools', useUsers(useQuery(get('/pools')).data?.body.items, regionsOf)),
   ]
-  return <List kind="region" title="Regions" lead="The locations where your endpoints run" query={useQuery(get('/regions'))} columns={columns} />
+  return (
+    <List
+      kind="region"
+      title="Regions"
+      lead="The locations where your endpoints run"
+      query={useQuery(get('/regions'))}
+      columns={columns}
+    />
+  )
 }
 
 /** The templates that a steering tree names directly. */
 function templatesIn(node: unknown): string[] {
   if (typeof node !== 'object' || node === null) return []
-  return [...new Set(Object.entries(node).flatMap(([key, child]) => (key === 'template' ? [textOf(child)] : templatesIn(child))))]
+  return [
+    ...new Set(
+      Object.entries(node).flatMap(([key, child]) => (key === 'template' ? [textOf(child)] : templatesIn(child))),
+    ),
+  ]
 }
 
 const templatesOf = (user: Named & { service?: unknown; steer?: unknown }) => templatesIn(user.service ?? user.steer)
@@ -147,10 +258,16 @@ export function Templates() {
   const templates = useUsers(query.data?.body.items, templatesOf)
   const columns: Column<Schemas['Template']>[] = [
     text('Steering', (t) => summary(t.steer)),
-    names('Used by', (t) => [...services(t) ?? [], ...(templates(t) ?? []).map((name) => `template ${name}`)]),
+    names('Used by', (t) => [...(services(t) ?? []), ...(templates(t) ?? []).map((name) => `template ${name}`)]),
   ]
   return (
-    <List kind="template" title="Templates" lead="Reusable rules for choosing which pool a client is sent to" query={query} columns={columns}
-      empty="If several services choose their pools by the same rules, put those rules in a template. You can then change the rules for all of these services in one place." />
+    <List
+      kind="template"
+      title="Templates"
+      lead="Reusable rules for choosing which pool a client is sent to"
+      query={query}
+      columns={columns}
+      empty="If several services choose their pools by the same rules, put those rules in a template. You can then change the rules for all of these services in one place."
+    />
   )
 }

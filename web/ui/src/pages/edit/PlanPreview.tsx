@@ -10,13 +10,24 @@ import { Diff } from '../changes/Diff'
 function FirstAnswers({ effect }: { effect: Schemas['Effect'] }) {
   return (
     <div>
-      <Text size="sm">Where <b className="mono">{effect.service}</b> will send the largest groups of {effect.inside && 'inside '}clients:</Text>
+      <Text size="sm">
+        Where <b className="mono">{effect.service}</b> will send the largest groups of {effect.inside && 'inside '}
+        clients:
+      </Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
-        <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>Go to</Table.Th><Table.Th ta="right">Of all clients</Table.Th></Table.Tr></Table.Thead>
+        <Table.Thead>
+          <Table.Tr>
+            <Table.Th>Clients in</Table.Th>
+            <Table.Th>Go to</Table.Th>
+            <Table.Th ta="right">Of all clients</Table.Th>
+          </Table.Tr>
+        </Table.Thead>
         <Table.Tbody>
           {effect.moves.slice(0, 6).map((m) => (
             <Table.Tr key={m.country + m.to}>
-              <Table.Td>{countryName(m.country)}</Table.Td><Table.Td className="mono">{m.to}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
+              <Table.Td>{countryName(m.country)}</Table.Td>
+              <Table.Td className="mono">{m.to}</Table.Td>
+              <Table.Td ta="right">{percent(m.share)}</Table.Td>
             </Table.Tr>
           ))}
         </Table.Tbody>
@@ -34,25 +45,59 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
   const moving = effects.filter((e) => !first.includes(e))
   // The API also returns warnings about the rest of the configuration. The save panel explains review rules.
   const names = new Set([...changes.map((e) => bare(e.object)), ...effects.map((e) => e.service)])
-  const warnings = result.warnings.filter((w) => !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) && w.split(/[\s:,;"/]+/).some((word) => names.has(word)))
-  const unprobed = first.length === 0 && changes.some((e) => e.op === 'add' && (e.field ? /^endpoints[^.]*$/.test(e.field) : /^(pool|endpoint)\//.test(e.object)))
+  const warnings = result.warnings.filter(
+    (w) =>
+      !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) &&
+      w.split(/[\s:,;"/]+/).some((word) => names.has(word)),
+  )
+  const unprobed =
+    first.length === 0 &&
+    changes.some(
+      (e) => e.op === 'add' && (e.field ? /^endpoints[^.]*$/.test(e.field) : /^(pool|endpoint)\//.test(e.object)),
+    )
   // The API compares answers by endpoint and with today's verdicts. It sees neither a new address nor the result of a new check.
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
   const rechecked = edits.some((e) => e.object.startsWith('monitor/') || /(^|\.)(monitor|probe)/.test(e.field ?? ''))
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
     <Stack gap="sm">
-      {first.slice(0, 3).map((e) => <FirstAnswers key={e.service + e.inside} effect={e} />)}
-      {readdressed && <Text size="sm">Clients of the changed endpoints get the new address or records as their cached answers expire.</Text>}
-      {showEffects && (moving.length > 0 || (first.length === 0 && !readdressed)) && <Effects list={moving} edits={edits.length ? [] : changes} rows={6} />}
-      {rechecked && <p className="edit-note">Clients may move later, if the changed health check marks different endpoints as up or down.</p>}
-      {unprobed && edits.length > 0 && <p className="edit-note">Clients may move once the new endpoints pass their health checks.</p>}
-      {warnings.length > 0 && <Alert color="yellow" p="xs" role="note"><ul className="edit-list">{warnings.map((w) => <li key={w}>{w}</li>)}</ul></Alert>}
+      {first.slice(0, 3).map((e) => (
+        <FirstAnswers key={e.service + e.inside} effect={e} />
+      ))}
+      {readdressed && (
+        <Text size="sm">
+          Clients of the changed endpoints get the new address or records as their cached answers expire.
+        </Text>
+      )}
+      {showEffects && (moving.length > 0 || (first.length === 0 && !readdressed)) && (
+        <Effects list={moving} edits={edits.length ? [] : changes} rows={6} />
+      )}
+      {rechecked && (
+        <p className="edit-note">
+          Clients may move later, if the changed health check marks different endpoints as up or down.
+        </p>
+      )}
+      {unprobed && edits.length > 0 && (
+        <p className="edit-note">Clients may move once the new endpoints pass their health checks.</p>
+      )}
+      {warnings.length > 0 && (
+        <Alert color="yellow" p="xs" role="note">
+          <ul className="edit-list">
+            {warnings.map((w) => (
+              <li key={w}>{w}</li>
+            ))}
+          </ul>
+        </Alert>
+      )}
       {created.length > 0 && (
         <div>
           <p className="edit-caption">Creates</p>
           <ul className="edit-created" aria-label="Creates">
-            {created.map((e) => <li key={e.object} className="mono">{e.object}</li>)}
+            {created.map((e) => (
+              <li key={e.object} className="mono">
+                {e.object}
+              </li>
+            ))}
           </ul>
         </div>
       )}

@@ -21,35 +21,81 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
   useHotkeys([['mod+Enter', (e) => choosing(e) || save(main), { preventDefault: false }]], [])
   const button = (how: typeof main, text: string) => (
     <Guarded why={blocked}>
-      <Button px="sm" variant={how === main ? 'filled' : 'default'} disabled={!!blocked} loading={saving === how} onClick={() => save(how)}>{text}</Button>
+      <Button
+        px="sm"
+        variant={how === main ? 'filled' : 'default'}
+        disabled={!!blocked}
+        loading={saving === how}
+        onClick={() => save(how)}
+      >
+        {text}
+      </Button>
     </Guarded>
   )
   return (
     <section className="panel edit-section" aria-label="Save">
-      {rule && <Text size="sm">Review rule <b className="mono">{rule}</b> requires approval, so this change is saved as a draft.</Text>}
-      {main === 'draft' && (
-        <TextInput label="Draft title" placeholder={editor.defaultTitle} maxLength={200} value={work.title ?? ''} onChange={(e) => set({ title: e.currentTarget.value })} />
+      {rule && (
+        <Text size="sm">
+          Review rule <b className="mono">{rule}</b> requires approval, so this change is saved as a draft.
+        </Text>
       )}
-      <TextInput label="Reason" placeholder="Optional, for the audit log" maxLength={1000} value={work.reason ?? ''} onChange={(e) => set({ reason: e.currentTarget.value })} />
+      {main === 'draft' && (
+        <TextInput
+          label="Draft title"
+          placeholder={editor.defaultTitle}
+          maxLength={200}
+          value={work.title ?? ''}
+          onChange={(e) => set({ title: e.currentTarget.value })}
+        />
+      )}
+      <TextInput
+        label="Reason"
+        placeholder="Optional, for the audit log"
+        maxLength={1000}
+        value={work.reason ?? ''}
+        onChange={(e) => set({ reason: e.currentTarget.value })}
+      />
       {(force || plan.code === 'needs-force') && (
-        <Checkbox label="Delete this many endpoints anyway" checked={!!force} onChange={(e) => editor.setForce(e.currentTarget.checked || undefined)} />
+        <Checkbox
+          label="Delete this many endpoints anyway"
+          checked={!!force}
+          onChange={(e) => editor.setForce(e.currentTarget.checked || undefined)}
+        />
       )}
       {(editor.replaceRecords || editor.recordsInWay) && (
         <Checkbox
-          label="Replace the existing records" description="The old records are deleted at the moment the service takes over, so the name keeps resolving. Undoing this change brings the records back."
-          checked={!!editor.replaceRecords} onChange={(e) => editor.setReplaceRecords(e.currentTarget.checked)}
+          label="Replace the existing records"
+          description="The old records are deleted at the moment the service takes over, so the name keeps resolving. Undoing this change brings the records back."
+          checked={!!editor.replaceRecords}
+          onChange={(e) => editor.setReplaceRecords(e.currentTarget.checked)}
         />
       )}
-      {denied && <p className="edit-note" role="status">{denied}</p>}
+      {denied && (
+        <p className="edit-note" role="status">
+          {denied}
+        </p>
+      )}
       <Group gap="xs" justify="flex-end">
-        <Button px="sm" variant="default" mr="auto" onClick={editor.dirty ? () => setConfirming(true) : editor.cancel}>Cancel</Button>
+        <Button px="sm" variant="default" mr="auto" onClick={editor.dirty ? () => setConfirming(true) : editor.cancel}>
+          Cancel
+        </Button>
         {button('draft', main === 'draft' ? 'Create draft' : 'Save as draft')}
         {main === 'apply' && button('apply', label)}
       </Group>
-      <Modal opened={confirming} onClose={() => setConfirming(false)} title="Discard your changes?" centered closeButtonProps={{ 'aria-label': 'Close' }}>
+      <Modal
+        opened={confirming}
+        onClose={() => setConfirming(false)}
+        title="Discard your changes?"
+        centered
+        closeButtonProps={{ 'aria-label': 'Close' }}
+      >
         <Group justify="flex-end">
-          <Button variant="default" data-autofocus onClick={() => setConfirming(false)}>Keep editing</Button>
-          <Button color="red" onClick={editor.cancel}>Discard</Button>
+          <Button variant="default" data-autofocus onClick={() => setConfirming(false)}>
+            Keep editing
+          </Button>
+          <Button color="red" onClick={editor.cancel}>
+            Discard
+          </Button>
         </Group>
       </Modal>
     </section>

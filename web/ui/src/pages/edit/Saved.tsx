@@ -17,8 +17,15 @@ export function Saved() {
   return (
     <Alert role="status" py="xs" color={late ? 'yellow' : 'teal'}>
       Saved {saved.what} as{' '}
-      <Go to="/changes/history/$revision" params={{ revision: String(saved.revision) }} c="inherit" className="underlined">revision {saved.revision}</Go>.
-      {late && ` These nodes did not confirm it in time: ${late}.`}
+      <Go
+        to="/changes/history/$revision"
+        params={{ revision: String(saved.revision) }}
+        c="inherit"
+        className="underlined"
+      >
+        revision {saved.revision}
+      </Go>
+      .{late && ` These nodes did not confirm it in time: ${late}.`}
     </Alert>
   )
 }

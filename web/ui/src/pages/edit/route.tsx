@@ -8,9 +8,11 @@ const lists = () => import('./Lists')
 const list = { getParentRoute, validateSearch: (s: Record<string, unknown>): { q?: string } => ({ q: text(s.q) }) }
 const form = {
   getParentRoute,
-  validateSearch: (s: Record<string, unknown>): { pool?: string; endpoint?: string; service?: string } => (
-    { pool: text(s.pool), endpoint: text(s.endpoint), service: text(s.service) }
-  ),
+  validateSearch: (s: Record<string, unknown>): { pool?: string; endpoint?: string; service?: string } => ({
+    pool: text(s.pool),
+    endpoint: text(s.endpoint),
+    service: text(s.service),
+  }),
 }
 const editPage = () => import('./EditPage')
 

@@ -8,7 +8,18 @@ import { kinds } from '../../api/kinds.gen'
 import { problemOf } from '../../api/problem'
 import { stale } from '../../api/queries'
 import type { FormState } from './fields/context'
-import { type Base, type Issue, asMerge, asRemovals, asWrites, issuesOf, nameIssues, plain, reviewRule, zoneFor } from './model/changes'
+import {
+  type Base,
+  type Issue,
+  asMerge,
+  asRemovals,
+  asWrites,
+  issuesOf,
+  nameIssues,
+  plain,
+  reviewRule,
+  zoneFor,
+} from './model/changes'
 import { type Json, objectOf, rebase, same, valueAt } from './model/json'
 import { type Kind, dropOrphans, nameOf, nounOf, objectsIn, reviewedAs } from './model/objects'
 import { locate, readText, writeText } from './model/text'
@@ -27,9 +38,28 @@ export interface Subject {
 }
 
 /** The cluster's current state. */
-export interface Current { config: Json; zones: string[]; stored?: Base; deleted: boolean }
+export interface Current {
+  config: Json
+  zones: string[]
+  stored?: Base
+  deleted: boolean
+}
 
-export const configPaths = ['/config', '/zones', '/drafts', '/revisions', '/answers', '/explain', '/health', '/pool-health', '/safety', '/secondary-status', '/transfers', '/tsig-keys', ...kinds.map((k) => k.path)]
+export const configPaths = [
+  '/config',
+  '/zones',
+  '/drafts',
+  '/revisions',
+  '/answers',
+  '/explain',
+  '/health',
+  '/pool-health',
+  '/safety',
+  '/secondary-status',
+  '/transfers',
+  '/tsig-keys',
+  ...kinds.map((k) => k.path),
+]
 
 export type EditorState = ReturnType<typeof useEditor>
 
@@ -54,7 +84,10 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   const outdated = !saving && stored?.revision !== base?.revision
   if (outdated && !dirty) input.reset(fresh(work.asText))
   const zone = kind?.list === 'services' && !base ? zoneFor(doc, zones, work.zone) : undefined
-  const syntax = useMemo(() => (work.unreadable ? readText(text, kind?.list).issues : []), [work.unreadable, text, kind])
+  const syntax = useMemo(
+    () => (work.unreadable ? readText(text, kind?.list).issues : []),
+    [work.unreadable, text, kind],
+  )
   const local = [...syntax, ...(kind && !saving && !work.unreadable ? nameIssues(doc, config, base) : [])]
   const removals = asRemovals(doc, base)
   const plan = usePlan([...asMerge(doc, zone, options), ...removals], dirty && !work.unreadable && !outdated && !saving)
@@ -64,12 +97,20 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
 
   const name = kind ? nameOf(valueAt(doc, `/${kind.list}/0`)) : ''
   const changed = objectsIn(doc).filter((o) => !same(o.object, valueAt(base?.doc, o.at)))
-  const rule = reviewRule(config, [...changed.flatMap((o) => reviewedAs(o.kind)), ...(zone || replaceRecords ? ['zone'] : [])])
-  const defaultTitle = kind ? `${base ? 'Edit' : 'Create'} ${nounOf(kind)} ${name}`.slice(0, 200) : 'Update the configuration'
+  const rule = reviewRule(config, [
+    ...changed.flatMap((o) => reviewedAs(o.kind)),
+    ...(zone || replaceRecords ? ['zone'] : []),
+  ])
+  const defaultTitle = kind
+    ? `${base ? 'Edit' : 'Create'} ${nounOf(kind)} ${name}`.slice(0, 200)
+    : 'Update the configuration'
   const outOfScope = plan.refusal === 'forbidden' && !plan.pending ? plan.issues[0]?.message : undefined
-  const denied = useWhyNot('editor') ?? (deleted ? `Someone deleted ${name}. To create it again, copy the YAML into a new form.` : outOfScope)
+  const denied =
+    useWhyNot('editor') ??
+    (deleted ? `Someone deleted ${name}. To create it again, copy the YAML into a new form.` : outOfScope)
   const untouched = !work.unreadable && (kind ? same(doc, base?.doc) : !dirty)
-  const blocked = denied ?? (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
+  const blocked =
+    denied ?? (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
   const parts = kind ? [...asWrites(doc, base, zone, options), ...removals] : asMerge(doc, zone, options)
 
   const leave = (href: string, saved?: HistoryState['saved']) => {
@@ -80,9 +121,19 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   // The history names the object of a single write, but not those of a batch. A batch gets a default reason instead.
   const single = kind && name && parts.length === 1 ? parts[0] : undefined
   function apply(reason: string | undefined, key: string) {
-    if (!single) return write('post', '/changes', { body: { reason: reason || defaultTitle, changes: parts.map((p) => p.change) } }, { key })
+    if (!single)
+      return write(
+        'post',
+        '/changes',
+        { body: { reason: reason || defaultTitle, changes: parts.map((p) => p.change) } },
+        { key },
+      )
     const init = { params: { path: { name }, query: options }, body: valueAt(doc, single.at) as never }
-    return write('put', `${kind?.path}/{name}` as '/pools/{name}', init, { etag: `"${single.change.ifMatch}"`, reason, key })
+    return write('put', `${kind?.path}/{name}` as '/pools/{name}', init, {
+      etag: `"${single.change.ifMatch}"`,
+      reason,
+      key,
+    })
   }
 
   /** Returns false if the input has errors. */
@@ -102,12 +153,21 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
         await leave(`/changes/drafts/${body.id}`)
       } else {
         const { revision, unpublished } = (await apply(reason, key)).body
-        await leave(next(kind?.list === 'services' && !base ? plain(name) : name), { what: name, revision, unpublished })
+        await leave(next(kind?.list === 'services' && !base ? plain(name) : name), {
+          what: name,
+          revision,
+          unpublished,
+        })
       }
       return true
     } catch (error) {
       const unknownOutcome = [0, 503].includes(problemOf(error).status)
-      setFailure({ request, doc, key: unknownOutcome ? key : undefined, issues: issuesOf(error, parts, how === 'apply' ? single : undefined) })
+      setFailure({
+        request,
+        doc,
+        key: unknownOutcome ? key : undefined,
+        issues: issuesOf(error, parts, how === 'apply' ? single : undefined),
+      })
       setSaving(undefined)
       return false
     } finally {
@@ -116,7 +176,14 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
   }
 
   const form: FormState = {
-    doc, base, config, zones, zone, issues, register, chosenZone: work.zone,
+    doc,
+    base,
+    config,
+    zones,
+    zone,
+    issues,
+    register,
+    chosenZone: work.zone,
     chooseZone: (chosen) => {
       setFailure(undefined)
       input.set({ zone: chosen })
@@ -124,8 +191,22 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     edit: (change, field) => input.edit(dropOrphans(doc, change(doc), kind?.list), field),
   }
   return {
-    ...input, form, plan, parts, missing, outdated, rule, defaultTitle, denied, blocked, saving, save, force, setForce,
-    replaceRecords, recordsInWay: found.some((issue) => issue.code === 'needs-replace'),
+    ...input,
+    form,
+    plan,
+    parts,
+    missing,
+    outdated,
+    rule,
+    defaultTitle,
+    denied,
+    blocked,
+    saving,
+    save,
+    force,
+    setForce,
+    replaceRecords,
+    recordsInWay: found.some((issue) => issue.code === 'needs-replace'),
     setReplaceRecords: (on: boolean) => {
       setFailure(undefined)
       setReplaceRecords(on || undefined)

@@ -18,11 +18,17 @@ export function usePlan(parts: Part[], enabled: boolean): Plan {
   const now = enabled ? JSON.stringify(parts) : ''
   const [asked] = useDebouncedValue(now, 400)
   const query = useQuery<Omit<Plan, 'pending'>>({
-    queryKey: ['/config', 'plan', asked], enabled: enabled && asked !== '', gcTime: 0, placeholderData: (old) => old,
+    queryKey: ['/config', 'plan', asked],
+    enabled: enabled && asked !== '',
+    gcTime: 0,
+    placeholderData: (old) => old,
     queryFn: async ({ signal }) => {
       const sent = JSON.parse(asked) as Part[]
       try {
-        return { result: (await write('post', '/changes/plan', { body: { changes: sent.map((p) => p.change) }, signal })).body, issues: [] }
+        return {
+          result: (await write('post', '/changes/plan', { body: { changes: sent.map((p) => p.change) }, signal })).body,
+          issues: [],
+        }
       } catch (error) {
         return { issues: issuesOf(error, sent), refusal: problemOf(error).kind, code: problemOf(error).code }
       }

@@ -60,12 +60,21 @@ export function useWork(id: string, fresh: () => Work) {
     return () => removeEventListener('beforeunload', warn)
   }, [key, dirty, work])
   return {
-    work, dirty, restored,
+    work,
+    dirty,
+    restored,
     set: (next: Partial<Work>) => setState((s) => ({ ...s, work: { ...s.work, ...next } })),
-    edit: (doc: Json, field?: string) => setState((s) => ({
-      ...s, field, work: { ...s.work, doc }, past: field && field === s.field ? s.past : [...s.past.slice(-undoSteps), s.work.doc],
-    })),
-    undo: past.length > 0 ? () => setState({ restored, work: { ...work, doc: past.at(-1)! }, past: past.slice(0, -1) }) : undefined,
+    edit: (doc: Json, field?: string) =>
+      setState((s) => ({
+        ...s,
+        field,
+        work: { ...s.work, doc },
+        past: field && field === s.field ? s.past : [...s.past.slice(-undoSteps), s.work.doc],
+      })),
+    undo:
+      past.length > 0
+        ? () => setState({ restored, work: { ...work, doc: past.at(-1)! }, past: past.slice(0, -1) })
+        : undefined,
     reset: (next: Work) => setState({ work: next, past: [] }),
     forget: () => void store(key),
   }

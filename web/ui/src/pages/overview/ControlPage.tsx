@@ -21,18 +21,43 @@ import { Time, parseDuration, span } from '../../shared/Time'
 const route = getRouteApi('/app/controls/$id')
 
 const nodeColumns: Column<Schemas['NodeWindow']>[] = [
-  { key: 'node', title: 'Node', cell: (n) => <Go to="/cluster" search={{ node: n.node }} className="mono">{n.node}</Go> },
+  {
+    key: 'node',
+    title: 'Node',
+    cell: (n) => (
+      <Go to="/cluster" search={{ node: n.node }} className="mono">
+        {n.node}
+      </Go>
+    ),
+  },
   { key: 'status', title: 'Status', cell: (n) => <NodeStatus node={n} /> },
   { key: 'last', title: 'Last sent a client here', cell: (n) => (n.lastAnswerAt ? <Time at={n.lastAnswerAt} /> : '–') },
   { key: 'closes', title: 'Expiry of cached answers', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
 ]
 
 const endpointColumns: Column<Schemas['CoveredEndpoint']>[] = [
-  { key: 'endpoint', title: 'Endpoint', cell: (e) => <Go to="/health" search={{ q: bare(e.endpoint) }} className="mono">{bare(e.endpoint)}</Go> },
+  {
+    key: 'endpoint',
+    title: 'Endpoint',
+    cell: (e) => (
+      <Go to="/health" search={{ q: bare(e.endpoint) }} className="mono">
+        {bare(e.endpoint)}
+      </Go>
+    ),
+  },
   { key: 'health', title: 'Health checks', cell: (e) => <StatusBadge state={e.measured} /> },
   {
-    key: 'override', title: 'Overridden by', width: 'minmax(180px, 2fr)',
-    cell: (e) => (e.overriddenBy ? <Go to="/controls/$id" params={{ id: e.overriddenBy }}>{e.overriddenBy}</Go> : '–'),
+    key: 'override',
+    title: 'Overridden by',
+    width: 'minmax(180px, 2fr)',
+    cell: (e) =>
+      e.overriddenBy ? (
+        <Go to="/controls/$id" params={{ id: e.overriddenBy }}>
+          {e.overriddenBy}
+        </Go>
+      ) : (
+        '–'
+      ),
   },
 ]
 
@@ -41,7 +66,12 @@ export default function ControlPage() {
   const { id } = route.useParams()
   const controls = useControls()
   const c = controls.data?.body.items.find((control) => control.id === id)
-  if (!c) return <Page title={`Control ${id}`}><Loaded of={controls}>{() => <Ended />}</Loaded></Page>
+  if (!c)
+    return (
+      <Page title={`Control ${id}`}>
+        <Loaded of={controls}>{() => <Ended />}</Loaded>
+      </Page>
+    )
   const covered = c.covers?.endpoints ?? []
   const actions = (
     <>
@@ -50,17 +80,42 @@ export default function ControlPage() {
     </>
   )
   return (
-    <Page title={`${controlName(c)}: ${targetText(c.target)}`} lead={<span className="anywhere">{c.reason}</span>} actions={actions}>
+    <Page
+      title={`${controlName(c)}: ${targetText(c.target)}`}
+      lead={<span className="anywhere">{c.reason}</span>}
+      actions={actions}
+    >
       <Panel>
         <Countdown control={c} large />
-        {drains(c) && !c.tail && <Text size="xs" c="dimmed" mt="xs">The countdown assumes that resolvers respect TTLs. Clients that keep a connection open, or that cache the address themselves, may keep using these endpoints for longer.</Text>}
+        {drains(c) && !c.tail && (
+          <Text size="xs" c="dimmed" mt="xs">
+            The countdown assumes that resolvers respect TTLs. Clients that keep a connection open, or that cache the
+            address themselves, may keep using these endpoints for longer.
+          </Text>
+        )}
       </Panel>
-      {c.problem && <Alert color="yellow" variant="light">{c.problem}</Alert>}
+      {c.problem && (
+        <Alert color="yellow" variant="light">
+          {c.problem}
+        </Alert>
+      )}
       {c.tail && <TailPanel tail={c.tail} />}
       <Facts control={c} />
-      {c.window.nodes.length > 0 && <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />}
-      <DataTable label="Endpoints" rows={covered} columns={endpointColumns} id={(e) => e.endpoint} none="This manual override covers no endpoints, so no traffic is affected." />
-      {c.covers && c.covers.count > covered.length && <Text size="xs" c="dimmed">Showing {covered.length} of {c.covers.count} endpoints.</Text>}
+      {c.window.nodes.length > 0 && (
+        <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />
+      )}
+      <DataTable
+        label="Endpoints"
+        rows={covered}
+        columns={endpointColumns}
+        id={(e) => e.endpoint}
+        none="This manual override covers no endpoints, so no traffic is affected."
+      />
+      {c.covers && c.covers.count > covered.length && (
+        <Text size="xs" c="dimmed">
+          Showing {covered.length} of {c.covers.count} endpoints.
+        </Text>
+      )}
     </Page>
   )
 }
@@ -68,13 +123,52 @@ export default function ControlPage() {
 function Facts({ control: c }: { control: Control }) {
   return (
     <dl className="facts">
-      <div><dt>Set by</dt><dd><Actor id={c.actor} name={c.actorName} /></dd></div>
-      {c.drill && <div><dt>Drill</dt><dd><Go to="/drills/$id" params={{ id: c.drill }}>{c.drill}</Go></dd></div>}
-      <div><dt>Start</dt><dd><Time at={c.startsAt ?? c.createdAt} /></dd></div>
-      <div><dt>End</dt><dd>{c.expiresAt ? <Time at={c.expiresAt} /> : 'when lifted'}</dd></div>
-      {!!c.window.maxTTL && <div><dt>Longest TTL</dt><dd>{c.window.maxTTL} s</dd></div>}
-      {c.ramp && <div><dt>Ramp</dt><dd>step {c.ramp.done} of {c.ramp.steps.length}, with a step every {span(parseDuration(c.ramp.every))}</dd></div>}
-      {!!c.override?.length && <div><dt>Overrides safety rules</dt><dd>{c.override.join(', ')}</dd></div>}
+      <div>
+        <dt>Set by</dt>
+        <dd>
+          <Actor id={c.actor} name={c.actorName} />
+        </dd>
+      </div>
+      {c.drill && (
+        <div>
+          <dt>Drill</dt>
+          <dd>
+            <Go to="/drills/$id" params={{ id: c.drill }}>
+              {c.drill}
+            </Go>
+          </dd>
+        </div>
+      )}
+      <div>
+        <dt>Start</dt>
+        <dd>
+          <Time at={c.startsAt ?? c.createdAt} />
+        </dd>
+      </div>
+      <div>
+        <dt>End</dt>
+        <dd>{c.expiresAt ? <Time at={c.expiresAt} /> : 'when lifted'}</dd>
+      </div>
+      {!!c.window.maxTTL && (
+        <div>
+          <dt>Longest TTL</dt>
+          <dd>{c.window.maxTTL} s</dd>
+        </div>
+      )}
+      {c.ramp && (
+        <div>
+          <dt>Ramp</dt>
+          <dd>
+            step {c.ramp.done} of {c.ramp.steps.length}, with a step every {span(parseDuration(c.ramp.every))}
+          </dd>
+        </div>
+      )}
+      {!!c.override?.length && (
+        <div>
+          <dt>Overrides safety rules</dt>
+          <dd>{c.override.join(', ')}</dd>
+        </div>
+      )}
     </dl>
   )
 }
@@ -83,13 +177,26 @@ function NodeStatus({ node }: { node: Schemas['NodeWindow'] }) {
   if (!node.reachable) return <StatusBadge state="down" word="unreachable" />
   if (node.error) return <StatusBadge state="degraded" word={node.error} />
   if (!node.publishedAt) return <StatusBadge state="unknown" word="applying" />
-  return node.stillServed?.length ? <StatusBadge state="drained" word="still sends clients" /> : <StatusBadge state="up" word="applied" />
+  return node.stillServed?.length ? (
+    <StatusBadge state="drained" word="still sends clients" />
+  ) : (
+    <StatusBadge state="up" word="applied" />
+  )
 }
 
 function Ended() {
   return (
-    <EmptyState title="This control is not active" action={<><Go to="/">Go to the overview</Go><Go to="/changes/history">View the history</Go></>}>
-      This manual override may have expired, or someone may have ended it. It is also possible that the ID in the link is wrong.
+    <EmptyState
+      title="This control is not active"
+      action={
+        <>
+          <Go to="/">Go to the overview</Go>
+          <Go to="/changes/history">View the history</Go>
+        </>
+      }
+    >
+      This manual override may have expired, or someone may have ended it. It is also possible that the ID in the link
+      is wrong.
     </EmptyState>
   )
 }

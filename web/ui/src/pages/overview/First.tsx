@@ -22,12 +22,25 @@ services:
 export function First() {
   return (
     <Stack gap="md" maw={860}>
-      <EmptyState title="Create your first service" action={<EditLink to="/new/service" size="sm">New service</EditLink>}>
-        Enter a hostname and the addresses of your servers. Meridian then sets up the DNS zone, the server pools and a health check for you. Clients are sent to the servers that are up.
+      <EmptyState
+        title="Create your first service"
+        action={
+          <EditLink to="/new/service" size="sm">
+            New service
+          </EditLink>
+        }
+      >
+        Enter a hostname and the addresses of your servers. Meridian then sets up the DNS zone, the server pools and a
+        health check for you. Clients are sent to the servers that are up.
       </EmptyState>
       <Panel title="Or use the command line">
         <Stack gap="sm">
-          <Text size="sm"><Go to="/zones" className="underlined">Create or import a zone</Go>. Then save this as meridian.yaml, with your own names and addresses:</Text>
+          <Text size="sm">
+            <Go to="/zones" className="underlined">
+              Create or import a zone
+            </Go>
+            . Then save this as meridian.yaml, with your own names and addresses:
+          </Text>
           <Command text={document} />
           <Text size="sm">Apply the file, then check which answer a client gets and why:</Text>
           <Command text="meridian apply -f meridian.yaml" />

@@ -12,7 +12,11 @@ import { Time } from '../../shared/Time'
 const most = 12
 
 export function ControlLink({ control }: { control: Control }) {
-  return <Go to="/controls/$id" params={{ id: control.id }}>{controlName(control)}</Go>
+  return (
+    <Go to="/controls/$id" params={{ id: control.id }}>
+      {controlName(control)}
+    </Go>
+  )
 }
 
 /** The controls that people and drills have set, newest first. Those set by automation are listed as problems. */
@@ -25,17 +29,29 @@ export function Planned({ controls }: { controls: readonly Control[] }) {
       <ul className="plainlist">
         {(all ? list : list.slice(0, most)).map((c) => (
           <li key={c.id} className="work">
-            <div><b className="mono">{targetText(c.target)}</b><ControlLink control={c} /></div>
+            <div>
+              <b className="mono">{targetText(c.target)}</b>
+              <ControlLink control={c} />
+            </div>
             <Countdown control={c} />
             <small>
               {c.reason} · <Actor id={c.actor} name={c.actorName} />
-              {c.expiresAt && !c.problem && <> · ends <Time at={c.expiresAt} /></>}
+              {c.expiresAt && !c.problem && (
+                <>
+                  {' '}
+                  · ends <Time at={c.expiresAt} />
+                </>
+              )}
               {c.drill && ' · ends with the drill'}
             </small>
           </li>
         ))}
       </ul>
-      {!all && list.length > most && <Button size="compact-sm" variant="default" mt="xs" onClick={() => setAll(true)}>Show all {list.length}</Button>}
+      {!all && list.length > most && (
+        <Button size="compact-sm" variant="default" mt="xs" onClick={() => setAll(true)}>
+          Show all {list.length}
+        </Button>
+      )}
     </Panel>
   )
 }

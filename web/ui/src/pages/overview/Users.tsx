@@ -26,12 +26,23 @@ export function Users({ services, unmeasured }: Props) {
   const more = (counts?.down ?? 0) + (counts?.drained ?? 0) - shown.length
   return (
     <section className="users" data-state={state} aria-label="Your users">
-      <h2 aria-live="polite"><StateIcon state={state} size={18} />{headline}</h2>
+      <h2 aria-live="polite">
+        <StateIcon state={state} size={18} />
+        {headline}
+      </h2>
       {detail && <Text size="sm">{detail}</Text>}
       {shown.length > 0 && (
         <ul className="plainlist">
-          {shown.map((f) => <Service key={f.service} failing={f} spec={services.get(f.service)} />)}
-          {more > 0 && <li><Go to="/services" search={{ only: 'trouble' }}>Show the other {count(more)} on the Services page</Go></li>}
+          {shown.map((f) => (
+            <Service key={f.service} failing={f} spec={services.get(f.service)} />
+          ))}
+          {more > 0 && (
+            <li>
+              <Go to="/services" search={{ only: 'trouble' }}>
+                Show the other {count(more)} on the Services page
+              </Go>
+            </li>
+          )}
         </ul>
       )}
     </section>
@@ -43,8 +54,10 @@ function Service({ failing, spec }: { failing: Failing; spec?: Schemas['Service'
     <li>
       <StateIcon state={failingState(failing)} size={13} />
       <Text size="sm">
-        <Go to="/services/$name" params={{ name: failing.service }} fw={600} className="mono underlined">{failing.service}</Go>
-        {' '}{servesText(failing, spec)}
+        <Go to="/services/$name" params={{ name: failing.service }} fw={600} className="mono underlined">
+          {failing.service}
+        </Go>{' '}
+        {servesText(failing, spec)}
       </Text>
     </li>
   )

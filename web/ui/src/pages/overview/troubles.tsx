@@ -16,12 +16,30 @@ import { ControlLink } from './Planned'
 import { primaryTroubles } from './primaries'
 
 /** One line of the Problems panel. A lower rank is more urgent. */
-export interface Trouble { key: string; rank: number; state: State; what: ReactNode; why?: string; points?: string[]; since?: string; to?: ReactNode; control?: Control }
+export interface Trouble {
+  key: string
+  rank: number
+  state: State
+  what: ReactNode
+  why?: string
+  points?: string[]
+  since?: string
+  to?: ReactNode
+  control?: Control
+}
 
 const few = 5 // up to this many endpoints of a region get a line each
-const ruleWords: Record<string, string> = { broken: 'is violated', unhealthy: 'is not met because endpoints are down', acting: 'is keeping endpoints in DNS answers although they are down' }
+const ruleWords: Record<string, string> = {
+  broken: 'is violated',
+  unhealthy: 'is not met because endpoints are down',
+  acting: 'is keeping endpoints in DNS answers although they are down',
+}
 
-const health = (search: { q?: string; state?: 'wrong' | 'unknown' }) => <Go to="/health" search={search}>Health</Go>
+const health = (search: { q?: string; state?: 'wrong' | 'unknown' }) => (
+  <Go to="/health" search={search}>
+    Health
+  </Go>
+)
 const name = (text: string) => <b className="mono">{text}</b>
 
 /** Every fault, worst first. Planned work is not a fault. */
@@ -34,62 +52,128 @@ export function useTroubles(): Trouble[] | undefined {
   const cluster = useCluster().data?.body
   const failing = [...useFailingStates().keys()]
   if (!groups || !bad || !primaries || !controls || !safety || !cluster) return undefined
-  const rules = safety.filter((s) => ruleWords[s.state]).map((s): Trouble => ({
-    key: `rule/${s.rule}`, rank: 2, state: 'degraded', what: <>Safety rule {name(s.rule)} {ruleWords[s.state]}</>, points: s.says,
-    to: <Go to="/safety-rules">Rules</Go>,
-  }))
-  return [...primaryTroubles(primaries), ...clusterTroubles(cluster, failing), ...endpointTroubles(groups, bad, controls), ...rules, ...controlTroubles(controls)]
-    .sort((a, b) => a.rank - b.rank || (b.since ?? '').localeCompare(a.since ?? ''))
+  const rules = safety
+    .filter((s) => ruleWords[s.state])
+    .map((s): Trouble => ({
+      key: `rule/${s.rule}`,
+      rank: 2,
+      state: 'degraded',
+      what: (
+        <>
+          Safety rule {name(s.rule)} {ruleWords[s.state]}
+        </>
+      ),
+      points: s.says,
+      to: <Go to="/safety-rules">Rules</Go>,
+    }))
+  return [
+    ...primaryTroubles(primaries),
+    ...clusterTroubles(cluster, failing),
+    ...endpointTroubles(groups, bad, controls),
+    ...rules,
+    ...controlTroubles(controls),
+  ].sort((a, b) => a.rank - b.rank || (b.since ?? '').localeCompare(a.since ?? ''))
 }
 
-function clusterTroubles({ warnings = [], critical = [] }: { warnings?: string[]; critical?: string[] }, failing: string[]): Trouble[] {
+function clusterTroubles(
+  { warnings = [], critical = [] }: { warnings?: string[]; critical?: string[] },
+  failing: string[],
+): Trouble[] {
   return warnings.map((what) => {
     const urgent = critical.includes(what)
     const service = failing.find((s) => what.split(/[ ,]+/).includes(s))
-    const to = service ? <Go to="/services/$name" params={{ name: service }}>Service</Go> : <Go to="/cluster">Cluster</Go>
-    return { key: what, rank: urgent ? 0 : 1, state: urgent ? 'down' : 'degraded', what: what.replace(/^[a-z]/, (c) => c.toUpperCase()), to }
-  })
-}
-
-function controlTroubles(controls: readonly Control[]): Trouble[] {
-  return controls.filter((c) => c.problem || c.source === 'automation').map((c) => {
-    const target = name(targetText(c.target))
-    const automatic = c.source === 'automation'
+    const to = service ? (
+      <Go to="/services/$name" params={{ name: service }}>
+        Service
+      </Go>
+    ) : (
+      <Go to="/cluster">Cluster</Go>
+    )
     return {
-      key: c.id, rank: 2, state: 'degraded', since: c.createdAt, why: c.problem || c.reason, to: <ControlLink control={c} />,
-      what: automatic ? <>An automatic rule changed the traffic of {target}</> : <>Planned work on {target} needs attention</>,
-      control: automatic ? c : undefined,
+      key: what,
+      rank: urgent ? 0 : 1,
+      state: urgent ? 'down' : 'degraded',
+      what: what.replace(/^[a-z]/, (c) => c.toUpperCase()),
+      to,
     }
   })
 }
 
-function endpointTroubles(groups: readonly PoolHealth[], bad: readonly EndpointHealth[], controls: readonly Control[]): Trouble[] {
+function controlTroubles(controls: readonly Control[]): Trouble[] {
+  return controls
+    .filter((c) => c.problem || c.source === 'automation')
+    .map((c) => {
+      const target = name(targetText(c.target))
+      const automatic = c.source === 'automation'
+      return {
+        key: c.id,
+        rank: 2,
+        state: 'degraded',
+        since: c.createdAt,
+        why: c.problem || c.reason,
+        to: <ControlLink control={c} />,
+        what: automatic ? (
+          <>An automatic rule changed the traffic of {target}</>
+        ) : (
+          <>Planned work on {target} needs attention</>
+        ),
+        control: automatic ? c : undefined,
+      }
+    })
+}
+
+function endpointTroubles(
+  groups: readonly PoolHealth[],
+  bad: readonly EndpointHealth[],
+  controls: readonly Control[],
+): Trouble[] {
   const list: Trouble[] = []
   const unchecked = groups.reduce((sum, g) => sum + g.unchecked, 0)
   const manyUnchecked = unchecked > 3
   if (manyUnchecked) {
     list.push({
-      key: 'unchecked', rank: 5, state: 'unknown', to: health({ state: 'unknown' }),
-      what: `${count(unchecked)} endpoints are not monitored`, why: 'Add a monitor to the pools of these endpoints so that Meridian can detect failures.',
+      key: 'unchecked',
+      rank: 5,
+      state: 'unknown',
+      to: health({ state: 'unknown' }),
+      what: `${count(unchecked)} endpoints are not monitored`,
+      why: 'Add a monitor to the pools of these endpoints so that Meridian can detect failures.',
     })
   }
   const standings = groupBy(groups, (g) => g.region)
-  const silent = [...standings.values()].filter((s) => s.count.unknown > 0 && s.count.down + s.count.degraded + s.unchecked === 0)
+  const silent = [...standings.values()].filter(
+    (s) => s.count.unknown > 0 && s.count.down + s.count.degraded + s.unchecked === 0,
+  )
   const manySilent = silent.length > few // as after a start: one cause gets one line
   if (manySilent) {
     list.push({
-      key: 'unknown', rank: 3, state: 'unknown', to: health({ state: 'unknown' }), since: silent.map((s) => s.since ?? '').sort().at(-1),
+      key: 'unknown',
+      rank: 3,
+      state: 'unknown',
+      to: health({ state: 'unknown' }),
+      since: silent
+        .map((s) => s.since ?? '')
+        .sort()
+        .at(-1),
       what: `${count(silent.reduce((sum, s) => sum + s.count.unknown, 0))} endpoints in ${silent.length} regions have not been checked yet`,
       why: 'The health checks for these endpoints have not run yet, or too few nodes have reported a result.',
     })
   }
   const forcing = new Set(controls.filter((c) => c.action === 'force-down').map((c) => c.id))
-  const forced = bad.filter((e) => e.state === 'down' && e.measured !== 'down' && e.controls?.some((id) => forcing.has(id)))
-  const faulty = bad.filter((e) => !forced.includes(e) && (!manyUnchecked || e.checks.length > 0 || e.state !== 'unknown'))
+  const forced = bad.filter(
+    (e) => e.state === 'down' && e.measured !== 'down' && e.controls?.some((id) => forcing.has(id)),
+  )
+  const faulty = bad.filter(
+    (e) => !forced.includes(e) && (!manyUnchecked || e.checks.length > 0 || e.state !== 'unknown'),
+  )
   for (const [region, s] of standings) {
     if (manySilent && silent.includes(s)) continue
     const here = (e: EndpointHealth) => e.region === region
-    const rest = { ...s.count, down: Math.max(0, s.count.down - forced.filter(here).length), unknown: s.count.unknown - (manyUnchecked ? s.unchecked : 0) }
+    const rest = {
+      ...s.count,
+      down: Math.max(0, s.count.down - forced.filter(here).length),
+      unknown: s.count.unknown - (manyUnchecked ? s.unchecked : 0),
+    }
     list.push(...regionTroubles(region, { ...s, count: rest }, faulty.filter(here), faulty.length > 2 * few ? 1 : few))
   }
   return list
@@ -102,16 +186,43 @@ function regionTroubles(region: string, s: Standing, faulty: EndpointHealth[], m
   if (wrong === 0) return []
   const summary = { key: `region/${region}`, state: states[0]!, why: faulty[0] && reason(faulty[0]), since: s.since }
   if (s.count.down === s.all && region) {
-    return [{ ...summary, rank: 2, to: health({ q: region }), what: <>Region {name(region)} is down ({s.all === 1 ? 'its only endpoint' : `all ${s.all} endpoints`})</> }]
+    return [
+      {
+        ...summary,
+        rank: 2,
+        to: health({ q: region }),
+        what: (
+          <>
+            Region {name(region)} is down ({s.all === 1 ? 'its only endpoint' : `all ${s.all} endpoints`})
+          </>
+        ),
+      },
+    ]
   }
   if (wrong > most || faulty.length < wrong) {
     const counts = states.map((state) => `${s.count[state]} ${state}`).join(', ')
-    const what = <>Endpoints {region ? <>in {name(region)}</> : 'without a region'}: {counts} (of {s.all})</>
-    return [{ ...summary, rank: s.count.down > 0 ? 3 : 4, to: health({ q: region || undefined, state: 'wrong' }), what }]
+    const what = (
+      <>
+        Endpoints {region ? <>in {name(region)}</> : 'without a region'}: {counts} (of {s.all})
+      </>
+    )
+    return [
+      { ...summary, rank: s.count.down > 0 ? 3 : 4, to: health({ q: region || undefined, state: 'wrong' }), what },
+    ]
   }
   return faulty.map((e) => ({
-    key: e.endpoint, rank: e.state === 'down' ? 3 : e.checks.length > 0 ? 4 : 5, state: e.state, why: reason(e), since: e.since, to: health({ q: bare(e.endpoint) }),
-    what: <>{name(bare(e.endpoint))}{region && ` in ${region}`} {endpointText(e)}</>,
+    key: e.endpoint,
+    rank: e.state === 'down' ? 3 : e.checks.length > 0 ? 4 : 5,
+    state: e.state,
+    why: reason(e),
+    since: e.since,
+    to: health({ q: bare(e.endpoint) }),
+    what: (
+      <>
+        {name(bare(e.endpoint))}
+        {region && ` in ${region}`} {endpointText(e)}
+      </>
+    ),
   }))
 }
 

@@ -19,26 +19,52 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
   const regions = [...new Set(endpoints.map((e) => e.region).filter(Boolean))].sort()
   return (
     <Panel title="Controls" note={own.length ? String(own.length) : undefined}>
-      {items && own.length === 0 && <Text size="sm" c="dimmed">No drains or overrides affect this service.</Text>}
+      {items && own.length === 0 && (
+        <Text size="sm" c="dimmed">
+          No drains or overrides affect this service.
+        </Text>
+      )}
       <ul className="plainlist">
         {own.map((c) => (
           <li key={c.id} className="work">
             <div>
-              <span><Go to="/controls/$id" params={{ id: c.id }} fw={600} className="mono">{targetText(c.target)}</Go></span>
-              <RowName value={c.id}><LiftAction id={c.id} what={c.target} /></RowName>
+              <span>
+                <Go to="/controls/$id" params={{ id: c.id }} fw={600} className="mono">
+                  {targetText(c.target)}
+                </Go>
+              </span>
+              <RowName value={c.id}>
+                <LiftAction id={c.id} what={c.target} />
+              </RowName>
             </div>
             <Countdown control={c} />
             <small>
               {c.reason} · <Actor id={c.actor} name={c.actorName} /> · <Time at={c.createdAt} />
-              {c.expiresAt && !c.problem && <> · ends <Time at={c.expiresAt} /></>}
+              {c.expiresAt && !c.problem && (
+                <>
+                  {' '}
+                  · ends <Time at={c.expiresAt} />
+                </>
+              )}
             </small>
           </li>
         ))}
       </ul>
       {regions.length > 0 && regions.length <= 12 && (
         <Group gap="sm" mt="sm">
-          <Text size="xs" c="dimmed">Drain a region:</Text>
-          {regions.map((r) => <Group key={r} gap={6}><Text size="sm" className="mono">{r}</Text><RowName value={r}><DrainAction target={`region/${r}`} services={[service]} /></RowName></Group>)}
+          <Text size="xs" c="dimmed">
+            Drain a region:
+          </Text>
+          {regions.map((r) => (
+            <Group key={r} gap={6}>
+              <Text size="sm" className="mono">
+                {r}
+              </Text>
+              <RowName value={r}>
+                <DrainAction target={`region/${r}`} services={[service]} />
+              </RowName>
+            </Group>
+          ))}
         </Group>
       )}
     </Panel>

@@ -6,7 +6,8 @@ import { get } from '../../api/queries'
 import { geoSourcesQuery } from '../../app/Footer'
 import { countryName } from '../../shared/Effect'
 
-const served = (x: Pick<Explained, 'distribution'>) => [...new Set(x.distribution.flatMap((d) => d.answers))].sort().join(', ')
+const served = (x: Pick<Explained, 'distribution'>) =>
+  [...new Set(x.distribution.flatMap((d) => d.answers))].sort().join(', ')
 
 /** Warns when real clients in a city get a different answer, because the node locates addresses by country only. */
 export function CityNote({ x, assume }: { x: Explained; assume: string[] }) {
@@ -17,8 +18,9 @@ export function CityNote({ x, assume }: { x: Explained; assume: string[] }) {
   if (!coarse || !real || served(real) === served(x)) return null
   return (
     <Alert color="yellow" variant="light" p="xs" mt="sm" role="note">
-      This node’s geolocation database knows only countries, so real clients in {x.place?.city} get the answer for {countryName(country)}:{' '}
-      <b className="mono">{served(real) || 'no records'}</b>. To route clients by city, load a geolocation database that has cities.
+      This node’s geolocation database knows only countries, so real clients in {x.place?.city} get the answer for{' '}
+      {countryName(country)}: <b className="mono">{served(real) || 'no records'}</b>. To route clients by city, load a
+      geolocation database that has cities.
     </Alert>
   )
 }

@@ -4,7 +4,11 @@ import type { Answers } from '../overview/world'
 
 /** Every country whose answers differ. The API's list of moves has only the largest. */
 export function movedCountries(before?: Answers, after?: Answers): Set<string> {
-  const shares = (c: Answers['countries'][number]) => c.distribution.map((d) => `${d.endpoint} ${d.region} ${d.probability.toFixed(4)}`).sort().join()
+  const shares = (c: Answers['countries'][number]) =>
+    c.distribution
+      .map((d) => `${d.endpoint} ${d.region} ${d.probability.toFixed(4)}`)
+      .sort()
+      .join()
   const was = new Map(before?.countries.map((c) => [c.country, shares(c)]))
   return new Set(after?.countries.filter((c) => was.get(c.country) !== shares(c)).map((c) => c.country))
 }
@@ -12,7 +16,9 @@ export function movedCountries(before?: Answers, after?: Answers): Set<string> {
 /** The health of a service's endpoints under the assumptions, one group for each endpoint. */
 export function assumedHealth(x: Explained): PoolHealth[] {
   return (x.endpoints ?? []).map((e) => ({
-    pool: e.endpoint.split('/')[1]!, region: e.region ?? '', unchecked: 0,
+    pool: e.endpoint.split('/')[1]!,
+    region: e.region ?? '',
+    unchecked: 0,
     counts: { up: 0, degraded: 0, down: 0, drained: 0, unknown: 0, [usedState(e)]: 1 },
   }))
 }

@@ -29,23 +29,46 @@ export default function DnssecPage() {
   const etag = q.data?.etag
   const signed = status && status.state !== 'unsigned'
   return (
-    <Page title={`DNSSEC for ${zone}`} status={status && <SigningBadge state={status.state} size="md" />}
-      lead={<>The keys and chain of trust of <Go to="/zones/$zone" params={{ zone }} className="mono">{zone}</Go> <ManagedBy of={status?.policy} /></>}
-      actions={(
+    <Page
+      title={`DNSSEC for ${zone}`}
+      status={status && <SigningBadge state={status.state} size="md" />}
+      lead={
+        <>
+          The keys and chain of trust of{' '}
+          <Go to="/zones/$zone" params={{ zone }} className="mono">
+            {zone}
+          </Go>{' '}
+          <ManagedBy of={status?.policy} />
+        </>
+      }
+      actions={
         <>
           {status?.overridable && <OverrideWait status={status} etag={etag} />}
           {signed && <Sign status={status} etag={etag} />}
-          {signed && status.state !== 'leaving' && <><Roll status={status} etag={etag} /><Unsign status={status} etag={etag} /></>}
+          {signed && status.state !== 'leaving' && (
+            <>
+              <Roll status={status} etag={etag} />
+              <Unsign status={status} etag={etag} />
+            </>
+          )}
           <CopyAs curl={{ path: `/zones/${zone}/dnssec` }} cli={`zone status ${shell(zone)}`} json={status} />
         </>
-      )}>
+      }
+    >
       <Loaded of={q} lines={8}>
         {({ body }) => (
           <>
             <Notices status={body} />
-            {signed ? <Signed status={body} /> : (
-              <EmptyState title="Meridian does not sign this zone" command={`meridian zone sign ${shell(zone)}`} action={<Sign status={body} etag={etag} />}>
-                DNSSEC signatures let resolvers verify every answer, including those that depend on health or on the client’s location.
+            {signed ? (
+              <Signed status={body} />
+            ) : (
+              <EmptyState
+                title="Meridian does not sign this zone"
+                command={`meridian zone sign ${shell(zone)}`}
+                action={<Sign status={body} etag={etag} />}
+              >
+                DNSSEC signatures let resolvers verify every answer, including those that depend on health or on the
+                client’s location.
               </EmptyState>
             )}
           </>
@@ -58,13 +81,29 @@ export default function DnssecPage() {
 function Notices({ status }: { status: Dnssec }) {
   return (
     <>
-      {status.dsWithoutKey && <Alert color="red" variant="light" title="Validating resolvers reject this zone">None of the DS records in the parent zone matches a key that this zone uses.</Alert>}
-      {status.action && <Alert color="yellow" variant="light" title="Your next step">{sentence(status.action)}</Alert>}
+      {status.dsWithoutKey && (
+        <Alert color="red" variant="light" title="Validating resolvers reject this zone">
+          None of the DS records in the parent zone matches a key that this zone uses.
+        </Alert>
+      )}
+      {status.action && (
+        <Alert color="yellow" variant="light" title="Your next step">
+          {sentence(status.action)}
+        </Alert>
+      )}
       {status.state === 'waiting-for-ds' && status.policy?.parent?.none && !status.waiting && !status.action && (
-        <Alert variant="light" title="Nothing is left to do">The zone is signed. It has no parent zone, so there is no DS record to publish.</Alert>
+        <Alert variant="light" title="Nothing is left to do">
+          The zone is signed. It has no parent zone, so there is no DS record to publish.
+        </Alert>
       )}
       {status.warnings.length > 0 && (
-        <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{status.warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>
+        <Alert color="yellow" variant="light" title="Warnings">
+          <List size="sm">
+            {status.warnings.map((w) => (
+              <List.Item key={w}>{w}</List.Item>
+            ))}
+          </List>
+        </Alert>
       )}
     </>
   )
@@ -75,19 +114,57 @@ function Signed({ status }: { status: Dnssec }) {
   return (
     <>
       {status.waiting && (
-        <Panel title={status.step ? `Current step: ${stepText(status.step)}` : 'Waiting'} note={status.until && <>ends <Time at={status.until} /></>}>
+        <Panel
+          title={status.step ? `Current step: ${stepText(status.step)}` : 'Waiting'}
+          note={
+            status.until && (
+              <>
+                ends <Time at={status.until} />
+              </>
+            )
+          }
+        >
           <Text size="sm">Waiting for {status.waiting}.</Text>
-          {nextSteps.length > 0 && <Text size="sm" c="dimmed">Then: {nextSteps.map(stepText).join(', ')}.</Text>}
+          {nextSteps.length > 0 && (
+            <Text size="sm" c="dimmed">
+              Then: {nextSteps.map(stepText).join(', ')}.
+            </Text>
+          )}
         </Panel>
       )}
-      {status.ds.length > 0 && <Panel title="DS records for your registrar" note="click to copy"><Command text={status.ds.join('\n')} /></Panel>}
+      {status.ds.length > 0 && (
+        <Panel title="DS records for your registrar" note="click to copy">
+          <Command text={status.ds.join('\n')} />
+        </Panel>
+      )}
       <Chain status={status} />
-      <Panel title="Keys"><DataTable label="Keys" rows={status.keys} columns={keyColumns} id={(k) => k.record} /></Panel>
-      {status.foreign.length > 0 && <Panel title="Other signers"><DataTable label="Other signers" rows={status.foreign} columns={foreignColumns} id={(k) => k.record} /></Panel>}
+      <Panel title="Keys">
+        <DataTable label="Keys" rows={status.keys} columns={keyColumns} id={(k) => k.record} />
+      </Panel>
+      {status.foreign.length > 0 && (
+        <Panel title="Other signers">
+          <DataTable label="Other signers" rows={status.foreign} columns={foreignColumns} id={(k) => k.record} />
+        </Panel>
+      )}
       {parent && (
-        <Panel title="Parent zone" note={parent.since && <>unchanged since <Time at={parent.since} full /></>}>
-          {parent.problem && <Text size="sm" c="var(--m-down-text)">{sentence(parent.problem)}</Text>}
-          {parent.servers.length > 0 && <DataTable label="Parent servers" rows={parent.servers} columns={parentColumns} id={(p) => p.server} />}
+        <Panel
+          title="Parent zone"
+          note={
+            parent.since && (
+              <>
+                unchanged since <Time at={parent.since} full />
+              </>
+            )
+          }
+        >
+          {parent.problem && (
+            <Text size="sm" c="var(--m-down-text)">
+              {sentence(parent.problem)}
+            </Text>
+          )}
+          {parent.servers.length > 0 && (
+            <DataTable label="Parent servers" rows={parent.servers} columns={parentColumns} id={(p) => p.server} />
+          )}
         </Panel>
       )}
     </>
@@ -95,10 +172,18 @@ function Signed({ status }: { status: Dnssec }) {
 }
 
 function Chain({ status }: { status: Dnssec }) {
-  const tags = (does: (k: Key) => boolean) => status.keys.filter(does).map((k) => k.tag).join(' and ')
+  const tags = (does: (k: Key) => boolean) =>
+    status.keys
+      .filter(does)
+      .map((k) => k.tag)
+      .join(' and ')
   const validity = parseDuration(status.validity)
   const links: [tags: string, holds: string, missing: string][] = [
-    [tags((k) => k.dsAtParent), 'The parent has a DS record for key', 'Meridian has not seen a DS record for these keys in the parent zone'],
+    [
+      tags((k) => k.dsAtParent),
+      'The parent has a DS record for key',
+      'Meridian has not seen a DS record for these keys in the parent zone',
+    ],
     [tags((k) => k.signsKeys), 'The key set is signed by key', 'Meridian does not sign the key set yet'],
     [tags((k) => k.signsZone), 'Answers are signed by key', 'Meridian does not sign answers yet'],
   ]
@@ -106,9 +191,14 @@ function Chain({ status }: { status: Dnssec }) {
   return (
     <Panel title="Chain of trust">
       <Stack gap={6}>
-        {links.map(([keys, holds, missing]) => <Text key={holds} size="sm"><StateIcon state={keys ? 'up' : broken} /> {keys ? `${holds} ${keys}` : missing}.</Text>)}
+        {links.map(([keys, holds, missing]) => (
+          <Text key={holds} size="sm">
+            <StateIcon state={keys ? 'up' : broken} /> {keys ? `${holds} ${keys}` : missing}.
+          </Text>
+        ))}
         <Text size="sm" c="dimmed">
-          Signatures are valid for {span(validity)}, and Meridian renews them {span(validity / 2)} before they expire. To prove that a name does not exist, Meridian uses {denials[status.denial ?? 'nsec']}.
+          Signatures are valid for {span(validity)}, and Meridian renews them {span(validity / 2)} before they expire.
+          To prove that a name does not exist, Meridian uses {denials[status.denial ?? 'nsec']}.
         </Text>
       </Stack>
     </Panel>
@@ -116,7 +206,12 @@ function Chain({ status }: { status: Dnssec }) {
 }
 
 function keyUse(k: Key): string {
-  const uses = [k.published && 'published', k.signsKeys && 'signs keys', k.signsZone && 'signs answers', k.retiring && 'retiring']
+  const uses = [
+    k.published && 'published',
+    k.signsKeys && 'signs keys',
+    k.signsZone && 'signs answers',
+    k.retiring && 'retiring',
+  ]
   return uses.filter(Boolean).join(', ') || 'not in use yet'
 }
 
@@ -132,11 +227,33 @@ const keyColumns: Column<Key>[] = [
 const foreignColumns: Column<Schemas['ForeignKey']>[] = [
   { key: 'tag', title: 'Tag', width: '80px', cell: (k) => <span className="num">{k.tag}</span> },
   { key: 'type', title: 'Record', width: '110px', cell: (k) => k.type },
-  { key: 'use', title: 'Use', width: 'minmax(150px, 1fr)', cell: (k) => (k.dropAt ? <>leaves <Time at={k.dropAt} /></> : 'published') },
+  {
+    key: 'use',
+    title: 'Use',
+    width: 'minmax(150px, 1fr)',
+    cell: (k) =>
+      k.dropAt ? (
+        <>
+          leaves <Time at={k.dropAt} />
+        </>
+      ) : (
+        'published'
+      ),
+  },
 ]
 
 const parentColumns: Column<Schemas['DnssecParentServer']>[] = [
-  { key: 'server', title: 'Server', width: 'minmax(160px, 1fr)', cell: (p) => <span className="mono">{p.server}</span> },
-  { key: 'ds', title: 'Has DS records for key', width: 'minmax(160px, 1fr)', cell: (p) => [...new Set(p.ds.map((ds) => ds.split(' ')[0]))].join(', ') || 'none' },
+  {
+    key: 'server',
+    title: 'Server',
+    width: 'minmax(160px, 1fr)',
+    cell: (p) => <span className="mono">{p.server}</span>,
+  },
+  {
+    key: 'ds',
+    title: 'Has DS records for key',
+    width: 'minmax(160px, 1fr)',
+    cell: (p) => [...new Set(p.ds.map((ds) => ds.split(' ')[0]))].join(', ') || 'none',
+  },
   { key: 'error', title: 'Last check', width: 'minmax(160px, 2fr)', wrap: true, cell: (p) => p.error ?? 'answered' },
 ]

@@ -14,11 +14,25 @@ const tabs: { tab?: Tab; label: string; title: string }[] = [
 ]
 
 /** The frame of the four lists under Zones. */
-export function ZonesPage({ tab, lead, actions, children }: { tab?: Tab; lead: string; actions: ReactNode; children: ReactNode }) {
+export function ZonesPage({
+  tab,
+  lead,
+  actions,
+  children,
+}: {
+  tab?: Tab
+  lead: string
+  actions: ReactNode
+  children: ReactNode
+}) {
   return (
     <Page title={tabs.find((t) => t.tab === tab)!.title} lead={lead} actions={actions}>
       <nav className={css.tabs} aria-label="Zones and transfers">
-        {tabs.map((t) => <Link key={t.label} to="/zones" search={{ tab: t.tab }} activeOptions={{ explicitUndefined: true }}>{t.label}</Link>)}
+        {tabs.map((t) => (
+          <Link key={t.label} to="/zones" search={{ tab: t.tab }} activeOptions={{ explicitUndefined: true }}>
+            {t.label}
+          </Link>
+        ))}
       </nav>
       <Saved />
       {children}

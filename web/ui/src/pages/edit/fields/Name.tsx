@@ -12,9 +12,16 @@ export function Name({ at, list, hint }: { at: string; list: Related; hint: stri
   const follow = (next: Json, value: unknown) => {
     const name = nameOf(valueAt(doc, at))
     // A half-typed name may equal that of another object, whose references must stay.
-    const unique = name !== '' && [...namesIn(doc, list), ...namesIn(config, list)].filter((n) => n === name).length === 1
+    const unique =
+      name !== '' && [...namesIn(doc, list), ...namesIn(config, list)].filter((n) => n === name).length === 1
     own.current = references(doc, list, name).filter((pointer) => unique || (own.current?.includes(pointer) ?? true))
     return own.current.reduce((d, pointer) => withValue(d, pointer, value), next)
   }
-  return <Field at={at} spec={{ key: 'name', label: 'Name', hint, required: true, fixed: !!valueAt(base?.doc, at) }} after={follow} />
+  return (
+    <Field
+      at={at}
+      spec={{ key: 'name', label: 'Name', hint, required: true, fixed: !!valueAt(base?.doc, at) }}
+      after={follow}
+    />
+  )
 }

@@ -4,7 +4,10 @@ import type { Base, Issue, NewZone } from '../model/changes'
 import type { Json } from '../model/json'
 
 /** A place on the screen that shows the issues at and below its pointers. */
-export interface Slot { pointers: string[]; missing?: string }
+export interface Slot {
+  pointers: string[]
+  missing?: string
+}
 
 export interface FormState {
   doc: Json

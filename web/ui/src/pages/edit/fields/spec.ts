@@ -1,32 +1,66 @@
 import { visible } from '../../../shared/pasted'
-import { type Json, isBlank, isObject, listOf, objectOf, textOf, valueAt, withPruned, withValue, without } from '../model/json'
+import {
+  type Json,
+  isBlank,
+  isObject,
+  listOf,
+  objectOf,
+  textOf,
+  valueAt,
+  withPruned,
+  withValue,
+  without,
+} from '../model/json'
 import type { Related } from '../model/objects'
 
 /** Converts between a value and the text of its input. Text that does not parse is passed on for the API to reject. */
-export interface Codec { format: (value: unknown) => string; parse: (text: string) => unknown; multiline?: boolean }
+export interface Codec {
+  format: (value: unknown) => string
+  parse: (text: string) => unknown
+  multiline?: boolean
+}
 
-const toNumber = (text: string) => (/^\s*-?(\d+\.?\d*|\.\d+)\s*$/.test(text) && Number.isFinite(Number(text)) ? Number(text) : text.trim())
+const toNumber = (text: string) =>
+  /^\s*-?(\d+\.?\d*|\.\d+)\s*$/.test(text) && Number.isFinite(Number(text)) ? Number(text) : text.trim()
 // A space between digits stays: "1 30" is not 130. So does a comma before three digits, which may group thousands.
-const withUnit = (unit: string) => (text: string) => visible(text)
-  .replace(/\s+/g, ' ').replace(/(?<!\d) | (?!\d)/g, '').replace(/^(\d+),(\d\d?)(?!\d)/, '$1.$2').replace(/^\d+(\.\d+)?$/, `$&${unit}`)
-const toDuration = (text: string) => withUnit('s')(text.toLowerCase()).replace(/(?<=\d)(second|sec|minute|min|hour|hr)s?/g, (word) => word[0]!)
-const joined = (separator: string) => (value: unknown) => (Array.isArray(value) ? value.map(textOf).join(separator) : textOf(value))
-const toWords = (text: string) => visible(text).split(/[\s,;]+/).filter(Boolean)
+const withUnit = (unit: string) => (text: string) =>
+  visible(text)
+    .replace(/\s+/g, ' ')
+    .replace(/(?<!\d) | (?!\d)/g, '')
+    .replace(/^(\d+),(\d\d?)(?!\d)/, '$1.$2')
+    .replace(/^\d+(\.\d+)?$/, `$&${unit}`)
+const toDuration = (text: string) =>
+  withUnit('s')(text.toLowerCase()).replace(/(?<=\d)(second|sec|minute|min|hour|hr)s?/g, (word) => word[0]!)
+const joined = (separator: string) => (value: unknown) =>
+  Array.isArray(value) ? value.map(textOf).join(separator) : textOf(value)
+const toWords = (text: string) =>
+  visible(text)
+    .split(/[\s,;]+/)
+    .filter(Boolean)
 const toLines = (text: string) => text.split('\n').filter((line) => line.trim())
 const pairs = (separator: string): Codec => ({
   multiline: true,
-  format: (value) => Object.entries(objectOf(value)).map(([k, v]) => k + separator + textOf(v)).join('\n'),
-  parse: (text) => Object.fromEntries(toLines(text).map((line) => {
-    const [key = '', ...rest] = line.split(separator.trim())
-    return [key.trim(), rest.join(separator.trim()).trim()]
-  })),
+  format: (value) =>
+    Object.entries(objectOf(value))
+      .map(([k, v]) => k + separator + textOf(v))
+      .join('\n'),
+  parse: (text) =>
+    Object.fromEntries(
+      toLines(text).map((line) => {
+        const [key = '', ...rest] = line.split(separator.trim())
+        return [key.trim(), rest.join(separator.trim()).trim()]
+      }),
+    ),
 })
 
 export const codecs = {
   text: { format: textOf, parse: visible },
   verbatim: { format: textOf, parse: (text) => text, multiline: true },
   number: { format: textOf, parse: toNumber },
-  duration: { format: (value) => withUnit('s')(textOf(value)).replace(/m0s$/, 'm').replace(/h0m$/, 'h'), parse: toDuration },
+  duration: {
+    format: (value) => withUnit('s')(textOf(value)).replace(/m0s$/, 'm').replace(/h0m$/, 'h'),
+    parse: toDuration,
+  },
   percent: { format: textOf, parse: withUnit('%') },
   words: { format: joined(', '), parse: toWords },
   numbers: { format: joined(', '), parse: (text) => toWords(text).map((word) => toNumber(word.replace(/^AS/i, ''))) },
@@ -59,17 +93,29 @@ export interface FieldSpec {
   lens?: { keys: string[]; read: (object: Json) => unknown; write: (value: unknown) => Json } // for an input that sets one of several keys
 }
 
-export interface Variant { label: string; help?: string; is: (object: Json) => boolean; start: (object: Json) => Json; fields?: Spec[] }
+export interface Variant {
+  label: string
+  help?: string
+  is: (object: Json) => boolean
+  start: (object: Json) => Json
+  fields?: Spec[]
+}
 
 /** Describes a choice between shapes of an object. Switching replaces `keys` and `clears` with the variant's `start`. */
-export interface VariantSpec { label: string; keys: string[]; clears?: string[]; variants: Variant[] }
+export interface VariantSpec {
+  label: string
+  keys: string[]
+  clears?: string[]
+  variants: Variant[]
+}
 
 export type Spec = FieldSpec | VariantSpec
 
-export const keysIn = (spec: Spec): string[] => ('variants' in spec ? spec.keys : spec.lens?.keys ?? [spec.key])
+export const keysIn = (spec: Spec): string[] => ('variants' in spec ? spec.keys : (spec.lens?.keys ?? [spec.key]))
 export const has = (key: string) => (object: Json) => valueAt(object, `/${key}`) !== undefined
 export const lacks = (key: string) => (object: Json) => !has(key)(object)
-export const under = (key: string, specs: FieldSpec[]): FieldSpec[] => specs.map((s) => ({ ...s, key: `${key}/${s.key}` }))
+export const under = (key: string, specs: FieldSpec[]): FieldSpec[] =>
+  specs.map((s) => ({ ...s, key: `${key}/${s.key}` }))
 export const secret = (key: string, label: string): FieldSpec => ({ key: `${key}/secret`, label, type: 'secret' })
 
 export function optionsOf(options: Options = []): { value: string; label: string }[] {
@@ -79,10 +125,13 @@ export function optionsOf(options: Options = []): { value: string; label: string
 
 function longForm(object: Json, { key, short }: FieldSpec): Json {
   const parent = key.split('/')[0]!
-  return short && object[parent] !== undefined && !isObject(object[parent]) ? { ...object, [parent]: { [short]: object[parent] } } : object
+  return short && object[parent] !== undefined && !isObject(object[parent])
+    ? { ...object, [parent]: { [short]: object[parent] } }
+    : object
 }
 
-export const readField = (object: Json, spec: FieldSpec): unknown => (spec.lens ? spec.lens.read(object) : valueAt(longForm(object, spec), `/${spec.key}`))
+export const readField = (object: Json, spec: FieldSpec): unknown =>
+  spec.lens ? spec.lens.read(object) : valueAt(longForm(object, spec), `/${spec.key}`)
 
 /** Sets a field. An empty optional field is removed. An empty required one stays, because its key may select a variant. */
 export function writeField(object: Json, spec: FieldSpec, value: unknown): Json {

@@ -10,6 +10,10 @@ export function usePlaceText(place: unknown): string {
   const { lat, lon } = objectOf(place)
   const enabled = typeof lat === 'number' && typeof lon === 'number' && Math.abs(lat) <= 90 && Math.abs(lon) <= 180
   const near = enabled ? `${lat},${lon}` : ''
-  const city = useQuery({ ...get('/geo/cities', { params: { query: { near, limit: 1 } } }), enabled, staleTime: Infinity }).data?.body.items[0]
+  const city = useQuery({
+    ...get('/geo/cities', { params: { query: { near, limit: 1 } } }),
+    enabled,
+    staleTime: Infinity,
+  }).data?.body.items[0]
   return city && city.lat === lat && city.lon === lon ? `${city.name}, ${countryName(city.country)}` : placeText(place)
 }

@@ -12,7 +12,10 @@ import { probeTarget } from './Monitor'
 
 /** One input for `address`, `addresses` and `hostname`. */
 export const address: FieldSpec = {
-  key: 'address', label: 'Address', type: 'words', hint: 'IP addresses or a hostname',
+  key: 'address',
+  label: 'Address',
+  type: 'words',
+  hint: 'IP addresses or a hostname',
   lens: {
     keys: ['address', 'addresses', 'hostname'],
     read: (e) => [e.address, ...listOf(e.addresses), e.hostname].filter(Boolean),
@@ -24,30 +27,49 @@ export const address: FieldSpec = {
   },
 }
 
-export const monitor: FieldSpec = { key: 'monitor', label: 'Monitor', type: 'reference', list: 'monitors', when: lacks('monitors') }
+export const monitor: FieldSpec = {
+  key: 'monitor',
+  label: 'Monitor',
+  type: 'reference',
+  list: 'monitors',
+  when: lacks('monitors'),
+}
 
 export function monitorSet({ doc, config }: FormState): VariantSpec {
   const options = [...namesIn(doc, 'monitors'), ...namesIn(config, 'monitors')]
   const chosen = (o: Json) => [o.monitor, ...Object.values(objectOf(o.monitors)).flatMap(listOf)].filter(Boolean)
   const several = (label: string, key: string, extra: Json = {}): Variant => ({
-    label, is: has(`monitors/${key}`), start: (o) => ({ monitors: { ...extra, [key]: chosen(o) } }),
+    label,
+    is: has(`monitors/${key}`),
+    start: (o) => ({ monitors: { ...extra, [key]: chosen(o) } }),
     fields: under('monitors', [
       { key, label: 'Monitors', type: 'choices', options, required: true },
       { key: 'atLeast', label: 'Monitors that must pass', type: 'number', required: true, when: has('monitors/of') },
     ]),
   })
   return {
-    label: 'Combine monitors', keys: ['monitors'], clears: ['monitor'],
+    label: 'Combine monitors',
+    keys: ['monitors'],
+    clears: ['monitor'],
     variants: [
-      { label: 'Use one monitor', is: lacks('monitors'), start: (o) => (chosen(o).length ? { monitor: chosen(o)[0] } : {}) },
-      several('All must pass', 'all'), several('One must pass', 'any'), several('Several must pass', 'of', { atLeast: 1 }),
+      {
+        label: 'Use one monitor',
+        is: lacks('monitors'),
+        start: (o) => (chosen(o).length ? { monitor: chosen(o)[0] } : {}),
+      },
+      several('All must pass', 'all'),
+      several('One must pass', 'any'),
+      several('Several must pass', 'of', { atLeast: 1 }),
     ],
   }
 }
 
-const records = ['MX', 'TXT', 'SRV', 'SVCB', 'HTTPS'].map((type): Spec => (
-  { key: `records/${type}`, label: `${type} records`, type: 'lines', hint: 'One per line' }
-))
+const records = ['MX', 'TXT', 'SRV', 'SVCB', 'HTTPS'].map((type): Spec => ({
+  key: `records/${type}`,
+  label: `${type} records`,
+  type: 'lines',
+  hint: 'One per line',
+}))
 
 function useSpecs(pool: string, index: number): { at: string; main: FieldSpec[]; options: Spec[] } {
   const form = useForm()
@@ -64,7 +86,14 @@ function useSpecs(pool: string, index: number): { at: string; main: FieldSpec[];
       { key: 'weight', label: 'Weight', type: 'number', hint: '1' },
     ],
     options: [
-      { key: 'resolve', label: 'Answer with', type: 'choice', hint: 'A CNAME', options: { flatten: 'The hostname’s addresses' }, when: has('hostname') },
+      {
+        key: 'resolve',
+        label: 'Answer with',
+        type: 'choice',
+        hint: 'A CNAME',
+        options: { flatten: 'The hostname’s addresses' },
+        when: has('hostname'),
+      },
       { key: 'region', label: 'Region', type: 'reference', list: 'regions', hint: 'Same as the pool' },
       { key: 'az', label: 'Availability zone', type: 'choice', options: azs, when: () => azs.length > 0 },
       { ...monitor, hint: 'Same as the pool' },
@@ -95,17 +124,27 @@ function Row({ pool, index }: { pool: string; index: number }) {
     <li aria-label={`Endpoint ${index + 1}`}>
       <div className="edit-endpoint">
         <Fields at={at} specs={main} />
-        <div className="edit-tools"><OptionsButton name={name} of={more} /><RemoveButton name={name} at={at} /></div>
+        <div className="edit-tools">
+          <OptionsButton name={name} of={more} />
+          <RemoveButton name={name} at={at} />
+        </div>
       </div>
       <ManagedBy of={endpoint} />
       <Errors at={at} />
-      {more.open && <div className="edit-inset"><Grid at={at} specs={options} /><More label="Other records" at={at} specs={records} /></div>}
+      {more.open && (
+        <div className="edit-inset">
+          <Grid at={at} specs={options} />
+          <More label="Other records" at={at} specs={records} />
+        </div>
+      )}
     </li>
   )
 }
 
 export function withEndpoint(doc: Json, pool: string): Json {
-  return withItem(doc, `${pool}/endpoints`, { name: freeName('endpoint', listOf(valueAt(doc, `${pool}/endpoints`)).map(nameOf), true) })
+  return withItem(doc, `${pool}/endpoints`, {
+    name: freeName('endpoint', listOf(valueAt(doc, `${pool}/endpoints`)).map(nameOf), true),
+  })
 }
 
 const firstRows = 20
@@ -124,11 +163,17 @@ export function EndpointList({ pool }: { pool: string }) {
   }
   return (
     <>
-      <ul className="edit-list edit-endpoints">{rows.map((i) => !hidden.includes(i) && <Row key={i} pool={pool} index={i} />)}</ul>
+      <ul className="edit-list edit-endpoints">
+        {rows.map((i) => !hidden.includes(i) && <Row key={i} pool={pool} index={i} />)}
+      </ul>
       <Errors at={at} />
       <Group gap="xs">
         <Add onClick={add}>Add endpoint</Add>
-        {hidden.length > 0 && <Button variant="default" size="compact-sm" onClick={() => setHiddenUpTo(0)}>Show {hidden.length} more</Button>}
+        {hidden.length > 0 && (
+          <Button variant="default" size="compact-sm" onClick={() => setHiddenUpTo(0)}>
+            Show {hidden.length} more
+          </Button>
+        )}
       </Group>
     </>
   )

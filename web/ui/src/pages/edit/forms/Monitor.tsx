@@ -16,7 +16,13 @@ const timing: Spec[] = [
   { key: 'interval', label: 'Interval', type: 'duration', hint: '10s', help: '200ms to 1h' },
   { key: 'timeout', label: 'Timeout', type: 'duration', hint: 'Half the interval, up to 5s' },
   { key: 'fall', label: 'Failures until down', type: 'number', hint: '3' },
-  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover.' },
+  {
+    key: 'confirm',
+    label: 'Confirm failures every',
+    type: 'duration',
+    hint: 'Off',
+    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover.',
+  },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
 ]
 
@@ -24,17 +30,29 @@ const recovery: Spec[] = [
   { key: 'holdDown', label: 'Stay down for at least', type: 'duration', hint: '0s' },
   { key: 'ramp', label: 'Return traffic over', type: 'duration', hint: '0s' },
   { key: 'resume', label: 'Resume', type: 'choice', hint: 'Automatically', options: { manual: 'Manually' } },
-  { key: 'invert', label: 'Invert the result', type: 'flag', help: 'The endpoint counts as up when the check fails, and as down when the check succeeds.' },
+  {
+    key: 'invert',
+    label: 'Invert the result',
+    type: 'flag',
+    help: 'The endpoint counts as up when the check fails, and as down when the check succeeds.',
+  },
 ]
 
 const voting: Spec[] = [
   {
-    label: 'Probe from', keys: ['vantages'],
+    label: 'Probe from',
+    keys: ['vantages'],
     variants: [
       { label: 'All vantages', is: (o) => !o.vantages || o.vantages === 'all', start: () => ({}) },
-      { label: 'The endpoint’s region', is: (o) => o.vantages === 'sameRegion', start: () => ({ vantages: 'sameRegion' }) },
       {
-        label: 'The nearest vantages', is: (o) => isObject(o.vantages), start: () => ({ vantages: { nearest: 3 } }),
+        label: 'The endpoint’s region',
+        is: (o) => o.vantages === 'sameRegion',
+        start: () => ({ vantages: 'sameRegion' }),
+      },
+      {
+        label: 'The nearest vantages',
+        is: (o) => isObject(o.vantages),
+        start: () => ({ vantages: { nearest: 3 } }),
         fields: under('vantages', [
           { key: 'nearest', label: 'Nearest in any region', type: 'number', hint: '0', keep: 'vantages' },
           { key: 'others', label: 'Nearest in other regions', type: 'number', hint: '0', keep: 'vantages' },
@@ -43,8 +61,21 @@ const voting: Spec[] = [
       },
     ],
   },
-  { key: 'quorum/agree', short: 'agree', label: 'Votes to mark down', type: 'number', hint: 'majority', help: 'How many nodes must see a failure before the endpoint is marked down. Enter majority, all, any or a number.' },
-  ...['regions', 'providers', 'continents'].map((key): Spec => ({ key: `quorum/${key}`, short: 'agree', label: `Minimum ${key} that agree`, type: 'number', hint: '0' })),
+  {
+    key: 'quorum/agree',
+    short: 'agree',
+    label: 'Votes to mark down',
+    type: 'number',
+    hint: 'majority',
+    help: 'How many nodes must see a failure before the endpoint is marked down. Enter majority, all, any or a number.',
+  },
+  ...['regions', 'providers', 'continents'].map((key): Spec => ({
+    key: `quorum/${key}`,
+    short: 'agree',
+    label: `Minimum ${key} that agree`,
+    type: 'number',
+    hint: '0',
+  })),
   ...under('target', probeTarget),
   { key: 'exclusive', label: 'Allow only one endpoint per pool to be up', type: 'flag' },
 ]
@@ -56,12 +87,22 @@ const probing = topKeys([...timing, ...voting])
 function switched(monitor: Json, to: string): Json {
   const { main, more = {} } = checks[to]!
   const shared = to.startsWith('http') ? objectOf(monitor.http ?? monitor.https) : {}
-  return { [to]: only(shared, topKeys([...main, ...Object.values(more).flat()])), ...only(monitor, to === 'signal' ? [] : probing) }
+  return {
+    [to]: only(shared, topKeys([...main, ...Object.values(more).flat()])),
+    ...only(monitor, to === 'signal' ? [] : probing),
+  }
 }
 
 const type: VariantSpec = {
-  label: 'Type', keys: Object.keys(checks), clears: probing,
-  variants: Object.entries(checks).map(([key, c]) => ({ label: c.label, help: c.about, is: has(key), start: (o) => switched(o, key) })),
+  label: 'Type',
+  keys: Object.keys(checks),
+  clears: probing,
+  variants: Object.entries(checks).map(([key, c]) => ({
+    label: c.label,
+    help: c.about,
+    is: has(key),
+    start: (o) => switched(o, key),
+  })),
 }
 
 /** A monitor's fields. `compact` puts all options behind one heading. */
@@ -72,7 +113,9 @@ export function MonitorFields({ at, compact }: { at: string; compact?: boolean }
   const probed = kind !== 'signal'
   const options = (
     <>
-      {Object.entries(more).map(([label, specs]) => <More key={label} label={label} at={`${at}/${kind}`} specs={specs} />)}
+      {Object.entries(more).map(([label, specs]) => (
+        <More key={label} label={label} at={`${at}/${kind}`} specs={specs} />
+      ))}
       <More label="Recovery" at={at} specs={recovery} />
       {probed && <More label="Vantages and quorum" at={at} specs={voting} />}
     </>
@@ -85,7 +128,11 @@ export function MonitorFields({ at, compact }: { at: string; compact?: boolean }
         <Fields at={`${at}/${kind}`} specs={main} />
       </div>
       {probed && <p className="edit-note">{detectionText(monitor)}</p>}
-      {probed && <More label={compact ? 'Monitor options' : 'Timing'} at={at} specs={timing}>{compact && options}</More>}
+      {probed && (
+        <More label={compact ? 'Monitor options' : 'Timing'} at={at} specs={timing}>
+          {compact && options}
+        </More>
+      )}
       {!(compact && probed) && options}
     </>
   )

@@ -19,26 +19,53 @@ const main: Spec[] = [
 ]
 
 const options: Spec[] = [
-  { key: 'minAvailable', label: 'Minimum available endpoints', type: 'number', hint: '1', help: 'Enter a number or a percentage. If the pool has fewer available endpoints than this, clients are sent to another pool.' },
-  { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If the share of healthy endpoints falls below this percentage, Meridian puts the failed endpoints back into DNS answers. This keeps the few healthy endpoints from being overloaded with all the traffic.' },
+  {
+    key: 'minAvailable',
+    label: 'Minimum available endpoints',
+    type: 'number',
+    hint: '1',
+    help: 'Enter a number or a percentage. If the pool has fewer available endpoints than this, clients are sent to another pool.',
+  },
+  {
+    key: 'panicThreshold',
+    label: 'Panic threshold',
+    type: 'percent',
+    hint: 'Off',
+    help: 'If the share of healthy endpoints falls below this percentage, Meridian puts the failed endpoints back into DNS answers. This keeps the few healthy endpoints from being overloaded with all the traffic.',
+  },
   ...capacity,
   {
-    key: 'unconfirmed', label: 'Unconfirmed database primary', type: 'choice', hint: 'Keep the last primary', options: { refuse: 'Refuse writers (SERVFAIL)' },
+    key: 'unconfirmed',
+    label: 'Unconfirmed database primary',
+    type: 'choice',
+    hint: 'Keep the last primary',
+    options: { refuse: 'Refuse writers (SERVFAIL)' },
     help: 'Choose what a Meridian node answers when it cannot confirm which database server is the primary. A node normally gets this confirmation from Meridian’s leader, or from a database manager such as Patroni.',
   },
   {
-    label: 'Draining a database primary', keys: ['onDrain', 'switchover'],
+    label: 'Draining a database primary',
+    keys: ['onDrain', 'switchover'],
     variants: [
       { label: 'Wait for a promotion', is: (o) => (o.onDrain ?? 'wait') === 'wait', start: () => ({}) },
       { label: 'Reject the drain', is: (o) => o.onDrain === 'refuse', start: () => ({ onDrain: 'refuse' }) },
       {
-        label: 'Switch over by webhook', is: has('switchover/webhook'), start: () => ({ onDrain: 'switchover', switchover: { webhook: { url: '' } } }),
+        label: 'Switch over by webhook',
+        is: has('switchover/webhook'),
+        start: () => ({ onDrain: 'switchover', switchover: { webhook: { url: '' } } }),
         fields: under('switchover', [...webhook, timeout]),
       },
       {
-        label: 'Switch over with Patroni', is: (o) => o.onDrain === 'switchover', start: () => ({ onDrain: 'switchover', switchover: { patroni: {} } }),
+        label: 'Switch over with Patroni',
+        is: (o) => o.onDrain === 'switchover',
+        start: () => ({ onDrain: 'switchover', switchover: { patroni: {} } }),
         fields: under('switchover', [
-          { key: 'patroni/port', label: 'Patroni port', type: 'number', hint: 'The monitor’s port', keep: 'switchover/patroni' },
+          {
+            key: 'patroni/port',
+            label: 'Patroni port',
+            type: 'number',
+            hint: 'The monitor’s port',
+            keep: 'switchover/patroni',
+          },
           { ...secret('patroni/authorization', 'Authorization header'), keep: 'switchover/patroni' },
           timeout,
         ]),
@@ -51,7 +78,9 @@ export function PoolFields({ at }: { at: string }) {
   const form = useForm()
   return (
     <>
-      <Grid at={at} specs={main}><Name at={at} list="pools" hint="web-eu" /></Grid>
+      <Grid at={at} specs={main}>
+        <Name at={at} list="pools" hint="web-eu" />
+      </Grid>
       <EndpointList pool={at} />
       <More label="Pool options" at={at} specs={[monitorSet(form), ...options]} />
     </>

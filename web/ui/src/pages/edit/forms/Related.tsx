@@ -6,9 +6,21 @@ import { PoolFields } from './Pool'
 import { RegionFields } from './Region'
 
 const sections = [
-  { list: 'pools', about: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.', fields: (at: string) => <PoolFields at={at} /> },
-  { list: 'monitors', about: 'Endpoints that fail this health check are removed from DNS answers.', fields: (at: string) => <MonitorFields at={at} compact /> },
-  { list: 'regions', about: 'Meridian uses the location to find the region nearest to each client.', fields: (at: string) => <RegionFields at={at} /> },
+  {
+    list: 'pools',
+    about: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
+    fields: (at: string) => <PoolFields at={at} />,
+  },
+  {
+    list: 'monitors',
+    about: 'Endpoints that fail this health check are removed from DNS answers.',
+    fields: (at: string) => <MonitorFields at={at} compact />,
+  },
+  {
+    list: 'regions',
+    about: 'Meridian uses the location to find the region nearest to each client.',
+    fields: (at: string) => <RegionFields at={at} />,
+  },
 ]
 
 /** The objects that are created along with the form's own, which is at `subject`. */
@@ -19,15 +31,24 @@ export function Related({ subject }: { subject: string }) {
     <>
       {sections.map(({ list, about, fields }) => {
         const own = objects.filter((o) => o.kind.list === list)
-        return own.length > 0 && (
-          <Section key={list} title={`New ${own.length > 1 ? list : own[0]!.kind.name}`} about={about}>
-            {own.map(({ at, kind }, i) => (
-              <div key={at} className="edit-card" role="group" aria-label={`New ${kind.name} ${i + 1}`}>{fields(at)}<Errors at={at} /></div>
-            ))}
-          </Section>
+        return (
+          own.length > 0 && (
+            <Section key={list} title={`New ${own.length > 1 ? list : own[0]!.kind.name}`} about={about}>
+              {own.map(({ at, kind }, i) => (
+                <div key={at} className="edit-card" role="group" aria-label={`New ${kind.name} ${i + 1}`}>
+                  {fields(at)}
+                  <Errors at={at} />
+                </div>
+              ))}
+            </Section>
+          )
         )
       })}
-      {others.length > 0 && <p className="edit-note">The YAML also creates {others.map((o) => `${nounOf(o.kind)} ${o.name}`).join(', ')}.</p>}
+      {others.length > 0 && (
+        <p className="edit-note">
+          The YAML also creates {others.map((o) => `${nounOf(o.kind)} ${o.name}`).join(', ')}.
+        </p>
+      )}
     </>
   )
 }

@@ -13,11 +13,26 @@ const undoable = (s: Json) => s.lowerTTL || s.drain || s.forceDown || s.ignoreVa
 
 const options: Spec[] = [
   { key: 'name', label: 'Step name', required: true },
-  { key: 'timeout', label: 'Timeout', type: 'duration', help: 'Default: 15m for webhooks and conditions, otherwise none', when: lacks('wait') },
-  { key: 'onFailure', label: 'If the step fails', type: 'choice', hint: 'Abort and restore', options: { continue: 'Continue' } },
+  {
+    key: 'timeout',
+    label: 'Timeout',
+    type: 'duration',
+    help: 'Default: 15m for webhooks and conditions, otherwise none',
+    when: lacks('wait'),
+  },
+  {
+    key: 'onFailure',
+    label: 'If the step fails',
+    type: 'choice',
+    hint: 'Abort and restore',
+    options: { continue: 'Continue' },
+  },
 ]
 
-interface Props { choices: Choices; parent?: number } // parent: the parallel step that holds this list
+interface Props {
+  choices: Choices
+  parent?: number
+} // parent: the parallel step that holds this list
 
 function Step({ list, index, choices, parent }: Props & { list: string; index: number }) {
   const { doc } = useForm()
@@ -26,16 +41,23 @@ function Step({ list, index, choices, parent }: Props & { list: string; index: n
   const more = useDisclosure(at, options)
   const number = parent === undefined ? `${index + 1}` : `${parent + 1}.${index + 1}`
   const name = `step ${number}`
-  const earlier = flat(listOf(valueAt(doc, root)).slice(0, parent ?? index)).filter(undoable).map(nameOf).filter(Boolean)
+  const earlier = flat(listOf(valueAt(doc, root)).slice(0, parent ?? index))
+    .filter(undoable)
+    .map(nameOf)
+    .filter(Boolean)
   const kinds = stepKinds(choices, earlier).filter((k) => parent === undefined || k.key !== 'parallel')
   const action: Spec = {
-    label: 'Action', keys: [], clears: [...kinds.map((k) => k.key), 'ramp', 'over'],
+    label: 'Action',
+    keys: [],
+    clears: [...kinds.map((k) => k.key), 'ramp', 'over'],
     variants: kinds.map((k) => ({ ...k, is: has(k.key), start: () => ({ [k.key]: k.start }) })),
   }
   return (
     <li className="edit-card" aria-label={`Step ${number}, ${nameOf(step)}`}>
       <div className="edit-row">
-        <p className="edit-grow edit-caption">Step {number}: <span className="mono">{nameOf(step)}</span></p>
+        <p className="edit-grow edit-caption">
+          Step {number}: <span className="mono">{nameOf(step)}</span>
+        </p>
         <div className="edit-tools">
           <OptionsButton name={name} of={{ ...more, inUse: more.inUse.slice(1) }} />
           <MoveButtons name={name} list={list} index={index} />
@@ -43,7 +65,11 @@ function Step({ list, index, choices, parent }: Props & { list: string; index: n
         </div>
       </div>
       <Grid at={at} specs={[action]} />
-      {more.open && <div className="edit-inset"><Grid at={at} specs={options} /></div>}
+      {more.open && (
+        <div className="edit-inset">
+          <Grid at={at} specs={options} />
+        </div>
+      )}
       {'parallel' in step && parent === undefined && <Runbook choices={choices} parent={index} />}
       <Errors at={at} />
     </li>
@@ -62,11 +88,23 @@ export function Runbook({ choices, parent }: Props) {
   }
   return (
     <>
-      <ol className="edit-list">{steps.map((_, i) => <Step key={i} list={list} index={i} choices={choices} parent={parent} />)}</ol>
+      <ol className="edit-list">
+        {steps.map((_, i) => (
+          <Step key={i} list={list} index={i} choices={choices} parent={parent} />
+        ))}
+      </ol>
       <Errors at={list} missing={steps.length ? undefined : 'A step'} />
       <Menu position="bottom-start" shadow="md" transitionProps={{ duration: 0 }}>
-        <Menu.Target><Add>{parent === undefined ? 'Add step' : 'Add parallel step'}</Add></Menu.Target>
-        <Menu.Dropdown>{kinds.map((k) => <Menu.Item key={k.key} onClick={() => add(k)}>{k.label}</Menu.Item>)}</Menu.Dropdown>
+        <Menu.Target>
+          <Add>{parent === undefined ? 'Add step' : 'Add parallel step'}</Add>
+        </Menu.Target>
+        <Menu.Dropdown>
+          {kinds.map((k) => (
+            <Menu.Item key={k.key} onClick={() => add(k)}>
+              {k.label}
+            </Menu.Item>
+          ))}
+        </Menu.Dropdown>
       </Menu>
     </>
   )

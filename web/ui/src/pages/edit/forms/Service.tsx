@@ -13,21 +13,49 @@ import { InsideSection, isInsideOnly } from './Inside'
 import { Branch, LastResort, lastResort } from './Steering'
 
 const at = '/services/0'
-const ttl: Spec = { key: 'ttl/max', short: 'max', label: 'TTL', type: 'duration', hint: '60s', help: 'How long resolvers cache an answer' }
+const ttl: Spec = {
+  key: 'ttl/max',
+  short: 'max',
+  label: 'TTL',
+  type: 'duration',
+  hint: '60s',
+  help: 'How long resolvers cache an answer',
+}
 
 const options: Spec[] = [
   { key: 'names', label: 'Additional hostnames', type: 'words', help: 'Separate with commas', wide: true },
-  { key: 'ttl/min', short: 'max', label: 'Minimum TTL', type: 'duration', hint: 'Same as the TTL', help: 'A shorter TTL that Meridian uses while endpoints are failing or recovering' },
+  {
+    key: 'ttl/min',
+    short: 'max',
+    label: 'Minimum TTL',
+    type: 'duration',
+    hint: 'Same as the TTL',
+    help: 'A shorter TTL that Meridian uses while endpoints are failing or recovering',
+  },
   { key: 'answers', label: 'Endpoints per answer', type: 'number', hint: '1' },
-  { key: 'families', label: 'IPv4 and IPv6', type: 'choice', hint: 'Steer together', options: { independent: 'Steer independently' } },
+  {
+    key: 'families',
+    label: 'IPv4 and IPv6',
+    type: 'choice',
+    hint: 'Steer together',
+    options: { independent: 'Steer independently' },
+  },
   lastResort,
   {
-    label: 'Sticky answers', keys: ['sticky'],
+    label: 'Sticky answers',
+    keys: ['sticky'],
     variants: [
       { label: 'Off', is: lacks('sticky'), start: () => ({}) },
-      { label: 'By client network', help: 'Clients in the same /24 (IPv4) or /56 (IPv6) network keep getting the same endpoint.', is: (o) => o.sticky === 'client', start: () => ({ sticky: 'client' }) },
       {
-        label: 'By custom prefix', is: (o) => isObject(o.sticky), start: () => ({ sticky: { ipv4: 24, ipv6: 56 } }),
+        label: 'By client network',
+        help: 'Clients in the same /24 (IPv4) or /56 (IPv6) network keep getting the same endpoint.',
+        is: (o) => o.sticky === 'client',
+        start: () => ({ sticky: 'client' }),
+      },
+      {
+        label: 'By custom prefix',
+        is: (o) => isObject(o.sticky),
+        start: () => ({ sticky: { ipv4: 24, ipv6: 56 } }),
         fields: [
           { key: 'sticky/ipv4', label: 'IPv4 prefix length', type: 'number', hint: '24', keep: 'sticky' },
           { key: 'sticky/ipv6', label: 'IPv6 prefix length', type: 'number', hint: '56', keep: 'sticky' },
@@ -50,12 +78,26 @@ function Zone({ zone }: { zone: NewZone }) {
   const error = useError(['/zone'])
   return (
     <div className="edit-inset">
-      <p className="edit-note">This hostname needs a new zone. After saving, open the zone on the Zones page to see which nameservers to enter at your registrar.</p>
+      <p className="edit-note">
+        This hostname needs a new zone. After saving, open the zone on the Zones page to see which nameservers to enter
+        at your registrar.
+      </p>
       <div className="edit-grid">
-        <NativeSelect label="New zone" data={zoneChoices(nameOf(valueAt(doc, at)), zones)} value={zone.name}
-          onChange={(e) => chooseZone({ ...chosenZone, name: e.currentTarget.value })} />
-        <TextInput {...helpBelow} label="Nameserver" placeholder={zone.server} error={error} spellCheck={false} value={chosenZone?.server ?? ''}
-          onChange={(e) => chooseZone({ ...chosenZone, server: e.currentTarget.value.replace(/\s/g, '') })} />
+        <NativeSelect
+          label="New zone"
+          data={zoneChoices(nameOf(valueAt(doc, at)), zones)}
+          value={zone.name}
+          onChange={(e) => chooseZone({ ...chosenZone, name: e.currentTarget.value })}
+        />
+        <TextInput
+          {...helpBelow}
+          label="Nameserver"
+          placeholder={zone.server}
+          error={error}
+          spellCheck={false}
+          value={chosenZone?.server ?? ''}
+          onChange={(e) => chooseZone({ ...chosenZone, server: e.currentTarget.value.replace(/\s/g, '') })}
+        />
       </div>
     </div>
   )
@@ -66,18 +108,32 @@ export function ServiceForm() {
   // A half-typed hostname is in no zone, so wait for a pause before offering one.
   const [needsZone] = useDebouncedValue(zone?.name, 500)
   const hostname: Spec = {
-    key: 'name', label: 'Hostname', hint: base ? nameOf(valueAt(doc, at)) : `app.${zones[0]?.replace(/\.$/, '') ?? 'example.com'}`,
-    help: 'The DNS name that clients look up', required: !valueAt(doc, `${at}/names`), fixed: !!base, wide: true,
+    key: 'name',
+    label: 'Hostname',
+    hint: base ? nameOf(valueAt(doc, at)) : `app.${zones[0]?.replace(/\.$/, '') ?? 'example.com'}`,
+    help: 'The DNS name that clients look up',
+    required: !valueAt(doc, `${at}/names`),
+    fixed: !!base,
+    wide: true,
   }
   return (
     <>
       <Section title="Service" at={at}>
-        <Grid at={at} specs={[ttl]}><Field at={at} spec={hostname} after={(next) => followHostname(doc, next, config)} /></Grid>
+        <Grid at={at} specs={[ttl]}>
+          <Field at={at} spec={hostname} after={(next) => followHostname(doc, next, config)} />
+        </Grid>
         {zone && needsZone && <Zone zone={zone} />}
         <More label="Service options" at={at} specs={options} />
       </Section>
-      <Section title="Steering" about="Choose how clients are sent to pools. A rule, such as Failover, chooses between several branches. Each branch is either a pool or another rule, depending on the type that you give it.">
-        {isInsideOnly(doc, at) ? <p className="edit-note">Queries from outside your networks get no records.</p> : <Branch at={`${at}/steer`} name="steering" />}
+      <Section
+        title="Steering"
+        about="Choose how clients are sent to pools. A rule, such as Failover, chooses between several branches. Each branch is either a pool or another rule, depending on the type that you give it."
+      >
+        {isInsideOnly(doc, at) ? (
+          <p className="edit-note">Queries from outside your networks get no records.</p>
+        ) : (
+          <Branch at={`${at}/steer`} name="steering" />
+        )}
         <LastResort at={at} name="the service" />
       </Section>
       <InsideSection at={at} />

@@ -14,13 +14,29 @@ import { type BranchKind, branchKind, branchKinds, isLeaf, withKind } from '../m
 import { place } from './Region'
 
 export const lastResort: VariantSpec = {
-  label: 'If nothing is available', keys: ['lastResort'],
+  label: 'If nothing is available',
+  keys: ['lastResort'],
   variants: [
-    { label: 'Use the default', is: lacks('lastResort'), start: () => ({}), help: 'By default, if every endpoint is down, Meridian answers as if all of them were up.' },
-    ...Object.entries({ all: 'Serve all endpoints', lastGood: 'Serve the last good answer', nodata: 'Return no records' }).map(([value, label]) => (
-      { label, is: (o: Record<string, unknown>) => o.lastResort === value, start: () => ({ lastResort: value }) }
-    )),
-    { label: 'Use a last-resort branch', is: (o) => isObject(o.lastResort), start: () => ({ lastResort: { pool: '' } }) },
+    {
+      label: 'Use the default',
+      is: lacks('lastResort'),
+      start: () => ({}),
+      help: 'By default, if every endpoint is down, Meridian answers as if all of them were up.',
+    },
+    ...Object.entries({
+      all: 'Serve all endpoints',
+      lastGood: 'Serve the last good answer',
+      nodata: 'Return no records',
+    }).map(([value, label]) => ({
+      label,
+      is: (o: Record<string, unknown>) => o.lastResort === value,
+      start: () => ({ lastResort: value }),
+    })),
+    {
+      label: 'Use a last-resort branch',
+      is: (o) => isObject(o.lastResort),
+      start: () => ({ lastResort: { pool: '' } }),
+    },
   ],
 }
 
@@ -28,7 +44,11 @@ let countries: Record<string, string> | undefined
 
 function places(): Spec[] {
   const entry = (code: string) => [code, `${countryName(code)} (${code})`] as const
-  countries ??= Object.fromEntries(Object.values(alpha2).map(entry).sort((a, b) => a[1].localeCompare(b[1])))
+  countries ??= Object.fromEntries(
+    Object.values(alpha2)
+      .map(entry)
+      .sort((a, b) => a[1].localeCompare(b[1])),
+  )
   return under('match', [
     { key: 'continents', label: 'Continents', type: 'choices', options: continents },
     { key: 'countries', label: 'Countries', type: 'choices', options: countries, custom: /^[A-Z]{2}$/ },
@@ -37,8 +57,17 @@ function places(): Spec[] {
 
 const weight: FieldSpec = { key: 'weight', label: 'Weight', type: 'number', hint: '1' }
 const distance: Spec[] = [
-  { key: 'bias', label: 'Bias', type: 'number', hint: '0', help: 'Enter -99 to 99. A higher value makes Meridian treat this branch as closer to clients, so the branch gets more of them.' },
-  { ...weight, help: 'If several branches have the same location, their weights decide how clients are split between them' },
+  {
+    key: 'bias',
+    label: 'Bias',
+    type: 'number',
+    hint: '0',
+    help: 'Enter -99 to 99. A higher value makes Meridian treat this branch as closer to clients, so the branch gets more of them.',
+  },
+  {
+    ...weight,
+    help: 'If several branches have the same location, their weights decide how clients are split between them',
+  },
   { ...place, hint: 'Same as its region' },
 ]
 
@@ -49,18 +78,38 @@ const childOptions: Partial<Record<BranchKind, Spec[]>> = {
   geo: under('match', [
     { key: 'subdivisions', label: 'States or provinces', type: 'words', help: 'ISO 3166-2 codes, such as US-CA' },
     { key: 'asns', label: 'AS numbers', type: 'numbers', help: 'Separate with commas' },
-    { key: 'cidrs', label: 'Networks', type: 'words', help: 'For example 192.0.2.0/24. Do not use this field to hide addresses, because any client can claim to be in these networks. For private addresses, use the option “Give my own networks different answers” instead.' },
+    {
+      key: 'cidrs',
+      label: 'Networks',
+      type: 'words',
+      help: 'For example 192.0.2.0/24. Do not use this field to hide addresses, because any client can claim to be in these networks. For private addresses, use the option “Give my own networks different answers” instead.',
+    },
   ]),
 }
 
 const ownOptions: Spec[] = [
   {
-    key: 'role', label: 'Database role', type: 'choice', hint: 'Any endpoint', when: (o) => branchKind(o) === 'pool',
+    key: 'role',
+    label: 'Database role',
+    type: 'choice',
+    hint: 'Any endpoint',
+    when: (o) => branchKind(o) === 'pool',
     options: { primary: 'The primary', replica: 'Replicas' },
   },
-  { key: 'minAvailable', label: 'Minimum available branches', type: 'number', hint: '1', when: (o) => !isLeaf(branchKind(o)) },
+  {
+    key: 'minAvailable',
+    label: 'Minimum available branches',
+    type: 'number',
+    hint: '1',
+    when: (o) => !isLeaf(branchKind(o)),
+  },
   lastResort,
-  { key: 'fence', label: 'Keep clients on the branch for their location, even if that branch is down', type: 'flag', when: (o) => branchKind(o) === 'geo' },
+  {
+    key: 'fence',
+    label: 'Keep clients on the branch for their location, even if that branch is down',
+    type: 'flag',
+    when: (o) => branchKind(o) === 'geo',
+  },
 ]
 
 const kindOptions = Object.entries(branchKinds).map(([value, { label }]) => ({ value, label }))
@@ -83,8 +132,13 @@ export function Branch({ at, name, caption, parent, share, tools }: BranchProps)
   const inherited = (parent && childOptions[parent]) ?? []
   const more = useDisclosure(at, [...inherited, ...ownOptions])
   const target: FieldSpec = {
-    key: kind, label: branchKinds[kind].label, type: 'reference', list: kind === 'pool' ? 'pools' : 'templates',
-    hint: kind === 'pool' ? 'Choose or create a pool' : 'Choose a template', required: true, unlabelled: true,
+    key: kind,
+    label: branchKinds[kind].label,
+    type: 'reference',
+    list: kind === 'pool' ? 'pools' : 'templates',
+    hint: kind === 'pool' ? 'Choose or create a pool' : 'Choose a template',
+    required: true,
+    unlabelled: true,
   }
   return (
     <div className="edit-branch">
@@ -92,17 +146,36 @@ export function Branch({ at, name, caption, parent, share, tools }: BranchProps)
         {caption && <p className="edit-caption">{caption}</p>}
         {parent === 'geo' && <Grid at={at} specs={places()} />}
         <div className="edit-row">
-          <NativeSelect aria-label={`Type of ${name}`} className="edit-kind" data={kindOptions} value={kind}
-            onChange={({ currentTarget: { value } }) => edit((d) => withValue(d, body, withKind(branch, value as BranchKind)))} />
-          <div className="edit-grow">{isLeaf(kind) ? <Field at={body} spec={target} /> : <p className="edit-note">{branchKinds[kind].about}</p>}</div>
+          <NativeSelect
+            aria-label={`Type of ${name}`}
+            className="edit-kind"
+            data={kindOptions}
+            value={kind}
+            onChange={({ currentTarget: { value } }) =>
+              edit((d) => withValue(d, body, withKind(branch, value as BranchKind)))
+            }
+          />
+          <div className="edit-grow">
+            {isLeaf(kind) ? <Field at={body} spec={target} /> : <p className="edit-note">{branchKinds[kind].about}</p>}
+          </div>
           {parent === 'weighted' && (
             <div className="edit-weight">
-              <span aria-hidden>Weight</span><Field at={at} spec={{ ...weight, unlabelled: true }} /><span className="num">{share}</span>
+              <span aria-hidden>Weight</span>
+              <Field at={at} spec={{ ...weight, unlabelled: true }} />
+              <span className="num">{share}</span>
             </div>
           )}
-          <div className="edit-tools"><OptionsButton name={name} of={more} />{tools}</div>
+          <div className="edit-tools">
+            <OptionsButton name={name} of={more} />
+            {tools}
+          </div>
         </div>
-        {more.open && <div className="edit-inset">{inherited.length > 0 && <Grid at={at} specs={inherited} />}<Grid at={body} specs={ownOptions} /></div>}
+        {more.open && (
+          <div className="edit-inset">
+            {inherited.length > 0 && <Grid at={at} specs={inherited} />}
+            <Grid at={body} specs={ownOptions} />
+          </div>
+        )}
         {!more.open && more.inUse.length > 0 && <p className="edit-note">Options set: {more.inUse.join(', ')}</p>}
         <Errors at={at} />
       </div>
@@ -115,8 +188,12 @@ export function Branch({ at, name, caption, parent, share, tools }: BranchProps)
 export function LastResort({ at, name }: { at: string; name: string }) {
   const pointer = `${at}/lastResort`
   const label = `last resort of ${name}`
-  return isObject(valueAt(useForm().doc, pointer)) && (
-    <div className="edit-children"><Branch at={pointer} name={label} caption="Last resort" tools={<RemoveButton name={label} at={pointer} />} /></div>
+  return (
+    isObject(valueAt(useForm().doc, pointer)) && (
+      <div className="edit-children">
+        <Branch at={pointer} name={label} caption="Last resort" tools={<RemoveButton name={label} at={pointer} />} />
+      </div>
+    )
   )
 }
 
@@ -133,13 +210,39 @@ function Children({ at, kind, name }: { at: string; kind: BranchKind; name: stri
       {weights.map((w, i) => {
         const child = name === 'steering' ? `branch ${i + 1}` : `${name}.${i + 1}`
         const caption = kind === 'failover' ? (i ? `Fallback ${i}` : 'First choice') : undefined
-        const tools = <>{kind === 'failover' && <MoveButtons name={child} list={list} index={i} />}<RemoveButton name={child} at={`${list}/${i}`} /></>
-        return <Branch key={i} at={`${list}/${i}`} name={child} caption={caption} parent={kind} share={total && !w ? 'reserve' : shares[i]} tools={tools} />
+        const tools = (
+          <>
+            {kind === 'failover' && <MoveButtons name={child} list={list} index={i} />}
+            <RemoveButton name={child} at={`${list}/${i}`} />
+          </>
+        )
+        return (
+          <Branch
+            key={i}
+            at={`${list}/${i}`}
+            name={child}
+            caption={caption}
+            parent={kind}
+            share={total && !w ? 'reserve' : shares[i]}
+            tools={tools}
+          />
+        )
       })}
-      {hasDefault && <Branch at={fallback} name={`default of ${name}`} caption="Everyone else" tools={<RemoveButton name={`default of ${name}`} at={fallback} />} />}
+      {hasDefault && (
+        <Branch
+          at={fallback}
+          name={`default of ${name}`}
+          caption="Everyone else"
+          tools={<RemoveButton name={`default of ${name}`} at={fallback} />}
+        />
+      )}
       <Group gap="xs">
-        <Add aria-label={`Add branch to ${name}`} onClick={() => edit((d) => withItem(d, list, { pool: '' }))}>Add branch</Add>
-        {kind === 'geo' && !hasDefault && <Add onClick={() => edit((d) => withValue(d, fallback, { pool: '' }))}>Add a default</Add>}
+        <Add aria-label={`Add branch to ${name}`} onClick={() => edit((d) => withItem(d, list, { pool: '' }))}>
+          Add branch
+        </Add>
+        {kind === 'geo' && !hasDefault && (
+          <Add onClick={() => edit((d) => withValue(d, fallback, { pool: '' }))}>Add a default</Add>
+        )}
       </Group>
     </div>
   )

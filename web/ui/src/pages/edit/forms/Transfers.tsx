@@ -17,7 +17,9 @@ function Key({ at, about }: { at: string; about: string }) {
   return (
     <Section title="Authentication" about={about}>
       <Grid at={at} specs={[{ key: 'key', label: 'TSIG key', type: 'choice', hint: 'No key', options }]} />
-      <Group><NewKey done={(name) => edit((d) => withValue(d, `${at}/key`, name))} /></Group>
+      <Group>
+        <NewKey done={(name) => edit((d) => withValue(d, `${at}/key`, name))} />
+      </Group>
     </Section>
   )
 }
@@ -29,14 +31,35 @@ const tls: FieldSpec[] = under('tls', [
 ]).map((spec) => ({ ...spec, keep: 'tls' }))
 
 const secondaryOptions: Spec[] = [
-  { key: 'allowNotify', label: 'Also accept NOTIFY from', type: 'words', hint: '192.0.2.0/24', help: 'A NOTIFY message tells Meridian that the zone has changed.', wide: true },
+  {
+    key: 'allowNotify',
+    label: 'Also accept NOTIFY from',
+    type: 'words',
+    hint: '192.0.2.0/24',
+    help: 'A NOTIFY message tells Meridian that the zone has changed.',
+    wide: true,
+  },
   { key: 'maxRecords', label: 'Most records to accept', type: 'number', hint: '2000000' },
   {
-    label: 'Connection', keys: ['tls'],
-    variants: [{ label: 'Plain TCP', is: lacks('tls'), start: () => ({}) }, { label: 'TLS', is: has('tls'), start: () => ({ tls: {} }), fields: tls }],
+    label: 'Connection',
+    keys: ['tls'],
+    variants: [
+      { label: 'Plain TCP', is: lacks('tls'), start: () => ({}) },
+      { label: 'TLS', is: has('tls'), start: () => ({ tls: {} }), fields: tls },
+    ],
   },
-  { key: 'serveExpired', label: 'Keep answering after the zone expires', type: 'flag', help: 'A zone expires when its primaries have been unreachable for too long. The SOA record of the zone sets this time limit.' },
-  { key: 'catalog', label: 'This is a catalog zone', type: 'flag', help: 'A catalog zone is a list of other zones. Meridian copies every zone in the list, using the settings in this form.' },
+  {
+    key: 'serveExpired',
+    label: 'Keep answering after the zone expires',
+    type: 'flag',
+    help: 'A zone expires when its primaries have been unreachable for too long. The SOA record of the zone sets this time limit.',
+  },
+  {
+    key: 'catalog',
+    label: 'This is a catalog zone',
+    type: 'flag',
+    help: 'A catalog zone is a list of other zones. Meridian copies every zone in the list, using the settings in this form.',
+  },
 ]
 
 export function SecondaryZoneForm() {
@@ -45,26 +68,57 @@ export function SecondaryZoneForm() {
   const name = plain(nameOf(valueAt(doc, at)))
   const main: Spec[] = [
     { key: 'name', label: 'Zone', hint: 'example.org', required: true, fixed: !!base },
-    { key: 'primaries', label: 'Primaries', type: 'words', hint: '192.0.2.53', required: true, wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. These servers must allow zone transfers to every Meridian node.' },
+    {
+      key: 'primaries',
+      label: 'Primaries',
+      type: 'words',
+      hint: '192.0.2.53',
+      required: true,
+      wide: true,
+      help: 'Enter each as IP or IP:PORT, separated by commas. These servers must allow zone transfers to every Meridian node.',
+    },
   ]
   return (
     <>
       <Section title="Secondary zone" at={at}>
         <Grid at={at} specs={main} />
         {!base && zones.some((z) => plain(z) === name) && (
-          <Alert color="yellow" role="note" py="xs">Meridian already serves {name}. The first transfer replaces all of its records, and undo does not bring them back.</Alert>
+          <Alert color="yellow" role="note" py="xs">
+            Meridian already serves {name}. The first transfer replaces all of its records, and undo does not bring them
+            back.
+          </Alert>
         )}
         <More label="Transfer options" at={at} specs={secondaryOptions} />
       </Section>
-      <Key at={at} about="A TSIG key is a secret that both sides share. If the primary asks for one, choose it here, or import it as a new key." />
+      <Key
+        at={at}
+        about="A TSIG key is a secret that both sides share. If the primary asks for one, choose it here, or import it as a new key."
+      />
     </>
   )
 }
 
 const transferOptions: Spec[] = [
-  { key: 'allow', label: 'Also allow transfers to', type: 'words', hint: '198.51.100.0/24', help: 'These addresses or networks may copy the zones. Meridian does not notify these servers of changes, or check whether their copies are up to date.', wide: true },
-  { key: 'catalog', label: 'Catalog zone', hint: 'None', help: 'Enter a zone name that you do not use yet. Meridian publishes the list of your zones under that name, so that secondaries can add new zones automatically.' },
-  { key: 'requireTLS', label: 'Accept transfers only over TLS', type: 'flag', help: 'First set dns.tls in the node.yaml of every node.' },
+  {
+    key: 'allow',
+    label: 'Also allow transfers to',
+    type: 'words',
+    hint: '198.51.100.0/24',
+    help: 'These addresses or networks may copy the zones. Meridian does not notify these servers of changes, or check whether their copies are up to date.',
+    wide: true,
+  },
+  {
+    key: 'catalog',
+    label: 'Catalog zone',
+    hint: 'None',
+    help: 'Enter a zone name that you do not use yet. Meridian publishes the list of your zones under that name, so that secondaries can add new zones automatically.',
+  },
+  {
+    key: 'requireTLS',
+    label: 'Accept transfers only over TLS',
+    type: 'flag',
+    help: 'First set dns.tls in the node.yaml of every node.',
+  },
 ]
 
 export function ZoneTransferForm() {
@@ -73,11 +127,29 @@ export function ZoneTransferForm() {
   const main: Spec[] = [
     { key: 'name', label: 'Name', hint: 'second-provider', required: true, fixed: !!base },
     {
-      key: 'zones', label: 'Zones', type: 'choices', options: [...zones.map(plain), '*'], custom: /^(\*\.)?[\w-]+(\.[\w-]+)*$/, required: true, wide: true,
+      key: 'zones',
+      label: 'Zones',
+      type: 'choices',
+      options: [...zones.map(plain), '*'],
+      custom: /^(\*\.)?[\w-]+(\.[\w-]+)*$/,
+      required: true,
+      wide: true,
       help: 'Choose * for all zones, or type *.example.com for all zones below a name.',
     },
-    { key: 'secondaries', label: 'Secondaries', type: 'words', hint: '192.0.2.53', wide: true, help: 'Enter each as IP or IP:PORT, separated by commas. Meridian notifies these servers whenever a zone changes.' },
-    { key: 'followHealth', label: 'Pass failovers and drains on to the secondaries', type: 'flag', help: 'If you leave this off, secondary nameservers keep sending clients to endpoints that are down or drained.' },
+    {
+      key: 'secondaries',
+      label: 'Secondaries',
+      type: 'words',
+      hint: '192.0.2.53',
+      wide: true,
+      help: 'Enter each as IP or IP:PORT, separated by commas. Meridian notifies these servers whenever a zone changes.',
+    },
+    {
+      key: 'followHealth',
+      label: 'Pass failovers and drains on to the secondaries',
+      type: 'flag',
+      help: 'If you leave this off, secondary nameservers keep sending clients to endpoints that are down or drained.',
+    },
   ]
   return (
     <>
@@ -85,7 +157,10 @@ export function ZoneTransferForm() {
         <Grid at={at} specs={main} />
         <More label="Transfer options" at={at} specs={transferOptions} />
       </Section>
-      <Key at={at} about="A TSIG key is a secret that both sides share. If you choose one, secondaries must sign their requests with it." />
+      <Key
+        at={at}
+        about="A TSIG key is a secret that both sides share. If you choose one, secondaries must sign their requests with it."
+      />
     </>
   )
 }

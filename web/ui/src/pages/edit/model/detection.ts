@@ -18,5 +18,7 @@ const roundedUp = (ms: number) => span(Math.ceil(ms / 1000) * 1000)
 
 export function detectionText(monitor: Json): string {
   const [one, three] = [1, 3].map((vantages) => roundedUp(detectionTime(monitor, vantages)))
-  return one === three ? `Detection time: up to ${one}.` : `Detection time: up to ${three} if three nodes run the health check. If only one node runs it, detection takes up to ${one}.`
+  return one === three
+    ? `Detection time: up to ${one}.`
+    : `Detection time: up to ${three} if three nodes run the health check. If only one node runs it, detection takes up to ${one}.`
 }

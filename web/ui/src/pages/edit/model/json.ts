@@ -6,13 +6,22 @@ export type Json = Record<string, unknown>
 export const isObject = (v: unknown): v is Json => typeof v === 'object' && v !== null && !Array.isArray(v)
 export const objectOf = (v: unknown): Json => (isObject(v) ? v : {})
 export const listOf = (v: unknown): unknown[] => (Array.isArray(v) ? v : [])
-export const textOf = (v: unknown): string => (typeof v === 'string' ? v : v === undefined || v === null ? '' : JSON.stringify(v))
-export const isBlank = (v: unknown): boolean => v === undefined || v === null || v === '' || (Array.isArray(v) && v.length === 0)
-export const keysOf = (pointer: string): string[] => pointer.split('/').slice(1).map((k) => k.replaceAll('~1', '/').replaceAll('~0', '~'))
+export const textOf = (v: unknown): string =>
+  typeof v === 'string' ? v : v === undefined || v === null ? '' : JSON.stringify(v)
+export const isBlank = (v: unknown): boolean =>
+  v === undefined || v === null || v === '' || (Array.isArray(v) && v.length === 0)
+export const keysOf = (pointer: string): string[] =>
+  pointer
+    .split('/')
+    .slice(1)
+    .map((k) => k.replaceAll('~1', '/').replaceAll('~0', '~'))
 export const parentOf = (pointer: string): string => pointer.slice(0, Math.max(0, pointer.lastIndexOf('/')))
-export const isWithin = (pointer: string, parent: string): boolean => pointer === parent || pointer.startsWith(`${parent}/`)
-export const without = (o: Json, keys: readonly string[]): Json => Object.fromEntries(Object.entries(o).filter(([k]) => !keys.includes(k)))
-export const only = (o: Json, keys: readonly string[]): Json => Object.fromEntries(Object.entries(o).filter(([k]) => keys.includes(k)))
+export const isWithin = (pointer: string, parent: string): boolean =>
+  pointer === parent || pointer.startsWith(`${parent}/`)
+export const without = (o: Json, keys: readonly string[]): Json =>
+  Object.fromEntries(Object.entries(o).filter(([k]) => !keys.includes(k)))
+export const only = (o: Json, keys: readonly string[]): Json =>
+  Object.fromEntries(Object.entries(o).filter(([k]) => keys.includes(k)))
 
 /** Deep equality that ignores the order of keys. */
 export function same(a: unknown, b: unknown): boolean {
@@ -36,7 +45,8 @@ function replace(node: unknown, [key, ...rest]: string[], value: unknown): unkno
 }
 
 /** Returns a copy with the value at the pointer replaced. `undefined` removes it. */
-export const withValue = (root: Json, pointer: string, value: unknown): Json => objectOf(replace(root, keysOf(pointer), value))
+export const withValue = (root: Json, pointer: string, value: unknown): Json =>
+  objectOf(replace(root, keysOf(pointer), value))
 
 /** Like `withValue`, but also removes the parents that a removal leaves empty. */
 export function withPruned(root: Json, pointer: string, value: unknown): Json {
@@ -45,7 +55,8 @@ export function withPruned(root: Json, pointer: string, value: unknown): Json {
   return value === undefined && parent && same(valueAt(next, parent), {}) ? withPruned(next, parent, undefined) : next
 }
 
-export const withItem = (root: Json, pointer: string, item: unknown): Json => withValue(root, pointer, [...listOf(valueAt(root, pointer)), item])
+export const withItem = (root: Json, pointer: string, item: unknown): Json =>
+  withValue(root, pointer, [...listOf(valueAt(root, pointer)), item])
 
 function byName(list: unknown): Map<unknown, unknown> | undefined {
   const map = new Map(listOf(list).map((v) => [objectOf(v).name ?? objectOf(v).pool, v]))

@@ -12,10 +12,14 @@ export const kindOfList = (list: string): Kind => kinds.find((k) => k.list === l
 export const idOf = (kind: Kind): string => kind.name.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`)
 
 /** "drill plan" for drillPlan. */
-export const nounOf = (kind: Kind): string => (kind.name === 'zoneTransfer' ? 'outgoing transfer' : idOf(kind).replaceAll('-', ' '))
+export const nounOf = (kind: Kind): string =>
+  kind.name === 'zoneTransfer' ? 'outgoing transfer' : idOf(kind).replaceAll('-', ' ')
 
 /** The kinds of which a review rule must name one to cover this kind. */
-export const reviewedAs = (kind: Kind): string[] => [idOf(kind), ...(['secondaryZone', 'zoneTransfer', 'signingPolicy'].includes(kind.name) ? ['zone'] : [])]
+export const reviewedAs = (kind: Kind): string[] => [
+  idOf(kind),
+  ...(['secondaryZone', 'zoneTransfer', 'signingPolicy'].includes(kind.name) ? ['zone'] : []),
+]
 
 /** An object's name. A service may have only `names`, and a place is named after its network. */
 export function nameOf(object: unknown): string {
@@ -27,8 +31,23 @@ export const namesIn = (doc: Json, list: string): string[] => listOf(doc[list]).
 
 /** All objects of a document, each after those that it can refer to. */
 export function objectsIn(doc: Json): { kind: Kind; at: string; name: string; object: unknown }[] {
-  const lists = new Set(['regions', 'providers', 'monitors', 'pools', 'templates', 'services', ...kinds.map((k) => k.list)])
-  return [...lists].flatMap((list) => listOf(doc[list]).map((object, i) => ({ kind: kindOfList(list), at: `/${list}/${i}`, name: nameOf(object), object })))
+  const lists = new Set([
+    'regions',
+    'providers',
+    'monitors',
+    'pools',
+    'templates',
+    'services',
+    ...kinds.map((k) => k.list),
+  ])
+  return [...lists].flatMap((list) =>
+    listOf(doc[list]).map((object, i) => ({
+      kind: kindOfList(list),
+      at: `/${list}/${i}`,
+      name: nameOf(object),
+      object,
+    })),
+  )
 }
 
 export function freeName(stem: string, taken: readonly string[], numbered = false): string {
@@ -52,15 +71,18 @@ export function references(node: unknown, list: Related, name: string, at = ''):
 
 /** Removes the new objects whose last reference an edit removed. `subject` is the form's own list. */
 export function dropOrphans(before: Json, after: Json, subject?: string): Json {
-  return (['pools', 'regions', 'monitors'] as const).filter((list) => list !== subject).reduce((doc, list) => {
-    const used = (d: Json, name: string) => references(d, list, name).length > 0
-    const orphan = (name: string) => namesIn(before, list).includes(name) && used(before, name) && !used(doc, name)
-    const kept = listOf(doc[list]).filter((o) => !orphan(nameOf(o)))
-    return kept.length === listOf(doc[list]).length ? doc : withValue(doc, `/${list}`, kept.length ? kept : undefined)
-  }, after)
+  return (['pools', 'regions', 'monitors'] as const)
+    .filter((list) => list !== subject)
+    .reduce((doc, list) => {
+      const used = (d: Json, name: string) => references(d, list, name).length > 0
+      const orphan = (name: string) => namesIn(before, list).includes(name) && used(before, name) && !used(doc, name)
+      const kept = listOf(doc[list]).filter((o) => !orphan(nameOf(o)))
+      return kept.length === listOf(doc[list]).length ? doc : withValue(doc, `/${list}`, kept.length ? kept : undefined)
+    }, after)
 }
 
-const stemOf = (doc: Json) => /[a-z0-9][a-z0-9-]{0,40}/.exec(nameOf(valueAt(doc, '/services/0')).toLowerCase())?.[0] ?? 'pool'
+const stemOf = (doc: Json) =>
+  /[a-z0-9][a-z0-9-]{0,40}/.exec(nameOf(valueAt(doc, '/services/0')).toLowerCase())?.[0] ?? 'pool'
 
 export const newMonitor = (name: string): Json => ({ name, https: { path: '/', host: '{service}' }, confirm: '1s' })
 

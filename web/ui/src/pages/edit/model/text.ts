@@ -1,16 +1,39 @@
-import { Document, LineCounter, YAMLSeq, isCollection, isMap, isNode, isScalar, isSeq, parseAllDocuments, visit } from 'yaml'
+import {
+  Document,
+  LineCounter,
+  YAMLSeq,
+  isCollection,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  parseAllDocuments,
+  visit,
+} from 'yaml'
 
 import type { Issue } from './changes'
 import { type Json, isObject, keysOf, listOf, same, valueAt } from './json'
 
 /** A single object may stand for a document that holds only that object. "Copy as YAML" gives that form. */
-const isBare = (value: unknown, list?: string) => !!list && isObject(value) && !(list in value) && ('name' in value || 'names' in value)
+const isBare = (value: unknown, list?: string) =>
+  !!list && isObject(value) && !(list in value) && ('name' in value || 'names' in value)
 
 /** Parses the documents of a text, which "---" separates. */
 function parse(text: string) {
   const lineCounter = new LineCounter()
-  const trees: Document[] = [...parseAllDocuments(text, { lineCounter, prettyErrors: false, merge: true, logLevel: 'error', compat: 'yaml-1.1' })]
-  const position = (offset: number) => ({ line: lineCounter.linePos(offset).line, column: lineCounter.linePos(offset).col })
+  const trees: Document[] = [
+    ...parseAllDocuments(text, {
+      lineCounter,
+      prettyErrors: false,
+      merge: true,
+      logLevel: 'error',
+      compat: 'yaml-1.1',
+    }),
+  ]
+  const position = (offset: number) => ({
+    line: lineCounter.linePos(offset).line,
+    column: lineCounter.linePos(offset).col,
+  })
   return { trees, position }
 }
 
@@ -18,7 +41,9 @@ function parse(text: string) {
 function valuesOf(trees: Document[], list?: string): unknown[] {
   const all = new Document(undefined, { merge: true })
   all.contents = Object.assign(new YAMLSeq(), { items: trees.map((tree) => tree.contents) })
-  return (JSON.parse(JSON.stringify(all.toJS())) as unknown[]).map((value) => (list && isBare(value, list) ? { [list]: [value] } : value))
+  return (JSON.parse(JSON.stringify(all.toJS())) as unknown[]).map((value) =>
+    list && isBare(value, list) ? { [list]: [value] } : value,
+  )
 }
 
 /** Joins the lists of several documents, as `meridian apply` does. Keys that start with "x-" only hold anchors. */
@@ -34,7 +59,10 @@ function join(values: Json[]): Json {
 }
 
 const lookalikes = [
-  { pattern: /(?<=^ *|[:-] *)[\u00a0\u2007\u202f]/m, message: 'This is a no-break space, which YAML does not treat as a space. Use normal spaces.' },
+  {
+    pattern: /(?<=^ *|[:-] *)[\u00a0\u2007\u202f]/m,
+    message: 'This is a no-break space, which YAML does not treat as a space. Use normal spaces.',
+  },
   { pattern: /^[“”„‘]/, message: 'This is a curly quote. Use straight quotes (").' },
 ]
 
@@ -69,13 +97,18 @@ export function readText(text: string, list?: string): { doc?: Json; issues: Iss
   try {
     values = valuesOf(trees, list)
   } catch {
-    return fail('A YAML alias (*name) is not valid. It has no matching anchor (&name), refers to itself, or is used too many times.')
+    return fail(
+      'A YAML alias (*name) is not valid. It has no matching anchor (&name), refers to itself, or is used too many times.',
+    )
   }
-  const expected = list ? `The document needs a "${list}" list with one entry.` : 'Start with a list of objects, such as "pools:".'
+  const expected = list
+    ? `The document needs a "${list}" list with one entry.`
+    : 'Start with a list of objects, such as "pools:".'
   const odd = trees.find((_, i) => values[i] !== null && !isObject(values[i]))?.contents
   if (odd) return fail(expected, odd.range?.[0])
   const doc = join(values.filter(isObject))
-  if (!values.some(isObject) || (list && !(Array.isArray(doc[list]) && isObject(valueAt(doc, `/${list}/0`))))) return fail(expected)
+  if (!values.some(isObject) || (list && !(Array.isArray(doc[list]) && isObject(valueAt(doc, `/${list}/0`)))))
+    return fail(expected)
   return { doc, issues: [] }
 }
 
@@ -96,9 +129,15 @@ export function writeText(doc: Json, earlier = ''): string {
   if (same(old, doc)) return earlier
   const [tree = new Document(), ...more] = parse(earlier).trees
   let reusable = !!old && more.length === 0
-  visit(tree, { Alias: () => { reusable = false } })
+  visit(tree, {
+    Alias: () => {
+      reusable = false
+    },
+  })
   if (reusable) patch(tree, [], old, doc)
-  return (reusable ? tree : new Document(doc, { compat: 'yaml-1.1', aliasDuplicateObjects: false })).toString({ lineWidth: 0 })
+  return (reusable ? tree : new Document(doc, { compat: 'yaml-1.1', aliasDuplicateObjects: false })).toString({
+    lineWidth: 0,
+  })
 }
 
 /** Adds the line and column of each issue's value, or of its nearest parent in the text. */

@@ -2,11 +2,25 @@ import { type Json, listOf, objectOf, only, without } from './json'
 
 export const branchKinds = {
   pool: { label: 'Pool', about: '' },
-  failover: { label: 'Failover', about: 'Clients go to the first branch (pool or rule) in the list below that has available endpoints.' },
-  weighted: { label: 'Weighted', about: 'Clients are split between the available branches (pools or rules) in proportion to their weights.' },
+  failover: {
+    label: 'Failover',
+    about: 'Clients go to the first branch (pool or rule) in the list below that has available endpoints.',
+  },
+  weighted: {
+    label: 'Weighted',
+    about: 'Clients are split between the available branches (pools or rules) in proportion to their weights.',
+  },
   nearest: { label: 'Nearest', about: 'Clients go to the nearest branch (pool or rule) that has available endpoints.' },
-  latency: { label: 'Lowest latency', about: 'Clients go to the branch (pool or rule) with the lowest measured latency. If there are no measurements, they go to the nearest branch.' },
-  geo: { label: 'By location', about: 'Clients go to the branch (pool or rule) that best matches their location. For example, a branch for their country is preferred to a branch for their continent.' },
+  latency: {
+    label: 'Lowest latency',
+    about:
+      'Clients go to the branch (pool or rule) with the lowest measured latency. If there are no measurements, they go to the nearest branch.',
+  },
+  geo: {
+    label: 'By location',
+    about:
+      'Clients go to the branch (pool or rule) that best matches their location. For example, a branch for their country is preferred to a branch for their continent.',
+  },
   template: { label: 'Template', about: '' },
 }
 
@@ -19,14 +33,19 @@ export const isLeaf = (kind: BranchKind): boolean => kind === 'pool' || kind ===
 
 /** The keys that a branch may have because of its parent's kind. */
 const childKeys: Partial<Record<BranchKind, string[]>> = {
-  weighted: ['weight'], nearest: ['weight', 'bias', 'place'], latency: ['weight', 'bias', 'place'], geo: ['match'],
+  weighted: ['weight'],
+  nearest: ['weight', 'bias', 'place'],
+  latency: ['weight', 'bias', 'place'],
+  geo: ['match'],
 }
 
 /** Changes the kind of a branch. It keeps the children, and drops only the settings that the new kind rejects. */
 export function withKind(branch: Json, to: BranchKind): Json {
   const from = branchKind(branch)
   const rest = without(branch, [...all, 'role', 'default', 'fence', ...(isLeaf(to) ? ['minAvailable'] : [])])
-  const old = isLeaf(from) ? [only(branch, [from, 'role']), { pool: '' }] : [...listOf(branch[from]), ...(branch.default ? [branch.default] : [])]
+  const old = isLeaf(from)
+    ? [only(branch, [from, 'role']), { pool: '' }]
+    : [...listOf(branch[from]), ...(branch.default ? [branch.default] : [])]
   const rejected = (childKeys[from] ?? []).filter((key) => !childKeys[to]?.includes(key))
   const children = old.map((child) => without(objectOf(child), rejected))
   if (isLeaf(to)) return { [to]: '', ...only(children.find((c) => c[to]) ?? {}, [to, 'role']), ...rest }
