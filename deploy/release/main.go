@@ -1,5 +1,5 @@
-// Command release builds the deb and rpm packages, the container image, the Terraform provider, SBOMs and checksums. It
-// needs neither root nor a container engine. Run it from the repository root, through `make packages`.
+// Command release builds the plain binaries, the deb and rpm packages, the container image, the Terraform provider, SBOMs
+// and checksums. It needs neither root nor a container engine. Run it from the repository root, through `make packages`.
 //
 // It imports no other package of Meridian, and learns about the commands by running the built binary. Start with
 // release.run.
@@ -87,7 +87,7 @@ type program struct {
 	binary, sbom, copyright []byte
 }
 
-// buildProgram compiles the binary for an architecture, and writes its SBOM to the output directory.
+// buildProgram compiles the binary for an architecture, and writes it and its SBOM to the output directory.
 func (r *release) buildProgram(arch string) (program, error) {
 	log.Printf("building meridian %s for %s", r.version, arch)
 	p := program{arch: arch}
@@ -102,16 +102,31 @@ func (r *release) buildProgram(arch string) (program, error) {
 		return p, err
 	}
 
+	if err := os.WriteFile(filepath.Join(r.out, "meridian_"+r.version+"_linux_"+arch), p.binary, 0o755); err != nil {
+		return p, err
+	}
 	return p, os.WriteFile(filepath.Join(r.out, "meridian_"+r.version+"_"+arch+".cdx.json"), p.sbom, 0o644)
 }
 
 // compile cross-compiles a static meridian binary and returns its path.
 func (r *release) compile(system, arch string) (file string, err error) {
 	file = filepath.Join(r.work, system+"-"+arch, "meridian")
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.version="+r.version, "-o", file, "./cmd/meridian")
+	return file, goBuild("./cmd/meridian", file, r.version, system, arch)
+}
+
+// goBuild compiles a static program into file. It uses the compiler flags of `make build`, so that the two share Go's
+// build cache.
+func goBuild(pkg, file, version, system, arch string) error {
+	flags, err := os.ReadFile("deploy/goflags")
+	if err != nil {
+		return fmt.Errorf("run this command in the repository's root: %w", err)
+	}
+
+	args := append([]string{"build"}, strings.Fields(string(flags))...)
+	cmd := exec.Command("go", append(args, "-ldflags", "-s -w -X main.version="+version, "-o", file, pkg)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch)
 	_, err = output(cmd)
-	return file, err
+	return err
 }
 
 // buildPackages runs nfpm for every architecture and format.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -33,9 +32,7 @@ func (r *release) buildProviders() error {
 		}
 
 		file := filepath.Join(r.work, platform, name)
-		cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.version="+version, "-o", file, "./cmd/"+providerName)
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch)
-		if _, err := output(cmd); err != nil {
+		if err := goBuild("./cmd/"+providerName, file, version, system, arch); err != nil {
 			return err
 		}
 

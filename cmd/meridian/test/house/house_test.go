@@ -311,7 +311,7 @@ func TestHousePackageComments(t *testing.T) {
 // The repository has a fixed set of top-level entries, and no file over 10 MiB.
 func TestHouseTopLevel(t *testing.T) {
 	allowed := []string{"cmd", "dnsserver", "probes", "policy", "raftstore", "web", "deploy", "docs", "go.mod", "go.sum", "Makefile", "LICENSE",
-		"NOTICE", "README.md", "CHANGELOG.md", "SECURITY.md", ".ci", ".gitignore"}
+		"NOTICE", "README.md", "CHANGELOG.md", "SECURITY.md", ".ci", ".github", ".gitignore"}
 	out, err := exec.Command("git", "-C", root, "ls-files").Output()
 	if err != nil {
 		t.Skip("not a git checkout")
