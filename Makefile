@@ -1,7 +1,8 @@
-# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | kubernetes | anycast | geo | packages | packages-test
+# make build | ui | run | test | test-all | test-unprivileged | fuzz | sim | sim-clients | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | kubernetes | anycast | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
+GO_RACE = $(if $(RACE),CGO_ENABLED=1) $(GO)
 # Other programs that some tests need; .ci/run installs them.
 PEERS = unbound gdnsd knotd named nsd pdns_server sqlite3 dnsperf kdig nsupdate knsupdate
 PEERS += zonemaster-cli dnsviz delv ldns-verify-zone certbot lego pebble
@@ -11,19 +12,22 @@ PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read s
 E2E_PEERS = kresd ip nft external-dns
 export PATH := $(CURDIR)/bin/tools:$(PATH)
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-# Leave out gin's msgpack support, which is unused and adds a fifth to the compile time.
-export GOFLAGS := $(filter-out -tags=nomsgpack,$(shell $(GO) env GOFLAGS)) -tags=nomsgpack
-# Every step but the race detector's compiles with these settings, so that the steps share Go's build cache.
-STATIC = CGO_ENABLED=0 GOFLAGS='$(GOFLAGS) -trimpath'
-BUILD = $(STATIC) $(GO) build
+# Every step compiles with the flags in deploy/goflags, so that the steps share Go's build cache. They leave out debug
+# information, which the linker would strip, and gin's msgpack support, which is unused and slow to compile.
+FLAGS := $(shell cat deploy/goflags)
+export GOFLAGS := $(filter-out $(FLAGS),$(shell $(GO) env GOFLAGS)) $(FLAGS)
+export CGO_ENABLED = 0
+# The compiler and the linker collect garbage only near this limit, which saves about a quarter of their time.
+LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build ui run test test-unprivileged fuzz sim check ui-stories bench e2e faults traffic roles current dnssec geo packages packages-test clean peers
+.PHONY: build ui run test test-all test-unprivileged fuzz sim sim-clients check ui-stories bench e2e faults traffic roles current dnssec geo packages packages-test clean peers
 
 build: ## build bin/meridian
-	$(BUILD) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
+	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
+	$(GO) build $(LAZY_GC) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
 
 ui: web/ui/node_modules/.installed ## rebuild web/ui/dist.zip after a change to the UI or to web/openapi.yaml (needs npm)
 	cd web/ui && npm run --silent types && npm run --silent tsc && npm run --silent build
@@ -34,15 +38,30 @@ web/ui/node_modules/.installed: web/ui/package-lock.json
 run: build ## the three-region demo on loopback
 	./bin/meridian demo
 
-test: peers ## every test, with the race detector
+# Many tests wait more than they compute, so more packages run at once than there are cores.
+TEST_FLAGS = $(LAZY_GC) -vet off -p $$(($$(getconf _NPROCESSORS_ONLN) + 2))
+
+test: ## the quick suite
+	$(GO) test $(TEST_FLAGS) -short -timeout 10m ./...
+	@echo 'This was the quick suite. It left out the race detector, most seeds of the simulations, the slowest unit tests, and'
+	@echo 'the tests with real nodes or other servers, except one failover and one drain. To run them all: make test-all'
+
+# These tests start the built program, so the race detector would only watch the tests themselves.
+BLACK_BOX = $(addprefix ./cmd/meridian/test/,bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow)
+IN_PROCESS = $(filter-out $(BLACK_BOX:.%=$(shell $(GO) list -m)%),$(shell $(GO) list ./...))
+
+# While the black-box tests wait, the idle cores compile the others: go list -export compiles without linking.
+test-all: peers ## every test, with the race detector where Meridian's code runs inside the test
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO) test $(RACE) -vet off -gcflags all=-dwarf=false -timeout 40m ./...
+	@nice -n 19 env $(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null & \
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX); status=$$?; wait; \
+	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 30m $(IN_PROCESS) && exit $$status
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(STATIC) $(GO) test -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(GO) test -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
@@ -54,10 +73,13 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each; `make tes
 		done; \
 	done; [ -z "$$failed" ] || { echo "Findings in:$$failed"; exit 1; }
 
-sim: ## 1,000 random schedules of faults over five simulated machines, of which `make test` runs 50
+sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000 against what clients get
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 60m ./cmd/meridian/node
 	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
 	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
+
+sim-clients: ## only the 1,000 schedules against what clients get
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 30m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
 
@@ -67,8 +89,8 @@ peers:
 
 check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
-	$(STATIC) $(GO) vet ./...
-	$(STATIC) $(GO) tool staticcheck ./...
+	$(GO) vet ./...
+	$(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
@@ -114,7 +136,7 @@ terraform: ## the provider under OpenTofu: every example in docs/ (as root), and
 
 ARCHES ?= amd64 arm64
 PROVIDERS ?= $(ARCHES:%=linux_%) darwin_arm64
-packages: bin/tools/nfpm ## deb, rpm, container image, Terraform provider, SBOMs and checksums in bin/packages
+packages: bin/tools/nfpm ## binaries, deb, rpm, container image, Terraform provider, SBOMs and checksums in bin/packages
 	rm -rf bin/packages
 	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)' -providers '$(PROVIDERS)'
 
@@ -128,11 +150,11 @@ TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.47.0
 TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
 TOOL_external-dns = sigs.k8s.io/external-dns@v0.21.0
 $(TOOLS:%=bin/tools/%):
-	GOBIN="$(CURDIR)/bin/tools" $(STATIC) $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std= -ldflags '-s -w' $(TOOL_$(@F))
+	GOBIN="$(CURDIR)/bin/tools" $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std=-dwarf=false -ldflags '-s -w' $(TOOL_$(@F))
 
 # ExternalDNS changed its annotation prefix between these two versions.
 bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-%:
-	GOBIN="$(CURDIR)/$@.tmp" CGO_ENABLED=0 $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
+	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
 	mv $@.tmp/external-dns $@ && rmdir $@.tmp
 
 geo: ## rebuild the embedded country data (needs npm)

@@ -23,9 +23,13 @@ import (
 const Host = "127.69.7.1"
 
 // Program returns the path of a program. It searches the directories in CurrentEnv, the glob patterns in more, and the
-// system's directories, including /usr/sbin. It skips the test if the program is missing.
+// system's directories, including /usr/sbin. It skips the test if the program is missing, and in the quick suite.
 func Program(t testing.TB, name string, more ...string) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("not in the quick suite; run make test-all")
+	}
+
 	for _, dir := range slices.Concat(currentDirs(), more, []string{"/usr/sbin", "/usr/bin", "/usr/local/bin"}) {
 		if list, _ := filepath.Glob(filepath.Join(dir, name)); len(list) > 0 {
 			return list[len(list)-1]

@@ -26,8 +26,16 @@ type Cluster struct {
 	Loads   map[int]*QueryLoad // by node index, from the latest StartLoad
 }
 
-// NewCluster starts the regions' backends and writes the nodes' configuration files. It starts no node.
+// NewCluster starts the regions' backends and writes the nodes' configuration files. It starts no node. In the
+// quick suite, it skips the test.
 func NewCluster(t *testing.T) *Cluster {
+	t.Helper()
+	SkipInQuickSuite(t)
+	return NewQuickCluster(t)
+}
+
+// NewQuickCluster is like NewCluster, but for the one test of real nodes that the quick suite runs.
+func NewQuickCluster(t *testing.T) *Cluster {
 	t.Helper()
 	c := &Cluster{T: t, Dir: t.TempDir(), Client: http.DefaultClient, Nodes: make([]*Process, len(TestRegions)), Zone: "example.com"}
 	port := ""

@@ -24,6 +24,7 @@ const NamespaceDir = "/run/netns"
 // NewNamespace creates a namespace with addrs on its loopback interface. It skips the test if that is not permitted.
 func NewNamespace(t *testing.T, name string, addrs ...string) *Namespace {
 	t.Helper()
+	SkipInQuickSuite(t)
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces need root")
 	}

@@ -10,9 +10,20 @@ import (
 	"time"
 )
 
-// RequireProgram returns the path of a program, or skips the test if it is not installed.
+// SkipInQuickSuite skips the test in `make test`, which passes -short.
+func SkipInQuickSuite(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not in the quick suite; run make test-all")
+	}
+}
+
+// RequireProgram returns the path of a program. It skips the test in the quick suite, or if the program is not
+// installed.
 func RequireProgram(t *testing.T, name string) string {
 	t.Helper()
+	SkipInQuickSuite(t)
+
 	file, ok := FindProgram(name)
 	if !ok {
 		t.Skipf("%s is not installed (Debian: apt-get install %s)", name, strings.TrimSuffix(name, "d"))

@@ -1,3 +1,3 @@
-// Package terraform tests the provider with real OpenTofu against real nodes. `make test` runs a short form, and `make
+// Package terraform tests the provider with real OpenTofu against real nodes. `make test-all` runs a short form, and `make
 // terraform` the whole.
 package terraform

@@ -27,12 +27,7 @@ var long = os.Getenv("MERIDIAN_TERRAFORM") != ""
 var mirror = sync.OnceValues(func() (string, error) {
 	dir := filepath.Join(harness.Root, "bin", "test", "terraform")
 	file := filepath.Join(dir, tfconfig.Source, "0.0.1", runtime.GOOS+"_"+runtime.GOARCH, "terraform-provider-meridian")
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", file, "./cmd/terraform-provider-meridian")
-	cmd.Dir, cmd.Env = harness.Root, append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building the provider: %w\n%s", err, out)
-	}
-	return dir, nil
+	return dir, harness.Build("./cmd/terraform-provider-meridian", file)
 })
 
 // startCluster starts a cluster without any configuration, in ns unless that is nil. It skips the test without tofu.
