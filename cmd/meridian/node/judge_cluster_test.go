@@ -281,7 +281,7 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 	n.recorder = &window.Recorder{Tracker: window.NewTracker(time.Now), Prober: window.NewAnswerProber(name, n.State)}
 	n.publisher.OnSwap(func(l publish.Swap) { n.recorder.Tracker.Record(l) })
 	n.notifier = notify.New(notify.Config{Node: name, State: n.State, Log: log})
-	n.breakGlass = new(breakglass.Controller)
+	n.breakGlass = &breakglass.Controller{Now: time.Now}
 	n.connectCluster()
 	n.connectReporting()
 	v.steps = n.steps()
