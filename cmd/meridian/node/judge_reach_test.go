@@ -84,11 +84,15 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 }
 
 // simExpectation classifies endpoints for one node, which must never serve a bad or drained one while a good one exists.
-type simExpectation struct{ good, bad, drained [simMaxEndpoints]bool }
+type simExpectation struct {
+	good, bad [simMaxEndpoints]bool
+	drained   [simMaxEndpoints]bool
+	firm      [simMaxEndpoints]bool // drained, and not only by drains that give way
+}
 
-// drained returns the endpoints that a drain in full force covers. It reads the controls, and not what the product makes
+// noteDrains marks the endpoints that a drain in full force covers. It reads the controls, and not what the product makes
 // of them.
-func (j *simJudge) drained(s *policy.State) (drained [simMaxEndpoints]bool) {
+func (j *simJudge) noteDrains(d *simExpectation, s *policy.State) {
 	for _, c := range s.Controls.All {
 		if c.Action != policy.Drain || c.Phase != policy.InForce {
 			continue
@@ -96,11 +100,11 @@ func (j *simJudge) drained(s *policy.State) (drained [simMaxEndpoints]bool) {
 
 		for _, e := range j.endpoints {
 			if c.Target == fmt.Sprint("region/r", e.region) {
-				drained[e.index] = true
+				d.drained[e.index] = true
+				d.firm[e.index] = d.firm[e.index] || !c.GiveWay
 			}
 		}
 	}
-	return drained
 }
 
 // usable reports whether no choice of the operator keeps an endpoint out.
@@ -117,7 +121,7 @@ func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bo
 // expectation returns the expectation for nodes that have a leader, once the world is stable.
 func (j *simJudge) expectation() (d simExpectation) {
 	t, s := j.truth.Load(), j.state()
-	d.drained = j.drained(s)
+	j.noteDrains(&d, s)
 	list := j.leader.vantage.Checks(s)
 	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
 	for _, e := range j.endpoints {
@@ -131,7 +135,7 @@ func (j *simJudge) expectation() (d simExpectation) {
 // leaderlessExpectation returns the expectation for a node without a leader, which goes by its own probes.
 func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
-	d.drained = j.drained(s)
+	j.noteDrains(&d, s)
 	for _, e := range j.endpoints {
 		if j.probes(v, e, v.vantage.Checks(s)) {
 			d.good[e.index], d.bad[e.index] = t.passes(v.region, e) && j.usable(s, e, false), !t.passes(v.region, e) && !e.pool.panics
@@ -144,7 +148,7 @@ func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 // verdicts that are right.
 func (j *simJudge) verdictExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
-	d.drained = j.drained(s)
+	j.noteDrains(&d, s)
 	for _, e := range j.endpoints {
 		pool, spec, err := find.Endpoint(s, e.String())
 		simCheck(err)
@@ -210,21 +214,26 @@ func (j *simJudge) aliasServes(svc *simService, alias *simEndpoint, family int) 
 
 // checkReply checks what one client gets.
 func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simService, region, family int, reply simReply) {
-	got := "no address"
-	wrong := reply.empty
+	good := j.goodEndpointFor(d, svc, region, family)
+	if good == nil || svc.writers {
+		return
+	}
+
+	var got string
+	if reply.empty {
+		got = "no address"
+	}
 	for _, e := range j.endpoints {
-		if reply.has(e) && d.bad[e.index] {
-			got, wrong = "the failed "+e.String(), true
-		}
-		if reply.has(e) && d.drained[e.index] {
-			got, wrong = "the drained "+e.String(), true
+		switch {
+		case !reply.has(e):
+		case d.bad[e.index]:
+			got = "the failed " + e.String()
+		case d.firm[e.index], d.drained[e.index] && good.pool != svc.resort: // a drain gives way before the last resort serves
+			got = "the drained " + e.String()
 		}
 	}
 
-	if !wrong || svc.writers {
-		return
-	}
-	if good := j.goodEndpointFor(d, svc, region, family); good != nil {
+	if got != "" {
 		j.fault(kind, "%s gives a client in r%d %s for %s (%s), although %s works", from, region, got, svc.name, policy.AnswerKind(family), good)
 	}
 }
