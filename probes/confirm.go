@@ -2,6 +2,8 @@ package probes
 
 import (
 	"container/heap"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -22,34 +24,59 @@ type confirmation struct {
 // Prober.Base.
 type confirmScheduler struct {
 	byKey      map[uint64]*task
-	byRegion   map[string][]*job
+	byRegion   map[string]*regionJobs
 	queue      extraQueue
 	refilledAt time.Duration // when the rate limiter's bucket is full again
+	steps      int           // jobs and tasks visited so far, which tests hold in proportion to the probes
+}
+
+// regionJobs lists the jobs that probe a region's endpoints, each once.
+type regionJobs struct {
+	jobs []*job
+	next int // where suspectRegion continues
 }
 
 // index rebuilds byKey and byRegion from the tasks whose monitors set confirm.
 func (x *confirmScheduler) index(tasks []*task) {
-	x.byKey, x.byRegion = map[uint64]*task{}, map[string][]*job{}
+	type regionJob struct {
+		region string
+		job    *job
+	}
+	listed := map[regionJob]bool{}
+
+	x.byKey, x.byRegion = map[uint64]*task{}, map[string]*regionJobs{}
 	for _, t := range tasks {
 		if t.job.confirm == nil {
 			continue
 		}
 		x.byKey[t.check.Key] = t
-		if region := t.check.Region; region != "" {
-			x.byRegion[region] = append(x.byRegion[region], t.job)
+		if t == t.job.tasks[0] {
+			x.countNeeded(t.job)
 		}
+
+		region := t.check.Region
+		if region == "" || listed[regionJob{region, t.job}] {
+			continue
+		}
+		listed[regionJob{region, t.job}] = true
+		if x.byRegion[region] == nil {
+			x.byRegion[region] = new(regionJobs)
+		}
+		x.byRegion[region].jobs = append(x.byRegion[region].jobs, t.job)
 	}
 }
 
-// failuresNeeded returns how many more failures would make every check of the job vote down. It includes checks without
-// an opinion yet, so that a vantage that has just started is as quick as the others.
-func (j *job) failuresNeeded() (n int) {
+// countNeeded sets j.needed to how many more failures would make every check of the job vote down. It includes checks
+// without an opinion yet, so that a vantage that has just started is as quick as the others. It must be called whenever
+// the job's tasks or their tracks change.
+func (x *confirmScheduler) countNeeded(j *job) {
+	j.needed = 0
 	for _, t := range j.tasks {
+		x.steps++
 		if t.track.Status() != policy.Down {
-			n = max(n, t.check.Monitor.Fall-t.track.Against())
+			j.needed = max(j.needed, t.check.Monitor.Fall-t.track.Against())
 		}
 	}
-	return n
 }
 
 // nextExtra returns when the job's next extra probe is due. ok is false if it needs none.
@@ -57,7 +84,7 @@ func (j *job) nextExtra() (at time.Duration, ok bool) {
 	if len(j.tasks) == 0 {
 		return 0, false
 	}
-	ns, ok := j.confirm.Next(&j.tasks[0].check.Monitor, j.failuresNeeded())
+	ns, ok := j.confirm.Next(&j.tasks[0].check.Monitor, j.needed)
 	return time.Duration(ns), ok
 }
 
@@ -71,8 +98,7 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 		return
 	}
 
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	defer p.lockFor("confirming the failures that others saw")()
 
 	regions := map[string]bool{}
 	for _, key := range keys {
@@ -83,19 +109,31 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 		}
 	}
 
-	for region := range regions {
-		p.suspectRegion(region, now)
+	p.suspectRegions(regions, now)
+}
+
+// suspectRegions calls suspectRegion for each of the regions that has jobs.
+func (p *Prober) suspectRegions(regions map[string]bool, now time.Time) {
+	for _, name := range slices.Sorted(maps.Keys(regions)) {
+		if r := p.confirms.byRegion[name]; r != nil {
+			p.suspectRegion(r, now)
+		}
 	}
 }
 
-// suspectRegion starts to confirm the targets of a region. It adds at most a second's worth of probes to the queue, so that a
-// large region does not delay the targets that have actually failed. Each further failure brings in more of the region.
-func (p *Prober) suspectRegion(region string, now time.Time) {
-	for _, j := range p.confirms.byRegion[region] {
+// suspectRegion starts to confirm the targets of a region. It visits at most a second's worth of them, and fills the queue
+// no further than that, so that a large region does not delay the targets that have actually failed. Each further failure
+// brings in more of the region.
+func (p *Prober) suspectRegion(r *regionJobs, now time.Time) {
+	for range min(len(r.jobs), MaxExtraRate) {
 		if len(p.confirms.queue) >= p.cfg.ExtraRate {
 			return
 		}
-		if j.failuresNeeded() > 0 {
+
+		j := r.jobs[r.next]
+		r.next = (r.next + 1) % len(r.jobs)
+		p.confirms.steps++
+		if j.needed > 0 {
 			j.confirm.SuspectRegion()
 			p.enqueueExtra(j, now)
 		}

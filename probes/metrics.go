@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"math"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -46,6 +47,9 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		abstaining: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "meridian_probe_abstaining", Help: "1 while this vantage abstains because its reference targets all fail.",
 		}, func() float64 {
+			if p.isLockStuck() {
+				return math.NaN()
+			}
 			if p.cfg.Abstaining() {
 				return 1
 			}
@@ -54,6 +58,10 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		targets: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "meridian_probe_targets", Help: "Targets probed. Identical checks share probes, so there may be fewer targets than checks.",
 		}, func() float64 {
+			if p.isLockStuck() {
+				return math.NaN()
+			}
+
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			return float64(len(p.jobs))
@@ -105,6 +113,10 @@ type opinionCollector struct {
 func (o opinionCollector) Describe(c chan<- *prometheus.Desc) { c <- o.desc }
 
 func (o opinionCollector) Collect(c chan<- prometheus.Metric) {
+	if o.p.isLockStuck() {
+		return
+	}
+
 	var n [3]int
 	o.p.mu.Lock()
 	for _, t := range o.p.tasks {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -85,6 +86,7 @@ type Prober struct {
 	replies     replyCounts
 	massFailure bool
 
+	stalls   stallTracker
 	onDemand onDemandLimiter
 	pems     PEMCache
 }
@@ -105,23 +107,20 @@ type job struct {
 	next        time.Time // of the next probe; its phase never drifts
 	spreadShare float64   // if positive, the next probe is an early first one; the job's share of the interval
 	running     bool      // a scheduled probe is in flight
+	needed      int       // failures until all its checks vote down; see countNeeded
 	replied     bool      // the last probe got a reply
 	recent      recentSamples
 	notes       probeNotes
 
-	confirm    *confirmation // nil unless the monitor sets confirm
-	onSampleMu sync.Mutex    // keeps OnSample calls in order; lock it before the Prober's lock
+	confirm    *confirmation             // nil unless the monitor sets confirm
+	deadline   atomic.Pointer[time.Time] // by when the scheduled probe in flight should have finished, or nil
+	onSampleMu sync.Mutex                // keeps OnSample calls in order; lock it before the Prober's lock
 }
 
-// jobKey holds the settings that checks must have in common to share a job. The revision covers the target and the
-// request.
+// jobKey holds the settings that checks must have in common to share a job.
 type jobKey struct {
-	revision uint64
+	probe uint64 // from policy.ProbeKeys; covers the target and the request
 	monitor.Sharing
-}
-
-func jobKeyOf(c *policy.Check) jobKey {
-	return jobKey{c.Revision, c.Monitor.Sharing()}
 }
 
 // replyCounts counts the targets that have a sample, and those whose last probe got a reply (ok). It ignores probes
@@ -205,8 +204,7 @@ func (p *Prober) Report() policy.Report {
 
 // buildReport returns the current opinions under a new sequence number. It leaves Abstaining unset.
 func (p *Prober) buildReport() policy.Report {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	defer p.lockFor("writing a report")()
 	p.seq++
 	r := policy.Report{Vantage: p.cfg.Vantage, Boot: p.cfg.Boot, Seq: p.seq, Opinions: make([]policy.Opinion, len(p.tasks))}
 	for i, t := range p.tasks {
@@ -235,6 +233,10 @@ func (p *Prober) ReplyCounts() (sampled, ok int) {
 // runProbe runs a due probe and records its sample.
 func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	began, blind := time.Now(), p.cfg.Abstaining()
+	if !d.extra {
+		d.job.deadline.Store(new(began.Add(2 * time.Duration(d.check.Monitor.Timeout)))) // Unanswered may probe too
+	}
+
 	s := p.rawSample(ctx, d.check, nil)
 	if ctx.Err() != nil {
 		return // the node is stopping, so the sample is meaningless
@@ -296,8 +298,7 @@ type opinionUpdate struct {
 
 // recordEvidence adds a sample to a job's evidence and to the reply counts.
 func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	defer p.lockFor("recording the result of a probe")()
 
 	j := d.job
 	if len(j.tasks) == 0 || (j.confirm != nil && j.confirm.Stale(d.at)) {
@@ -324,7 +325,7 @@ func (p *Prober) applySample(d dueProbe, s policy.Sample, now time.Time) {
 
 	if !d.extra {
 		p.mu.Lock()
-		j.running = false
+		p.finishProbe(j)
 		p.mu.Unlock()
 	}
 }
@@ -332,15 +333,14 @@ func (p *Prober) applySample(d dueProbe, s policy.Sample, now time.Time) {
 // updateTracks adds a sample to a job's tracks, starts the confirmations that a failure calls for, and returns the
 // updates for OnSample.
 func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updates []opinionUpdate) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	defer p.lockFor("counting the result of a probe")()
 
 	j := d.job
 	if j.confirm != nil && !j.confirm.Finish(d.at, &s) {
 		return nil
 	}
 
-	var suspected []string // regions
+	suspected := map[string]bool{} // regions
 	for _, t := range j.tasks {
 		before := t.track.Opinion(t.check)
 		if d.extra && before.Status == policy.Down {
@@ -351,7 +351,7 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 		after := t.track.Opinion(t.check)
 		suspects := j.confirm != nil && health.StartedFailing(&before, &after)
 		if suspects {
-			suspected = append(suspected, t.check.Region)
+			suspected[t.check.Region] = true
 		}
 		if suspects || before.Status != after.Status || before.Standing != after.Standing {
 			signal(p.changed)
@@ -362,12 +362,11 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 	}
 
 	if j.confirm != nil {
+		p.confirms.countNeeded(j)
 		p.enqueueExtra(j, now)
 	}
 
-	for _, region := range suspected {
-		p.suspectRegion(region, now)
-	}
+	p.suspectRegions(suspected, now)
 	return updates
 }
 

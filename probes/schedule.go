@@ -20,9 +20,9 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 	checks = slices.Clone(checks)
 	slices.SortFunc(checks, func(a, b policy.Check) int { return strings.Compare(a.ID, b.ID) })
 	checks = slices.CompactFunc(checks, func(a, b policy.Check) bool { return a.ID == b.ID })
+	keys, now := policy.ProbeKeys(checks), time.Now()
 
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	defer p.lockFor("loading a new list of checks")()
 	old, oldJobs := p.tasks, p.jobs
 	for _, j := range oldJobs {
 		j.tasks = nil // jobs that get no tasks back are dropped
@@ -42,7 +42,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 
 		t.check = c
 		p.tasks[i] = t
-		key := jobKeyOf(&c)
+		key := jobKey{keys[i], c.Monitor.Sharing()}
 		j, shared := p.jobs[key]
 		switch {
 		case shared:
@@ -58,14 +58,16 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			fresh = append(fresh, j)
 		}
 
-		if t.job == nil && !j.next.IsZero() { // a new check waits no longer than it would in a new job
+		// A new check waits no longer than it would in a new job. Otherwise the job keeps its place, or a stream of new checks
+		// would keep putting off the probe that the others share.
+		if t.job == nil && !j.next.IsZero() && (c.StandIn || j.next.Sub(now) > maxFirstDelay) {
 			j.next = time.Time{}
 			fresh = append(fresh, j)
 		}
 		t.job, j.tasks = j, append(j.tasks, t)
 	}
 	p.confirms.index(p.tasks)
-	p.spread(fresh, time.Now())
+	p.spread(fresh, now)
 	heap.Init(&p.schedule)
 	signal(p.wake)
 }
@@ -81,7 +83,7 @@ func (p *Prober) addJob(j *job) {
 // that differs between nodes, and a random time within the slice. This gives full jitter without bursts.
 func (p *Prober) spread(list []*job, now time.Time) {
 	list = scheduleStandIns(list, now)
-	order := func(j *job) uint64 { return mixBits(j.key.revision ^ p.cfg.Boot) }
+	order := func(j *job) uint64 { return mixBits(j.key.probe ^ p.cfg.Boot) }
 	slices.SortFunc(list, func(a, b *job) int {
 		return cmp.Or(cmp.Compare(a.key.Interval, b.key.Interval), cmp.Compare(order(a), order(b)), cmp.Compare(a.key.Timeout, b.key.Timeout))
 	})
@@ -152,9 +154,7 @@ func (p *Prober) Run(ctx context.Context) error {
 	for {
 		due, wait := p.takeDue(time.Now())
 		for _, d := range due {
-			select {
-			case p.slots <- struct{}{}:
-			case <-ctx.Done():
+			if !p.acquireSlot(ctx) {
 				return nil
 			}
 			running.Go(func() {
@@ -177,6 +177,19 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 }
 
+// acquireSlot waits until another probe may run. It returns false if ctx is done first.
+func (p *Prober) acquireSlot(ctx context.Context) bool {
+	p.stalls.slots.Store(&activity{"waiting for any of the running probes to finish", time.Now()})
+	defer p.stalls.slots.Store(nil)
+
+	select {
+	case p.slots <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
 // resetSchedule prepares the schedule for Run. Overdue jobs get a new random phase, or they would all be probed at
 // once.
 func (p *Prober) resetSchedule() {
@@ -188,7 +201,7 @@ func (p *Prober) resetSchedule() {
 	var overdue []*job
 	p.confirms.queue = nil
 	for _, j := range p.schedule {
-		j.running = false
+		p.finishProbe(j)
 		if j.confirm != nil {
 			*j.confirm = confirmation{}
 		}
@@ -214,8 +227,7 @@ type dueProbe struct {
 // A job's probes are whole intervals apart. A prober that has fallen behind skips probes instead of catching up in a
 // burst.
 func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	defer p.lockFor("scheduling probes")()
 
 	at := int64(now.Sub(p.base))
 	for len(p.schedule) > 0 && !p.schedule[0].next.After(now) {
@@ -226,11 +238,12 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 			p.metrics.skipped.Inc()
 		}
 		if j.running {
+			p.noteIfHung(j, now)
 			continue
 		}
 
 		check := &j.tasks[0].check
-		if j.confirm == nil || j.confirm.Scheduled(at, &check.Monitor, j.failuresNeeded()) {
+		if j.confirm == nil || j.confirm.Scheduled(at, &check.Monitor, j.needed) {
 			j.running = true
 			list = append(list, dueProbe{job: j, check: *check, at: at})
 		}

@@ -121,15 +121,16 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 		interval units.Duration
 	}
 
-	targets := map[group]map[uint64]int{} // numbered by revision, because equal checks share their probes
+	keys := policy.ProbeKeys(checks)
+	targets := map[group]map[uint64]int{} // numbered by probe key, because equal checks share their probes
 	for i := range checks {
 		if c := &checks[i]; c.Monitor.Confirm > 0 {
 			g := group{c.Region, c.Monitor.Interval}
 			if targets[g] == nil {
 				targets[g] = map[uint64]int{}
 			}
-			if _, ok := targets[g][c.Revision]; !ok {
-				targets[g][c.Revision] = len(targets[g])
+			if _, ok := targets[g][keys[i]]; !ok {
+				targets[g][keys[i]] = len(targets[g])
 			}
 		}
 	}
@@ -150,7 +151,7 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 			present := filter(box.assigned(i), func(v int32) bool { return !rule.Assigned[v].Absent })
 			if turn := slices.Index(present, me); turn >= 0 {
 				numbers := targets[group{c.Region, c.Monitor.Interval}]
-				c.Phase = phase(&c, numbers[c.Revision], len(numbers), turn, len(present))
+				c.Phase = phase(&c, numbers[keys[i]], len(numbers), turn, len(present))
 			}
 		}
 		list = append(list, c)

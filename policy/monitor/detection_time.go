@@ -50,7 +50,7 @@ func (m *Monitor) DetectionTime(n int) units.Duration {
 	return min(alone, reported)
 }
 
-// Sharing holds the settings that checks of one revision must have in common to share their probes.
+// Sharing holds the settings that checks of one probe key must have in common to share their probes.
 type Sharing struct {
 	Interval, Timeout, Confirm units.Duration
 	Fall                       int // only with Confirm, whose probes depend on it
