@@ -44,7 +44,7 @@ func NewWorld(s *policy.State, inputs steer.PoolInputs, compiled func(name strin
 		}
 	}
 
-	unbounded := withoutRegionCapacities(s)
+	unbounded := withoutShedding(s)
 	w.resolve = func(key poolKey) *steer.Pool {
 		o := s.Pools.Ref(key.pool)
 		switch {
@@ -71,9 +71,10 @@ func WorldOf(s *policy.State) *World {
 	return NewWorld(s, steer.PoolInputs{Domains: health.DownDomains(s, nil)}, nil)
 }
 
-// withoutRegionCapacities returns a copy of s in which pools resolve faster. Only shedding needs those capacities.
-func withoutRegionCapacities(s *policy.State) *policy.State {
+// withoutShedding returns a copy of s without what only shedding needs of a pool: its region's capacity, and what is shed.
+func withoutShedding(s *policy.State) *policy.State {
 	c := *s
+	c.Sheds = policy.NewState().Sheds
 	c.Regions = s.Regions.Copy()
 	for name, o := range s.Regions.All {
 		if o.Spec.Capacity != nil {

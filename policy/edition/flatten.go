@@ -21,6 +21,7 @@ type evaluator struct {
 	domains    func() map[string]string
 	controlled map[string]bool // the targets of controls
 	pools      map[poolKey]*steer.Pool
+	loads      steer.RegionLoads
 }
 
 // poolKey identifies a resolved pool in the evaluator's cache.
@@ -106,7 +107,7 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 		answers[i] = Answers(e.state, &o.Spec.Endpoints[i])
 	}
 
-	inputs := steer.PoolInputs{Service: key.service}
+	inputs := steer.PoolInputs{Service: key.service, Loads: &e.loads}
 	if key.followHealth {
 		inputs.Domains = e.domains()
 	}

@@ -2,18 +2,14 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
-
-// domainMember is an endpoint that counts towards the downWhen rules of its failure domains.
-type domainMember struct {
-	domains []string // its domains that have a rule, smallest first
-	down    bool     // by its verdicts, or because a smaller domain is down
-}
 
 // DownDomains returns the failure domains that count as down, as a map from target ("region/us-east") to reason. down holds
 // the checks that only this node considers down (island mode). The result is nil if no domain has a rule.
@@ -30,72 +26,134 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 		return nil
 	}
 
-	var list []domainMember
-	for _, o := range s.Pools.Refs {
-		for i := range o.Spec.Endpoints {
-			e := &o.Spec.Endpoints[i]
-			if e.WeightOr1() == 0 {
-				continue
-			}
-
-			var in []string
-			for _, id := range s.Domains(&o.Spec, e) {
-				if downWhen(s, id) != 0 {
-					in = append(in, id)
-				}
-			}
-
-			if in == nil {
-				continue
-			}
-
-			h := s.Health(&o.Spec, e, down)
-			if len(h.Checks) == 0 {
-				continue
-			}
-
-			one := domainMember{domains: in, down: h.Status == policy.Down}
-			if status, ok := assumed[policy.EndpointID(o.Spec.Name, e.Name)]; ok {
-				one.down = status == policy.Down
-			}
-			list = append(list, one)
-		}
+	sites := maps.Clone(countSites(s))
+	pools := map[string]bool{}
+	for check := range down {
+		pools[poolOf(check)] = true
+	}
+	for id := range assumed {
+		pools[poolOf(strings.TrimPrefix(id, "endpoint/"))] = true
+	}
+	for pool := range pools {
+		sites.add(-1, s, pool, nil, nil)
+		sites.add(1, s, pool, down, assumed)
 	}
 
 	found := map[string]string{}
 	for _, kind := range []string{"az/", "region/", "provider/"} {
-		markDownDomains(s, list, kind, found)
+		sites.markDownDomains(s, kind, found)
 	}
 	return found
 }
 
-// markDownDomains adds the domains of one kind that count as down to found, and marks all their endpoints in list as
-// down.
-func markDownDomains(s *policy.State, list []domainMember, kind string, found map[string]string) {
-	type count struct{ all, down int }
-	counts := map[string]count{}
-	for i := range list {
-		for _, id := range list[i].domains {
-			if !strings.HasPrefix(id, kind) {
-				continue
+// SameDomains reports whether two results of [DownDomains] name the same domains, whatever their reasons.
+func SameDomains(a, b map[string]string) bool {
+	return maps.EqualFunc(a, b, func(string, string) bool { return true })
+}
+
+// poolOf returns the pool in the ID of a check.
+func poolOf(check string) string {
+	pool, _, _ := strings.Cut(check, "/")
+	return pool
+}
+
+// A site holds the endpoints that have the same failure domains.
+type site struct{ region, az string }
+
+// endpointCount counts the endpoints that have a weight and a monitor.
+type endpointCount struct{ all, down int }
+
+// siteCounts holds the count of each site that has such an endpoint.
+type siteCounts map[site]endpointCount
+
+// add adds n for each endpoint of a pool of s, if there is such a pool.
+func (sites siteCounts) add(n int, s *policy.State, pool string, down map[string]bool, assumed map[string]policy.Status) {
+	o := s.Pools.Ref(pool)
+	if o == nil {
+		return
+	}
+
+	for i := range o.Spec.Endpoints {
+		e := &o.Spec.Endpoints[i]
+		h := s.Health(&o.Spec, e, down)
+		if e.WeightOr1() == 0 || len(h.Checks) == 0 {
+			continue
+		}
+		if status, ok := assumed[policy.EndpointID(pool, e.Name)]; ok {
+			h.Status = status
+		}
+
+		at := site{e.RegionOr(&o.Spec), e.AZ}
+		c := sites[at]
+		c.all += n
+		if h.Status == policy.Down {
+			c.down += n
+		}
+
+		sites[at] = c
+		if c.all == 0 {
+			delete(sites, at)
+		}
+	}
+}
+
+// countedState holds the pools and verdicts of a state, and their counts.
+type countedState struct {
+	state *policy.State
+	sites siteCounts
+}
+
+// lastCounted is the most recent result of countSites. It is only an optimization: the counts of any state can be derived
+// from those of any other.
+var lastCounted atomic.Pointer[countedState]
+
+// countSites returns the counts of a state, which the caller must not modify. It visits only the pools that differ from
+// the state that was counted last, so that a verdict costs the same however many endpoints there are.
+func countSites(s *policy.State) siteCounts {
+	last := lastCounted.Load()
+	if last == nil || len(s.Pools.Touched(last.state.Pools)) > s.Pools.Len()/2 { // counting afresh is quicker
+		last = &countedState{policy.NewState(), siteCounts{}}
+	}
+
+	pools := s.Pools.Touched(last.state.Pools)
+	for _, check := range s.Verdicts.Touched(last.state.Verdicts) {
+		pools = append(pools, poolOf(check))
+	}
+	if len(pools) == 0 {
+		return last.sites
+	}
+
+	sites := maps.Clone(last.sites)
+	slices.Sort(pools)
+	for _, pool := range slices.Compact(pools) {
+		sites.add(-1, last.state, pool, nil, nil)
+		sites.add(1, s, pool, nil, nil)
+	}
+
+	lastCounted.Store(&countedState{&policy.State{Pools: s.Pools.Copy(), Verdicts: s.Verdicts.Copy()}, sites}) // copied, because s may still be modified
+	return sites
+}
+
+// markDownDomains adds the domains of one kind that count as down to found. All endpoints of the smaller domains in found
+// count as down.
+func (sites siteCounts) markDownDomains(s *policy.State, kind string, found map[string]string) {
+	counts := map[string]endpointCount{}
+	for at, c := range sites {
+		domains := s.Domains(&policy.Pool{Region: at.region}, &policy.Endpoint{AZ: at.az})
+		if slices.ContainsFunc(domains, func(id string) bool { return found[id] != "" }) {
+			c.down = c.all
+		}
+		for _, id := range domains {
+			if strings.HasPrefix(id, kind) {
+				counts[id] = endpointCount{counts[id].all + c.all, counts[id].down + c.down}
 			}
-			c := counts[id]
-			c.all++
-			if list[i].down {
-				c.down++
-			}
-			counts[id] = c
 		}
 	}
 
 	for id, c := range counts {
-		if when := downWhen(s, id); when.Reached(c.down, c.all) {
+		if when := downWhen(s, id); when != 0 && when.Reached(c.down, c.all) {
 			found[id] = fmt.Sprintf("%s counts as down: %d of %d endpoints are down (downWhen %v)", id, c.down, c.all, when)
 		}
-	}
-
-	for i := range list {
-		list[i].down = list[i].down || slices.ContainsFunc(list[i].domains, func(id string) bool { return found[id] != "" })
 	}
 }
 

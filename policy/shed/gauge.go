@@ -1,6 +1,7 @@
 package shed
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -40,41 +41,44 @@ func (r *reading) add(o reading) {
 	}
 }
 
-// readGauges returns the gauge of every pool and region that has a capacity, by target.
+// readGauges returns the gauge of every pool and region that has a capacity, by target. It runs every second, so it
+// allocates nothing for a pool that has no capacity and whose region reports its own load.
 func readGauges(s *policy.State, snap *snapshot.Snapshot) map[string]*gauge {
-	gauges := map[string]*gauge{}
-	add := func(target string, c *policy.Capacity, pool string) {
-		if gauges[target] == nil {
-			d := c.WithDefaults()
-			gauges[target] = &gauge{low: d.Low * d.Limit, high: d.High * d.Limit}
+	gauges, regions := map[string]*gauge{}, map[string]*gauge{}
+	for name, o := range s.Regions.Refs {
+		if o.Spec.Capacity != nil {
+			regions[name] = newGauge(o.Spec.Capacity)
 		}
-		gauges[target].pools = append(gauges[target].pools, pool)
 	}
 
-	for name, o := range s.Pools.Refs {
-		if o.Spec.Capacity != nil {
-			add("pool/"+name, o.Spec.Capacity, name)
-		}
-		if region := s.Region(o.Spec.Region); region != nil && region.Capacity != nil {
-			add("region/"+region.Name, region.Capacity, name)
-		}
-	}
+	unreported := maps.Clone(regions)
+	maps.DeleteFunc(unreported, func(name string, _ *gauge) bool { return s.Loads.Has("region/" + name) })
 
 	m := meter{s, snap, sync.OnceValue(snap.EstimatePoolLoads)}
 	for name, o := range s.Pools.Refs {
-		if g := gauges["pool/"+name]; g != nil {
+		if o.Spec.Capacity != nil {
+			g := newGauge(o.Spec.Capacity)
+			g.pools = []string{name}
 			g.add(m.pool(name, ""))
+			gauges["pool/"+name] = g
+		}
+		if g := regions[o.Spec.Region]; g != nil {
+			g.pools = append(g.pools, name)
 		}
 
-		var regions []string
-		for i := range o.Spec.Endpoints {
+		var counted []string
+		for i := 0; i < len(o.Spec.Endpoints) && len(unreported) > 0; i++ {
 			region := o.Spec.Endpoints[i].RegionOr(&o.Spec)
-			if g := gauges["region/"+region]; g != nil && !slices.Contains(regions, region) {
-				regions = append(regions, region)
-				if !s.Loads.Has("region/" + region) {
-					g.add(m.pool(name, region))
-				}
+			if g := unreported[region]; g != nil && !slices.Contains(counted, region) {
+				counted = append(counted, region)
+				g.add(m.pool(name, region))
 			}
+		}
+	}
+
+	for name, g := range regions {
+		if len(g.pools) > 0 {
+			gauges["region/"+name] = g
 		}
 	}
 
@@ -86,6 +90,12 @@ func readGauges(s *policy.State, snap *snapshot.Snapshot) map[string]*gauge {
 		g.known = g.known && (!g.partial || g.load >= g.at(releaseBelow))
 	}
 	return gauges
+}
+
+// newGauge returns the gauge of a capacity, without a load.
+func newGauge(c *policy.Capacity) *gauge {
+	d := c.WithDefaults()
+	return &gauge{low: d.Low * d.Limit, high: d.High * d.Limit}
 }
 
 // A meter reads the loads in a state.

@@ -25,6 +25,7 @@ type classifier struct {
 	weight        []float64      // each class's share of all IPv4 addresses
 	countryBlocks []countryBlock // addresses by class and country
 	extraCost     []float64      // by class: mean added cost of the second choice in the first branch that has costs
+	firstAlike    []uint16       // by class: the first class with the same orders, which differs only in its extra cost
 
 	outcomes outcomeCache // shared by the services that use this classifier
 
@@ -183,11 +184,12 @@ func (cf *classifier) build(parts []geo.Part) {
 		cf.orders = [][][]uint8{orders}
 		cf.weight = []float64{1}
 		cf.extraCost = []float64{0}
+		cf.firstAlike = []uint16{0}
 		return
 	}
 
 	indexes := cf.table.Places()
-	known := map[string]uint16{}
+	known, byOrders := map[string]uint16{}, map[string]uint16{}
 	var extraSums [][2]float64 // by class: the sum of extra, and the number of terms
 	classOf := func(place, asn uint32, prefix int) uint16 {
 		c := client{place: indexes[place], asn: asn}
@@ -206,6 +208,7 @@ func (cf *classifier) build(parts []geo.Part) {
 			}
 		}
 
+		ordersName := name
 		if cf.bounded { // clients with a cheaper alternative are shed first, so they need their own class
 			name = strconv.AppendInt(name, int64(costBucket(extra)), 10)
 		}
@@ -214,6 +217,10 @@ func (cf *classifier) build(parts []geo.Part) {
 		if !ok && len(known) < geo.MaxClasses-1 {
 			class = uint16(len(cf.orders))
 			known[string(name)] = class
+			if _, ok := byOrders[string(ordersName)]; !ok {
+				byOrders[string(ordersName)] = class
+			}
+			cf.firstAlike = append(cf.firstAlike, byOrders[string(ordersName)])
 			cf.orders = append(cf.orders, orders)
 			extraSums = append(extraSums, [2]float64{})
 		}

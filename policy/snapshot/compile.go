@@ -1,9 +1,11 @@
 package snapshot
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -54,6 +56,7 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 		State:    state, local: local, folded: folds, evaluatedByTree: new(sync.Map),
 	}
 	s.domains = health.DownDomains(state, local.Down)
+	s.briefDomains = briefReasons(s.domains)
 	s.hasOwnControls = servicesWithControls(state)
 
 	if d, ok := s.deltaSince(prev); ok && folds == prev.folded {
@@ -61,6 +64,7 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 	}
 
 	s.loadClientData(prev)
+	s.regionLoads = new(steer.RegionLoads)
 	s.index = &nameIndex{pools: make(map[string]int32, state.Pools.Len()), services: make(map[string]int32, state.Services.Len())}
 	pools := make([]*steer.Pool, 0, state.Pools.Len())
 	s.classifiers, s.interned = map[string]*classifier{}, map[serviceKey]*Service{}
@@ -103,13 +107,31 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 
 // poolInputs returns the inputs for resolving a pool that are not in the state.
 func (s *Snapshot) poolInputs() steer.PoolInputs {
-	return steer.PoolInputs{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.domains}
+	return steer.PoolInputs{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.briefDomains, Loads: s.regionLoads}
+}
+
+// countsAsDown ends the reason that a pool holds for a member whose failure domain is down.
+const countsAsDown = " counts as down"
+
+// briefReasons returns the failure domains with reasons that lack the number of endpoints that are down. That changes with
+// every verdict, and would have all of a domain's services evaluated again each time.
+func briefReasons(domains map[string]string) map[string]string {
+	brief := make(map[string]string, len(domains))
+	for id := range domains {
+		brief[id] = id + countsAsDown
+	}
+	return brief
+}
+
+// fullReason returns a member's reason, with the numbers that briefReasons leaves out.
+func (s *Snapshot) fullReason(why string) string {
+	return cmp.Or(s.domains[strings.TrimSuffix(why, countsAsDown)], why)
 }
 
 // nameIndex maps the names of pools and services to their list indexes. It is shared until the next full compilation.
 type nameIndex struct {
 	pools, services map[string]int32
-	sharedCapacity  bool // some region has a capacity, so its pools depend on each other
+	sharedCapacity  bool // some region has a capacity, so below feature.Shedding its pools depend on each other
 }
 
 // servicesWithControls returns the IDs of the services that a control targets directly, or nil if there are none.

@@ -37,7 +37,7 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 	if err != nil {
 		return nil, err
 	}
-	if shares && !svc.hasCapacity() { // with a capacity, the service's own load affects its answers
+	if shares && !s.followsLoads(svc) {
 		s.interned[key] = svc
 	}
 
@@ -187,6 +187,11 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 	for k := range policy.AnswerKinds {
 		list := w.table[k][:0]
 		for i := 0; i < len(w.classes) && svc.tree.Serves[k]; i++ {
+			if first := int(svc.classifier.firstAlike[i]); first < i && !sheds(&w.classes[i]) && !sheds(&w.classes[first]) {
+				list = append(list, list[first])
+				continue
+			}
+
 			o := b.outcome(svc.tree.Evaluate(k, w.classes[i].Class, svc.familiesTogether(), nil), k)
 			list = append(list, b.withOverflows(o, w.classes[i].Overflows, svc.tree, k))
 		}
@@ -197,6 +202,9 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 	svc.outcomes, svc.ready = svc.classifier.outcomes.intern(&w.table), true
 	evalScratchPool.Put(w)
 }
+
+// sheds reports whether any part of a class is shed.
+func sheds(c *steer.WeightedClass) bool { return c.Shed != nil || len(c.Overflows) > 0 }
 
 // hasAutomationRule reports whether a safety rule for automation covers a service. Its answers then depend on more than
 // its pools.
@@ -237,11 +245,22 @@ func (s *Snapshot) demand(service string) steer.Demand {
 	return steer.Demand{Load: l.Value, Known: l.Target != "", Sharers: s.dependentCount}
 }
 
-// sameDemand reports whether a service of prev still has the same share of its pools' load, and they shed the same.
+// followsLoads reports whether a service's answers depend on its own load, and on the other services of its pools.
+func (s *Snapshot) followsLoads(svc *Service) bool {
+	return s.State.Feature < feature.Shedding && svc.hasCapacity()
+}
+
+// sameDemand reports whether a service of prev sheds as before, if its pools are the same.
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
-	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) && prev.State.Feature == s.State.Feature && prev.State.Sheds.Sum() == s.State.Sheds.Sum() &&
-		(s.State.Sheds.Len() == 0 || (prev.State.Pools.Sum() == s.State.Pools.Sum() && prev.State.Regions.Sum() == s.State.Regions.Sum())) &&
-		!slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) })
+	if prev.State.Feature != s.State.Feature {
+		return false
+	}
+	if !s.followsLoads(svc) {
+		return true
+	}
+
+	otherSharers := func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) }
+	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) && !slices.ContainsFunc(svc.Pools(), otherSharers)
 }
 
 // serviceLoad returns the load reported for a service, or the zero Load if there is none.

@@ -181,7 +181,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 
 	x.Service, x.TTL = svc.ID, svc.TTL
 	tree := s.fullTree(svc)
-	if len(q.Assume) > 0 {
+	if len(q.Assume) > 0 || len(s.domains) > 0 { // the snapshot's own pools have only brief reasons
 		var err error
 		if tree, err = s.treeAssuming(svc, q.Assume); err != nil {
 			return nil, err

@@ -8,14 +8,16 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A delta lists what may have changed since the previous snapshot. Everything else can be reused.
 type delta struct {
-	all          bool     // controls, failure domains or local inputs changed, so any pool or service may have
-	verdictPools []string // pools whose verdicts changed
+	all          bool     // controls, failure domains, a region's shedding or local inputs changed, so any pool or service may have
+	verdictPools []string // pools whose verdicts or shedding changed
 	pools        []string // pools whose configuration changed
 	services     []string // services whose configuration changed, but not their names
 	added        []string // new services
@@ -34,15 +36,20 @@ const churnDivisor = 16
 // deltaSince returns the changes since prev. ok is false if they need a full compilation.
 func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	oldState, newState := prev.State, s.State
-	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.sharedCapacity || catalogsDiffer(oldState, newState) {
+	if prev.index == nil || prev.local.Geo != s.local.Geo || catalogsDiffer(oldState, newState) {
+		return d, false
+	}
+
+	followsLoads := newState.Feature < feature.Shedding
+	if followsLoads && prev.pressuresDiffer(newState) {
 		return d, false
 	}
 
 	for _, sums := range [][2]uint64{
 		{oldState.Regions.Sum(), newState.Regions.Sum()}, {oldState.Monitors.Sum(), newState.Monitors.Sum()},
 		{oldState.Templates.Sum(), newState.Templates.Sum()}, {oldState.SafetyRules.Sum(), newState.SafetyRules.Sum()},
-		{oldState.Providers.Sum(), newState.Providers.Sum()}, {oldState.Places.Sum(), newState.Places.Sum()}, {oldState.Latencies.Sum(), newState.Latencies.Sum()}, {oldState.Loads.Sum(), newState.Loads.Sum()},
-		{oldState.Sheds.Sum(), newState.Sheds.Sum()}, {uint64(oldState.Feature), uint64(newState.Feature)},
+		{oldState.Providers.Sum(), newState.Providers.Sum()}, {oldState.Places.Sum(), newState.Places.Sum()}, {oldState.Latencies.Sum(), newState.Latencies.Sum()},
+		{uint64(oldState.Feature), uint64(newState.Feature)},
 	} {
 		if sums[0] != sums[1] {
 			return d, false
@@ -61,7 +68,7 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 			return d, false
 		case after != nil && before != nil && !slices.Equal(before.Spec.Owners(), after.Spec.Owners()): // names leave the zones
 			return d, false
-		case !slices.Equal(boundedPools(newState, before), boundedPools(newState, after)): // the pools' other services get a different share of the load
+		case followsLoads && !slices.Equal(boundedPools(newState, before), boundedPools(newState, after)): // the pools' other services get a different share of the load
 			return d, false
 		case after == nil:
 			d.deleted = append(d.deleted, id)
@@ -110,11 +117,12 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	}
 
 	d.zones = append(d.zones, zonesWithChangedApex(oldState, newState)...)
-	d.all = oldState.Controls.Sum() != newState.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
+	shedPools, regionSheds := changedSheds(oldState, newState)
+	d.all = regionSheds || oldState.Controls.Sum() != newState.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !health.SameDomains(prev.domains, s.domains) ||
 		!maps.Equal(prev.local.Passing, s.local.Passing) || !maps.Equal(prev.local.Writers, s.local.Writers)
 	if !d.all {
 		checks, ok := newState.Verdicts.Since(oldState.Verdicts)
-		for _, check := range slices.Concat(checks, changedKeys(prev.local.Near, s.local.Near), newState.Primaries.Touched(oldState.Primaries)) {
+		for _, check := range slices.Concat(checks, changedKeys(prev.local.Near, s.local.Near), newState.Primaries.Touched(oldState.Primaries), shedPools) {
 			pool, _, _ := strings.Cut(check, "/")
 			if _, declared := slices.BinarySearch(d.pools, pool); !declared {
 				d.verdictPools = append(d.verdictPools, pool)
@@ -127,6 +135,25 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	}
 
 	return d, true
+}
+
+// pressuresDiffer reports whether the load on a pool, or a service's part in it, may be different in next. That affects
+// answers only below feature.Shedding.
+func (s *Snapshot) pressuresDiffer(next *policy.State) bool {
+	layoutDiffers := s.State.Pools.Sum() != next.Pools.Sum() || s.State.Services.Sum() != next.Services.Sum()
+	return s.State.Loads.Sum() != next.Loads.Sum() || (s.index.sharedCapacity && layoutDiffers)
+}
+
+// changedSheds returns the pools whose own shedding differs between two states, and whether that of a region does.
+func changedSheds(oldState, newState *policy.State) (pools []string, region bool) {
+	for _, target := range newState.Sheds.Touched(oldState.Sheds) {
+		if name, ok := strings.CutPrefix(target, "pool/"); ok {
+			pools = append(pools, name)
+		} else {
+			region = true
+		}
+	}
+	return pools, region
 }
 
 // editedKeys returns the sorted keys whose values differ between two trees. ok is false if a key was added or removed,
@@ -192,6 +219,7 @@ func (s *Snapshot) update(prev *Snapshot, d delta) error {
 	s.zones = prev.zones
 	s.sharesClassifiers = true
 
+	s.regionLoads = prev.regionLoads
 	s.pools = prev.pools
 	s.Services = prev.Services
 	s.moved = prev.moved

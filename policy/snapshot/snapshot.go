@@ -32,9 +32,11 @@ type Snapshot struct {
 	census *census // address counts for geo
 	rtt    *latencies
 	// domains maps each failure domain that counts as down, as a target, to the reason.
-	domains map[string]string
+	domains      map[string]string
+	briefDomains map[string]string // the same, as pools hold it; see briefReasons
 	// The next compilation reuses these fields.
 	pools             List[steer.Pool]
+	regionLoads       *steer.RegionLoads
 	index             *nameIndex
 	moved             map[string]int32       // indexes of the services added, deleted or moved since index was built
 	newPools          map[string]int32       // indexes of the pools added since then
@@ -80,7 +82,7 @@ func (s *Snapshot) Effective(pool, endpoint string) (status policy.Status, why s
 	id := policy.EndpointID(pool, endpoint)
 	for i := range p.Members {
 		if m := &p.Members[i]; m.ID == id {
-			why = m.Why
+			why = s.fullReason(m.Why)
 			if p.Panic != "" {
 				why = p.Panic
 			}

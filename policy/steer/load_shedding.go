@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// Pressure describes a pool's load relative to its capacity.
+// Pressure describes a pool's load relative to its capacity. From feature.Shedding the leader reads the loads, and
+// answers follow only what it commits. Load, Shed and Room are then unset, and Low and High are the pool's own.
 type Pressure struct {
 	Bounded bool    // the pool or its region has a capacity
 	Known   bool    // a load was reported for the pool or its region
@@ -18,14 +21,43 @@ type Pressure struct {
 	// Low and High are the watermarks of the tighter of the pool's and the region's capacity. A service's own load is
 	// compared with them.
 	Low, High float64
+
+	// These hold all that [Tree.AddOverflows] reads of the state for the pool, so that equal pools give equal answers.
+	ownCapacity          bool
+	region               string // if it has a capacity
+	poolShed, regionShed *policy.Shedding
 }
 
 // noPressure is the Pressure of every pool without a capacity or a load.
 var noPressure = Pressure{Room: math.Inf(1), Low: math.Inf(1), High: math.Inf(1)}
 
-// poolPressure computes a pool's Pressure from the loads and capacities in the state. A pool without a reported load
-// sheds nothing.
-func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
+// poolPressure returns a pool's Pressure. regions may be nil.
+func poolPressure(s *policy.State, spec *policy.Pool, regions *RegionLoads) Pressure {
+	r := s.Region(spec.Region)
+	if r != nil && r.Capacity == nil {
+		r = nil
+	}
+	if s.Feature < feature.Shedding {
+		return reportedPressure(s, spec, r, regions)
+	}
+
+	p := noPressure
+	if spec.Capacity != nil {
+		p.addCapacity(spec.Capacity.WithDefaults(), 1)
+		p.ownCapacity = true
+		p.poolShed = s.Sheds.Ref("pool/" + spec.Name)
+	}
+	if r != nil {
+		p.Bounded = true
+		p.region = r.Name
+		p.regionShed = s.Sheds.Ref("region/" + r.Name)
+	}
+	return p
+}
+
+// reportedPressure computes a pool's Pressure from the loads and capacities in the state. r is its region, if that has a
+// capacity. A pool without a reported load sheds nothing.
+func reportedPressure(s *policy.State, spec *policy.Pool, r *policy.Region, regions *RegionLoads) Pressure {
 	p := noPressure
 	load, known := s.PoolLoad(spec)
 	p.Load, p.Known = load, known
@@ -38,40 +70,61 @@ func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
 		}
 	}
 
-	r := s.Region(spec.Region)
-	if r == nil || r.Capacity == nil {
+	if r == nil {
 		return p
 	}
 
-	total := 0.0
-	var pools, unreported int
-	hasLoad := false
-	for _, o := range s.Pools.All {
-		if o.Spec.Region != r.Name {
-			continue
-		}
-		pools++
-		if l, ok := s.PoolLoad(&o.Spec); ok {
-			total, hasLoad = total+l, true
-		} else {
-			unreported++
-		}
-	}
-
+	sum := regions.of(s, r.Name)
+	total, hasLoad := sum.load, sum.unreported < sum.pools
 	if reported, ok := s.Loads.Get("region/" + r.Name); ok {
 		if !known { // otherwise a region's load alone would leave the pool no load to move
-			p.Load = max(0, reported.Value-total) / float64(unreported)
+			p.Load = max(0, reported.Value-total) / float64(sum.unreported)
 		}
 		total, hasLoad = reported.Value, true
 	}
 
 	c := r.Capacity.WithDefaults()
-	p.addCapacity(c, pools)
+	p.addCapacity(c, sum.pools)
 	p.Known = p.Known || hasLoad
 	if hasLoad {
-		p.addLoad(c, total, pools)
+		p.addLoad(c, total, sum.pools)
 	}
 	return p
+}
+
+// RegionLoads caches the sum of the pools' loads in each region. It may be shared by states with the same pools and loads.
+// The zero value is ready to use, also concurrently.
+type RegionLoads struct {
+	once sync.Once
+	sums map[string]regionLoad
+}
+
+// regionLoad is the sum of the loads that a region's pools have reported.
+type regionLoad struct {
+	load              float64
+	pools, unreported int
+}
+
+// of returns the sum for a region of s. If c is nil, it has to visit every pool.
+func (c *RegionLoads) of(s *policy.State, region string) regionLoad {
+	if c == nil {
+		c = new(RegionLoads)
+	}
+
+	c.once.Do(func() {
+		c.sums = map[string]regionLoad{}
+		for _, o := range s.Pools.Refs {
+			sum := c.sums[o.Spec.Region]
+			sum.pools++
+			if load, ok := s.PoolLoad(&o.Spec); ok {
+				sum.load += load
+			} else {
+				sum.unreported++
+			}
+			c.sums[o.Spec.Region] = sum
+		}
+	})
+	return c.sums[region]
 }
 
 // addCapacity lowers the watermarks to a capacity shared by the given number of pools, if it is tighter.

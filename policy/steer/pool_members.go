@@ -173,6 +173,7 @@ type PoolInputs struct {
 	Writers map[string]Writers        // this node's own view of database primaries, by pool
 	Near    map[string]units.Duration // time until each check with contradicting samples may change
 	Domains map[string]string         // failure domains that count as down, with the reason
+	Loads   *RegionLoads              // spares each pool a visit to all others; may be nil
 }
 
 // NewPool resolves a pool against the verdicts, controls and places in the state. answers holds the records of each
@@ -281,7 +282,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 
 	p.Place = center.candidate()
 	p.Pressure = &noPressure
-	if own := poolPressure(s, spec); own != noPressure {
+	if own := poolPressure(s, spec, inputs.Loads); own != noPressure {
 		p.Pressure = new(own)
 	}
 	p.UpdatePanic()
