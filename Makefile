@@ -41,20 +41,24 @@ run: build ## the three-region demo on loopback
 # Many tests wait more than they compute, so more packages run at once than there are cores.
 TEST_FLAGS = $(LAZY_GC) -vet off -p $$(($$(getconf _NPROCESSORS_ONLN) + 2))
 
+# The quick suite does not compile the packages whose tests all need real nodes or other servers.
+ONLY_SLOW = bench conformance dnssec faults kubernetes packaging terraform ttlwindow
+WITH_TESTS = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+
 test: ## the quick suite
-	$(GO) test $(TEST_FLAGS) -short -timeout 10m ./...
-	@echo 'This was the quick suite. It left out the race detector, most seeds of the simulations, the slowest unit tests, and'
-	@echo 'the tests with real nodes or other servers, except one failover and one drain. To run them all: make test-all'
+	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(filter-out $(addprefix %/test/,$(ONLY_SLOW)),$(WITH_TESTS))
+	@echo 'This was the quick suite. It left out the race detector, the slowest unit tests, most seeds of the simulations,'
+	@echo 'and the tests with real nodes or other servers, except one failover and one drain. To run them all: make test-all'
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
-BLACK_BOX = $(addprefix ./cmd/meridian/test/,bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow)
-IN_PROCESS = $(filter-out $(BLACK_BOX:.%=$(shell $(GO) list -m)%),$(shell $(GO) list ./...))
+BLACK_BOX = bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow
+IN_PROCESS = $(filter-out $(addprefix %/test/,$(BLACK_BOX)),$(WITH_TESTS))
 
 # While the black-box tests wait, the idle cores compile the others: go list -export compiles without linking.
 test-all: peers ## every test, with the race detector where Meridian's code runs inside the test
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	@nice -n 19 env $(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null & \
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX); status=$$?; wait; \
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX:%=./cmd/meridian/test/%); status=$$?; wait; \
 	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 30m $(IN_PROCESS) && exit $$status
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.

@@ -62,7 +62,7 @@ func TestSystemdUnit(t *testing.T) {
 	if dir := "/var/lib/" + setting("StateDirectory"); !strings.Contains(unit, "dataDir: "+dir) {
 		t.Errorf("the data directory %s is not what its comment names", dir)
 	}
-	if file, err := exec.LookPath("systemd-analyze"); err == nil {
+	if file, err := exec.LookPath("systemd-analyze"); err == nil && !testing.Short() {
 		verifyUnit(t, file, unit, line[0])
 	}
 }

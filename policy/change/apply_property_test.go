@@ -484,6 +484,10 @@ func FuzzApply(f *testing.F) {
 
 // ReadState rejects truncated input and flipped bits, unless the flip leaves the state the same.
 func TestReadStateDamage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	var b bytes.Buffer
 	s := fullState(t)
 	if err := WriteState(&b, s); err != nil {

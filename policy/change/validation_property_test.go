@@ -18,6 +18,10 @@ import (
 
 // Random changes to pools and services have the same outcome and state hash with the validation cache as without.
 func TestIncrementalValidationMatchesFull(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	short, refused := 0, 0
 	for seed := range uint64(24) {
 		r := rand.New(rand.NewPCG(seed, 7))

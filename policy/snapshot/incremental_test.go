@@ -14,6 +14,10 @@ import (
 // Adding and deleting services and pools, among other changes, gives the same result as a full compilation, and rarely
 // needs one.
 func TestAddAndDeleteMatchFullCompile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	compile := func(prev *Snapshot, state *policy.State) *Snapshot {
 		s, err := Compile(prev, state, Local{})
 		if err != nil {

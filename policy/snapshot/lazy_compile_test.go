@@ -13,6 +13,10 @@ import (
 // TestLazyMatchesFullCompile checks that lazily evaluated services equal those of a full compilation, regardless of the
 // changes and queries in between.
 func TestLazyMatchesFullCompile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	local := Local{Geo: embedded(t)}
 	for seed := range uint64(6) {
 		r := rand.New(rand.NewPCG(seed, 1))

@@ -158,6 +158,10 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 // TestPrintedUndoRestoresState runs each write command and the undo command that it prints, and compares the state
 // before and after.
 func TestPrintedUndoRestoresState(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL

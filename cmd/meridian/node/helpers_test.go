@@ -15,9 +15,14 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// startNode starts a node with the test token, and returns it with a function that stops it.
+// startNode starts a node with the test token, and returns it with a function that stops it. In the quick suite, it
+// skips the test.
 func startNode(t *testing.T, cfg Config) (*Node, func()) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("starts a node; run make test-all")
+	}
+
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}

@@ -67,6 +67,7 @@ func startExample(t *testing.T, dir, readme string) (env []string) {
 
 // TestExampleThreeNodes follows the example's README in a copy of its directory. Only the endpoints' addresses differ.
 func TestExampleThreeNodes(t *testing.T) {
+	harness.SkipInQuickSuite(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{"ns1.yaml", "ns2.yaml", "ns3.yaml", "example.com.zone"} { // leaves out any data directory from a manual run
