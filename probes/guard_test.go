@@ -51,7 +51,7 @@ func TestHostileResponses(t *testing.T) {
 		"MySQL login without OK":   {mysqlReplayers[0], hello + mysqlPackets(2, "\x01\x03") + mysqlPackets(1, columns), notMySQLText},
 		"MySQL packet":             {mysqlReplayers[0], login + "\xff\xff\xff\x01", notMySQLText},
 		"MySQL rows":               {mysqlReplayers[0], login + mysqlTable(slices.Repeat([][]string{{""}}, 200_000)...), notMySQLText},
-		"MySQL short column":       {mysqlReplayers[0], login + mysqlPackets(1, "\x01", "\x00\x00\x00\x00\x00\x00"), parserPanicPrefix + "mysql."},
+		"MySQL short column":       {mysqlReplayers[0], login + mysqlPackets(1, "\x01", "\x00\x00\x00\x00\x00\x00"), notMySQLText},
 		"PostgreSQL message":       {postgresReplayers[1], "R\x7f\xff\xff\xff", notPostgresText},
 		"PostgreSQL results":       {postgresReplayers[0], postgresLogin + strings.Repeat("C\x00\x00\x00\x05\x00", 170_000), notPostgresText},
 		"PostgreSQL iterations":    {postgresReplayers[1], postgresChallenge(9_999_999), "SCRAM iterations"},

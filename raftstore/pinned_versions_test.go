@@ -19,7 +19,7 @@ func TestPinnedVersions(t *testing.T) {
 	for path, version := range map[string]string{
 		"github.com/hashicorp/raft":           "v1.8.0",
 		"github.com/hashicorp/raft-boltdb/v2": "v2.3.0",
-		"go.etcd.io/bbolt":                    "v1.5.0",
+		"go.etcd.io/bbolt":                    "v1.5.1",
 	} {
 		if !slices.ContainsFunc(lines, func(l string) bool {
 			f := strings.Fields(strings.TrimPrefix(strings.TrimSpace(l), "require "))
