@@ -96,7 +96,7 @@ func (s *State) CheckSession(x Session) error {
 			return apierr.Errorf(apierr.NotFound, "there is no user %q, or it is disabled", x.User)
 		}
 	case x.Token != "":
-		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleDrainStatus {
+		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleDrainStatus || t.Role == RoleObserver {
 			return apierr.Errorf(apierr.NotFound, "token %q does not exist, has expired or cannot be used to log in", x.Token)
 		}
 	case x.Subject != "":

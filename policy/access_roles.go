@@ -18,20 +18,28 @@ const (
 
 	// RoleDrainStatus lets a server ask whether it is drained, and nothing else. It needs feature.Tail.
 	RoleDrainStatus = "drain-status"
+
+	// RoleObserver lets a server send its request counts, and ask whether it is drained. With scopes, it may also report
+	// the loads within them. It needs feature.Evidence.
+	RoleObserver = "observer"
 )
 
-// Roles lists the roles other than RoleDrainStatus, the least privileged first.
+// Roles lists the roles other than RoleDrainStatus and RoleObserver, the least privileged first.
 var Roles = []string{RoleNode, RoleViewer, RoleOperator, RoleEditor, RoleAdmin}
 
 // TokenRoles lists the roles that a token can have.
-var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus)
+var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus, RoleObserver)
 
-// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself, and
-// viewers have the permissions of RoleDrainStatus.
+// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself. Observers and
+// viewers have the permissions of RoleDrainStatus, and operators those of RoleObserver.
 func RolePermits(role, least string) bool {
-	if least == RoleDrainStatus {
-		return role == least || RolePermits(role, RoleViewer)
+	switch least {
+	case RoleDrainStatus:
+		return role == least || role == RoleObserver || RolePermits(role, RoleViewer)
+	case RoleObserver:
+		return role == least || RolePermits(role, RoleOperator)
 	}
+
 	has, needs := slices.Index(Roles, role), slices.Index(Roles, least)
 	return has >= 0 && needs >= 0 && has >= needs && (role == RoleNode) == (least == RoleNode)
 }
@@ -49,6 +57,8 @@ func CheckTokenRole(level int, role string) error {
 	switch {
 	case level < feature.Tail:
 		return CheckRole(role)
+	case level < feature.Evidence && role == RoleObserver:
+		return apierr.Errorf(apierr.Invalid, "the role %s needs feature level %d; run meridian cluster upgrade", role, feature.Evidence)
 	case !slices.Contains(TokenRoles, role):
 		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(TokenRoles, ", "))
 	}

@@ -23,8 +23,8 @@ const MaxScopes = 100
 // IsSecretScope reports whether a scope grants secrets.
 func IsSecretScope(scope string) bool { return strings.HasPrefix(scope, "secret/") }
 
-// CheckScopes returns an error if a scope is malformed, or if the role cannot have scopes. Only operators and editors
-// can.
+// CheckScopes returns an error if a scope is malformed, or if the role cannot have scopes. Only operators, editors
+// and observers can.
 func CheckScopes(role string, scopes Scopes) error {
 	return CheckScopesAt(feature.Latest, role, scopes)
 }
@@ -42,7 +42,7 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 	switch {
 	case len(scopes) == 0:
 		return nil
-	case role != RoleOperator && role != RoleEditor:
+	case role != RoleOperator && role != RoleEditor && (role != RoleObserver || level < feature.Evidence):
 		return apierr.Errorf(apierr.Invalid, "scopes apply only to operators and editors, not to the %s role; remove the scopes (which limit what a user or token may change), or choose the operator or editor role", role)
 	case counted > MaxScopes:
 		return apierr.Errorf(apierr.Invalid, "there are %d scopes; the limit is %d", counted, MaxScopes)

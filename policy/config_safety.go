@@ -368,7 +368,7 @@ func (c *Config) validateTargets(at string, list []string, p *apierr.Problems) {
 	seen := map[string]bool{}
 	for i, id := range list {
 		pointer := fmt.Sprintf("%s/%d", at, i)
-		t, err := ParseTarget(id)
+		t, err := ParseNamedTarget(id)
 		switch {
 		case err != nil:
 			p.Add(pointer, "%v", err)

@@ -3,6 +3,7 @@ package policy
 import (
 	"iter"
 	"maps"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -151,17 +152,32 @@ func (s *State) TTLLeadTime() units.Duration {
 
 // Target is the parsed target of a control, which selects a set of endpoints.
 type Target struct {
-	Kind string // "region", "provider", "az", "pool", "endpoint", "service" or "label"
-	Name string // the region, provider, pool, service or label's key; for az and endpoint the part before the last slash
+	Kind string // "region", "provider", "az", "pool", "endpoint", "service", "label" or "address"
+	Name string // the region, provider, pool, service, label's key or address; for az and endpoint the part before the last slash
 	Sub  string // the az or endpoint, or the label's value
 }
 
 // TargetForms lists the syntax of targets, for messages.
 const TargetForms = "region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, service/NAME or label/KEY=VALUE"
 
-// ParseTarget parses a target such as "region/us-east", "endpoint/web/a", "service/www.example.com" or
-// "label/tier=gold".
+// ParseTarget parses a target such as "region/us-east", "endpoint/web/a", "service/www.example.com",
+// "label/tier=gold" or "address/192.0.2.10".
 func ParseTarget(id string) (Target, error) {
+	text, ok := strings.CutPrefix(id, "address/")
+	if !ok {
+		return ParseNamedTarget(id)
+	}
+
+	a, err := netip.ParseAddr(text)
+	if err != nil {
+		return Target{}, apierr.Errorf(apierr.Invalid, "%q is not an IP address, such as 192.0.2.10", text)
+	}
+	return Target{Kind: "address", Name: a.Unmap().String()}, nil
+}
+
+// ParseNamedTarget is like ParseTarget, but rejects addresses. Only a control may target one, from feature.Evidence,
+// because the configuration must not depend on an endpoint's address.
+func ParseNamedTarget(id string) (Target, error) {
 	kind, rest, _ := strings.Cut(id, "/")
 	t := Target{Kind: kind, Name: rest}
 	whole := t.Name != "" && strings.Count(rest, "/") == 0
@@ -184,8 +200,11 @@ func ParseTarget(id string) (Target, error) {
 }
 
 // CanonicalTarget returns a target in the form that State uses. It normalizes a service name that has capitals, a final dot
-// or non-ASCII characters.
+// or non-ASCII characters, and an IP address with or without "address/".
 func CanonicalTarget(id string) string {
+	if a, err := netip.ParseAddr(strings.TrimPrefix(id, "address/")); err == nil {
+		return "address/" + a.Unmap().String()
+	}
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
 		if n, err := dnszone.ParseName(name); err == nil {
 			return "service/" + n.String()
@@ -211,6 +230,9 @@ func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 	case "label":
 		v, ok := e.Labels[t.Name]
 		return ok && v == t.Sub
+	case "address":
+		a, _ := netip.ParseAddr(t.Name)
+		return slices.Contains(e.Addrs(), a)
 	}
 
 	return false
@@ -279,10 +301,10 @@ func (s *State) yieldCovered(t Target, pool *Pool, regions map[string]*Region, y
 	return true
 }
 
-// ObjectsInTarget returns the objects that a caller's scopes must allow for a control on the target. For a label, those are the
-// endpoints that have it. Otherwise, or if there are none, it is the target itself.
+// ObjectsInTarget returns the objects that a caller's scopes must allow for a control on the target. For a label or an
+// address, those are the endpoints that have it. Otherwise, or if there are none, it is the target itself.
 func (s *State) ObjectsInTarget(target string) (list []string) {
-	if t, err := ParseTarget(target); err == nil && t.Kind == "label" {
+	if t, err := ParseTarget(target); err == nil && (t.Kind == "label" || t.Kind == "address") {
 		for pool, e := range s.CoveredEndpoints(t) {
 			list = append(list, EndpointID(pool.Name, e.Name))
 		}

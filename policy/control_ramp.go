@@ -269,7 +269,7 @@ func (s *State) signalCondition(name string, now int64) (problem message.Text, e
 
 // downCondition evaluates "down:TARGET".
 func (s *State) downCondition(id string) (problem message.Text, err error) {
-	t, err := ParseTarget(id)
+	t, err := ParseNamedTarget(id)
 	if err != nil {
 		return problem, err
 	}
@@ -305,7 +305,7 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	var capacity *Capacity
 	var load float64
 	var known, exists bool
-	switch t, _ := ParseTarget(id); t.Kind {
+	switch t, _ := ParseNamedTarget(id); t.Kind {
 	case "pool":
 		o, ok := s.Pools.Get(t.Name)
 		exists = ok
@@ -346,7 +346,7 @@ func (s *State) latencyCondition(text, id, bound string) (problem message.Text, 
 		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, feed.MaxRTTMillis*time.Millisecond)
 	}
 
-	t, _ := ParseTarget(id)
+	t, _ := ParseNamedTarget(id)
 	switch {
 	case t.Kind != "region":
 		return problem, apierr.Errorf(apierr.Invalid, "%q is not a valid condition: latency is measured only for regions; use latency:region/NAME>250ms", text)

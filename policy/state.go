@@ -131,6 +131,10 @@ type State struct {
 	Fetched  *cowtree.Tree[SecondaryZoneState]
 
 	Sheds *cowtree.Tree[Shedding] // by target; empty below feature.Shedding
+
+	// These are empty below feature.Evidence.
+	Sources     *cowtree.Tree[feed.Source]     // by ID: the access logs that have reported, and the loads that have expired
+	Retractions *cowtree.Tree[feed.Retraction] // by target and revision
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new

@@ -75,6 +75,8 @@ var Tables = func() (list []Table) {
 		table[PendingTransfer]{'2', 47, func(s *State) **cowtree.Tree[PendingTransfer] { return &s.Arrivals }},
 		table[dnszone.Name]{'3', 48, func(s *State) **cowtree.Tree[dnszone.Name] { return &s.Released }},
 		table[ClientWeights]{'9', 59, func(s *State) **cowtree.Tree[ClientWeights] { return &s.Weights }},
+		table[feed.Source]{'5', 62, func(s *State) **cowtree.Tree[feed.Source] { return &s.Sources }},
+		table[feed.Retraction]{'6', 63, func(s *State) **cowtree.Tree[feed.Retraction] { return &s.Retractions }},
 	)
 }()
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -45,6 +46,8 @@ type Window struct {
 	LastAnswer  time.Time    `json:"lastAnswerAt,omitzero"`
 	StillServed []string     `json:"stillServed,omitempty"` // the endpoints that some node still serves
 	Nodes       []NodeWindow `json:"nodes"`
+	// ClosedWhereReachable is true if the window is incomplete, but has closed on all the nodes that can be reached.
+	ClosedWhereReachable bool `json:"-"`
 }
 
 // NodeWindow is one node's part of a TTL window. All times are by the clock of the requesting node.
@@ -99,6 +102,7 @@ func MergeNodeWindows(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 		return w
 	case lost:
 		w.State = WindowIncomplete
+		w.ClosedWhereReachable = !closes.IsZero() && !now.Before(closes) && len(w.StillServed) == 0
 		return w
 	}
 
@@ -123,6 +127,19 @@ func (w Window) Unreachable() (nodes []string) {
 		}
 	}
 	return nodes
+}
+
+// Facts returns what keeps the window from showing that no client is sent to its endpoints any more.
+func (w Window) Facts() (f tail.Facts) {
+	switch {
+	case len(w.StillServed) > 0:
+		f.Obstacles = []string{"answers still contain " + strings.Join(w.StillServed[:min(len(w.StillServed), 3)], ", ")}
+	case w.State == WindowIncomplete:
+		f.Doubts = []string{"cannot reach " + strings.Join(w.Unreachable(), ", ") + ", which may still answer with the drained addresses"}
+	case w.State != WindowDrained:
+		f.Obstacles = []string{"the TTL window has not closed"}
+	}
+	return f
 }
 
 // Removes reports whether the control removes its target from answers, now or at the end of its ramp.
@@ -330,17 +347,8 @@ func (s *State) ObservableNames(id string) (names []string) {
 	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	o, _ := s.Pools.Get(pool)
 	for i := range o.Spec.Endpoints {
-		e := &o.Spec.Endpoints[i]
-		if e.Name != name {
-			continue
-		}
-
-		for _, a := range e.Addrs() {
-			names = append(names, a.String())
-		}
-
-		if e.Hostname != "" {
-			names = append(names, e.Hostname.String())
+		if e := &o.Spec.Endpoints[i]; e.Name == name {
+			names = append(names, e.destinations()...)
 		}
 	}
 

@@ -186,7 +186,7 @@ func (v *planValidator) validateTargets(at string, list []string) {
 	seen := map[string]bool{}
 	for i, id := range list {
 		where := fmt.Sprintf("%s/%d", at, i)
-		t, err := ParseTarget(id)
+		t, err := ParseNamedTarget(id)
 		switch {
 		case err != nil:
 			v.p.Add(where, "%v", err)
@@ -331,7 +331,7 @@ func CheckCondition(text string) error {
 // CheckWaitFor returns an error unless text is a valid value of DrillStep.WaitFor.
 func CheckWaitFor(text string) error {
 	if id, ok := strings.CutPrefix(text, "up:"); ok {
-		_, err := ParseTarget(id)
+		_, err := ParseNamedTarget(id)
 		return err
 	}
 	if name, ok := strings.CutPrefix(text, "signal:"); ok {

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -86,7 +87,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 
 	recordWarnings := make(chan []string, 1)
 	go func() {
-		recordWarnings <- append(staticWarnings(state, control), secondaryWarnings(state, control.ID)...)
+		recordWarnings <- slices.Concat(s.twinWarnings(state, control), staticWarnings(state, control), secondaryWarnings(state, control.ID))
 	}()
 	var outages, overloads []string
 	var gaveWay bool
@@ -134,14 +135,14 @@ func (s *server) ListControls(c *gin.Context) {
 	list, overlaps := api.ControlList{Items: []api.Control{}}, s.controlOverlaps(state)
 	windows := s.controlWindows(c.Request.Context(), state, controls)
 	shared := sharedAddresses(state, controls...)
-	tails := s.controlTails(c.Request.Context(), state, controls...)
+	traffic := s.measureTraffic(c.Request.Context(), state, controls...)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
 		a.Handovers = s.controlHandovers(state, v.ID)
 		addOverlap(&a, overlaps[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
-		a.Tail = tails[v.ID]
 		s.addOutages(&a, state)
+		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, tail.DefaultLimit)
 		list.Items = append(list.Items, a)
 	}
 
@@ -174,8 +175,8 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	a.Handovers = s.controlHandovers(state, v.ID)
 	addOverlap(&a, s.controlOverlaps(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
-	a.Tail = s.controlTails(c.Request.Context(), state, v)[id]
 	s.addOutages(&a, state)
+	s.addTraffic(c.Request.Context(), &a, state, v, w, s.measureTraffic(c.Request.Context(), state, v), tail.DefaultLimit)
 	s.writeJSON(c, http.StatusOK, a)
 }
 

@@ -14,8 +14,14 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// controlTails returns, by control ID, the traffic at the targets that are drained and measured.
-func (s *server) controlTails(ctx context.Context, state *policy.State, controls ...policy.Control) map[string]*api.Tail {
+// measuredTraffic is the query for the traffic at a control's target, and its curve. That is nil if nothing has reported.
+type measuredTraffic struct {
+	query tail.Query
+	curve *tail.Curve
+}
+
+// measureTraffic returns, by control ID, the traffic at the targets that are meant to lose all of it.
+func (s *server) measureTraffic(ctx context.Context, state *policy.State, controls ...policy.Control) map[string]measuredTraffic {
 	var ids []string
 	var queries []tail.Query
 	for _, v := range controls {
@@ -28,11 +34,11 @@ func (s *server) controlTails(ctx context.Context, state *policy.State, controls
 		return nil
 	}
 
-	tails := map[string]*api.Tail{}
+	all := map[string]measuredTraffic{}
 	for i, c := range s.cfg.Node.Tails(ctx, queries) {
-		tails[ids[i]] = renderTail(c)
+		all[ids[i]] = measuredTraffic{queries[i], c}
 	}
-	return tails
+	return all
 }
 
 // renderTail converts the curve of the traffic that still reaches a drained target to its API form.
@@ -76,6 +82,7 @@ func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 
 // drainStatus returns the DrainStatus.State of a server whose endpoints have the given drains. Closing connections
 // before the TTL window ends would bring the clients straight back, and during an outage would leave them with nothing.
+// A node that cannot be reached is not waited for, because it has often failed with the region.
 func (s *server) drainStatus(ctx context.Context, state *policy.State, ids []string) string {
 	var controls []policy.Control
 	for _, id := range ids {
@@ -87,7 +94,7 @@ func (s *server) drainStatus(ctx context.Context, state *policy.State, ids []str
 	}
 
 	for _, w := range s.controlWindows(ctx, state, controls) {
-		if w.State != policy.WindowDrained {
+		if w.State != policy.WindowDrained && !w.ClosedWhereReachable {
 			return "draining"
 		}
 	}

@@ -162,6 +162,8 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining nodes; log in with another token", token.Name))
 	case token.Role == policy.RoleDrainStatus:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s can only ask whether an endpoint is drained (taken out of DNS answers), so it cannot be used to log in; log in with another token", token.Name))
+	case token.Role == policy.RoleObserver:
+		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for servers that report their traffic; log in with another token", token.Name))
 	default:
 		s.completeLogin(c, policy.Session{Token: token.ID})
 	}

@@ -2089,10 +2089,11 @@ paths:
       summary: Submit client observations
       description: |
         Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+        A caller with scopes may send them only for the endpoints and services in those.
         A request holds up to 10,000 observations and is all or nothing.
         The node truncates clients to a /24 (IPv4) or /56 (IPv6).
         It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-        Observations stay in memory: they are not replicated and are lost when the node stops.
+        Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
       requestBody:
@@ -2104,6 +2105,56 @@ paths:
         '202':
           description: This node stored the observations. You can query them through any node.
           content: {application/json: {schema: {$ref: '#/components/schemas/ObservationsTaken'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /controls/{id}/verdict:
+    parameters:
+      - {name: id, in: path, required: true, description: The drain's ID., schema: {type: string}, example: c17}
+    get:
+      operationId: getVerdict
+      tags: [controls]
+      summary: Ask whether a drained target can be powered off
+      description: This is the control's `verdict`, by a threshold of your own.
+      parameters:
+        - {name: below, in: query, description: 'The share of its earlier rate that each row must be below. 1% by default.', schema: {type: string}, example: 2%}
+        - {name: floor, in: query, description: 'A rate that passes whatever its share is, in each row''s own unit. 0 by default.', schema: {type: number, format: double}, example: 0.5}
+      responses:
+        '200':
+          description: The verdict. Each request contacts the nodes.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DrainVerdict'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sources:
+    get:
+      operationId: listSources
+      tags: [measured]
+      summary: List the sources of traffic data
+      responses:
+        '200':
+          description: The access logs and loads that have reported, the silent ones first.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SourceList'}}}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: forgetSource
+      tags: [measured]
+      summary: Forget a source of traffic data
+      description: Drains no longer wait for the source, until it reports again. It needs feature level 13.
+      parameters:
+        - {name: id, in: query, required: true, description: The source's ID., schema: {type: string}, example: load/region/us-east}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /probe-traits:
+    get:
+      operationId: getProbeTraits
+      tags: [controls]
+      summary: Learn how to recognize probes in an access log
+      parameters:
+        - {name: service, in: query, description: 'The service that the log is for, to check that it exists.', schema: {type: string}, example: www.example.com}
+      responses:
+        '200':
+          description: What probes ask for, and where they come from.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ProbeTraits'}}}
         default: {$ref: '#/components/responses/Refused'}
   /drained:
     get:
@@ -2176,6 +2227,20 @@ paths:
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/LatencyPut'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /load/peaks:
+    delete:
+      operationId: retractLoad
+      tags: [measured]
+      summary: Retract a mistaken load
+      description: Drops the recorded peaks in which the target's load was above a value, and its current load if that is. It needs feature level 13.
+      parameters:
+        - {name: target, in: query, required: true, description: The target of the load., schema: {type: string}, example: region/us-east}
+        - {name: above, in: query, required: true, description: The highest load to keep., schema: {type: number, format: double}, example: 5000}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
@@ -5045,6 +5110,7 @@ components:
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: 'The steps, in order.'}
         nodes: {type: array, items: {$ref: '#/components/schemas/ReportNode'}, description: 'When each node published the change, sorted by name.'}
         tail: {$ref: '#/components/schemas/Tail', x-go-type: '*Tail'}
+        verdict: {$ref: '#/components/schemas/DrainVerdict', x-go-type: '*DrainVerdict'}
         residual: {$ref: '#/components/schemas/ReportResidual', x-go-type: '*ReportResidual'}
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'The events, oldest first.'}
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
@@ -5466,6 +5532,7 @@ components:
         outages: {type: array, items: {type: string}, description: 'Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.'}
         gaveWay: {type: boolean, description: 'The drain has given way, so the target gets clients.'}
         tail: {$ref: '#/components/schemas/Tail', x-go-type: '*Tail'}
+        verdict: {$ref: '#/components/schemas/DrainVerdict', x-go-type: '*DrainVerdict'}
         window: {$ref: '#/components/schemas/Window'}
         handovers: {type: array, items: {$ref: '#/components/schemas/Handover'}, description: Drained primaries that have not been replaced yet.}
       examples: [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]
@@ -5625,6 +5692,73 @@ components:
             needed: drained, but a service has nothing else that works.
             drained: close connections.
       examples: [{"drained": true, "state": "drained"}]
+    DrainVerdict:
+      type: object
+      description: Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
+      required: [result, text, below, rows]
+      properties:
+        result:
+          type: string
+          examples: [unknown]
+          description: >-
+            safe: the TTL window has closed, and every row is complete and below the threshold.
+            quiet: the same, but the servers may have other uses, which `text` names.
+            unsafe: clients still come, or may be sent here.
+            unknown: some evidence is missing.
+        text: {type: string, description: The reasons in words.}
+        below: {type: number, format: double, description: 'The threshold, as a share from 0 to 1.'}
+        floor: {type: number, format: double, description: The rate that passes whatever its share is.}
+        rows: {type: array, items: {$ref: '#/components/schemas/TrafficRow'}, description: 'Up to 200 rows, those that stand in the way first.'}
+        more: {type: integer, description: The number of rows not listed.}
+        servedThrough: {type: array, items: {type: string}, description: Up to 200 undrained endpoints that services use and that have a drained address or host name.}
+        stillAnswering: {type: array, items: {type: string}, description: Up to 200 services that use the target and now answer with one of `servedThrough`.}
+      examples: [{"result": "unknown", "text": "traffic not measured", "below": 0.01, "rows": [{"endpoint": "endpoint/web/a", "state": "unknown", "complete": false}]}]
+    TrafficRow:
+      type: object
+      description: What one source shows of the traffic at one drained endpoint. An endpoint without a source has one row without `source`.
+      required: [endpoint, state, complete]
+      properties:
+        endpoint: {type: string, description: 'The endpoint, or the service of a drain for one service.'}
+        state: {type: string, examples: [gone], description: 'flowing: at or above the threshold. gone: complete and below it. unknown: neither.'}
+        source: {type: string, description: The source's ID.}
+        kind: {type: string, description: 'requests (per second, from a log) or load.'}
+        target: {type: string, description: 'What the source reports on: a name of the endpoint, or its pool or region.'}
+        log: {type: string, description: The name of the log.}
+        before: {type: number, format: double, x-go-type: '*float64', description: The rate before the drain. Absent if unknown.}
+        rate: {type: number, format: double, x-go-type: '*float64', description: The current rate. Absent unless the data is fresh.}
+        age: {type: integer, format: int64, x-go-type: '*int64', description: The seconds since the end of the data. Absent if no node has any.}
+        complete: {type: boolean, description: 'The data is fresh, from after the start of the drain, and has no gaps.'}
+        silent: {type: boolean, description: The source has stopped reporting.}
+        problem: {type: string, description: Why the row is not complete.}
+      examples: [{"endpoint": "endpoint/web/a", "state": "gone", "source": "log/192.0.2.10@web1:access.log", "kind": "requests", "target": "192.0.2.10", "log": "web1:access.log", "before": 200, "rate": 0, "age": 1, "complete": true}]
+    SourceList:
+      type: object
+      description: The sources of traffic data.
+      required: [items]
+      properties:
+        items: {type: array, items: {$ref: '#/components/schemas/TrafficSource'}, description: 'The sources, the silent ones first.'}
+        missing: {type: array, items: {type: string}, description: The nodes that did not answer. A log that reports only to one of them is listed as silent.}
+      examples: [{"items": [{"id": "load/region/us-east", "kind": "load", "target": "region/us-east", "silent": false}]}]
+    TrafficSource:
+      type: object
+      description: An access log or a load that has reported.
+      required: [id, kind, target, silent]
+      properties:
+        id: {type: string, description: '`log/ENDPOINT@NAME` or `load/TARGET`.'}
+        kind: {type: string, description: requests (from a log) or load.}
+        target: {type: string, description: 'The target of a load, or the name by which a log calls its endpoint.'}
+        log: {type: string, description: The name of the log.}
+        lastAt: {type: string, format: date-time, description: Its last report. Absent if no node has it any more.}
+        silent: {type: boolean, description: It has stopped reporting.}
+      examples: [{"id": "load/region/us-east", "kind": "load", "target": "region/us-east", "lastAt": "2026-01-02T03:04:05Z", "silent": true}]
+    ProbeTraits:
+      type: object
+      description: How to recognize a probe in a log that lacks the User-Agent.
+      required: [paths, addresses]
+      properties:
+        paths: {type: array, items: {type: string}, description: 'The paths of the HTTP and HTTPS monitors, without queries.'}
+        addresses: {type: array, items: {type: string}, description: The addresses of the cluster's members.}
+      examples: [{"paths": ["/healthz"], "addresses": ["192.0.2.53"]}]
     Tail:
       type: object
       description: The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
@@ -5722,6 +5856,7 @@ components:
         moves: {type: array, items: {$ref: '#/components/schemas/ForecastMove'}, description: 'Up to 300 moves between regions, largest first.'}
         sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
         inside: {type: array, items: {type: string}, description: 'Up to 50 pools that the inside clients of a service would leave. Their load is not predicted, so the result is then `unknown` or worse.'}
+        doubts: {type: array, items: {type: string}, description: 'Up to 5 descriptions of load that moves and that no report accounts for.'}
         unreported: {type: array, items: {type: string}, description: Up to 50 regions and pools whose load is needed but was not reported.}
       examples: [{"lost": "region/us-east", "result": "overloaded", "headroom": -0.4, "moved": 0.5, "stranded": 0, "addedKm": 6200, "targets": [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}], "moves": [{"country": "US", "from": "us-east", "to": "eu-central", "share": 0.5, "load": 700, "addedKm": 6200}], "sources": ["requests"]}]
     ForecastLoad:
@@ -5730,13 +5865,15 @@ components:
       required: [target, result, affected, gain, atLeast]
       properties:
         target: {type: string, description: The region or pool., examples: [region/eu-central]}
-        result: {type: string, description: '`ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`.', examples: [overloaded]}
+        result: {type: string, description: '`ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`. A target that takes no clients is `down` or `drained`.', examples: [overloaded]}
         affected: {type: boolean, description: 'It gains clients, or its capacity falls below its load.'}
         gain: {type: number, format: double, description: 'The share of all clients that it gains; negative for a loss.'}
         limit: {type: number, format: double, description: 'Its capacity. Absent if it has none.'}
         now: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'Its load before the change. Absent if unknown.'}
         predicted: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'Its load after the change. Absent if unknown.'}
         atLeast: {type: number, format: double, description: 'The part of the predicted load that is known.'}
+        origin: {type: string, description: 'Where `now` came from: the target''s own `report`, those of its `pools` or `endpoints`, a part of its `region`''s, or an estimate from `services`. Absent for a peak.'}
+        reportedAt: {type: string, format: date-time, description: The time of the oldest report in `now`. Absent for a peak.}
       examples: [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}]
     ForecastMove:
       type: object
@@ -5996,7 +6133,7 @@ components:
         hash: {type: string, description: The hash of the newest entry.}
     Role:
       type: string
-      enum: [node, viewer, operator, editor, admin, drain-status]
+      enum: [node, viewer, operator, editor, admin, drain-status, observer]
       description: >-
         viewer: read everything except tokens, and preview changes.
         operator: also drain, resume, probe, and report latency, load and signals.
@@ -6004,6 +6141,7 @@ components:
         admin: also manage tokens, secrets and members.
         node: only join the cluster.
         drain-status: only ask whether an endpoint is drained.
+        observer: also send observations and, only within its scopes, loads.
     Scopes:
       type: array
       minItems: 1

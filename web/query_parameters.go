@@ -100,6 +100,11 @@ var queryParameters = map[string][]string{
 
 	"DELETE /controls/:id": {"over"},
 
+	"GET /controls/:id/verdict": {"below", "floor"},
+	"GET /probe-traits":         {"service"},
+	"DELETE /sources":           {"id"},
+	"DELETE /load/peaks":        {"target", "above"},
+
 	"GET /auth/oidc/callback": {"code", "state", "error"},
 
 	"GET /zones/:zone/rrsets": {"name", "type", "after", "limit"},

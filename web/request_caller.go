@@ -60,6 +60,7 @@ var scopedRoutes = map[string]bool{
 	"PUT /zones/:zone/dnssec": true, "DELETE /zones/:zone/dnssec": true, "POST /zones/:zone/dnssec/rollovers": true,
 	"POST /controls": true, "DELETE /controls/:id": true, "POST /health/:endpoint/resume": true, "POST /health/:endpoint/probe": true,
 	"PUT /latency": true, "PUT /load": true, "PUT /signals/:name": true, "DELETE /signals/:name": true, "POST /beacons": true,
+	"PUT /observations": true, "DELETE /sources": true, "DELETE /load/peaks": true,
 }
 
 // requireScope reports whether all objects are within the caller's scopes, and responds with 403 if not. It is for

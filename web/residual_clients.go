@@ -75,6 +75,10 @@ func (s *server) PutObservations(c *gin.Context) {
 		return
 	}
 
+	if !s.admitObservations(c, batch) {
+		return
+	}
+
 	s.cfg.Node.Observe(batch)
 	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch)})
 }

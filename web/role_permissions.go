@@ -16,12 +16,13 @@ var requiredRoles = func() map[string]string {
 	rules := map[string]string{}
 	for role, calls := range map[string][]string{
 		policy.RoleDrainStatus: {"GET /drained"},
+		policy.RoleObserver:    {"PUT /observations", "GET /probe-traits"},
 		policy.RoleViewer: {
 			"GET /zones", "GET /zones/:zone", "GET /zones/:zone/signed", "GET /zones/:zone/delegation", "GET /zones/:zone/rrsets", "GET /zones/:zone/rrsets/:name/:type",
 			"GET /config", "GET /explain", "POST /explain", "GET /answers", "GET /capacity", "POST /capacity", "GET /stats", "GET /queries", "GET /geo/lookup", "GET /controls", "GET /controls/:id", "GET /safety", "GET /windows", "GET /residual", "GET /switches", "GET /primaries", "GET /latency", "GET /load",
 			"GET /signals", "GET /signals/:name", "GET /health", "GET /pool-health", "GET /certificates", "GET /health/:endpoint", "GET /health/:endpoint/history", "GET /cluster", "GET /events", "GET /secrets",
 			"GET /revisions", "GET /revisions/:revision", "GET /revisions/:revision/config", "GET /audit", "GET /tsig-keys",
-			"GET /pools/:name/endpoints/:endpoint",
+			"GET /pools/:name/endpoints/:endpoint", "GET /controls/:id/verdict", "GET /sources",
 			"GET /drafts", "GET /drafts/:id",
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
 			"GET /drill-plans/:name/preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
@@ -30,7 +31,7 @@ var requiredRoles = func() map[string]string {
 		},
 		policy.RoleOperator: {
 			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume",
-			"PUT /latency", "PUT /load", "PUT /signals/:name", "DELETE /signals/:name", "POST /beacons", "PUT /observations",
+			"PUT /latency", "PUT /load", "PUT /signals/:name", "DELETE /signals/:name", "POST /beacons", "DELETE /sources", "DELETE /load/peaks",
 			"POST /notifications/:name/test", "POST /drills", "POST /drills/:id/abort", "POST /drills/:id/approve",
 		},
 		policy.RoleEditor: {
@@ -91,9 +92,12 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
 	case who.role == policy.RoleDrainStatus && required != policy.RoleDrainStatus:
 		return apierr.Errorf(forbidden, "%s has the role %s, which can only call GET %s/drained; for this request, use another token with the role %s", who.name, who.role, basePath, required)
+	case who.role == policy.RoleObserver && call == "PUT /load" && len(who.scopes) == 0: // loads steer clients
+		return apierr.Errorf(forbidden, "%s has the role %s without scopes, so it cannot report loads; ask an admin to run: meridian token create NAME --role %s --scope pool/NAME", who.name, who.role, who.role)
+	case who.role == policy.RoleObserver && call == "PUT /load":
 	case !policy.RolePermits(who.role, required):
 		return apierr.Errorf(forbidden, "%s has the role %s; this request needs the role %s (%s)", who.name, who.role, required, who.roleAdvice(required))
-	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call]:
+	case len(who.scopes) > 0 && !policy.RolePermits(policy.RoleViewer, required) && !scopedRoutes[call] && call != "GET /probe-traits":
 		return apierr.Errorf(forbidden, "%s is limited to certain objects (its scopes: %s), so it cannot call %s; use a token or user without that limit", who.name, strings.Join(who.scopes, ", "), call)
 	}
 

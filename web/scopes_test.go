@@ -91,6 +91,9 @@ func TestScopesOnEveryRoute(t *testing.T) {
 		"POST /health/:endpoint/probe":            {"/health/web-eu%2Fa/probe", `{}`},
 		"PUT /latency":                            {"/latency", `{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":5}]}`},
 		"PUT /load":                               {"/load", `{"loads":[{"target":"pool/web-eu","value":3}]}`},
+		"PUT /observations":                       {"/observations", `{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.11"}]}`},
+		"DELETE /sources":                         {"/sources?id=load/pool/web-eu", ""},
+		"DELETE /load/peaks":                      {"/load/peaks?target=pool/web-eu&above=1", ""},
 		"PUT /signals/:name":                      {"/signals/billing", `{"status":"up"}`},
 		"DELETE /signals/:name":                   {"/signals/billing", ""},
 		"POST /beacons":                           {"/beacons", `{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":5}]}`},
@@ -99,7 +102,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 	for _, route := range newTestServer().newRouter().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
 		least, ok := requiredRoles[call]
-		if !ok || least == policy.RoleViewer || least == policy.RoleDrainStatus { // scopes limit only writes
+		if !ok || least == policy.RoleViewer || least == policy.RoleDrainStatus || call == "GET /probe-traits" { // scopes limit only writes
 			continue
 		}
 

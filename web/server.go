@@ -56,6 +56,7 @@ type server struct {
 	longPolls       atomic.Int64 // long polls in progress
 	answerMaps      answerMapCache
 	revoked         revokedTokens
+	endpointNames   endpointNameCache
 	largestTTLs     largestTTLCache
 	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
 	memory          *budget.Pool

@@ -40,7 +40,7 @@ type NetworkCount struct {
 // Loads holds reported loads by target.
 type Loads map[string]float64
 
-// Peak holds the loads at the busiest moment of an hour.
+// Peak holds the loads at one of the busiest moments of an hour.
 type Peak struct {
 	At    time.Time
 	Loads Loads

@@ -19,6 +19,10 @@ const (
 	Unknown    = "unknown"    // a load or a capacity is missing
 	Stranded   = "stranded"   // some clients have nowhere to go; never the result of a target
 	Overloaded = "overloaded" // above the high watermark
+
+	// These are only the results of targets that take no clients.
+	Down    = "down"
+	Drained = "drained"
 )
 
 // severity orders results, the worst last.
@@ -41,6 +45,8 @@ type Forecast struct {
 	Sources  []string     `json:"sources"`           // of the weights of the clients that move
 	// Unreported lists the regions and pools whose unknown load the forecast needs.
 	Unreported []string `json:"unreported,omitempty"`
+	// Doubts describes load that moves, and that no report accounts for.
+	Doubts []string `json:"doubts,omitempty"`
 	// Inside lists the pools that inside clients would leave. Where they would go is not predicted.
 	Inside []string `json:"inside,omitempty"`
 	More   int      `json:"more,omitempty"` // number of targets omitted by Trim
@@ -56,6 +62,11 @@ type TargetLoad struct {
 	Now       *float64 `json:"now,omitempty"`       // nil if unknown
 	Predicted *float64 `json:"predicted,omitempty"` // nil if unknown
 	AtLeast   float64  `json:"atLeast"`             // Predicted, or the part of it that is known
+
+	// Origin says where Now came from: the target's own "report", those of its "pools" or "endpoints", a part of its
+	// "region"'s, or an estimate from "services". ReportedAt is the time of the oldest of them. Both are unset for a peak.
+	Origin     string    `json:"origin,omitempty"`
+	ReportedAt time.Time `json:"reportedAt,omitzero"`
 
 	pools []string
 }
@@ -81,6 +92,7 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 	}
 
 	f.Unreported = slices.Compact(slices.Sorted(slices.Values(f.Unreported)))
+	f.Doubts = m.doubts(transfers, loads)
 	if stranded := changes[len(m.sites)]; stranded.gained > negligible {
 		f.Result, f.Stranded = Stranded, min(1, stranded.volume/m.volume)
 	}
@@ -139,7 +151,7 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 		switch {
 		case limited:
 			t.Affected = t.Affected || gains
-		case !s.bounded && (l.region || s.region == ""):
+		case !s.bounded && !s.forwards() && (l.region || s.region == ""):
 			// Without any capacity for the site, its region or else its pool stands for it.
 			t.Affected = t.Affected || gains
 			unlimited = unlimited || l.region
@@ -171,7 +183,11 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	if limited {
 		t.compareWith(l.capacity.WithDefaults())
 	}
+	if !t.Affected {
+		t.Result = cmp.Or(m.outOfService(l), t.Result)
+	}
 
+	m.addOrigin(&t, l, loads)
 	return t, true
 }
 
@@ -262,6 +278,8 @@ func FormatLoad(v float64) string {
 func (f *Forecast) Describe(t *TargetLoad) string {
 	load := FormatLoad(t.AtLeast)
 	switch {
+	case t.Predicted == nil && t.Result != Overloaded && len(f.Unreported) == 0 && len(f.Doubts) > 0:
+		return fmt.Sprintf("the load of %s would be unknown, because %s", t.Target, f.Doubts[0])
 	case t.Predicted == nil && t.Result != Overloaded:
 		missing := f.Unreported[:min(len(f.Unreported), 3)]
 		return fmt.Sprintf("the load of %s would be unknown, because none is reported for %s", t.Target, strings.Join(missing, ", "))

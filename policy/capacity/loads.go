@@ -17,6 +17,11 @@ type siteLoad struct {
 	known bool
 	// A site that no client is sent to need not report. It counts as idle if its region has another report.
 	idle bool
+
+	// These are set only for current loads.
+	origin    string // where the load came from
+	at        int64  // state clock of the oldest report in it
+	unsettled bool   // the site has lost its clients, and some of them may be in no report
 }
 
 // siteLoads divides reported loads among the sites. A pool's report comes first, then those of its endpoints, its
@@ -158,7 +163,7 @@ type siteChange struct {
 	stays   float64 // share of its own load
 	arrives float64 // load
 	gained  float64 // sum of the shares of other sites' clients that move here now
-	unknown float64 // the part of gained that comes from sites with an unknown load
+	unknown float64 // the same for the clients that bring an unknown load, including those that are still arriving
 	volume  float64 // net volume gained
 }
 
@@ -174,18 +179,26 @@ func (m *Model) changes(transfers []transfer, loads siteLoads) []siteChange {
 		to := &list[(t.to+len(list))%len(list)]
 		l := loads[t.from]
 
-		from.stays -= t.fraction
-		to.arrives += float64(t.fraction * (l.own + l.extra))
-		if t.pending {
+		if !t.relayed {
+			from.stays -= t.fraction
+		}
+		if t.vague == "" {
+			to.arrives += float64(t.fraction * (l.own + l.extra))
+		}
+		if t.vague != "" || l.unsettled || (!t.pending && !l.known) {
+			to.unknown += t.fraction
+		}
+		if !t.pending || (t.lost && l.unsettled) {
+			to.gained += t.fraction
+		}
+		if t.pending || t.vague != "" {
 			continue
 		}
 
 		volume := float64(t.unit.weights[t.class] * t.part)
-		from.volume -= volume
 		to.volume += volume
-		to.gained += t.fraction
-		if !l.known {
-			to.unknown += t.fraction
+		if !t.relayed {
+			from.volume -= volume
 		}
 	}
 

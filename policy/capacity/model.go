@@ -17,6 +17,9 @@ type Model struct {
 	regions       []siteSet
 	limits        []limit
 	volume        float64 // of all services
+
+	lastFall map[string]int64 // by region: the state clock at which an endpoint last went down
+	unitOf   map[string]*unit // by service; nil if no endpoint has a host name
 }
 
 // A site is the part of a pool that is in one region. Loads move between sites.
@@ -28,7 +31,11 @@ type site struct {
 	flow      float64 // the volume that it gets now
 	// former is the volume that a site without flow would get if nothing were drained or down. Load that it still
 	// reports is on its way elsewhere.
-	former float64
+	former    float64
+	departure *departure // nil unless it has former clients
+
+	aliases  []string // the services to which its endpoints' host names lead
+	terminal bool     // it also has an endpoint that leads to none
 }
 
 // siteKey identifies a site: the part of a pool that is in one region.
@@ -67,6 +74,7 @@ type siteShare struct {
 // each service of before.
 func New(before, after *World, clients func(service string) Clients) *Model {
 	m := &Model{before: before, after: after, siteIndex: make(map[siteKey]int, before.state.Pools.Len())}
+	m.lastFall = map[string]int64{}
 	m.addSites()
 	m.addLimits()
 	m.addUnits(clients)
@@ -88,6 +96,9 @@ func New(before, after *World, clients func(service string) Clients) *Model {
 	}
 
 	m.addFormerFlows()
+	if m.strict() {
+		m.addAliases()
+	}
 	return m
 }
 
@@ -125,6 +136,7 @@ func (m *Model) addSites() {
 					s := &m.sites[i]
 					s.endpoints = append(s.endpoints, member.ID)
 					s.serving = append(s.serving, member.Drained == "" && member.Status != policy.Down && member.Weight > 0)
+					m.lastFall[key.region] = max(m.lastFall[key.region], member.Fell)
 				}
 			}
 		}
@@ -206,6 +218,10 @@ func (m *Model) addFormerFlows() {
 					m.sites[s.site].former += float64(u.weights[class] * s.share)
 				}
 			}
+		}
+
+		if m.strict() {
+			m.noteDepartures(u)
 		}
 	}
 }
@@ -323,6 +339,12 @@ type transfer struct {
 	part            float64 // share of the class
 	fraction        float64 // share of the load at from
 	pending         bool    // from has no clients any more, so this is load that is still leaving
+	lost            bool    // it is pending, and the forecast is for the loss of from
+
+	// A relayed transfer continues another, whose clients follow a CNAME. If it is not known how many of them arrive, vague
+	// is the pool with the CNAME.
+	relayed bool
+	vague   string
 }
 
 // transfers returns who moves if the world becomes w, in which the endpoints in lost are unreachable.
@@ -342,7 +364,17 @@ func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
 		}
 	}
 
-	return list
+	if m.strict() && len(lost) > 0 {
+		gone := make([]bool, len(m.sites))
+		for i := range m.sites {
+			gone[i] = m.sites[i].departure != nil && !m.sites[i].survives(lost)
+		}
+		for i := range list {
+			list[i].lost = gone[list[i].from]
+		}
+	}
+
+	return m.appendRelays(list, w, lost)
 }
 
 // treeIn returns a unit's tree in w: u.tree itself if nothing in it differs, or nil if w lacks the service.
@@ -395,7 +427,9 @@ func (m *Model) appendTransfers(list []transfer, u *unit, class int, was, then [
 		for _, to := range then {
 			if gains := to.share - shareOf(was, to.site); gains > 1e-9 {
 				part := loses * gains / total
-				list = append(list, transfer{u, class, from.site, to.site, part, u.weights[class] * part / (s.flow + s.former), pending})
+				list = append(list, transfer{
+					unit: u, class: class, from: from.site, to: to.site, part: part, fraction: u.weights[class] * part / (s.flow + s.former), pending: pending,
+				})
 			}
 		}
 	}

@@ -78,7 +78,7 @@ func (m *Model) addMoves(f *Forecast, transfers []transfer, loads siteLoads) {
 func (m *Model) sumByRegion(transfers []transfer, loads siteLoads) (moves []regionMove, sums map[regionMove]*moveSum, moved float64) {
 	sums = map[regionMove]*moveSum{}
 	for _, t := range transfers {
-		if t.pending || t.to == nowhere {
+		if t.pending || t.relayed || t.to == nowhere {
 			continue
 		}
 

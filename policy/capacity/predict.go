@@ -10,7 +10,7 @@ import (
 
 // Predict returns the forecast for the model's change.
 func (m *Model) Predict(loads Loads) *Forecast {
-	return m.noteInside(m.forecast(m.transfers(m.after, nil), nil, m.siteLoads(loads)), m.insidePools(), nil)
+	return m.noteInside(m.forecast(m.transfers(m.after, nil), nil, m.currentLoads(loads)), m.insidePools(), nil)
 }
 
 // Lose returns a forecast for the loss of each target, in addition to the model's change. Each forecast is for the
@@ -32,7 +32,12 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 	})
 
 	for at, c := range candidates {
-		loads := m.siteLoads(c.Loads)
+		divide := m.siteLoads
+		if c.At.IsZero() {
+			divide = m.currentLoads
+		}
+
+		loads := divide(c.Loads)
 		for i := range losses {
 			l := &losses[i]
 			if use := m.highestUse(l.transfers, loads); use > l.use {

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
@@ -42,7 +43,12 @@ var scopeRules = map[string]scopeRule{
 	"revision.rollback": func(before, after *policy.State, _ Body) []string {
 		return append(changedObjects(before, after), changedZones(before, after)...)
 	},
-	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string { return s.ObjectsInTarget(b.Target) }),
+	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string {
+		if s.Feature < feature.Evidence && strings.HasPrefix(b.Target, "address/") { // not a target yet
+			return []string{b.Target}
+		}
+		return s.ObjectsInTarget(b.Target)
+	}),
 	"control.delete": typedScopeRule(func(s *policy.State, b *DeleteControl) []string {
 		c, ok := s.Controls.Get(b.ID)
 		if !ok { // rejected anyway
@@ -67,6 +73,9 @@ var scopeRules = map[string]scopeRule{
 		}
 		return list
 	}),
+	"load.retract":  typedScopeRule(func(_ *policy.State, b *RetractLoad) []string { return []string{b.Target} }),
+	"source.forget": typedScopeRule(sourceScopes),
+	"logs.remember": unscopedOnly,
 	"signal.put":    typedScopeRule(func(s *policy.State, b *PutSignal) []string { return signalScopes(s, b.Name) }),
 	"signal.delete": typedScopeRule(func(s *policy.State, b *DeleteSignal) []string { return signalScopes(s, b.Name) }),
 	"batch":         checkedInside, "stage.commit": checkedInside, "stage.chunk": checkedInside,

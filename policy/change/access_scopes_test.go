@@ -85,6 +85,8 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"verdict.resume":    {[]Body{ResumeEndpoint{"endpoint/us/a"}}, []Body{ResumeEndpoint{"endpoint/eu/a"}}},
 		"latency.put":       {[]Body{PutLatency{Measurements: []Measurement{{"192.0.2.0/24", "us", 12, 1}}}}, []Body{PutLatency{Measurements: []Measurement{{"192.0.2.0/24", "us", 12, 1}, {"192.0.2.0/24", "eu", 12, 1}}}, PutLatency{Measurements: []Measurement{{Subject: "192.0.2.0/24"}}}}},
 		"load.put":          {[]Body{PutLoad{[]TargetLoad{{"pool/us", ptr(1.0), 0}, {"endpoint/us/a", ptr(1.0), 0}, {"region/us", ptr(1.0), 0}, {"service/www.example.com", ptr(1.0), 0}}}}, []Body{PutLoad{[]TargetLoad{{"pool/us", ptr(1.0), 0}, {"pool/eu", ptr(1.0), 0}}}}},
+		"load.retract":      {[]Body{RetractLoad{"pool/us", 1}}, []Body{RetractLoad{"pool/eu", 1}}},
+		"source.forget":     {[]Body{ForgetSource{"load/pool/us"}}, []Body{ForgetSource{"load/pool/eu"}}},
 		"signal.put":        {[]Body{PutSignal{Name: "us-ok", Status: policy.Up}}, []Body{PutSignal{Name: "eu-ok", Status: policy.Up}, PutSignal{Name: "of-nobody", Status: policy.Up}}},
 		"signal.delete":     {[]Body{DeleteSignal{"us-ok"}}, []Body{DeleteSignal{"eu-ok"}}},
 		"batch": {[]Body{Batch{[]Part{{Body: PutZone{zone(t, "example.com", "x.example.com A")}}, {Body: PutControl{Target: "pool/us", Action: policy.Drain}}}}},
@@ -92,6 +94,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"secret.put": {nil, []Body{PutSecret{secrets.Secret{Name: "x", Sealed: []byte{1}}}}},
 		"token.put":  {nil, []Body{PutToken{Token: policy.Token{ID: "t2", Name: "x", Hash: make([]byte, 32), Role: policy.RoleEditor}}}},
 	}
+	cl.accept(PutLoad{[]TargetLoad{load("pool/us", 1), load("pool/eu", 1)}})
 	cl.accept(PutSignal{Name: "us-ok", Status: policy.Up})
 	cl.accept(PutSignal{Name: "eu-ok", Status: policy.Up})
 	for _, k := range kinds {

@@ -232,7 +232,12 @@ func (tx *txn) markTTLLowered(c *policy.Control) {
 
 // checkTargetExists rejects a target that covers no endpoint. The error lists some targets that do exist.
 func (tx *txn) checkTargetExists(target string) error {
-	t, err := policy.ParseTarget(target)
+	parse := policy.ParseTarget
+	if tx.Feature < feature.Evidence {
+		parse = policy.ParseNamedTarget
+	}
+
+	t, err := parse(target)
 	if err != nil {
 		return err
 	}
@@ -260,6 +265,8 @@ func (tx *txn) checkTargetExists(target string) error {
 		}
 	case "label":
 		known = tx.labelTargets()
+	case "address":
+		return apierr.Errorf(apierr.NotFound, "no endpoint has the address %s; see meridian get pools", t.Name)
 	}
 
 	if len(known) > 8 {

@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -120,6 +121,9 @@ func sampleChanges(t testingT) []Change {
 		with(&PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, units.Duration(time.Hour)}),
 		with(&PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), units.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
 		{Body: &ExpireMeasured{}},
+		with(&RememberLogs{[]feed.Source{{Target: "192.0.2.1", Log: "web1:access.log"}}}),
+		with(&ForgetSource{"load/region/us"}),
+		with(&RetractLoad{"region/us", 5000}),
 		with(&RecordBeacons{[]Measurement{{"192.0.2.0/24", "us", 12.5, 3}}}),
 		with(&StepShedding{[]policy.Shedding{sampleShedding}, []string{"region/eu"}}),
 		with(&ResumeEndpoint{"endpoint/us/a"}),
@@ -384,6 +388,7 @@ func weightsState() *policy.State {
 // (I-15), and start from its journals.
 func TestStateGolden(t *testing.T) {
 	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState(), "state-weights": weightsState()}
+	states["state-sources"] = sourcesState()
 	seen := map[byte]bool{}
 	for _, table := range tables {
 		empty := true

@@ -201,6 +201,7 @@ func (b PutLoad) apply(tx *txn) error {
 
 		seen[target] = i
 		tx.Loads.Set(target, feed.Load{Target: target, Value: *l.Value, At: tx.Clock, MaxAge: l.MaxAge})
+		tx.Sources.Delete(feed.Source{Target: target, Load: true}.ID()) // it is no longer silent
 	}
 
 	if n := tx.Loads.Len(); n > feed.MaxLoads && n > tx.base.Loads.Len() {
@@ -265,7 +266,7 @@ func (b ExpireMeasured) apply(tx *txn) error {
 	}
 
 	for _, target := range old { // there are never more than MaxLoads
-		tx.Loads.Delete(target)
+		tx.expireLoad(target)
 	}
 
 	tx.markStaleSignals()
@@ -321,9 +322,11 @@ func (tx *txn) filterRTTs(limit int, keep func(feed.RTT) bool) {
 	}
 }
 
-// dropOrphanMeasured deletes the latencies of regions, and the loads of targets, that are no longer configured. It
-// scans all subjects only if a region was deleted.
+// dropOrphanMeasured deletes the latencies of regions, and the loads and sources of targets, that are no longer
+// configured. It scans all subjects only if a region was deleted.
 func (tx *txn) dropOrphanMeasured(before *policy.State) {
+	tx.dropOrphanSources(before)
+
 	var gone []string
 	for target := range tx.Loads.All {
 		if !tx.IDs.Has(target) {

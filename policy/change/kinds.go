@@ -118,6 +118,9 @@ var kinds = []kind{
 	{"shedding.step", 1, func() Body { return new(StepShedding) }},           // from feature.Shedding
 	{"beacons.record", 1, func() Body { return new(RecordBeacons) }},         // from feature.Beacons
 	{"weights.record", 1, func() Body { return new(RecordWeights) }},         // from feature.Forecasts
+	{"logs.remember", 1, func() Body { return new(RememberLogs) }},           // from feature.Evidence
+	{"source.forget", 1, func() Body { return new(ForgetSource) }},           // likewise
+	{"load.retract", 1, func() Body { return new(RetractLoad) }},             // likewise
 	{"endpoint.put", 1, func() Body { return new(PutEndpoint) }},             // from feature.Owners
 	{"endpoint.delete", 1, func() Body { return new(DeleteEndpoint) }},       // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log

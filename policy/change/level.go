@@ -71,6 +71,12 @@ func CheckProposal(s *policy.State, b Body) error {
 	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleDrainStatus {
 		what, level = "the role "+t.Role, feature.Tail
 	}
+	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleObserver {
+		what, level = "the role "+t.Role, feature.Evidence
+	}
+	if c, ok := bodyValue(b).(PutControl); ok && strings.HasPrefix(c.Target, "address/") {
+		what, level = "a control on an address", feature.Evidence
+	}
 	if s.Feature < feature.Failover && objectLevel(s, b) >= feature.Failover {
 		level = feature.Failover
 	}

@@ -40,7 +40,36 @@ func ReportTailQuery(s *policy.State, v *policy.EvacuationReport, endpoints []st
 // AddTail returns v with the curve of the traffic at its targets, which may be nil.
 func AddTail(v policy.EvacuationReport, c *tail.Curve) policy.EvacuationReport {
 	v.Tail = c
+	if c != nil && len(c.Rows) > maxReportRows {
+		short := *c
+		short.Rows = c.Rows[:maxReportRows]
+		v.Tail, v.Cut = &short, true
+	}
 	return shrinkReport(v)
+}
+
+// maxReportRows limits the rows of a stored curve. The worst come first, so the others do not affect the verdict.
+const maxReportRows = 20
+
+// TrafficVerdict returns the verdict on a report's traffic at the end of the evacuation, by the limit of the last step
+// that waited for it. ok is false if the report has no rows.
+func TrafficVerdict(v *policy.EvacuationReport) (verdict tail.Verdict, ok bool) {
+	if v.Tail == nil || len(v.Tail.Rows) == 0 {
+		return verdict, false
+	}
+
+	limit := tail.DefaultLimit
+	for i := range v.Steps {
+		if share, ok := tail.ParseShare(v.Steps[i].UntilBelow); ok {
+			limit.Share = share
+		}
+	}
+
+	facts := tail.Facts{Caveats: []string{"this was at the end of the evacuation"}}
+	if len(v.Missing) > 0 {
+		facts.Doubts = []string{strings.Join(v.Missing, ", ") + " did not confirm the removal"}
+	}
+	return tail.Judge(tail.Query{}, v.Tail, limit, facts), true
 }
 
 // tailRows returns the summary rows about a report's tail, if it has one.
@@ -48,7 +77,19 @@ func tailRows(v *policy.EvacuationReport) [][2]string {
 	if v.Tail == nil {
 		return nil
 	}
-	return [][2]string{{"Traffic leaving", v.Tail.Milestones()}, {"Last measurement", v.Tail.String()}}
+
+	list := [][2]string{{"Traffic leaving", v.Tail.Milestones()}}
+	verdict, ok := TrafficVerdict(v)
+	if !ok {
+		return append(list, [2]string{"Last measurement", v.Tail.String()})
+	}
+
+	list = append(list, [2]string{"Last measurement", verdict.Result + ": " + verdict.Text})
+	for _, r := range verdict.Rows {
+		cells := r.Cells(verdict.Limit)
+		list = append(list, [2]string{"Traffic at " + cells[0], fmt.Sprintf("%s: %s before, %s last, age %s, complete: %s, %s", cells[1], cells[2], cells[3], cells[4], cells[5], cells[6])})
+	}
+	return list
 }
 
 // tailLength returns the time that a curve's points span. It must have some.

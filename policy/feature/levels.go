@@ -39,6 +39,10 @@ const (
 
 	// Level 13 has a name for each of its subjects.
 	FailureRates = 13 // verdicts on the share of failed probes, and the monitor setting maxFailureRate
+
+	// The cluster remembers the sources of traffic data and retracted loads, forecasts conserve load, reports keep the
+	// rows of their verdict, a control can target an address, and tokens can have the role observer.
+	Evidence = 13
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -106,6 +106,8 @@ type source struct {
 	ttl       float64    // in nanoseconds
 	outlets   [][]string // for each pool that its clients can use, the targets that limit that pool
 	receivers []string   // those targets, sorted
+
+	hasReportingOutlet bool // the loads of all the targets that limit some outlet are known
 }
 
 // newSource returns the source for a target that sheds, with the targets that can receive its clients.
@@ -118,6 +120,9 @@ func (c *controller) newSource(target string, spill snapshot.Spill) *source {
 	for _, pool := range spill.Pools {
 		limits := slices.DeleteFunc(c.state.CapacityTargets(pool), func(id string) bool { return slices.Contains(own, id) })
 		src.outlets, src.receivers = append(src.outlets, limits), append(src.receivers, limits...)
+		if len(limits) > 0 && !slices.ContainsFunc(limits, func(id string) bool { return !c.gauges[id].known }) {
+			src.hasReportingOutlet = true
+		}
 	}
 
 	slices.Sort(src.receivers)
@@ -197,6 +202,8 @@ func (c *controller) stepLimit(src *source, target string, demand, ttls float64)
 	switch {
 	case !g.known && l.Reported != 0: // its reports have stopped, so it gets no more
 		l.Goal = min(l.Goal, l.Share)
+	case !g.known && src.hasReportingOutlet: // it may be full already
+		l.Goal = 0
 	case !g.known: // it may have any load, but shedding alone must not fill it
 		l.Goal = max(0, g.low-g.load) / whole
 	case g.reported == 0 || g.reported != l.Reported:

@@ -248,3 +248,22 @@ func TestNetworksStayPut(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreportedNeighbourIsNotIdle(t *testing.T) {
+	const config = `
+pools: [{name: ap, region: ap, capacity: 3000, endpoints: [{name: a, address: 203.0.113.1}]}]
+services: [{name: www.example.com, ttl: 60, steer: {failover: [{pool: us}, {pool: eu}, {pool: ap}]}}]
+`
+
+	for receiver, loads := range map[string]map[string]float64{"ap": {"pool/us": 1500, "pool/ap": 0}, "eu": {"pool/us": 1500}} {
+		w := newWorld(t, feature.Shedding, config)
+		for range 4 {
+			w.report(loads)
+			w.tick(ttl / 2)
+		}
+
+		if got := w.spread(1500); got[receiver] == 0 || got["eu"]+got["ap"] != got[receiver] {
+			t.Errorf("with the reports %v, the clients go to %v", loads, got)
+		}
+	}
+}

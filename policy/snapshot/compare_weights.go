@@ -15,6 +15,7 @@ type Comparison struct {
 	demand        *capacity.Demand
 	samples       map[origin]sampleList
 	cohortCache   map[cohortKey][]cohort
+	claims        *poolClaims // computed on first use
 }
 
 // Compare returns the comparison of s with an earlier snapshot, or with itself. demand may be nil.
@@ -150,17 +151,17 @@ func (c *Comparison) blendOf(svc *Service) (b blend) {
 	var requests, queries []blendPart
 	if len(c.demand.Requests) > 0 && !svc.isInside { // demand is measured for the outside
 		evidence := 0.0
-		add := func(subject string, sharers int) {
+		add := func(subject string, share float64) {
 			o := origin{capacity.Requests, subject}
 			if total := c.samplesOf(o).total; total > 0 {
-				requests = append(requests, blendPart{o, total / float64(sharers)})
-				evidence, b.requests = evidence+total, b.requests+total/float64(sharers)
+				requests = append(requests, blendPart{o, total * share})
+				evidence, b.requests = evidence+total, b.requests+total*share
 			}
 		}
 
 		add(own, 1)
 		for _, p := range svc.tree.Pools {
-			add("pool/"+p.Name, max(1, c.before.dependentCount(p.Name)))
+			add("pool/"+p.Name, c.poolShare(svc, p.Name))
 		}
 		for i := range requests {
 			requests[i].share /= b.requests

@@ -37,6 +37,9 @@ type Curve struct {
 	Gone90 *int64  `json:"gone90,omitempty"`
 	Gone99 *int64  `json:"gone99,omitempty"`
 	Points []Point `json:"points,omitempty"`
+	// Rows holds each source's figures for each endpoint, the worst first. They decide the state; the other fields show
+	// the total. Reports that were stored below feature level 13 have none.
+	Rows []Row `json:"rows,omitempty"`
 }
 
 // Point is the average traffic in a period, as a share of the rate before. Times are seconds since the start.
@@ -61,6 +64,9 @@ func (c *Curve) Share() (share float64, known bool) {
 
 // Below reports whether fresh data for every endpoint shows less than the given share. It is false for a nil curve.
 func (c *Curve) Below(limit float64) bool {
+	if c != nil && len(c.Rows) > 0 {
+		return Judge(Query{}, c, Limit{Share: limit}, Facts{}).Result == Safe
+	}
 	share, known := c.Share()
 	return known && c.Problem == "" && share < limit
 }
@@ -70,6 +76,10 @@ func (c *Curve) State() string {
 	switch share, known := c.Share(); {
 	case c.Below(SafeShare):
 		return Gone
+	case c != nil && len(c.Rows) > 0:
+		if Judge(Query{}, c, DefaultLimit, Facts{}).Result == Unsafe {
+			return Flowing
+		}
 	case c != nil && c.Rate != nil && (!known || share >= SafeShare):
 		return Flowing
 	}
@@ -85,25 +95,29 @@ func (c *Curve) String() string {
 		return "traffic unknown: " + c.Problem
 	}
 
+	if c.Rate == nil || (c.State() == Flowing && c.remaining() < SafeShare) { // the total hides a row
+		return Judge(Query{}, c, DefaultLimit, Facts{}).Text
+	}
+	if c.Problem != "" {
+		return c.describeRate() + "; " + c.Problem
+	}
+	return c.describeRate()
+}
+
+// describeRate compares the current rate, which must be known, with the one before.
+func (c *Curve) describeRate() string {
 	rate := "%s requests/s"
 	if c.Source == Load {
 		rate = "a load of %s"
 	}
 
-	var text string
 	switch share, known := c.Share(); {
 	case c.Before != nil && *c.Before > 0 && known:
-		text = fmt.Sprintf("traffic is at %s%% of its rate before the drain ("+rate+", was %s)", brief(100*share), brief(*c.Rate), brief(*c.Before))
+		return fmt.Sprintf("traffic is at %s%% of its rate before the drain ("+rate+", was %s)", brief(100*share), brief(*c.Rate), brief(*c.Before))
 	case known:
-		text = "no traffic arrives"
-	default:
-		text = fmt.Sprintf("traffic still arrives ("+rate+"), and none was measured before the drain", brief(*c.Rate))
+		return "no traffic arrives"
 	}
-
-	if c.Problem != "" {
-		text += "; " + c.Problem
-	}
-	return text
+	return fmt.Sprintf("traffic still arrives ("+rate+"), and none was measured before the drain", brief(*c.Rate))
 }
 
 // Milestones describes the times until 50, 90 and 99% of the traffic had gone.

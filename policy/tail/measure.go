@@ -39,19 +39,41 @@ type Endpoint struct {
 }
 
 // Measure computes a tail at the time now, from the series that belong to the query. If there are both requests and
-// loads, it returns the one that shows more traffic. It returns nil if there is no data at all.
+// loads, it draws the one that shows more traffic. A series without samples stands for a source that is known but
+// silent. Measure returns nil if no source has reported at all.
 func Measure(q Query, all []Series, now int64) *Curve {
 	if q.End != 0 {
 		now = min(now, q.End)
 	}
 
+	rows := measureRows(q, all, now)
+	if rows == nil {
+		return nil
+	}
+
+	c := measureTotal(q, all, now)
+	if c == nil {
+		c = &Curve{Source: Requests, Start: q.Start, Through: q.Start}
+	}
+	c.Rows, c.Problem = rows, rows[0].Problem
+	return c
+}
+
+// clip returns s without the data from after the query's end. The sample that spans the end includes returning traffic.
+func (q Query) clip(s Series) Series {
+	if q.End != 0 {
+		s.Samples = s.Samples[:s.search(q.End)]
+		s.Expires = min(s.Expires, s.End()+MaxSilence)
+	}
+	return s
+}
+
+// measureTotal computes the curve of all endpoints together, or nil if there is no data from around the drain.
+func measureTotal(q Query, all []Series, now int64) *Curve {
 	logs, loads := map[string][]*Series{}, map[string][]*Series{}
 	for _, s := range all {
 		s.Samples = spread(s.Samples)
-		if q.End != 0 { // the sample that spans the end includes returning traffic
-			s.Samples = s.Samples[:s.search(q.End)]
-			s.Expires = min(s.Expires, s.End()+MaxSilence)
-		}
+		s = q.clip(s)
 
 		switch {
 		case (s.End() <= q.Start-baselinePeriod && s.Expires < q.Start) || len(s.Samples) == 0: // it had stopped by then
@@ -81,7 +103,7 @@ func Measure(q Query, all []Series, now int64) *Curve {
 }
 
 // slower returns the curve in which more traffic remains, with the later of each milestone. Logs miss open connections,
-// and a load may miss requests, so traffic has left only when both say so. A curve in the state Unknown has no say.
+// and a load may miss requests, so traffic has left only when both say so. A curve in the state Unknown is not drawn.
 func slower(requests, load *Curve) *Curve {
 	switch {
 	case requests == nil, requests.State() == Unknown && load.State() != Unknown:

@@ -114,7 +114,9 @@ func (s *Series) Compact(limit int) {
 		return
 	}
 
-	all := spread(s.Samples)
+	// The newest samples stay as they are, so that counts without a heartbeat can still be told from the others.
+	newest := len(s.Samples) - limit/4
+	all := append(spread(s.Samples[:newest]), s.Samples[newest:]...)
 	for target := limit * 3 / 4; len(all) > target; {
 		old := max(len(all)-limit/4, 0)
 		loss := func(i int) float64 { return joinLoss(all[i], all[i+1]) }

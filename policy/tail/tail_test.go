@@ -92,9 +92,9 @@ func TestMeasure(t *testing.T) {
 		{"loads stop", 2, []Series{loads("pool/web", -60, 60, steps)}, 90, Unknown, "no fresh data"},
 		{"a zero from before the drain", 1, []Series{loads("pool/web", -60, 0, func(int64) float64 { return 0 })}, 5, Unknown, "no fresh data"},
 		{"a quiet log, but the load remains", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 60, steady)}, 60, Flowing, "a load of 200"},
-		{"a quiet log and a load from before", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 0, steady)}, 60, Gone, "0 requests/s"},
+		{"a quiet log and a load from before", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 0, steady)}, 60, Unknown, "the load of pool/web has been silent for 1m0s"},
 		{"a quiet log and no load left", 1, []Series{followed("192.0.2.1", -60, 60, steps), loads("pool/web", -60, 60, steps)}, 60, Gone, "0 requests/s"},
-		{"loads replace a log that ended", 1, []Series{followed("192.0.2.1", -60, 5, steady), loads("pool/web", -60, 60, steps)}, 60, Gone, "a load of 0"},
+		{"loads do not replace a log that ended", 1, []Series{followed("192.0.2.1", -60, 5, steady), loads("pool/web", -60, 60, steps)}, 60, Unknown, "log has been silent"},
 	} {
 		curve := Measure(Query{Start: start, Endpoints: twoEndpoints[:c.endpoints]}, c.series, start+c.now)
 		text := curve.String()
@@ -113,11 +113,9 @@ func TestMeasure(t *testing.T) {
 
 func TestTrafficHasLeftOnlyWhenAllSourcesSaySo(t *testing.T) {
 	late := func(t int64) float64 { return steps(t - 20) }
-	for name, series := range map[string][]Series{
-		Load:     {followed("192.0.2.1", -60, 90, steps), loads("pool/web", -60, 90, late)},
-		Requests: {followed("192.0.2.1", -60, 90, late), loads("pool/web", -60, 90, steps)},
-	} {
+	for name, rates := range map[string][2]func(int64) float64{Load: {steps, late}, Requests: {late, steps}} {
 		at := func(second int64) *Curve {
+			series := []Series{followed("192.0.2.1", -60, second, rates[0]), loads("pool/web", -60, second, rates[1])}
 			return Measure(Query{Start: start, Endpoints: twoEndpoints[:1]}, series, start+second)
 		}
 		if c := at(35); c.Below(0.1) || c.Source != name { // one source is at 5%, and the other at 40%

@@ -438,6 +438,7 @@ const (
 	RoleDrainStatus Role = "drain-status"
 	RoleEditor      Role = "editor"
 	RoleNode        Role = "node"
+	RoleObserver    Role = "observer"
 	RoleOperator    Role = "operator"
 	RoleViewer      Role = "viewer"
 )
@@ -1636,6 +1637,11 @@ type Control struct {
 	// Target The target of the control.
 	Target string `json:"target"`
 
+	// Verdict Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
+	//
+	// Examples: {"below":0.01,"result":"unknown","rows":[{"complete":false,"endpoint":"endpoint/web/a","state":"unknown"}],"text":"traffic not measured"}
+	Verdict *DrainVerdict `json:"verdict,omitempty,omitzero"`
+
 	// Window The TTL window: how long resolvers that respect TTLs may still return the endpoints that a control removed. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
 	//
 	// Examples: {"closesAt":"2026-01-02T03:04:37Z","decidedAt":"2026-01-02T03:04:05Z","maxTTL":30,"nodes":[{"closesAt":"2026-01-02T03:04:36Z","id":"6f1c","maxTTL":30,"node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}],"publishedAt":"2026-01-02T03:04:06Z","state":"draining"}
@@ -1759,6 +1765,11 @@ type ControlCreated struct {
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
+
+	// Verdict Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
+	//
+	// Examples: {"below":0.01,"result":"unknown","rows":[{"complete":false,"endpoint":"endpoint/web/a","state":"unknown"}],"text":"traffic not measured"}
+	Verdict *DrainVerdict `json:"verdict,omitempty,omitzero"`
 
 	// WarningCodes The warnings that have a code.
 	WarningCodes []WarningCode `json:"warningCodes,omitempty,omitzero"`
@@ -2607,6 +2618,37 @@ type DrainStatus struct {
 	//
 	// Examples: drained
 	State string `json:"state"`
+}
+
+// DrainVerdict Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
+//
+// Examples: {"below":0.01,"result":"unknown","rows":[{"complete":false,"endpoint":"endpoint/web/a","state":"unknown"}],"text":"traffic not measured"}
+type DrainVerdict struct {
+	// Below The threshold, as a share from 0 to 1.
+	Below float64 `json:"below"`
+
+	// Floor The rate that passes whatever its share is.
+	Floor float64 `json:"floor,omitempty,omitzero"`
+
+	// More The number of rows not listed.
+	More int `json:"more,omitempty,omitzero"`
+
+	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the servers may have other uses, which `text` names. unsafe: clients still come, or may be sent here. unknown: some evidence is missing.
+	//
+	// Examples: unknown
+	Result string `json:"result"`
+
+	// Rows Up to 200 rows, those that stand in the way first.
+	Rows []TrafficRow `json:"rows"`
+
+	// ServedThrough Up to 200 undrained endpoints that services use and that have a drained address or host name.
+	ServedThrough []string `json:"servedThrough,omitempty,omitzero"`
+
+	// StillAnswering Up to 200 services that use the target and now answer with one of `servedThrough`.
+	StillAnswering []string `json:"stillAnswering,omitempty,omitzero"`
+
+	// Text The reasons in words.
+	Text string `json:"text"`
 }
 
 // Drill A run of a plan.
@@ -3559,6 +3601,9 @@ type Forecast struct {
 	// At When the loads were reported. Absent for the current loads.
 	At time.Time `json:"at,omitempty,omitzero"`
 
+	// Doubts Up to 5 descriptions of load that moves and that no report accounts for.
+	Doubts []string `json:"doubts,omitempty,omitzero"`
+
 	// Headroom The smallest unused share of a capacity; negative for an overload. Absent if unknown.
 	Headroom *float64 `json:"headroom,omitempty"`
 
@@ -3616,10 +3661,16 @@ type ForecastLoad struct {
 	// Now Its load before the change. Absent if unknown.
 	Now *float64 `json:"now,omitempty"`
 
+	// Origin Where `now` came from: the target's own `report`, those of its `pools` or `endpoints`, a part of its `region`'s, or an estimate from `services`. Absent for a peak.
+	Origin string `json:"origin,omitempty,omitzero"`
+
 	// Predicted Its load after the change. Absent if unknown.
 	Predicted *float64 `json:"predicted,omitempty"`
 
-	// Result `ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`.
+	// ReportedAt The time of the oldest report in `now`. Absent for a peak.
+	ReportedAt time.Time `json:"reportedAt,omitempty,omitzero"`
+
+	// Result `ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`. A target that takes no clients is `down` or `drained`.
 	//
 	// Examples: overloaded
 	Result string `json:"result"`
@@ -4842,7 +4893,7 @@ type OIDCRole struct {
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 }
 
@@ -5511,6 +5562,17 @@ type ProbeTarget struct {
 	Port int `json:"port,omitempty,omitzero"`
 }
 
+// ProbeTraits How to recognize a probe in a log that lacks the User-Agent.
+//
+// Examples: {"addresses":["192.0.2.53"],"paths":["/healthz"]}
+type ProbeTraits struct {
+	// Addresses The addresses of the cluster's members.
+	Addresses []string `json:"addresses"`
+
+	// Paths The paths of the HTTP and HTTPS monitors, without queries.
+	Paths []string `json:"paths"`
+}
+
 // Problem RFC 9457 problem details.
 //
 // Examples: {"detail":"pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
@@ -6090,6 +6152,11 @@ type Report struct {
 	// Title A one-line title.
 	Title string `json:"title"`
 
+	// Verdict Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
+	//
+	// Examples: {"below":0.01,"result":"unknown","rows":[{"complete":false,"endpoint":"endpoint/web/a","state":"unknown"}],"text":"traffic not measured"}
+	Verdict *DrainVerdict `json:"verdict,omitempty,omitzero"`
+
 	// WithoutPrimary The longest time that an affected database had no writable primary. Absent if there was no gap.
 	//
 	// Examples: 4.2s
@@ -6509,7 +6576,7 @@ type RevisionPage struct {
 	Oldest uint64 `json:"oldest"`
 }
 
-// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 type Role string
 
 // RolloverRequest Which keys to replace. An empty object replaces all of them.
@@ -7261,7 +7328,7 @@ type Session struct {
 	// IdleUntil When the session expires if it stays idle. Absent for a token.
 	IdleUntil time.Time `json:"idleUntil,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -7467,6 +7534,17 @@ type SigningPolicy struct {
 type SigningPolicyList struct {
 	// Items Sorted by name.
 	Items []SigningPolicy `json:"items"`
+}
+
+// SourceList The sources of traffic data.
+//
+// Examples: {"items":[{"id":"load/region/us-east","kind":"load","silent":false,"target":"region/us-east"}]}
+type SourceList struct {
+	// Items The sources, the silent ones first.
+	Items []TrafficSource `json:"items"`
+
+	// Missing The nodes that did not answer. A log that reports only to one of them is listed as silent.
+	Missing []string `json:"missing,omitempty,omitzero"`
 }
 
 // Spare How many more members the cluster can lose. A negative number is how many must come back.
@@ -7979,7 +8057,7 @@ type Token struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -8031,7 +8109,7 @@ type TokenWrite struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -8055,6 +8133,72 @@ type TrafficInterval struct {
 
 	// Until The end of the interval, by this node's clock.
 	Until time.Time `json:"until"`
+}
+
+// TrafficRow What one source shows of the traffic at one drained endpoint. An endpoint without a source has one row without `source`.
+//
+// Examples: {"age":1,"before":200,"complete":true,"endpoint":"endpoint/web/a","kind":"requests","log":"web1:access.log","rate":0,"source":"log/192.0.2.10@web1:access.log","state":"gone","target":"192.0.2.10"}
+type TrafficRow struct {
+	// Age The seconds since the end of the data. Absent if no node has any.
+	Age *int64 `json:"age,omitempty,omitzero"`
+
+	// Before The rate before the drain. Absent if unknown.
+	Before *float64 `json:"before,omitempty,omitzero"`
+
+	// Complete The data is fresh, from after the start of the drain, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Endpoint The endpoint, or the service of a drain for one service.
+	Endpoint string `json:"endpoint"`
+
+	// Kind requests (per second, from a log) or load.
+	Kind string `json:"kind,omitempty,omitzero"`
+
+	// Log The name of the log.
+	Log string `json:"log,omitempty,omitzero"`
+
+	// Problem Why the row is not complete.
+	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Rate The current rate. Absent unless the data is fresh.
+	Rate *float64 `json:"rate,omitempty,omitzero"`
+
+	// Silent The source has stopped reporting.
+	Silent bool `json:"silent,omitempty,omitzero"`
+
+	// Source The source's ID.
+	Source string `json:"source,omitempty,omitzero"`
+
+	// State flowing: at or above the threshold. gone: complete and below it. unknown: neither.
+	//
+	// Examples: gone
+	State string `json:"state"`
+
+	// Target What the source reports on: a name of the endpoint, or its pool or region.
+	Target string `json:"target,omitempty,omitzero"`
+}
+
+// TrafficSource An access log or a load that has reported.
+//
+// Examples: {"id":"load/region/us-east","kind":"load","lastAt":"2026-01-02T03:04:05Z","silent":true,"target":"region/us-east"}
+type TrafficSource struct {
+	// Id `log/ENDPOINT@NAME` or `load/TARGET`.
+	Id string `json:"id"`
+
+	// Kind requests (from a log) or load.
+	Kind string `json:"kind"`
+
+	// LastAt Its last report. Absent if no node has it any more.
+	LastAt time.Time `json:"lastAt,omitempty,omitzero"`
+
+	// Log The name of the log.
+	Log string `json:"log,omitempty,omitzero"`
+
+	// Silent It has stopped reporting.
+	Silent bool `json:"silent"`
+
+	// Target The target of a load, or the name by which a log calls its endpoint.
+	Target string `json:"target"`
 }
 
 // TransferPeer One secondary of one zone.
@@ -8211,7 +8355,7 @@ type User struct {
 	// PasswordAt When the password was last set.
 	PasswordAt time.Time `json:"passwordAt,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -8250,7 +8394,7 @@ type UserUpdate struct {
 	// Examples: correct horse battery
 	Password Password `json:"password,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role,omitempty,omitzero"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -8276,7 +8420,7 @@ type UserWrite struct {
 	// Examples: correct horse battery
 	Password Password `json:"password"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -9130,6 +9274,15 @@ type DeleteControlParams struct {
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
+// GetVerdictParams defines parameters for GetVerdict.
+type GetVerdictParams struct {
+	// Below The share of its earlier rate that each row must be below. 1% by default.
+	Below string `form:"below,omitempty" json:"below,omitempty,omitzero"`
+
+	// Floor A rate that passes whatever its share is, in each row's own unit. 0 by default.
+	Floor float64 `form:"floor,omitempty" json:"floor,omitempty,omitzero"`
+}
+
 // CreateDraftParams defines parameters for CreateDraft.
 type CreateDraftParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
@@ -9458,6 +9611,23 @@ type PutLoadParams struct {
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
+// RetractLoadParams defines parameters for RetractLoad.
+type RetractLoadParams struct {
+	// Target The target of the load.
+	Target string `form:"target" json:"target"`
+
+	// Above The highest load to keep.
+	Above float64 `form:"above" json:"above"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
 // DeleteMonitorParams defines parameters for DeleteMonitor.
 type DeleteMonitorParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
@@ -9671,6 +9841,12 @@ type PutPoolEndpointParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// GetProbeTraitsParams defines parameters for GetProbeTraits.
+type GetProbeTraitsParams struct {
+	// Service The service that the log is for, to check that it exists.
+	Service string `form:"service,omitempty" json:"service,omitempty,omitzero"`
 }
 
 // DeleteProviderParams defines parameters for DeleteProvider.
@@ -10206,6 +10382,20 @@ type PutSigningPolicyParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// ForgetSourceParams defines parameters for ForgetSource.
+type ForgetSourceParams struct {
+	// Id The source's ID.
+	Id string `form:"id" json:"id"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteSwitchParams defines parameters for DeleteSwitch.
@@ -11177,6 +11367,13 @@ type ClientInterface interface {
 	// Corresponds with GET /controls/{id} (the `GetControl` operationId).
 	GetControl(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetVerdict Ask whether a drained target can be powered off
+	//
+	// This is the control's `verdict`, by a threshold of your own.
+	//
+	// Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
+	GetVerdict(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetDocs Read this reference as a web page
 	//
 	// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
@@ -11623,6 +11820,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /load (the `PutLoad` operationId).
 	PutLoad(ctx context.Context, params *PutLoadParams, body PutLoadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// RetractLoad Retract a mistaken load
+	//
+	// Drops the recorded peaks in which the target's load was above a value, and its current load if that is. It needs feature level 13.
+	//
+	// Corresponds with DELETE /load/peaks (the `RetractLoad` operationId).
+	RetractLoad(ctx context.Context, params *RetractLoadParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListMonitors List monitors
 	//
 	// Corresponds with GET /monitors (the `ListMonitors` operationId).
@@ -11724,10 +11928,11 @@ type ClientInterface interface {
 	// PutObservationsWithBody Submit client observations
 	//
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+	// A caller with scopes may send them only for the endpoints and services in those.
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-	// Observations stay in memory: they are not replicated and are lost when the node stops.
+	// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 	//
@@ -11739,10 +11944,11 @@ type ClientInterface interface {
 	// PutObservations Submit client observations
 	//
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+	// A caller with scopes may send them only for the endpoints and services in those.
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-	// Observations stay in memory: they are not replicated and are lost when the node stops.
+	// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 	//
@@ -11900,6 +12106,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /primaries (the `ListPrimaries` operationId).
 	ListPrimaries(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetProbeTraits Learn how to recognize probes in an access log
+	//
+	// Corresponds with GET /probe-traits (the `GetProbeTraits` operationId).
+	GetProbeTraits(ctx context.Context, params *GetProbeTraitsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListProviders List providers
 	//
@@ -12517,6 +12728,18 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /signing-policies/{name} (the `PutSigningPolicy` operationId).
 	PutSigningPolicy(ctx context.Context, name string, params *PutSigningPolicyParams, body PutSigningPolicyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ForgetSource Forget a source of traffic data
+	//
+	// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+	//
+	// Corresponds with DELETE /sources (the `ForgetSource` operationId).
+	ForgetSource(ctx context.Context, params *ForgetSourceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListSources List the sources of traffic data
+	//
+	// Corresponds with GET /sources (the `ListSources` operationId).
+	ListSources(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetStats Read traffic and health statistics
 	//
@@ -13712,6 +13935,23 @@ func (c *Client) GetControl(ctx context.Context, id string, reqEditors ...Reques
 	return c.Client.Do(req)
 }
 
+// GetVerdict Ask whether a drained target can be powered off
+//
+// This is the control's `verdict`, by a threshold of your own.
+//
+// Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
+func (c *Client) GetVerdict(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetVerdictRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetDocs Read this reference as a web page
 //
 // Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
@@ -14638,6 +14878,23 @@ func (c *Client) PutLoad(ctx context.Context, params *PutLoadParams, body PutLoa
 	return c.Client.Do(req)
 }
 
+// RetractLoad Retract a mistaken load
+//
+// Drops the recorded peaks in which the target's load was above a value, and its current load if that is. It needs feature level 13.
+//
+// Corresponds with DELETE /load/peaks (the `RetractLoad` operationId).
+func (c *Client) RetractLoad(ctx context.Context, params *RetractLoadParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRetractLoadRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListMonitors List monitors
 //
 // Corresponds with GET /monitors (the `ListMonitors` operationId).
@@ -14859,10 +15116,11 @@ func (c *Client) TestNotification(ctx context.Context, name string, reqEditors .
 // PutObservationsWithBody Submit client observations
 //
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+// A caller with scopes may send them only for the endpoints and services in those.
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 // It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-// Observations stay in memory: they are not replicated and are lost when the node stops.
+// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 //
@@ -14884,10 +15142,11 @@ func (c *Client) PutObservationsWithBody(ctx context.Context, contentType string
 // PutObservations Submit client observations
 //
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+// A caller with scopes may send them only for the endpoints and services in those.
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 // It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-// Observations stay in memory: they are not replicated and are lost when the node stops.
+// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 //
@@ -15216,6 +15475,21 @@ func (c *Client) PutPoolEndpoint(ctx context.Context, name string, endpoint stri
 // Corresponds with GET /primaries (the `ListPrimaries` operationId).
 func (c *Client) ListPrimaries(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListPrimariesRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetProbeTraits Learn how to recognize probes in an access log
+//
+// Corresponds with GET /probe-traits (the `GetProbeTraits` operationId).
+func (c *Client) GetProbeTraits(ctx context.Context, params *GetProbeTraitsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetProbeTraitsRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -16573,6 +16847,38 @@ func (c *Client) PutSigningPolicyWithBody(ctx context.Context, name string, para
 // Corresponds with PUT /signing-policies/{name} (the `PutSigningPolicy` operationId).
 func (c *Client) PutSigningPolicy(ctx context.Context, name string, params *PutSigningPolicyParams, body PutSigningPolicyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutSigningPolicyRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ForgetSource Forget a source of traffic data
+//
+// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+//
+// Corresponds with DELETE /sources (the `ForgetSource` operationId).
+func (c *Client) ForgetSource(ctx context.Context, params *ForgetSourceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewForgetSourceRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListSources List the sources of traffic data
+//
+// Corresponds with GET /sources (the `ListSources` operationId).
+func (c *Client) ListSources(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListSourcesRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -19279,6 +19585,71 @@ func NewGetControlRequest(server string, id string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewGetVerdictRequest constructs an http.Request for the GetVerdict method
+func NewGetVerdictRequest(server string, id string, params *GetVerdictParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/controls/%s/verdict", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "below", params.Below, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "floor", params.Floor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "number", Format: "double"}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewGetDocsRequest constructs an http.Request for the GetDocs method
 func NewGetDocsRequest(server string) (*http.Request, error) {
 	var err error
@@ -21405,6 +21776,86 @@ func NewPutLoadRequestWithBody(server string, params *PutLoadParams, contentType
 	return req, nil
 }
 
+// NewRetractLoadRequest constructs an http.Request for the RetractLoad method
+func NewRetractLoadRequest(server string, params *RetractLoadParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/load/peaks")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "target", params.Target, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "above", params.Above, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "number", Format: "double"}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
 // NewListMonitorsRequest constructs an http.Request for the ListMonitors method
 func NewListMonitorsRequest(server string) (*http.Request, error) {
 	var err error
@@ -22949,6 +23400,56 @@ func NewListPrimariesRequest(server string) (*http.Request, error) {
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetProbeTraitsRequest constructs an http.Request for the GetProbeTraits method
+func NewGetProbeTraitsRequest(server string, params *GetProbeTraitsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/probe-traits")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "service", params.Service, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -26622,6 +27123,105 @@ func NewPutSigningPolicyRequestWithBody(server string, name string, params *PutS
 
 		setOptionalHeader(req, "X-Override", headerParam4)
 
+	}
+
+	return req, nil
+}
+
+// NewForgetSourceRequest constructs an http.Request for the ForgetSource method
+func NewForgetSourceRequest(server string, params *ForgetSourceParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sources")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "id", params.Id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewListSourcesRequest constructs an http.Request for the ListSources method
+func NewListSourcesRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sources")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil

@@ -809,6 +809,8 @@ func (e Role) Valid() bool {
 		return true
 	case RoleNode:
 		return true
+	case RoleObserver:
+		return true
 	case RoleOperator:
 		return true
 	case RoleViewer:
@@ -1483,6 +1485,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /controls/{id} (the `GetControl` operationId).
 	GetControlWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetControlResponse, error)
 
+	// GetVerdictWithResponse Ask whether a drained target can be powered off
+	//
+	// This is the control's `verdict`, by a threshold of your own.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
+	GetVerdictWithResponse(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*GetVerdictResponse, error)
+
 	// GetDocsWithResponse Read this reference as a web page
 	//
 	// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
@@ -1981,6 +1992,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /load (the `PutLoad` operationId).
 	PutLoadWithResponse(ctx context.Context, params *PutLoadParams, body PutLoadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutLoadResponse, error)
 
+	// RetractLoadWithResponse Retract a mistaken load
+	//
+	// Drops the recorded peaks in which the target's load was above a value, and its current load if that is. It needs feature level 13.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /load/peaks (the `RetractLoad` operationId).
+	RetractLoadWithResponse(ctx context.Context, params *RetractLoadParams, reqEditors ...RequestEditorFn) (*RetractLoadResponse, error)
+
 	// ListMonitorsWithResponse List monitors
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -2098,10 +2118,11 @@ type ClientWithResponsesInterface interface {
 	// PutObservationsWithBodyWithResponse Submit client observations
 	//
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+	// A caller with scopes may send them only for the endpoints and services in those.
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-	// Observations stay in memory: they are not replicated and are lost when the node stops.
+	// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 	//
@@ -2113,10 +2134,11 @@ type ClientWithResponsesInterface interface {
 	// PutObservationsWithResponse Submit client observations
 	//
 	// Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+	// A caller with scopes may send them only for the endpoints and services in those.
 	// A request holds up to 10,000 observations and is all or nothing.
 	// The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 	// It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-	// Observations stay in memory: they are not replicated and are lost when the node stops.
+	// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 	//
@@ -2296,6 +2318,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /primaries (the `ListPrimaries` operationId).
 	ListPrimariesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListPrimariesResponse, error)
+
+	// GetProbeTraitsWithResponse Learn how to recognize probes in an access log
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /probe-traits (the `GetProbeTraits` operationId).
+	GetProbeTraitsWithResponse(ctx context.Context, params *GetProbeTraitsParams, reqEditors ...RequestEditorFn) (*GetProbeTraitsResponse, error)
 
 	// ListProvidersWithResponse List providers
 	//
@@ -3003,6 +3032,22 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /signing-policies/{name} (the `PutSigningPolicy` operationId).
 	PutSigningPolicyWithResponse(ctx context.Context, name string, params *PutSigningPolicyParams, body PutSigningPolicyJSONRequestBody, reqEditors ...RequestEditorFn) (*PutSigningPolicyResponse, error)
+
+	// ForgetSourceWithResponse Forget a source of traffic data
+	//
+	// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /sources (the `ForgetSource` operationId).
+	ForgetSourceWithResponse(ctx context.Context, params *ForgetSourceParams, reqEditors ...RequestEditorFn) (*ForgetSourceResponse, error)
+
+	// ListSourcesWithResponse List the sources of traffic data
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /sources (the `ListSources` operationId).
+	ListSourcesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListSourcesResponse, error)
 
 	// GetStatsWithResponse Read traffic and health statistics
 	//
@@ -4962,6 +5007,54 @@ func (r GetControlResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetControlResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetVerdictResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *DrainVerdict
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetVerdictResponse) GetJSON200() *DrainVerdict {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetVerdictResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetVerdictResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetVerdictResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetVerdictResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetVerdictResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -6952,6 +7045,62 @@ func (r PutLoadResponse) ContentType() string {
 	return ""
 }
 
+// RetractLoadResponse200Headers the declared response headers of an HTTP 200 response for RetractLoad
+type RetractLoadResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type RetractLoadResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RetractLoadResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RetractLoadResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RetractLoadResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RetractLoadResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RetractLoadResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RetractLoadResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RetractLoadResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListMonitorsResponse200Headers the declared response headers of an HTTP 200 response for ListMonitors
 type ListMonitorsResponse200Headers struct {
 	ETag   string
@@ -8372,6 +8521,54 @@ func (r ListPrimariesResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListPrimariesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetProbeTraitsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ProbeTraits
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetProbeTraitsResponse) GetJSON200() *ProbeTraits {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetProbeTraitsResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetProbeTraitsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetProbeTraitsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetProbeTraitsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetProbeTraitsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -11795,6 +11992,110 @@ func (r PutSigningPolicyResponse) ContentType() string {
 	return ""
 }
 
+// ForgetSourceResponse200Headers the declared response headers of an HTTP 200 response for ForgetSource
+type ForgetSourceResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type ForgetSourceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ForgetSourceResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ForgetSourceResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ForgetSourceResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ForgetSourceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ForgetSourceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ForgetSourceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ForgetSourceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListSourcesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *SourceList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListSourcesResponse) GetJSON200() *SourceList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListSourcesResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListSourcesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListSourcesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListSourcesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListSourcesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetStatsResponse200Headers the declared response headers of an HTTP 200 response for GetStats
 type GetStatsResponse200Headers struct {
 	XIndex uint64
@@ -14876,6 +15177,21 @@ func (c *ClientWithResponses) GetControlWithResponse(ctx context.Context, id str
 	return ParseGetControlResponse(rsp)
 }
 
+// GetVerdictWithResponse Ask whether a drained target can be powered off
+//
+// This is the control's `verdict`, by a threshold of your own.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
+func (c *ClientWithResponses) GetVerdictWithResponse(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*GetVerdictResponse, error) {
+	rsp, err := c.GetVerdict(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetVerdictResponse(rsp)
+}
+
 // GetDocsWithResponse Read this reference as a web page
 //
 // Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
@@ -15662,6 +15978,21 @@ func (c *ClientWithResponses) PutLoadWithResponse(ctx context.Context, params *P
 	return ParsePutLoadResponse(rsp)
 }
 
+// RetractLoadWithResponse Retract a mistaken load
+//
+// Drops the recorded peaks in which the target's load was above a value, and its current load if that is. It needs feature level 13.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /load/peaks (the `RetractLoad` operationId).
+func (c *ClientWithResponses) RetractLoadWithResponse(ctx context.Context, params *RetractLoadParams, reqEditors ...RequestEditorFn) (*RetractLoadResponse, error) {
+	rsp, err := c.RetractLoad(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRetractLoadResponse(rsp)
+}
+
 // ListMonitorsWithResponse List monitors
 //
 // Returns a wrapper object for the known response body format(s).
@@ -15851,10 +16182,11 @@ func (c *ClientWithResponses) TestNotificationWithResponse(ctx context.Context, 
 // PutObservationsWithBodyWithResponse Submit client observations
 //
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+// A caller with scopes may send them only for the endpoints and services in those.
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 // It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-// Observations stay in memory: they are not replicated and are lost when the node stops.
+// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 //
@@ -15872,10 +16204,11 @@ func (c *ClientWithResponses) PutObservationsWithBodyWithResponse(ctx context.Co
 // PutObservationsWithResponse Submit client observations
 //
 // Submit samples from query logs or endpoint access logs, as JSON or as one Observation per line (`application/x-ndjson`).
+// A caller with scopes may send them only for the endpoints and services in those.
 // A request holds up to 10,000 observations and is all or nothing.
 // The node truncates clients to a /24 (IPv4) or /56 (IPv6).
 // It keeps up to 100,000 ten-second buckets (about 30 MiB) for 24 hours and drops the oldest first.
-// Observations stay in memory: they are not replicated and are lost when the node stops.
+// Observations stay in memory: they are not replicated and are lost when the node stops. The cluster remembers only their sources.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}' http://127.0.0.1:8080/api/v1/observations`
 //
@@ -16162,6 +16495,19 @@ func (c *ClientWithResponses) ListPrimariesWithResponse(ctx context.Context, req
 		return nil, err
 	}
 	return ParseListPrimariesResponse(rsp)
+}
+
+// GetProbeTraitsWithResponse Learn how to recognize probes in an access log
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /probe-traits (the `GetProbeTraits` operationId).
+func (c *ClientWithResponses) GetProbeTraitsWithResponse(ctx context.Context, params *GetProbeTraitsParams, reqEditors ...RequestEditorFn) (*GetProbeTraitsResponse, error) {
+	rsp, err := c.GetProbeTraits(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetProbeTraitsResponse(rsp)
 }
 
 // ListProvidersWithResponse List providers
@@ -17313,6 +17659,34 @@ func (c *ClientWithResponses) PutSigningPolicyWithResponse(ctx context.Context, 
 		return nil, err
 	}
 	return ParsePutSigningPolicyResponse(rsp)
+}
+
+// ForgetSourceWithResponse Forget a source of traffic data
+//
+// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /sources (the `ForgetSource` operationId).
+func (c *ClientWithResponses) ForgetSourceWithResponse(ctx context.Context, params *ForgetSourceParams, reqEditors ...RequestEditorFn) (*ForgetSourceResponse, error) {
+	rsp, err := c.ForgetSource(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseForgetSourceResponse(rsp)
+}
+
+// ListSourcesWithResponse List the sources of traffic data
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /sources (the `ListSources` operationId).
+func (c *ClientWithResponses) ListSourcesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListSourcesResponse, error) {
+	rsp, err := c.ListSources(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListSourcesResponse(rsp)
 }
 
 // GetStatsWithResponse Read traffic and health statistics
@@ -19494,6 +19868,39 @@ func ParseGetControlResponse(rsp *http.Response) (*GetControlResponse, error) {
 	return response, nil
 }
 
+// ParseGetVerdictResponse parses an HTTP response from a GetVerdictWithResponse call
+func ParseGetVerdictResponse(rsp *http.Response) (*GetVerdictResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetVerdictResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest DrainVerdict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseGetDocsResponse parses an HTTP response from a GetDocsWithResponse call
 func ParseGetDocsResponse(rsp *http.Response) (*GetDocsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -21208,6 +21615,59 @@ func ParsePutLoadResponse(rsp *http.Response) (*PutLoadResponse, error) {
 	return response, nil
 }
 
+// ParseRetractLoadResponse parses an HTTP response from a RetractLoadWithResponse call
+func ParseRetractLoadResponse(rsp *http.Response) (*RetractLoadResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RetractLoadResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RetractLoadResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseListMonitorsResponse parses an HTTP response from a ListMonitorsWithResponse call
 func ParseListMonitorsResponse(rsp *http.Response) (*ListMonitorsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -22509,6 +22969,39 @@ func ParseListPrimariesResponse(rsp *http.Response) (*ListPrimariesResponse, err
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest PrimaryList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetProbeTraitsResponse parses an HTTP response from a GetProbeTraitsWithResponse call
+func ParseGetProbeTraitsResponse(rsp *http.Response) (*GetProbeTraitsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetProbeTraitsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ProbeTraits
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -25698,6 +26191,92 @@ func ParsePutSigningPolicyResponse(rsp *http.Response) (*PutSigningPolicyRespons
 			headers.XIndex = value
 		}
 		response.Headers201 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseForgetSourceResponse parses an HTTP response from a ForgetSourceWithResponse call
+func ParseForgetSourceResponse(rsp *http.Response) (*ForgetSourceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ForgetSourceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ForgetSourceResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListSourcesResponse parses an HTTP response from a ListSourcesWithResponse call
+func ParseListSourcesResponse(rsp *http.Response) (*ListSourcesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListSourcesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest SourceList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -89,6 +89,9 @@ type ServerInterface interface {
 	// GetControl Read a control and its progress
 	// (GET /controls/{id})
 	GetControl(c *gin.Context, id string)
+	// GetVerdict Ask whether a drained target can be powered off
+	// (GET /controls/{id}/verdict)
+	GetVerdict(c *gin.Context, id string, params GetVerdictParams)
 	// GetDocs Read this reference as a web page
 	// (GET /docs)
 	GetDocs(c *gin.Context)
@@ -188,6 +191,9 @@ type ServerInterface interface {
 	// PutLoad Report load
 	// (PUT /load)
 	PutLoad(c *gin.Context, params PutLoadParams)
+	// RetractLoad Retract a mistaken load
+	// (DELETE /load/peaks)
+	RetractLoad(c *gin.Context, params RetractLoadParams)
 	// ListNotifications List notification receivers and their status
 	// (GET /notifications)
 	ListNotifications(c *gin.Context)
@@ -218,6 +224,9 @@ type ServerInterface interface {
 	// ListPrimaries List the primary of each database pool
 	// (GET /primaries)
 	ListPrimaries(c *gin.Context)
+	// GetProbeTraits Learn how to recognize probes in an access log
+	// (GET /probe-traits)
+	GetProbeTraits(c *gin.Context, params GetProbeTraitsParams)
 	// GetQueries Read sampled DNS queries
 	// (GET /queries)
 	GetQueries(c *gin.Context, params GetQueriesParams)
@@ -317,6 +326,12 @@ type ServerInterface interface {
 	// PutSignal Set a signal
 	// (PUT /signals/{name})
 	PutSignal(c *gin.Context, name string, params PutSignalParams)
+	// ForgetSource Forget a source of traffic data
+	// (DELETE /sources)
+	ForgetSource(c *gin.Context, params ForgetSourceParams)
+	// ListSources List the sources of traffic data
+	// (GET /sources)
+	ListSources(c *gin.Context)
 	// GetStats Read traffic and health statistics
 	// (GET /stats)
 	GetStats(c *gin.Context)
@@ -1476,6 +1491,50 @@ func (siw *ServerInterfaceWrapper) GetControl(c *gin.Context) {
 	}
 
 	siw.Handler.GetControl(c, id)
+}
+
+// GetVerdict operation middleware
+func (siw *ServerInterfaceWrapper) GetVerdict(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "id" -------------
+	var id string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", c.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter id: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetVerdictParams
+
+	// ------------- Optional query parameter "below" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "below", c.Request.URL.Query(), &params.Below, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter below: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "floor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "floor", c.Request.URL.Query(), &params.Floor, runtime.BindQueryParameterOptions{Type: "number", Format: "double"})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter floor: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetVerdict(c, id, params)
 }
 
 // GetDocs operation middleware
@@ -2802,6 +2861,62 @@ func (siw *ServerInterfaceWrapper) PutLoad(c *gin.Context) {
 	siw.Handler.PutLoad(c, params)
 }
 
+// RetractLoad operation middleware
+func (siw *ServerInterfaceWrapper) RetractLoad(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params RetractLoadParams
+
+	// ------------- Required query parameter "target" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "target", c.Request.URL.Query(), &params.Target, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter target: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Required query parameter "above" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "above", c.Request.URL.Query(), &params.Above, runtime.BindQueryParameterOptions{Type: "number", Format: "double"})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter above: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.RetractLoad(c, params)
+}
+
 // ListNotifications operation middleware
 func (siw *ServerInterfaceWrapper) ListNotifications(c *gin.Context) {
 
@@ -3118,6 +3233,33 @@ func (siw *ServerInterfaceWrapper) ListPrimaries(c *gin.Context) {
 	}
 
 	siw.Handler.ListPrimaries(c)
+}
+
+// GetProbeTraits operation middleware
+func (siw *ServerInterfaceWrapper) GetProbeTraits(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetProbeTraitsParams
+
+	// ------------- Optional query parameter "service" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "service", c.Request.URL.Query(), &params.Service, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter service: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetProbeTraits(c, params)
 }
 
 // GetQueries operation middleware
@@ -4400,6 +4542,67 @@ func (siw *ServerInterfaceWrapper) PutSignal(c *gin.Context) {
 	}
 
 	siw.Handler.PutSignal(c, name, params)
+}
+
+// ForgetSource operation middleware
+func (siw *ServerInterfaceWrapper) ForgetSource(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ForgetSourceParams
+
+	// ------------- Required query parameter "id" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "id", c.Request.URL.Query(), &params.Id, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter id: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ForgetSource(c, params)
+}
+
+// ListSources operation middleware
+func (siw *ServerInterfaceWrapper) ListSources(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ListSources(c)
 }
 
 // GetStats operation middleware
@@ -6150,6 +6353,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/controls", wrapper.CreateControl)
 	router.DELETE(options.BaseURL+"/controls/:id", wrapper.DeleteControl)
 	router.GET(options.BaseURL+"/controls/:id", wrapper.GetControl)
+	router.GET(options.BaseURL+"/controls/:id/verdict", wrapper.GetVerdict)
 	router.GET(options.BaseURL+"/docs", wrapper.GetDocs)
 	router.GET(options.BaseURL+"/docs/style.css", wrapper.GetDocsStyle)
 	router.GET(options.BaseURL+"/drafts", wrapper.ListDrafts)
@@ -6183,6 +6387,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.PUT(options.BaseURL+"/latency", wrapper.PutLatency)
 	router.GET(options.BaseURL+"/load", wrapper.ListLoad)
 	router.PUT(options.BaseURL+"/load", wrapper.PutLoad)
+	router.DELETE(options.BaseURL+"/load/peaks", wrapper.RetractLoad)
 	router.GET(options.BaseURL+"/notifications", wrapper.ListNotifications)
 	router.POST(options.BaseURL+"/notifications/:name/test", wrapper.TestNotification)
 	router.GET(options.BaseURL+"/notifications/deliveries", wrapper.ListDeliveries)
@@ -6193,6 +6398,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/pools/:name/endpoints/:endpoint", wrapper.GetPoolEndpoint)
 	router.PUT(options.BaseURL+"/pools/:name/endpoints/:endpoint", wrapper.PutPoolEndpoint)
 	router.GET(options.BaseURL+"/primaries", wrapper.ListPrimaries)
+	router.GET(options.BaseURL+"/probe-traits", wrapper.GetProbeTraits)
 	router.GET(options.BaseURL+"/queries", wrapper.GetQueries)
 	router.PUT(options.BaseURL+"/queries", wrapper.PutQueries)
 	router.GET(options.BaseURL+"/reports", wrapper.ListReports)
@@ -6226,6 +6432,8 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.DELETE(options.BaseURL+"/signals/:name", wrapper.DeleteSignal)
 	router.GET(options.BaseURL+"/signals/:name", wrapper.GetSignal)
 	router.PUT(options.BaseURL+"/signals/:name", wrapper.PutSignal)
+	router.DELETE(options.BaseURL+"/sources", wrapper.ForgetSource)
+	router.GET(options.BaseURL+"/sources", wrapper.ListSources)
 	router.GET(options.BaseURL+"/stats", wrapper.GetStats)
 	router.GET(options.BaseURL+"/switches", wrapper.ListSwitches)
 	router.DELETE(options.BaseURL+"/switches/:name", wrapper.DeleteSwitch)

@@ -14,6 +14,7 @@ const (
 	nginx   = `%s - - [26/Dec/2026:03:04:05 +0000] "GET %s HTTP/1.1" 200 3 "-" "%s"`
 	haproxy = `%s:40312 [26/Dec/2026:03:04:05.123] web~ app/a 0/0/1/2/3 200 75 - - ---- 1/1/0/0/0 0/0 {%s} "GET %s HTTP/2.0"`
 	envoy   = `[2026-12-26T03:04:05.123Z] "GET %s HTTP/2" 200 - 0 3 2 1 "%s" "%s" "cc21d9b0" "www.example.com" "10.0.2.1:80"`
+	istio   = `[2026-12-26T03:04:05.123Z] "GET /a HTTP/1.1" 200 - via_upstream - "-" 0 512 5 4 "%s" "curl" "1d0c" "www.example.com" "10.0.0.5:80" outbound|80||web 10.0.0.4:50000 10.0.0.4:8080 91.10.3.9:40000 - -`
 )
 
 var lines = map[string]string{
@@ -28,6 +29,24 @@ var lines = map[string]string{
 	fmt.Sprintf(envoy, "/healthz", "-", agent):                                                          "invalid IP /healthz true",
 	`{"downstream_remote_address":"91.10.3.77:4000","path":"/a?b","user_agent":null}`:                   "91.10.3.77 /a false",
 	`{"remote_addr":"91.10.3.77","request":"GET /healthz HTTP/1.1","http_user_agent":"` + agent + `"}`:  "91.10.3.77 /healthz true",
+
+	// Prefixes and envelopes.
+	`Jan  5 10:00:00 web1 nginx: {"remote_addr":"91.10.3.77","uri":"/a"}`:                         "91.10.3.77 /a false",
+	`2026-01-05T10:00:00.1Z stdout F {"remote_addr":"91.10.3.77","uri":"/a"}`:                     "91.10.3.77 /a false",
+	fmt.Sprintf(`{"log":%q,"stream":"stdout"}`, fmt.Sprintf(nginx, "91.10.3.77", "/a", "-")+"\n"): "91.10.3.77 /a false",
+
+	// Caddy, Traefik, Istio and HAProxy's tcplog.
+	`{"request":{"remote_ip":"91.10.3.77","uri":"/a?b","headers":{"User-Agent":["` + agent + `"]}}}`: "91.10.3.77 /a true",
+	`{"ClientHost":"91.10.3.77","RequestPath":"/a","request_User-Agent":"curl"}`:                     "91.10.3.77 /a false",
+	fmt.Sprintf(istio, "91.10.3.77"): "91.10.3.77 /a false",
+	fmt.Sprintf(istio, "-"):          "91.10.3.9 /a false",
+	"91.10.3.77:40312 [26/Dec/2026:03:04:05.123] web app/a 0/0/5007 212 -- 0/0/0/0/3 0/0": "91.10.3.77  false",
+
+	// nginx with other variables. Only a proxy of the operator's own can name the client.
+	`91.10.3.77 - - [2026-12-26T03:04:05+00:00] "GET /a HTTP/1.1" 200 3 "-" "curl"`: "91.10.3.77 /a false",
+	fmt.Sprintf(nginx, "10.0.0.1", "/a", "curl") + ` "8.8.8.8, 91.10.3.77"`:         "91.10.3.77 /a false",
+	fmt.Sprintf(nginx, "91.10.3.77", "/a", "curl") + ` "8.8.8.8"`:                   "91.10.3.77 /a false",
+	fmt.Sprintf(nginx, "-", "/a", "curl"):                                           "invalid IP /a false",
 }
 
 func TestParse(t *testing.T) {
@@ -40,11 +59,11 @@ func TestParse(t *testing.T) {
 
 	for line, want := range map[string]error{
 		"\n": ErrNotRequest,
-		"Dec 26 03:04:05 lb1 haproxy[7]: Server app/a is DOWN, reason: Layer4 timeout": ErrNotRequest,
-		"91.10.3.77:40312 [26/Dec/2026:03:04:05.123] web/1: SSL handshake failure":     ErrNotRequest,
-		// A log of connections cannot show that one is still in use.
-		"91.10.3.77:40312 [26/Dec/2026:03:04:05.123] web app/a 0/0/5007 212 -- 0/0/0/0/3 0/0": ErrFormat,
-		"2026/12/26 03:04:05 [error] 7#7: *1 open() failed":                                   ErrFormat,
+		"Dec 26 03:04:05 lb1 haproxy[7]: Server app/a is DOWN, reason: Layer4 timeout":             ErrNotRequest,
+		"91.10.3.77:40312 [26/Dec/2026:03:04:05.123] web/1: SSL handshake failure":                 ErrNotRequest,
+		"91.10.3.77:40312 [26/Dec/2026:03:04:05.123] web/1: Connection error during SSL handshake": ErrNotRequest,
+		`91.10.3.77 "GET /" "agent: Server x"`:                                                     ErrFormat,
+		"2026/12/26 03:04:05 [error] 7#7: *1 open() failed":                                        ErrFormat,
 		`{"level":"info"}`: ErrFormat,
 	} {
 		if _, err := Parse(line); !errors.Is(err, want) {

@@ -1,7 +1,7 @@
 package accesslog
 
 import (
-	"encoding/json"
+	"cmp"
 	"errors"
 	"net/netip"
 	"regexp"
@@ -11,7 +11,7 @@ import (
 // probeAgent begins the User-Agent of Meridian's health checks.
 const probeAgent = "meridian-probe/"
 
-// Request is what a line of an access log says about one request.
+// Request is what a line of an access log says about one request, or about one connection in a log of TCP.
 type Request struct {
 	Client netip.Addr // invalid if the log does not show it
 	Path   string     // without the query
@@ -21,70 +21,78 @@ type Request struct {
 // Errors of [Parse].
 var (
 	ErrNotRequest = errors.New("the log line is empty or is a status message from the server, not the record of a request")
-	ErrFormat     = errors.New("the line is not in nginx's combined format, HAProxy's httplog, Envoy's default format or JSON")
+	ErrFormat     = errors.New("the line is not in the access log format of nginx, HAProxy, Envoy, Caddy or Traefik")
 )
+
+// haproxyStart matches the client and the time with which each of HAProxy's lines about a connection begins.
+const haproxyStart = `(?:^|[ >])(\S+):\d+ \[\d\d/\w{3}/\d{4}:[\d:.]+\] `
 
 var (
-	// The submatches are the client, the request line and the rest, which has the User-Agent.
-	nginxLine = regexp.MustCompile(`(?:^| )([0-9a-fA-F.:]+|unix:) - [^\["]+ \[\d\d/\w{3}/\d{4}:[^\]]+\] "((?:[^"\\]|\\.)*)"(.*)`)
+	// The submatches are the client, the request line and the rest, which has the User-Agent. The time is $time_local or
+	// $time_iso8601.
+	nginxLine = regexp.MustCompile(`(?:^| )([0-9a-fA-F.:]+|unix:|-) - [^\["]+ \[(?:\d\d/\w{3}/\d{4}:|\d{4}-\d\d-\d\dT)[^\]]+\] "((?:[^"\\]|\\.)*)"(.*)`)
+	// The submatch is the field after the Referer and the User-Agent, where nginx's format "main" has X-Forwarded-For.
+	nginxForwarded = regexp.MustCompile(`^ \d+ \S+ "[^"]*" "[^"]*" "([^"]*)"`)
+
 	// The submatches are the client, the fields with the captured headers, and the request line, which may be cut off.
-	haproxyLine = regexp.MustCompile(`(?:^|[ >])(\S+):\d+ \[\d\d/\w{3}/\d{4}:[\d:.]+\] \S+ \S+ (?:[-+]?\d+/){4}([^"]*)"([^"]*)`)
+	haproxyLine    = regexp.MustCompile(haproxyStart + `\S+ \S+ (?:[-+]?\d+/){4}([^"]*)"([^"]*)`)
+	haproxyTCPLine = regexp.MustCompile(haproxyStart + `\S+ \S+/\S+ [-+]?\d+/[-+]?\d+/[-+]?\d+ `)
+	// A connection that failed before any request, in the error log format.
+	haproxyErrorLine = regexp.MustCompile(haproxyStart + `[^\s/]+/\S+: `)
+	// HAProxy writes these to the same log.
+	statusLine = regexp.MustCompile(`(?:^|: |>)(?:\[(?:NOTICE|WARNING|ALERT)\]|(?:Proxy|Server|Backup Server|Stopping|Pausing|Health check|backend) )`)
+
 	// The submatches are the request line and the rest, which has the client and the User-Agent.
 	envoyLine = regexp.MustCompile(`\[\d{4}-\d\d-\d\dT[^\]]+\] "([^"]*)" \d+ (.*)`)
-
-	// HAProxy writes these to the same log.
-	statusLine = regexp.MustCompile(`(?:^|: |>)(?:\[(?:NOTICE|WARNING|ALERT)\]|(?:Proxy|Server|Backup Server|Stopping|Pausing|Health check|backend) )|\] \S+: (?:SSL handshake|Connection closed|Timeout during)`)
+	// The submatches are X-Forwarded-For, which follows the sizes and durations, and the peer that Istio logs near the end.
+	envoyClient = regexp.MustCompile(` \d+ \d+ \S+ \S+ "([^"]*)"(?:.*" \S+ \S+ \S+ (\S+) \S+ \S+$)?`)
 )
 
-// Parse reads one line, in whichever format it has. The line may have a syslog prefix.
+// Parse reads one line, in whichever format it has. The line may have a prefix from syslog, Docker or Kubernetes.
 func Parse(line string) (Request, error) {
 	line = strings.TrimSpace(strings.TrimLeft(line, "\x00\ufeff")) // truncating a log can leave a hole
-	if strings.HasPrefix(line, "{") {
-		return parseJSON(line)
-	}
-	if m := nginxLine.FindStringSubmatch(line); m != nil {
-		return Request{Client: parseClient(m[1]), Path: parsePath(m[2]), Probe: strings.Contains(m[3], `"`+probeAgent)}, nil
-	}
-	if m := haproxyLine.FindStringSubmatch(line); m != nil {
-		return Request{Client: parseClient(m[1]), Path: parsePath(m[3]), Probe: strings.Contains(m[2], probeAgent)}, nil
+	if fields, ok := decodeObject(line); ok {
+		return parseObject(fields)
 	}
 
-	if m := envoyLine.FindStringSubmatch(line); m != nil {
-		r := Request{Path: parsePath(m[1]), Probe: strings.Contains(m[2], `"`+probeAgent)}
-		if quoted := strings.Split(m[2], `"`); len(quoted) > 1 {
-			r.Client = parseClient(quoted[1])
+	if m := nginxLine.FindStringSubmatch(line); m != nil {
+		r := Request{Client: parseClient(m[1]), Path: parsePath(m[2]), Probe: strings.Contains(m[3], `"`+probeAgent)}
+		if forwarded := nginxForwarded.FindStringSubmatch(m[3]); forwarded != nil {
+			r.Client = behindProxy(r.Client, forwarded[1])
 		}
 		return r, nil
 	}
 
-	if line == "" || statusLine.MatchString(line) {
+	if m := haproxyLine.FindStringSubmatch(line); m != nil {
+		return Request{Client: parseClient(m[1]), Path: parsePath(m[3]), Probe: strings.Contains(m[2], probeAgent)}, nil
+	}
+	if m := haproxyTCPLine.FindStringSubmatch(line); m != nil {
+		return Request{Client: parseClient(m[1])}, nil
+	}
+
+	if m := envoyLine.FindStringSubmatch(line); m != nil {
+		r := Request{Path: parsePath(m[1]), Probe: strings.Contains(m[2], `"`+probeAgent)}
+		if from := envoyClient.FindStringSubmatch(m[2]); from != nil {
+			r.Client = cmp.Or(parseClient(from[1]), parseClient(from[2]))
+		}
+		return r, nil
+	}
+
+	// A client can put the words of a status message into a request, whose fields are quoted.
+	unquoted, _, _ := strings.Cut(line, `"`)
+	if line == "" || statusLine.MatchString(unquoted) || haproxyErrorLine.MatchString(unquoted) {
 		return Request{}, ErrNotRequest
 	}
 	return Request{}, ErrFormat
 }
 
-// parseJSON reads a JSON line whose keys are the usual names of the servers' variables.
-func parseJSON(line string) (Request, error) {
-	var fields map[string]any
-	if json.Unmarshal([]byte(line), &fields) != nil {
-		return Request{}, ErrFormat
+// behindProxy returns the client that a proxy names in X-Forwarded-For, if peer can be the operator's own proxy.
+// Otherwise it returns peer, because anybody can send the header.
+func behindProxy(peer netip.Addr, forwardedFor string) netip.Addr {
+	if peer.IsValid() && !peer.IsPrivate() && !peer.IsLoopback() {
+		return peer
 	}
-
-	first := func(keys ...string) string {
-		for _, key := range keys {
-			if text, _ := fields[key].(string); text != "" {
-				return text
-			}
-		}
-		return ""
-	}
-
-	client := first("remote_addr", "client_ip", "downstream_remote_address", "x_forwarded_for")
-	path := first("request_uri", "path", "uri", "request")
-	if client == "" && path == "" {
-		return Request{}, ErrFormat
-	}
-	return Request{Client: parseClient(client), Path: parsePath(path), Probe: strings.HasPrefix(first("http_user_agent", "user_agent"), probeAgent)}, nil
+	return cmp.Or(parseClient(forwardedFor), peer)
 }
 
 // parseClient returns the last address of a comma-separated list, which is the one that the server saw itself.

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -152,11 +153,11 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 		if t.Limit > 0 {
 			limit = capacity.FormatLoad(t.Limit)
 		}
-		rows = append(rows, []string{"  " + t.Target, loadText(t.Now), predicted, limit, t.Result})
+		rows = append(rows, []string{"  " + t.Target, loadText(t.Now), predicted, limit, t.Result, originText(t)})
 	}
 
 	if len(rows) > 0 {
-		printTable(w, []string{"  TARGET", "LOAD", "PREDICTED", "CAPACITY", "RESULT"}, rows)
+		printTable(w, []string{"  TARGET", "LOAD", "PREDICTED", "CAPACITY", "RESULT", "LOAD FROM"}, rows)
 	}
 	if f.More > 0 && details {
 		fmt.Fprintf(w, "  and %d more regions and pools\n", f.More)
@@ -167,6 +168,10 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 	if len(f.Unreported) > 0 {
 		fmt.Fprintf(w, "  No load is reported for %s (meridian load set).\n", shortList(f.Unreported))
 	}
+	for _, doubt := range f.Doubts {
+		fmt.Fprintf(w, "  Not predicted: %s.\n", doubt)
+	}
+
 	if details {
 		printRoutes(w, f.Moves)
 	}
@@ -190,6 +195,14 @@ func printRoutes(w io.Writer, moves []api.ForecastMove) {
 		list := countries[route]
 		fmt.Fprintf(w, "  %s: %s of clients, most from %s\n", route, formatPercent(shares[route]), strings.Join(list[:min(len(list), 5)], ", "))
 	}
+}
+
+// originText says where a target's current load came from, and how old it is.
+func originText(t api.ForecastLoad) string {
+	if t.Origin == "" {
+		return "-"
+	}
+	return fmt.Sprintf("%s, %v ago", t.Origin, max(0, time.Since(t.ReportedAt)).Round(time.Second))
 }
 
 // loadText formats a load that may be unknown.

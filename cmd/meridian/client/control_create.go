@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -25,6 +26,7 @@ type controlFlags struct {
 	breakGlass          breakGlassFlags
 	wait, yes           bool
 	untilBelow, timeout string
+	floor               float64
 	dryRun              *dryRunner
 }
 
@@ -54,6 +56,8 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	if strings.TrimSpace(body.Reason) == "" {
 		return fmt.Errorf("a %s needs a reason: add --reason TEXT for the next person on call", body.Action)
 	}
+
+	target = addressTarget(target)
 	if _, err := policy.ParseTarget(target); err != nil {
 		return err
 	}
@@ -90,8 +94,19 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	return createControl(cmd, g, body, f.dryRun, wait, !f.yes && !f.breakGlass.enabled && body.Action != "force-up")
 }
 
+// addressTarget returns the target for an IP address, with or without "address/". It returns any other text as it is.
+func addressTarget(text string) string {
+	if target := policy.CanonicalTarget(text); strings.HasPrefix(target, "address/") {
+		return target
+	}
+	return text
+}
+
 // waitPlan returns what the flags say to wait for, or nil.
 func (f *controlFlags) waitPlan() (*drainWait, error) {
+	if f.floor != 0 && (f.untilBelow == "" || feed.CheckLoad(f.floor) != nil) {
+		return nil, errors.New("--floor needs --until-below, and a rate of 0 or more, such as 0.5")
+	}
 	if !f.wait && f.untilBelow == "" {
 		if f.timeout != "" {
 			return nil, errors.New("--timeout needs --wait or --until-below")
@@ -99,7 +114,7 @@ func (f *controlFlags) waitPlan() (*drainWait, error) {
 		return nil, nil
 	}
 
-	var w drainWait
+	w := drainWait{percentage: f.untilBelow, floor: f.floor}
 	var ok bool
 	if w.below, ok = tail.ParseShare(f.untilBelow); !ok && f.untilBelow != "" {
 		return nil, fmt.Errorf("--until-below %q is not a percentage above 0 and below 100, such as 1%%", f.untilBelow)

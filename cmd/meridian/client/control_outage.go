@@ -22,10 +22,19 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(preview.Outages, "\n  ")))
 }
 
-// checkSafeToPowerOff returns an error if a service has no working endpoint other than those that the control covers.
-func checkSafeToPowerOff(v api.Control) error {
-	if len(v.Outages) == 0 {
-		return nil
+// checkSafeToPowerOff returns an error if services still need the servers that a control covers, which no waiting changes.
+// That another service has their address is an error only if the user asked about their traffic.
+func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
+	const advice = "to take a server out of every pool, drain its address"
+	switch {
+	case len(v.Outages) > 0:
+		return fmt.Errorf("do not power off %s: some services have no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
+	case v.Verdict == nil:
+	case len(v.Verdict.StillAnswering) > 0:
+		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through %s; %s", v.Target, shortList(v.Verdict.StillAnswering), shortList(v.Verdict.ServedThrough), advice)
+	case len(v.Verdict.ServedThrough) > 0 && wait.below > 0:
+		return fmt.Errorf("do not power off %s: its addresses are still served through %s; %s", v.Target, shortList(v.Verdict.ServedThrough), advice)
 	}
-	return fmt.Errorf("do not power off %s: some services have no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
+
+	return nil
 }

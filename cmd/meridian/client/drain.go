@@ -24,16 +24,19 @@ func drainCommand(g *globalFlags) *cobra.Command {
 drained endpoints is rejected. To end a drain, run meridian undrain.
 
 TARGET is one of
-` + targetFormsHelp + `.
+` + targetFormsHelp + `,
+or an IP address, which covers every endpoint that has it.
 
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
 still serve cached answers for one TTL, called the TTL window. Use --wait before you power
-anything off: it counts down and exits with 0 when the window closes. If nodes are
-unreachable, or a service is left with no working endpoint, it says so and exits with 1.
+anything off: it counts down and exits with 0 when the window closes. It exits with 1 if
+nodes are unreachable, a service is left with no working endpoint, or a service still
+answers with a drained address through another endpoint.
 
 Clients with open connections can stay after that. Add --until-below to also wait until
-measurements show that they have left (see meridian observe and meridian load pull).
-Without fresh measurements it keeps waiting, and exits with 1 at --timeout.
+every log and load of every drained endpoint shows that they have left (see meridian
+observe and meridian load pull). While one is silent or missing it keeps waiting, and exits
+with 1 at --timeout.
 
 A drain holds even if everything else is down. On a terminal, the command asks before it
 takes a service's last working endpoints. With --give-way, TARGET serves clients again
@@ -56,6 +59,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
 	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
+	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, such as 0.5 requests/s")
 	c.Flags().StringVar(&f.timeout, "timeout", "", "stop waiting after this long, such as 15m, and exit with 1 (default: never)")
 	return c
 }

@@ -3,7 +3,7 @@ package client
 import (
 	"fmt"
 	"io"
-	"strings"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -14,6 +14,9 @@ const notMeasuredText = "DNS caches have expired; traffic not measured"
 
 // sparklineWidth is the most characters in a drawn tail.
 const sparklineWidth = 60
+
+// maxPrintedRows is the most rows in the table of a verdict.
+const maxPrintedRows = 20
 
 // curveOf converts a tail from its API form. It returns nil for nil.
 func curveOf(t *api.Tail) *tail.Curve {
@@ -27,21 +30,79 @@ func curveOf(t *api.Tail) *tail.Curve {
 	return c
 }
 
+// trafficLeft reports whether the verdict shows that a drain's traffic has left. A node of an earlier release gives none,
+// so the total decides then.
+func trafficLeft(v api.Control, wait *drainWait) bool {
+	if v.Verdict == nil {
+		return curveOf(v.Tail).Below(wait.below)
+	}
+	return v.Verdict.Result == tail.Safe || v.Verdict.Result == tail.Quiet
+}
+
+// verdictText returns the reasons for a drain's verdict.
+func verdictText(v api.Control) string {
+	if v.Verdict == nil {
+		return curveOf(v.Tail).String()
+	}
+	return v.Verdict.Text
+}
+
 // trafficWaitText says why drain --until-below is still waiting. Unless live is set, the text changes only in steps of
 // ten points, so that it does not flood a log.
-func trafficWaitText(t *api.Tail, live bool) string {
+func trafficWaitText(v api.Control, live bool) string {
 	switch {
-	case t == nil:
+	case v.Tail == nil:
 		return "waiting: " + notMeasuredText + " (see meridian observe and meridian load pull)"
-	case live || (t.Problem != "" && t.State == tail.Unknown):
-		return "waiting: " + t.Text
-	case t.Share == nil:
-		return "waiting: traffic still arrives, and none was measured before the drain"
-	case *t.Share >= 0.9:
-		return "waiting: at least 90% of the traffic remains"
+	case live:
+		return "waiting: " + verdictText(v)
+	case v.Verdict == nil || len(v.Verdict.Rows) == 0:
+		return "waiting: the traffic has not left"
 	}
 
-	return fmt.Sprintf("waiting: less than %d%% of the traffic remains", int(*t.Share*10)*10+10)
+	switch r := rowOf(v.Verdict.Rows[0]); {
+	case v.Verdict.Rows[0].State == tail.Gone:
+		return "waiting: " + v.Verdict.Text
+	case r.Silent:
+		return fmt.Sprintf("waiting: %s is silent", r.Source())
+	case v.Verdict.Rows[0].State == tail.Unknown:
+		return "waiting: no fresh, complete data for " + r.Endpoint
+	case r.Before == nil || *r.Before == 0 || r.Rate == nil:
+		return "waiting: traffic still arrives, and none was measured before the drain"
+	case *r.Rate >= 0.9**r.Before:
+		return "waiting: at least 90% of the traffic remains"
+	default:
+		return fmt.Sprintf("waiting: less than %d%% of the traffic remains", int(*r.Rate / *r.Before * 10)*10+10)
+	}
+}
+
+// rowOf converts a verdict's row from its API form.
+func rowOf(r api.TrafficRow) tail.Row {
+	return tail.Row{Endpoint: r.Endpoint, Kind: r.Kind, Target: r.Target, Log: r.Log, Before: r.Before, Rate: r.Rate, Age: r.Age, Complete: r.Complete, Silent: r.Silent}
+}
+
+// printRows prints the table of a drain's verdict, if any source has reported, and how to forget the silent ones.
+func printRows(w io.Writer, v api.Control) {
+	if v.Verdict == nil || v.Tail == nil {
+		return
+	}
+
+	var cells [][]string
+	var silent []string
+	for _, r := range v.Verdict.Rows[:min(len(v.Verdict.Rows), maxPrintedRows)] {
+		row := rowOf(r)
+		cells = append(cells, row.Cells(tail.Limit{Share: v.Verdict.Below, Floor: v.Verdict.Floor}))
+		if r.Silent && !slices.Contains(silent, r.Source) {
+			silent = append(silent, r.Source)
+		}
+	}
+
+	printTable(w, tail.Heading, cells)
+	if more := len(v.Verdict.Rows) - len(cells) + v.Verdict.More; more > 0 {
+		fmt.Fprintf(w, "Rows not shown: %d.\n", more)
+	}
+	for _, id := range silent {
+		fmt.Fprintln(w, "If the silent source is retired:", forgetCommandLine(id))
+	}
 }
 
 // printTail prints how the traffic at a control's target has left and, once the TTL window has closed, whether the
@@ -49,24 +110,28 @@ func trafficWaitText(t *api.Tail, live bool) string {
 func printTail(w io.Writer, v api.Control) {
 	closed := v.Window.State == api.WindowStateDrained && v.Action == "drain"
 	if v.Tail == nil {
-		if closed {
+		if closed && v.Verdict != nil && len(v.Verdict.ServedThrough) > 0 {
+			fmt.Fprintln(w, "not safe to power off:", v.Verdict.Text)
+		} else if closed {
 			fmt.Fprintln(w, notMeasuredText)
 		}
 		return
 	}
 
+	printRows(w, v)
 	c := curveOf(v.Tail)
 	if line := c.Sparkline(sparklineWidth); line != "" {
 		fmt.Fprintf(w, "0s %s %v\n%s\n", line, v.Tail.ThroughAt.Sub(v.Tail.StartAt), c.Milestones())
 	}
 
-	verdict := ""
 	switch {
-	case !closed:
-	case v.Tail.State != tail.Gone:
-		verdict = "not safe to power off: "
-	case len(v.Outages) == 0 && !v.GiveWay && v.Covers != nil && len(v.Covers.SharedWith) == 0 && !strings.HasPrefix(v.Target, "service/"):
-		verdict = "safe to power off: "
+	case !closed || v.Verdict == nil:
+		fmt.Fprintln(w, v.Tail.Text)
+	case v.Verdict.Result == tail.Safe:
+		fmt.Fprintln(w, "safe to power off:", v.Verdict.Text)
+	case v.Verdict.Result == tail.Quiet:
+		fmt.Fprintln(w, v.Verdict.Text)
+	default:
+		fmt.Fprintln(w, "not safe to power off:", v.Verdict.Text)
 	}
-	fmt.Fprintln(w, verdict+v.Tail.Text)
 }

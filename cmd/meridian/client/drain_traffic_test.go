@@ -2,6 +2,7 @@ package client
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -14,13 +15,16 @@ import (
 func TestDrainWaitsForTraffic(t *testing.T) {
 	for name, c := range map[string]struct {
 		rate, seconds int // after the drain; no seconds means no log at all
+		flags         string
 		code          int
 		want          string
 	}{
-		"not measured": {0, 0, 1, "traffic not measured"},
-		"staying":      {50, 60, 1, "traffic is at 50% of its rate before the drain"},
-		"log ended":    {0, 20, 1, "traffic unknown: no fresh data"},
-		"gone":         {0, 60, 0, "99% gone: after 0s\nsafe to power off: "},
+		"not measured": {0, 0, "1%", 1, "traffic not measured"},
+		"staying":      {50, 60, "1%", 1, "traffic is at 50% of its rate before the drain"},
+		"log ended":    {0, 20, "1%", 1, "traffic unknown: no fresh data"},
+		"gone":         {0, 60, "1%", 0, "99% gone: after 0s\nsafe to power off: "},
+		"own share":    {1, 60, "2%", 0, "\nsafe to power off: traffic is at 1%"},
+		"floor":        {3, 60, "1% --floor 3", 0, "\nsafe to power off: traffic is at 3%"},
 	} {
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
@@ -37,7 +41,7 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 			}
 		}
 
-		if out, code := runLine(t, addr, "drain region/us-east --reason x --until-below 1% --timeout 1ms", ""); code != c.code || !strings.Contains(out, c.want) {
+		if out, code := runLine(t, addr, "drain region/us-east --reason x --timeout 1ms --until-below "+c.flags, ""); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("%s: %d: %s", name, code, out)
 		}
 	}
@@ -100,19 +104,81 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 }
 
 func TestObserveVouchesOnlyForWhatItRead(t *testing.T) {
-	o := &observer{files: 2, counts: map[netip.Prefix]int{netip.MustParsePrefix("192.0.2.0/24"): 1}}
+	var warnings strings.Builder
+	o := &observer{counts: map[netip.Prefix]int{}, unparsed: map[string]error{}, warnings: warnOnce{out: &warnings}}
 	from := time.Unix(100, 0)
-	o.count("some other format")
-	if o.closePeriod(from, from.Add(time.Second), nil) == nil || o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
-		t.Errorf("backlog: %+v", o.backlog)
-	}
 
-	o.counts[netip.MustParsePrefix("192.0.2.0/24")] = 1 // from the file that can be read
+	o.count("a.log", "some other format")
 	if o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
 		t.Errorf("with one file unread, the backlog is %+v", o.backlog)
 	}
-	if err := o.closePeriod(from, from.Add(time.Second), nil); err != nil || len(o.backlog) != 1 || o.backlog[0][0].Heartbeat != "1s" {
-		t.Errorf("%v, backlog: %+v", err, o.backlog)
+
+	o.count("a.log", "some other format")
+	if err := o.closePeriod(from, from.Add(time.Second), nil); err != nil || len(o.backlog) != 1 || len(o.backlog[0]) != 2 {
+		t.Fatalf("%v, backlog: %+v", err, o.backlog)
+	}
+	if count, heartbeat := o.backlog[0][0], o.backlog[0][1]; count.Client != "0.0.0.0/0" || count.Count != 1 || heartbeat.Heartbeat != "1s" {
+		t.Errorf("an unknown line gives %+v", o.backlog)
+	}
+	if text := warnings.String(); !strings.Contains(text, "a.log: ") || !strings.Contains(text, `"some other format"`) {
+		t.Errorf("the warning is %q", text)
+	}
+}
+
+func TestObserverRole(t *testing.T) {
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	token := func(line string) string {
+		out, _ := runLine(t, addr, "token create "+line, "")
+		return " --token " + strings.Fields(out)[0]
+	}
+
+	anywhere, scoped := token("all --role observer"), token("us --role observer --scope region/us-east")
+	for line, refusal := range map[string]string{
+		"observe - --endpoint endpoint/web-eu/a" + anywhere: "",
+		"observe - --endpoint 192.0.2.11" + scoped:          "",
+		"observe - --endpoint endpoint/web-eu/a" + scoped:   "out of scope",
+		"load set region/us-east=1" + scoped:                "",
+		"load set pool/web-eu=1" + scoped:                   "may change only",
+		"load set region/us-east=1" + anywhere:              "without scopes",
+		"source forget load/region/us-east" + scoped:        "needs the role operator",
+		"drain region/us-east --reason x" + scoped:          "needs the role operator",
+		"get pools" + scoped:                                "needs the role viewer",
+	} {
+		var out strings.Builder
+		code := execute(t.Context(), strings.Fields(line+" --addr "+addr), strings.NewReader("a request\n"), &out, &out)
+		if (code == 0) != (refusal == "") || !strings.Contains(out.String(), refusal) {
+			t.Errorf("%s: %d: %s", line, code, &out)
+		}
+	}
+}
+
+func TestDrainOfASharedAddress(t *testing.T) {
+	const config = `
+pools:
+  - {name: main, endpoints: [{name: a, address: 192.0.2.77}]}
+  - {name: copy, endpoints: [{name: a, address: 192.0.2.77}]}
+  - {name: other, endpoints: [{name: a, address: 192.0.2.78}]}
+services: [{name: shop.example.com, steer: {failover: [{pool: main}, %s]}}]
+`
+
+	for _, c := range []struct {
+		standbys, drain string
+		code            int
+		want            string
+	}{
+		{"{pool: copy}, {pool: other}", "pool/main --wait", 1, "the answers of shop.example.com still have its addresses, through endpoint/copy/a"},
+		{"{pool: other}, {pool: copy}", "pool/main --wait", 0, "not safe to power off: the same address is still served through endpoint/copy/a"},
+		{"{pool: other}, {pool: copy}", "pool/main --until-below 1%", 1, "still served through endpoint/copy/a"},
+		{"{pool: copy}, {pool: other}", "192.0.2.77 --wait", 0, "Drained address/192.0.2.77"},
+	} {
+		addr := apiServer(t, loadedNode(t)).URL
+		if out, code := runLine(t, addr, "apply -f -", fmt.Sprintf(config, c.standbys)); code != 0 {
+			t.Fatal(out)
+		}
+		if out, code := runLine(t, addr, "drain --reason x "+c.drain, ""); code != c.code || !strings.Contains(out, c.want) {
+			t.Errorf("%+v: %d: %s", c, code, out)
+		}
 	}
 }
 

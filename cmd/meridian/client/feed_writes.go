@@ -46,7 +46,8 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 	}
 
 	undoLines, err := before(conn)
-	if err != nil {
+	writeOnly := isErrorKind(err, "forbidden") // an observer may report loads, but not read them
+	if err != nil && !writeOnly {
 		return err
 	}
 	if dryRun.enabled {
@@ -83,7 +84,9 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 		printUndo(out, words...)
 	}
 
-	if len(undoLines) == 0 {
+	if writeOnly {
+		printNoUndo(out, "this token cannot read the previous values")
+	} else if len(undoLines) == 0 {
 		printNoUndo(out, "there was no previous value; new values expire automatically")
 	}
 	return nil

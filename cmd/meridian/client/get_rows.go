@@ -203,6 +203,7 @@ var statusKinds = []resourceKind{
 			return []string{l.Target, formatFloat(l.Value), formatTime(l.At), formatTime(l.ExpiresAt)}
 		}),
 	},
+	sourcesKind,
 	{
 		name: "signals",
 		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },

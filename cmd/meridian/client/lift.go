@@ -65,7 +65,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		var found []api.Control
 		var others []string
 		for _, v := range list.Items {
-			if v.Id == args[0] || (v.Target == args[0] && (action == "" || v.Action == action)) {
+			if v.Id == args[0] || (v.Target == addressTarget(args[0]) && (action == "" || v.Action == action)) {
 				found = append(found, v)
 			} else {
 				others = append(others, fmt.Sprintf("%s (%s)", v.Id, v.Target))

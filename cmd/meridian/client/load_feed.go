@@ -20,7 +20,7 @@ func loadCommand(g *globalFlags) *cobra.Command {
 		Short: "Report the load on regions, pools, endpoints and services",
 		Long:  "Report load in the same unit as the configured capacity. View it with meridian get load.",
 	}
-	c.AddCommand(loadSetCommand(g), loadPullCommand(g))
+	c.AddCommand(loadSetCommand(g), loadPullCommand(g), loadRetractCommand(g))
 	return c
 }
 

@@ -6,9 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"os/signal"
 	"regexp"
@@ -24,19 +21,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const (
-	prometheusTimeout  = 10 * time.Second
-	maxPrometheusReply = 16 << 20 // bytes
-)
-
 // labelPlaceholder matches a label's name in braces.
 var labelPlaceholder = regexp.MustCompile(`\{[^{}]*\}`)
 
 // loadPull is one run of meridian load pull.
 type loadPull struct {
-	server, query, target, tokenFile string
-	every                            time.Duration
-	once                             bool
+	prometheus
+	query, target string
+	every         time.Duration
+	once          bool
 }
 
 // loadPullCommand returns meridian load pull, which reports the results of a Prometheus query as loads.
@@ -50,11 +43,14 @@ func loadPullCommand(g *globalFlags) *cobra.Command {
 TARGET is endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME. In it, {LABEL} stands
 for the value of that label, so one query can serve many targets.
 
-A load expires after three intervals, or 15s if that is longer. A failed query, a missing
-series and NaN report nothing, so the load becomes unknown and not zero. The command fails
-if the first query reports no load. After that it warns and keeps trying.`,
-		Example: `  meridian load pull --prometheus http://prometheus:9090 --target 'region/{region}' \
-    --query 'sum by (region) (rate(haproxy_frontend_http_requests_total[1m]))'`,
+A load expires after three intervals, or 15s if that is longer. A failed query, a partial
+result, a missing series and NaN report nothing, so the load becomes unknown and not zero.
+The command fails if the first query reports no load. After that it warns and keeps trying.
+It follows redirects only within the origin of --prometheus.
+
+Report each endpoint by itself. A sum over a region hides a server whose exporter is dead.`,
+		Example: `  meridian load pull --prometheus http://prometheus:9090 --target 'endpoint/{server}' \
+    --query 'sum by (server) (rate(haproxy_backend_http_requests_total{proxy="app"}[1m]))'`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.validate(); err != nil {
@@ -68,10 +64,9 @@ if the first query reports no load. After that it warns and keeps trying.`,
 		},
 	}
 
-	c.Flags().StringVar(&p.server, "prometheus", "", "URL of Prometheus or a compatible server (required)")
+	p.addFlags(c)
 	c.Flags().StringVar(&p.query, "query", "", "PromQL query, in the unit of the targets' capacity (required)")
 	c.Flags().StringVar(&p.target, "target", "", "target of each result, such as region/{region} (required)")
-	c.Flags().StringVar(&p.tokenFile, "bearer-file", "", "file with a bearer token for Prometheus")
 	c.Flags().DurationVar(&p.every, "every", 5*time.Second, "time between queries, 1s to 1h")
 	c.Flags().BoolVar(&p.once, "once", false, "report once and exit")
 	return c
@@ -82,8 +77,8 @@ func (p *loadPull) validate() error {
 	if p.server == "" || p.query == "" || p.target == "" {
 		return errors.New("--prometheus, --query and --target are required; see meridian load pull --help")
 	}
-	if u, err := url.Parse(p.server); err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
-		return errors.New("--prometheus must be a URL, such as http://prometheus:9090")
+	if err := p.prepare(); err != nil {
+		return err
 	}
 	if p.every < time.Second || p.every > time.Hour {
 		return fmt.Errorf("--every must be between 1s and 1h, not %v", p.every)
@@ -131,7 +126,7 @@ func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) erro
 // pull runs the query once and reports its results. It returns the loads that were stored, and why others were not: one
 // stray series must not hold back the rest.
 func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.LoadValue, _ error) {
-	samples, err := p.fetch(ctx)
+	samples, err := p.fetch(ctx, p.query)
 	if err != nil {
 		return nil, err
 	}
@@ -194,66 +189,4 @@ func (p *loadPull) loads(samples []promSample) (loads []api.LoadValue, skipped [
 
 	slices.SortFunc(loads, func(a, b api.LoadValue) int { return strings.Compare(a.Target, b.Target) })
 	return slices.DeleteFunc(loads, func(l api.LoadValue) bool { return results[l.Target] > 1 }), skipped
-}
-
-// promSample is one result of an instant query.
-type promSample struct {
-	Metric map[string]string `json:"metric"`
-	Value  [2]any            `json:"value"` // the time, and the value as a string
-}
-
-// fetch runs the query. It returns an error if there are no results.
-func (p *loadPull) fetch(ctx context.Context) (samples []promSample, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, prometheusTimeout)
-	defer cancel()
-
-	u, _ := url.Parse(p.server) // validated
-	u = u.JoinPath("api/v1/query")
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), strings.NewReader(url.Values{"query": {p.query}}.Encode()))
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	if p.tokenFile != "" { // read each time, because it may be rotated
-		token, err := os.ReadFile(p.tokenFile)
-		if err != nil {
-			return nil, fmt.Errorf("cannot read --bearer-file: %w", err)
-		}
-		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
-	}
-
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return nil, fmt.Errorf("cannot reach Prometheus (check --prometheus): %w", err)
-	}
-	defer res.Body.Close()
-
-	var reply struct {
-		Status, Error string
-		Data          struct {
-			ResultType string
-			Result     json.RawMessage
-		}
-	}
-	if json.NewDecoder(io.LimitReader(res.Body, maxPrometheusReply)).Decode(&reply) != nil || reply.Status == "" {
-		return nil, fmt.Errorf("%s returned %s, which is not a query result; check --prometheus and its credentials", u.Redacted(), res.Status)
-	}
-
-	switch {
-	case reply.Status != "success":
-		return nil, fmt.Errorf("the query failed: %s", reply.Error)
-	case reply.Data.ResultType == "vector":
-		err = json.Unmarshal(reply.Data.Result, &samples)
-	case reply.Data.ResultType == "scalar":
-		samples = make([]promSample, 1)
-		err = json.Unmarshal(reply.Data.Result, &samples[0].Value)
-	default:
-		return nil, fmt.Errorf("the Prometheus query returns a %s, but Meridian needs one number per series; if the query selects a time range, such as [5m], wrap it in a function such as rate()", reply.Data.ResultType)
-	}
-
-	if err == nil && len(samples) == 0 {
-		err = errors.New("the query returns no series; try it in Prometheus")
-	}
-	return samples, err
 }

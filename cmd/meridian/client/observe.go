@@ -31,17 +31,22 @@ const (
 
 // observeCommand returns meridian observe, which follows access logs and uploads their request counts.
 func observeCommand(g *globalFlags) *cobra.Command {
-	o := &observer{counts: map[netip.Prefix]int{}}
+	o := &observer{counts: map[netip.Prefix]int{}, unparsed: map[string]error{}}
 	c := &cobra.Command{
 		Use:   "observe FILE... --endpoint ENDPOINT",
 		Short: "Follow a server's access log, to measure its traffic",
 		Long: `Follow access logs and send their request counts to Meridian every second, until stopped.
 Drains then show how traffic leaves, and drain --until-below can wait for it. Run one for
-each server, with an operator token. Only counts by /24 or /56 are sent.
+each server, with a token of the role observer. Only counts by /24 or /56 are sent.
 
-It reads nginx's combined format, HAProxy's httplog, Envoy's default format and JSON lines.
-It starts at the end of each FILE, follows rotation, and counts a request when its line
-appears. For standard input, give -. Meridian's own probes are left out.`,
+It reads the logs of nginx, HAProxy, Envoy, Istio, Caddy and Traefik, as text or JSON, also
+after a prefix from syslog, Docker or Kubernetes. A line that it cannot parse counts as a
+request from an unknown client. It starts at the end of each FILE, follows rotation, and
+counts a request when its line appears. For standard input, give -. Meridian's own probes
+are left out.
+
+The cluster remembers each --source, and calls no drain safe while one is silent. In a
+container, whose host name changes, set a name that stays the same.`,
 		Example: `  meridian observe /var/log/nginx/access.log --endpoint endpoint/web-us-east/a
   journalctl -fn0 -u haproxy | meridian observe - --endpoint 192.0.2.10 --ignore-path /ping`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -74,15 +79,14 @@ type observer struct {
 	ignoredPaths              []string
 
 	conn       *apiClient
-	files      int          // how many logs it follows
-	probePaths []string     // of the HTTP monitors
+	probePaths []string     // of the HTTP and HTTPS monitors
 	probers    []netip.Addr // the cluster's members
 	warnings   warnOnce
 	backlog    [][]api.Observation // unsent periods, oldest first
 
-	mu         sync.Mutex
-	counts     map[netip.Prefix]int // requests in the current period
-	unreadable error                // why a line in the current period was not understood
+	mu       sync.Mutex
+	counts   map[netip.Prefix]int // requests in the current period
+	unparsed map[string]error     // by file: a line of the current period that was not understood
 }
 
 // connect checks the flags against the cluster's configuration, and learns how to recognize its probes.
@@ -105,6 +109,22 @@ func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (er
 		return err
 	}
 
+	traits, _, err := decode[api.ProbeTraits](readResponse(o.conn.GetProbeTraits(ctx, &api.GetProbeTraitsParams{Service: o.service})))
+	if isErrorKind(err, "not-found") {
+		return o.readProbeTraits(ctx)
+	}
+
+	o.probePaths = traits.Paths
+	for _, text := range traits.Addresses {
+		if a, err := netip.ParseAddr(text); err == nil {
+			o.probers = append(o.probers, a)
+		}
+	}
+	return err
+}
+
+// readProbeTraits works out how to recognize probes from the configuration, for a node of an earlier release.
+func (o *observer) readProbeTraits(ctx context.Context) error {
 	cfg, err := o.conn.config(ctx)
 	if err != nil {
 		return err
@@ -116,7 +136,7 @@ func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (er
 	}
 
 	for i := range cfg.Monitors {
-		if h := cfg.Monitors[i].HTTP; h != nil {
+		if h := cmp.Or(cfg.Monitors[i].HTTP, cfg.Monitors[i].HTTPS); h != nil {
 			path, _, _ := strings.Cut(h.Path, "?")
 			o.probePaths = append(o.probePaths, cmp.Or(path, "/"))
 		}
@@ -137,7 +157,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 	ended := make(chan error, 1)
 	for _, path := range paths {
 		if path == "-" {
-			go func() { ended <- accesslog.ReadLines(cmd.InOrStdin(), o.count) }()
+			go func() { ended <- accesslog.ReadLines(cmd.InOrStdin(), o.counter("standard input")) }()
 			continue
 		}
 
@@ -149,7 +169,6 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 		logs = append(logs, log)
 	}
 
-	o.files = len(logs)
 	fmt.Fprintf(cmd.ErrOrStderr(), "Sending the requests at %s as source %s. Press Ctrl-C to stop.\n", o.endpoint, o.source)
 
 	// The first second is incomplete, so no heartbeat covers it.
@@ -166,8 +185,8 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 
 		to := time.Now().Truncate(time.Second)
 		var unread error
-		for _, log := range logs {
-			unread = errors.Join(unread, log.Poll(o.count))
+		for i, log := range logs {
+			unread = errors.Join(unread, log.Poll(o.counter(paths[i])))
 		}
 
 		o.warnings.set("log", o.closePeriod(from, to, unread))
@@ -183,8 +202,13 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 	}
 }
 
-// count counts one line of a log.
-func (o *observer) count(line string) {
+// counter returns the function that counts the lines of a file.
+func (o *observer) counter(file string) func(line string) {
+	return func(line string) { o.count(file, line) }
+}
+
+// count counts one line of a log. A line in an unknown format may be a request, so it counts as one.
+func (o *observer) count(file, line string) {
 	r, err := accesslog.Parse(line)
 
 	// Without a User-Agent in the log, a probe is a member's request for a monitor's path. Others can share a member's
@@ -194,10 +218,12 @@ func (o *observer) count(line string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
+	if errors.Is(err, accesslog.ErrFormat) && o.unparsed[file] == nil {
+		o.unparsed[file] = fmt.Errorf("%s: %w; such lines count as requests from an unknown client: %s", file, err, quoteExcerpt(line))
+	}
+
 	switch {
-	case errors.Is(err, accesslog.ErrFormat):
-		o.unreadable = err
-	case err != nil || probe || slices.Contains(o.ignoredPaths, r.Path):
+	case errors.Is(err, accesslog.ErrNotRequest) || probe || (r.Path != "" && slices.Contains(o.ignoredPaths, r.Path)):
 	case r.Client.IsValid():
 		o.counts[policy.ClientPrefix(netip.PrefixFrom(r.Client.WithZone(""), r.Client.BitLen()))]++
 	default:
@@ -205,14 +231,18 @@ func (o *observer) count(line string) {
 	}
 }
 
-// closePeriod moves the counts to the backlog. It adds a heartbeat only if every line of the period was read and
-// understood, and otherwise returns the reason. If a file could not be read, or one of several not understood, it drops
-// the counts, because a node would take them for all of the traffic.
+// closePeriod moves the counts to the backlog, with a heartbeat. If a file could not be read, it drops them instead and
+// returns the reason, because a node would take them for all of the traffic.
 func (o *observer) closePeriod(from, to time.Time, unread error) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	if unread != nil || (o.unreadable != nil && o.files > 1) {
+	for file, err := range o.unparsed {
+		o.warnings.set("format of "+file, err)
+	}
+
+	clear(o.unparsed)
+	if unread != nil {
 		clear(o.counts)
 	}
 
@@ -221,7 +251,6 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 		period = append(period, api.Observation{At: to.Add(-time.Millisecond), Client: client.String(), Count: n, Endpoint: o.endpoint, Service: o.service, Source: o.source})
 	}
 
-	unread, o.unreadable = errors.Join(unread, o.unreadable), nil
 	clear(o.counts)
 	if length := to.Sub(from); unread == nil && length >= time.Second && length <= tail.MaxSilence*time.Second {
 		period = append(period, api.Observation{At: to, Heartbeat: length.String(), Endpoint: o.endpoint, Source: o.source})
@@ -240,7 +269,7 @@ func (o *observer) closePeriod(from, to time.Time, unread error) error {
 	}
 
 	if unread != nil {
-		return fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until every line of its access log can be read and parsed", unread)
+		return fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until all of its access logs can be read", unread)
 	}
 	return nil
 }

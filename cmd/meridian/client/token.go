@@ -42,8 +42,9 @@ func tokenCreateCommand(g *globalFlags) *cobra.Command {
   admin         can also manage tokens, secrets and members
   node          can only join nodes and agents to the cluster
   drain-status  can only ask whether an endpoint is drained
+  observer      can also send request counts and, only within its scopes, loads
 
-Scopes limit what an operator or editor can change. They do not limit reading. A scope is
+Scopes limit what an operator, editor or observer can change, but not reading. A scope is
 zone/NAME, service/NAME, region/NAME (including its availability zones and endpoints) or
 pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a prefix
 (pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
@@ -101,7 +102,7 @@ attach that secret to a pool, or to change where a pool sends it.`,
 
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
-	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node or drain-status")
+	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, drain-status or observer")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.TokenRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag

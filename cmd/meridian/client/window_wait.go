@@ -35,12 +35,14 @@ var unreachableTimeout = func(w api.Window) time.Duration {
 
 // drainWait says what to wait for besides the TTL window.
 type drainWait struct {
-	below   float64        // the share of the traffic that may remain; 0 if it does not matter
-	timeout units.Duration // 0 for none
+	below      float64        // the share of the traffic that may remain; 0 if it does not matter
+	percentage string         // the same, as the user wrote it
+	floor      float64        // a rate that may remain whatever its share is
+	timeout    units.Duration // 0 for none
 }
 
 // awaitWindow prints the state of a control's TTL window until it closes, and until traffic is low enough. It fails if
-// nodes stay unreachable past unreachableTimeout, the control is lifted, or a service has no other working endpoint.
+// nodes stay unreachable past the timeout, the control is lifted, or the drained servers are still needed.
 func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
@@ -55,7 +57,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 
 	seen, began := "", time.Now()
 	for {
-		v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
+		v, err := pollControl(ctx, conn, id, wait)
 		switch {
 		case ctx.Err() != nil:
 			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get controls)")
@@ -68,8 +70,8 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 		w := v.Window
 		text := windowText(w, live)
 		done := w.State == api.WindowStateDrained || v.GaveWay
-		if done && wait.below > 0 && len(v.Outages) == 0 && !curveOf(v.Tail).Below(wait.below) {
-			done, text = false, trafficWaitText(v.Tail, live)
+		if done && wait.below > 0 && checkSafeToPowerOff(v, wait) == nil && !trafficLeft(v, wait) {
+			done, text = false, trafficWaitText(v, live)
 		}
 
 		handovers, late := handoverProgress(v, time.Now())
@@ -88,14 +90,15 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 		case done:
 			endLine()
 			printDrainResult(cmd, out, v, wait)
-			return checkSafeToPowerOff(v)
+			return checkSafeToPowerOff(v, wait)
 		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
 			endLine()
 			if w.State == api.WindowStateDrained {
-				text = curveOf(v.Tail).String()
+				printRows(out, v)
+				text = verdictText(v)
 			}
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get control %s)", wait.timeout, text, id)
-		case w.State == api.WindowStateIncomplete && time.Since(began) > unreachableTimeout(w):
+		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(began) > unreachableTimeout(w):
 			endLine()
 			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the zone's NS records", strings.Join(unconfirmedNodes(w), ", "))
 		}
@@ -107,11 +110,27 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 	}
 }
 
+// pollControl returns a control whose verdict, once the TTL window has closed, is by the threshold in wait.
+func pollControl(ctx context.Context, conn *apiClient, id string, wait *drainWait) (api.Control, error) {
+	v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
+	if err != nil || wait.below == 0 || v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && wait.floor == 0) {
+		return v, err
+	}
+
+	verdict, _, err := decode[api.DrainVerdict](readResponse(conn.GetVerdict(ctx, id, &api.GetVerdictParams{Below: wait.percentage, Floor: wait.floor})))
+	if err != nil {
+		return api.Control{}, err
+	}
+
+	v.Verdict = &verdict
+	return v, nil
+}
+
 // printDrainResult prints the remaining traffic of a finished drain, and any reasons not to power its target off yet.
 func printDrainResult(cmd *cobra.Command, out io.Writer, v api.Control, wait *drainWait) {
 	printTail(out, v)
-	if out == io.Discard && wait.below == 0 && v.Tail != nil && v.Tail.State != tail.Gone {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", v.Tail.Text)
+	if out == io.Discard && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", verdictText(v))
 	}
 	if v.GiveWay && len(v.Outages) == 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)

@@ -113,6 +113,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		"zone key roll example.com", "zone key add-foreign example.com -", "zone key remove-foreign example.com -",
 		"zone transfer enable example.net --follow-health", "zone transfer disable example.net",
 		"tsig create other", "tsig set ipam --grant acme:example.com", "tsig roll ipam", "tsig retire rolling", "tsig delete ipam",
+		"source forget load/region/us-east", "load retract region/us-east --above 5000",
 	} {
 		lines = append(lines, struct{ line, input string }{line, ""})
 	}

@@ -72,6 +72,8 @@ type cfPool struct {
 	DisabledAt                     irrelevant `json:"disabled_at"`
 
 	origin
+
+	copies int // how many pools have been made from it
 }
 
 // cfOrigin is an endpoint of a Cloudflare pool.

@@ -14,6 +14,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
+// cloudflarePoolLabel is the label that names an endpoint's pool at Cloudflare. Each load balancer gets its own copy of a
+// pool, and another if it is the fallback, so only the label lets one drain cover them all.
+const cloudflarePoolLabel = "cloudflare-pool"
+
 // poolTree adds a pool of the current load balancer, and returns its tree. ok is false if the pool can get no traffic.
 // A fallback pool is not monitored, because Cloudflare ignores its health.
 func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.Steering, ok bool) {
@@ -47,6 +51,8 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		if m := c.monitorsByID[p.Monitor]; e.Monitor != "" && m.Port == 0 && o.Port != 0 {
 			e.Probe = &monitor.ProbeTarget{Port: o.Port}
 		}
+
+		e.Labels = map[string]string{cloudflarePoolLabel: objectName(p.Name)}
 		pool.Endpoints = append(pool.Endpoints, e)
 	}
 
@@ -59,6 +65,11 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 	}
 	if pool.MinAvailable.Count > 1 {
 		c.note(p.at, `pool %s: Cloudflare switches to the fallback pool once every pool has fewer healthy origins than its "minimum_origins"; Meridian switches only when no healthy origin is left`, p.Name)
+	}
+
+	p.copies++
+	if p.copies == 2 {
+		c.note(p.at, "pool %s has several uses, and each gets a pool of its own; to take them all out, run meridian drain label/%s=%s", p.Name, cloudflarePoolLabel, objectName(p.Name))
 	}
 
 	simplifyEndpoints(&pool)

@@ -166,6 +166,11 @@ func (n *Node) Tails(ctx context.Context, list []tail.Query) []*tail.Curve {
 	return n.residual.Tails(ctx, list)
 }
 
+// Logs implements [web.LogSource].
+func (n *Node) Logs(ctx context.Context) (series []tail.Series, missing []string) {
+	return n.residual.Logs(ctx)
+}
+
 // Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
 // vantages' reports. Health makes no calls to other members.
 func (n *Node) Health(match func(*policy.EndpointHealth) bool) []policy.EndpointHealth {

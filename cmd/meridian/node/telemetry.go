@@ -125,6 +125,7 @@ func (n *Node) openTelemetry() {
 	n.registry.MustRegister(t.demand)
 	n.drillEnv.Demand, n.drillEnv.WithObserved = t.demand.Merged, t.demand.WithObserved
 	t.loads = n.residual
+	t.loads.Commit = t.demand.Commit
 
 	if n.cfg.Dnstap != nil {
 		t.dnstap = dnstap.New(*n.cfg.Dnstap, n.dns, n.cfg.Node, n.opts.Version, n.log)

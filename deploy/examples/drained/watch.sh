@@ -4,12 +4,14 @@
 #
 # usage: watch.sh ENDPOINT FILE TEXT COMMAND...
 #
-# MERIDIAN_ADDR lists API addresses, separated by commas. MERIDIAN_TOKEN needs the drain-status role.
+# MERIDIAN_ADDR lists API addresses, separated by commas. MERIDIAN_TOKEN needs the drain-status or observer role.
+# If RELOAD_EVERY is set, COMMAND runs again after that many seconds for as long as the server is drained.
 # For a private certificate authority, set CURL_CA_BUNDLE.
 set -u
 [ $# -ge 4 ] || { echo "usage: $0 ENDPOINT FILE TEXT COMMAND..." >&2; exit 2; }
 : "${MERIDIAN_ADDR:?}" "${MERIDIAN_TOKEN:?}"
-endpoint=$1 file=$2 text=$3
+endpoint=$1 file=$2 text=$3 every=${RELOAD_EVERY:-0} reloaded=0
+case $every in *[!0-9]*) echo "RELOAD_EVERY must be a number of seconds" >&2; exit 2 ;; esac
 shift 3
 
 # ask prints the state according to the first node that answers, or why none did.
@@ -25,12 +27,17 @@ ask() {
 	echo "unknown (${reply%% after *})"
 }
 
+# reload_due succeeds if the server is drained, and the last reload was RELOAD_EVERY seconds ago.
+reload_due() {
+	[ -n "$want" ] && [ "$every" -gt 0 ] && [ $(($(date +%s) - reloaded)) -ge "$every" ]
+}
+
 # apply makes FILE hold $1, and reloads the server if that is a change. A failed reload is tried again.
 apply() {
 	want=$1
 	shift
-	[ "$want" != "$applied" ] || return 0
-	applied=?
+	[ "$want" != "$applied" ] || reload_due || return 0
+	applied=? reloaded=$(date +%s)
 	echo "$want" >"$file" && "$@" && applied=$want
 }
 

@@ -5,8 +5,24 @@ import css from './LoadBars.module.css'
 import { count } from './number'
 import { weightedBy } from './sources'
 import { type State, StatusBadge, stateColor } from './Status'
+import { Time } from './Time'
 
-const states: Record<string, State> = { ok: 'up', tight: 'degraded', overloaded: 'down', stranded: 'down' }
+const origins: Record<string, string> = {
+  report: 'Reported',
+  pools: 'The sum of its pools, reported',
+  endpoints: 'The sum of its endpoints, reported',
+  region: 'A part of its region, reported',
+  services: 'Estimated from its services, reported',
+}
+
+const states: Record<string, State> = {
+  ok: 'up',
+  tight: 'degraded',
+  overloaded: 'down',
+  stranded: 'down',
+  down: 'down',
+  drained: 'drained',
+}
 
 /** Shows the result of a forecast, or of one of its targets. */
 export function ResultBadge({ result }: { result: string }) {
@@ -27,7 +43,7 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
     load.predicted === undefined && load.result === 'overloaded'
       ? `over ${loadText(load.atLeast)}`
       : loadText(load.predicted)
-  const unused = load.now === 0 && load.predicted === 0 // drained, down or a standby, so its capacity does not help
+  const unused = load.result === 'ok' && load.now === 0 && load.predicted === 0 // a standby, so its capacity does not help
   return (
     <Stack gap={4}>
       <Group justify="space-between" gap="xs">
@@ -53,6 +69,11 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
         <i style={{ width: width(Math.min(load.now ?? 0, load.atLeast)), background: color }} />
         {load.limit ? <b style={{ left: width(load.limit) }} /> : null}
       </div>
+      {load.origin && (
+        <Text size="xs" c="dimmed">
+          {origins[load.origin] ?? load.origin} <Time at={load.reportedAt} />
+        </Text>
+      )}
     </Stack>
   )
 }
@@ -82,6 +103,11 @@ export function LoadBars({
           {barKey} Client percentages are {weightedBy(forecast.sources)}.
         </Text>
       )}
+      {forecast.doubts?.map((doubt) => (
+        <Text key={doubt} size="xs" c="dimmed">
+          Not predicted: {doubt}.
+        </Text>
+      ))}
       {!!forecast.unreported?.length && (
         <Text size="xs" c="dimmed">
           No load is reported for {forecast.unreported.slice(0, 5).join(', ')}.

@@ -71,6 +71,8 @@ const phrases: Record<string, string> = {
   'verdict.resume': 'resumed %',
   'signal.put': 'set signal %',
   'signal.delete': 'cleared signal %',
+  'source.forget': 'forgot source %',
+  'load.retract': 'retracted loads of @',
   'feature.raise': 'raised the feature level',
   'cluster.init': 'created the cluster',
   'cluster.recover': 'recovered the cluster on %',

@@ -19,15 +19,17 @@ const drain: Control = {
   window: { ...open, closesAt: at(52) },
 }
 const ramp = { steps: [75, 50, 25, 0], every: '2m', done: 2, nextAt: at(10) }
-const tail = (state: string) => ({ state, text: '', source: 'requests', startAt: at(0), throughAt: at(60), points: [] })
+const tail = { state: 'gone', text: '', source: 'requests', startAt: at(0), throughAt: at(60), points: [] }
+const judged = (result: string) => ({ window: closed, tail, verdict: { result, text: '', below: 0.01, rows: [] } })
 
 test.each<[Partial<Control>, string]>([
   [{}, 'Safe to power off in 0:52'],
   [{ action: 'share', share: 0 }, 'Safe to power off in 0:52'],
   [{ window: closed }, 'DNS caches have expired; traffic not measured'],
-  [{ window: closed, tail: tail('gone') }, 'Safe to power off'],
-  [{ window: closed, tail: tail('flowing') }, 'Not safe to power off'],
-  [{ window: closed, tail: tail('unknown') }, 'Not safe to power off'],
+  [judged('safe'), 'Safe to power off'],
+  [judged('quiet'), 'Traffic has left'],
+  [judged('unsafe'), 'Not safe to power off'],
+  [judged('unknown'), 'Not safe to power off'],
   [{ window: { ...open, closesAt: at(-5) } }, 'Confirming with every node…'],
   [{ target: 'service/www.example.com', window: closed }, 'Drained for this service'],
   [{ covers: { count: 1, endpoints: [], sharedWith: ['endpoint api/a'] } }, 'Drained in 0:52'],
@@ -68,7 +70,7 @@ test.each<[Partial<Control>, string]>([
 
 test('only measurements turn a drain green', () => {
   expect(progress({ ...drain, window: closed }, 0).state).toBe('drained')
-  expect(progress({ ...drain, window: closed, tail: tail('gone') }, 0).state).toBe('up')
+  expect(progress({ ...drain, ...judged('safe') }, 0).state).toBe('up')
 })
 
 test('time left is rounded up', () => {

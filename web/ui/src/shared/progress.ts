@@ -63,7 +63,9 @@ function withSharing(c: Control, now: number): Progress {
   if (c.target.startsWith('service/')) return drainProgress(c, now, 'Drained for this service')
   const shared = c.covers?.sharedWith
   if (!shared?.length || blocker(c)) return drainProgress(c, now, safe)
-  const { text } = drainProgress(c, now, 'Drained')
+  const { text } = c.verdict?.stillAnswering?.length
+    ? { text: 'Not safe to power off' }
+    : drainProgress(c, now, 'Drained')
   return { state: 'degraded', text, detail: `Check before you power off: the same address is also in ${some(shared)}.` }
 }
 
@@ -89,14 +91,18 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail }
 }
 
-/** Once DNS caches have expired, measurements decide. Missing or old data is never taken for quiet. */
-function afterWindow({ tail, giveWay }: Control, goal: string): Progress {
-  const found = `DNS caches have expired; ${tail?.text ?? 'traffic not measured'}`
+/** Once DNS caches have expired, the node's verdict decides. */
+function afterWindow({ tail, verdict, giveWay }: Control, goal: string): Progress {
   const returns = giveWay ? 'Meridian sends clients here again if all other endpoints are down.' : undefined
-  if (!tail && goal === safe) return { state: 'drained', text: found, detail: returns }
-  const detail = returns ? `${found}. ${returns}` : `${found}.`
-  if (!tail || tail.state === 'gone') return { state: 'up', text: goal, detail }
-  return { state: tail.state === 'flowing' ? 'drained' : 'degraded', text: `Not ${goal.toLowerCase()}`, detail }
+  if (!tail || !verdict) {
+    const found = 'DNS caches have expired; traffic not measured'
+    if (goal === safe) return { state: 'drained', text: found, detail: returns }
+    return { state: 'up', text: goal, detail: returns ? `${found}. ${returns}` : `${found}.` }
+  }
+  const detail = `DNS caches have expired; ${verdict.text}.`
+  if (verdict.result === 'safe') return { state: 'up', text: goal, detail }
+  if (verdict.result === 'quiet') return { state: 'up', text: goal === safe ? 'Traffic has left' : goal, detail }
+  return { state: verdict.result === 'unsafe' ? 'drained' : 'degraded', text: `Not ${goal.toLowerCase()}`, detail }
 }
 
 /** Whether every node has dropped the endpoints that are still served. */

@@ -3,6 +3,7 @@ package drills
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -28,19 +29,22 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 		s := d.State()
 		endpoints, since := drill.OutNow(s, r)
 		closes, lost, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, step), false)
-		switch c := d.env.tail(ctx, s.TailQuery(endpoints, since, 0)); {
-		case ctx.Err() != nil:
-			return "", false
-		case err != nil || len(lost) > 0 || time.Now().Before(closes):
-			problem = "the TTL window has not closed on every node"
-		case !c.Below(limit):
-			problem = c.String()
-		default:
-			return "", true
+		var facts tail.Facts
+		if err != nil || time.Now().Before(closes) {
+			facts.Obstacles = []string{"the TTL window has not closed on every node"}
+		}
+		if len(lost) > 0 {
+			facts.Doubts = []string{"cannot reach " + strings.Join(lost, ", ")}
+		}
+
+		q := s.TailQuery(endpoints, since, 0)
+		verdict := tail.Judge(q, d.env.tail(ctx, q), tail.Limit{Share: limit}, facts)
+		if ctx.Err() != nil || verdict.Left() {
+			return "", ctx.Err() == nil
 		}
 
 		if st.Until-d.Clock() < int64(2*trafficInterval) {
-			return fmt.Sprintf("timed out after %v: %s", time.Duration(st.Until-st.StartedAt), problem), true
+			return fmt.Sprintf("timed out after %v: %s", time.Duration(st.Until-st.StartedAt), verdict.Text), true
 		}
 
 		select {
@@ -56,5 +60,10 @@ func (d *Runner) addTail(ctx context.Context, v policy.EvacuationReport, endpoin
 	if s.Feature < feature.Tail || v.At.Decided == 0 || len(endpoints) == 0 {
 		return v
 	}
-	return drill.AddTail(v, d.env.tail(ctx, drill.ReportTailQuery(s, &v, endpoints)))
+
+	c := d.env.tail(ctx, drill.ReportTailQuery(s, &v, endpoints))
+	if c != nil && s.Feature < feature.Evidence { // older nodes would drop them, and so store another report
+		c.Rows = nil
+	}
+	return drill.AddTail(v, c)
 }

@@ -62,8 +62,9 @@ type Demand struct {
 // mergedCensus is the cached sum of all nodes' counts.
 type mergedCensus struct {
 	*capacity.Demand
-	at       time.Time
-	observed bool
+	at          time.Time
+	observed    bool
+	retractions uint64
 }
 
 // RegisterHandlers registers the call by which other nodes read this node's census.
@@ -94,7 +95,7 @@ func (svc *Demand) Run(ctx context.Context) {
 		sampler = svc.DNS.StartCensus()
 	}
 
-	var loadsSum uint64
+	var loadsSum, retractionsSum uint64
 	var hour int64
 	collect := func() {
 		s, now := svc.State(), time.Now()
@@ -104,6 +105,10 @@ func (svc *Demand) Run(ctx context.Context) {
 
 		if sampler != nil {
 			sampler.Drain(func(v dnsserver.CensusSample) { c.queries.add("service/"+v.Service, v.Client, float64(v.Count)) })
+		}
+		if s.Retractions.Sum() != retractionsSum {
+			retractionsSum, loadsSum = s.Retractions.Sum(), 0 // a dropped peak may have covered the current loads
+			c.peaks.retract(s)
 		}
 		if s.Loads.Sum() != loadsSum || hourOf(now) != hour {
 			loadsSum, hour = s.Loads.Sum(), hourOf(now)
@@ -227,8 +232,8 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 	svc.mergeMu.Lock()
 	defer svc.mergeMu.Unlock()
 
-	observed := svc.observed.Load()
-	if m := svc.merges[week]; m.Demand != nil && time.Since(m.at) < mergeLifetime && m.observed == observed {
+	observed, retractions := svc.observed.Load(), svc.State().Retractions.Sum()
+	if m := svc.merges[week]; m.Demand != nil && time.Since(m.at) < mergeLifetime && m.observed == observed && m.retractions == retractions {
 		return m.Demand
 	}
 
@@ -239,7 +244,14 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 	add := func(r *censusRecord) {
 		requests.add(r.Requests[0].rows())
 		queries.add(r.Queries[0].rows())
+
+		own := peaks{}
 		for _, p := range r.Peaks {
+			own.record(p)
+		}
+
+		own.retract(svc.State()) // the node may be behind
+		for _, p := range own.list() {
 			all.record(p)
 		}
 	}
@@ -262,7 +274,7 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 		svc.merges = map[bool]mergedCensus{}
 	}
 
-	svc.merges[week] = mergedCensus{d, time.Now(), observed}
+	svc.merges[week] = mergedCensus{d, time.Now(), observed, retractions}
 	if !week {
 		svc.recent.Store(new(svc.merges[week]))
 	}

@@ -19,7 +19,7 @@ func TestLaterObservationsKeepTheMerge(t *testing.T) {
 	}
 
 	cached := new(capacity.Demand)
-	svc.merges = map[bool]mergedCensus{false: {cached, time.Now().Add(time.Hour), svc.observed.Load()}}
+	svc.merges = map[bool]mergedCensus{false: {Demand: cached, at: time.Now().Add(time.Hour), observed: true, retractions: s.Retractions.Sum()}}
 	svc.Observe(batch)
 	if svc.Merged(t.Context(), false) != cached {
 		t.Error("the second observation outdated the merge")

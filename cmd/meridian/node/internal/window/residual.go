@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"math"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
@@ -19,15 +19,15 @@ const (
 	observationPruneInterval = time.Minute
 )
 
-// Run records the history of the reported loads until ctx is done.
+// Run records the history of the reported loads, and the names of new logs, until ctx is done.
 func (svc *Residual) Run(ctx context.Context) error {
-	var index uint64
+	var remembering sync.WaitGroup
+	defer remembering.Wait()
+	remembering.Go(func() { svc.rememberLogs(ctx) })
+
 	pruned := time.Now()
 	return timing.Every(ctx, loadInterval, func() {
-		if s := svc.State(); s.Index != index {
-			index = s.Index
-			svc.rates.addLoads(s)
-		}
+		svc.rates.follow(svc.State())
 		if time.Since(pruned) >= observationPruneInterval {
 			pruned = time.Now()
 			svc.rates.prune(pruned)
@@ -41,10 +41,16 @@ func (svc *Residual) handleSeries(_ context.Context, _ string, body []byte) ([]b
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
 	}
-	return json.Marshal(svc.rates.find(q))
+	return json.Marshal(svc.localSeries(q))
 }
 
-// Tails asks every node for its traffic data, and returns a curve for each query, or nil if there is no data.
+// localSeries returns this node's series that q selects.
+func (svc *Residual) localSeries(q seriesQuery) []tail.Series {
+	svc.rates.follow(svc.State())
+	return svc.rates.find(q)
+}
+
+// Tails asks every node for its traffic data, and returns a curve for each query, or nil if no source has reported.
 func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*tail.Curve) {
 	q := seriesQuery{Logs: map[string]bool{}, Loads: map[string]bool{}, Since: math.MaxInt64}
 	for _, one := range list {
@@ -59,15 +65,27 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 		}
 	}
 
+	all, missing := svc.gather(ctx, q)
+	all = withSilent(all, svc.State(), q)
+	for _, one := range list {
+		c := tail.Measure(one, all, time.Now().Unix())
+		if c != nil && len(missing) > 0 {
+			c.Distrust(missing)
+		}
+		curves = append(curves, c)
+	}
+	return curves
+}
+
+// gather returns the series that q selects, merged from all nodes, and the nodes that did not answer.
+func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Series, missing []string) {
 	remote := q
 	if svc.Started.Unix() < q.Since { // loads are replicated, so this node has seen them all
 		remote.Loads = nil
 	}
 
-	var all []tail.Series
-	var missing []string
 	index := map[seriesKey]int{}
-	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.rates.find(q), nil }) {
+	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
 		if r.Err != nil {
 			missing = append(missing, r.Node)
 		}
@@ -82,12 +100,5 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 		}
 	}
 
-	for _, one := range list {
-		c := tail.Measure(one, all, time.Now().Unix())
-		if c != nil && c.Source == tail.Requests && c.Problem == "" && len(missing) > 0 {
-			c.Problem = "cannot reach " + strings.Join(missing, ", ") + ", which may have more logs"
-		}
-		curves = append(curves, c)
-	}
-	return curves
+	return all, missing
 }

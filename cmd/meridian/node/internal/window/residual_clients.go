@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
@@ -22,6 +23,7 @@ type Residual struct {
 	Peers    *rpc.Client
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
 	Started  time.Time                 // when this node began to record loads
+	Commit   func(context.Context, change.Body) error
 
 	observed observationStore
 	rates    rateStore

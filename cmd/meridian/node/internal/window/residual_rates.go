@@ -2,6 +2,7 @@ package window
 
 import (
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -27,22 +28,35 @@ type seriesKey struct {
 // of networks cannot push out the time before a drain.
 type rateStore struct {
 	mu      sync.Mutex
-	series  map[seriesKey]*tail.Series
-	loadsAt map[string]int64 // state clock of each target's last recorded load
+	series  map[seriesKey]*storedSeries
+	created int // how many series there have been
+
+	position     policy.Position // of the last state that was followed
+	loadsSum     uint64
+	reconciled   sourcesKey
+	unremembered []feed.Source // the logs that the state lacks; never modified, only replaced
+}
+
+// storedSeries is a series with what the node knows of its source.
+type storedSeries struct {
+	tail.Series
+	loadAt     int64 // state clock of the last recorded load
+	remembered bool  // the state has had the source, so its absence means that it was forgotten
 }
 
 // update calls change on a series, which it creates if there is room. The caller must hold r.mu.
-func (r *rateStore) update(k seriesKey, change func(*tail.Series)) {
+func (r *rateStore) update(k seriesKey, change func(*storedSeries)) {
 	s := r.series[k]
 	if s == nil {
 		if len(r.series) >= maxSeries {
 			return
 		}
 		if r.series == nil {
-			r.series = map[seriesKey]*tail.Series{}
+			r.series = map[seriesKey]*storedSeries{}
 		}
-		s = &tail.Series{Name: k.name, Source: k.source, Load: k.load}
+		s = &storedSeries{Series: tail.Series{Name: k.name, Source: k.source, Load: k.load}}
 		r.series[k] = s
+		r.created++
 	}
 
 	change(s)
@@ -59,27 +73,20 @@ func (r *rateStore) addObservations(batch []policy.Observation) {
 	defer r.mu.Unlock()
 	for _, o := range batch {
 		if o.Endpoint != "" {
-			r.update(seriesKey{name: o.Endpoint, source: o.Source}, o.AddTo)
+			r.update(seriesKey{name: o.Endpoint, source: o.Source}, func(s *storedSeries) { o.AddTo(&s.Series) })
 		}
 	}
 }
 
-// addLoads records the loads in s that are new.
-func (r *rateStore) addLoads(s *policy.State) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	if r.loadsAt == nil {
-		r.loadsAt = map[string]int64{}
-	}
-
-	for target, l := range s.Loads.All {
-		if r.loadsAt[target] != l.At {
-			r.loadsAt[target] = l.At
-			r.update(seriesKey{name: target, load: true}, func(s *tail.Series) {
+// addLoads records the loads in state that are new. The caller must hold r.mu.
+func (r *rateStore) addLoads(state *policy.State) {
+	for target, l := range state.Loads.All {
+		r.update(seriesKey{name: target, load: true}, func(s *storedSeries) {
+			if s.loadAt != l.At {
+				s.loadAt = l.At
 				s.SetLoad(l.At/int64(time.Second), l.Value, int64(l.MaxAge)/int64(time.Second))
-			})
-		}
+			}
+		})
 	}
 }
 
@@ -96,12 +103,6 @@ func (r *rateStore) prune(now time.Time) {
 			s.Compact(r.samplesEach())
 		}
 	}
-
-	for target, at := range r.loadsAt {
-		if at < oldest.UnixNano() {
-			delete(r.loadsAt, target)
-		}
-	}
 }
 
 // seriesQuery selects series by name, and their samples by time.
@@ -109,22 +110,32 @@ type seriesQuery struct {
 	Logs  map[string]bool `json:"logs"`
 	Loads map[string]bool `json:"loads"`
 	Since int64           `json:"since"` // Unix seconds
+
+	AllLogs bool `json:"allLogs,omitempty"`
 }
 
-// find returns copies of the series that q selects.
+// selects reports whether q asks for a series.
+func (q *seriesQuery) selects(k seriesKey) bool {
+	if k.load {
+		return q.Loads[k.name]
+	}
+	return q.AllLogs || q.Logs[k.name]
+}
+
+// find returns copies of the series that q selects. Each has at least its last sample, which shows when it fell silent.
 func (r *rateStore) find(q seriesQuery) (found []tail.Series) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	for k, s := range r.series {
-		if (k.load && !q.Loads[k.name]) || (!k.load && !q.Logs[k.name]) {
+		if !q.selects(k) || len(s.Samples) == 0 {
 			continue
 		}
-		if first := slices.IndexFunc(s.Samples, func(one tail.Sample) bool { return one.To > q.Since }); first >= 0 {
-			part := *s
-			part.Samples = slices.Clone(s.Samples[first:])
-			found = append(found, part)
-		}
+
+		first := sort.Search(len(s.Samples)-1, func(i int) bool { return s.Samples[i].To > q.Since })
+		part := s.Series
+		part.Samples = slices.Clone(s.Samples[first:])
+		found = append(found, part)
 	}
 
 	return found

@@ -14,6 +14,7 @@ import { PredictedLoads } from './PredictedLoads'
 import { StatusBadge } from '../../shared/Status'
 import { TailPanel } from '../../shared/Tail'
 import { Time } from '../../shared/Time'
+import { VerdictPanel } from '../../shared/Verdict'
 import css from './Drills.module.css'
 import { EditPlan } from './EditPlan'
 import { Outage } from './Outage'
@@ -76,6 +77,7 @@ function Shown({ report }: { report: Report }) {
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
           {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} /></Panel> : null}
           {report.tail && <TailPanel tail={report.tail} />}
+          {report.verdict && <VerdictPanel verdict={report.verdict} />}
           {report.residual && <Panel title="Traffic after cached answers expired" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
           {!report.residual && report.at.closed && <Panel title="Traffic after cached answers expired"><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. Meridian therefore cannot tell whether clients kept using the endpoints after cached DNS answers expired.</Text></Panel>}
           <PredictedLoads checks={report.checks} />

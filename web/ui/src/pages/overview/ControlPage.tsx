@@ -17,6 +17,7 @@ import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { TailPanel } from '../../shared/Tail'
 import { Time, parseDuration, span } from '../../shared/Time'
+import { VerdictPanel } from '../../shared/Verdict'
 
 const route = getRouteApi('/app/controls/$id')
 
@@ -99,6 +100,7 @@ export default function ControlPage() {
           {c.problem}
         </Alert>
       )}
+      {c.tail && c.verdict && <VerdictPanel verdict={c.verdict} />}
       {c.tail && <TailPanel tail={c.tail} />}
       <Facts control={c} />
       {c.window.nodes.length > 0 && (

@@ -1,0 +1,63 @@
+package accesslog
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// The keys of a JSON line that nginx, Envoy, Caddy and Traefik use, in order of preference. A dot leads into an object.
+var (
+	clientKeys    = []string{"remote_addr", "client_ip", "downstream_remote_address", "request.client_ip", "request.remote_ip", "request.remote_addr", "ClientHost", "ClientAddr"}
+	forwardedKeys = []string{"x_forwarded_for", "http_x_forwarded_for"}
+	pathKeys      = []string{"request_uri", "path", "uri", "request", "request.uri", "RequestPath"}
+	agentKeys     = []string{"http_user_agent", "user_agent", "request.headers.User-Agent", "request_User-Agent"}
+)
+
+// errNoKeys is the error for JSON that does not look like a request.
+var errNoKeys = fmt.Errorf("%w: it is JSON without a key for the client, such as remote_addr, or for the path, such as request_uri", ErrFormat)
+
+// decodeObject decodes the JSON object with which a line ends, after any prefix.
+func decodeObject(line string) (fields map[string]any, ok bool) {
+	start := strings.IndexByte(line, '{')
+	if start < 0 || !strings.HasSuffix(line, "}") {
+		return nil, false
+	}
+	err := json.Unmarshal([]byte(line[start:]), &fields)
+	return fields, err == nil
+}
+
+// parseObject reads a JSON line. If it is an envelope of Docker or the journal, it reads the line inside.
+func parseObject(fields map[string]any) (Request, error) {
+	client := firstText(fields, clientKeys)
+	forwarded := firstText(fields, forwardedKeys)
+	path := firstText(fields, pathKeys)
+	if client != "" || forwarded != "" || path != "" {
+		return Request{Client: behindProxy(parseClient(client), forwarded), Path: parsePath(path), Probe: strings.HasPrefix(firstText(fields, agentKeys), probeAgent)}, nil
+	}
+
+	if inner := firstText(fields, []string{"log", "MESSAGE"}); inner != "" {
+		return Parse(inner)
+	}
+	return Request{}, errNoKeys
+}
+
+// firstText returns the value of the first key that has a string, or a list that begins with one.
+func firstText(fields map[string]any, keys []string) string {
+	for _, key := range keys {
+		var value any = fields
+		for name := range strings.SplitSeq(key, ".") {
+			object, _ := value.(map[string]any)
+			value = object[name]
+		}
+
+		if list, _ := value.([]any); len(list) > 0 {
+			value = list[0]
+		}
+		if text, _ := value.(string); text != "" {
+			return text
+		}
+	}
+
+	return ""
+}

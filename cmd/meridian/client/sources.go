@@ -1,0 +1,145 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// maxSilentNotes limits the silent sources that cluster check names.
+const maxSilentNotes = 5
+
+// sourcesKind defines get sources, which lists the access logs and loads that have reported.
+var sourcesKind = resourceKind{
+	name: "sources",
+	list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSources(ctx) },
+
+	heading: []string{"ID", "STATE", "LAST REPORT"},
+	rows: rowPerItem(func(s api.TrafficSource) []string {
+		state, last := "reporting", "unknown"
+		if s.Silent {
+			state = "silent"
+		}
+		if !s.LastAt.IsZero() {
+			last = formatTime(s.LastAt)
+		}
+		return []string{s.Id, state, last}
+	}),
+}
+
+// sourceCommand returns meridian source, which manages the sources of traffic data.
+func sourceCommand(g *globalFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "source",
+		Short: "Forget retired access logs and loads",
+		Long: `The cluster remembers each access log and load that has reported. While one is silent, a
+drain of its endpoints is never called safe. List them with meridian get sources.`,
+	}
+	c.AddCommand(sourceForgetCommand(g))
+	return c
+}
+
+func sourceForgetCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
+	c := &cobra.Command{
+		Use:   "forget ID",
+		Short: "Stop expecting reports from an access log or a load",
+		Long: `Forget a source that you have retired, so that drains no longer wait for it. Make sure
+first that the traffic it measured has ended, or is measured in another way. A source that
+reports again is remembered again.`,
+		Example: "  meridian source forget log/192.0.2.10@web1:access.log\n  meridian source forget load/region/us-east",
+		Args:    exactlyOneArg("ID", "a source from meridian get sources"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+
+			call := func() (*http.Response, error) {
+				return conn.ForgetSource(cmd.Context(), &api.ForgetSourceParams{Id: args[0]})
+			}
+			if done, err := dryRun.preview(cmd, g, conn, call, "drains no longer wait for "+args[0]); done || err != nil {
+				return err
+			}
+			return sendWrite(cmd, g, call, "Forgot "+args[0]+".", func(out io.Writer) { printNoUndo(out, "the source is remembered again when it next reports") })
+		},
+	}
+
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
+	return c
+}
+
+// loadRetractCommand returns meridian load retract, which removes mistaken loads from the week's peaks.
+func loadRetractCommand(g *globalFlags) *cobra.Command {
+	var above float64
+	var dryRun *dryRunner
+	c := &cobra.Command{
+		Use:   "retract TARGET --above VALUE",
+		Short: "Remove a mistaken load from the week's peaks",
+		Long: `Drop every recorded peak in which TARGET had a load above VALUE, so that meridian capacity
+--at peak no longer uses it. The current load is dropped too if it is above VALUE. Later
+reports are not affected.`,
+		Example: "  meridian load retract region/us-east --above 5000",
+		Args:    exactlyOneArg("TARGET", "such as region/us-east"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !cmd.Flags().Changed("above") {
+				return fmt.Errorf("--above is required: give the highest load that %s can really have had", args[0])
+			}
+
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+
+			what := fmt.Sprintf("the loads of %s above %s", args[0], formatFloat(above))
+			call := func() (*http.Response, error) {
+				return conn.RetractLoad(cmd.Context(), &api.RetractLoadParams{Target: args[0], Above: above})
+			}
+			if done, err := dryRun.preview(cmd, g, conn, call, "drops the peaks with "+what); done || err != nil {
+				return err
+			}
+			return sendWrite(cmd, g, call, "Retracted "+what+".", func(out io.Writer) { printNoUndo(out, "the peaks are deleted") })
+		},
+	}
+
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
+	c.Flags().Float64Var(&above, "above", 0, "retract the loads above this value (required)")
+	return c
+}
+
+// silentSourceNotes returns the notes of cluster check about sources that have stopped reporting.
+func silentSourceNotes(ctx context.Context, conn *apiClient) (notes []string) {
+	list, _, err := decode[api.SourceList](readResponse(conn.ListSources(ctx)))
+	if isErrorKind(err, "not-found") { // the node is of an earlier release
+		return nil
+	} else if err != nil {
+		return []string{"cannot list the sources of traffic data: " + err.Error()}
+	}
+
+	unless := ""
+	if len(list.Missing) > 0 {
+		unless = ", or reports only to " + strings.Join(list.Missing, ", ")
+	}
+
+	for _, s := range list.Items {
+		switch {
+		case !s.Silent:
+		case len(notes) == maxSilentNotes:
+			return append(notes, "more sources are silent; see meridian get sources")
+		default:
+			notes = append(notes, fmt.Sprintf("the source %s is silent%s, so a drain cannot be called safe; restart it, or if it is retired, run %s", s.Id, unless, forgetCommandLine(s.Id)))
+		}
+	}
+	return notes
+}
+
+// forgetCommandLine returns the command that forgets a source.
+func forgetCommandLine(id string) string { return "meridian source forget " + ShellQuote(id) }

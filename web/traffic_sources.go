@@ -1,0 +1,176 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// LogSource is implemented by a [Node] that keeps the counts of access logs. Without it, every log is listed as silent.
+type LogSource interface {
+	// Logs asks every node for the end of each log's series, and also returns the nodes that did not answer. It waits at
+	// most a second.
+	Logs(ctx context.Context) (series []tail.Series, missing []string)
+}
+
+// ListSources responds with the access logs and loads that have reported, the silent ones first.
+func (s *server) ListSources(c *gin.Context) {
+	var logs []tail.Series
+	list := api.SourceList{Items: []api.TrafficSource{}}
+	if node, ok := s.cfg.Node.(LogSource); ok {
+		logs, list.Missing = node.Logs(c.Request.Context())
+	}
+
+	state, now := s.cfg.Node.State(), s.cfg.Now()
+	items := map[string]api.TrafficSource{}
+	for source := range state.KnownSources {
+		item := api.TrafficSource{Id: source.ID(), Kind: tail.Requests, Target: source.Target, Log: source.Log, Silent: true}
+		if source.Load {
+			l, ok := state.Loads.Get(source.Target)
+			item.Kind, item.LastAt = tail.Load, clockTime(source.At)
+			item.Silent = !ok || l.ExpiresAt() <= s.stateClock()
+		}
+		items[item.Id] = item
+	}
+
+	endpoints := s.endpointNames.get(state)
+	for _, log := range logs {
+		id := feed.Source{Target: log.Name, Log: log.Source}.ID()
+		if endpoints[log.Name] != nil && len(log.Samples) > 0 {
+			items[id] = api.TrafficSource{Id: id, Kind: tail.Requests, Target: log.Name, Log: log.Source, LastAt: time.Unix(log.End(), 0).UTC(), Silent: log.Silent(now.Unix())}
+		}
+	}
+
+	for _, item := range items {
+		list.Items = append(list.Items, item)
+	}
+
+	slices.SortFunc(list.Items, func(a, b api.TrafficSource) int {
+		switch {
+		case a.Silent == b.Silent:
+			return strings.Compare(a.Id, b.Id)
+		case a.Silent:
+			return -1
+		}
+		return 1
+	})
+	s.writeJSON(c, http.StatusOK, list)
+}
+
+// ForgetSource makes the cluster forget an access log or a load.
+func (s *server) ForgetSource(c *gin.Context, params api.ForgetSourceParams) {
+	s.proposeBodiless(c, params.IdempotencyKey, change.ForgetSource{ID: params.Id})
+}
+
+// RetractLoad withdraws mistaken loads from the week's peaks.
+func (s *server) RetractLoad(c *gin.Context, params api.RetractLoadParams) {
+	if err := feed.CheckLoad(params.Above); err != nil { // NaN cannot be encoded
+		s.writeError(c, apierr.Errorf(badRequest, `invalid parameter "above": %v`, err))
+		return
+	}
+	s.proposeBodiless(c, params.IdempotencyKey, change.RetractLoad{Target: params.Target, Above: params.Above})
+}
+
+// proposeBodiless proposes the change of a request that has no body, and responds.
+func (s *server) proposeBodiless(c *gin.Context, key string, b change.Body) {
+	ch, err := s.newChange(c, "", key, sha256Sum([]byte(c.Request.URL.RawQuery)))
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	ch.Body = b
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+}
+
+// GetProbeTraits responds with what a log shipper needs to tell the cluster's probes from clients' requests.
+func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams) {
+	state := s.cfg.Node.State()
+	if id := policy.CanonicalTarget("service/" + params.Service); params.Service != "" && !state.Services.Has(strings.TrimPrefix(id, "service/")) {
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "there is no service %q; see meridian get services", params.Service))
+		return
+	}
+
+	out := api.ProbeTraits{Paths: []string{}, Addresses: []string{}}
+	for _, o := range state.Monitors.Refs {
+		if h := cmp.Or[*monitor.HTTPCheck](o.Spec.HTTP, o.Spec.HTTPS); h != nil {
+			path, _, _ := strings.Cut(h.Path, "?")
+			out.Paths = append(out.Paths, cmp.Or(path, "/"))
+		}
+	}
+
+	for _, m := range state.Members.All {
+		if at, err := netip.ParseAddrPort(m.Cluster); err == nil {
+			out.Addresses = append(out.Addresses, at.Addr().Unmap().String())
+		}
+	}
+
+	slices.Sort(out.Paths)
+	out.Paths = slices.Compact(out.Paths)
+	s.writeJSON(c, http.StatusOK, out)
+}
+
+// admitObservations reports whether the caller may send a batch and the cluster can remember its logs, and responds with
+// an error if not. An address counts for every endpoint that has it, so all of those must be in scope.
+func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) bool {
+	state := s.cfg.Node.State()
+	scoped, full := len(callerOf(c).scopes) > 0, state.Sources.Len() >= feed.MaxSources
+	if !scoped && !full {
+		return true
+	}
+
+	byName, objects := s.endpointNames.get(state), map[string][]string{}
+	for _, o := range batch {
+		switch ids := byName[o.Endpoint]; {
+		case o.Endpoint == "":
+			objects["service/"+o.Service] = []string{"service/" + o.Service}
+		case ids == nil:
+			objects[o.Endpoint] = []string{"the unknown endpoint " + o.Endpoint}
+		case full && !state.Sources.Has(feed.Source{Target: o.Endpoint, Log: o.Source}.ID()):
+			s.writeError(c, apierr.Errorf(apierr.Conflict, "the cluster remembers %d sources, which is the limit; forget retired ones with meridian source forget", feed.MaxSources))
+			return false
+		default:
+			objects[o.Endpoint] = ids
+		}
+	}
+
+	for _, list := range objects {
+		if !s.requireScope(c, list...) {
+			return false
+		}
+	}
+	return true
+}
+
+// endpointNameCache holds the result of [policy.State.EndpointsByName] for the latest pools.
+type endpointNameCache struct {
+	mu     sync.Mutex
+	sum    uint64
+	byName map[string][]string
+}
+
+// get returns the IDs of a state's endpoints by name. The caller must not modify them.
+func (c *endpointNameCache) get(state *policy.State) map[string][]string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.byName == nil || c.sum != state.Pools.Sum() {
+		c.byName, c.sum = state.EndpointsByName(), state.Pools.Sum()
+	}
+	return c.byName
+}
