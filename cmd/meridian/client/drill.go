@@ -266,8 +266,8 @@ func printDrill(out io.Writer, r api.Drill) {
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")
 	}
-
 	fmt.Fprintln(out)
+
 	if r.Problem != "" {
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
 	}

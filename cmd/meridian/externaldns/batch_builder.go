@@ -140,10 +140,11 @@ func (b *batchBuilder) configItems() []batchItem {
 	put := &configWrite{Merge: true}
 	items := []batchItem{{IfMatch: new(b.mirror.configRevision), Config: put}}
 	drop := func(object string) { items = append(items, batchItem{DeleteObject: &api.ObjectRef{Object: object}}) }
+
 	pools := maps.Clone(b.mirror.pools)
 	maps.Copy(pools, b.pools)
-
 	members := membersOf(pools)
+
 	for _, name := range slices.Sorted(maps.Keys(b.steered)) {
 		switch {
 		case !b.mirror.ownsService(name):

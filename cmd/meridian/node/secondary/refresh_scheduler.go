@@ -161,12 +161,15 @@ func (f *Fetcher) startRefresh(ctx context.Context, s *policy.State, z *policy.S
 
 	r := &refresh{Fetcher: f, SecondaryZoneState: *z, source: source, catalog: s.IsCatalog(z.Zone), notifier: plan.notifier}
 	r.have, _ = s.Zones.Get(z.Zone.Key())
+
 	l.zones++
 	plan.busy = true
 	plan.asked = z.Asked
 	plan.notifier = netip.Addr{}
+
 	f.running.Go(func() {
 		err := r.runAndRecord(ctx, l)
+
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		l.zones--

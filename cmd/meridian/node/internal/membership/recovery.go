@@ -169,8 +169,8 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 			addrs = append(addrs, m.Cluster)
 		}
 	}
-
 	slices.Sort(addrs)
+
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for _, addr := range slices.Compact(addrs) {
