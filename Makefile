@@ -38,8 +38,10 @@ web/ui/node_modules/.installed: web/ui/package-lock.json
 run: build ## the three-region demo on loopback
 	./bin/meridian demo
 
-# Many tests wait more than they compute, so more packages run at once than there are cores.
-TEST_FLAGS = $(LAZY_GC) -vet off -p $$(($$(getconf _NPROCESSORS_ONLN) + 2))
+# Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
+# one Go decides, because it knows a container's CPU limit and getconf does not.
+TEST_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
+TEST_FLAGS = $(LAZY_GC) -vet off $(TEST_JOBS)
 
 # The quick suite does not compile the packages whose tests all need real nodes or other servers.
 ONLY_SLOW = bench conformance dnssec faults kubernetes packaging terraform ttlwindow
@@ -59,7 +61,8 @@ test-all: peers ## every test, with the race detector where Meridian's code runs
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	@nice -n 19 env $(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null & \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX:%=./cmd/meridian/test/%); status=$$?; wait; \
-	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 30m $(IN_PROCESS) && exit $$status
+	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 30m $(IN_PROCESS) || exit; \
+	[ $$status = 0 ] || { echo 'A test in cmd/meridian/test failed; see the start of the output.'; exit $$status; }
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir

@@ -7,6 +7,7 @@ updates:
     groups:
       minor:
         update-types: [minor, patch]
+  # If an update changes the built UI, CI fails until someone runs `make ui` and commits web/ui/dist.zip.
   - package-ecosystem: npm
     directory: /web/ui
     schedule:
