@@ -26,9 +26,19 @@ type Check struct {
 	Revision uint64 // changes whenever the probe's target or settings change
 	Key      uint64 // CheckKey of ID and Revision; identifies the check in reports
 
+	// Neighbourhood names the pools that can take one another's clients. It is "" unless one of their monitors avoids
+	// unreliable endpoints.
+	Neighbourhood string `json:",omitempty"`
+
 	// These are set for one vantage, by health.Workload.
 	Phase   units.Duration `json:",omitempty"` // if not 0, probe whenever Unix time is this far past a multiple of the interval
 	StandIn bool           `json:",omitempty"` // the vantage replaces missing ones, so its first probe is urgent
+}
+
+// Pool returns the name of the endpoint's pool.
+func (c *Check) Pool() string {
+	pool, _, _ := strings.Cut(c.ID, "/")
+	return pool
 }
 
 // revision hashes the settings that decide whether a probe succeeds. It leaves out the rules for judging samples, such
@@ -99,6 +109,7 @@ func (s *State) Checks() []Check {
 	}
 
 	slices.SortFunc(list, func(a, b Check) int { return strings.Compare(a.ID, b.ID) })
+	s.assignNeighbourhoods(list)
 	return list
 }
 

@@ -20,6 +20,8 @@ type Opinion struct {
 	Detail  uint16        // of the cause
 	Latency uint32        // of the last success, in microseconds; capped at math.MaxUint32
 
+	Failures FailureOpinion
+
 	Roles    bool              // the monitor observes database roles
 	Standing ReplicationStatus // with Roles: from the last sample
 	Lag      units.Duration    // replication lag of a replica, or LagUnknown
@@ -41,6 +43,8 @@ type Report struct {
 	Opinions   []Opinion // sorted by check ID, but receivers must not rely on that
 	// Roles is true if the report includes replication statuses, which nodes below feature.Roles cannot decode.
 	Roles bool
+	// Failures is true if it includes failure rates, which nodes below feature.FailureRates cannot decode.
+	Failures bool
 }
 
 // MaxOpinions is the maximum number of opinions in a report. That many fit in one call between nodes (16 MiB).
@@ -48,6 +52,9 @@ const MaxOpinions = 900_000
 
 // MaxReplicationStatuses is the maximum number of replication statuses in a report. Further opinions are sent without one.
 const MaxReplicationStatuses = 50_000
+
+// maxFailureOpinions is the most opinions with which a report has room for failure rates.
+const maxFailureOpinions = 700_000
 
 // The format version, which is the first byte of an encoded report. A node rejects a version that it does not know, and
 // counts the sender as silent.
@@ -59,14 +66,16 @@ const (
 // Sizes and flags of an encoded report. Numbers are little-endian, and sizes are in bytes.
 //
 // The header is: version 1, flags 1, length of the vantage 1, vantage, boot 8, seq 8, number of opinions 4. Each
-// opinion follows as: key 8, status 1, against 1, cause 1, detail 2, latency 4. In version 2, each opinion whose
-// monitor observes roles then has, whatever its status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8,
-// cluster 8.
+// opinion follows as: key 8, status 1, against 1, cause 1, detail 2, latency 4. With flagFailures, each opinion then
+// has: vote 1, rate 1, pool's rate 1. In version 2, each opinion whose monitor observes roles then has, whatever its
+// status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8, cluster 8.
 const (
 	reportHeaderSize = 3 + 8 + 8 + 4
 	opinionSize      = 17
 	replicationSize  = 26
+	failuresSize     = 3
 	flagAbstains     = 1
+	flagFailures     = 2
 
 	flagDecided = 1
 	flagLagging = 2
@@ -90,6 +99,9 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	if r.Abstaining {
 		flags |= flagAbstains
 	}
+	if r.Failures && len(r.Opinions) <= maxFailureOpinions {
+		flags |= flagFailures
+	}
 
 	version := byte(reportVersion)
 	if r.Roles {
@@ -108,6 +120,13 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 		b = append(b, byte(o.Status), o.Against, byte(o.Cause))
 		b = order.AppendUint16(b, o.Detail)
 		b = order.AppendUint32(b, o.Latency)
+	}
+
+	if flags&flagFailures != 0 {
+		for i := range r.Opinions {
+			f := &r.Opinions[i].Failures
+			b = append(b, f.Byte(), f.Rate, f.PoolRate)
+		}
 	}
 
 	if !r.Roles {
@@ -173,6 +192,9 @@ func readReplication(b []byte, o *Opinion) error {
 // MarshalBinary encodes the report.
 func (r *Report) MarshalBinary() ([]byte, error) {
 	n := reportHeaderSize + len(r.Vantage) + opinionSize*len(r.Opinions)
+	if r.Failures {
+		n += failuresSize * len(r.Opinions)
+	}
 	if r.Roles {
 		n += replicationSize * min(len(r.Opinions), MaxReplicationStatuses)
 	}
@@ -191,13 +213,14 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	if len(b) < 3 || len(b) < reportHeaderSize+int(b[2]) {
 		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes is cut short; check that all nodes and agents run the same release", len(b))
 	}
-	if b[1]&^flagAbstains != 0 {
+	if b[1]&^(flagAbstains|flagFailures) != 0 {
 		return apierr.Errorf(apierr.Invalid, "a health report has unknown flags %#x; check that all nodes and agents run the same release", b[1])
 	}
 
 	whole, order := len(b), binary.LittleEndian
 	body := b[3+int(b[2]):]
 	got := Report{Vantage: string(b[3 : whole-len(body)]), Abstaining: b[1]&flagAbstains != 0, Roles: b[0] == reportRoles}
+	got.Failures = b[1]&flagFailures != 0
 	b = body
 	got.Boot, got.Seq = order.Uint64(b), order.Uint64(b[8:])
 	n := int(order.Uint32(b[16:]))
@@ -208,6 +231,9 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	}
 
 	roles := len(b) - n*opinionSize
+	if got.Failures {
+		roles -= n * failuresSize
+	}
 	if roles < 0 || (!got.Roles && roles != 0) || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxReplicationStatuses) {
 		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes does not hold the %d probe results that it announces; check that all nodes and agents run the same release", whole, n)
 	}
@@ -225,6 +251,13 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 			return apierr.Errorf(apierr.Invalid, "probe result %d of a health report has the unknown status %d; check that all nodes and agents run the same release", i, b[8])
 		}
 		b = b[opinionSize:]
+	}
+
+	if got.Failures {
+		for i := range got.Opinions {
+			got.Opinions[i].Failures = FailureOpinion{failureVoteOf(b[0]), min(b[1], 100), min(b[2], 100)}
+			b = b[failuresSize:]
+		}
 	}
 
 	for ; len(b) > 0; b = b[replicationSize:] {

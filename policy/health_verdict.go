@@ -116,6 +116,9 @@ type Verdict struct {
 	// Standing is the majority's view of a database server's role. It is nil if the monitor does not observe roles, and
 	// below feature.Roles. It is never modified, only replaced.
 	Standing *ReplicationStatus `json:"standing,omitempty"`
+	// Failures is the decision on the share of failed probes. It is nil for most checks, and below feature.FailureRates.
+	// It is never modified, only replaced.
+	Failures *FailureVerdict `json:"failures,omitempty"`
 }
 
 // VerdictChange is a verdict that differs from the stored one, with the previous status.
@@ -132,6 +135,7 @@ type Health struct {
 	Checks []string // check IDs; empty if the endpoint has no monitor
 	Down   []string // the checks that are down
 	Own    bool     // down only by this node's local (island) verdicts
+	Rated  bool     // some check has a verdict on its failure rate
 }
 
 // DecisiveVerdict returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
@@ -172,6 +176,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		}
 
 		h.Since = max(h.Since, v.Since)
+		h.Rated = h.Rated || v.Failures != nil
 		if v.Status == Up {
 			measured++
 		}

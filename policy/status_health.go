@@ -38,6 +38,12 @@ type EndpointHealth struct {
 	Controls  []string      `json:"controls,omitempty"`
 	Checks    []CheckHealth `json:"checks"` // empty if the endpoint has no monitor
 
+	// The share of failed probes in percent, as the median over the vantages, under the monitor that finds the most.
+	// They are nil if it has not been measured.
+	FailureRate     *int   `json:"failureRate,omitempty"`
+	PoolFailureRate *int   `json:"poolFailureRate,omitempty"`
+	Unreliable      string `json:"unreliable,omitempty"` // "endpoint" or "pool", whichever the cluster has found unreliable
+
 	Role     string          `json:"role,omitempty"`     // a database server's role according to most vantages: monitor.RolePrimary or monitor.RoleReplica
 	Writers  bool            `json:"writers,omitempty"`  // it is the pool's primary and receives the writers, whatever Role is now
 	Lagging  bool            `json:"lagging,omitempty"`  // a replica that is further behind than its monitor allows
@@ -46,10 +52,13 @@ type EndpointHealth struct {
 	Warning  string          `json:"warning,omitempty"`  // why this node's probes may say nothing about the endpoint
 }
 
-// SetState sets State to Effective, or to "degraded" if the endpoint is up but has partial weight or a check that is down.
+// SetState sets State to Effective, or to "degraded" if the endpoint is up but has partial weight, or a check that is
+// down or unreliable.
 func (h *EndpointHealth) SetState() {
 	h.State = h.Effective
-	if h.Effective == Up.String() && slices.ContainsFunc(h.Checks, func(c CheckHealth) bool { return c.Verdict.Status == Down || c.Circuit == halfOpen }) {
+	if h.Effective == Up.String() && slices.ContainsFunc(h.Checks, func(c CheckHealth) bool {
+		return c.Verdict.Status == Down || c.Circuit == halfOpen || c.Verdict.Failures.Impaired()
+	}) {
 		h.State = "degraded"
 	}
 }
@@ -139,6 +148,9 @@ type VantageOpinion struct {
 	Error      string         `json:"error,omitempty"`
 	Latency    units.Duration `json:"latency,omitempty"`
 	Age        units.Duration `json:"age"`
+
+	FailureRate     *int `json:"failureRate,omitempty"` // in percent; nil if it has not been measured
+	PoolFailureRate *int `json:"poolFailureRate,omitempty"`
 
 	Role string          `json:"role,omitempty"` // a database server's role as seen by this vantage
 	Lag  *units.Duration `json:"lag,omitempty"`  // replication lag; nil if unknown

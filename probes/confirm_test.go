@@ -67,7 +67,7 @@ func TestConfirmStopsAtASuccess(t *testing.T) {
 		w.Suspect([]uint64{c[0].Key, 99})
 		time.Sleep(100 * time.Millisecond)
 		slow(0)
-		time.Sleep(5 * time.Second)
+		time.Sleep(2 * time.Second) // probes that measure the failure rate come later
 		stop()
 
 		if want := []time.Duration{1000 * time.Millisecond, 2000 * time.Millisecond, 2250 * time.Millisecond}; !slices.Equal(w.starts[c[0].ID], want) {

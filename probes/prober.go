@@ -83,6 +83,7 @@ type Prober struct {
 	jobs        map[jobKey]*job
 	schedule    schedule
 	confirms    confirmScheduler
+	rates       rateMeter
 	replies     replyCounts
 	massFailure bool
 
@@ -96,6 +97,7 @@ type task struct {
 	check policy.Check
 	job   *job
 	track health.Track
+	index int // in Prober.tasks
 }
 
 // job is one target in the probe schedule. Checks that probe a target in the same way at the same interval share a job,
@@ -111,6 +113,7 @@ type job struct {
 	replied     bool      // the last probe got a reply
 	recent      recentSamples
 	notes       probeNotes
+	order       sampleOrder
 
 	confirm    *confirmation             // nil unless the monitor sets confirm
 	deadline   atomic.Pointer[time.Time] // by when the scheduled probe in flight should have finished, or nil
@@ -209,6 +212,7 @@ func (p *Prober) buildReport() policy.Report {
 	r := policy.Report{Vantage: p.cfg.Vantage, Boot: p.cfg.Boot, Seq: p.seq, Opinions: make([]policy.Opinion, len(p.tasks))}
 	for i, t := range p.tasks {
 		r.Opinions[i] = t.track.Opinion(t.check)
+		r.Opinions[i].Failures = p.rates.Opinion(i)
 	}
 	return r
 }
@@ -336,7 +340,8 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 	defer p.lockFor("counting the result of a probe")()
 
 	j := d.job
-	if j.confirm != nil && !j.confirm.Finish(d.at, &s) {
+	p.measure(d, s)
+	if d.rateOnly || (j.confirm != nil && !j.confirm.Finish(d.at, &s)) {
 		return nil
 	}
 

@@ -40,7 +40,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			t = old[0]
 		}
 
-		t.check = c
+		t.check, t.index = c, i
 		p.tasks[i] = t
 		key := jobKey{keys[i], c.Monitor.Sharing()}
 		j, shared := p.jobs[key]
@@ -67,6 +67,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 		t.job, j.tasks = j, append(j.tasks, t)
 	}
 	p.confirms.index(p.tasks)
+	p.rates.SetChecks(checks)
 	p.spread(fresh, now)
 	heap.Init(&p.schedule)
 	signal(p.wake)
@@ -202,6 +203,7 @@ func (p *Prober) resetSchedule() {
 	p.confirms.queue = nil
 	for _, j := range p.schedule {
 		p.finishProbe(j)
+		j.order = sampleOrder{}
 		if j.confirm != nil {
 			*j.confirm = confirmation{}
 		}
@@ -220,6 +222,8 @@ type dueProbe struct {
 	check policy.Check
 	at    int64 // when it was scheduled, in nanoseconds from Prober.Base
 	extra bool  // a confirmation probe, outside the schedule
+
+	rateOnly bool // an extra probe that counts only towards the failure rate
 }
 
 // takeDue returns the probes that are due, reschedules their jobs, and returns the time until the next probe.
@@ -253,6 +257,12 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 	}
 
 	list, wait = p.dueExtras(list, now)
+	for _, d := range list {
+		d.job.order.start(d.at)
+	}
+
+	list, untilAssessed := p.assessRates(list, now)
+	wait = min(wait, untilAssessed)
 	if len(p.schedule) > 0 {
 		wait = min(wait, p.schedule[0].next.Sub(now))
 	}

@@ -1769,7 +1769,7 @@ paths:
           example: 10.0.0.53
         - name: assume
           in: query
-          description: 'A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.'
+          description: 'A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`, `failing:TARGET=PERCENT`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.'
           schema: {type: array, items: {type: string}}
           example: ['down:region/eu-central']
       responses:
@@ -1805,7 +1805,7 @@ paths:
           example: 10.0.0.53
         - name: assume
           in: query
-          description: 'A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.'
+          description: 'A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`, `failing:TARGET=PERCENT`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.'
           schema: {type: array, items: {type: string}}
           example: ['down:region/eu-central']
       requestBody:
@@ -3998,6 +3998,7 @@ components:
         confirm: {$ref: '#/components/schemas/Duration', description: 'After a first failure, every vantage takes its remaining `fall` samples this far apart, also for the other endpoints in the region: 10ms to the interval, off by default.'}
         rise: {type: integer, minimum: 1, maximum: 100, x-default: 2, description: Consecutive successes before a vantage reports up again.}
         quorum: {$ref: '#/components/schemas/Quorum'}
+        maxFailureRate: {$ref: '#/components/schemas/Percent', description: 'Clients leave an endpoint or pool that fails more than this share of its probes, if they have a clearly better destination: 1% to 90%, off by default. Needs feature level 13.'}
         holdDown: {$ref: '#/components/schemas/Duration', description: 'The minimum time an endpoint stays down: 0 to 24h, 0 by default.'}
         ramp: {$ref: '#/components/schemas/Duration', description: 'The time to restore full weight after recovery: 0 to 24h, 0 by default.'}
         target: {$ref: '#/components/schemas/ProbeTarget', description: Probe this target instead of the endpoint.}
@@ -6568,10 +6569,13 @@ components:
         measured: {$ref: '#/components/schemas/Status', description: The status according to the verdicts.}
         effective: {type: string, enum: [up, down, unknown, drained], description: 'The status used for answers, after applying failure domains, island mode and controls.'}
         state: {$ref: '#/components/schemas/EndpointState'}
-        why: {type: string, description: 'Why the effective status does not follow from the verdicts alone: a failure domain, a control, the panic threshold, no leader or no monitor.'}
+        why: {type: string, description: 'Why the effective status does not follow from the verdicts alone: a failure domain, a control, the panic threshold, a failure rate, no leader or no monitor.'}
         since: {type: string, format: date-time, description: When the measured status last changed.}
         controls: {type: array, description: The IDs of the controls on the endpoint., items: {type: string}}
         checks: {type: array, description: One check per monitor. Empty if the endpoint has no monitor., items: {$ref: '#/components/schemas/CheckHealth'}}
+        failureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The percentage of the endpoint''s recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured.'}
+        poolFailureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The same for its pool, apart from endpoints that are steadily down.'}
+        unreliable: {type: string, description: '`endpoint` or `pool` while the cluster finds that unreliable, and until it has all its clients back.', examples: [pool]}
         role: {$ref: '#/components/schemas/DatabaseRole', description: The database role seen by most vantages.}
         writers: {type: boolean, description: 'The endpoint is the pool''s primary and receives writers, whatever role it reports now.'}
         warning: {type: string, description: 'Why this node''s probes may say nothing about the endpoint, such as a redirect to a name that is steered elsewhere.'}
@@ -6610,7 +6614,7 @@ components:
     EndpointState:
       type: string
       enum: [up, degraded, down, drained, unknown]
-      description: A more detailed form of `effective`. degraded means up with reduced weight or with a failing monitor. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+      description: A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
     HealthCounts:
       type: object
       description: How many endpoints are in each state.
@@ -6826,8 +6830,24 @@ components:
             Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
         resumed: {type: boolean, description: An operator has resumed the endpoint. Absent once it is up.}
         standing: {$ref: '#/components/schemas/Standing'}
+        failures: {$ref: '#/components/schemas/FailureVerdict'}
         rivals: {type: array, description: Other endpoints in the pool that also pass the exclusive monitor., items: {type: string}}
       examples: [{"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}]
+    FailureVerdict:
+      type: object
+      description: The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
+      required: [state, since, rate, ramp]
+      properties:
+        state: {type: string, description: '`unreliable`, `probation` for five minutes after that, or `reliable`.', examples: [unreliable]}
+        since: {type: integer, format: int64, description: 'The time of the last change of `state` in nanoseconds, by the cluster''s clock.'}
+        pool: {type: boolean, description: The whole pool is or was unreliable.}
+        rate: {type: integer, minimum: 0, maximum: 100, description: 'The percentage of failed probes that steering compares. For an unreliable check, it is the one measured while it failed.'}
+        settled: {type: boolean, description: The rate rests on enough probes to be compared with that of another unreliable check.}
+        began: {type: integer, format: int64, description: 'When the incident began, in nanoseconds. Relapses keep it.'}
+        calm: {type: integer, format: int64, description: 'Since when an unreliable check has been well below the limit, in nanoseconds.'}
+        wait: {$ref: '#/components/schemas/Duration', description: How long that must last.}
+        ramp: {type: integer, minimum: 0, maximum: 100, description: The percentage of its clients that it has regained.}
+      examples: [{"state": "unreliable", "since": 1767323045000000000, "pool": true, "rate": 48, "began": 1767323045000000000, "wait": "1m0s", "ramp": 0}]
     Ballot:
       type: object
       description: A vantage's vote in a verdict.
@@ -6852,6 +6872,8 @@ components:
         error: {type: string, description: 'The error from the last failed probe. For a signal: its reason, or a note that it is stale or was never set.'}
         latency: {$ref: '#/components/schemas/Duration', description: The latency of the last successful probe.}
         age: {$ref: '#/components/schemas/Duration', description: The age of the report.}
+        failureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The percentage of this vantage''s recent probes that failed. Absent if it has not been measured.'}
+        poolFailureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: The same for the endpoint's pool.}
         role: {$ref: '#/components/schemas/DatabaseRole', description: The database role seen by this vantage.}
         lag: {$ref: '#/components/schemas/Duration', description: 'The replica lag, if known.'}
         term: {type: integer, format: uint64, description: The timeline or epoch reported by the server.}

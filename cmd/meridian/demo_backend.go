@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,6 +17,8 @@ import (
 type demoBackend struct {
 	mu     sync.Mutex
 	server *http.Server // nil while broken
+
+	degraded atomic.Bool // it fails half of its requests
 }
 
 // serving reports whether the backend accepts connections.
@@ -22,6 +26,17 @@ func (b *demoBackend) serving() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.server != nil
+}
+
+// failingHalf returns a handler that answers half of the requests with an error while the backend is degraded.
+func (b *demoBackend) failingHalf(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if b.degraded.Load() && rand.IntN(2) == 0 {
+			http.Error(w, "this region fails half of its requests", http.StatusServiceUnavailable)
+			return
+		}
+		next.ServeHTTP(w, req)
+	})
 }
 
 // runBackend runs region i's HTTP server on its own address until ctx is done.
@@ -55,7 +70,7 @@ func (d *demo) healBackend(i int) error {
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, req *http.Request) {
 		fmt.Fprintf(w, "Hello from %s, to %s\n", r.name, req.RemoteAddr)
 	})
-	f.server = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
+	f.server = &http.Server{Handler: f.failingHalf(mux), ReadHeaderTimeout: 5 * time.Second}
 	go func(s *http.Server) {
 		if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			fmt.Fprintf(d.out, "the %s backend stopped: %v\n", r.name, err)
@@ -75,7 +90,7 @@ func (d *demo) breakBackend(i int) {
 	}
 }
 
-// serveFaults serves POST /break/REGION and POST /heal/REGION until ctx is done.
+// serveFaults serves POST /break/REGION, /degrade/REGION and /heal/REGION until ctx is done.
 func (d *demo) serveFaults(ctx context.Context) error {
 	l, err := net.Listen("tcp", demoFaultsAddr)
 	if err != nil {
@@ -93,14 +108,22 @@ func (d *demo) serveFaults(ctx context.Context) error {
 			case "break":
 				d.breakBackend(i)
 				fmt.Fprintf(w, "%s is broken: %s:8000 refuses connections\n", r.name, r.backend)
+			case "degrade":
+				if err := d.healBackend(i); err != nil {
+					http.Error(w, err.Error(), http.StatusInternalServerError)
+					return
+				}
+				d.backends[i].degraded.Store(true)
+				fmt.Fprintf(w, "%s is degraded: http://%s:8000/ fails half of its requests\n", r.name, r.backend)
 			case "heal":
+				d.backends[i].degraded.Store(false)
 				if err := d.healBackend(i); err != nil {
 					http.Error(w, err.Error(), http.StatusInternalServerError)
 					return
 				}
 				fmt.Fprintf(w, "%s is healed: http://%s:8000/ is serving again\n", r.name, r.backend)
 			default:
-				http.Error(w, "POST /break/REGION or /heal/REGION", http.StatusNotFound)
+				http.Error(w, "POST /break/REGION, /degrade/REGION or /heal/REGION", http.StatusNotFound)
 			}
 
 			return

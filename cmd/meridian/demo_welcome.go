@@ -31,6 +31,9 @@ Break a region (it leaves the answers within seconds), then heal it:
   curl -X POST http://{faults}/break/us-east
   curl -X POST http://{faults}/heal/us-east
 
+Make a region fail half of its requests (it leaves too, until a minute after you heal it):
+  curl -X POST http://{faults}/degrade/us-east
+
 Drain a region, watch its simulated clients leave, then bring it back:
   {meridian} drain region/us-east --reason "maintenance" --until-below 1% --timeout 5m
   {meridian} undrain region/us-east

@@ -59,6 +59,14 @@ groups:
           summary: "Pool {{ $labels.pool }} is below its panicThreshold and serves failed endpoints"
           description: "Look for a broken monitor or a shared dependency. If the failure is real, drain the pool."
 
+      - alert: MeridianPoolUnreliable
+        expr: max by (job, pool) (meridian_pool_unreliable_failure_ratio)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pool {{ $labels.pool }} fails {{ $value | humanizePercentage }} of its probes"
+          description: "Run `meridian get health`. Its clients leave only if its monitor sets maxFailureRate."
+
       - alert: MeridianEndpointDown
         expr: max by (job, pool, endpoint, region) (meridian_endpoint_state{state="down"}) == 1
         for: 15s

@@ -103,6 +103,22 @@ tests:
               description: "Look for a broken monitor or a shared dependency. If the failure is real, drain the pool."
       - {alertname: MeridianPoolPanic, eval_time: 130m}
 
+  - name: MeridianPoolUnreliable
+    interval: 1m
+    input_series:
+      - series: meridian_pool_unreliable_failure_ratio{job="meridian", instance="ns1", pool="web"}
+        values: _x50 0.5x49 stale
+    alert_rule_test:
+      - {alertname: MeridianPoolUnreliable, eval_time: 45m}
+      - alertname: MeridianPoolUnreliable
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian, pool: web}
+            exp_annotations:
+              summary: "Pool web fails 50% of its probes"
+              description: "Run `meridian get health`. Its clients leave only if its monitor sets maxFailureRate."
+      - {alertname: MeridianPoolUnreliable, eval_time: 130m}
+
   - name: MeridianEndpointDown
     interval: 1m
     input_series:

@@ -33,6 +33,8 @@ type FailureNotes struct {
 	First map[int64]int64  // time of the first failed probe, keyed by the time of the verdict
 	Local map[string]int64 // the same for removals in island mode, by LocalKey
 	Rules []string         // descriptions of the interventions of safety rules for automation
+
+	unreliable map[string]unreliablePool // by name
 }
 
 // LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
@@ -51,7 +53,8 @@ func (n *FailureNotes) firstFailure(dep *policy.Departure) int64 {
 type incident struct {
 	departures []policy.Departure
 	decided    int64
-	elected    int64 // if the incident began without a leader, when one was elected
+	elected    int64   // if the incident began without a leader, when one was elected
+	relapses   []int64 // when unreliable endpoints left again
 }
 
 // incidents groups the departures caused by failed health checks. It ignores island-mode removals made while the other
@@ -143,6 +146,9 @@ func (i *incident) reported(s *policy.State) bool {
 		if since := i.decided - v.At.Decided; v.Kind == "failover" && v.Result != resultPromoted && since >= -early && since <= incidentSpan {
 			return true
 		}
+		if i.partOf(v) {
+			return true
+		}
 	}
 	return false
 }
@@ -152,11 +158,8 @@ func (i *incident) reported(s *policy.State) bool {
 // reports whether other reports are not due yet.
 func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int64) (due []policy.EvacuationReport, pending bool) {
 	all, pending := incidents(&d)
-	for _, one := range all {
-		if one.reported(s) {
-			continue
-		}
-
+	all = slices.DeleteFunc(all, func(one incident) bool { return one.reported(s) })
+	for _, one := range noted.joinRelapses(all) {
 		v, over := failoverReport(s, one, &d, noted, now)
 		switch {
 		case !over:
@@ -195,6 +198,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		region, since, ok := endpointRecovery(s, dep.Endpoint)
 		regions[cmp.Or(region, dep.Endpoint)] = true
 		up = up && ok
+		since = max(since, noted.unreliable[poolOf(dep.Endpoint)].back)
 		if ok && since > one.decided {
 			back = max(back, since)
 		}
@@ -226,6 +230,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		v.Checks = []policy.DrillCheck{{Name: CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
 	}
 
+	noted.addUnreliable(&v, one)
 	switch {
 	case now < v.At.Closed || (one.elected != 0 && now < one.elected+confirmationWait):
 		return v, false
@@ -244,7 +249,8 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		v.Code = CodeNoLeader
 		v.Problem = "the cluster had no leader throughout the failure, so the time of the recovery was not measured"
 	}
-	if back != 0 && back < v.At.Closed { // the endpoints were back before the window could close
+	relapsed := len(one.relapses) > 0 && one.relapses[0] < v.At.Closed
+	if (back != 0 && back < v.At.Closed) || relapsed { // the endpoints were back before the window could close
 		v.At.Closed = 0
 	}
 
@@ -277,6 +283,9 @@ func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident,
 
 	add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
 	add(v.At.Closed, "closed", "the TTL window closed")
+	for _, at := range one.relapses {
+		add(at, "down", "unreliable endpoints that had returned left the answers again")
+	}
 	add(v.At.Restored, "up", "all endpoints recovered")
 	slices.SortStableFunc(list, func(a, b policy.DrillNote) int { return cmp.Compare(a.At, b.At) })
 	return list
@@ -311,7 +320,7 @@ func summarizeNames(set map[string]bool) string {
 	return strings.Join(list, ", ")
 }
 
-// endpointRecovery returns an endpoint's region, whether it is up, and since when. An endpoint that is no longer
+// endpointRecovery returns an endpoint's region, whether it is up and reliable, and since when. An endpoint that is no longer
 // declared counts as up.
 func endpointRecovery(s *policy.State, id string) (region string, since int64, up bool) {
 	pool, e := endpointByID(s, id)
@@ -319,7 +328,7 @@ func endpointRecovery(s *policy.State, id string) (region string, since int64, u
 		return "", 0, true
 	}
 	v, known := s.DecisiveVerdict(pool, e, nil)
-	return e.RegionOr(pool), v.Since, !known || v.Status == policy.Up
+	return e.RegionOr(pool), v.Since, (!known || v.Status == policy.Up) && s.IncidentOf(pool, e).FailureVerdict == nil
 }
 
 func endpointByID(s *policy.State, id string) (*policy.Pool, *policy.Endpoint) {

@@ -119,6 +119,10 @@ func (e *evaluator) pool(key poolKey) *steer.Pool {
 			*m = asHealthy(m)
 		}
 		m.Share, m.Ramp = 100, 100
+		if m.Failures.Impaired && m.Failures.Regained > 0 {
+			m.Remarks = new(*m.Remarks)
+			m.Failures = steer.Failures{}
+		}
 		if e.state.Feature < feature.Failover {
 			m.Fallback = steer.NoFallback
 		}

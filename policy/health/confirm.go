@@ -26,12 +26,16 @@ type Confirmation struct {
 	last        int64   // start of the latest probe
 	lastSuccess int64   // start of the latest counted success
 	extras      int     // since the last scheduled probe
+	renewedAt   int64   // when the next scheduled probe renews the allowance
+	measured    int     // those of them that only measure the failure rate
 }
 
 // Scheduled reports whether the scheduled probe that is due should be sent, and if so records its start. It is left out if it
 // would crowd a confirmation, because failures must be spaced to ride out a short interruption.
 func (c *Confirmation) Scheduled(now int64, m *monitor.Monitor, need int) bool {
-	c.extras, c.active = 0, c.active && need > 0
+	c.extras, c.measured = 0, 0
+	c.renewedAt = now + int64(m.Interval)
+	c.active = c.active && need > 0
 	if c.active && (len(c.pending) >= need || now < c.last+int64(m.Confirm)) {
 		return false
 	}
@@ -44,7 +48,7 @@ func (c *Confirmation) Suspect() { c.active = true }
 
 // SuspectRegion starts a confirmation because another endpoint in the target's region failed. It leaves most extra probes for the
 // target's own failures, so that a flapping neighbour cannot use them up.
-func (c *Confirmation) SuspectRegion() { c.active = c.active || c.extras < extraForRegion }
+func (c *Confirmation) SuspectRegion() { c.active = c.active || c.extras-c.measured < extraForRegion }
 
 // Next returns the earliest time for the next extra probe, if one is wanted.
 func (c *Confirmation) Next(m *monitor.Monitor, need int) (at int64, ok bool) {
@@ -55,6 +59,21 @@ func (c *Confirmation) Next(m *monitor.Monitor, need int) (at int64, ok bool) {
 func (c *Confirmation) Extra(now int64) {
 	c.pending, c.last = append(c.pending, now), now
 	c.extras++
+}
+
+// Measure reports whether an extra probe may be sent only to measure the failure rate, and if so records it. last is
+// when the latest probe of any kind started. These probes fill the gaps between the others, and leave as much of the
+// allowance as a confirmation could use before it is renewed.
+func (c *Confirmation) Measure(now, last int64, m *monitor.Monitor) bool {
+	spacing := max(m.Confirm, m.Interval/units.Duration(m.Fall+2))
+	reserved := min(m.Fall, 1+int(max(0, c.renewedAt-now)/int64(m.Confirm)))
+	if now < last+int64(spacing) || c.extras+reserved >= extraPerFall*m.Fall {
+		return false
+	}
+
+	c.extras++
+	c.measured++
+	return true
 }
 
 // Stale reports whether a probe started before the latest counted success.

@@ -6,6 +6,8 @@
 // for every check and returns only the edges: the verdicts that differ from those in the state. Start reading at
 // rise_fall.go, then judge_checks.go.
 //
+// A [FailureMeter] forms a vantage's opinion of the share of probes that fail, and Step judges those opinions too.
+//
 // Every node runs the same Step on the same inputs. The leader's edges go through Raft. A node without a leader applies
 // its edges only locally (island mode).
 package health

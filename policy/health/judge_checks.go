@@ -38,6 +38,8 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	var claims []claim
 	at := 0 // index of the next check to judge
 	island := rule.Only != nil || rule.OnlyRemove
+	judgesRates := s.Feature >= feature.FailureRates && rule.Reachable && !island
+	inNeed := neighbourhoodsInNeed(s, checks)
 	judge := func(prev policy.Verdict) {
 		if checks[at].Monitor.Signal != nil {
 			if v, changed := judgeSignal(s, prev, &checks[at], rule, now); changed && !island {
@@ -48,11 +50,17 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		}
 
 		rule.reduced = box.electorate(at).reduced
-		v, changed := Judge(prev, checks[at], box.ballotsFor(at), rule, now)
+		v, changed := box.judgeSteadily(prev, at, rule, now)
+		if judgesRates {
+			v.Failures = box.judgeFailures(&v, at, inNeed[checks[at].Neighbourhood], now)
+		}
+
 		if checks[at].Monitor.Exclusive && rule.Reachable {
 			claims = append(claims, claim{at, prev, v, countVotes(box.ballotsFor(at), checks[at].Monitor.Quorum) == policy.Up})
 		} else if changed {
 			edges = append(edges, box.edge(at, prev, v))
+		} else if v.Failures != prev.Failures {
+			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 		}
 		at++
 	}

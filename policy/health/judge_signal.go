@@ -24,6 +24,7 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 	if v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive
 		v.Waits = ""
 	}
+	v.Failures = nil // left over from when it sent probes
 	if !verdictChanged(prev, v) {
 		return prev, false
 	}

@@ -116,7 +116,7 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 // verdictChanged reports whether two verdicts differ enough to need a replicated entry.
 func verdictChanged(a, b policy.Verdict) bool {
 	return a.Status != b.Status || a.Revision != b.Revision || a.Ramp != b.Ramp || a.Waits != b.Waits || !slices.Equal(a.Rivals, b.Rivals) ||
-		!sameRole(a.Standing, b.Standing)
+		!sameRole(a.Standing, b.Standing) || a.Failures != b.Failures
 }
 
 // storedBallots returns a copy of ballots without the fields that verdicts do not store.

@@ -47,6 +47,9 @@ type Monitor struct {
 	HoldDown units.Duration `json:"holdDown,omitempty"` // minimum time that a verdict stays down; 0 to 24h, default 0
 	Ramp     units.Duration `json:"ramp,omitempty"`     // time over which the weight returns after recovery; 0 to 24h, default 0
 
+	// MaxFailureRate is the share of failed probes above which clients leave; 1% to 90%. Without it, they stay.
+	MaxFailureRate *units.Percent `json:"maxFailureRate,omitempty"`
+
 	Vantages  VantageRule  `json:"vantages,omitzero"`   // which vantages probe; all by default
 	Target    *ProbeTarget `json:"target,omitempty"`    // probed instead of the endpoint
 	Invert    bool         `json:"invert,omitempty"`    // a failed probe counts as a success
@@ -154,6 +157,9 @@ func (m *Monitor) Feature() int {
 	}
 	if m.Confirm != 0 {
 		level = feature.Failover
+	}
+	if m.MaxFailureRate != nil {
+		level = feature.FailureRates
 	}
 
 	for _, k := range m.kinds() {

@@ -69,6 +69,7 @@ func (m *Monitor) validateKind(at string, p *apierr.Problems) {
 	m.validateTLS(at, p)
 	d := m.WithDefaults()
 	d.validateConfirm(at, p)
+	d.validateFailureRate(at, p)
 
 	for _, k := range set {
 		if c, ok := k.spec.(*HTTPCheck); ok && c.MaxLatency > d.Timeout {

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -43,6 +44,14 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		if status, why, ok := v.Served.Effective(pool.Name, e.Name); ok {
 			h.Effective, h.Why = status.String(), why
 		}
+	}
+
+	if i := v.State.IncidentOf(pool, e); i.Impaired() {
+		h.Unreliable = "endpoint"
+		if i.Pool {
+			h.Unreliable = "pool"
+		}
+		h.Why = cmp.Or(h.Why, "the "+h.Unreliable+" is "+i.Text())
 	}
 
 	effect := v.Controls.EffectOn(pool, e)

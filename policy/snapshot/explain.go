@@ -33,6 +33,7 @@ type ExplainQuery struct {
 	City *geo.City
 	// Assume lists hypothetical conditions for this query. "down:TARGET" and "up:TARGET" are verdicts. "drain:TARGET",
 	// "force-up:TARGET", "force-down:TARGET" and "share:TARGET=20" are controls that take precedence over all others.
+	// "failing:TARGET=50" is a failure rate in percent.
 	// TARGET is written as in a control ("region/us-east").
 	Assume []string
 }
@@ -264,7 +265,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		}
 	}
 
-	x.addPanicReasons(tree, k)
+	x.addPoolReasons(tree, k)
 	for _, kept := range tree.Kept[k] {
 		switch {
 		case kept.Acts && r.Tier == steer.LastResort:

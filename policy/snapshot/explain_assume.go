@@ -8,12 +8,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // treeAssuming builds a service's tree as if the assumptions held.
 func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error) {
-	assumed, controls, err := s.parseAssumptions(list)
+	assumed, rates, controls, err := s.parseAssumptions(list)
 	if err != nil {
 		return nil, err
 	}
@@ -35,6 +36,9 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 			if status, ok := assumed[m.ID]; ok && m.Forced == "" {
 				m.Assume(status)
 			}
+			if len(rates) > 0 && m.Forced == "" {
+				assumeRate(state, &o.Spec, &o.Spec.Endpoints[i], m, rates)
+			}
 		}
 
 		p.UpdatePanic()
@@ -48,12 +52,56 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 	return tree, err
 }
 
+// assumeRate gives a member its assumed failure rate. Without one, it is assumed to be reliable unless it is known not
+// to be. An endpoint that nothing probes has no rate.
+func assumeRate(s *policy.State, pool *policy.Pool, e *policy.Endpoint, m *steer.Member, rates map[string]int) {
+	decisive := rateMonitor(s, pool, e)
+	rate, ok := rates[m.ID]
+	switch {
+	case decisive == nil:
+	case ok:
+		m.AssumeFailures(rate, decisive)
+	default:
+		m.AssumeReliable()
+	}
+}
+
+// rateMonitor returns the monitor that an assumed failure rate of an endpoint applies to, or nil if none probes it.
+func rateMonitor(s *policy.State, pool *policy.Pool, e *policy.Endpoint) (found *monitor.Monitor) {
+	names, _ := pool.MonitorsOf(e).Names()
+	for _, name := range names {
+		if o := s.Monitors.Ref(name); o != nil && o.Spec.Signal == nil && (found == nil || o.Spec.AvoidsUnreliable()) {
+			found = &o.Spec
+		}
+	}
+	return found
+}
+
+// loseUnreliable sets the endpoints down that clients would avoid at their assumed failure rates. A forecast must allow
+// for all of their clients leaving.
+func (s *Snapshot) loseUnreliable(statuses map[string]policy.Status, rates map[string]int) {
+	if len(rates) == 0 {
+		return
+	}
+
+	for _, o := range s.State.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			id := policy.EndpointID(o.Spec.Name, e.Name)
+			if m := rateMonitor(s.State, &o.Spec, e); m != nil && m.AvoidsUnreliable() && rates[id] > int(m.FailureLimit()) {
+				statuses[id] = policy.Down
+			}
+		}
+	}
+}
+
 // assumedID is the ID of assumed controls.
 const assumedID = "assumed"
 
-// parseAssumptions converts assumptions to statuses, by endpoint ID, and to controls. Later assumptions win.
-func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Status, controls []policy.Control, err error) {
-	status = map[string]policy.Status{}
+// parseAssumptions converts assumptions to statuses and failure rates, by endpoint ID, and to controls. Later
+// assumptions win.
+func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Status, rates map[string]int, controls []policy.Control, err error) {
+	status, rates = map[string]policy.Status{}, map[string]int{}
 	for i, a := range list {
 		verb, id, _ := strings.Cut(a, ":")
 		c := policy.Control{ID: assumedID + strings.Repeat("+", i), Action: policy.Action(verb), CreatedAt: math.MaxInt64 - int64(len(list)-i)}
@@ -62,10 +110,10 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 		}
 
 		ok := true
-		if c.Action == policy.Share {
+		if c.Action == policy.Share || verb == "failing" {
 			at := strings.LastIndexByte(id, '=')
 			if ok = at > 0; ok {
-				c.Share, err = strconv.Atoi(id[at+1:])
+				c.Share, err = strconv.Atoi(strings.TrimSuffix(id[at+1:], "%"))
 				ok = err == nil && c.Share >= 0 && c.Share <= 100
 				id = id[:at]
 			}
@@ -75,7 +123,7 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 		t, err := policy.ParseTarget(id)
 		c.Target = id
 		if !ok || err != nil {
-			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
+			return nil, nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 
 		switch c.Action {
@@ -84,18 +132,25 @@ func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Sta
 		case "down", "up":
 			for pool, e := range s.State.CoveredEndpoints(t) {
 				at := policy.EndpointID(pool.Name, e.Name)
+				delete(rates, at)
 				status[at] = policy.Up
 				if verb == "down" {
 					status[at] = policy.Down
 				}
 			}
+		case "failing":
+			for pool, e := range s.State.CoveredEndpoints(t) {
+				at := policy.EndpointID(pool.Name, e.Name)
+				delete(status, at)
+				rates[at] = c.Share
+			}
 		default:
-			return nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
+			return nil, nil, nil, apierr.Errorf(apierr.Invalid, "%q is not an assumption (a what-if condition for the explanation); write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 	}
 
-	return status, controls, nil
+	return status, rates, controls, nil
 }
 
 // assumptionSyntax lists the valid forms for error messages.
-const assumptionSyntax = "down:TARGET, up:TARGET, drain:TARGET, force-up:TARGET, force-down:TARGET or share:TARGET=PERCENT"
+const assumptionSyntax = "down:TARGET, up:TARGET, failing:TARGET=PERCENT, drain:TARGET, force-up:TARGET, force-down:TARGET or share:TARGET=PERCENT"

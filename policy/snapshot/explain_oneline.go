@@ -61,7 +61,7 @@ func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16, pa
 	}
 
 	result := whole.tree.Evaluate(kind, c.Class, svc.familiesTogether(), &x.Branches)
-	x.addPanicReasons(whole.tree, kind)
+	x.addPoolReasons(whole.tree, kind)
 	x.addBranchReasons()
 	if more := len(x.Reasons) - maxReasonSteps; more > 0 {
 		x.Reasons = append(x.Reasons[:maxReasonSteps], fmt.Sprintf("and %d more", more))

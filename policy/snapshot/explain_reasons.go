@@ -129,8 +129,9 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 	}
 }
 
-// addPanicReasons adds a reason for each pool that serves down endpoints in panic mode.
-func (x *Explanation) addPanicReasons(tree *steer.Tree, k policy.AnswerKind) {
+// addPoolReasons adds a reason for each pool that is unreliable, or serves down endpoints in panic mode.
+func (x *Explanation) addPoolReasons(tree *steer.Tree, k policy.AnswerKind) {
+	x.Reasons = append(x.Reasons, tree.FailureReasons()...)
 	for _, p := range tree.Pools {
 		if p.Panics(k) {
 			x.Reasons = append(x.Reasons, fmt.Sprintf("pool %s is served as if healthy: %s", p.Name, p.Panic))

@@ -31,14 +31,15 @@ type LossQuery struct {
 // Losses predicts the loads after the compared change and the loss of each target.
 func (c *Comparison) Losses(q LossQuery) (*capacity.Report, error) {
 	s := c.after
-	statuses, controls, err := s.parseAssumptions(q.Assume)
+	statuses, rates, controls, err := s.parseAssumptions(q.Assume)
 	if err != nil {
 		return nil, err
 	}
+	s.loseUnreliable(statuses, rates)
 
 	for _, a := range q.Assume { // a mistyped name must not pass for a harmless change
 		_, target, _ := strings.Cut(a, ":")
-		if strings.HasPrefix(a, string(policy.Share)+":") {
+		if strings.HasPrefix(a, string(policy.Share)+":") || strings.HasPrefix(a, "failing:") {
 			target = target[:strings.LastIndexByte(target, '=')]
 		}
 		if err := s.checkTarget(target); err != nil {

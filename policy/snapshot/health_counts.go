@@ -17,7 +17,7 @@ func (s *Snapshot) Count() (e querystats.EndpointCount, list querystats.ServiceC
 			switch m := &p.Members[i]; {
 			case m.Drained != "":
 				e.Drained++
-			case m.Status == policy.Up && (m.Ramp < 100 || m.Share < 100 || m.Measured != policy.Up), servedByPanic(p, m):
+			case m.Status == policy.Up && (m.Ramp < 100 || m.Share < 100 || m.Measured != policy.Up || m.Failures.Impaired), servedByPanic(p, m):
 				e.Degraded++
 			case m.Status == policy.Up:
 				e.Up++
@@ -114,7 +114,7 @@ func (s *Snapshot) Unhealthy(service string) (down, unknown int) {
 	return down, unknown
 }
 
-// Healthy returns how many endpoints of a service are up and not drained, and how many it has.
+// Healthy returns how many endpoints of a service are up, reliable and not drained, and how many it has.
 func (s *Snapshot) Healthy(service string) (up, all int) {
 	svc := s.serviceByID(service)
 	if svc == nil {
@@ -124,7 +124,7 @@ func (s *Snapshot) Healthy(service string) (up, all int) {
 	for _, p := range svc.Pools() {
 		all += len(p.Members)
 		for i := range p.Members {
-			if m := &p.Members[i]; m.Status == policy.Up && m.Drained == "" {
+			if m := &p.Members[i]; m.Status == policy.Up && m.Drained == "" && !m.Failures.Impaired {
 				up++
 			}
 		}

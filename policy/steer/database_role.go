@@ -80,6 +80,10 @@ func (e *evaluation) membersInRole(n *Node, want func(*Member) bool) []int {
 		list = append(list, i)
 	}
 
+	if n.Role != monitor.RolePrimary {
+		list = e.withoutUnreliable(p, list)
+	}
+
 	list = withoutReserves(p, list)
 	if n.Role == monitor.RolePrimary && len(list) > 1 {
 		return list[:1] // even before a primary is known, writers must go to a single server

@@ -110,6 +110,8 @@ type Class struct {
 	Orders [][]uint8
 	// Shed holds, for each overloaded pool, the share of the class (0 to 1) that it sends elsewhere.
 	Shed map[string]float64
+
+	avoided map[string]string // the pools that are in Shed because of failure rates, with the reason
 }
 
 // Evaluate returns the distribution of endpoints for a kind of answer and a class of clients.
@@ -122,17 +124,23 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 		return Result{Tier: Nothing}
 	}
 
-	var r Result
-	if t.Mixed() && k.IsAddress() && !t.PerFamily {
-		r = t.evaluateMixed(k, class, together, trace)
-	} else {
-		r = t.evaluate(k, anyForm, class, together, trace)
+	if len(t.failing) > 0 {
+		class = t.avoidFailing(k, class, together)
 	}
 
+	r := t.evaluateKind(k, class, together, trace)
 	if slices.ContainsFunc(r.Picks, func(p Pick) bool { return t.refusesWriters(p.Pool) }) {
 		return Result{Tier: Withheld, Need: 1, Declined: true}
 	}
 	return r
+}
+
+// evaluateKind is like Evaluate, but leaves failing pools and refused writers to the caller.
+func (t *Tree) evaluateKind(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
+	if t.Mixed() && k.IsAddress() && !t.PerFamily {
+		return t.evaluateMixed(k, class, together, trace)
+	}
+	return t.evaluate(k, anyForm, class, together, trace)
 }
 
 // evaluate returns the result of the first pass that has one, among the members of a form.

@@ -64,6 +64,9 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 
 	if n.Kind == "weighted" {
 		shares = n.splitByWeight(order, children)
+		if e.class.avoided != nil {
+			shares = n.withReserves(shares, order, children)
+		}
 	} else {
 		shares, need = e.inOrder(n, k, order, children)
 	}

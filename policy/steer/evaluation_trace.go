@@ -160,6 +160,8 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return "awaits its first verdict"
 	case n.Role != "" && e.roleRank(n, m) > rankWanted:
 		return n.whyNotInRole(m)
+	case m.Failures.Avoided && m.Weight > 0:
+		return fmt.Sprintf("unreliable: %d%% of its probes failed, and another endpoint is clearly better", m.Failures.Rate)
 	case e.tier.asIfHealthy() && m.Unfit:
 		return "is a replica, but its monitor requires the primary"
 	}

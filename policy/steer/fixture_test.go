@@ -43,7 +43,8 @@ func newWorld() *world {
 }
 
 // pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N] [ramp=N] [in=REGION] [gold] [drained]
-// [primary|replica|lagging] [holds]". FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
+// [primary|replica|lagging] [holds] [fails=N|wavers=N|clean=N] [regained=N]".
+// FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
 // 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
 	p := policy.Pool{Name: name, Region: region, Monitor: "m", MinAvailable: units.Amount{Count: minAvailable}}
@@ -81,6 +82,15 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 			case "since": // seconds
 				_, _ = fmt.Sscan(value, &v.Since)
 				v.Since *= int64(time.Second)
+			case "fails", "wavers", "clean": // in percent: unreliable, the same before it has settled, and reliable
+				v.Failures = &policy.FailureVerdict{State: policy.StateUnreliable, Settled: key == "fails", Began: int64(w.next)}
+				_, _ = fmt.Sscan(value, &v.Failures.Rate)
+				if key == "clean" {
+					v.Failures.State, v.Failures.Ramp = policy.StateReliable, 100
+				}
+			case "regained":
+				v.Failures.State = policy.StateProbation
+				_, _ = fmt.Sscan(value, &v.Failures.Ramp)
 			case "in":
 				e.Region = value
 			case "gold":

@@ -50,6 +50,7 @@ type Remarks struct {
 	Forced   string // the control that forces Status, or ""
 	Shared   string // the control that sets Share, or ""
 	Role     string // the role that a majority observes: monitor.RolePrimary, RoleReplica or ""
+	Failures Failures
 }
 
 var (
@@ -74,6 +75,7 @@ func (m *Member) Assume(status policy.Status) {
 	m.Status = status
 	m.Why = "assumed"
 	m.Fallback = NoFallback
+	m.Failures = Failures{}
 }
 
 // sameMember reports whether a and b are equal, comparing their remarks by value.
@@ -91,6 +93,8 @@ func (m *Member) weight() int {
 		return 0
 	case m.Forced != "": // as if fully recovered
 		return 100 * m.Weight
+	case m.Failures.Avoided && m.Failures.Regained > 0:
+		return max(1, m.Weight*min(m.Ramp, m.Failures.Regained))
 	}
 	return max(1, m.Weight*m.Ramp)
 }
@@ -235,6 +239,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			m.Fallback = fallbackRank(s, &h, need, inputs)
 		}
 
+		remarks.Failures = failuresOf(s, &h, names, need)
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
@@ -315,6 +320,7 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 		r.Forced = f.Up
 		m.Fell = 0
 		m.Fallback = NoFallback
+		r.Failures.Impaired, r.Failures.Avoided = false, false
 		r.Why = "forced up by control " + f.Up + ", measured " + m.Measured.String()
 	}
 

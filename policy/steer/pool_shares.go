@@ -43,7 +43,7 @@ func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 	if up && !e.tier.asIfHealthy() {
 		candidates = slices.DeleteFunc(candidates, func(i int) bool { return p.Members[i].Status == policy.Unknown })
 	}
-	return withoutReserves(p, e.withoutUnfit(p, candidates))
+	return withoutReserves(p, e.withoutUnreliable(p, e.withoutUnfit(p, candidates)))
 }
 
 // downBefore reports whether a member went down before cutoff, and so is not among the last good ones.
@@ -79,7 +79,9 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need un
 		}
 	}
 
-	if shed > 0 && len(shares) > 0 {
+	if why := e.class.avoided[p.Name]; why != "" && len(shares) > 0 {
+		e.traceDropped(at, "pool %s: %s", p.Name, why)
+	} else if shed > 0 && len(shares) > 0 {
 		e.traceDropped(at, "pool %s: sheds %.1f %% of these clients because it is short of capacity", p.Name, shed*100)
 	}
 	if len(members) > 0 && kept < 1 {

@@ -62,6 +62,9 @@ type Tree struct {
 
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
 	addresses          [2]bool // by family: some member other than an alias has it
+
+	avoids  bool          // clients avoid some member because of its failure rate
+	failing []failingPool // in the order in which they are left
 }
 
 // Bare returns a copy of the tree without its branches, which take most of its memory. The copy cannot be evaluated.
@@ -113,7 +116,12 @@ func (t *Tree) summarizeMembers() {
 
 			t.aliases = t.aliases || m.Alias
 			t.fallbacks = t.fallbacks || m.Fallback != NoFallback || m.GivesWay
+			t.avoids = t.avoids || m.Failures.Avoided
 		}
+	}
+
+	if t.avoids {
+		t.failing = t.findFailing()
 	}
 }
 

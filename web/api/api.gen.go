@@ -3275,6 +3275,9 @@ type EndpointHealth struct {
 	// Examples: endpoint/web-us-east/a
 	Endpoint string `json:"endpoint"`
 
+	// FailureRate The percentage of the endpoint's recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured.
+	FailureRate *int `json:"failureRate,omitempty"`
+
 	// Lag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
@@ -3288,6 +3291,9 @@ type EndpointHealth struct {
 
 	// Pool The endpoint's pool.
 	Pool string `json:"pool"`
+
+	// PoolFailureRate The same for its pool, apart from endpoints that are steadily down.
+	PoolFailureRate *int `json:"poolFailureRate,omitempty"`
 
 	// Region The endpoint's region.
 	Region string `json:"region"`
@@ -3303,13 +3309,18 @@ type EndpointHealth struct {
 	// Since When the measured status last changed.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// State A more detailed form of `effective`. degraded means up with reduced weight or with a failing monitor. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state"`
+
+	// Unreliable `endpoint` or `pool` while the cluster finds that unreliable, and until it has all its clients back.
+	//
+	// Examples: pool
+	Unreliable string `json:"unreliable,omitempty,omitzero"`
 
 	// Warning Why this node's probes may say nothing about the endpoint, such as a redirect to a name that is steered elsewhere.
 	Warning string `json:"warning,omitempty,omitzero"`
 
-	// Why Why the effective status does not follow from the verdicts alone: a failure domain, a control, the panic threshold, no leader or no monitor.
+	// Why Why the effective status does not follow from the verdicts alone: a failure domain, a control, the panic threshold, a failure rate, no leader or no monitor.
 	Why string `json:"why,omitempty,omitzero"`
 
 	// Writers The endpoint is the pool's primary and receives writers, whatever role it reports now.
@@ -3379,7 +3390,7 @@ type EndpointRef struct {
 	Pool string `json:"pool"`
 }
 
-// EndpointState A more detailed form of `effective`. degraded means up with reduced weight or with a failing monitor. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+// EndpointState A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 type EndpointState string
 
 // Event An event in the cluster.
@@ -3570,6 +3581,42 @@ type FailingService struct {
 	//
 	// Examples: www.example.com
 	Service string `json:"service"`
+}
+
+// FailureVerdict The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
+//
+// Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
+type FailureVerdict struct {
+	// Began When the incident began, in nanoseconds. Relapses keep it.
+	Began int64 `json:"began,omitempty,omitzero"`
+
+	// Calm Since when an unreliable check has been well below the limit, in nanoseconds.
+	Calm int64 `json:"calm,omitempty,omitzero"`
+
+	// Pool The whole pool is or was unreliable.
+	Pool bool `json:"pool,omitempty,omitzero"`
+
+	// Ramp The percentage of its clients that it has regained.
+	Ramp int `json:"ramp"`
+
+	// Rate The percentage of failed probes that steering compares. For an unreliable check, it is the one measured while it failed.
+	Rate int `json:"rate"`
+
+	// Settled The rate rests on enough probes to be compared with that of another unreliable check.
+	Settled bool `json:"settled,omitempty,omitzero"`
+
+	// Since The time of the last change of `state` in nanoseconds, by the cluster's clock.
+	Since int64 `json:"since"`
+
+	// State `unreliable`, `probation` for five minutes after that, or `reliable`.
+	//
+	// Examples: unreliable
+	State string `json:"state"`
+
+	// Wait A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	//
+	// Examples: 30s
+	Wait Duration `json:"wait,omitempty,omitzero"`
 }
 
 // FeatureStatus The active feature level and any pending upgrade. Changes that need a higher level are rejected.
@@ -3997,6 +4044,9 @@ type HealthVoice struct {
 	// Error The error from the last failed probe. For a signal: its reason, or a note that it is stale or was never set.
 	Error string `json:"error,omitempty,omitzero"`
 
+	// FailureRate The percentage of this vantage's recent probes that failed. Absent if it has not been measured.
+	FailureRate *int `json:"failureRate,omitempty"`
+
 	// Fresh The report is recent enough to count.
 	Fresh bool `json:"fresh"`
 
@@ -4009,6 +4059,9 @@ type HealthVoice struct {
 	//
 	// Examples: 30s
 	Latency Duration `json:"latency,omitempty,omitzero"`
+
+	// PoolFailureRate The same for the endpoint's pool.
+	PoolFailureRate *int `json:"poolFailureRate,omitempty"`
 
 	// Role The role of a database server. The primary accepts writes.
 	Role DatabaseRole `json:"role,omitempty,omitzero"`
@@ -4527,6 +4580,11 @@ type Monitor struct {
 
 	// Invert Treat a failed probe as a success, and the reverse.
 	Invert bool `json:"invert,omitempty,omitzero"`
+
+	// MaxFailureRate A whole percentage, 1% to 100%.
+	//
+	// Examples: 50%
+	MaxFailureRate Percent `json:"maxFailureRate,omitempty,omitzero"`
 
 	// Mongodb Checks that a MongoDB server is a primary, secondary or router, and has the required role.
 	//
@@ -8490,6 +8548,11 @@ type Verdict struct {
 	// Examples: web-us-east/a@web
 	Check string `json:"check"`
 
+	// Failures The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
+	//
+	// Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
+	Failures FailureVerdict `json:"failures,omitempty,omitzero"`
+
 	// Penalty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
@@ -8554,6 +8617,11 @@ type VerdictEdge struct {
 
 	// Circuit The verdict in circuit breaker terms: closed is up, half-open is up with reduced weight, open is down. Absent while unknown.
 	Circuit Circuit `json:"circuit,omitempty,omitzero"`
+
+	// Failures The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
+	//
+	// Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
+	Failures FailureVerdict `json:"failures,omitempty,omitzero"`
 
 	// Index The Raft index of the change.
 	Index uint64 `json:"index"`
@@ -9485,7 +9553,7 @@ type ExplainParams struct {
 	// By default, a `client` that is an address sends the query itself, the caller sends a prefix, and a place or an AS is outside.
 	Source string `form:"source,omitempty" json:"source,omitempty,omitzero"`
 
-	// Assume A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.
+	// Assume A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`, `failing:TARGET=PERCENT`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
 }
 
@@ -9505,7 +9573,7 @@ type ExplainDraftParams struct {
 	// By default, a `client` that is an address sends the query itself, the caller sends a prefix, and a place or an AS is outside.
 	Source string `form:"source,omitempty" json:"source,omitempty,omitzero"`
 
-	// Assume A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.
+	// Assume A what-if assumption; repeat for more. Verdicts: `down:TARGET`, `up:TARGET`, `failing:TARGET=PERCENT`. Controls, which take precedence over all others: `drain:TARGET`, `force-up:TARGET`, `force-down:TARGET`, `share:TARGET=PERCENT`. An assumed verdict does not override a control.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
 }
 

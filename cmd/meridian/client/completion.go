@@ -261,7 +261,7 @@ func completeAssume(g *globalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		what, _, ok := strings.Cut(prefix, ":")
 		if !ok {
-			return filterByPrefix([]string{"down:", "up:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return filterByPrefix([]string{"down:", "up:", "failing:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
 		names := g.completions(cmd.Context(), targetNames)
 		for i := range names {

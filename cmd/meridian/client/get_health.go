@@ -48,6 +48,9 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	if h.Why != "" {
 		fmt.Fprintf(w, "\n%s: %s\n", colourStatus(w, string(h.Effective)), h.Why)
 	}
+	if h.FailureRate != nil && h.PoolFailureRate != nil && *h.FailureRate+*h.PoolFailureRate > 0 {
+		fmt.Fprintf(w, "\n%d%% of its recent probes failed, and %d%% of its pool's\n", *h.FailureRate, *h.PoolFailureRate)
+	}
 	if h.Warning != "" {
 		fmt.Fprintf(w, "\nWarning: %s\n", h.Warning)
 	}
@@ -97,6 +100,10 @@ func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
 		if r := h.Resolved; r.Problem != "" && !slices.Contains(reported, r.Problem) {
 			reported = append(reported, r.Problem)
 			fmt.Fprintln(w, r.Problem)
+		}
+		if text := unreliableText(h); text != "" && !slices.Contains(reported, text) {
+			reported = append(reported, text)
+			fmt.Fprintln(w, text)
 		}
 		if h.Warning != "" && !slices.Contains(reported, h.Warning) {
 			reported = append(reported, h.Warning)
@@ -229,4 +236,21 @@ func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 		fmt.Fprintln(w, "\n"+title)
 		printTable(w, []string{"AT", "WAS", "IS", "CIRCUIT", "BALLOTS"}, rows)
 	}
+}
+
+// unreliableText describes an unreliable endpoint, or its pool if that is unreliable as a whole. It returns "" for other
+// endpoints.
+func unreliableText(h api.EndpointHealth) string {
+	subject, rate := "Endpoint "+strings.TrimPrefix(h.Endpoint, "endpoint/"), h.FailureRate
+	if h.Unreliable == "pool" {
+		subject, rate = "Pool "+h.Pool, h.PoolFailureRate
+	}
+
+	switch {
+	case h.Unreliable == "":
+		return ""
+	case rate == nil:
+		return subject + " is unreliable."
+	}
+	return fmt.Sprintf("%s is unreliable: %d%% of its recent probes failed.", subject, *rate)
 }

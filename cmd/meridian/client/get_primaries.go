@@ -97,6 +97,10 @@ func handoverProgress(v api.Control, now time.Time) (text string, err error) {
 // measuredStatusText formats an endpoint's measured status, with its role if it is a database server.
 func measuredStatusText(h api.EndpointHealth) string {
 	text := string(h.Measured)
+	if h.Unreliable != "" {
+		text += ", unreliable"
+	}
+
 	switch {
 	case h.Role == monitor.RolePrimary && !h.Writers:
 		return text + ", claims to be primary"

@@ -90,6 +90,7 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 
 	local := n.publisher.LocalInputs()
 	alarms.PrependOutages(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
+	c.Notes = slices.Concat(alarms.AddUnreliable(s, &c.Amiss), c.Notes)
 	alarms.AddHashMismatches(hashes, &c.Amiss)
 	n.members.AddSplitAlarms(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)

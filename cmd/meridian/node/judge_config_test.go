@@ -163,12 +163,17 @@ func drawSimConfig(r *rand.Rand) *simConfig {
 		d.add("drillPlans", "name: r%d, hold: 5s, %s", i, fmt.Sprintf(simPick(r, "evacuate: [region/r%d]", "simulate: {down: [region/r%d]}"), i))
 	}
 
+	d.writeDocument()
+	return c
+}
+
+// writeDocument joins the sections into the document.
+func (d *simDraw) writeDocument() {
 	for _, section := range []string{"regions", "places", "monitors", "pools", "templates", "services", "drillPlans"} {
 		if list := d.sections[section]; len(list) > 0 {
-			c.document += section + ":\n" + strings.Join(list, "")
+			d.document += section + ":\n" + strings.Join(list, "")
 		}
 	}
-	return c
 }
 
 // timing draws how a monitor probes.

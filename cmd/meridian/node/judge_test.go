@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/netip"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -33,7 +34,7 @@ func TestSimulationOfClients(t *testing.T) {
 	for seed := first; seed < first+simSeeds(); seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { judgeSchedule(t, uint64(seed)) })
+			synctest.Test(t, func(t *testing.T) { withJudge(t, uint64(seed), drawSimConfig, (*simJudge).outages) })
 		})
 	}
 }
@@ -98,21 +99,27 @@ func (r *simReply) add(addresses []netip.Addr) {
 
 func (r simReply) has(e *simEndpoint) bool { return r.endpoints&(1<<e.index) != 0 }
 
-// judgeSchedule runs and checks the schedule of one seed.
-func judgeSchedule(t *testing.T, seed uint64) {
+// withJudge calls schedule with a judge whose configuration draw makes from a seed.
+func withJudge(t *testing.T, seed uint64, draw func(*rand.Rand) *simConfig, schedule func(*simJudge)) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	ctx, cancel := context.WithCancel(t.Context())
-	j := &simJudge{simConfig: drawSimConfig(r), t: t, ctx: ctx, rand: r, dir: simDir(t), byID: map[string]*simEndpoint{}, drains: map[string]uint64{}, faults: map[string]bool{}}
+	j := &simJudge{simConfig: draw(r), t: t, ctx: ctx, rand: r, dir: simDir(t), byID: map[string]*simEndpoint{}, drains: map[string]uint64{}, faults: map[string]bool{}}
 	defer func() {
 		cancel()
 		j.running.Wait()
 		if t.Failed() {
-			t.Logf("again: MERIDIAN_SIM_SEED=%d MERIDIAN_SIM=1 go test -run TestSimulationOfClients ./cmd/meridian/node\nnodes in %v, agents in %v, references: %v, grace: %v, manager: %v\n%s%s",
-				seed, j.nodes, j.agents, j.references, j.grace, j.managed, j.document, strings.Join(j.story, "\n"))
+			t.Logf("again: MERIDIAN_SIM_SEED=%d MERIDIAN_SIM=1 go test -run %s ./cmd/meridian/node\nnodes in %v, agents in %v, references: %v, grace: %v, manager: %v\n%s%s",
+				seed, path.Dir(t.Name()), j.nodes, j.agents, j.references, j.grace, j.managed, j.document, strings.Join(j.story, "\n"))
 		}
 	}()
 
 	j.start()
+	schedule(j)
+}
+
+// outages runs and checks a schedule of clean failures, drains and drills.
+func (j *simJudge) outages() {
+	r := j.rand
 	j.run(j.probing + 3*simTick)
 	for range 2 + r.IntN(2) {
 		for range 1 + r.IntN(2) {
@@ -194,23 +201,27 @@ func (j *simJudge) ask(v *simVantage, q simQuestion, from netip.Addr, random uin
 // run lets time pass, and checks every tick.
 func (j *simJudge) run(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		time.Sleep(simTick)
-		synctest.Wait()
-		if j.database != nil {
-			j.manage()
-		}
-
-		j.work(len(j.history))
-		synctest.Wait()
-		if sum := j.state().Controls.Sum(); sum != j.controls {
-			j.controls, j.changed = sum, time.Now()
-		}
-
-		j.observe()
+		j.tick()
 		j.checkNodes()
 		j.checkResolvers()
 		j.checkClaims()
 	}
+}
+
+// tick lets one tick pass, and records its answers.
+func (j *simJudge) tick() {
+	time.Sleep(simTick)
+	synctest.Wait()
+	if j.database != nil {
+		j.manage()
+	}
+
+	j.work(len(j.history))
+	synctest.Wait()
+	if sum := j.state().Controls.Sum(); sum != j.controls {
+		j.controls, j.changed = sum, time.Now()
+	}
+	j.observe()
 }
 
 // observe records what each node answers now.

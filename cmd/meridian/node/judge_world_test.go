@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -25,6 +26,9 @@ type simTruth struct {
 	backends [simMaxEndpoints]simBackend
 	vanished [simMaxRegions]bool                // nothing in it works or can be reached
 	cut      [simMaxRegions][simMaxRegions]bool // no connection can be opened from the first to the second; clients reach both
+
+	failing [simMaxEndpoints]float64 // the share of requests that a working backend fails
+	lossy   [simMaxRegions]float64   // the share of connections to and from other regions that time out
 
 	primary *simEndpoint
 	term    uint64
@@ -86,11 +90,13 @@ func (j *simJudge) probe(from int) probes.Kind {
 	return func(ctx context.Context, target probes.Target) policy.Sample {
 		t, e := j.truth.Load(), j.byID[target.Check.Endpoint]
 		switch {
-		case !t.replies(from, e):
+		case !t.replies(from, e), from != e.region && j.happens(max(t.lossy[from], t.lossy[e.region])):
 			<-ctx.Done()
 			return policy.Sample{Cause: monitor.CauseTimeout}
 		case !t.works(e):
 			return policy.Sample{Cause: monitor.CauseRefused}
+		case j.happens(t.failing[e.index]):
+			return policy.Sample{Cause: monitor.CauseContent}
 		case e.pool != j.database:
 			return policy.Sample{OK: true}
 		case e == t.primary && j.named(t, from):
@@ -102,6 +108,10 @@ func (j *simJudge) probe(from int) probes.Kind {
 		return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	}
 }
+
+// happens reports whether an event with the given chance happens. Probes call it concurrently, so a seed does not fix
+// which of them fail.
+func (j *simJudge) happens(chance float64) bool { return chance > 0 && rand.Float64() < chance }
 
 // alter changes the world.
 func (j *simJudge) alter(edit func(*simTruth), format string, args ...any) {

@@ -179,6 +179,7 @@ func (n *Node) runReporter(ctx context.Context) error {
 		Current: func() policy.Report {
 			r := n.vantage.Prober.Report()
 			r.Vantage, r.Roles = n.id.Get(), n.State().Feature >= feature.Roles
+			r.Failures = n.State().Feature >= feature.FailureRates
 			return r
 		},
 		Send: func(ctx context.Context, addr string, body []byte) error {

@@ -38,6 +38,7 @@ func (c *stateCounts) sum() (n int) {
 type summary struct {
 	allServices, allPools, allEndpoints stateCounts
 	regions                             map[string]*stateCounts
+	unreliablePools                     int
 
 	services  []serviceRow
 	pools     []poolRow
@@ -56,6 +57,7 @@ type poolRow struct {
 	name      string
 	state     healthState
 	panics    bool
+	failures  policy.Incident // of the pool as a whole
 	endpoints stateCounts
 }
 
@@ -79,7 +81,7 @@ func summarize(p *published, c *Config) *summary {
 	return s
 }
 
-// addPools adds all pools and endpoints to s, and returns the pools with endpoints down.
+// addPools adds all pools and endpoints to s, and returns the pools that are unreliable or have endpoints down.
 func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[string]bool) {
 	listed, endpoints := map[string]bool{}, 0
 	for _, at := range c.listedServices(snap) {
@@ -93,16 +95,28 @@ func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[stri
 	}
 
 	most, impaired := limitOrDefault(c.MaxEndpoints), impairedEndpoints(snap.State)
+	unreliable := map[string]*policy.Pool{}
+	for _, pool := range snap.State.PoolsInIncident() {
+		unreliable[pool.Name] = pool
+	}
+
 	failing = map[string]bool{}
 	for _, pool := range snap.Pools() {
 		counts := s.addEndpoints(pool, impaired, endpoints <= most || listed[pool.Name])
 		state := poolState(pool, counts)
 		s.allPools[state]++
-		if counts[stateDown] > 0 {
+		var failures policy.Incident
+		if unreliable[pool.Name] != nil {
+			failures = snap.State.PoolIncident(unreliable[pool.Name])
+		}
+		if failures.Unreliable() {
+			s.unreliablePools++
+		}
+		if counts[stateDown] > 0 || failures.Impaired() {
 			failing[pool.Name] = true
 		}
 		if snap.State.Pools.Len() <= most || listed[pool.Name] {
-			s.pools = append(s.pools, poolRow{pool.Name, state, pool.Panic != "", counts})
+			s.pools = append(s.pools, poolRow{pool.Name, state, pool.Panic != "", failures, counts})
 		}
 	}
 
@@ -129,11 +143,11 @@ func (s *summary) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows 
 	return counts
 }
 
-// impairedEndpoints finds the endpoints with a check that is down or still recovering.
+// impairedEndpoints finds the endpoints with a check that is down, unreliable or still recovering.
 func impairedEndpoints(s *policy.State) map[string]bool {
 	found := map[string]bool{}
 	for check, v := range s.Verdicts.Refs {
-		if v.Status == policy.Down || (v.Status == policy.Up && v.Ramp < 100) {
+		if v.Status == policy.Down || (v.Status == policy.Up && v.Ramp < 100) || v.Failures.Impaired() {
 			endpoint, _, _ := strings.Cut(check, "@")
 			found["endpoint/"+endpoint] = true
 		}

@@ -23,11 +23,12 @@ func newDesc(name, help string, labels ...string) *prometheus.Desc {
 const omittedName = "meridian_metrics_omitted"
 
 var (
-	servicesDesc = newDesc("meridian_services", "Services by state.", "state")
-	poolsDesc    = newDesc("meridian_pools", "Pools by state.", "state")
-	regionDesc   = newDesc("meridian_region_endpoints", "Endpoints of a region by state.", "region", "state")
-	windowDesc   = newDesc("meridian_ttl_window_remaining_seconds", "How much longer resolvers may cache any answer that this node has withdrawn.")
-	omittedDesc  = newDesc(omittedName, "Objects without series of their own, because of metrics.maxServices, maxEndpoints or maxZones.", "kind")
+	servicesDesc        = newDesc("meridian_services", "Services by state.", "state")
+	poolsDesc           = newDesc("meridian_pools", "Pools by state.", "state")
+	unreliablePoolsDesc = newDesc("meridian_pools_unreliable", "Pools that fail more of their probes than their monitor's limit.")
+	regionDesc          = newDesc("meridian_region_endpoints", "Endpoints of a region by state.", "region", "state")
+	windowDesc          = newDesc("meridian_ttl_window_remaining_seconds", "How much longer resolvers may cache any answer that this node has withdrawn.")
+	omittedDesc         = newDesc(omittedName, "Objects without series of their own, because of metrics.maxServices, maxEndpoints or maxZones.", "kind")
 
 	serviceStateDesc  = newDesc("meridian_service_state", "1 for the state of a service, 0 for the other states.", "service", "state")
 	queriesDesc       = newDesc("meridian_service_queries_total", "Queries that reached a service, directly or through a CNAME.", "service")
@@ -38,6 +39,7 @@ var (
 
 	poolStateDesc     = newDesc("meridian_pool_state", "1 for the state of a pool, 0 for the other states.", "pool", "state")
 	poolEndpointsDesc = newDesc("meridian_pool_endpoints", "Endpoints of a pool by state.", "pool", "state")
+	failureRatioDesc  = newDesc("meridian_pool_unreliable_failure_ratio", "The share of a pool's probes that fail. Present only while the pool is unreliable.", "pool")
 	panicDesc         = newDesc("meridian_pool_panic", "1 while a pool is below its panicThreshold and serves endpoints that are down.", "pool")
 
 	endpointStateDesc  = newDesc("meridian_endpoint_state", "1 for the state of an endpoint, 0 for the other states.", "pool", "endpoint", "region", "state")
@@ -83,6 +85,7 @@ func boolToFloat(b bool) float64 {
 func (s sink) sendTotals(found *summary, w Windows) {
 	s.sendByState(servicesDesc, found.allServices[:stateUnknown])
 	s.sendByState(poolsDesc, found.allPools[:stateUnknown])
+	s.gauge(unreliablePoolsDesc, float64(found.unreliablePools))
 	for region, counts := range found.regions {
 		s.sendByState(regionDesc, counts[:], region)
 	}
@@ -111,11 +114,14 @@ func (s sink) sendService(row serviceRow, shares map[string]float64, dns *dnsser
 	}
 }
 
-// sendPool sends a pool's series: state, endpoints by state, and panic mode.
+// sendPool sends a pool's series: state, endpoints by state, panic mode, and its failure rate if it is unreliable.
 func (s sink) sendPool(row poolRow) {
 	s.sendByState(poolStateDesc, oneHot(row.state)[:stateUnknown], row.name)
 	s.sendByState(poolEndpointsDesc, row.endpoints[:], row.name)
 	s.gauge(panicDesc, boolToFloat(row.panics), row.name)
+	if row.failures.Unreliable() {
+		s.gauge(failureRatioDesc, float64(row.failures.Rate)/100, row.name)
+	}
 }
 
 // sendEndpoint sends an endpoint's series: state and remaining TTL window.

@@ -20,6 +20,7 @@ import (
 // condition records whether one object has a problem, and which regions and services that affects.
 type condition struct {
 	down              bool
+	unreliable        bool // it is open only because of a failure rate
 	since             int64
 	severity          string
 	regions, services []string
@@ -41,16 +42,18 @@ func evaluate(s *policy.State) conditions {
 		conds:     conditions{},
 		regions:   map[string]*regionTally{},
 		unplanned: map[string]bool{},
+		flapping:  map[string]bool{},
 	}
 
 	for _, o := range s.Pools.Refs {
 		ev.addPool(&o.Spec)
 	}
+	ev.addUnreliablePools()
 	ev.addRegions()
 	addPrimaries(s, ev.services, ev.conds)
 	addSignings(s, ev.conds)
 	ev.addServices()
-	addOutages(s, ev.conds)
+	addOutages(s, ev.conds, ev.flapping)
 
 	return ev.conds
 }
@@ -64,6 +67,7 @@ type evaluation struct {
 	conds     conditions
 	regions   map[string]*regionTally
 	unplanned map[string]bool // pools that are down without a drain
+	flapping  map[string]bool // pools with an endpoint that goes down and up by chance
 }
 
 // tally counts the endpoints of a pool or a region.
@@ -157,7 +161,15 @@ func (ev *evaluation) addEndpoint(pool *policy.Pool, e *policy.Endpoint, inPool 
 		return
 	}
 
-	down := h.Status == policy.Down
+	var incident policy.Incident
+	if h.Rated {
+		incident = ev.state.IncidentOf(pool, e)
+	}
+	if flaps(incident) {
+		ev.flapping[pool.Name] = true
+	}
+
+	down := h.Status == policy.Down && !flaps(incident)
 	drained := down && ev.controls.EffectOn(pool, e).Drained != ""
 	c := condition{down: down, since: h.Since, severity: notification.Warning, services: ev.services[pool.Name]}
 
@@ -182,6 +194,7 @@ func (ev *evaluation) addEndpoint(pool *policy.Pool, e *policy.Endpoint, inPool 
 		}
 	}
 
+	c.markUnreliable("endpoint", pool.Name+"/"+e.Name, incident)
 	ev.conds[policy.EndpointID(pool.Name, e.Name)] = c
 }
 
@@ -211,7 +224,7 @@ func (ev *evaluation) addServices() {
 			one, ok := ev.conds["pool/"+pool]
 			known = known || ok
 			urgent = urgent || ev.unplanned[pool]
-			c.down = c.down && one.down
+			c.down = c.down && one.down && !one.unreliable
 			c.since = max(c.since, one.since)
 			for _, r := range one.regions {
 				if !slices.Contains(c.regions, r) {
@@ -332,6 +345,9 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 			}
 		}
 
+		if before.unreliable && !c.down {
+			c.event, c.downText, c.upText, c.since = before.event, before.downText, before.upText, 0
+		}
 		if c.down != before.down && (ok || c.down) {
 			list = append(list, c.notice(next, key))
 		}

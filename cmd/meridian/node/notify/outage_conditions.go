@@ -14,10 +14,13 @@ import (
 )
 
 // addOutages adds conditions for services without a working endpoint, and for controls that withhold a working one from
-// them.
-func addOutages(s *policy.State, conds conditions) {
+// them. It skips the services of the flapping pools, whose outages come and go within those pools' incidents.
+func addOutages(s *policy.State, conds conditions, flapping map[string]bool) {
 	for _, o := range safety.Outages(s, nil) {
 		if o.Pool != "" { // see addPrimaries
+			continue
+		}
+		if len(o.Holding) == 0 && usesAny(s, o.Service, flapping) {
 			continue
 		}
 

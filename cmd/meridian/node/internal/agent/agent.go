@@ -220,7 +220,7 @@ func (a *Agent) runReporter(ctx context.Context) error {
 			r := a.prober.Report()
 			r.Vantage = *a.id.Load()
 			if t := a.assignment.Load(); t != nil {
-				r.Roles = t.Roles
+				r.Roles, r.Failures = t.Roles, t.Failures
 			}
 			return r
 		},

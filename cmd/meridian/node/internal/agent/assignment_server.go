@@ -30,6 +30,8 @@ type assignment struct {
 	Secrets map[string]string `json:"secrets"`         // unsealed secrets that the checks need; never written to the agent's disk
 	Roles   bool              `json:"roles,omitempty"` // reports may include the roles of database servers
 
+	Failures bool `json:"failures,omitempty"` // reports may include failure rates
+
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 }
 
@@ -59,12 +61,17 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	if roles {
 		digest += "-roles"
 	}
+	failures := s.Feature >= feature.FailureRates
+	if failures {
+		digest += "-failures"
+	}
 	if digest == req.Have {
 		return json.Marshal(assignment{Same: true, At: s.Position()})
 	}
 
 	a := assignment{
 		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: as.Vantage.Checks(s).ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
+		Failures: failures,
 	}
 	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
 		a.Steered = as.Vantage.SteeredIn(s)

@@ -12,7 +12,7 @@ import (
 // begin.
 func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decided int64) (first int64) {
 	h, err := env.Evidence(ctx, endpoint)
-	if err != nil {
+	if err != nil || h.Unreliable != "" { // the latest samples do not show when intermittent failures began
 		return 0
 	}
 

@@ -48,6 +48,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 
 	all := d.env.Departures(ctx)
 	d.collectFailureFacts(ctx, all.Items)
+	d.noted.NoteUnreliable(s, d.Clock())
 	due, pending := drill.Failovers(s, all, d.noted, d.Clock())
 
 	promoted, open := drill.Promotions(s, all, d.Clock())

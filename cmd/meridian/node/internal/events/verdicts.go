@@ -18,6 +18,9 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 			log.Emit(notification.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
 				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", find.EndpointOfCheck(id))})
 		}
+		if was.Failures.Unreliable() != v.Failures.Unreliable() && v.Status != policy.Unknown {
+			log.emitReliability(next, v)
+		}
 		if was.Status == v.Status && was.Circuit() == v.Circuit() {
 			continue
 		}
@@ -39,6 +42,18 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 		maps.DeleteFunc(log.verdictChanges, func(id string, _ []policy.VerdictEvent) bool { return !next.Verdicts.Has(id) })
 		log.mu.Unlock()
 	}
+}
+
+// emitReliability emits the event for a check that has become unreliable, or is no longer so.
+func (log *Log) emitReliability(s *policy.State, v policy.Verdict) {
+	endpoint := find.EndpointOfCheck(v.Check)
+	text := endpoint + " is no longer unreliable"
+	if v.Failures.Unreliable() {
+		text = endpoint + " is " + v.Failures.Text()
+	}
+
+	edge := policy.VerdictEvent{Edge: policy.VerdictChange{Verdict: v, Was: v.Status}, Circuit: v.Circuit(), Index: s.Index, At: time.Unix(0, s.Clock).UTC()}
+	log.Emit(notification.Event{Type: "verdict", Index: s.Index, Object: endpoint, Data: edge, Text: text})
 }
 
 // orUnknown returns circuit, or "unknown" if it is empty.

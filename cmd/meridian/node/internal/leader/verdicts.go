@@ -57,6 +57,9 @@ func encodedSize(e *policy.VerdictChange) int {
 		b := &e.Ballots[i]
 		n += 80 + len(b.Vantage) + len(b.Error)
 	}
+	if e.Failures != nil {
+		n += 200
+	}
 	for _, r := range e.Rivals {
 		n += 3 + len(r)
 	}

@@ -96,12 +96,32 @@ func (v *healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 	return h
 }
 
-// addReports adds the vantages' opinions and the replication lag to h.
+// addReports adds the vantages' opinions, the failure rates and the replication lag to h.
 func (v *healthView) addReports(h *policy.EndpointHealth) {
 	for i, at := range v.checks.ByEndpoint[h.Endpoint] {
 		h.Checks[i].Reports = append(h.Checks[i].Reports, opinionsOn(v.opinions(), at)...)
 	}
 	h.Lag = medianLag(h.Checks)
+	h.FailureRate = medianRate(h.Checks, func(o *policy.VantageOpinion) *int { return o.FailureRate })
+	h.PoolFailureRate = medianRate(h.Checks, func(o *policy.VantageOpinion) *int { return o.PoolFailureRate })
+}
+
+// medianRate returns the highest of the checks' median failure rates in the fresh reports, or nil if there is none.
+func medianRate(checks []policy.CheckHealth, rateOf func(*policy.VantageOpinion) *int) (highest *int) {
+	for _, c := range checks {
+		var rates []int
+		for i := range c.Reports {
+			if r := &c.Reports[i]; r.Fresh && !r.Abstaining && rateOf(r) != nil {
+				rates = append(rates, *rateOf(r))
+			}
+		}
+
+		slices.Sort(rates)
+		if len(rates) > 0 && (highest == nil || rates[(len(rates)-1)/2] > *highest) {
+			highest = &rates[(len(rates)-1)/2]
+		}
+	}
+	return highest
 }
 
 // medianLag returns the median replication lag in the fresh reports, or nil if there is none.
@@ -138,6 +158,9 @@ func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpin
 		}
 		if o.Standing.Role == monitor.RoleReplica && o.Lag >= 0 {
 			opinion.Lag = &o.Lag
+		}
+		if o.Failures.Sampled {
+			opinion.FailureRate, opinion.PoolFailureRate = new(int(o.Failures.Rate)), new(int(o.Failures.PoolRate))
 		}
 		list = append(list, opinion)
 	}

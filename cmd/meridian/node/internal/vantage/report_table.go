@@ -79,7 +79,7 @@ func sameOpinions(a, b policy.Report) bool {
 
 	for i := range a.Opinions {
 		x, y := &a.Opinions[i], &b.Opinions[i]
-		if x.Key != y.Key || x.Status != y.Status || x.Standing != y.Standing {
+		if x.Key != y.Key || x.Status != y.Status || x.Standing != y.Standing || x.Failures.FailureVote != y.Failures.FailureVote {
 			return false
 		}
 	}

@@ -57,6 +57,10 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 		return policy.DepartureVerdict, "", is.Clock
 	}
 
+	if i := is.IncidentOf(&o.Spec, e); i.Avoided && i.Unreliable() {
+		return policy.DepartureVerdict, "check/" + i.Check, i.Since
+	}
+
 	oldPool, _ := was.Pools.Get(pool)
 	oldService, _ := was.Services.Get(service)
 	if oldPool.Rev != o.Rev || oldService.Rev != svc.Rev {

@@ -62,6 +62,7 @@ export default function Endpoint() {
         ['Measured status', <StatusBadge key="m" state={e.measured} />],
         ...(owner ? [['Managed by', owner] as [string, ReactNode]] : []),
         ...(roleText(e) ? [['Role', roleText(e)] as [string, ReactNode]] : []),
+        ...(e.failureRate === undefined ? [] : [['Failed probes', `${e.failureRate}%, and ${e.poolFailureRate}% in its pool`] as [string, ReactNode]]),
         ['Since', e.since ? <Time at={e.since} /> : 'no verdict yet'],
         ['Region', <Go key="r" to="/health" search={{ q: e.region }} className="mono">{e.region || 'none'}</Go>],
         ['Pool', <Go key="p" to="/health" search={{ q: e.pool }} className="mono">{e.pool}</Go>],

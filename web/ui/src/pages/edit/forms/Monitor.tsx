@@ -24,6 +24,13 @@ const timing: Spec[] = [
     help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover.',
   },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
+  {
+    key: 'maxFailureRate',
+    label: 'Maximum failure rate',
+    type: 'percent',
+    hint: 'Off',
+    help: 'Clients leave an endpoint or pool that fails more than this share of its health checks, if they have a clearly better place to go.',
+  },
 ]
 
 const recovery: Spec[] = [

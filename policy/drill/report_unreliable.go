@@ -1,0 +1,124 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// CheckFailureRate is the name of the check that marks the report of an unreliable pool or endpoint.
+const CheckFailureRate = "failure-rate"
+
+// An unreliablePool is what the leader saw of a pool with unreliable endpoints.
+type unreliablePool struct {
+	rate int   // the highest, in percent
+	back int64 // when its last endpoint stopped being unreliable
+}
+
+// NoteUnreliable records the pools that have unreliable endpoints. The state forgets them before their report is due.
+func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
+	for check, v := range s.Verdicts.Refs {
+		if !v.Failures.InIncident() {
+			continue
+		}
+		if n.unreliable == nil {
+			n.unreliable = map[string]unreliablePool{}
+		}
+
+		name := poolOf(check)
+		p := n.unreliable[name]
+		p.rate = max(p.rate, v.Failures.Rate)
+		if v.Failures.Unreliable() {
+			p.back = now
+		} else {
+			p.back = max(p.back, v.Failures.Since)
+		}
+		n.unreliable[name] = p
+	}
+}
+
+// poolOf returns the pool in the ID of an endpoint or check.
+func poolOf(id string) string {
+	pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	return pool
+}
+
+// joinRelapses makes one incident of those in which the same unreliable pools left the answers again and again.
+func (n *FailureNotes) joinRelapses(all []incident) (joined []incident) {
+	first := map[string]int{} // by unreliable pool: the index in joined of its incident
+	for _, one := range all {
+		at, continues := -1, true
+		for _, dep := range one.departures {
+			i, ok := first[poolOf(dep.Endpoint)]
+			at, continues = i, continues && ok
+		}
+		if continues {
+			joined[at].absorb(one)
+			continue
+		}
+
+		for _, dep := range one.departures {
+			pool := poolOf(dep.Endpoint)
+			_, seen := first[pool]
+			if _, ok := n.unreliable[pool]; ok && !seen {
+				first[pool] = len(joined)
+			}
+		}
+		joined = append(joined, one)
+	}
+	return joined
+}
+
+// absorb adds a later incident: its departures of further endpoints as departures, and the rest as a relapse.
+func (i *incident) absorb(later incident) {
+	left := map[[2]string]bool{}
+	for _, dep := range i.departures {
+		left[[2]string{dep.Service, dep.Endpoint}] = true
+	}
+
+	relapsed := false
+	for _, dep := range later.departures {
+		key := [2]string{dep.Service, dep.Endpoint}
+		if left[key] {
+			relapsed = true
+			continue
+		}
+		left[key] = true
+		i.departures = append(i.departures, dep)
+	}
+
+	if relapsed {
+		i.relapses = append(i.relapses, later.decided)
+	}
+}
+
+// addUnreliable adds to the report of an incident that its endpoints were unreliable, if they were.
+func (n *FailureNotes) addUnreliable(v *policy.EvacuationReport, one incident) {
+	rate := 0
+	for _, dep := range one.departures {
+		rate = max(rate, n.unreliable[poolOf(dep.Endpoint)].rate)
+	}
+	if rate == 0 {
+		return
+	}
+
+	text := fmt.Sprintf("the endpoints were unreliable: up to %d%% of their probes failed", rate)
+	if len(one.relapses) > 0 {
+		text += "; they returned to the answers and left again, and the times are those of their first departure"
+	}
+	v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckFailureRate, Result: policy.CheckWarn, Text: text})
+}
+
+// partOf reports whether the incident is a relapse that a report of unreliable endpoints covers.
+func (i *incident) partOf(v *policy.EvacuationReport) bool {
+	unreliable := slices.ContainsFunc(v.Checks, func(c policy.DrillCheck) bool { return c.Name == CheckFailureRate })
+	if !unreliable || i.decided < v.At.Decided || i.decided > v.At.Ended {
+		return false
+	}
+
+	return !slices.ContainsFunc(i.departures, func(dep policy.Departure) bool {
+		return !slices.ContainsFunc(v.Targets, func(target string) bool { return poolOf(target) == poolOf(dep.Endpoint) })
+	})
+}

@@ -1,0 +1,34 @@
+package monitor
+
+import (
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// DefaultFailureLimit is the share of failed probes above which a monitor without maxFailureRate finds a target
+// unreliable.
+const DefaultFailureLimit units.Percent = 20
+
+// FailureLimit returns the share of failed probes above which the monitor finds a target unreliable.
+func (m *Monitor) FailureLimit() units.Percent {
+	if m.MaxFailureRate == nil {
+		return DefaultFailureLimit
+	}
+	return *m.MaxFailureRate
+}
+
+// AvoidsUnreliable reports whether clients leave the targets that the monitor finds unreliable. They never do under a
+// monitor that selects the one server that takes writes.
+func (m *Monitor) AvoidsUnreliable() bool {
+	return m.MaxFailureRate != nil && !m.Exclusive && !m.RequiresPrimary()
+}
+
+func (m *Monitor) validateFailureRate(at string, p *apierr.Problems) {
+	switch rate := m.MaxFailureRate; {
+	case rate == nil:
+	case m.Signal != nil:
+		p.Add(at+"/maxFailureRate", `a signal monitor sends no probes, so it has no failure rate; remove the key "maxFailureRate"`)
+	case *rate < 1 || *rate > 90:
+		p.Add(at+"/maxFailureRate", `the key "maxFailureRate" must be between 1%% and 90%%, not %v; omit it to keep clients where they are`, *rate)
+	}
+}
