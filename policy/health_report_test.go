@@ -70,7 +70,7 @@ func TestMalformedReportIsRejected(t *testing.T) {
 		"nothing":              {nil, "empty"},
 		"a later version":      {with(0, 3), "version 3"},
 		"JSON":                 {[]byte(`{"vantage":"m1"}`), "version 123"},
-		"an unknown flag":      {with(1, 2), "flags 0x2"},
+		"an unknown flag":      {with(1, 4), "flags 0x4"},
 		"a vantage past end":   {with(2, 255), "cut short"},
 		"one byte missing":     {good[:len(good)-1], "does not hold the 3 probe results"},
 		"one byte too many":    {append(bytes.Clone(good), 0), "does not hold the 3 probe results"},
@@ -171,5 +171,26 @@ func TestReportWithRoles(t *testing.T) {
 	b, _ = r.MarshalBinary()
 	if got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
 		t.Error("roles are sent to nodes that cannot read them")
+	}
+}
+
+func TestReportCarriesFailureRatesOnlyIfAskedTo(t *testing.T) {
+	r := fullReport()
+	plain, _ := r.MarshalBinary()
+	vote := FailureVote{Endpoint: Doubtful, Pool: Unreliable, Sampled: true, Recurring: true}
+	r.Opinions[2].Failures = FailureOpinion{vote, 30, 55}
+	if b, _ := r.MarshalBinary(); !bytes.Equal(b, plain) {
+		t.Error("older nodes would get failure rates")
+	}
+
+	r.Failures, r.Roles = true, true
+	r.Opinions[0].Roles = true
+	b, _ := r.MarshalBinary()
+	var got Report
+	if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, r.Opinions) {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if err := got.UnmarshalBinary(b[:len(b)-replicationSize-1]); err == nil {
+		t.Error("a report that is cut short was accepted")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
 )
 
 // TestSimulationOfBrownouts is the judge of the guarantee for partial failures. It takes the same environment variables
@@ -257,7 +258,14 @@ func (j *simJudge) overload() {
 	}
 
 	b.recover(16 * time.Minute)
-	if n := j.state().Reports.Len(); n != 1 {
-		j.fault("reports", "one incident has %d reports", n)
+
+	reports := 0 // it may have been down and up once before it was found unreliable, which has its own report
+	for _, v := range j.state().Reports.Refs {
+		if slices.ContainsFunc(v.Checks, func(c policy.DrillCheck) bool { return c.Name == drill.CheckFailureRate }) {
+			reports++
+		}
+	}
+	if all := j.state().Reports.Len(); reports != 1 || all > 3 {
+		j.fault("reports", "one incident has %d reports, of %d in all", reports, all)
 	}
 }

@@ -283,13 +283,18 @@ func powerDNSDetector(t *testing.T, trials []*detectionTrial) []detector {
 	}
 
 	harness.WriteFile(t, dir+"/zone", zone)
-	harness.WriteFile(t, dir+"/zones", fmt.Sprintf("zone \"example.com\" { type master; file %q; };\n", dir+"/zone"))
-	harness.WriteFile(t, dir+"/pdns.conf", fmt.Sprintf("launch=bind\nbind-config=%s/zones\nlocal-address=%s\nsocket-dir=%[1]s\nsecurity-poll-suffix=\n"+
-		"enable-lua-records=shared\nlua-health-checks-interval=3\ncache-ttl=0\nquery-cache-ttl=0\n", dir, addr))
-	if !startDetector(t, "pdns_server", "--config-dir="+dir) {
+	if !startPowerDNS(t, dir, addr, 3) {
 		return nil
 	}
 	return []detector{{"pdns", "PowerDNS, `ifurlup`", standbyAt("", addr)}}
+}
+
+// startPowerDNS serves the file "zone" in dir, and probes every interval seconds. It reports whether PowerDNS is installed.
+func startPowerDNS(t *testing.T, dir, addr string, interval int) bool {
+	harness.WriteFile(t, dir+"/zones", fmt.Sprintf("zone \"example.com\" { type master; file %q; };\n", dir+"/zone"))
+	harness.WriteFile(t, dir+"/pdns.conf", fmt.Sprintf("launch=bind\nbind-config=%s/zones\nlocal-address=%s\nsocket-dir=%[1]s\nsecurity-poll-suffix=\n"+
+		"enable-lua-records=shared\nlua-health-checks-interval=%[3]d\ncache-ttl=0\nquery-cache-ttl=0\n", dir, addr, interval))
+	return startDetector(t, "pdns_server", "--config-dir="+dir)
 }
 
 func haproxyDetector(t *testing.T, trials []*detectionTrial) []detector {

@@ -1,0 +1,50 @@
+package notify
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// setFailures returns an edit that gives the only check of pool us a status and a failure verdict.
+func setFailures(status policy.Status, state string, ramp int) func(*policy.State) {
+	return func(s *policy.State) {
+		f := &policy.FailureVerdict{State: state, Pool: true, Rate: 48, Began: 1, Ramp: ramp}
+		s.Verdicts.Set("us/a@m", policy.Verdict{Check: "us/a@m", Status: status, Since: s.Clock, Failures: f})
+	}
+}
+
+func TestFlappingPoolIsOneIncident(t *testing.T) {
+	s := newScenario(t)
+	s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down")
+	text := s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
+	if !strings.Contains(text, "pool us is unreliable: 48% of its probes fail; clients stay; to move them, set maxFailureRate on monitor m") {
+		t.Error(text)
+	}
+
+	for _, status := range []policy.Status{policy.Down, policy.Up, policy.Down, policy.Up} {
+		if text := s.step(setFailures(status, policy.StateUnreliable, 0)); text != "" {
+			t.Errorf("a flap was notified: %s", text)
+		}
+	}
+
+	if text := s.step(setVerdict("us", policy.Up), "pool/us up"); !strings.Contains(text, "pool us is reliable again") {
+		t.Error(text)
+	}
+}
+
+func TestRelapseContinuesTheIncidentAndDeathPages(t *testing.T) {
+	s := newScenario(t)
+	s.step(func(s *policy.State) {
+		m, _ := s.Monitors.Get("m")
+		m.Spec.MaxFailureRate = new(units.Percent(20))
+		s.Monitors.Set("m", m)
+	})
+
+	s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
+	s.step(setFailures(policy.Up, policy.StateProbation, 100))
+	s.step(setFailures(policy.Up, policy.StateUnreliable, 0))
+	s.step(setFailures(policy.Down, policy.StateUnreliable, 0), "region/us down")
+}
