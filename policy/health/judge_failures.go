@@ -146,7 +146,8 @@ func (b *ballotBox) judgeSteadily(prev policy.Verdict, check int, rule Rule, now
 	v, differs = Judge(prev, *c, ballots, rule, now)
 	if held && v.Status == policy.Up {
 		waiting := prev
-		waiting.Waits, waiting.Revision, waiting.Ballots = policy.WaitsForPenalty, v.Revision, v.Ballots
+		waiting.Waits = policy.WaitsForPenalty
+		waiting.Revision, waiting.Ballots = v.Revision, v.Ballots
 		if verdictChanged(prev, waiting) {
 			return waiting, true
 		}
@@ -247,7 +248,8 @@ func (b *ballotBox) awaitCalm(f *policy.FailureVerdict, check int, now int64) {
 	case f.Calm == 0:
 		f.Calm = now
 	case elapsed(f.Calm, now) >= f.Wait:
-		f.State, f.Since, f.Calm, f.Settled = policy.StateProbation, now, 0, false
+		f.State, f.Since = policy.StateProbation, now
+		f.Calm, f.Settled = 0, false
 		f.Ramp = rampPercent(m.Ramp, 0)
 	}
 }

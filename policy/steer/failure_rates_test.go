@@ -21,7 +21,8 @@ func avoiding(endpoints ...string) *world {
 }
 
 func TestClientsLeaveOnlyForClearlyBetterPools(t *testing.T) {
-	a, b, c, d := pool("a"), pool("b"), pool("c"), pool("d")
+	a, b := pool("a"), pool("b")
+	c, d := pool("c"), pool("d")
 	forced := avoiding("up fails=50", "up clean=0")
 	forced.s.Controls.Set("c", policy.Control{ID: "c", Target: "pool/a", Action: policy.ForceUp})
 	resort := a.Steering

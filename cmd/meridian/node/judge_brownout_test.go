@@ -41,7 +41,8 @@ func drawBrownoutConfig(r *rand.Rand) *simConfig {
 	d.add("monitors", "name: m, tcp: {port: 80}, interval: 2s, timeout: 900ms, confirm: 400ms, maxFailureRate: 20%%%s", d.sometimes(3, "ramp: 10s"))
 
 	svc := &simService{name: "www.example.com"}
-	form, last := simPick(r, "4", "46"), simPick(r, "monitored", "monitored", "unmonitored", "resort")
+	form := simPick(r, "4", "46")
+	last := simPick(r, "monitored", "monitored", "unmonitored", "resort")
 	var branches []string
 	options := ""
 	for i, airport := range []string{"IAD", "FRA", "SIN", "GRU"}[:c.regions] {

@@ -23,7 +23,8 @@ func (c *condition) markUnreliable(event, name string, i policy.Incident) {
 		effect = "clients leave if they have a clearly better destination"
 	}
 
-	c.down, c.unreliable, c.since, c.event = true, true, i.Began, event
+	c.down, c.unreliable = true, true
+	c.since, c.event = i.Began, event
 	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, i.Text(), effect)
 	c.upText = fmt.Sprintf("%s %s is reliable again", event, name)
 	if !i.Impaired() {
