@@ -197,6 +197,37 @@ func TestWebhookKeepsItsServiceUntilAnOperatorEditsIt(t *testing.T) {
 	w.wantSteering("app", `{"failover":[{"pool":"eu"},{"pool":"us"}]}`)
 }
 
+func TestWebhookFailsOverByPriority(t *testing.T) {
+	w := newWebhookFixture(t)
+	active := webhookRecord("app", "A", "192.0.2.7", "pool=us", "region=us-east")
+	standby := webhookRecord("app", "A", "192.0.2.8", "pool=eu", "region=eu-central", "priority=010")
+	second := webhookRecord("app", "A", "192.0.2.9", "pool=try", "priority=9")
+	w.write("create", http.StatusNoContent, standby)
+	w.wantSteering("app", `{"pool":"eu"}`)
+	w.write("create", http.StatusNoContent, active, second)
+	w.wantSteering("app", `{"failover":[{"pool":"us"},{"pool":"try"},{"pool":"eu"}]}`)
+	if !w.has(active) || !w.has(standby) {
+		t.Error("a record does not read back as it was written")
+	}
+
+	promoted := webhookRecord("app", "A", "192.0.2.8", "pool=eu", "region=eu-central", "priority=0")
+	w.call(http.MethodPost, "/records", `{"updateOld":[`+standby+`],"updateNew":[`+promoted+`]}`, http.StatusNoContent)
+	w.wantSteering("app", `{"failover":[{"nearest":[{"pool":"eu","weight":1},{"pool":"us","weight":1}]},{"pool":"try"}]}`)
+
+	for want, record := range map[string]string{
+		`"first" is not a whole number`: webhookRecord("app", "A", "192.0.2.10", "pool=x", "priority=first"),
+		`"-1" is not a whole number`:    webhookRecord("app", "A", "192.0.2.10", "pool=x", "priority=-1"),
+		"with priority 9":               webhookRecord("app", "A", "192.0.2.10", "pool=try", "set=other", "priority=1"),
+	} {
+		if body := w.write("create", http.StatusInternalServerError, record); !strings.Contains(body, want) {
+			t.Errorf("no %q in:\n%s", want, body)
+		}
+	}
+
+	w.write("delete", http.StatusNoContent, promoted, second)
+	w.wantSteering("app", `{"pool":"us"}`)
+}
+
 func TestWebhookHostsShareEndpoints(t *testing.T) {
 	w := newWebhookFixture(t)
 	endpoints := func() int { return len(w.node.State().Pools.Ref("web-eu").Spec.Endpoints) }

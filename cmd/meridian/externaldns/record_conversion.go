@@ -33,14 +33,15 @@ type property struct {
 // The steering properties. ExternalDNS derives webhook/pool from the annotation
 // webhook-pool under its annotation prefix.
 const (
-	poolProperty    = "webhook/pool"
-	weightProperty  = "webhook/weight"
-	regionProperty  = "webhook/region"
-	monitorProperty = "webhook/monitor"
+	poolProperty     = "webhook/pool"
+	weightProperty   = "webhook/weight"
+	regionProperty   = "webhook/region"
+	monitorProperty  = "webhook/monitor"
+	priorityProperty = "webhook/priority"
 )
 
 var (
-	steeringProperties = []string{poolProperty, weightProperty, regionProperty, monitorProperty}
+	steeringProperties = []string{poolProperty, weightProperty, regionProperty, monitorProperty, priorityProperty}
 	steeredTypes       = []string{"A", "AAAA", "CNAME"}
 	// hostTypes end in a host name, which ExternalDNS writes without the final dot.
 	hostTypes    = []string{"CNAME", "MX", "NS", "PTR"}
@@ -93,7 +94,7 @@ func (r record) adjusted() record {
 
 	for _, name := range steeringProperties {
 		value := r.property(name)
-		if n, err := strconv.Atoi(value); err == nil && name == weightProperty {
+		if n, err := strconv.Atoi(value); err == nil && (name == weightProperty || name == priorityProperty) {
 			value = strconv.Itoa(n)
 		}
 		out.addProperty(name, value)

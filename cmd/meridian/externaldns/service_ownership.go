@@ -1,6 +1,7 @@
 package externaldns
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 
@@ -9,11 +10,33 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// serviceFor builds the service that the provider creates for a name. The service picks the nearest pool if every
-// member has a region, and otherwise splits traffic by weight.
+// serviceFor builds the service that the provider creates for a name. If the members have several priorities, it fails
+// over from the lowest number to the highest.
 func serviceFor(name string, members []member) policy.Service {
 	owner, _ := dnszone.ParseName(name) // validateRecord has parsed it
 	service := policy.Service{Name: owner}
+	byPriority := map[int][]member{}
+	for _, m := range members {
+		byPriority[m.rank()] = append(byPriority[m.rank()], m)
+		if ttl := units.Seconds(m.ttl); ttl > 0 && (service.TTL == nil || ttl < service.TTL.Max) {
+			service.TTL = &policy.TTL{Max: ttl, Min: ttl}
+		}
+	}
+
+	if len(byPriority) <= 1 {
+		service.Steer = steeringFor(members)
+		return service
+	}
+
+	for _, priority := range slices.Sorted(maps.Keys(byPriority)) {
+		service.Steer.Failover = append(service.Steer.Failover, policy.Branch{Steering: steeringFor(byPriority[priority])})
+	}
+	return service
+}
+
+// steeringFor returns the tree for members of one priority. It picks the nearest pool if every member has a region, and
+// otherwise splits traffic by weight.
+func steeringFor(members []member) policy.Steering {
 	var branches []policy.Branch
 	for _, m := range members {
 		if len(branches) == 0 || branches[len(branches)-1].Pool != m.pool.Name {
@@ -21,20 +44,15 @@ func serviceFor(name string, members []member) policy.Service {
 		}
 		weight := branches[len(branches)-1].Weight
 		*weight = max(*weight, m.endpoint.WeightOr1())
-		if ttl := units.Seconds(m.ttl); ttl > 0 && (service.TTL == nil || ttl < service.TTL.Max) {
-			service.TTL = &policy.TTL{Max: ttl, Min: ttl}
-		}
 	}
 
 	switch {
 	case len(branches) == 1:
-		service.Steer = branches[0].Steering
+		return branches[0].Steering
 	case slices.ContainsFunc(members, func(m member) bool { return m.endpoint.Region == "" }):
-		service.Steer.Weighted = branches
-	default:
-		service.Steer.Nearest = branches
+		return policy.Steering{Weighted: branches}
 	}
-	return service
+	return policy.Steering{Nearest: branches}
 }
 
 // ownsService reports whether the provider may write a name's service: there is none, or the provider created it and

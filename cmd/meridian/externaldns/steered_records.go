@@ -1,6 +1,7 @@
 package externaldns
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -18,27 +19,38 @@ import (
 // each address once, so the hosts of one Ingress share their endpoints.
 const claimPrefix = "external-dns/"
 
-// claim is the decoded value of a claimPrefix label: the record's set identifier and TTL, and ownership flags.
+// claim is the decoded value of a claimPrefix label: the record's set identifier, TTL and priority, and ownership
+// flags.
 type claim struct {
 	set        string
 	ttl        uint32
-	ownService bool // the provider created the name's service
-	guest      bool // the name does not own the pool
+	priority   string // a whole number, or empty if the record has none
+	ownService bool   // the provider created the name's service
+	guest      bool   // the name does not own the pool
 }
 
 func (c claim) String() string {
 	v := url.Values{"set": {c.set}, "ttl": {fmt.Sprint(c.ttl)}, "service": {fmt.Sprint(c.ownService)}}
+	if c.priority != "" {
+		v.Set("priority", c.priority)
+	}
 	if c.guest {
 		v.Set("guest", "true")
 	}
 	return v.Encode()
 }
 
+// rank returns the priority as a number. The default is 0, which is served first.
+func (c claim) rank() int {
+	n, _ := strconv.Atoi(c.priority)
+	return n
+}
+
 // parseClaim reads a label. ExternalDNS sees a damaged value as a difference, and writes it again.
 func parseClaim(label string) claim {
 	v, _ := url.ParseQuery(label)
 	ttl, _ := strconv.ParseUint(v.Get("ttl"), 10, 32)
-	return claim{v.Get("set"), uint32(ttl), v.Get("service") == "true", v.Has("guest")}
+	return claim{v.Get("set"), uint32(ttl), v.Get("priority"), v.Get("service") == "true", v.Has("guest")}
 }
 
 // member is an endpoint that a name has claimed.
@@ -90,6 +102,7 @@ func steeredRecords(name string, members []member) (list []record) {
 			}
 			r.addProperty(regionProperty, m.endpoint.Region)
 			r.addProperty(monitorProperty, m.endpoint.Monitor)
+			r.addProperty(priorityProperty, m.priority)
 			i, list = len(list), append(list, r)
 		}
 		list[i].Targets = append(list[i].Targets, target)
@@ -148,6 +161,10 @@ func (b *batchBuilder) removeSteered(r record) {
 // addSteered claims an endpoint in the record's pool for each target, creating it if needed.
 func (b *batchBuilder) addSteered(r record) error {
 	pool := b.editablePool(r)
+	if err := checkPriority(r, pool); err != nil {
+		return err
+	}
+
 	for _, target := range r.Targets {
 		want, err := newEndpoint(r, target)
 		if err != nil {
@@ -170,9 +187,27 @@ func (b *batchBuilder) addSteered(r record) error {
 		}
 
 		pool.Endpoints[i].Owner = b.mirror.owner
-		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, b.mirror.ownsService(r.Name), guest}.String()
+		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, r.property(priorityProperty), b.mirror.ownsService(r.Name), guest}.String()
 	}
 
+	return nil
+}
+
+// checkPriority returns an error if a record's priority is invalid, or if its name has another one in the same pool. A
+// service fails over between whole pools.
+func checkPriority(r record, pool *policy.Pool) error {
+	text := cmp.Or(r.property(priorityProperty), "0")
+	priority, err := strconv.Atoi(text)
+	if err != nil || priority < 0 {
+		return fmt.Errorf("the webhook-priority annotation %q is not a whole number of 0 or more", text)
+	}
+
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if label, ok := e.Labels[claimPrefix+r.Name]; ok && !isForeign(e.Owner) && parseClaim(label).rank() != priority {
+			return fmt.Errorf("pool %s already serves this name with priority %d, so this record cannot have priority %d there; give it a webhook-pool or set-identifier of its own", pool.Name, parseClaim(label).rank(), priority)
+		}
+	}
 	return nil
 }
 
