@@ -137,9 +137,10 @@ kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versi
 ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	cd web/ui && node stories/run.mjs --short
 
+TF ?= tofu
 .PHONY: terraform
-terraform: ## the provider under OpenTofu: every example in docs/ (as root), and 1,000 resources while the leader dies
-	MERIDIAN_TERRAFORM=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/terraform
+terraform: ## the provider under OpenTofu, or Terraform with TF=terraform: every example in docs/ (as root), and 1,000 resources while the leader dies
+	MERIDIAN_TERRAFORM=1 MERIDIAN_TF=$(TF) $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/terraform
 
 ARCHES ?= amd64 arm64
 PROVIDERS ?= $(ARCHES:%=linux_%) darwin_arm64

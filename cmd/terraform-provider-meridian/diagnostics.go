@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -28,6 +27,8 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 	}
 
 	add := func(attribute, detail string) {
+		detail = inTerraformTerms(detail)
+
 		var d diag.Diagnostic = diag.NewErrorDiagnostic(summary, detail)
 		if severity == diag.SeverityWarning {
 			d = diag.NewWarningDiagnostic(summary, detail)
@@ -69,24 +70,26 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 	}
 }
 
-// withImportHint returns err, with the import block to write if the object of a write exists already.
+// withImportHint returns err, with the next step if the object of a write exists already.
 func (r *managedResource) withImportHint(err error, w *write) error {
-	if !errors.Is(err, errExists) {
+	switch {
+	case !errors.Is(err, errExists):
 		return err
+	case w.newID != "":
+		return fmt.Errorf("it cannot become %s, so nothing was changed: %w\n\nIf another resource has that name, and the two only change places, use moved blocks:\n\n%s",
+			w.newID, err, movedBlock(r.Resource))
 	}
-	return fmt.Errorf("%w\n\nTo manage it from here, import it. Add this block, with the resource's own label in place of NAME:\n\n"+
-		"  import {\n    to = %s.NAME\n    id = %s\n  }", err, r.Type(), tfconfig.Quote(cmp.Or(w.newID, w.id)))
+
+	return fmt.Errorf("%w\n\nTo manage it from here, import it. Add this block, with the resource's own label in place of NAME:\n\n%s\n\n"+
+		"If this configuration had the object under another address, use a moved block instead, or the old resource will delete it. "+
+		"A replacement under the same name, as with -replace, cannot use create_before_destroy", err, importBlock(r.Resource, "NAME", w.id))
 }
 
-// advice returns a paragraph with the next step after a refusal, or "". The API's own advice is for the CLI.
+// advice returns a paragraph with the next step after a refusal, or "". It adds to what inTerraformTerms rewords.
 func (r *managedResource) advice(e *refusal) string {
 	_, forces := r.store.attributes()["force"]
-	_, replaces := r.store.attributes()["replace_records"]
 	for _, p := range e.Problems {
-		switch {
-		case p.Code == message.NeedsReplace && replaces:
-			return "\n\nIn this provider, set replace_records = true."
-		case p.Rule != "" && e.Kind == "unsafe":
+		if p.Rule != "" && e.Kind == "unsafe" {
 			return "\n\nA safety check (" + p.Rule + ") refuses this change, and the provider never overrides one. `meridian safety` shows the rules and what they allow now."
 		}
 	}
@@ -131,6 +134,6 @@ func (r *managedResource) showWarnings(diags *diag.Diagnostics, id string, warni
 		}
 	}
 	if fresh != nil { // Terraform hides all but one of the warnings that share a summary
-		diags.AddWarning(fmt.Sprintf("Meridian warns with the change to %s %s", r.Text, id), strings.Join(fresh, "\n\n"))
+		diags.AddWarning(fmt.Sprintf("Meridian warns with the change to %s %s", r.Text, id), inTerraformTerms(strings.Join(fresh, "\n\n")))
 	}
 }

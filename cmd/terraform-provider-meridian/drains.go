@@ -185,7 +185,7 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 	}
 
 	known := *w
-	known.object, _ = withoutUnknown(w.object).(tfconfig.Object) // an unknown address must not hide a new region
+	known.object = tfconfig.WithoutUnknown(w.object) // an unknown address must not hide a new region
 	next := d.after(r.Resource, &known)
 	if next == nil {
 		return
@@ -208,30 +208,4 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 
 	diags.AddWarning(fmt.Sprintf("The change to %s %s %s endpoints out of an active drain", r.Text, w.id, verb), strings.Join(lines, "\n")+
 		"\n\nThe drain stays, but it no longer keeps clients away from these servers if they are still in a pool. Drain them under their new target first, or apply after the drain is lifted.")
-}
-
-// withoutUnknown returns a copy of v without its unknown values.
-func withoutUnknown(v any) any {
-	switch v := v.(type) {
-	case tfconfig.Unknown:
-		return nil
-	case tfconfig.Object:
-		out := tfconfig.Object{}
-		for key := range v {
-			if member := withoutUnknown(v[key]); member != nil {
-				out[key] = member
-			}
-		}
-		return out
-	case []any:
-		out := []any{}
-		for i := range v {
-			if item := withoutUnknown(v[i]); item != nil {
-				out = append(out, item)
-			}
-		}
-		return out
-	}
-
-	return v
 }

@@ -3,7 +3,7 @@
 //
 // One implementation, managedResource, serves every type of resource. Package tfconfig supplies a type's attributes and
 // their meaning, and a store reads and writes its objects through the API. Controls have no resource, so that an apply
-// can never lift a drain.
+// can never lift a drain. A nameLedger fails any plan that would take a live name out of DNS.
 package main
 
 import (
@@ -15,6 +15,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 )
+
+//go:generate go test -vet off -run TestReferencePages -update
 
 // version is set by the linker.
 var version = "dev"

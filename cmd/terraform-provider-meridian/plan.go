@@ -31,7 +31,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	w.id = cmp.Or(w.prior.text("id"), r.ID(w.object))
 	w.newID = r.renamedID(w)
 	if r.session == nil {
-		r.session = new(session)
+		r.session = newSession()
 	}
 
 	var replacedBy []string
@@ -47,7 +47,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		res.Plan.Raw = tftypes.NewValue(req.Plan.Raw.Type(), map[string]tftypes.Value(w.planned))
 	}
 
-	if r.session.Client == nil {
+	if r.session.Client == nil || !r.checkNames(ctx, w, replacedBy != nil, res.Private, &res.Diagnostics) {
 		return
 	}
 
@@ -60,6 +60,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	case r.refusesSharedPool(ctx, w, replacedBy != nil, &res.Diagnostics):
 	case replacedBy != nil: // Terraform asks again for the creation, but shows no warnings of that
 		deletion := &write{id: w.id, prior: w.prior, lastOwner: w.lastOwner, replaces: true}
+		r.warnOfLateRename(w, &res.Diagnostics)
 		r.warnOfDrains(ctx, deletion, &res.Diagnostics)
 		r.preview(ctx, deletion, &res.Diagnostics)
 	default:
@@ -74,13 +75,20 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	}
 }
 
+// wasRead reports whether the state has an object with the write's ID, and this run has refreshed it. That is never so
+// during an apply, or with -refresh=false.
+func (r *managedResource) wasRead(w *write) bool {
+	_, read := r.session.refreshed.Load(objectKey{r.Name, w.id})
+	return read
+}
+
 // regionOfProvider stands for a resource in the key that marks a provider to which the plan adds a region.
 const regionOfProvider = "region of provider"
 
 // refusesSharedPool reports whether a write deletes a pool that holds the endpoints of another stack. That is a warning
 // for a deletion. For a replacement it is an error, since the apply would fail after it had moved the pool's services.
 func (r *managedResource) refusesSharedPool(ctx context.Context, w *write, replaces bool, diags *diag.Diagnostics) bool {
-	if _, read := r.session.refreshed.Load(objectKey{r.Name, w.id}); read && w.creates() { // as with -replace
+	if w.creates() && r.wasRead(w) { // as with -replace
 		replaces = true
 	}
 	if r.Name != "pool" || (!replaces && !w.deletes()) {
@@ -138,7 +146,7 @@ func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
 		}
 
 		r.keepSpelling(w)
-		if id != w.id && !r.keepsName(w) {
+		if r.needsReplacement(w) {
 			for _, key := range r.Identity {
 				replacedBy = append(replacedBy, r.Shape.Field(key).Name)
 			}
@@ -175,7 +183,7 @@ func (w *write) changesAnything() bool {
 // changes anyway, and does nothing in an apply, which it recognizes by the missing refresh.
 func (r *managedResource) keepSpelling(w *write) {
 	prior, _ := r.objectOf(w.prior)
-	if _, ok := r.session.refreshed.Load(objectKey{r.Name, w.id}); !ok || !tfconfig.IsKnown(w.object) || !r.Same(w.object, prior) {
+	if !r.wasRead(w) || !tfconfig.IsKnown(w.object) || !r.Same(w.object, prior) {
 		return
 	}
 
@@ -199,7 +207,7 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 	if !ok || !tfconfig.IsKnown(w.object) || r.needsPending(w) {
 		return
 	}
-	if _, replaces := r.session.refreshed.Load(objectKey{r.Name, w.id}); replaces && w.creates() {
+	if w.creates() && r.wasRead(w) { // one half of a replacement
 		return
 	}
 

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -33,6 +34,7 @@ type session struct {
 	owner   string // empty while the provider block has unknown values
 	claim   bool   // take over imported objects that need no other change
 	timeout time.Duration
+	run     string // random, and different in each plan and apply
 
 	locks     sync.Map // a *sync.Mutex for each revision that several resources write under
 	refreshed sync.Map // the objectKey of everything that was read, which happens only during a plan
@@ -42,7 +44,10 @@ type session struct {
 	awaited   sync.Map // by pool, the time.Time until which writes wait for its verdicts
 	baseline  sync.Once
 	drains    drainCheck
+	names     nameLedger
 }
+
+func newSession() *session { return &session{run: rand.Text()} }
 
 // objectKey identifies an object among those of all types.
 type objectKey struct{ resource, id string }
@@ -70,7 +75,7 @@ func (meridianProvider) Schema(_ context.Context, _ provider.SchemaRequest, res 
 }
 
 func (meridianProvider) Configure(_ context.Context, req provider.ConfigureRequest, res *provider.ConfigureResponse) {
-	s := new(session)
+	s := newSession()
 	res.ResourceData, res.DataSourceData = s, s
 	if !req.Config.Raw.IsFullyKnown() { // such as the addresses of machines that this plan creates
 		return
@@ -82,7 +87,11 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 	t := &retryingTransport{token: strings.TrimSpace(cmp.Or(in.text("token"), os.Getenv("MERIDIAN_TOKEN"))), reason: in.text("reason")}
 	if t.token == "" {
 		fail("token", "There is no API token. Set MERIDIAN_TOKEN, or token in the provider block. `meridian token create` makes one.")
+	} else if !in["token"].IsNull() && in.text("token") == "" {
+		res.Diagnostics.AddAttributeWarning(path.Root("token"), "The token is empty, so MERIDIAN_TOKEN is used",
+			"The token in the environment may have other rights than the one that was meant. Give token a value, or set it to null to use MERIDIAN_TOKEN without this warning.")
 	}
+
 	owner := cmp.Or(in.text("owner"), tfconfig.DefaultOwner)
 	for attribute, text := range map[string]string{"token": t.token, "reason": t.reason, "owner": owner} {
 		if strings.ContainsFunc(text, unicode.IsControl) {
@@ -143,6 +152,9 @@ func (meridianProvider) Resources(context.Context) (list []func() resource.Resou
 func (meridianProvider) DataSources(context.Context) (list []func() datasource.DataSource) {
 	for _, d := range dataSources {
 		list = append(list, func() datasource.DataSource { return new(d) })
+	}
+	for _, name := range objectSourceNames {
+		list = append(list, func() datasource.DataSource { return &objectSource{Resource: tfconfig.Find(name)} })
 	}
 	return list
 }

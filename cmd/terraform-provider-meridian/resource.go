@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
@@ -115,14 +116,26 @@ func (r *managedResource) objectOf(a attributes) (tfconfig.Object, error) {
 // ValidateConfig finds unknown attributes and values that cannot be decoded. The cluster checks the rest.
 func (r *managedResource) ValidateConfig(_ context.Context, req resource.ValidateConfigRequest, res *resource.ValidateConfigResponse) {
 	o, err := r.objectOf(attributesOf(req.Config.Raw))
-	if err == nil && tfconfig.IsKnown(o) {
-		if _, err = r.Canonical(o); err == nil && r.ID(o) == "" {
-			err = fmt.Errorf("the %s has no name; set the attributes that identify it: %q", r.Text, r.Identity)
-		} else if err == nil && r.Name == "service" && o["steer"] == nil && o["inside"] == nil {
-			err = errors.New(`the service has no steering rules; set the attribute "steer", the attribute "inside" (answers for your own networks), or both`)
-		}
+	if err == nil {
+		err = r.validate(o)
 	}
 	r.report(&res.Diagnostics, diag.SeverityError, "Invalid "+r.Text, err)
+}
+
+// validate checks the known values of an object.
+func (r *managedResource) validate(o tfconfig.Object) error {
+	if err := r.Validate(o); err != nil {
+		return err
+	}
+
+	unknownID := slices.ContainsFunc(r.Identity, func(key string) bool { return !tfconfig.IsKnown(o[key]) })
+	switch {
+	case r.ID(o) == "" && !unknownID:
+		return fmt.Errorf("the %s has no name; set the attributes that identify it: %q", r.Text, r.Identity)
+	case r.Name == "service" && o["steer"] == nil && o["inside"] == nil:
+		return errors.New(`the service has no steering rules; set the attribute "steer", the attribute "inside" (answers for your own networks), or both`)
+	}
+	return nil
 }
 
 func (r *managedResource) ImportState(ctx context.Context, req resource.ImportStateRequest, res *resource.ImportStateResponse) {
@@ -218,7 +231,7 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 	if err == nil {
 		w.newID = r.renamedID(w)
 		r.awaitVerdicts(ctx, w, diags)
-		err = r.withImportHint(r.store.write(ctx, r.session, w), w)
+		err = finishDespiteInterrupt(ctx, func(ctx context.Context) error { return r.send(ctx, w) })
 	}
 
 	r.showWarnings(diags, w.id, w.warnings)
@@ -235,4 +248,18 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 	}
 
 	return true
+}
+
+// send makes a write, unless it would delete a name that another resource has yet to create.
+func (r *managedResource) send(ctx context.Context, w *write) error {
+	changes, _ := r.nameChanges(w)
+	if err := r.session.names.begin(ctx, r.session, changes); err != nil {
+		return err
+	}
+	if err := r.store.write(ctx, r.session, w); err != nil {
+		return r.withImportHint(err, w)
+	}
+
+	r.session.names.finish(changes)
+	return nil
 }

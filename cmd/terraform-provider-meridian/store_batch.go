@@ -33,6 +33,12 @@ type changeSource interface {
 	revisionKey(id string) objectKey
 }
 
+// renamer is the changeSource of a resource whose ID can change in an update.
+type renamer interface {
+	// rename is like change, but returns the items that also move the object from w.id to w.newID, which must be free.
+	rename(ctx context.Context, s *session, w *write) ([]any, error)
+}
+
 // batchStore is the store for a changeSource.
 type batchStore struct{ changeSource }
 
@@ -61,19 +67,21 @@ func (b batchStore) write(ctx context.Context, s *session, w *write) error {
 // itemPointer matches the part of a JSON pointer that leads from a batch to the object in an item.
 var itemPointer = regexp.MustCompile(`^/changes/\d+/(putObject/\w+|putEndpoint/endpoint|editZone/updates/\d+|\w+)`)
 
+// items returns the batch for a write.
+func (b batchStore) items(ctx context.Context, s *session, w *write) ([]any, error) {
+	if w.newID != "" {
+		return b.changeSource.(renamer).rename(ctx, s, w)
+	}
+	item, err := b.change(ctx, s, w)
+	return []any{item}, err
+}
+
 // send applies or previews a write once, and decodes the result.
 func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool, result any) error {
 	s.baseline.Do(func() { s.ignoreExistingWarnings(ctx) })
-	item, err := b.change(ctx, s, w)
+	items, err := b.items(ctx, s, w)
 	if err != nil {
 		return err
-	}
-
-	items := []any{item}
-	if w.newID != "" {
-		if items, err = renameItems(ctx, s, w, item); err != nil {
-			return err
-		}
 	}
 
 	body, err := json.Marshal(tfconfig.Object{"changes": items})
@@ -95,13 +103,13 @@ func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool
 	}
 
 	r.deletion = w.deletes()
-	exists := r.Kind == "stale"
+	exists := r.Kind == "stale" && w.creates()
 	for i, p := range r.Problems {
 		exists = exists || p.Pointer == "/changes/0/editZone/prerequisites/0"
 		r.Problems[i].Pointer = itemPointer.ReplaceAllString(p.Pointer, "")
 	}
 
-	if exists && w.creates() {
+	if exists {
 		return errExists
 	}
 	return r

@@ -83,6 +83,23 @@ func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconf
 	}}, nil
 }
 
+// findService returns the service that has a DNS name, which need not be its first. The result is empty if none has.
+func findService(ctx context.Context, s *session, name string) (tfconfig.Owned, error) {
+	found, _, err := objectChanges{tfconfig.Find("service").Kind}.fetch(ctx, s, name)
+	if err != nil || found.Object != nil {
+		return found, err
+	}
+
+	var config struct{ Services []tfconfig.Object }
+	_, err = s.get(ctx, &config, "config")
+	for _, service := range config.Services {
+		if slices.Contains(serviceNames(service), name) {
+			return tfconfig.SplitOwner(service), nil
+		}
+	}
+	return tfconfig.Owned{}, err
+}
+
 // foreignEndpointError returns the error for a write of a pool that would change or delete another owner's endpoint.
 func foreignEndpointError(e tfconfig.Owned) error {
 	return fmt.Errorf("its endpoint %q is managed by %q: %w. Have that owner remove the endpoint first", e.Object["name"], e.Owner, errForeign)

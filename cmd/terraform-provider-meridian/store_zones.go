@@ -111,21 +111,27 @@ func (recordSetChanges) read(ctx context.Context, s *session, id string, _ attri
 	return tfconfig.RecordSetOf(zone, set), nil
 }
 
-func (recordSetChanges) change(_ context.Context, _ *session, w *write) (tfconfig.Object, error) {
+func (c recordSetChanges) change(_ context.Context, _ *session, w *write) (tfconfig.Object, error) {
+	edit, err := c.edit(w)
+	return tfconfig.Object{"editZone": edit}, err
+}
+
+// edit returns the edit of the zone for a write that keeps the ID.
+func (recordSetChanges) edit(w *write) (api.ZoneEdit, error) {
 	zone, name, typ, err := tfconfig.SplitRecordSetID(w.id)
 	if err != nil {
-		return nil, err
+		return api.ZoneEdit{}, err
 	}
 
 	edit := api.ZoneEdit{Zone: zone, Updates: []api.Update{{Op: "deleteRRset", Name: name, Type: typ}}}
 	if !w.deletes() {
 		var set tfconfig.RecordSet
 		err = tfconfig.Decode(w.object, &set)
-		edit.Updates[0] = replaceWith(api.RRset{Name: name, Type: typ, Ttl: set.TTL, Records: set.Records})
+		edit.Updates[0] = replaceWith(api.RRset{Name: name, Type: typ, Ttl: set.TTL, Records: set.Values()})
 	}
 
 	if w.creates() {
 		edit.Prerequisites = []api.Prerequisite{{Require: "rrsetAbsent", Name: name, Type: typ}}
 	}
-	return tfconfig.Object{"editZone": edit}, err
+	return edit, err
 }

@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/terraform-plugin-log/tflog"
+
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -83,13 +85,20 @@ func (t *retryingTransport) Do(req *http.Request) (*http.Response, error) {
 					return res, nil
 				}
 			}
+			if ctx.Err() != nil {
+				return nil, errInterrupted
+			}
 			failures = append(failures, fmt.Errorf("%s: %v", t.nodes[node].Redacted(), err))
 		}
 
 		if !t.reached.Load() { // a mistake is likelier than an outage
 			return nil, fmt.Errorf("no node can be reached; check addresses in the provider block, or MERIDIAN_ADDR\n%w", errors.Join(failures...))
 		}
-		if !pause(ctx, round, deadline) {
+
+		again := pause(ctx, round, deadline)
+		if ctx.Err() != nil {
+			return nil, errInterrupted
+		} else if !again {
 			return nil, fmt.Errorf("no node served the request within %v; see `meridian cluster status`\n%w", t.timeout, errors.Join(failures...))
 		}
 	}
@@ -129,7 +138,9 @@ func (t *retryingTransport) send(req *http.Request, node int) (*http.Response, e
 	attempt.Header.Set("Accept", "application/json")
 	attempt.Header.Set("User-Agent", "terraform-provider-meridian/"+version)
 
+	start := time.Now()
 	res, err := t.client.Do(attempt)
+	logAttempt(attempt, res, err, time.Since(start))
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		return nil, wrapped.Err
 	} else if err != nil {
@@ -140,6 +151,24 @@ func (t *retryingTransport) send(req *http.Request, node int) (*http.Response, e
 	text, err := io.ReadAll(res.Body)
 	res.Body = io.NopCloser(bytes.NewReader(text))
 	return res, err
+}
+
+// logAttempt writes one line for TF_LOG. It leaves out bodies and credentials.
+func logAttempt(req *http.Request, res *http.Response, err error, took time.Duration) {
+	address := *req.URL
+	address.User = nil
+
+	fields := map[string]any{"method": req.Method, "url": address.String(), "duration_ms": took.Milliseconds()}
+	if key := req.Header.Get("Idempotency-Key"); key != "" {
+		fields["idempotency_key"] = key
+	}
+
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		fields["error"] = wrapped.Err.Error()
+	} else if err == nil {
+		fields["status"] = res.StatusCode
+	}
+	tflog.Debug(req.Context(), "Meridian API request", fields)
 }
 
 // pause waits before a retry, longer in each round. It returns false if the deadline has passed or ctx is done.

@@ -33,6 +33,10 @@ func (r *managedResource) awaitVerdicts(ctx context.Context, w *write, diags *di
 		unknown, err = r.session.awaitPools(ctx, pools)
 	}
 
+	if ctx.Err() != nil { // the write reports the interrupt
+		return
+	}
+
 	r.report(diags, diag.SeverityWarning, fmt.Sprintf("Cannot wait for health checks before the change to %s %s", r.Text, w.id), err)
 	if len(unknown) == 0 {
 		return
@@ -151,7 +155,7 @@ func (s *session) awaitPools(ctx context.Context, pools []string) ([]string, err
 
 		select {
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return nil, errInterrupted
 		case <-time.After(250 * time.Millisecond):
 		}
 	}

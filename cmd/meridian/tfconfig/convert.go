@@ -164,6 +164,9 @@ func (s *Shape) item() *Shape {
 	return s.ListItems
 }
 
+// pointerUnescaper decodes one key of a JSON pointer.
+var pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
+
 // Locate converts a JSON pointer such as "/steer/failover/1/minAvailable" to the attribute that holds it, "steer", and
 // the path "steer.failover[1].min_available". Both are empty if the pointer names no attribute.
 func (s *Shape) Locate(pointer string) (attribute, path string) {
@@ -175,7 +178,7 @@ func (s *Shape) Locate(pointer string) (attribute, path string) {
 
 	path, s = f.Name, f.Shape
 	for _, key := range keys[1:] {
-		key = strings.NewReplacer("~1", "/", "~0", "~").Replace(key)
+		key = pointerUnescaper.Replace(key)
 		switch {
 		case s.ListItems != nil:
 			path, s = fmt.Sprintf("%s[%s]", path, key), s.ListItems

@@ -73,12 +73,16 @@ var resources = sync.OnceValue(func() []*Resource {
 		fields := slices.DeleteFunc(slices.Concat(first, schemas.named(schema).Fields), func(f Field) bool { return f.Key == without })
 		return &Shape{Description: description, Object: true, Fields: fields}
 	}
+
+	recordSet := derive("All records of one name and type.", "RRset", "", requiredString("zone", "The zone's name."))
+	recordSet.Field("name").Description = "The full name, or @ for the apex."
+	recordSet.Field("records").Description = `The data of each record. A host name with several labels needs no final dot. A long text is split automatically, or at each "".`
+
 	return append(list,
 		&Resource{Name: "endpoint", Text: "endpoint", Identity: []string{"pool", "name"}, canonical: canonicalEndpoint,
 			Shape: derive("One endpoint of a pool that is defined elsewhere.", "Endpoint", "", requiredString("pool", "The pool's name."))},
 		&Resource{Name: "zone", Text: "zone", Identity: byName, canonical: canonicalZone, Shape: zoneShape()},
-		&Resource{Name: "record_set", Text: "record set", Identity: []string{"zone", "name", "type"}, canonical: canonicalRecordSet,
-			Shape: derive("All records of one name and type.", "RRset", "", requiredString("zone", "The zone's name."))},
+		&Resource{Name: "record_set", Text: "record set", Identity: []string{"zone", "name", "type"}, canonical: canonicalRecordSet, Shape: recordSet},
 		&Resource{Name: "tsig_key", Text: "TSIG key", Identity: byName, canonical: canonicalTSIGKey,
 			Shape: derive("A key for dynamic updates and zone transfers.", "TSIGKeyWrite", "secret")},
 		&Resource{Name: "token", Text: "token", Identity: byName, canonical: canonicalToken,

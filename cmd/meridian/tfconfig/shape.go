@@ -26,6 +26,7 @@ type Shape struct {
 	Object                bool    // an object with Fields
 	Fields                []Field // in the order of the OpenAPI document
 	ListItems, MapEntries *Shape
+	Enum                  []any // the only strings or numbers that are valid, if they are listed
 }
 
 // Field is one member of an object.
@@ -35,6 +36,7 @@ type Field struct {
 	Description string
 	Required    bool
 	Shape       *Shape
+	Default     any // nil if there is none, or if only the description gives it
 }
 
 // IsScalar reports whether every form of the shape is a string, number or bool.
@@ -64,6 +66,8 @@ type jsonSchema struct {
 	Ref                  string `json:"$ref"`
 	Description          string
 	Type                 json.RawMessage // a name or a list of names
+	Enum                 []any
+	Default              any `json:"x-default"`
 	Required             []string
 	Properties           json.RawMessage
 	AdditionalProperties json.RawMessage // a bool or a schema
@@ -133,6 +137,7 @@ func (r *shapeReader) add(s *Shape, text json.RawMessage) {
 	s.String = s.String || is("string")
 	s.Number = s.Number || is("integer") || is("number")
 	s.Bool = s.Bool || is("boolean")
+	s.Enum = append(s.Enum, in.Enum...)
 	if in.Items != nil {
 		s.ListItems, _ = r.read(in.Items)
 	}
@@ -162,6 +167,10 @@ func (r *shapeReader) add(s *Shape, text json.RawMessage) {
 
 		f.Name, f.Required = attributeName(f.Key), slices.Contains(in.Required, f.Key)
 		f.Shape, f.Description = r.read(property)
+
+		var annotations jsonSchema
+		must(json.Unmarshal(property, &annotations))
+		f.Default = annotations.Default
 		s.Fields = append(s.Fields, f)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -115,93 +114,4 @@ func ZoneOf(soa, ns api.RRset) (o Object, serial uint32, err error) {
 		"name": soa.Name, "nameservers": ns.Records, "ttl": ns.Ttl, "primary": primary, "hostmaster": hostmaster,
 		"refresh": z.Refresh, "retry": z.Retry, "expire": z.Expire, "negativeTTL": z.NegativeTTL, "soaTTL": soa.Ttl,
 	}), serial, nil
-}
-
-// RecordSet holds the attributes of a record_set resource.
-type RecordSet struct {
-	Zone    dnszone.Name `json:"zone"`
-	Name    string       `json:"name"`
-	Type    string       `json:"type"`
-	TTL     uint32       `json:"ttl"`
-	Records []string     `json:"records"`
-}
-
-// RecordSetOf returns the attributes of a record set in a zone.
-func RecordSetOf(zone string, set api.RRset) Object {
-	o := ObjectOf(set)
-	o["zone"] = zone
-	return o
-}
-
-// canonicalRecordSet sorts the records, and writes the names in them in lower case.
-func canonicalRecordSet(o Object) (Object, error) {
-	var set RecordSet
-	if err := Decode(o, &set); err != nil {
-		return nil, err
-	}
-
-	name, err := nameInZone(set.Zone, set.Name)
-	if err != nil {
-		return nil, invalid("/name", "%v", err)
-	}
-
-	typ, err := zonefile.ParseType(set.Type)
-	if err == nil {
-		err = zonefile.CheckStorable(typ)
-	}
-
-	switch {
-	case err != nil:
-		return nil, invalid("/type", "%v", err)
-	case typ == dnszone.TypeSOA, typ == dnszone.TypeNS && name == set.Zone:
-		return nil, invalid("/type", "the meridian_zone resource manages the SOA and NS records at the apex; set that resource's attributes instead")
-	case len(set.Records) == 0:
-		return nil, invalid("/records", "a record set needs at least one record")
-	}
-
-	for i, text := range set.Records {
-		data, err := zonefile.ParseValue(typ, text)
-		if err == nil {
-			set.Records[i], err = zonefile.FormatRData(typ, zonefile.Canonical(typ, data))
-		}
-		if err != nil {
-			return nil, invalid(fmt.Sprint("/records/", i), "%v", err)
-		}
-	}
-
-	slices.Sort(set.Records)
-	set.Name = name.String()
-	set.Type = zonefile.TypeString(typ)
-	set.Records = slices.Compact(set.Records)
-	return ObjectOf(set), nil
-}
-
-// nameInZone parses a full name in a zone, or "@" for the apex.
-func nameInZone(zone dnszone.Name, text string) (dnszone.Name, error) {
-	if text == "@" {
-		return zone, nil
-	}
-	name, err := dnszone.ParseName(text)
-	if err == nil && !name.Under(zone) {
-		err = fmt.Errorf("%s is not in the zone %s; write the full name, or @ for the apex", name, zone)
-	}
-	return name, err
-}
-
-// SplitRecordSetID parses ZONE/NAME/TYPE. Both names may contain slashes, as in the reverse zones of RFC 2317.
-func SplitRecordSetID(id string) (zone, name, typ string, err error) {
-	parts := strings.Split(id, "/")
-	last := len(parts) - 1
-	t, errType := zonefile.ParseType(parts[last])
-	for i := 1; i < last && errType == nil; i++ {
-		apex, err := dnszone.ParseName(strings.Join(parts[:i], "/"))
-		if err != nil {
-			continue
-		}
-		if n, err := nameInZone(apex, strings.Join(parts[i:last], "/")); err == nil {
-			return apex.String(), n.String(), zonefile.TypeString(t), nil
-		}
-	}
-
-	return "", "", "", fmt.Errorf("%q does not name a record set; write ZONE/NAME/TYPE, as in example.com/www.example.com/A", id)
 }

@@ -152,7 +152,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/node/crashloop": {},
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
 
-	"cmd/terraform-provider-meridian": {"cmd/meridian/tfconfig", "web/api", "policy"},
+	"cmd/terraform-provider-meridian": {"cmd/meridian/tfconfig", "web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/tfconfig":           {"web/api", "policy", "policy/document", "policy/zonefile"},
 
 	"cmd/meridian/zonecompare": {"policy", "policy/geo", "policy/zonefile"},

@@ -25,7 +25,7 @@ import (
 // The examples name hosts and webhooks, so the cluster runs in a network namespace without a route.
 func TestDocsExamples(t *testing.T) {
 	t.Parallel()
-	harness.RequireProgram(t, "tofu")
+	harness.RequireProgram(t, program)
 	c := startCluster(t, 3, harness.NewNamespace(t, "tofu"))
 	call(c, http.MethodPost, "/tokens", `{"name":"reviewer","role":"editor"}`) // a review rule needs someone to approve
 	s := newStack(t, c)
@@ -54,7 +54,7 @@ func TestDocsExamples(t *testing.T) {
 		}
 
 		t.Run(filepath.Base(e.page), func(t *testing.T) {
-			s := &stack{t, s.dir, s.ns, s.env}
+			s := &stack{t, c, s.dir, s.ns, s.env}
 			s.write(exampleHCL(t, e.text))
 			defer s.destroy()
 			s.apply()
@@ -63,7 +63,7 @@ func TestDocsExamples(t *testing.T) {
 	}
 
 	t.Run("DS records", func(t *testing.T) {
-		s := &stack{t, s.dir, s.ns, s.env}
+		s := &stack{t, c, s.dir, s.ns, s.env}
 		s.write(`
 resource "meridian_zone" "z" {
   name         = "signed.example"

@@ -128,7 +128,7 @@ func TestLostResponses(t *testing.T) {
 		return false
 	})
 
-	_, credentials, _, _ := manualExamples(t)
+	credentials := manualExample(t, "meridian_secret")
 	s.env = append(s.env, "MERIDIAN_ADDR="+front, "TF_VAR_db_password=x")
 	s.write(credentials + `
 resource "meridian_region" "r" { name = "r" }

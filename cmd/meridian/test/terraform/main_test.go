@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -23,6 +25,9 @@ func TestMain(m *testing.M) { harness.Main(m) }
 // long is set by `make terraform`.
 var long = os.Getenv("MERIDIAN_TERRAFORM") != ""
 
+// program is the command under test: tofu, unless `make terraform TF=terraform` asks for the other.
+var program = cmp.Or(os.Getenv("MERIDIAN_TF"), "tofu")
+
 // mirror builds the provider, and returns the local mirror that holds it.
 var mirror = sync.OnceValues(func() (string, error) {
 	dir := filepath.Join(harness.Root, "bin", "test", "terraform")
@@ -33,7 +38,7 @@ var mirror = sync.OnceValues(func() (string, error) {
 // startCluster starts a cluster without any configuration, in ns unless that is nil. It skips the test without tofu.
 func startCluster(t *testing.T, nodes int, ns *harness.Namespace) *harness.Cluster {
 	t.Helper()
-	harness.RequireProgram(t, "tofu")
+	harness.RequireProgram(t, program)
 	c := harness.NewCluster(t)
 	c.Nodes = c.Nodes[:nodes]
 	if ns != nil {
@@ -65,6 +70,7 @@ func call(c *harness.Cluster, method, path, body string) string {
 // stack is a directory in which tofu runs.
 type stack struct {
 	t   *testing.T
+	c   *harness.Cluster // nil if the stack has none
 	dir string
 	ns  *harness.Namespace
 	env []string
@@ -73,13 +79,13 @@ type stack struct {
 // newStack returns an initialized stack that manages c, which may be nil.
 func newStack(t *testing.T, c *harness.Cluster) *stack {
 	t.Helper()
-	harness.RequireProgram(t, "tofu")
+	harness.RequireProgram(t, program)
 	plugins, err := mirror()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	s := &stack{t: t, dir: t.TempDir()}
+	s := &stack{t: t, c: c, dir: t.TempDir()}
 	settings := filepath.Join(s.dir, "settings.tfrc")
 	harness.WriteFile(t, settings, fmt.Sprintf("provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n", plugins))
 	var addresses []string
@@ -123,11 +129,31 @@ func (s *stack) file(name string) string {
 	return string(text)
 }
 
-// run runs tofu, and returns its output and exit code.
+// command returns the command that runs tofu in the stack.
+func (s *stack) command(args ...string) *exec.Cmd {
+	cmd := s.ns.Command(append([]string{program}, args...)...)
+	cmd.Dir = s.dir
+	cmd.Env = slices.Clone(s.env)
+	return cmd
+}
+
+// watch starts a query loop, and returns a function that ends it and fails the test if a name was out of DNS meanwhile.
+func (s *stack) watch() (check func()) {
+	stop := watch(s.t, s.c)
+	return func() {
+		for _, gap := range stop() {
+			s.t.Error("during the apply,", gap)
+		}
+	}
+}
+
+// run runs tofu, and returns its output and exit code. It watches the cluster's names during every apply.
 func (s *stack) run(args ...string) (string, int) {
-	cmd := s.ns.Command(append([]string{"tofu"}, args...)...)
-	cmd.Dir, cmd.Env = s.dir, s.env
-	out, err := cmd.CombinedOutput()
+	if s.c != nil && (args[0] == "apply" || args[0] == "destroy") {
+		defer s.watch()()
+	}
+
+	out, err := s.command(args...).CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return string(out), exit.ExitCode()
 	} else if err != nil {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,14 +13,17 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 )
 
-// manualExamples returns the HCL blocks of docs/terraform.md.
-func manualExamples(t *testing.T) (service, credentials, dataSources, endpoint string) {
+// manualExample returns the first HCL block of docs/terraform.md that contains text.
+func manualExample(t *testing.T, text string) string {
 	t.Helper()
-	m := regexp.MustCompile("(?ms)^```hcl\n(.*?)^```").FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/terraform.md"), -1)
-	if len(m) != 4 {
-		t.Fatalf("the manual has %d examples, and the tests know 4", len(m))
+	for _, m := range regexp.MustCompile("(?ms)^```hcl\n(.*?)^```").FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/terraform.md"), -1) {
+		if strings.Contains(m[1], text) {
+			return m[1]
+		}
 	}
-	return m[0][1], m[1][1], m[2][1], m[3][1]
+
+	t.Fatalf("the manual has no example with %q", text)
+	return ""
 }
 
 func TestManualListsEveryResource(t *testing.T) {
@@ -47,8 +51,7 @@ func TestTwoRegionService(t *testing.T) {
 	const us, eu = "192.0.2.10", "198.51.100.10"
 	c := startCluster(t, 3, nil)
 	s := newStack(t, c)
-	service, _, dataSources, _ := manualExamples(t)
-	s.write(service + dataSources + `
+	s.write(manualExample(t, "required_providers") + manualExample(t, "meridian_nameservers") + `
 output "data" {
   value = "${join(",", data.meridian_nameservers.main.names)} ${data.meridian_ds_records.main.state} ${data.meridian_health.us.endpoints[0].name}"
 }`)
@@ -99,7 +102,7 @@ func TestCredentials(t *testing.T) {
 	c := startCluster(t, 1, nil)
 	s := newStack(t, c)
 	s.env = append(s.env, "TF_VAR_db_password="+password, "TF_VAR_tsig="+tsig)
-	_, credentials, _, _ := manualExamples(t)
+	credentials := manualExample(t, "meridian_secret")
 	s.write(credentials + `
 variable "tsig" { ephemeral = true }
 resource "meridian_tsig_key" "given" {
@@ -160,7 +163,7 @@ resource "meridian_endpoint" "many" {
   address = "2001:DB8:0:0::%[1]s${count.index}"
   weight  = 1
 }`
-	_, _, _, endpoint := manualExamples(t)
+	endpoint := manualExample(t, "meridian_endpoint")
 	pool.write("resource \"meridian_pool\" \"shared\" {\n name = \"web-eu-central\"\n endpoints = [{ name = \"a\", address = \"192.0.2.1\", weight = 1 }]\n}" +
 		fmt.Sprintf(many, "c"))
 	pool.edit(`pool    = "web-eu-central"`, "pool = meridian_pool.shared.id")

@@ -97,6 +97,12 @@ resource "meridian_monitor" "duration" {
   name     = "m"
   interval = "soon"
 }
+variable "unknown" { default = "x" }
+resource "meridian_endpoint" "partly_known" {
+  pool    = var.unknown
+  name    = "a"
+  address = "192.0.2.256"
+}
 resource "meridian_record_set" "relative" {
   zone    = "example.com"
   name    = "www"
@@ -106,7 +112,7 @@ resource "meridian_record_set" "relative" {
 }`)
 
 	contains(t, s.exits(1, "validate"), `endpoints[0]: there is no attribute "wieght"`, "write min_available", `interval = "soon"`,
-		`"soon" is not a duration`, "write the full name", "the service has no steering rules; set the attribute")
+		`"soon" is not a duration`, "write the full name", "Invalid endpoint", "the service has no steering rules; set the attribute")
 	s.write(`resource "meridian_region" "r" { name = "r" }`)
 	contains(t, s.exits(1, "plan"), "There is no address")
 }

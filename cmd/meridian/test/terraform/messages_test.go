@@ -2,6 +2,7 @@ package terraform
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -61,4 +62,46 @@ resource "meridian_record_set" "r" {
   records = ["192.0.2.1"]
 }`)
 	contains(t, s.planHasChanges(), `to = meridian_endpoint.NAME id = "p/a"`, `id = "example.com/ns1.example.com/A"`)
+}
+
+func TestRemediesAreTerraforms(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, nil)
+	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))
+	call(c, http.MethodPut, "/config", `{"pools":[{"name":"p","endpoints":[{"name":"a","address":"192.0.2.1"}]}],"services":[{"name":"app.example.com","steer":{"pool":"p"}}]}`)
+	s := newStack(t, c)
+	s.write(`
+provider "meridian" { token = "" }
+resource "meridian_service" "no_zone" {
+  name  = "www.example.org"
+  steer = { pool = "p" }
+}
+resource "meridian_service" "has_records" {
+  name  = "ns1.example.com"
+  steer = { pool = "p" }
+}
+resource "meridian_record_set" "has_service" {
+  zone    = "example.com"
+  name    = "app.example.com"
+  type    = "A"
+  ttl     = 60
+  records = ["192.0.2.1"]
+}
+resource "meridian_notification" "no_secret" {
+  name  = "chat"
+  slack = { url = { secret = "missing" } }
+}
+resource "meridian_zone_transfer" "no_key" {
+  name  = "x"
+  zones = ["example.com"]
+  allow = ["127.0.0.1/32"]
+  key   = "missing"
+}`)
+
+	out := s.applyFails()
+	contains(t, out, "The token is empty, so MERIDIAN_TOKEN is used", "add a meridian_zone", "set replace_records = true", "apply keep_records = true",
+		"add a meridian_secret", "add a meridian_tsig_key")
+	if cli := regexp.MustCompile(`meridian\s+(zone|delete|secret|tsig)|--\w+-records`).FindString(out); cli != "" {
+		t.Errorf("the advice is %q in:\n%s", cli, out)
+	}
 }
