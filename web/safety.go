@@ -21,6 +21,7 @@ import (
 const maxDrainPreviewCost = 100_000
 
 // maxPredictedServices is the number of services up to which GetSafety also predicts the loads after each drain.
+// Beyond it, GetSafety previews no drain if a maxLoad rule would need those loads.
 const maxPredictedServices = 1000
 
 // parseOverrides returns the safety rules named in the X-Override header. It rejects them unless the caller is an
@@ -95,7 +96,8 @@ func (s *server) GetSafety(c *gin.Context) {
 	}
 
 	targets := drainTargets(state)
-	if len(targets)*state.Services.Len() <= maxDrainPreviewCost {
+	needsForecasts := state.Services.Len() > maxPredictedServices && capacity.WeightsNeeded(state)
+	if len(targets)*state.Services.Len() <= maxDrainPreviewCost && !needsForecasts {
 		demand := sync.OnceValue(func() *capacity.Demand { return s.demand(c.Request.Context(), false) })
 		for _, t := range targets {
 			r.Targets = append(r.Targets, s.previewDrain(c, t, now, demand))

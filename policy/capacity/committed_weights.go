@@ -45,41 +45,19 @@ func WeightsNeeded(s *policy.State) bool {
 // lists the services whose clients may move, but have no committed weights. The forecast leaves them out.
 func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 	was, then := WorldOf(before), WorldOf(after)
+	compared := compareServices(was, then)
 	loads := CurrentLoads(after, after.Clock)
-	type steering struct {
-		id       policy.SteeringID
-		families string
-		answers  int
-	}
-
 	type unitKey struct {
 		steering
 		weights string
 	}
 
-	type layouts struct {
-		before, after string
-		ordered       bool
-		changes       bool
-	}
-
-	known := map[steering]layouts{}
 	byKey := map[string]Clients{}
 	volumes := map[string]float64{}
 	clients := map[string]Clients{}
 	for id, o := range before.Services.Refs {
-		key := steering{o.Spec.SteeringID(), o.Spec.Families, o.Spec.Answers}
-		l, ok := known[key]
-		if own := was.ownControls[id] || then.ownControls[id]; !ok || own {
-			l = layouts{}
-			if a, b := was.Tree(id), then.Tree(id); a != nil && b != nil {
-				l = layouts{Layout(a), Layout(b), len(a.Ordered)+len(b.Ordered) > 0, !slices.EqualFunc(a.Pools, b.Pools, (*steer.Pool).Equal)}
-			}
-			if !own {
-				known[key] = l
-			}
-		}
-
+		key := steeringOf(&o.Spec)
+		l := compared[id]
 		w, ok := after.Weights.Get("service/" + id)
 		if !ok || w.Layout != l.before {
 			w, ok = after.Weights.Get("layout/" + l.before)
@@ -113,6 +91,80 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 		c.Volume = volumes[id]
 		return c
 	}).Predict(loads), missing
+}
+
+// steering is equal for services that steer alike.
+type steering struct {
+	id       policy.SteeringID
+	families string
+	answers  int
+}
+
+func steeringOf(svc *policy.Service) steering {
+	return steering{svc.SteeringID(), svc.Families, svc.Answers}
+}
+
+// layouts describes a service's trees before and after a change.
+type layouts struct {
+	before, after string
+	ordered       bool // a branch depends on the client
+	changes       bool // a pool differs
+	trees         [2]*steer.Tree
+}
+
+// compareServices returns the layouts of each service of was, and keeps the trees in the worlds for the model. Every node
+// does this for a drain while it applies the log, so it uses all processors, and compares equal trees only once.
+func compareServices(was, then *World) map[string]*layouts {
+	var ids []string // of the services that stand for the others
+	compared := make(map[string]*layouts, was.state.Services.Len())
+	known := map[steering]*layouts{}
+	for id, o := range was.state.Services.Refs {
+		key, own := steeringOf(&o.Spec), was.ownControls[id] || then.ownControls[id]
+		l := known[key]
+		if l == nil || own {
+			l, ids = new(layouts), append(ids, id)
+		}
+		if !own {
+			known[key] = l
+		}
+		compared[id] = l
+	}
+
+	inChunks(len(ids), func(i int) { *compared[ids[i]] = compareTrees(was, then, ids[i]) })
+
+	was.trees, then.trees = make(map[string]*steer.Tree, len(ids)), make(map[string]*steer.Tree, len(ids))
+	for _, id := range ids {
+		if trees := compared[id].trees; trees[0] != nil {
+			was.trees[id], then.trees[id] = trees[0], trees[1]
+		}
+	}
+	return compared
+}
+
+// compareTrees describes a service's trees in two worlds. It builds only one if the other can be derived from it.
+func compareTrees(was, then *World, service string) (l layouts) {
+	a := was.Tree(service)
+	if a == nil {
+		return l
+	}
+
+	var b *steer.Tree
+	derived := len(a.Pools) > 0 && sameTrees(was.state, then.state)
+	if derived {
+		b = then.treeLike(service, a)
+	} else {
+		b = then.Tree(service)
+	}
+	if b == nil {
+		return l
+	}
+
+	l = layouts{before: Layout(a), ordered: len(a.Ordered)+len(b.Ordered) > 0, changes: !slices.EqualFunc(a.Pools, b.Pools, (*steer.Pool).Equal), trees: [2]*steer.Tree{a, b}}
+	l.after = l.before
+	if !derived {
+		l.after = Layout(b)
+	}
+	return l
 }
 
 // clientsOf converts committed weights.

@@ -79,9 +79,13 @@ func New(before, after *World, clients func(service string) Clients) *Model {
 	m.addLimits()
 	m.addUnits(clients)
 
-	for _, u := range m.units {
+	inChunks(len(m.units), func(i int) {
+		u := m.units[i]
 		u.tree = before.Tree(u.id)
 		u.now = m.evaluate(u, before, u.tree, false, nil)
+	})
+
+	for _, u := range m.units { // in order, because floating-point sums depend on it
 		for class, shares := range u.now {
 			for _, s := range shares {
 				u.flows = addShare(u.flows, s.site, u.weights[class]*s.share/u.volume)
@@ -235,6 +239,8 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 		kind = slices.Index(tree.Serves[:], true)
 	}
 
+	sheds := tree != nil && tree.Sheds(w.state)
+
 	for class, c := range u.classes {
 		if u.weights[class] == 0 {
 			continue
@@ -247,7 +253,7 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 
 		if kind >= 0 {
 			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
-			for _, part := range shedParts(w.state, tree, orders, k, together) {
+			for _, part := range shedParts(w.state, sheds, tree, orders, k, together) {
 				result := tree.Evaluate(k, part.Class, together, nil)
 				lastResort := result.Tier == steer.LastResort || result.Tier == steer.DrainedDown
 				for _, p := range spread(result.Picks, spec.Spec.Answers) {
@@ -270,10 +276,10 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 }
 
 // shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the
-// model must place them where they are.
-func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
+// model must place them where they are. sheds is the result of [steer.Tree.Sheds].
+func shedParts(s *policy.State, sheds bool, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
 	rest := steer.Overflow{Part: 1, Class: steer.Class{Orders: orders}}
-	if s.Sheds.Len() == 0 {
+	if !sheds {
 		return []steer.Overflow{rest}
 	}
 
@@ -379,25 +385,13 @@ func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
 
 // treeIn returns a unit's tree in w: u.tree itself if nothing in it differs, or nil if w lacks the service.
 func (m *Model) treeIn(w *World, u *unit) *steer.Tree {
-	if u.tree == nil {
+	switch {
+	case u.tree == nil:
 		return nil
+	case w.state == m.before.state: // in one state, worlds differ only in health
+		return w.treeLike(u.id, u.tree)
 	}
-	if w.state != m.before.state {
-		return w.Tree(u.id)
-	}
-
-	pools, pool := make([]*steer.Pool, len(u.tree.Pools)), w.poolsOf(u.id)
-	for i, p := range u.tree.Pools {
-		pools[i] = pool(p.Name)
-	}
-
-	if slices.Equal(pools, u.tree.Pools) {
-		return u.tree
-	}
-
-	tree := u.tree.WithPools(pools) // in one state, worlds differ only in health
-	tree.ApplySafetyRules(w.state, &w.state.Services.Ref(u.id).Spec)
-	return tree
+	return w.Tree(u.id)
 }
 
 // hasEndpoint reports whether one of the endpoints is in a pool of the tree.

@@ -69,3 +69,13 @@ func inParallel(n int, f func(i int)) {
 	}
 	_ = g.Wait() // no call fails
 }
+
+// inChunks is like inParallel, for many calls that are each too quick for a goroutine of their own.
+func inChunks(n int, f func(i int)) {
+	const size = 64
+	inParallel((n+size-1)/size, func(chunk int) {
+		for i := chunk * size; i < min(n, (chunk+1)*size); i++ {
+			f(i)
+		}
+	})
+}

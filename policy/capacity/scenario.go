@@ -19,11 +19,12 @@ type World struct {
 	resolve     func(key poolKey) *steer.Pool
 	pools       *poolCache
 	assumed     map[string]policy.Status // by endpoint ID
+	trees       map[string]*steer.Tree   // by service: those that Committed has built already
 }
 
 // poolCache holds the pools that a world has resolved.
 type poolCache struct {
-	mu    sync.Mutex
+	mu    sync.RWMutex
 	byKey map[poolKey]*steer.Pool
 }
 
@@ -93,6 +94,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	}
 
 	next := *w
+	next.trees = nil
 	next.pools, next.assumed = newPoolCache(w.state), maps.Clone(statuses)
 	for id, status := range w.assumed {
 		if _, ok := statuses[id]; !ok {
@@ -157,15 +159,24 @@ func (w *World) undisturbed() *World {
 	return NewWorld(&s, steer.PoolInputs{}, nil).Assuming(up)
 }
 
-// pool returns the resolved pool for key, which is cached.
+// pool returns the resolved pool for key, which is cached. Concurrent callers may each resolve it, but all get the same
+// result.
 func (w *World) pool(key poolKey) *steer.Pool {
+	w.pools.mu.RLock()
+	p, ok := w.pools.byKey[key]
+	w.pools.mu.RUnlock()
+	if ok {
+		return p
+	}
+
+	p = w.resolve(key)
+
 	w.pools.mu.Lock()
 	defer w.pools.mu.Unlock()
-	p, ok := w.pools.byKey[key]
-	if !ok {
-		p = w.resolve(key)
-		w.pools.byKey[key] = p
+	if first, ok := w.pools.byKey[key]; ok {
+		return first
 	}
+	w.pools.byKey[key] = p
 	return p
 }
 
@@ -179,6 +190,10 @@ func (w *World) poolsOf(service string) func(name string) *steer.Pool {
 
 // Tree returns the steering tree of a service, or nil if there is no such service.
 func (w *World) Tree(service string) *steer.Tree {
+	if tree, ok := w.trees[service]; ok {
+		return tree
+	}
+
 	o := w.state.Services.Ref(service)
 	if o == nil {
 		return nil
@@ -191,6 +206,30 @@ func (w *World) Tree(service string) *steer.Tree {
 
 	tree.ApplySafetyRules(w.state, &o.Spec)
 	return tree
+}
+
+// treeLike is like Tree, but several times faster. It takes the service's tree in a world that differs only in health and
+// controls, and returns that tree itself if its pools are the same.
+func (w *World) treeLike(service string, other *steer.Tree) *steer.Tree {
+	pools, pool := make([]*steer.Pool, len(other.Pools)), w.poolsOf(service)
+	for i, p := range other.Pools {
+		pools[i] = pool(p.Name)
+	}
+	if slices.Equal(pools, other.Pools) {
+		return other
+	}
+
+	tree := other.WithPools(pools)
+	tree.ApplySafetyRules(w.state, &w.state.Services.Ref(service).Spec)
+	return tree
+}
+
+// sameTrees reports whether the steering trees of two states differ at most in their endpoints' health and controls.
+func sameTrees(a, b *policy.State) bool {
+	sums := func(s *policy.State) [6]uint64 {
+		return [6]uint64{s.Services.Sum(), s.Templates.Sum(), s.Pools.Sum(), s.Regions.Sum(), s.Zones.Sum(), s.Resolutions.Sum()}
+	}
+	return sums(a) == sums(b)
 }
 
 // LossTargets returns the sorted targets of the regions, and then of the providers, that have an endpoint.

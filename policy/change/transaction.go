@@ -5,6 +5,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // txn is a change in progress: the working copy of the state that the change modifies, and the change's bookkeeping.
@@ -32,6 +33,7 @@ type txn struct {
 	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See
 	// emptyCheckKey.
 	emptyChecked [2][9]uint64
+	forecasts    safety.ForecastCache
 	validated    *ValidationCache // may be nil
 }
 

@@ -33,6 +33,8 @@ type Options struct {
 	// Alone skips gates, minBetween, freezes and maxLoad, as for a node that is cut off. Only what remains in service
 	// counts.
 	Alone bool
+	// Forecasts, if not nil, spares a change that is checked twice a second forecast.
+	Forecasts *ForecastCache
 }
 
 // Check rejects a change that leaves a service with no undrained endpoint for a kind of answer that it had
@@ -59,7 +61,10 @@ type Findings struct {
 
 // Evaluate returns all safety problems of a change, ignoring its overrides.
 func Evaluate(before, after *policy.State, by Options) Findings {
-	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after), forecast: new(loadForecast)}
+	if by.Forecasts == nil {
+		by.Forecasts = new(ForecastCache)
+	}
+	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after)}
 
 	// An edit may reset verdicts, so only a control has to wait for them.
 	ck.before.needsVerdict = !configChanged(before, after)
@@ -149,7 +154,6 @@ type checker struct {
 	by            Options
 	controls      controlChanges
 	deleted       map[dnszone.Name]string
-	forecast      *loadForecast
 }
 
 // stateView is a state with cached results about it.

@@ -171,3 +171,20 @@ func TestDrainOfManyServices(t *testing.T) {
 		t.Errorf("a drain of us is held against %d services, want %v", len(got), want)
 	}
 }
+
+func TestForecastCacheIsForOneTransition(t *testing.T) {
+	before := policy.NewState()
+	after := before.Clone()
+	after.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain})
+
+	var c ForecastCache
+	first, _ := c.get(before, after)
+	if again, _ := c.get(before.Clone(), after.Clone()); again != first {
+		t.Error("the same transition was forecast twice")
+	}
+
+	after.Controls.Set("c2", policy.Control{ID: "c2", Target: "region/eu", Action: policy.Drain})
+	if other, _ := c.get(before, after); other == first {
+		t.Error("another transition got the same forecast")
+	}
+}

@@ -8,10 +8,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// loadForecast caches the forecast for a change, which all rules share.
-type loadForecast struct {
-	*capacity.Forecast
+// A ForecastCache keeps the load forecast for a change, which all rules and all checks of that change share. The zero value
+// is ready to use. It must not be used for another change.
+type ForecastCache struct {
+	of         [2][14]uint64 // forecastKey of the states before and after
+	forecast   *capacity.Forecast
 	unweighted []string // services without committed weights
+}
+
+// get returns the results of [capacity.Committed].
+func (c *ForecastCache) get(before, after *policy.State) (f *capacity.Forecast, unweighted []string) {
+	if of := [2][14]uint64{forecastKey(before), forecastKey(after)}; c.forecast == nil || c.of != of {
+		c.of = of
+		c.forecast, c.unweighted = capacity.Committed(before, after)
+	}
+	return c.forecast, c.unweighted
+}
+
+// forecastKey changes with everything that one change may modify and a forecast reads.
+func forecastKey(s *policy.State) [14]uint64 {
+	return [...]uint64{
+		s.Controls.Sum(), s.Pools.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Regions.Sum(), s.Providers.Sum(), s.Monitors.Sum(),
+		s.SafetyRules.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Zones.Sum(), s.Resolutions.Sum(), s.Loads.Sum(), s.Weights.Sum(),
+	}
 }
 
 // loadBreaches describes the regions and pools that new or tightened controls would load beyond a rule's maxLoad, or
@@ -22,14 +41,10 @@ func (ck checker) loadBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 		return nil
 	}
 
-	f := ck.forecast
-	if f.Forecast == nil {
-		f.Forecast, f.unweighted = capacity.Committed(ck.before.State, ck.after.State)
-	}
-
+	f, unweighted := ck.by.Forecasts.get(ck.before.State, ck.after.State)
 	svc := ck.after.guardedService(rule)
-	if len(f.unweighted) > 0 && (svc == nil || slices.Contains(f.unweighted, svc.ID())) {
-		return []message.Text{message.Sprintf("cannot be checked yet: the load forecast needs the weights that say how the traffic of %s is split among its clients, and the cluster's leader is still computing them; try again in a few seconds", summarize(f.unweighted))}
+	if len(unweighted) > 0 && (svc == nil || slices.Contains(unweighted, svc.ID())) {
+		return []message.Text{message.Sprintf("cannot be checked yet: the load forecast needs the weights that say how the traffic of %s is split among its clients, and the cluster's leader is still computing them; try again in a few seconds", summarize(unweighted))}
 	}
 
 	for i := range f.Targets {

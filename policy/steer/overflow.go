@@ -25,10 +25,23 @@ const (
 	negligible = 1e-6
 )
 
+// Sheds reports whether any pool of the tree, or its region, may shed clients in s. It is much quicker than AddOverflows.
+func (t *Tree) Sheds(s *policy.State) bool {
+	if s.Sheds.Len() == 0 {
+		return false
+	}
+
+	last, _ := s.Sheds.LastKey()
+	if strings.HasPrefix(last, "region/") { // regions sort after pools, and are in most trees
+		return true
+	}
+	return slices.ContainsFunc(t.Pools, func(p *Pool) bool { return s.Sheds.Has("pool/" + p.Name) })
+}
+
 // AddOverflows divides the shares in s.Sheds among the classes, and stores the result in their Overflows. It replaces
 // [Tree.Shed] from feature.Shedding, and uses neither loads nor the classes' weights.
 func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.AnswerKind, together bool) {
-	if s.Sheds.Len() == 0 {
+	if !t.Sheds(s) {
 		return
 	}
 
