@@ -255,6 +255,13 @@ groups:
           summary: "{{ $labels.instance }} keeps crashing and has paused its probes"
           description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
 
+      - alert: MeridianNodeStalled
+        expr: meridian_node_stalled == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped probing or publishing"
+          description: "meridian cluster check names the cause. Run meridian debug against the node, then restart it."
+
       - alert: MeridianVantageAbstaining
         expr: meridian_probe_abstaining == 1
         for: 5m

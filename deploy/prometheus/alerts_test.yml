@@ -511,6 +511,22 @@ tests:
               description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
       - {alertname: MeridianCrashLoop, eval_time: 130m}
 
+  - name: MeridianNodeStalled
+    interval: 1m
+    input_series:
+      - series: meridian_node_stalled{job="meridian", instance="ns1"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianNodeStalled, eval_time: 45m}
+      - alertname: MeridianNodeStalled
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian, instance: ns1}
+            exp_annotations:
+              summary: "ns1 has stopped probing or publishing"
+              description: "meridian cluster check names the cause. Run meridian debug against the node, then restart it."
+      - {alertname: MeridianNodeStalled, eval_time: 130m}
+
   - name: MeridianVantageAbstaining
     interval: 1m
     input_series:

@@ -91,8 +91,23 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 
 // Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
+	n.awaitConfig()
 	local := n.publisher.LocalInputs()
 	return snapshot.Compile(n.publisher.Snapshot(), n.hostnames.WithResolutions(s), local)
+}
+
+// awaitConfig waits, for a few seconds at most, while the publisher compiles a new configuration. A draft can then reuse
+// its tables of client networks, which take tens of megabytes each to build.
+func (n *Node) awaitConfig() {
+	served, latest := n.publisher.Snapshot(), n.State()
+	_, _, failed := n.publisher.Position()
+	if served == nil || failed != nil || served.State.ConfigRevision >= latest.ConfigRevision {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	_, _ = n.publisher.Wait(ctx, latest.Index) // otherwise the draft builds its own
 }
 
 // Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.

@@ -123,6 +123,11 @@ func (n *Node) ownStatus() policy.MemberStatus {
 	}
 }
 
+// stalls returns what holds up the prober and the publisher. It never blocks.
+func (n *Node) stalls() alarms.Stalls {
+	return alarms.Stalls{Prober: n.vantage.Prober.Stalled(alarms.StallLimit), Publisher: n.publisher.Stalled(alarms.StallLimit)}
+}
+
 // localAlarms returns this node's own problems. The cluster status prefixes each with the node's label.
 func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	store := n.members.RaftStore()
@@ -138,6 +143,8 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 		a.AddWarning("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}
 
+	stalls := n.stalls()
+	stalls.Add(&a)
 	alarms.AddCrashLoop(&a, n.crashes)
 	if _, _, err := n.journal.Durable(); err != nil {
 		a.AddCritical("the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
@@ -159,8 +166,10 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 
 	local := n.publisher.LocalInputs()
 	island.AddWriterAlarms(&a, n.State(), local.Writers)
-	alarms.AddAbstention(&a, n.vantage.References.Abstaining(), len(find.Nodes(n.State(), n.id.Get())) == 0)
-	vantage.AddUnprobedWarning(&a, n.State(), n.vantage.Checks(n.State()), n.vantage.Prober.Report().Opinions)
+	if stalls.Prober == nil { // both ask the prober
+		alarms.AddAbstention(&a, n.vantage.References.Abstaining(), len(find.Nodes(n.State(), n.id.Get())) == 0)
+		vantage.AddUnprobedWarning(&a, n.State(), n.vantage.Checks(n.State()), n.vantage.Prober.Report().Opinions)
+	}
 	if s := n.State(); len(find.Nodes(s, n.id.Get())) > 0 {
 		alarms.AddMissingReferences(&a, s, n.cfg.Cluster.Advertise, n.cfg.Probing.Reference)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
@@ -82,6 +83,11 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	})
 	work.Go(func() error { return n.runReporter(workCtx) })
+	work.Go(func() error { return alarms.LogStalls(workCtx, n.log, n.stalls) })
+	work.Go(func() error {
+		n.notifier.Follow(workCtx, n.journal.Initial, n.Changed)
+		return nil
+	})
 	work.Go(func() error { return n.members.RunMaintenance(workCtx) })
 	work.Go(func() error { return n.signing.RunClock(workCtx) })
 	work.Go(func() error { return n.members.RunDiscovery(workCtx) })
@@ -130,14 +136,9 @@ func (n *Node) applyState(s *policy.State) {
 		return // this node has no state yet
 	}
 
-	before := n.State()
 	n.publisher.SetState(s)
-	n.dns.SetHandOff(needsHandOff(n.State()))
 	s = n.State()
-	if s != before {
-		n.notifier.ObserveState(before, s)
-	}
-
+	n.dns.SetHandOff(needsHandOff(s))
 	n.cookieKeys.Load(s.Cluster.Cookies)
 	n.vantage.UpdateProbes()
 	var others []string

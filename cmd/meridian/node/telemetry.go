@@ -54,6 +54,13 @@ func (n *Node) registerMetrics() {
 		return 0
 	})
 
+	gauge("stalled", "1 while the prober or the publisher has made no progress for 15 seconds.", func() float64 {
+		if s := n.stalls(); s.Prober != nil || s.Publisher != nil {
+			return 1
+		}
+		return 0
+	})
+
 	gauge("compile_failed", "1 while the newest state cannot be compiled and an older one is served.", func() float64 {
 		if _, _, err := n.publisher.Position(); err != nil {
 			return 1

@@ -53,6 +53,40 @@ func New(cfg Config) *Notifier {
 	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]notification.Notice{}, delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{}}
 }
 
+// restFactor is how many times as long as an evaluation took Follow waits before the next, up to maxRest. In a large
+// outage it would otherwise take a whole core from the verdicts.
+const (
+	restFactor = 4
+	maxRest    = 2 * time.Second
+)
+
+// Follow calls ObserveState for the node's states until ctx ends. It skips those that are replaced while it is busy, so
+// no verdict or drain waits for it. initial is the state that the node started with, or nil. changed returns a channel
+// that fires at the next state change.
+func (n *Notifier) Follow(ctx context.Context, initial *policy.State, changed func() <-chan struct{}) {
+	old := policy.NewState()
+	if initial != nil {
+		n.ObserveState(old, initial)
+		old = initial
+	}
+
+	for {
+		next := changed()
+		if s := n.cfg.State(); old.Position().Before(s.Position()) {
+			began := time.Now()
+			n.ObserveState(old, s)
+			old = s
+			sleep(ctx, min(restFactor*time.Since(began), maxRest))
+		}
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-next:
+		}
+	}
+}
+
 // ObserveState derives the notices for the change from old to next. It must be called for each state in order.
 func (n *Notifier) ObserveState(old, next *policy.State) {
 	if next.Receivers.Len() == 0 {

@@ -137,10 +137,19 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.ownRecord(), Reachable: true, Version: a.opts.Version, Certificate: alarms.CertificateStatus(a.port.Identity(), now)}
 		alarms.AddCrashLoop(&st.Amiss, a.crashes)
-		alarms.AddAbstention(&st.Amiss, a.references.Abstaining(), false)
+		stalls := a.stalls()
+		stalls.Add(&st.Amiss)
+		if stalls.Prober == nil { // it asks the prober
+			alarms.AddAbstention(&st.Amiss, a.references.Abstaining(), false)
+		}
 		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest})
 	})
 	return a, nil
+}
+
+// stalls returns what holds up the prober. It never blocks.
+func (a *Agent) stalls() alarms.Stalls {
+	return alarms.Stalls{Prober: a.prober.Stalled(alarms.StallLimit)}
 }
 
 func (a *Agent) close() {
@@ -188,6 +197,7 @@ func (a *Agent) Run(outer context.Context) error {
 		work.Go(func() error { return a.references.Run(ctx) })
 		work.Go(func() error { return a.lookups.Run(ctx) })
 		work.Go(func() error { return a.runReporter(ctx) })
+		work.Go(func() error { return alarms.LogStalls(ctx, a.log, a.stalls) })
 		work.Go(func() error {
 			return timing.Every(ctx, membership.MaintenanceInterval, func() { a.maintainMembership(ctx) })
 		})

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -131,7 +132,7 @@ func TestDutiesWriteOncePerSlot(t *testing.T) {
 
 // However many ballots the verdict changes carry, an entry stays small enough not to be split.
 func TestVerdictChangesFitOneEntry(t *testing.T) {
-	edges := make([]policy.VerdictChange, maxVerdictChanges)
+	edges := make([]policy.VerdictChange, health.MaxEntryVerdicts)
 	for i := range edges {
 		e := &edges[i]
 		e.Verdict = policy.Verdict{Check: fmt.Sprintf("%s/%03d@%s", strings.Repeat("p", 60), i, strings.Repeat("m", 60)), Status: policy.Down, Since: math.MaxInt64, Revision: math.MaxUint64, Penalty: math.MaxInt64, PenaltyAt: math.MaxInt64, Waits: policy.WaitsForOperator}
@@ -156,11 +157,11 @@ func TestDutiesWriteInBoundedEntries(t *testing.T) {
 		s := nodetest.State(1)
 		p, _ := s.Pools.Get("web")
 		p.Spec.Endpoints = nil
-		statuses := make([]policy.Status, 3*maxVerdictChanges/2)
+		statuses := make([]policy.Status, 3*health.MaxEntryVerdicts/2)
 		for i := range statuses {
 			p.Spec.Endpoints = append(p.Spec.Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%04d", i), Address: netip.AddrFrom4([4]byte{203, 0, byte(i >> 8), byte(i)})})
 			statuses[i] = policy.Up
-			if i >= maxVerdictChanges {
+			if i >= health.MaxEntryVerdicts {
 				statuses[i] = policy.Down
 			}
 		}
@@ -169,11 +170,11 @@ func TestDutiesWriteInBoundedEntries(t *testing.T) {
 		l := newTestLeader(t, s)
 		l.addReports(s, 1, statuses...)
 		l.DecideVerdicts(t.Context())
-		if n := l.Latest().Verdicts.Len(); n != maxVerdictChanges {
+		if n := l.Latest().Verdicts.Len(); n != health.MaxEntryVerdicts {
 			t.Fatalf("%d edges in one entry", n)
 		}
 
-		for i := maxVerdictChanges; i < len(statuses); i++ {
+		for i := health.MaxEntryVerdicts; i < len(statuses); i++ {
 			if v, _ := l.Latest().Verdicts.Get(fmt.Sprintf("web/e%04d@tcp", i)); v.Status != policy.Down {
 				t.Fatalf("e%04d is %s after the first entry", i, v.Status)
 			}
@@ -410,6 +411,23 @@ func TestNewLeaderWaitsForStaleSignals(t *testing.T) {
 			if v, _ := l.Latest().Verdicts.Get("web/a@billing"); v.Status != step.status {
 				t.Errorf("after %v: %+v", step.until, v)
 			}
+		}
+	})
+}
+
+func TestVerdictsDoNotWaitForSlowDuties(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(3)
+		l := newTestLeader(t, s)
+		l.RollCookies = func(ctx context.Context) { <-ctx.Done() }
+		defer l.start(t)()
+
+		time.Sleep(2 * SlowTick)
+		l.addReports(s, 1, policy.Up, policy.Up, policy.Up)
+		time.Sleep(VerdictSlot)
+		synctest.Wait()
+		if l.Latest().Verdicts.Len() == 0 {
+			t.Errorf("there is no verdict: %s", l.Summary())
 		}
 	})
 }

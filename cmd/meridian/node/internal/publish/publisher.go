@@ -56,6 +56,8 @@ type Publisher struct {
 
 	processed  <-chan struct{} // closed when all swaps so far are processed; owned by completeSwaps
 	processors sync.WaitGroup
+
+	compiling, retiring, evaluating stage
 }
 
 // pendingSwap is a swap that is waiting for its previous view to go out of use.
@@ -306,6 +308,8 @@ var closedChan = func() <-chan struct{} {
 // compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It
 // returns nil if compilation fails.
 func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
+	defer p.compiling.begin("compiling the change at index %d", state.Index)()
+
 	now := time.Now()
 	if p.canaryTimer != nil {
 		p.canaryTimer.Stop()

@@ -54,12 +54,8 @@ func (p *Publisher) completeSwaps(ctx context.Context) {
 		p.mu.Unlock()
 
 		for _, d := range list {
-			for _, gone := range []<-chan struct{}{d.oldViewUnused, p.old.Done()} {
-				select {
-				case <-gone:
-				case <-ctx.Done():
-					return
-				}
+			if !p.awaitRetired(ctx, d) {
+				return
 			}
 			p.completeSwap(ctx, d)
 		}
@@ -74,6 +70,20 @@ func (p *Publisher) completeSwaps(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// awaitRetired waits until a swap's previous view is out of use. It returns false if ctx is done first.
+func (p *Publisher) awaitRetired(ctx context.Context, d pendingSwap) bool {
+	defer p.retiring.begin("waiting for the answers from before index %d to go out of use", d.at.Index)()
+
+	for _, gone := range []<-chan struct{}{d.oldViewUnused, p.old.Done()} {
+		select {
+		case <-gone:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
 }
 
 // completeSwap records a swap as published, now that no earlier view is in use, and starts computing its effects.
@@ -114,6 +124,8 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 // processSwap finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
 // events.
 func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct{}) {
+	defer p.evaluating.begin("evaluating the services for index %d", l.Next.State.Index)()
+
 	safety.Prepare(l.Next.State)
 	l.Next.Finish(func() bool { // so that queries need not evaluate services
 		runtime.Gosched()

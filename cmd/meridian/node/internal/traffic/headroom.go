@@ -16,6 +16,8 @@ const (
 	refreshInterval = time.Minute // how often results follow the census alone
 	// restFactor is how many times as long as a computation took a loop waits before the next, which bounds its CPU use.
 	restFactor = 20
+	// loadRestFactor is like restFactor for new loads, which arrive every few seconds even if nothing happens.
+	loadRestFactor = 200
 )
 
 // repeat calls do until ctx is done: soon after the key of the state changes, and otherwise every refreshInterval. If do
@@ -43,9 +45,15 @@ func layoutKey(s *policy.State) [6]uint64 {
 
 // watchHeadroom keeps the forecasts behind the metrics up to date until ctx is done.
 func (svc *Demand) watchHeadroom(ctx context.Context) {
+	var loads, sheds uint64
+	var loadsDue time.Time
 	key := func(s *policy.State) [2][6]uint64 {
-		return [2][6]uint64{layoutKey(s), {s.Loads.Sum(), s.Controls.Sum(), s.Verdicts.Sum(), s.Sheds.Sum()}}
+		if !time.Now().Before(loadsDue) {
+			loads, sheds = s.Loads.Sum(), s.Sheds.Sum()
+		}
+		return [2][6]uint64{layoutKey(s), {loads, sheds, s.Controls.Sum(), s.Verdicts.Sum()}}
 	}
+
 	var demand *capacity.Demand
 	var merged time.Time
 	repeat(ctx, svc.State, key, func(s *policy.State) bool {
@@ -64,7 +72,9 @@ func (svc *Demand) watchHeadroom(ctx context.Context) {
 			demand, merged = svc.Merged(ctx, false), time.Now()
 		}
 
+		began := time.Now()
 		report, _ = snap.Compare(snap, demand).Losses(snapshot.LossQuery{Now: time.Now().UnixNano()}) // only bad arguments fail
+		loadsDue = time.Now().Add(min(loadRestFactor*time.Since(began), refreshInterval))
 		return true
 	})
 }
