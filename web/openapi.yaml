@@ -2564,6 +2564,22 @@ paths:
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ClusterStatus'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /debug:
+    get:
+      operationId: getDebugArchive
+      tags: [seeing]
+      summary: Download this node's profiles for a bug report
+      description: |
+        Profiles the node, then returns its CPU and heap profiles, goroutines, status and version.
+        The archive holds no secrets or configuration. No leader is needed.
+        Returns `conflict` while another profile is being taken.
+      parameters:
+        - {name: seconds, in: query, description: The length of the CPU profile., schema: {type: integer, minimum: 1, maximum: 30, default: 10}}
+      responses:
+        '200':
+          description: A tar archive, compressed with gzip.
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        default: {$ref: '#/components/responses/Refused'}
   /cluster/upgrade:
     post:
       operationId: upgradeCluster

@@ -89,6 +89,7 @@ var queryParameters = map[string][]string{
 	"GET /drills/:id": {"until"},
 	"GET /docs":       {"q", "operation", "schema"},
 
+	"GET /debug":   {"seconds"},
 	"GET /queries": {"limit", "wait"},
 
 	"GET /geo/cities": {"q", "near", "limit"},

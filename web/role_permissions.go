@@ -45,7 +45,7 @@ var requiredRoles = func() map[string]string {
 		},
 		policy.RoleAdmin: {
 			"PUT /queries", "PUT /secrets/:name", "DELETE /secrets/:name", "DELETE /cluster/members/:node", "POST /cluster/upgrade", "GET /tokens", "POST /tokens", "DELETE /tokens/:id",
-			"POST /backup", "POST /restore", "PUT /secrets/:name/binding", "DELETE /secrets/:name/binding", "GET /secret-access",
+			"GET /debug", "POST /backup", "POST /restore", "PUT /secrets/:name/binding", "DELETE /secrets/:name/binding", "GET /secret-access",
 			"GET /audit/node", "GET /users", "POST /users", "PATCH /users/:name", "DELETE /users/:name", "GET /access/oidc", "PUT /access/oidc", "DELETE /access/oidc",
 			"POST /tsig-keys", "PATCH /tsig-keys/:name", "DELETE /tsig-keys/:name", "POST /tsig-keys/:name/roll", "POST /tsig-keys/:name/retire",
 			"POST /zones/:zone/dnssec/import", "POST /zones/:zone/dnssec/export", "POST /zones/:zone/dnssec/foreign", "POST /zones/:zone/dnssec/override",

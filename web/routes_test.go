@@ -234,6 +234,7 @@ var examples = map[string]example{
 	"getRevisionConfig": {path: "/revisions/3/config"},
 	"undoRevision":      {path: "/revisions/4/undo", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
 	"rollback":          {path: "/revisions/3/rollback", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
+	"getDebugArchive":   {path: "/debug?seconds=1"},
 	"createBackup":      {path: "/backup?history=true"},
 	"restore":           {path: "/restore?access=true", body: sampleBackup(), media: "application/octet-stream"},
 	"listAudit":         {path: "/audit?limit=1"},

@@ -9351,6 +9351,12 @@ type GetVerdictParams struct {
 	Floor float64 `form:"floor,omitempty" json:"floor,omitempty,omitzero"`
 }
 
+// GetDebugArchiveParams defines parameters for GetDebugArchive.
+type GetDebugArchiveParams struct {
+	// Seconds The length of the CPU profile.
+	Seconds int `form:"seconds,omitempty" json:"seconds,omitempty,omitzero"`
+}
+
 // CreateDraftParams defines parameters for CreateDraft.
 type CreateDraftParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
@@ -11441,6 +11447,15 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
 	GetVerdict(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetDebugArchive Download this node's profiles for a bug report
+	//
+	// Profiles the node, then returns its CPU and heap profiles, goroutines, status and version.
+	// The archive holds no secrets or configuration. No leader is needed.
+	// Returns `conflict` while another profile is being taken.
+	//
+	// Corresponds with GET /debug (the `GetDebugArchive` operationId).
+	GetDebugArchive(ctx context.Context, params *GetDebugArchiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetDocs Read this reference as a web page
 	//
@@ -14010,6 +14025,25 @@ func (c *Client) GetControl(ctx context.Context, id string, reqEditors ...Reques
 // Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
 func (c *Client) GetVerdict(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetVerdictRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetDebugArchive Download this node's profiles for a bug report
+//
+// Profiles the node, then returns its CPU and heap profiles, goroutines, status and version.
+// The archive holds no secrets or configuration. No leader is needed.
+// Returns `conflict` while another profile is being taken.
+//
+// Corresponds with GET /debug (the `GetDebugArchive` operationId).
+func (c *Client) GetDebugArchive(ctx context.Context, params *GetDebugArchiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetDebugArchiveRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -19697,6 +19731,56 @@ func NewGetVerdictRequest(server string, id string, params *GetVerdictParams) (*
 		}
 
 		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "floor", params.Floor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "number", Format: "double"}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetDebugArchiveRequest constructs an http.Request for the GetDebugArchive method
+func NewGetDebugArchiveRequest(server string, params *GetDebugArchiveParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/debug")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "seconds", params.Seconds, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
 			return nil, err
 		} else {
 			for _, qp := range strings.Split(queryFrag, "&") {

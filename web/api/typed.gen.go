@@ -1494,6 +1494,17 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /controls/{id}/verdict (the `GetVerdict` operationId).
 	GetVerdictWithResponse(ctx context.Context, id string, params *GetVerdictParams, reqEditors ...RequestEditorFn) (*GetVerdictResponse, error)
 
+	// GetDebugArchiveWithResponse Download this node's profiles for a bug report
+	//
+	// Profiles the node, then returns its CPU and heap profiles, goroutines, status and version.
+	// The archive holds no secrets or configuration. No leader is needed.
+	// Returns `conflict` while another profile is being taken.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /debug (the `GetDebugArchive` operationId).
+	GetDebugArchiveWithResponse(ctx context.Context, params *GetDebugArchiveParams, reqEditors ...RequestEditorFn) (*GetDebugArchiveResponse, error)
+
 	// GetDocsWithResponse Read this reference as a web page
 	//
 	// Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
@@ -5055,6 +5066,47 @@ func (r GetVerdictResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetVerdictResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetDebugArchiveResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetDebugArchiveResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetDebugArchiveResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetDebugArchiveResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetDebugArchiveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetDebugArchiveResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -15192,6 +15244,23 @@ func (c *ClientWithResponses) GetVerdictWithResponse(ctx context.Context, id str
 	return ParseGetVerdictResponse(rsp)
 }
 
+// GetDebugArchiveWithResponse Download this node's profiles for a bug report
+//
+// Profiles the node, then returns its CPU and heap profiles, goroutines, status and version.
+// The archive holds no secrets or configuration. No leader is needed.
+// Returns `conflict` while another profile is being taken.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /debug (the `GetDebugArchive` operationId).
+func (c *ClientWithResponses) GetDebugArchiveWithResponse(ctx context.Context, params *GetDebugArchiveParams, reqEditors ...RequestEditorFn) (*GetDebugArchiveResponse, error) {
+	rsp, err := c.GetDebugArchive(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetDebugArchiveResponse(rsp)
+}
+
 // GetDocsWithResponse Read this reference as a web page
 //
 // Needs no token. The page has no scripts. Without parameters, it is an overview that links to every operation and schema.
@@ -19889,6 +19958,32 @@ func ParseGetVerdictResponse(rsp *http.Response) (*GetVerdictResponse, error) {
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetDebugArchiveResponse parses an HTTP response from a GetDebugArchiveWithResponse call
+func ParseGetDebugArchiveResponse(rsp *http.Response) (*GetDebugArchiveResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetDebugArchiveResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Refused
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {

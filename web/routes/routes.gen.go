@@ -92,6 +92,9 @@ type ServerInterface interface {
 	// GetVerdict Ask whether a drained target can be powered off
 	// (GET /controls/{id}/verdict)
 	GetVerdict(c *gin.Context, id string, params GetVerdictParams)
+	// GetDebugArchive Download this node's profiles for a bug report
+	// (GET /debug)
+	GetDebugArchive(c *gin.Context, params GetDebugArchiveParams)
 	// GetDocs Read this reference as a web page
 	// (GET /docs)
 	GetDocs(c *gin.Context)
@@ -1535,6 +1538,33 @@ func (siw *ServerInterfaceWrapper) GetVerdict(c *gin.Context) {
 	}
 
 	siw.Handler.GetVerdict(c, id, params)
+}
+
+// GetDebugArchive operation middleware
+func (siw *ServerInterfaceWrapper) GetDebugArchive(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetDebugArchiveParams
+
+	// ------------- Optional query parameter "seconds" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "seconds", c.Request.URL.Query(), &params.Seconds, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter seconds: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetDebugArchive(c, params)
 }
 
 // GetDocs operation middleware
@@ -6354,6 +6384,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.DELETE(options.BaseURL+"/controls/:id", wrapper.DeleteControl)
 	router.GET(options.BaseURL+"/controls/:id", wrapper.GetControl)
 	router.GET(options.BaseURL+"/controls/:id/verdict", wrapper.GetVerdict)
+	router.GET(options.BaseURL+"/debug", wrapper.GetDebugArchive)
 	router.GET(options.BaseURL+"/docs", wrapper.GetDocs)
 	router.GET(options.BaseURL+"/docs/style.css", wrapper.GetDocsStyle)
 	router.GET(options.BaseURL+"/drafts", wrapper.ListDrafts)
