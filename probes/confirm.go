@@ -12,7 +12,7 @@ import (
 
 // MaxExtraRate is the most extra probes per second that a vantage sends to confirm failures. Bursts may use one
 // second's worth.
-const MaxExtraRate = 200
+const MaxExtraRate = health.MaxExtraRate
 
 // confirmation tracks the extra probes of a job whose monitor sets confirm.
 type confirmation struct {

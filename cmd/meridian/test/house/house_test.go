@@ -135,7 +135,7 @@ var allowedImports = map[string][]string{
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/tfconfig", "cmd/meridian/accesslog", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/client":       {"cmd/meridian/tfconfig", "cmd/meridian/accesslog", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/accesslog":    {},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
@@ -161,7 +161,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/internal/dnsclient":  {},
 
 	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
-	component + "alarms":     {"policy", "policy/safety", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc"},
+	component + "alarms":     {"policy", "policy/safety", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
 	component + "breakglass": {"policy", "policy/safety", component + "datadir"},
 	component + "datadir":    {"policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
 	component + "delegation": {"policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},

@@ -10,18 +10,14 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 const (
 	// VerdictSlot is the period in which the leader writes at most one entry of verdict changes. That bounds what a
 	// mass failure adds to the log.
-	VerdictSlot = 200 * time.Millisecond
+	VerdictSlot = health.VerdictSlot
 	SlowTick    = time.Second // for expiry, promotion, the feature level, the cookie key and canaries
-
-	// maxVerdictChanges and maxEntryBytes limit the verdict changes in one log entry, so that it stays under 256 KiB
-	// and is not split. The rest waits for the next slot.
-	maxVerdictChanges = 500
-	maxEntryBytes     = 224 << 10
 )
 
 // Duties runs the leader's periodic tasks. Each reads the state and proposes one idempotent step, so a new leader

@@ -35,7 +35,7 @@ func limitToOneEntry(edges []policy.VerdictChange) []policy.VerdictChange {
 		size += encodedSize(&edges[i])
 	}
 
-	if len(edges) <= maxVerdictChanges && size <= maxEntryBytes {
+	if len(edges) <= health.MaxEntryVerdicts && size <= health.MaxEntryBytes {
 		return edges
 	}
 
@@ -43,7 +43,7 @@ func limitToOneEntry(edges []policy.VerdictChange) []policy.VerdictChange {
 	size = 0
 	for i := range edges {
 		size += encodedSize(&edges[i])
-		if i > 0 && (i == maxVerdictChanges || size > maxEntryBytes) {
+		if i > 0 && (i == health.MaxEntryVerdicts || size > health.MaxEntryBytes) {
 			return edges[:i]
 		}
 	}
@@ -52,10 +52,10 @@ func limitToOneEntry(edges []policy.VerdictChange) []policy.VerdictChange {
 
 // encodedSize estimates the encoded size of a verdict change in bytes.
 func encodedSize(e *policy.VerdictChange) int {
-	n := 240 + len(e.Check)
+	n := health.VerdictBytes + len(e.Check)
 	for i := range e.Ballots {
 		b := &e.Ballots[i]
-		n += 80 + len(b.Vantage) + len(b.Error)
+		n += health.BallotBytes + len(b.Vantage) + len(b.Error)
 	}
 	if e.Failures != nil {
 		n += 200
