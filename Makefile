@@ -1,4 +1,4 @@
-# make build | ui | run | test | test-all | test-unprivileged | fuzz | sim | sim-clients | check | ui-stories | bench | e2e | faults | traffic | roles | current | dnssec | kubernetes | anycast | geo | packages | packages-test
+# make build | ui | run | test | test-all | test-unprivileged | fuzz | sim | sim-clients | check | ui-stories | bench | bench-everything | soak | e2e | faults | traffic | roles | current | dnssec | kubernetes | anycast | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
@@ -105,6 +105,14 @@ bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and Po
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian/test/bench ./cmd/meridian/node
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian/test/bench
+
+.PHONY: bench-everything soak
+bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/meridian/test/bench
+
+SOAK ?= 1h
+soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
+	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/meridian/test/bench
 
 e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI
 	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m -p 1 ./cmd/meridian/test/e2e ./cmd/meridian/test/dnssec ./cmd/meridian/test/ttlwindow
