@@ -1,7 +1,9 @@
 package capacity
 
 import (
+	"fmt"
 	"runtime"
+	"runtime/debug"
 
 	"golang.org/x/sync/errgroup"
 
@@ -57,17 +59,26 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 	return list
 }
 
-// inParallel calls f for each index below n, with at most one call per processor at a time.
+// inParallel calls f for each index below n, with at most one call per processor at a time. If a call panics, so does
+// inParallel, because its callers recover and a panic in another goroutine would stop the node.
 func inParallel(n int, f func(i int)) {
 	var g errgroup.Group
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range n {
-		g.Go(func() error {
+		g.Go(func() (err error) {
+			defer func() {
+				if p := recover(); p != nil {
+					err = fmt.Errorf("%v\n%s", p, debug.Stack())
+				}
+			}()
 			f(i)
 			return nil
 		})
 	}
-	_ = g.Wait() // no call fails
+
+	if err := g.Wait(); err != nil {
+		panic(err)
+	}
 }
 
 // inChunks is like inParallel, for many calls that are each too quick for a goroutine of their own.
