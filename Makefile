@@ -126,7 +126,7 @@ anycast: ## the recipe in deploy/anycast against a real router (as root, with bi
 	MERIDIAN_ANYCAST=1 $(GO) test -count 1 -v -run TestAnycast -timeout 15m ./cmd/meridian/test/faults
 
 traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus
-	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 15m ./cmd/meridian/test/e2e
+	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 20m ./cmd/meridian/test/e2e
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
 	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e

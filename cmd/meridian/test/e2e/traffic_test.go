@@ -2,15 +2,20 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -38,12 +43,15 @@ defaults
   timeout connect 5s
 frontend web
   bind {addr}
+  bind {h2} proto h2
   log global
   option httplog
   capture request header User-Agent len 64
   {recipe}
-  http-request return status 200 content-type text/plain string haproxy if { path /healthz }
+  {probes}
   default_backend app
+backend probes
+  server app {app}
 backend app
   server app {app}
 frontend metrics
@@ -61,14 +69,21 @@ const next = () => setTimeout(() => http.get({ host: 'www.example.com', port, ag
   (res) => res.resume().on('end', next)).on('error', next), 100)
 next()`
 
+// trafficH2Client uses one HTTP/2 connection to the address in its argument, and exits when it is told to go away.
+const trafficH2Client = `const session = require('http2').connect('http://' + process.argv[1]).on('goaway', () => process.exit(0))
+setInterval(() => session.request({ ':path': '/' }).resume().end(), 100)`
+
 // trafficLab is a cluster whose first region is served by a real proxy.
 type trafficLab struct {
 	*harness.Cluster
-	dir, addr, metrics string
+	dir, addr, metrics, h2 string
+	manual                 string // docs/traffic.md, with this lab's names and paths
+	token                  string // of the role observer
 }
 
 // TestTrafficLeaves drains a server that has keep-alive clients. The wait must not end while they stay, and must end
-// within two TTLs with the manual's recipe. nginx is measured by its log, and HAProxy by Prometheus and then by its log.
+// within two TTLs with the manual's recipe, or a minute later for its query. nginx is measured by its log, and HAProxy by
+// Prometheus and then by its log too. In the last round the shipper or the exporter is dead.
 func TestTrafficLeaves(t *testing.T) {
 	if os.Getenv("MERIDIAN_TRAFFIC") == "" {
 		t.Skip("run make traffic")
@@ -90,22 +105,39 @@ func testTrafficLeaves(t *testing.T, server string) {
 	host, target := harness.LoopbackHost(), "region/"+c.Regions[0].Name
 	_, port, _ := net.SplitHostPort(c.Regions[0].Addr)
 	lab := &trafficLab{Cluster: c, dir: t.TempDir(), addr: net.JoinHostPort(host, port), metrics: harness.FreeAddr(t, "127.0.0.1")}
-	flag, text, reload := lab.startServer(server)
-	config := strings.Replace(c.DefaultConfig(harness.SteadyMonitor, int(trafficTTL.Seconds())), c.Regions[0].Host()+"}", host+"}", 1) +
-		"drillPlans: [{name: leave, steps: [{name: out, drain: [" + target + "]}, {name: quiet, untilBelow: 1%, timeout: 2m}]}]\n"
-	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil))
+	lab.h2 = harness.FreeAddr(t, "127.0.0.1")
 	meridian, err := harness.Binary()
 	c.Must(err)
 	log := filepath.Join(lab.dir, "access.log")
-	observe := func() { lab.start(harness.AdminToken, meridian, "observe", log, "--endpoint", host) }
+	flag := lab.startServer(server, meridian)
+	config := strings.Replace(c.DefaultConfig(harness.SteadyMonitor, int(trafficTTL.Seconds())), c.Regions[0].Host()+"}", host+"}", 1) +
+		"drillPlans: [{name: leave, steps: [{name: out, drain: [" + target + "]}, {name: quiet, untilBelow: 1%, timeout: 2m}]}]\n"
+	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil))
+	lab.token = regexp.MustCompile(`mer_\S+`).FindString(lab.shell(harness.AdminToken, lab.recipe(`meridian token create \S+ --role observer .*`)))
+	observe := func() func() { return lab.start(lab.token, "sh", "-c", lab.recipe(`meridian observe /.*`)) }
+	var killSource func()
+	patience := 2 * trafficTTL
 	if server == "nginx" {
-		observe()
+		killSource = observe()
 	} else {
-		lab.pullLoads(meridian, target)
+		killSource = lab.pullLoads()
+		patience += 75 * time.Second
 	}
 	resolver := startUnbound(c)
-	go runKeepAliveClient(t.Context(), resolver, port)
-	lab.start("", "node", "-e", trafficNodeClient, resolver, port)
+
+	// Each round has new clients, because those whose connection ended during a drain stay with the next region.
+	startClients := func() {
+		harness.Eventually(t, time.Minute, "the server is in the answers", func() error {
+			state, _ := os.ReadFile(flag)
+			if list, err := resolveWWW(resolver); err != nil || list[0] != host || strings.TrimSpace(string(state)) != "" {
+				return fmt.Errorf("%v, %v, %q", list, err, state)
+			}
+			return nil
+		})
+		go runKeepAliveClient(t.Context(), resolver, port)
+		lab.start("", "node", "-e", trafficNodeClient, resolver, port)
+	}
+	startClients()
 	awaitClients := func() {
 		before, _ := os.ReadFile(log)
 		harness.Eventually(t, 2*time.Minute, "both clients use the server", func() error {
@@ -125,43 +157,44 @@ func testTrafficLeaves(t *testing.T, server string) {
 	}
 	lab.cli("undrain", target)
 
-	token := regexp.MustCompile(`mer_\S+`).FindString(lab.cli("token", "create", "web", "--role", "drain-status"))
-	lab.start(token, append([]string{filepath.Join(harness.Root, "deploy/examples/drained/watch.sh"), host, flag, text}, reload...)...)
+	lab.start(lab.token, "sh", "-c", lab.recipe(`.*watch.sh \S+ `+regexp.QuoteMeta(flag)+` .*`))
 	if server == "nginx" {
 		c.Must(os.Rename(log, log+".1"))
 		c.Must(exec.Command("sh", "-c", "kill -USR1 $(cat "+lab.dir+"/pid)").Run())
 	}
+	startClients()
 	awaitClients()
 	idle, err := net.Dial("tcp", lab.addr)
 	c.Must(err)
 	defer idle.Close()
 	fmt.Fprint(idle, "GET / HTTP/1.1\r\nHost: www.example.com\r\n\r\n")
 	began := time.Now()
-	out = lab.cli("drain", target, "--reason", "test", "--wait", "--until-below", "1%", "--timeout", (2 * trafficTTL).String())
+	drain := func(timeout time.Duration) string {
+		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .*`), "30m", timeout.String(), 1))
+	}
+	out = drain(patience)
 	t.Logf("with the recipe, after %v:\n%s", time.Since(began), out)
-	if !strings.Contains(out, "\nsafe to power off: ") || !strings.Contains(out, "99% gone: after") {
+	if !strings.Contains(out, "\nsafe to power off: ") || !strings.Contains(out, "99% gone: after") || !strings.Contains(out, poweredOff) {
 		t.Error("the output lacks the tail")
 	}
 	c.Must(idle.SetDeadline(time.Now().Add(10 * time.Second)))
 	if _, err := io.Copy(io.Discard, idle); err != nil {
 		t.Errorf("the idle connection was not closed: %v", err)
 	}
+	if server == "haproxy" {
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		defer cancel()
+		if out, err := exec.CommandContext(ctx, "node", "-e", trafficH2Client, lab.h2).CombinedOutput(); err != nil {
+			t.Errorf("an HTTP/2 connection that opened during the drain got no GOAWAY: %v\n%s", err, out)
+		}
+	}
 	lab.cli("probe", "web-"+c.Regions[0].Name+"/a") // the health check still passes
 	lab.cli("undrain", target)
 
-	// New clients, because the others now stay with the next region.
 	if server == "haproxy" {
 		observe()
 	}
-	harness.Eventually(t, time.Minute, "the server is back", func() error {
-		state, _ := os.ReadFile(flag)
-		if list, err := resolveWWW(resolver); err != nil || list[0] != host || strings.TrimSpace(string(state)) != "" {
-			return fmt.Errorf("%v, %v, %q", list, err, state)
-		}
-		return nil
-	})
-	go runKeepAliveClient(t.Context(), resolver, port)
-	lab.start("", "node", "-e", trafficNodeClient, resolver, port)
+	startClients()
 	awaitClients()
 	id := regexp.MustCompile(`\bd\d+\b`).FindString(lab.cli("drill", "start", "leave", "--reason", "test", "--wait"))
 	harness.Eventually(t, time.Minute, "the report", func() (err error) {
@@ -172,6 +205,56 @@ func testTrafficLeaves(t *testing.T, server string) {
 	if !strings.Contains(out, "| Result | done |") || !strings.Contains(out, "99% gone: after") {
 		t.Error("the report lacks the tail")
 	}
+
+	killSource()
+	var forget string
+	harness.Eventually(t, time.Minute, "cluster check notes the silent source", func() error {
+		out, _ := c.RunCLI(0, "cluster", "check")
+		if forget = regexp.MustCompile(`source forget .*`).FindString(out); forget == "" {
+			return errors.New(out)
+		}
+		return nil
+	})
+
+	out = drain(2 * trafficTTL)
+	t.Logf("with a dead source:\n%s", out)
+	if strings.Contains(out, poweredOff) || !strings.Contains(out, "has been silent") {
+		t.Error("the dead source went unnoticed")
+	}
+
+	lab.shell(harness.AdminToken, meridian+" "+forget)
+	if server == "haproxy" { // its log remains
+		if out = drain(patience); !strings.Contains(out, poweredOff) {
+			t.Errorf("after the source was forgotten:\n%s", out)
+		}
+	}
+}
+
+// poweredOff is printed in place of the manual's poweroff.
+const poweredOff = "the region is off"
+
+// recipe returns the lines of the manual that match a pattern.
+func (l *trafficLab) recipe(pattern string) string {
+	l.T.Helper()
+	text := regexp.MustCompile("(?m)^" + strings.ReplaceAll(pattern, "meridian ", `\S+/meridian `) + "$").FindString(l.manual)
+	if text == "" {
+		l.T.Fatalf("the manual has nothing like %s", pattern)
+	}
+	return text
+}
+
+// command returns a command that uses the cluster with a token, in a process group of its own.
+func (l *trafficLab) command(token string, args ...string) *exec.Cmd {
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+l.Nodes[2].APIAddr, "MERIDIAN_TOKEN="+token)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	return cmd
+}
+
+// shell runs a command line and returns its output, which shows whether it failed.
+func (l *trafficLab) shell(token, line string) string {
+	out, _ := l.command(token, "sh", "-c", line).CombinedOutput()
+	return string(out)
 }
 
 // cli runs a command that must succeed, and returns its output.
@@ -184,67 +267,79 @@ func (l *trafficLab) cli(args ...string) string {
 	return out
 }
 
-// start runs a program in the background until the test ends.
-func (l *trafficLab) start(token string, args ...string) {
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+l.Nodes[2].APIAddr, "MERIDIAN_TOKEN="+token)
+// start runs a program in the background until the test ends, or stop is called.
+func (l *trafficLab) start(token string, args ...string) (stop func()) {
+	cmd := l.command(token, args...)
 	var out strings.Builder
 	cmd.Stdout = &out
 	cmd.Stderr = &out
 	cmd.WaitDelay = 10 * time.Second
 	l.Must(cmd.Start())
 
-	l.T.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
+	stop = sync.OnceFunc(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM)
 		_ = cmd.Wait()
+	})
+	l.T.Cleanup(func() {
+		stop()
 		if l.T.Failed() {
 			l.T.Logf("output of %s:\n%s", args[0], harness.Tail([]byte(out.String()), 1500))
 		}
 	})
+	return stop
 }
 
-// startServer starts nginx or HAProxy with the recipe in the manual, and returns the arguments for watch.sh.
-func (l *trafficLab) startServer(name string) (file, text string, reload []string) {
+// startServer starts nginx or HAProxy with the recipes in the manual, and returns the file that watch.sh writes.
+func (l *trafficLab) startServer(name, meridian string) (flag string) {
 	program := harness.RequireProgram(l.T, name)
 	config := filepath.Join(l.dir, "server.conf")
 	pid := filepath.Join(l.dir, "pid")
-	manual := strings.ReplaceAll(harness.ReadRepoFile(l.T, "docs/traffic.md"), "/etc/"+name, l.dir)
-	m := regexp.MustCompile("```" + name + "\n(.*)\n```\n\n```\nwatch.sh \\S+ (\\S+) (?:'(.*)'|(\\S+))").FindStringSubmatch(manual)
-	if m == nil {
-		l.T.Fatalf("the manual has no recipe for %s", name)
-	}
+	l.manual = strings.NewReplacer(
+		"/etc/"+name, l.dir, "/var/log/nginx", l.dir, "ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name,
+		"\nmeridian ", "\n"+meridian+" ", "watch.sh endpoint", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" endpoint",
+		"nginx -s reload", program+" -c "+config+" -s reload", "systemctl reload haproxy", "sh -c 'kill -USR2 $(cat "+pid+")'",
+	).Replace(harness.ReadRepoFile(l.T, "docs/traffic.md"))
 
-	fill := strings.NewReplacer("{dir}", l.dir, "{addr}", l.addr, "{metrics}", l.metrics, "{app}", l.Regions[0].Addr, "{recipe}", m[1])
-	harness.WriteFile(l.T, m[2], "")
+	flag = l.dir + map[string]string{"nginx": "/drained.conf", "haproxy": "/drained.acl"}[name]
+	fill := strings.NewReplacer(
+		"{dir}", l.dir, "{addr}", l.addr, "{h2}", l.h2, "{metrics}", l.metrics, "{app}", l.Regions[0].Addr,
+		"{recipe}", l.recipe(`(include|http-after-response) .*`+regexp.QuoteMeta(flag)+`.*`), "{probes}", l.recipe(`use_backend .*`),
+	)
+	harness.WriteFile(l.T, flag, "")
 	harness.WriteFile(l.T, filepath.Join(l.dir, "access.log"), "")
 
 	if name == "nginx" {
 		harness.WriteFile(l.T, config, fill.Replace(trafficNginx))
 		l.Must(os.Chmod(filepath.Dir(l.dir), 0o755)) // the workers reopen the log
 		l.start("", program, "-c", config)
-		return m[2], m[3], []string{program, "-c", config, "-s", "reload"}
+		return flag
 	}
 
 	harness.WriteFile(l.T, config, fill.Replace(trafficHAProxy))
 	l.start("", "sh", "-c", fmt.Sprintf("echo $$ >%s; exec %s -W -f %s >>%s/access.log", pid, program, config, l.dir))
-	return m[2], m[4], []string{"sh", "-c", "kill -USR2 $(cat " + pid + ")"}
+	return flag
 }
 
-// pullLoads starts a Prometheus that scrapes HAProxy, and reports the backend's request rate as the target's load.
-func (l *trafficLab) pullLoads(meridian, target string) {
+// pullLoads starts a Prometheus that scrapes HAProxy, and reports the manual's query as the endpoint's load. It returns
+// a function that makes the scrapes fail.
+func (l *trafficLab) pullLoads() (killExporter func()) {
+	exporter := httptest.NewServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: l.metrics}))
+	l.T.Cleanup(exporter.Close)
+
 	addr, config := harness.FreeAddr(l.T, "127.0.0.1"), filepath.Join(l.dir, "prometheus.yml")
-	harness.WriteFile(l.T, config, fmt.Sprintf("scrape_configs: [{job_name: lb, scrape_interval: 1s, static_configs: [{targets: [%q], labels: {region: %s}}]}]\n",
-		l.metrics, strings.TrimPrefix(target, "region/")))
+	harness.WriteFile(l.T, config, fmt.Sprintf("scrape_configs: [{job_name: lb, scrape_interval: 5s, static_configs: [{targets: [%q], labels: {origin: web-%s/a}}]}]\n",
+		exporter.Listener.Addr(), l.Regions[0].Name))
 	l.start("", "prometheus", "--config.file", config, "--storage.tsdb.path", filepath.Join(l.dir, "tsdb"), "--web.listen-address", addr)
-	args := []string{"load", "pull", "--prometheus", "http://" + addr, "--target", "region/{region}", "--every", "1s",
-		"--query", `sum by (region) (rate(haproxy_backend_http_requests_total{proxy="app"}[4s]))`}
-	harness.Eventually(l.T, 2*time.Minute, "Prometheus has the rate", func() error {
-		if out, err := l.RunCLI(0, append(args, "--once")...); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
+
+	pull := strings.Replace(l.recipe(`meridian load pull .*\n.*\n.*`), "prometheus:9090", addr, 1)
+	harness.Eventually(l.T, 3*time.Minute, "Prometheus has the rate", func() error {
+		if out := l.shell(l.token, pull+" --once"); !strings.HasPrefix(out, "Set ") {
+			return errors.New(out)
 		}
 		return nil
 	})
-	l.start(harness.AdminToken, append([]string{meridian}, args...)...)
+	l.start(l.token, "sh", "-c", pull)
+	return exporter.Close
 }
 
 // runKeepAliveClient sends ten requests a second until ctx is done. It resolves the name only for a new connection.
