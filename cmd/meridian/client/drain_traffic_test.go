@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
 func TestDrainWaitsForTraffic(t *testing.T) {
@@ -73,6 +74,40 @@ func TestServersLearnOfDrains(t *testing.T) {
 
 	if _, err := conn.config(t.Context()); !isErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
 		t.Errorf("reading the configuration: %v", err)
+	}
+}
+
+func TestDrainOfARegionThatLostItsNode(t *testing.T) {
+	before := unreachableTimeout
+	defer func() { unreachableTimeout = before }()
+	unreachableTimeout = func(api.Window) time.Duration { return 0 }
+
+	node := loadedNode(t)
+	node.SetUnreachable("ns3", true)
+	addr := apiServer(t, node).URL
+	if out, code := runLine(t, addr, "drain region/us-east --reason x --wait --timeout 600ms", ""); code != 1 || !strings.Contains(out, "stopped waiting after 600ms: incomplete: ns3") {
+		t.Errorf("%d: %s", code, out)
+	}
+
+	conn, err := (&globalFlags{addr: addr, token: webtest.Token, output: "table"}).connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	list, _, err := decode[api.ControlList](readResponse(conn.ListControls(t.Context())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v := list.Items[0].Verdict; v.Result != "unknown" || !strings.Contains(v.Text, "cannot reach ns3") {
+		t.Errorf("the verdict is %+v", v)
+	}
+
+	for since, want := range map[time.Duration]string{0: "draining", time.Minute: "drained"} {
+		node.SetTime(time.Unix(0, node.State().Clock).Add(since))
+		got, _, err := decode[api.DrainStatus](readResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
+		if err != nil || got.State != want {
+			t.Errorf("after %v: %+v, %v", since, got, err)
+		}
 	}
 }
 
