@@ -120,6 +120,11 @@ e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end t
 
 faults: ## check clients' answers while machines die, lose their disks and come back (as root, with iproute2 and nftables)
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
+	MERIDIAN_FAULTS=oceans $(GO) test -count 1 -v -run TestFault -timeout 90m ./cmd/meridian/test/faults
+
+.PHONY: oceans
+oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2)
+	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
 
 .PHONY: anycast
 anycast: ## the recipe in deploy/anycast against a real router (as root, with bird2, iproute2 and dig)

@@ -24,7 +24,7 @@ type worker struct {
 
 	limiter *limit.TokenCache // nil if responses are not rate-limited
 	random  rand.PCG
-	silent  bool // a drill has silenced the server
+	silent  bool // the server drops every query
 
 	mustWait bool // the last query must wait for signing, and has no response yet
 	waited   bool // the next query has already waited for the signing budget
@@ -67,7 +67,7 @@ func (w *worker) refresh() {
 	w.now, w.request.Now = int64(t.Sub(w.server.epoch)), uint32(t.Unix())
 	w.request.Mono, w.request.SigningTime = w.now, w.server.signingTimeAt(t, w.now).Unix()
 	w.request.Keys = w.server.cookies.Load()
-	w.silent = w.server.silent.Load()
+	w.silent = w.server.silent.Load() || w.server.withheld.Load()
 	w.handoff.enabled = w.server.handoff.enabled.Load()
 	w.samples = w.server.samples.Load()
 	w.meter = w.server.meter.Load()

@@ -43,6 +43,7 @@ type Server struct {
 	exemptFirstByte [256]bool // first bytes of the exempt IPv4 networks
 	cookies         atomic.Pointer[cookie.Keys]
 	silent          atomic.Bool
+	withheld        atomic.Bool
 	lastHeartbeat   atomic.Int64 // when the process was last known to run, by Server.now
 
 	samples     atomic.Pointer[sampleBuffer] // nil while sampling is off
@@ -129,6 +130,10 @@ func randomCookieKey() (k CookieKey) {
 
 // SetSilent makes the server drop every query, as if it were down, or resume answering.
 func (s *Server) SetSilent(silent bool) { s.silent.Store(silent) }
+
+// SetWithheld is like SetSilent, for the moments in which the view is known to be out of date. The server answers only
+// while neither is set.
+func (s *Server) SetWithheld(withheld bool) { s.withheld.Store(withheld) }
 
 // View returns the current view, or nil before the first is published.
 func (s *Server) View() *View { return s.views.current.Load() }

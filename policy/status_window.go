@@ -217,6 +217,8 @@ type Departures struct {
 	Asked   []string            // nodes that answered
 	// Leaderless are the periods in which none of the nodes that answered had a leader, oldest first.
 	Leaderless []Period
+	// Running holds, for the nodes that answered, since when their processes have been following the cluster.
+	Running map[string]time.Time
 }
 
 // Period is a span of time. To is zero while it lasts.

@@ -32,10 +32,10 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	}
 }
 
-// queryClocks requests the clock estimates of all other members concurrently. It waits no longer than an election
-// takes.
+// queryClocks requests the clock estimates of all other members concurrently. It waits no longer than for a
+// heartbeat.
 func (s *Store) queryClocks(ctx context.Context) []ClockReport {
-	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.ElectionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.HeartbeatTimeout)
 	defer cancel()
 
 	var others []string
@@ -127,4 +127,13 @@ func (s *Store) resumeClock() {
 		return
 	}
 	s.holder.timekeeper.Resume(mark, s.holder.clocks())
+}
+
+// WallClockAhead returns how far this machine's wall clock is ahead of the State clock, or 0 if that is not known.
+func (s *Store) WallClockAhead() time.Duration {
+	now := s.holder.clocks()
+	if r := s.holder.timekeeper.Report(now); r.InStep {
+		return time.Duration(now.Wall - r.Clock)
+	}
+	return 0
 }

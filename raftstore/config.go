@@ -81,15 +81,15 @@ type Config struct {
 	// ServerID again. State stays available.
 	OnLost func(error)
 
-	// Multiplier scales the first three timeouts below for a WAN. It ranges from 1 to 20: 1, the default, suits
-	// round trips up to about 50 ms, 3 suits 150 ms, and 5 suits 300 ms.
+	// Multiplier scales the first three timeouts below, and the defaults of the next three. It ranges from 1 to
+	// 20. The default, 1, suits round trips of up to 300 ms with 3% packet loss.
 	Multiplier       float64
-	HeartbeatTimeout time.Duration // silence before a follower starts an election; default 500 ms
-	ElectionTimeout  time.Duration // before a candidate retries; default 500 ms, at least HeartbeatTimeout
-	LeaseTimeout     time.Duration // without a quorum before a leader steps down; default 500 ms, at most HeartbeatTimeout
-	WriteTimeout     time.Duration // for one Propose, in addition to its context; default 4.5 s
+	HeartbeatTimeout time.Duration // silence before a follower starts an election; default 1 s
+	ElectionTimeout  time.Duration // before a candidate retries; default 1.5 s, at least HeartbeatTimeout
+	LeaseTimeout     time.Duration // without a quorum before a leader steps down; default 1 s, at most HeartbeatTimeout
+	WriteTimeout     time.Duration // for one entry of a Propose, in addition to its context; default 4.5 s
 	LeaderWait       time.Duration // how long Propose waits for a leader; default 3 s
-	WatchInterval    time.Duration // between the leader's checks that it can commit; default 2 s, times Multiplier
+	WatchInterval    time.Duration // between the leader's checks that it can commit; default 2 s
 	PromoteStable    time.Duration // how long a nonvoter must keep up before promotion; default 2 s
 
 	// Raft snapshots. A lagging node is sent one when the log no longer has the entries that it needs.
@@ -125,12 +125,12 @@ func (c Config) withDefaults() Config {
 	}
 
 	scale := func(d time.Duration) time.Duration { return time.Duration(float64(d) * c.Multiplier) }
-	def(&c.HeartbeatTimeout, 500*time.Millisecond)
-	def(&c.ElectionTimeout, max(500*time.Millisecond, c.HeartbeatTimeout))
-	def(&c.LeaseTimeout, min(500*time.Millisecond, c.HeartbeatTimeout))
+	def(&c.HeartbeatTimeout, time.Second)                                   // a round trip of 300 ms, and one retransmission
+	def(&c.ElectionTimeout, max(1500*time.Millisecond, c.HeartbeatTimeout)) // the same, and two round trips to connect
+	def(&c.LeaseTimeout, min(time.Second, c.HeartbeatTimeout))
 	def(&c.WatchInterval, scale(2*time.Second))
-	def(&c.WriteTimeout, 4500*time.Millisecond)
-	def(&c.LeaderWait, 3*time.Second)
+	def(&c.WriteTimeout, scale(4500*time.Millisecond))
+	def(&c.LeaderWait, scale(3*time.Second))
 	def(&c.PromoteStable, 2*time.Second)
 	def(&c.SnapshotInterval, 2*time.Minute)
 	def(&c.hooks.backoff, 250*time.Millisecond)

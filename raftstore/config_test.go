@@ -21,7 +21,7 @@ func TestConfigValidation(t *testing.T) {
 	}
 
 	d := Config{Multiplier: 5}.withDefaults()
-	if d.HeartbeatTimeout != 2500*time.Millisecond || d.LeaseTimeout > d.HeartbeatTimeout || d.HeartbeatTimeout > d.ElectionTimeout {
+	if d.HeartbeatTimeout != 5*time.Second || d.LeaderWait < d.HeartbeatTimeout+d.ElectionTimeout || d.WriteTimeout <= d.LeaderWait || d.LeaseTimeout > d.HeartbeatTimeout || d.HeartbeatTimeout > d.ElectionTimeout {
 		t.Errorf("with a multiplier of 5: heartbeat %v, lease %v, election %v", d.HeartbeatTimeout, d.LeaseTimeout, d.ElectionTimeout)
 	}
 }

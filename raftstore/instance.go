@@ -33,6 +33,10 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 	inst.group.Go(func() { s.announceCommits(work, inst) })
 	inst.group.Go(func() { s.runCommitWatchdog(work, inst, hung) })
 	inst.group.Go(func() { s.runSnapshots(work, inst) })
+	inst.group.Go(func() { s.watchLeaderSilence(work, inst) })
+	inst.group.Go(func() { inst.watchRivals(work) })
+	inst.group.Go(func() { s.measureLinks(work, inst) })
+	inst.group.Go(func() { s.stepAsideOnBadLinks(work, inst) })
 
 	var why error
 	select {
@@ -96,7 +100,7 @@ func (s *Store) transferLeadership(inst *instance) {
 	if inst.raft.State() != raft.Leader || len(inst.raft.GetConfiguration().Configuration().Servers) < 2 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), min(2*s.cfg.ElectionTimeout+time.Second, stopTimeout))
+	ctx, cancel := context.WithTimeout(context.Background(), min(s.cfg.HeartbeatTimeout+time.Second, stopTimeout))
 	defer cancel()
 	if err := awaitFuture(ctx, inst, inst.raft.LeadershipTransfer); err != nil {
 		s.log.Warn("could not transfer leadership; the other nodes will elect a leader", "error", err)

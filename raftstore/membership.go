@@ -140,10 +140,15 @@ type progress struct {
 	Problem string        `json:"problem,omitempty"`
 }
 
+// progress returns this node's replication progress.
+func (s *Store) progress() progress {
+	st := s.Status()
+	return progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem}
+}
+
 // handleStatus serves another node's request for this node's progress.
 func (s *Store) handleStatus(context.Context, string, []byte) ([]byte, error) {
-	st := s.Status()
-	return json.Marshal(progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem})
+	return json.Marshal(s.progress())
 }
 
 // promotionTracker records since when each nonvoter has kept up with the leader.

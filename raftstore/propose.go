@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -32,7 +33,7 @@ func (e *unknownOutcomeError) Error() string { return e.cause.Error() }
 func (e *unknownOutcomeError) Unwrap() error { return e.cause }
 
 // Propose commits a change, forwarding it to the leader if necessary, and returns its outcome once the local State
-// includes it. For a rejected change, it returns the outcome and also the rejection as the error.
+// includes it, or a second later if this node is behind. For a rejected change, it returns the outcome and also the rejection as the error.
 //
 // It fails with apierr.Unavailable, within WriteTimeout, if there is no leader or the outcome is unknown; the change
 // may then still be committed. A change with a Request ID can be proposed again and takes effect only once, and Propose
@@ -69,10 +70,23 @@ func newEntry(c change.Change) (change.Entry, error) {
 	return e, err
 }
 
-// proposeEntry commits one entry through the current leader, retrying where that is safe. size is that of the staged
-// write that the entry commits, or 0; it extends the timeout.
+// proposeEntry commits one entry through the current leader, and waits briefly for this node to apply it. size is that
+// of the staged write that the entry commits, or 0; it extends the timeout.
 func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (policy.Outcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout+extraTimeout(size))
+	o, _, err := s.replicate(ctx, e, extraTimeout(size), e.Request() != "")
+	if err == nil {
+		s.awaitLocalApply(ctx, o.Index)
+	}
+	return o, err
+}
+
+// slowestLink is the rate, in bytes a second, at which an entry must at least travel.
+const slowestLink = 4 << 10
+
+// replicate commits one entry through the current leader, within WriteTimeout plus extra and the time to send it. If
+// repeatable is set, it also retries after an unknown outcome, and repeated reports whether it did.
+func (s *Store) replicate(ctx context.Context, e change.Entry, extra time.Duration, repeatable bool) (o policy.Outcome, repeated bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.WriteTimeout+extra+time.Duration(e.Size()/slowestLink)*time.Second)
 	defer cancel()
 
 	var unknown error
@@ -81,37 +95,46 @@ func (s *Store) proposeEntry(ctx context.Context, e change.Entry, size int) (pol
 
 	for {
 		changed := s.changed.wait()
-		o, err := s.tryPropose(ctx, e)
-		if err == nil {
-			s.awaitLocalApply(ctx, o.Index)
-			return o, nil
-		}
-
-		if errors.As(err, new(*unknownOutcomeError)) {
+		o, err = s.tryPropose(ctx, e, repeatable)
+		switch {
+		case err == nil:
+			return o, unknown != nil, nil
+		case errors.As(err, new(*unknownOutcomeError)):
 			unknown = err
-			if e.Request() == "" {
-				return o, outcomeUnknown(e, unknown)
+			if !repeatable {
+				return o, false, outcomeUnknown(e, unknown)
 			}
 			leaderless.Reset(s.cfg.LeaderWait)
-		} else if apierr.KindOf(err) != apierr.NotLeader {
-			return o, err
+		case apierr.KindOf(err) != apierr.NotLeader:
+			return o, false, err
 		}
 
 		select {
 		case <-changed:
+			continue
 		case <-time.After(50 * time.Millisecond): // the leader may not be ready, or not know yet that it leads
+			continue
 		case <-leaderless.C:
-			if unknown != nil {
-				return o, outcomeUnknown(e, unknown)
-			}
-			return o, s.noLeaderError()
 		case <-ctx.Done():
-			if unknown == nil {
-				return o, s.noLeaderError()
-			}
-			return o, outcomeUnknown(e, unknown)
 		}
+
+		if unknown != nil {
+			return o, false, outcomeUnknown(e, unknown)
+		}
+		return o, false, s.notProposedError(err)
 	}
+}
+
+// notProposedError returns the error for an entry that no leader accepted in time. cause is that of the last attempt.
+func (s *Store) notProposedError(cause error) error {
+	st := s.Status()
+	if st.Leader == "" || st.Problem != "" {
+		return s.noLeaderError()
+	}
+
+	err := apierr.Errorf(apierr.Unavailable, "nothing was changed: the leader, %s, did not accept the change in time (%v); try again, or move the lead with meridian cluster step-down", s.label(st.Leader), cause)
+	err.Code = message.SlowLeader
+	return err
 }
 
 // extraTimeout returns the additional time that a write of size bytes may take: a second per MiB, for a slow and busy
@@ -124,11 +147,14 @@ func outcomeUnknown(e change.Entry, cause error) error {
 	if e.Request() != "" {
 		next = fmt.Sprintf("retry with the same request id %q; it is applied only once", e.Request())
 	}
-	return apierr.Errorf(apierr.Unavailable, "outcome unknown: the change may or may not have been applied (%v); %s", cause, next)
+
+	err := apierr.Errorf(apierr.Unavailable, "outcome unknown: the change may or may not have been applied (%v); %s", cause, next)
+	err.Code = message.OutcomeUnknown
+	return err
 }
 
 // tryPropose makes one attempt to commit an entry. A NotLeader error means that nothing was proposed.
-func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome, error) {
+func (s *Store) tryPropose(ctx context.Context, e change.Entry, repeatable bool) (policy.Outcome, error) {
 	inst := s.running.Load()
 	if inst == nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
@@ -141,7 +167,7 @@ func (s *Store) tryPropose(ctx context.Context, e change.Entry) (policy.Outcome,
 	case addr == "":
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "no leader is known to this node, so it cannot forward the change")
 	}
-	return s.forward(ctx, inst, string(addr), e)
+	return s.forward(ctx, inst, string(addr), e, repeatable)
 }
 
 // proposeAsLeader commits an entry on this node, once its leader term is ready.
@@ -223,12 +249,12 @@ func classifyRaftError(err error) error {
 }
 
 // forward sends an entry to the leader. If the leader changes, it abandons the call with an unknown outcome, unless the
-// entry has no request ID and so cannot be retried.
-func (s *Store) forward(ctx context.Context, inst *instance, addr string, e change.Entry) (policy.Outcome, error) {
+// entry cannot be retried.
+func (s *Store) forward(ctx context.Context, inst *instance, addr string, e change.Entry, repeatable bool) (policy.Outcome, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	if e.Request() != "" {
+	if repeatable {
 		go s.cancelOnLeaderChange(ctx, inst, addr, cancel)
 	}
 

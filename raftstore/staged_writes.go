@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"fmt"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -44,12 +46,12 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 			break
 		}
 
-		// A chunk whose outcome was unknown may have been committed, so that resending it conflicts. Start again from
+		// A chunk that arrived twice may have restarted the write, and another leader may do better. Start again from
 		// the first chunk.
 		retry := apierr.KindOf(err) == apierr.Conflict || apierr.KindOf(err) == apierr.Unavailable
 		if !retry || try == maxStageAttempts || ctx.Err() != nil {
-			if apierr.KindOf(err) == apierr.Unavailable { // chunks have no effect without the final entry
-				err = apierr.Errorf(apierr.Unavailable, "nothing was changed: could not write all parts of a %d-byte change (%v); try again when the cluster has a leader with free disk space", len(body), err)
+			if apierr.KindOf(err) == apierr.Unavailable {
+				err = s.stagingError(len(body), chunks)
 			}
 			return policy.Outcome{}, err
 		}
@@ -63,24 +65,39 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 	return s.proposeEntry(ctx, e, size)
 }
 
-// stageChunks commits body as a sequence of chunks, and returns their number.
+// stagingError returns the error for a change of size bytes that stalled after some chunks. Those have no effect
+// without the final entry.
+func (s *Store) stagingError(size, chunks int) error {
+	var why string
+	switch st := s.Status(); {
+	case st.Leader == "" || st.Problem != "":
+		why = s.noLeaderError().Error()
+	case st.Leader == s.cfg.ServerID:
+		why = "this leader cannot commit; check its links to the other nodes, and their disks"
+	default:
+		why = fmt.Sprintf("the link to the leader, %s, is too slow, or the leader cannot commit; send the change to that node", s.label(st.Leader))
+	}
+	return apierr.Errorf(apierr.Unavailable, "nothing was changed: a change of %d bytes stalled after %d of them: %s", size, chunks*stageChunkSize, why)
+}
+
+// stageChunks commits body as a sequence of chunks, and returns how many were committed. Each has its own timeout, so a
+// write that makes progress never runs out of time.
 func (s *Store) stageChunks(ctx context.Context, actor, id string, body []byte) (chunks int, err error) {
-	for seq := 0; len(body) > 0; seq++ {
-		n := min(stageChunkSize, len(body))
-		e, err := newEntry(change.Change{Actor: actor, Body: &change.StageChunk{ID: id, Seq: seq, Data: body[:n]}})
+	for data := range slices.Chunk(body, stageChunkSize) {
+		e, err := newEntry(change.Change{Actor: actor, Body: &change.StageChunk{ID: id, Seq: chunks, Data: data}})
 		if err != nil {
-			return 0, err
+			return chunks, err
 		}
 
-		o, err := s.proposeEntry(ctx, e, 0)
+		o, repeated, err := s.replicate(ctx, e, 0, true)
 		if err != nil {
-			return 0, err
-		}
-		if o.Refused != nil {
-			return 0, o.Refused
+			return chunks, err
 		}
 
-		body = body[n:]
+		// A repeated chunk is out of order if the earlier attempt was committed. The final entry verifies the whole.
+		if o.Refused != nil && !(repeated && o.Refused.Kind == apierr.Conflict) {
+			return chunks, o.Refused
+		}
 		chunks++
 	}
 

@@ -37,6 +37,8 @@ type Store struct {
 	problem     string    // why Raft is not open
 	lastContact time.Time // with a leader, as of the last Raft instance
 	promotions  promotionTracker
+
+	links linkTable
 }
 
 // maxInFlight limits the proposals on one node that wait for a commit.
@@ -69,8 +71,10 @@ func (s *Store) Run(ctx context.Context) error {
 	s.cfg.Calls.Handle(callPropose, s.handlePropose)
 	s.cfg.Calls.Handle(callMember, s.handleMembership)
 	s.cfg.Calls.Handle(callStatus, s.handleStatus)
+	s.cfg.Calls.Handle(callLinks, s.handleLinks)
+	s.cfg.Calls.Handle(callStepDown, s.handleStepDown)
 	defer func() {
-		for _, name := range []string{callPropose, callMember, callStatus} {
+		for _, name := range []string{callPropose, callMember, callStatus, callLinks, callStepDown} {
 			s.cfg.Calls.Handle(name, nil)
 		}
 	}()
@@ -125,6 +129,7 @@ type instance struct {
 	guard           *diskGuard
 	lastIndexAtOpen uint64 // the log's last index when it was opened
 	trans           raft.Transport
+	campaign        campaign
 	ended           chan struct{} // closed when the instance stops, to release waiting calls
 	barrierWanted   chan struct{} // requests a barrier after commits
 	inFlight        atomic.Int64
@@ -213,6 +218,8 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	}
 
 	snaps := guardedSnapshots{files, inst.guard, &s.unsaved}
+	inst.campaign.timeout = s.cfg.ElectionTimeout
+	inst.campaign.candidate = func() bool { return s.running.Load() == inst && inst.raft.State() == raft.Candidate }
 	inst.trans = s.newTransport(inst)
 	if repair {
 		if err := catchPanic(func() error { return s.repairLog(d, files, inst.trans) }); err != nil {
@@ -283,8 +290,12 @@ func (s *Store) validateLogEnd(log raft.LogStore, snaps raft.SnapshotStore) erro
 	return nil
 }
 
-// ioTimeout is Raft's I/O deadline. It must cover a full AppendEntries over a slow link.
+// ioTimeout is Raft's I/O deadline. A [pacedConn] extends it for large messages.
 const ioTimeout = 10 * time.Second
+
+// maxAppendsInFlight is how many AppendEntries a follower may have yet to answer. An idle leader sends one about every
+// 75 ms, so with the library's default of two, a new entry would queue behind those on a long link.
+const maxAppendsInFlight = 6
 
 func (s *Store) newTransport(inst *instance) raft.Transport {
 	if s.cfg.hooks.transport != nil {
@@ -297,9 +308,11 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 			MaxPool: poolSize,
 			Timeout: ioTimeout,
 			Logger:  s.raftLogger,
+
+			MaxRPCsInFlight: maxAppendsInFlight,
 		}),
 		resolve: s.cfg.Where, ended: inst.ended, replicatesTo: func(id raft.ServerID) bool { return s.running.Load() == inst && inst.replicatesTo(id) },
-		heartbeats: map[raft.ServerID]*signal{},
+		heartbeats: map[raft.ServerID]*signal{}, campaign: &inst.campaign,
 	}
 }
 

@@ -33,7 +33,11 @@ func (l *streamLayer) Accept() (net.Conn, error) { return l.Streams.Accept(l.ctx
 // Dial opens a stream to another node, at an "id@addr" address from transport.dialAddress.
 func (l *streamLayer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, addr, _ := strings.Cut(string(at), "@")
-	return l.Streams.Dial(id, addr, timeout)
+	conn, err := l.Streams.Dial(id, addr, timeout)
+	if err != nil {
+		return nil, err
+	}
+	return &pacedConn{Conn: conn}, nil
 }
 
 // Close interrupts Accept. The streams belong to the port, and stay available for the next instance.
@@ -67,6 +71,7 @@ type transport struct {
 	resolve      func(id, addr string) string // see Config.Where
 	ended        <-chan struct{}              // closed when the Raft instance ends
 	replicatesTo func(id raft.ServerID) bool  // reports whether this node is the leader and id a member
+	campaign     *campaign
 
 	mu         sync.Mutex
 	heartbeats map[raft.ServerID]*signal // fires when a follower answers a heartbeat
@@ -134,9 +139,11 @@ func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *
 	return retryOnDeadConn(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, addr), req, resp) })
 }
 
-// RequestPreVote requests a pre-vote, retrying on dead connections.
+// RequestPreVote requests a pre-vote as part of the campaign, retrying on dead connections.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return retryOnDeadConn(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, addr), req, resp) })
+	return t.campaign.preVote(req, resp, func() error {
+		return retryOnDeadConn(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, addr), req, resp) })
+	})
 }
 
 // TimeoutNow makes another node start an election, to transfer leadership to it. It retries on dead connections.

@@ -29,7 +29,7 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 	note.Override = nil
 	note.Reason = b.Describe(note.Reason)
 
-	if _, err := s.propose(c, note, 0); err == nil {
+	if _, err := s.propose(c, note); err == nil {
 		return nil
 	}
 

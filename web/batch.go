@@ -136,7 +136,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	}
 
 	before := s.cfg.Node.State()
-	out, err := s.propose(c, ch, len(in.data))
+	out, err := s.propose(c, ch)
 	if err != nil {
 		s.writeError(c, document.Locate(in.data, "", in.relocateProblems(err, before)))
 		return

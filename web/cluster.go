@@ -7,7 +7,6 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"context"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -45,7 +44,32 @@ func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams)
 		s.writeError(c, err)
 		return
 	}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
+}
+
+// LeaderMover is implemented by a [Node] that can move the cluster's lead.
+type LeaderMover interface {
+	// StepDown makes the leader from hand over to the node to, and returns the labels of the old and new leaders. Both
+	// are labels or IDs. from defaults to the current leader, and to to the voter with the best links.
+	StepDown(ctx context.Context, from, to string) (previous, leader string, err error)
+}
+
+// StepDown moves the lead to another node.
+func (s *server) StepDown(c *gin.Context, params api.StepDownParams) {
+	mover, ok := s.cfg.Node.(LeaderMover)
+	if !ok {
+		s.writeError(c, apierr.Errorf(apierr.Unsupported, "this node cannot move the lead"))
+		return
+	}
+
+	previous, leader, err := mover.StepDown(context.WithoutCancel(c.Request.Context()), params.From, params.To)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	s.cfg.Log.Info("the lead was moved on request", "from", previous, "to", leader, "actor", c.GetString(actorKey), "reason", c.GetHeader("X-Reason"))
+	s.writeJSON(c, http.StatusOK, api.LeaderChange{Leader: leader, Previous: previous})
 }
 
 // RemoveMember permanently removes a member from the cluster.
@@ -60,9 +84,7 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 	if done && ch.Request != "" { // a retry: the member has already been removed
 		out.Replayed = true
 	} else {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), 9*time.Second) // two commits: Raft's membership, then the member's record
-		defer cancel()
-		out, err = s.cfg.Node.Expel(ctx, label, ch)
+		out, err = s.cfg.Node.Expel(context.WithoutCancel(c.Request.Context()), label, ch)
 	}
 
 	if err == nil && out.Refused != nil {

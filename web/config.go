@@ -78,7 +78,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 
 	before := s.cfg.Node.State()
-	out, err := s.propose(c, ch, len(data))
+	out, err := s.propose(c, ch)
 	if err != nil {
 		s.writeError(c, locateProblems(err, data, doc, before, params.Merge))
 		return

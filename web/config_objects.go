@@ -140,7 +140,7 @@ func (o objectRoutes) put(c *gin.Context) {
 	}
 
 	ch.Body = change.PutObject{Config: doc, Force: on.force, RecordOptions: on.records}
-	out, err := o.s.propose(c, ch, len(data))
+	out, err := o.s.propose(c, ch)
 	if err != nil {
 		o.s.writeError(c, document.Locate(data, "", err))
 		return
@@ -194,7 +194,7 @@ func (o objectRoutes) delete(c *gin.Context) {
 	}
 
 	ch.Body = change.DeleteObject{Object: o.kind.Name + "/" + o.kind.Plain(c.Param("name")), Force: on.force, RecordOptions: on.records}
-	o.s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	o.s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // objectParams are the parameters of a PUT or DELETE of an object.

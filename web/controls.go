@@ -73,12 +73,16 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		return
 	}
 
-	out, ok := s.proposeOrAbort(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {
 		return
 	}
 
 	state := s.cfg.Node.State()
+	if state.Index < out.Index {
+		state = state.WithControls([]policy.Control{s.expectedControl(out.Made, ch, in)})
+	}
+
 	control, ok := state.Controls.Get(out.Made)
 	if !ok {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "the traffic override %s was created, but has since expired or been lifted, so it is no longer in effect (it was created at Raft index %d)", out.Made, out.Index))
@@ -105,7 +109,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 
 	wg.Wait()
 	out.Warnings = slices.Concat(outages, overloads, out.Warnings, <-recordWarnings, state.WriterWarnings(control.ID))
-	r := newWriteResult(c, out, nodes)
+	r := s.newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)
 	c.Header("Location", basePath+"/controls/"+control.ID)
@@ -212,7 +216,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 	}
 
 	ch.Body = b
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // creationIndex returns the log index of the change that created a control, which is part of the control's ID.

@@ -165,15 +165,13 @@ func (n slowNode) Propose(ctx context.Context, c change.Change) (policy.Outcome,
 	}
 }
 
-func TestWriteTimeoutFollowsGeneratedRecords(t *testing.T) {
+// Only the node knows whether a write is making progress, so the API sets no limit of its own.
+func TestSlowWriteIsNotCutShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipeServer(t, slowNode{webtest.New()})
 		zone := "@ 60 SOA ns.example.net. admin 1 3600 600 86400 60\n@ 60 NS ns.example.net.\n"
-		generate := "$GENERATE 1-1000 h$ 60 TXT " + strings.Repeat(strings.Repeat("x", 250)+" ", 8) + "\n"
-		small := p.send("PUT", "/zones/example.org", "text/dns", zone)
-		large := p.send("PUT", "/zones/example.org", "text/dns", zone+generate)
-		if small != http.StatusServiceUnavailable || large != http.StatusCreated {
-			t.Errorf("a small zone gets %d, and a large one %d", small, large)
+		if status := p.send("PUT", "/zones/example.org", "text/dns", zone); status != http.StatusCreated {
+			t.Errorf("status %d", status)
 		}
 	})
 }

@@ -72,7 +72,7 @@ func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string,
 		return
 	}
 
-	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
+	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
 		r.Warnings = append(r.Warnings, warnings...)
 		s.writeJSON(c, http.StatusOK, r)

@@ -41,7 +41,7 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 	note.Override = nil
 	note.Scopes = nil
 
-	if _, err := s.propose(c, note, 0); err != nil { // keys can still be rescued from a cluster without a leader
+	if _, err := s.propose(c, note); err != nil { // keys can still be rescued from a cluster without a leader
 		s.cfg.Log.Warn("a key export may be missing from the audit log", "zone", z.Name.String(), "error", err)
 	}
 

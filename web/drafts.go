@@ -71,7 +71,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 
 	ch.Body = change.PutDraft{ID: id, Title: in.Title, Body: body}
 	before := s.cfg.Node.State()
-	out, err := s.propose(c, ch, len(body))
+	out, err := s.propose(c, ch)
 	if in.Undo != nil {
 		err = stripBatchDetails(err)
 	}
@@ -305,7 +305,7 @@ func (s *server) proposeDraftChange(c *gin.Context, ifMatch, key string, data []
 		return
 	}
 	ch.Body = body
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 func (s *server) renderDraft(v policy.Draft) api.Draft {

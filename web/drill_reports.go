@@ -99,6 +99,7 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 	}
 	if v.Kind == "failover" {
 		out.Outage = renderOutage(drill.OutageOf(v))
+		out.Outage.Split = renderSplit(drill.SplitOf(v))
 	}
 	if r := drill.ResidualOf(v); r != nil {
 		out.Residual = &api.ReportResidual{Clients: r.Clients, Count: r.Count, Top: renderResiduals(r.Top, time.Unix(0, v.At.Closed))}
@@ -127,6 +128,19 @@ func renderOutage(o drill.Outage) *api.ReportOutage {
 	return &api.ReportOutage{
 		Total: text(o.Total), AtLeast: o.AtLeast, Recovered: o.Recovered, Detection: text(o.Detection), Publication: text(o.Publication), Caches: text(o.Caches),
 	}
+}
+
+// renderSplit converts a failover's split, which may be nil, to its API form.
+func renderSplit(s *drill.Split) *api.ReportSplit {
+	if s == nil {
+		return nil
+	}
+
+	out := &api.ReportSplit{Prompt: s.Prompt, Lost: s.Lost, MovedText: s.MovedText(), LostText: s.LostText()}
+	if s.Moved != nil {
+		out.Moved = s.Moved.Round(time.Millisecond).String()
+	}
+	return out
 }
 
 // renderChecks converts a drill's preflight checks to their API form.

@@ -35,7 +35,7 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 	}
 
 	ch.Body = change.StartDrill{Plan: in.Plan, Practice: in.Practice}
-	out, ok := s.proposeOrAbort(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {
 		return
 	}
@@ -62,7 +62,7 @@ func (s *server) proposeDrillChange(c *gin.Context, key string, body change.Body
 		return
 	}
 	ch.Body = body
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // drillResponse is one run of a drill. It encodes as an api.Drill.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"strings"
@@ -61,7 +62,7 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	if err == nil {
 		ch.Reason = strings.TrimSpace(in.Reason)
 		ch.Body = change.PutSignal{Name: name, Status: in.Status, MaxAge: in.MaxAge}
-		out, err = s.propose(c, ch, 0)
+		out, err = s.propose(c, ch)
 	}
 	if err != nil {
 		s.writeError(c, document.Locate(data, "", err))
@@ -69,8 +70,11 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	}
 
 	w := s.awaitPublication(c, out)
-	v, ok := s.cfg.Node.State().Signals.Get(name)
-	if !ok {
+	state := s.cfg.Node.State()
+	v, ok := state.Signals.Get(name)
+	if state.Index < out.Index {
+		v = policy.Signal{At: s.cfg.Now().UnixNano(), MaxAge: cmp.Or(in.MaxAge, policy.DefaultSignalAge)}
+	} else if !ok {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "health signal %s was set, but another request has since deleted it; set it again if you still need it (it was set at Raft index %d)", name, out.Index))
 		return
 	}
@@ -88,7 +92,7 @@ func (s *server) DeleteSignal(c *gin.Context, _ string, params api.DeleteSignalP
 		return
 	}
 	ch.Body = change.DeleteSignal{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 func (s *server) renderSignal(v policy.Signal, now time.Time) api.Signal {

@@ -113,7 +113,7 @@ func (s *server) proposeFeed(c *gin.Context, key string, data []byte, b change.B
 	}
 
 	ch.Body = b
-	out, err := s.propose(c, ch, len(data))
+	out, err := s.propose(c, ch)
 	if err != nil {
 		s.writeError(c, document.Locate(data, "", err))
 		return

@@ -202,7 +202,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
-	s.proposeAndRespond(c, http.StatusOK, change.Change{Actor: who.actor, Body: change.UpdateUser{Name: session.User, Password: sealed, Keep: who.session}}, 0)
+	s.proposeAndRespond(c, http.StatusOK, change.Change{Actor: who.actor, Body: change.UpdateUser{Name: session.User, Password: sealed, Keep: who.session}})
 }
 
 // sealPassword hashes a password and encrypts the hash, so that Raft's log and snapshots hold nothing that could be

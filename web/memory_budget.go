@@ -18,10 +18,9 @@ const (
 	budgetKey  = "budget" // gin context key of the requestBudget
 	budgetWait = 20 * time.Second
 
-	recordCopies = 8       // copies of each byte of a zone's records
-	bodyCopies   = 6       // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
-	objectCost   = 1 << 10 // bytes needed to list or compare one configuration object
-	draftCost    = 32      // bytes needed to dry-run one byte of a draft
+	bodyCopies = 6       // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
+	objectCost = 1 << 10 // bytes needed to list or compare one configuration object
+	draftCost  = 32      // bytes needed to dry-run one byte of a draft
 
 	maxAnonymousBody = 16 << 10
 	// Requests that are too small for the memory budget are limited by their number.

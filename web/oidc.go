@@ -460,5 +460,5 @@ func (s *server) proposeOIDC(c *gin.Context, ifMatch, key string, data []byte, t
 	}
 
 	ch.Body = change.PutOIDC{OIDC: to}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

@@ -2596,6 +2596,25 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
+  /cluster/step-down:
+    post:
+      operationId: stepDown
+      tags: [seeing]
+      summary: Move the lead to another node
+      description: |
+        The leader hands over to another voter, and the response names the new leader.
+        Returns `conflict` if that voter cannot be reached or has not caught up, and during a database switchover.
+      parameters:
+        - {name: to, in: query, description: 'The label or ID of the new leader. By default, the voter with the best links to a majority.', schema: {type: string}, example: ns2}
+        - {name: from, in: query, description: 'The label or ID of the leader that is meant. Without `to`, nothing happens if another node leads by now, so a retry is safe.', schema: {type: string}, example: ns1}
+        - {$ref: '#/components/parameters/X-Reason'}
+      responses:
+        '200':
+          description: The lead has moved.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LeaderChange'}
+        default: {$ref: '#/components/responses/Refused'}
   /cluster/members/{node}:
     delete:
       operationId: removeMember
@@ -3337,7 +3356,7 @@ components:
         status: {type: integer, description: The HTTP status.}
         detail: {type: string, description: The cause and what to do.}
         kind: {type: string, description: The kind of error; see the table at the top., examples: [stale]}
-        code: {type: string, description: 'A stable code for `detail`: the kind, or a more specific one such as `needs-force` or `needs-review`.', examples: [needs-force]}
+        code: {type: string, description: 'A stable code for `detail`: the kind, or a more specific one such as `needs-force`, `needs-review` or `outcome-unknown`.', examples: [needs-force]}
         problems: {type: array, description: Every validation error found., items: {$ref: '#/components/schemas/Mistake'}}
         request: {type: string, description: 'For a write whose outcome is unknown: the Idempotency-Key to retry it with.'}
       examples: [{"type": "urn:meridian:problem:stale", "title": "Based on an older revision", "status": 412, "detail": "pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again", "kind": "stale"}]
@@ -5132,6 +5151,25 @@ components:
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'The events, oldest first.'}
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
       examples: [{"id": "d17", "kind": "drill", "title": "weekly", "targets": ["region/us-east"], "result": "done", "at": {}, "rto": "1m30s", "achieved": "31s", "met": true}]
+    LeaderChange:
+      type: object
+      description: The result of a step-down.
+      required: [leader, previous]
+      properties:
+        leader: {type: string, description: The node that leads now.}
+        previous: {type: string, description: The node that led before. It is the same if that node was asked to lead.}
+      examples: [{"leader": "ns2", "previous": "ns1"}]
+    ReportSplit:
+      type: object
+      description: Present if some nodes missed a failover, as when a region is lost together with its node.
+      required: [prompt, lost, movedText, lostText]
+      properties:
+        prompt: {type: array, items: {type: string}, description: The nodes that removed the endpoints in time.}
+        lost: {type: array, items: {type: string}, description: The nodes that may have served old answers until they were back in contact.}
+        moved: {type: string, description: 'From the first failed probe, or else the verdict, until the TTL windows of the prompt nodes closed. Absent if the targets recovered first.', examples: [10s]}
+        movedText: {type: string, description: 'When the clients of the prompt nodes had moved, for people.'}
+        lostText: {type: string, description: 'Which nodes may have served old answers and until when, for people.'}
+      examples: [{"prompt": ["ns1", "ns2"], "lost": ["ns3"], "moved": "10s", "movedText": "10s after the first failure, for the clients of ns1, ns2", "lostText": "ns3 missed the decision, and may have served old answers until it returned"}]
     ReportOutage:
       type: object
       description: For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
@@ -5142,6 +5180,7 @@ components:
         detection: {type: string, description: From the first failed probe to the verdict., examples: [1m4s]}
         publication: {type: string, description: From the verdict until the last node published it., examples: [40ms]}
         caches: {type: string, description: From then until cached answers expired., examples: [6s]}
+        split: {$ref: '#/components/schemas/ReportSplit', x-go-type: '*ReportSplit'}
       examples: [{"total": "1m10.04s", "detection": "1m4s", "publication": "40ms", "caches": "6s"}]
     ReportResidual:
       type: object

@@ -57,7 +57,7 @@ func (s *server) PutPoolEndpoint(c *gin.Context, name, endpoint string, params a
 	var out policy.Outcome
 	ch.Body = body
 	if err == nil {
-		out, err = s.propose(c, ch, len(data))
+		out, err = s.propose(c, ch)
 	}
 	if err != nil {
 		s.writeError(c, document.Locate(data, "", err))
@@ -79,7 +79,7 @@ func (s *server) DeletePoolEndpoint(c *gin.Context, name, endpoint string, param
 		return
 	}
 	ch.Body = change.DeleteEndpoint{Pool: name, Name: endpoint}
-	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
+	if out, ok := s.proposeOrAbort(c, ch); ok {
 		s.writePoolResult(c, http.StatusOK, name, out)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -55,7 +56,7 @@ var statusByKind = map[apierr.Kind]struct {
 
 // writeError responds with err as problem JSON (RFC 9457) and aborts the handler chain.
 func (s *server) writeError(c *gin.Context, err error) {
-	p, known := problemOf(cmp.Or(budgetError(c), err))
+	p, known := problemOf(cmp.Or(budgetError(c), s.doubtAbsence(c, err)))
 	if !known {
 		s.cfg.Log.Error("a request failed", "method", c.Request.Method, "path", c.Request.URL.Path, "error", err)
 	}
@@ -81,6 +82,7 @@ func problemOf(err error) (p api.Problem, known bool) {
 		refusal = apierr.Errorf(tooLarge, "the body is over the limit of %s", formatSize(large.Limit))
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		refusal = apierr.Errorf(apierr.Unavailable, "the request timed out and may or may not have been applied; retry with the same Idempotency-Key")
+		refusal.Code = message.OutcomeUnknown
 	default:
 		known = false
 	}

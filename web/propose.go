@@ -101,9 +101,9 @@ func parseRevision(tag string) (uint64, error) {
 	return rev, nil
 }
 
-// propose commits a change and returns its outcome. A rejected change is an error. size is the length of the change's
-// body, which extends the timeout, because a large change is replicated in pieces.
-func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Outcome, error) {
+// propose commits a change and returns its outcome. A rejected change is an error. This node may not have applied the
+// change yet, if it is behind.
+func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, error) {
 	if err := budgetError(c); err != nil { // the change may be incomplete
 		return policy.Outcome{}, err
 	}
@@ -120,18 +120,18 @@ func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Out
 		}
 	}
 
-	size = max(size, int(budgetOf(c).lease.Size()/recordCopies))         // $GENERATE makes a change larger than its request
-	limit := 4500*time.Millisecond + time.Duration(size)*time.Second>>19 // two seconds for each MiB
-
-	// A client that disconnects does not cancel its write.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), limit)
-	defer cancel()
-	return s.cfg.Node.Propose(ctx, ch)
+	// A client that disconnects does not cancel its write. The node gives up when the write stops making progress.
+	out, err := s.cfg.Node.Propose(context.WithoutCancel(c.Request.Context()), ch)
+	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(maxDownloadTime)) // fails only for a test's ResponseRecorder
+	if err == nil {
+		s.acknowledged.add(policy.Position{Epoch: s.cfg.Node.State().Epoch, Index: out.Index})
+	}
+	return out, err
 }
 
 // proposeOrAbort calls propose and reports whether the change was applied. If not, it has responded with the error.
-func (s *server) proposeOrAbort(c *gin.Context, ch change.Change, size int) (policy.Outcome, bool) {
-	out, err := s.propose(c, ch, size)
+func (s *server) proposeOrAbort(c *gin.Context, ch change.Change) (policy.Outcome, bool) {
+	out, err := s.propose(c, ch)
 	if err != nil {
 		s.writeError(c, err)
 	}
@@ -140,12 +140,12 @@ func (s *server) proposeOrAbort(c *gin.Context, ch change.Change, size int) (pol
 
 // awaitPublication waits until the reachable nodes serve a committed change, and returns the write's response.
 func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteResult {
-	return newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
+	return s.newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
 }
 
 // newWriteResult builds a write's response from its outcome and each node's progress, and sets the ETag and X-Index
 // headers.
-func newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
+func (s *server) newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
 	r := api.WriteResult{
 		Revision: out.Revision, Index: out.Index, Replayed: out.Replayed,
 		Warnings: append([]string{}, out.Warnings...), WarningCodes: warningCodes(out), Nodes: renderPublications(nodes), Unpublished: []string{},
@@ -154,6 +154,10 @@ func newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publicati
 		if !n.Done() {
 			r.Unpublished = append(r.Unpublished, n.Node)
 		}
+	}
+
+	if s.cfg.Node.State().Index < out.Index {
+		r.Warnings = append(r.Warnings, behindWarning)
 	}
 
 	c.Header("ETag", entityTag(r.Revision))
@@ -173,8 +177,8 @@ func renderPublications(nodes []policy.Publication) []api.Publication {
 }
 
 // proposeAndRespond proposes a change, waits for its publication and responds with the result.
-func (s *server) proposeAndRespond(c *gin.Context, status int, ch change.Change, size int) {
-	if out, ok := s.proposeOrAbort(c, ch, size); ok {
+func (s *server) proposeAndRespond(c *gin.Context, status int, ch change.Change) {
+	if out, ok := s.proposeOrAbort(c, ch); ok {
 		s.writeJSON(c, status, s.awaitPublication(c, out))
 	}
 }
@@ -218,5 +222,5 @@ func (s *server) proposeWithReason(c *gin.Context, ifMatch, key string, in any, 
 	}
 
 	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(reason), ch.Reason), body
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

@@ -68,18 +68,16 @@ func checkJSON(data []byte) error {
 	}}}
 }
 
-// countingReader counts the bytes read and keeps the last error other than io.EOF.
-type countingReader struct {
+// errorKeeper is a reader that keeps the last error other than io.EOF.
+type errorKeeper struct {
 	r   io.Reader
-	n   int
 	err error
 }
 
-func (c *countingReader) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	c.n += n
+func (k *errorKeeper) Read(p []byte) (int, error) {
+	n, err := k.r.Read(p)
 	if err != nil && err != io.EOF {
-		c.err = err
+		k.err = err
 	}
 	return n, err
 }

@@ -62,7 +62,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		return
 	}
 
-	if out, ok := s.proposeOrAbort(c, ch, body.Size); ok {
+	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
 		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings()...)
 		s.writeJSON(c, http.StatusOK, r)
@@ -97,7 +97,7 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 	}
 
 	sum := sha256.New()
-	body := &countingReader{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
+	body := &errorKeeper{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
 	from, h, err := change.ReadBackupWithin(body, state.Feature, budgetOf(c).charge)
 	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError

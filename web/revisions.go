@@ -130,7 +130,7 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 		return
 	}
 
-	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
+	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
 		r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
 		s.writeJSON(c, http.StatusOK, r)

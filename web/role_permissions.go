@@ -44,7 +44,7 @@ var requiredRoles = func() map[string]string {
 			"POST /drafts", "PUT /drafts/:id", "DELETE /drafts/:id", "POST /drafts/:id/reviews", "POST /drafts/:id/publish", "POST /drafts/:id/canary", "DELETE /drafts/:id/canary",
 		},
 		policy.RoleAdmin: {
-			"PUT /queries", "PUT /secrets/:name", "DELETE /secrets/:name", "DELETE /cluster/members/:node", "POST /cluster/upgrade", "GET /tokens", "POST /tokens", "DELETE /tokens/:id",
+			"PUT /queries", "PUT /secrets/:name", "DELETE /secrets/:name", "DELETE /cluster/members/:node", "POST /cluster/upgrade", "POST /cluster/step-down", "GET /tokens", "POST /tokens", "DELETE /tokens/:id",
 			"GET /debug", "POST /backup", "POST /restore", "PUT /secrets/:name/binding", "DELETE /secrets/:name/binding", "GET /secret-access",
 			"GET /audit/node", "GET /users", "POST /users", "PATCH /users/:name", "DELETE /users/:name", "GET /access/oidc", "PUT /access/oidc", "DELETE /access/oidc",
 			"POST /tsig-keys", "PATCH /tsig-keys/:name", "DELETE /tsig-keys/:name", "POST /tsig-keys/:name/roll", "POST /tsig-keys/:name/retire",

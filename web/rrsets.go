@@ -222,7 +222,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 	}
 
 	ch.Body = edit
-	out, err := s.propose(c, ch, 0)
+	out, err := s.propose(c, ch)
 	u := edit.Updates[0]
 
 	var refusal *apierr.Error

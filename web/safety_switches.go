@@ -38,5 +38,5 @@ func (s *server) DeleteSwitch(c *gin.Context, _ string, params api.DeleteSwitchP
 		return
 	}
 	ch.Body = change.DeleteSwitch{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

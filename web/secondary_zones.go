@@ -97,7 +97,7 @@ func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(dn
 	}
 
 	ch.Body = body(name)
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // secondaryView holds the per-zone details that need a pass over the whole state, so that a list computes them only

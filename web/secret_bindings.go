@@ -26,7 +26,7 @@ func (s *server) BindSecret(c *gin.Context, _ string, params api.BindSecretParam
 	}
 
 	ch.Body = change.BindSecret{Name: c.Param("name"), Binding: &binding}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // UnbindSecret removes a secret's binding.
@@ -37,7 +37,7 @@ func (s *server) UnbindSecret(c *gin.Context, _ string, params api.UnbindSecretP
 		return
 	}
 	ch.Body = change.BindSecret{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // ListSecretAccess responds with each secret's uses, and the callers who could redirect it.

@@ -61,7 +61,7 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 	}
 
 	ch.Body = change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
-	s.proposeAndRespond(c, status, ch, 0)
+	s.proposeAndRespond(c, status, ch)
 }
 
 func (s *server) DeleteSecret(c *gin.Context, _ string, params api.DeleteSecretParams) {
@@ -71,5 +71,5 @@ func (s *server) DeleteSecret(c *gin.Context, _ string, params api.DeleteSecretP
 		return
 	}
 	ch.Body = change.DeleteSecret{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

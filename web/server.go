@@ -62,6 +62,7 @@ type server struct {
 	memory          *budget.Pool
 	inProgress      requestCounter
 	waiting         waitingRequests
+	acknowledged    acknowledgedWrites
 }
 
 var _ routes.ServerInterface = (*server)(nil)

@@ -162,12 +162,17 @@ func (s *server) createSession(c *gin.Context, session policy.Session) (id strin
 	value := base64.RawURLEncoding.EncodeToString(random)
 	session.ID = sessionID(value)
 
-	out, ok := s.proposeOrAbort(c, change.Change{Actor: session.Actor(), Body: change.PutSession{Session: session}}, 0)
+	out, ok := s.proposeOrAbort(c, change.Change{Actor: session.Actor(), Body: change.PutSession{Session: session}})
 	if !ok {
 		return "", false
 	}
 
 	s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index) // so that every reachable node knows the session
+	if s.cfg.Node.State().Index < out.Index {                                // this node would refuse the cookie
+		s.writeError(c, behindError())
+		return "", false
+	}
+
 	setSessionCookie(c, value)
 	return session.ID, true
 }
@@ -210,7 +215,7 @@ func (s *server) EndSession(c *gin.Context) {
 		return
 	}
 
-	out, ok := s.proposeOrAbort(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}}, 0)
+	out, ok := s.proposeOrAbort(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}})
 	if !ok {
 		return
 	}

@@ -82,14 +82,17 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	}
 
 	ch.Body = body
-	out, ok := s.proposeOrAbort(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch)
 	switch {
 	case !ok:
 	case out.Replayed:
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "an earlier request with this Idempotency-Key created the token, and tokens are shown only once; if you lost it, revoke %s (see meridian token list) and create another", in.Name))
 	default:
-		written := s.awaitPublication(c, out) // afterwards this node's state has the token
-		made, _ := s.cfg.Node.State().Tokens.Get(body.ID)
+		written := s.awaitPublication(c, out)
+		made, applied := s.cfg.Node.State().Tokens.Get(body.ID)
+		if !applied && in.ExpiresIn > 0 { // this node is behind
+			made.ExpiresAt = s.cfg.Now().UnixNano() + int64(in.ExpiresIn)
+		}
 		s.writeJSON(c, http.StatusCreated, api.TokenMade{Token: secret, Id: body.ID, ExpiresAt: s.renderToken(made).ExpiresAt, Written: written})
 	}
 }
@@ -115,5 +118,5 @@ func (s *server) RevokeToken(c *gin.Context, id string, params api.RevokeTokenPa
 		return
 	}
 	ch.Body = change.DeleteToken{ID: id}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

@@ -95,7 +95,7 @@ func (s *server) proposeBodiless(c *gin.Context, key string, b change.Body) {
 	}
 
 	ch.Body = b
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // GetProbeTraits responds with what a log shipper needs to tell the cluster's probes from clients' requests.

@@ -124,7 +124,7 @@ func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, k
 	}
 
 	ch.Body = body(sealed)
-	out, ok := s.proposeOrAbort(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {
 		return
 	}
@@ -204,7 +204,7 @@ func (s *server) proposeTSIGChange(c *gin.Context, idempotency string, content [
 	}
 
 	ch.Body = body(name)
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 func tsigNameFromPath(c *gin.Context) (dnszone.Name, error) {

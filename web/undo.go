@@ -50,11 +50,7 @@ func (s *server) proposeUndo(c *gin.Context, ch change.Change, rev uint64, force
 		return out, err
 	}
 
-	encoded, err := change.EncodeBody(ch.Body)
-	if err != nil {
-		return out, err
-	}
-	return s.propose(c, ch, len(encoded))
+	return s.propose(c, ch)
 }
 
 // planUndo responds to a dry run. If the undo needs force, that is only a warning.

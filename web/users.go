@@ -92,7 +92,7 @@ func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 	}
 
 	ch.Body = change.PutUser{User: policy.User{Name: in.Name, Password: sealed, Role: in.Role, Scopes: scopes, Disabled: in.Disabled != nil && *in.Disabled}}
-	s.proposeAndRespond(c, http.StatusCreated, ch, 0)
+	s.proposeAndRespond(c, http.StatusCreated, ch)
 }
 
 // UpdateUser changes the user's fields that are present in the body.
@@ -103,7 +103,7 @@ func (s *server) UpdateUser(c *gin.Context, name string, params api.UpdateUserPa
 		return
 	}
 	ch.Body = change.UpdateUser{Name: name, Role: in.Role, Scopes: scopes, Disabled: in.Disabled, Password: sealed}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
 // DeleteUser deletes a user and ends the user's sessions.
@@ -114,5 +114,5 @@ func (s *server) DeleteUser(c *gin.Context, name string, params api.DeleteUserPa
 		return
 	}
 	ch.Body = change.DeleteUser{Name: name}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

@@ -128,14 +128,12 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	var z *dnszone.Zone
 	var warnings []apierr.Problem
 	var content []byte
-	length := 0
 	switch {
 	case err != nil:
 	case media == mediaJSON:
 		z, warnings, content, err = readZoneJSON(c, apex)
-		length = int(max(0, c.Request.ContentLength))
 	default:
-		z, warnings, content, length, err = readZoneText(c, apex)
+		z, warnings, content, err = readZoneText(c, apex)
 	}
 
 	if err == nil && z.Name != apex {
@@ -158,7 +156,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	}
 
 	ch.Body = change.PutZone{Zone: z}
-	out, ok := s.proposeOrAbort(c, ch, length)
+	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {
 		return
 	}
@@ -171,10 +169,10 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	s.writeJSON(c, status, r)
 }
 
-// readZoneText parses a zone file as the body arrives. It also returns the body's hash and length.
-func readZoneText(c *gin.Context, apex dnszone.Name) (z *dnszone.Zone, warnings []apierr.Problem, content []byte, length int, err error) {
+// readZoneText parses a zone file as the body arrives. It also returns the body's hash.
+func readZoneText(c *gin.Context, apex dnszone.Name) (z *dnszone.Zone, warnings []apierr.Problem, content []byte, err error) {
 	h := sha256.New()
-	body := &countingReader{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZoneFile), h)}
+	body := &errorKeeper{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZoneFile), h)}
 	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZoneFile, Tally: newTally(c)})
 	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
@@ -182,7 +180,7 @@ func readZoneText(c *gin.Context, apex dnszone.Name) (z *dnszone.Zone, warnings 
 			err = apierr.Errorf(badRequest, "the request body is incomplete: %v", err)
 		}
 	}
-	return z, warnings, h.Sum(nil), body.n, err
+	return z, warnings, h.Sum(nil), err
 }
 
 // readZoneJSON parses an api.ZoneWrite, and returns the zone, its warnings and the body's hash.
@@ -298,5 +296,5 @@ func (s *server) DeleteZone(c *gin.Context, _ string, params api.DeleteZoneParam
 	}
 
 	ch.Body = change.DeleteZone{Name: apex}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch)
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -9,10 +11,12 @@ import (
 	"os/signal"
 	"strconv"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // firstInheritedFD is the first file descriptor after standard input, output and error.
@@ -26,7 +30,28 @@ const predecessorEnv = "MERIDIAN_PREDECESSOR"
 func gracefulRestart() node.GracefulRestart {
 	wanted := make(chan os.Signal, 1)
 	signal.Notify(wanted, syscall.SIGUSR2)
-	return node.GracefulRestart{Wanted: wanted, Start: startSuccessor}
+	return node.GracefulRestart{Wanted: wanted, Start: startSuccessor, Level: func() (int, error) { return featureLevelOf(os.Args[0]) }}
+}
+
+// featureLevelOf returns the highest feature level that a meridian binary supports.
+func featureLevelOf(program string) (int, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+
+	var version struct{ FeatureLevel int }
+	out, err := exec.CommandContext(ctx, program, "version", "-o", "json").Output()
+	if err != nil {
+		return 0, fmt.Errorf("%s version: %w", program, err)
+	}
+	if json.Unmarshal(out, &version) == nil && version.FeatureLevel > 0 {
+		return version.FeatureLevel, nil
+	}
+
+	// Two releases can take over but do not state their level. The later one added the command capacity.
+	if exec.CommandContext(ctx, program, "capacity", "--help").Run() == nil {
+		return feature.Forecasts, nil
+	}
+	return feature.Guards, nil
 }
 
 // startSuccessor starts the new process with this one's arguments and sockets, and returns a connection to it.

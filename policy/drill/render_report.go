@@ -18,7 +18,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list[len(list)-1][1] += ", but missed the recovery target"
 	}
 	if v.Kind == "failover" {
-		list = append(OutageOf(v).summaryRows(), list...)
+		list = slices.Concat(SplitOf(v).summaryRows(), OutageOf(v).summaryRows(), list)
 	}
 	if v.Result == "recovered" {
 		list = append(list, [2]string{"Note", "If a target recovered within its TTL window, the last answers below may date from after its return."})

@@ -152,7 +152,7 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 		}
 
 		if slices.ContainsFunc(list, func(dep policy.Departure) bool {
-			return dep.Index > reached && !removed[[2]string{dep.Service, dep.Endpoint}]
+			return dep.Index > reached && !caughtUpAlone(&dep, d) && !removed[[2]string{dep.Service, dep.Endpoint}]
 		}) {
 			unconfirmed = append(unconfirmed, node)
 		}
@@ -160,6 +160,22 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 
 	slices.Sort(unconfirmed)
 	return all, unconfirmed
+}
+
+// lateAfter is how long after a decision a node that follows the leader has published it at the latest.
+const lateAfter = 5 * time.Second
+
+// caughtUpAlone reports whether only a minority of the nodes recorded a departure, long after its decision. They were
+// cut off, and served the endpoint where the others never did, so the others have nothing to confirm.
+func caughtUpAlone(dep *policy.Departure, d *policy.Departures) bool {
+	late := map[string]bool{} // a node that leaves island mode may remove an endpoint twice
+	for _, n := range dep.Nodes {
+		if dep.DecidedAt.IsZero() || n.PublishedAt.Sub(dep.DecidedAt) <= lateAfter {
+			return false
+		}
+		late[n.Node] = true
+	}
+	return 2*len(late) < len(d.Asked)
 }
 
 // nanos is like t.UnixNano, but returns 0 for the zero time.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,9 @@ import (
 
 // CodeNoLeader marks the report of a failure that began and ended while the cluster had no leader, and so has no verdict.
 const CodeNoLeader = "no-leader"
+
+// CodeOneView marks the report of a failure that only a minority of the nodes saw, while they were cut off.
+const CodeOneView = "minority-view"
 
 const (
 	maxTargets = 100 // targets listed in a report
@@ -55,6 +59,7 @@ type incident struct {
 	decided    int64
 	elected    int64   // if the incident began without a leader, when one was elected
 	relapses   []int64 // when unreliable endpoints left again
+	minority   bool    // most nodes were running, and removed none of the endpoints
 }
 
 // incidents groups the departures caused by failed health checks. It ignores island-mode removals made while the other
@@ -81,6 +86,7 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 		}
 
 		verdicts = one.takeConfirmations(verdicts)
+		one.heedMajority(d)
 		all = append(all, one)
 	}
 
@@ -134,6 +140,68 @@ func groupVerdicts(verdicts []policy.Departure) []incident {
 	return groups
 }
 
+// heedMajority drops the removals in island mode that neither a verdict nor the majority of the nodes bears out. If that
+// would leave none, it marks the incident instead.
+func (i *incident) heedMajority(d *policy.Departures) {
+	decided := map[string]bool{}
+	removed := map[[2]string]bool{} // by endpoint and node
+	for _, dep := range i.departures {
+		decided[dep.Endpoint] = decided[dep.Endpoint] || dep.Cause == policy.DepartureVerdict
+		for _, n := range dep.Nodes {
+			removed[[2]string{dep.Endpoint, n.Node}] = true
+		}
+	}
+
+	shared := slices.DeleteFunc(slices.Clone(i.departures), func(dep policy.Departure) bool {
+		dissent := 0
+		for node, since := range d.Running {
+			if since.Before(dep.PublishedAt) && !removed[[2]string{dep.Endpoint, node}] {
+				dissent++
+			}
+		}
+		return !decided[dep.Endpoint] && 2*dissent > len(d.Asked)+len(d.Missing)
+	})
+
+	if len(shared) == 0 {
+		i.minority = true
+		return
+	}
+
+	i.departures = shared
+	i.decided = math.MaxInt64
+	for _, dep := range shared {
+		i.decided = min(i.decided, cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt)))
+	}
+}
+
+// witnesses returns the nodes that recorded any of the incident's departures.
+func (i *incident) witnesses() map[string]bool {
+	nodes := map[string]bool{}
+	for _, dep := range i.departures {
+		for _, n := range dep.Nodes {
+			nodes[n.Node] = true
+		}
+	}
+	return nodes
+}
+
+// services returns the services that the incident's endpoints left. It leaves out those that used the endpoints only on
+// nodes that were cut off, unless there are no others.
+func (i *incident) services(d *policy.Departures) map[string]bool {
+	all, shared := map[string]bool{}, map[string]bool{}
+	for _, dep := range i.departures {
+		all[dep.Service] = true
+		if !caughtUpAlone(&dep, d) {
+			shared[dep.Service] = true
+		}
+	}
+
+	if len(shared) == 0 {
+		return all
+	}
+	return shared
+}
+
 // reported reports whether the state already has a report of the incident. It compares decision times and not IDs,
 // because nodes may have forgotten the first of very many departures.
 func (i *incident) reported(s *policy.State) bool {
@@ -164,7 +232,7 @@ func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int
 		switch {
 		case !over:
 			pending = true
-		case v.Code != CodeNoLeader || now-one.elected < leaderlessRetention+max(0, v.At.Ended-one.elected):
+		case (v.Code != CodeNoLeader && v.Code != CodeOneView) || now-one.elected < leaderlessRetention+max(0, v.At.Ended-one.elected):
 			due = append(due, v)
 		}
 	}
@@ -176,7 +244,6 @@ func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int
 func failoverReport(s *policy.State, one incident, d *policy.Departures, noted FailureNotes, now int64) (v policy.EvacuationReport, over bool) {
 	endpoints := map[string]bool{}
 	regions := map[string]bool{}
-	services := map[string]bool{}
 	decided := map[int64]bool{}
 	index := one.departures[0].Index
 	up := true     // whether all endpoints are up again
@@ -185,7 +252,6 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 
 	for _, dep := range one.departures {
 		index = min(index, dep.Index)
-		services[dep.Service] = true
 		decided[nanos(dep.DecidedAt)] = true
 		if first := noted.firstFailure(&dep); first != 0 && first <= one.decided {
 			v.At.First = min(cmp.Or(v.At.First, first), first)
@@ -216,7 +282,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 	v.ID = fmt.Sprintf("f%d", index)
 	v.Kind = "failover"
 	v.Result = "recovered"
-	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(services))
+	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(one.services(d)))
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool {
 		return o.Cause != policy.DepartureVerdict || !decided[o.Decided]
 	})
@@ -254,6 +320,16 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		v.At.Closed = 0
 	}
 
+	switch witnesses := one.witnesses(); {
+	case one.minority:
+		v.Title = fmt.Sprintf("Seen only by %s: %s", summarizeNames(witnesses), v.Title)
+		v.Code = CodeOneView
+		v.Problem = "most nodes did not see this failure, so the cause was probably the network of " + summarizeNames(witnesses)
+		unconfirmed = nil // the others had no reason to remove anything
+	case v.Code == CodeNoLeader && 2*len(witnesses) < len(d.Asked)+len(d.Missing):
+		v.Problem += "; only " + summarizeNames(witnesses) + " saw it"
+	}
+
 	markIncomplete(&v, unconfirmed)
 	setRecoveryTime(&v)
 	v.Timeline = failoverTimeline(s, &v, one, summarizeNames(endpoints))
@@ -281,7 +357,11 @@ func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident,
 		add(v.At.Decided, "down", targets+" marked down")
 	}
 
-	add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
+	if one.minority {
+		add(v.At.Published, "published", summarizeNames(one.witnesses())+" stopped returning the endpoints")
+	} else {
+		add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
+	}
 	add(v.At.Closed, "closed", "the TTL window closed")
 	for _, at := range one.relapses {
 		add(at, "down", "unreliable endpoints that had returned left the answers again")

@@ -20,4 +20,8 @@ const (
 	OwnedKept      = "owned-kept"      // objects or endpoints that a write omits were kept, because they have an owner
 	ServiceEmpty   = "service-empty"   // a service has no endpoint for some or all of its clients
 	SignedImport   = "signed-import"   // a zone's own signatures are not served
+
+	OutcomeUnknown = "outcome-unknown" // a write may or may not have been applied
+	SlowLeader     = "slow-leader"     // there is a leader, but a write did not reach it in time
+	NodeBehind     = "node-behind"     // the node has yet to apply a write that it has acknowledged
 )

@@ -66,7 +66,7 @@ func (c *calls) resetClient() {
 			}
 			return &callConn{Conn: conn}, nil // the wrapper hides the ALPN protocol from net/http
 		},
-		MaxIdleConnsPerHost:    4,
+		MaxIdleConnsPerHost:    16, // a new connection costs two round trips
 		IdleConnTimeout:        idleTimeout,
 		DisableCompression:     true,
 		MaxResponseHeaderBytes: 16 << 10,

@@ -4211,6 +4211,17 @@ type LatencyPut struct {
 	Measurements []Measurement `json:"measurements"`
 }
 
+// LeaderChange The result of a step-down.
+//
+// Examples: {"leader":"ns2","previous":"ns1"}
+type LeaderChange struct {
+	// Leader The node that leads now.
+	Leader string `json:"leader"`
+
+	// Previous The node that led before. It is the same if that node was asked to lead.
+	Previous string `json:"previous"`
+}
+
 // Load The load of one target.
 //
 // Examples: {"age":"10s","at":"2026-01-02T03:04:05Z","expiresAt":"2026-01-02T03:05:05Z","target":"pool/web-us-east","value":850}
@@ -5635,7 +5646,7 @@ type ProbeTraits struct {
 //
 // Examples: {"detail":"pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
 type Problem struct {
-	// Code A stable code for `detail`: the kind, or a more specific one such as `needs-force` or `needs-review`.
+	// Code A stable code for `detail`: the kind, or a more specific one such as `needs-force`, `needs-review` or `outcome-unknown`.
 	//
 	// Examples: needs-force
 	Code string `json:"code,omitempty,omitzero"`
@@ -6293,6 +6304,11 @@ type ReportOutage struct {
 	// Recovered The targets recovered before the TTL window closed.
 	Recovered bool `json:"recovered,omitempty,omitzero"`
 
+	// Split Present if some nodes missed a failover, as when a region is lost together with its node.
+	//
+	// Examples: {"lost":["ns3"],"lostText":"ns3 missed the decision, and may have served old answers until it returned","moved":"10s","movedText":"10s after the first failure, for the clients of ns1, ns2","prompt":["ns1","ns2"]}
+	Split *ReportSplit `json:"split,omitempty,omitzero"`
+
 	// Total The whole time. It ends earlier if the targets recovered first.
 	//
 	// Examples: 1m10s
@@ -6311,6 +6327,28 @@ type ReportResidual struct {
 
 	// Top The four most frequent clients.
 	Top []Residual `json:"top"`
+}
+
+// ReportSplit Present if some nodes missed a failover, as when a region is lost together with its node.
+//
+// Examples: {"lost":["ns3"],"lostText":"ns3 missed the decision, and may have served old answers until it returned","moved":"10s","movedText":"10s after the first failure, for the clients of ns1, ns2","prompt":["ns1","ns2"]}
+type ReportSplit struct {
+	// Lost The nodes that may have served old answers until they were back in contact.
+	Lost []string `json:"lost"`
+
+	// LostText Which nodes may have served old answers and until when, for people.
+	LostText string `json:"lostText"`
+
+	// Moved From the first failed probe, or else the verdict, until the TTL windows of the prompt nodes closed. Absent if the targets recovered first.
+	//
+	// Examples: 10s
+	Moved string `json:"moved,omitempty,omitzero"`
+
+	// MovedText When the clients of the prompt nodes had moved, for people.
+	MovedText string `json:"movedText"`
+
+	// Prompt The nodes that removed the endpoints in time.
+	Prompt []string `json:"prompt"`
 }
 
 // ReportTimes The key times of a report. A time is absent if it is unknown or the event did not happen.
@@ -9259,6 +9297,20 @@ type RemoveMemberParams struct {
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
+// StepDownParams defines parameters for StepDown.
+type StepDownParams struct {
+	// To The label or ID of the new leader. By default, the voter with the best links to a majority.
+	To string `form:"to,omitempty" json:"to,omitempty,omitzero"`
+
+	// From The label or ID of the leader that is meant. Without `to`, nothing happens if another node leads by now, so a retry is safe.
+	From string `form:"from,omitempty" json:"from,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
 // UpgradeClusterParams defines parameters for UpgradeCluster.
 type UpgradeClusterParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
@@ -11353,6 +11405,14 @@ type ClientInterface interface {
 	//
 	// Corresponds with DELETE /cluster/members/{node} (the `RemoveMember` operationId).
 	RemoveMember(ctx context.Context, node string, params *RemoveMemberParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// StepDown Move the lead to another node
+	//
+	// The leader hands over to another voter, and the response names the new leader.
+	// Returns `conflict` if that voter cannot be reached or has not caught up, and during a database switchover.
+	//
+	// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
+	StepDown(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UpgradeCluster Activate this version's feature level
 	//
@@ -13831,6 +13891,24 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 // Corresponds with DELETE /cluster/members/{node} (the `RemoveMember` operationId).
 func (c *Client) RemoveMember(ctx context.Context, node string, params *RemoveMemberParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRemoveMemberRequest(c.Server, node, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// StepDown Move the lead to another node
+//
+// The leader hands over to another voter, and the response names the new leader.
+// Returns `conflict` if that voter cannot be reached or has not caught up, and during a database switchover.
+//
+// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
+func (c *Client) StepDown(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewStepDownRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -19201,6 +19279,77 @@ func NewRemoveMemberRequest(server string, node string, params *RemoveMemberPara
 		}
 
 		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewStepDownRequest constructs an http.Request for the StepDown method
+func NewStepDownRequest(server string, params *StepDownParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/cluster/step-down")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "to", params.To, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam0)
 
 	}
 

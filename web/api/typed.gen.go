@@ -1388,6 +1388,16 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /cluster/members/{node} (the `RemoveMember` operationId).
 	RemoveMemberWithResponse(ctx context.Context, node string, params *RemoveMemberParams, reqEditors ...RequestEditorFn) (*RemoveMemberResponse, error)
 
+	// StepDownWithResponse Move the lead to another node
+	//
+	// The leader hands over to another voter, and the response names the new leader.
+	// Returns `conflict` if that voter cannot be reached or has not caught up, and during a database switchover.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
+	StepDownWithResponse(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*StepDownResponse, error)
+
 	// UpgradeClusterWithResponse Activate this version's feature level
 	//
 	// Enables the features of this version.
@@ -4603,6 +4613,54 @@ func (r RemoveMemberResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RemoveMemberResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type StepDownResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *LeaderChange
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r StepDownResponse) GetJSON200() *LeaderChange {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r StepDownResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r StepDownResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r StepDownResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r StepDownResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r StepDownResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -15078,6 +15136,22 @@ func (c *ClientWithResponses) RemoveMemberWithResponse(ctx context.Context, node
 	return ParseRemoveMemberResponse(rsp)
 }
 
+// StepDownWithResponse Move the lead to another node
+//
+// The leader hands over to another voter, and the response names the new leader.
+// Returns `conflict` if that voter cannot be reached or has not caught up, and during a database switchover.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
+func (c *ClientWithResponses) StepDownWithResponse(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*StepDownResponse, error) {
+	rsp, err := c.StepDown(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseStepDownResponse(rsp)
+}
+
 // UpgradeClusterWithResponse Activate this version's feature level
 //
 // Enables the features of this version.
@@ -19523,6 +19597,39 @@ func ParseRemoveMemberResponse(rsp *http.Response) (*RemoveMemberResponse, error
 			headers.XIndex = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseStepDownResponse parses an HTTP response from a StepDownWithResponse call
+func ParseStepDownResponse(rsp *http.Response) (*StepDownResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &StepDownResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest LeaderChange
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -68,6 +68,9 @@ type ServerInterface interface {
 	// RemoveMember Permanently remove a node or agent
 	// (DELETE /cluster/members/{node})
 	RemoveMember(c *gin.Context, node string, params RemoveMemberParams)
+	// StepDown Move the lead to another node
+	// (POST /cluster/step-down)
+	StepDown(c *gin.Context, params StepDownParams)
 	// UpgradeCluster Activate this version's feature level
 	// (POST /cluster/upgrade)
 	UpgradeCluster(c *gin.Context, params UpgradeClusterParams)
@@ -1161,6 +1164,41 @@ func (siw *ServerInterfaceWrapper) RemoveMember(c *gin.Context) {
 	}
 
 	siw.Handler.RemoveMember(c, node, params)
+}
+
+// StepDown operation middleware
+func (siw *ServerInterfaceWrapper) StepDown(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params StepDownParams
+
+	// ------------- Optional query parameter "to" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "to", c.Request.URL.Query(), &params.To, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter to: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "from" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "from", c.Request.URL.Query(), &params.From, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter from: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.StepDown(c, params)
 }
 
 // UpgradeCluster operation middleware
@@ -6376,6 +6414,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/changes/plan", wrapper.PlanChanges)
 	router.GET(options.BaseURL+"/cluster", wrapper.GetCluster)
 	router.DELETE(options.BaseURL+"/cluster/members/:node", wrapper.RemoveMember)
+	router.POST(options.BaseURL+"/cluster/step-down", wrapper.StepDown)
 	router.POST(options.BaseURL+"/cluster/upgrade", wrapper.UpgradeCluster)
 	router.GET(options.BaseURL+"/config", wrapper.GetConfig)
 	router.PUT(options.BaseURL+"/config", wrapper.PutConfig)

@@ -6,6 +6,7 @@ package webtest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -281,6 +282,18 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 	}
 
 	return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q", label)
+}
+
+// StepDown reports that the lead has moved from ns1 to the given node, or to ns2. The fake's status does not change.
+func (n *Node) StepDown(_ context.Context, _, to string) (previous, leader string, err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	to = cmp.Or(to, "ns2")
+	if n.unreachable[to] {
+		return "", "", apierr.Errorf(apierr.Conflict, "the leader keeps the lead: %s cannot be reached", to)
+	}
+	return "ns1", to, nil
 }
 
 // Cluster returns the status of the members. Unreachable ones were last heard from 9 seconds ago.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -27,6 +28,9 @@ type globalFlags struct {
 	reason   string   // --reason, for the audit log
 	override []string // safety rules that the change may break
 	dryRun   bool     // --dry-run, in the commands that have it
+
+	requestID string    // --request-id
+	notices   io.Writer // for messages about retries; nil in commands that do not retry
 
 	conn *apiClient // cached by connect
 }
@@ -68,6 +72,8 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	}
 
 	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: 10 * time.Second, textOutput: g.output == "table"}
+	transport.requestID = g.requestID
+	transport.notices = g.notices
 	if transport.token == "" {
 		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
 			"\nThe first admin token is in admin.token in the first node's data directory. meridian demo prints its token at startup")

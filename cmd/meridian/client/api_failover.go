@@ -2,13 +2,14 @@ package client
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"sync"
@@ -28,6 +29,11 @@ type failoverTransport struct {
 	headerTimeout time.Duration // wait for response headers, per address
 
 	textOutput bool // responses are formatted as text, not printed as JSON or YAML
+
+	notices       io.Writer     // for messages about retries; nil turns retries off
+	retryFor      time.Duration // replaces the constant in tests
+	requestID     string        // for the first write; random if empty
+	requestIDUsed atomic.Bool
 
 	once    sync.Once
 	clients []*http.Client // one per address
@@ -66,6 +72,11 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 	f.once.Do(f.makeClients)
 	f.setHeaders(req)
 
+	return f.sendWithRetries(req)
+}
+
+// sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed.
+func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) (*http.Response, error) {
 	var failed []error
 	begin := int(f.last.Load())
 	for i := range f.bases {
@@ -76,7 +87,9 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 			return nil, err
 		}
 
-		res, err := f.clients[at].Do(attempt)
+		var sent atomic.Bool
+		trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
+		res, err := f.clients[at].Do(attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace)))
 		if err != nil {
 			err = unreachableError(base, err)
 			if req.Context().Err() != nil {
@@ -87,6 +100,12 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 		}
 
 		isProblem := strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
+		if isProblem && res.StatusCode == http.StatusServiceUnavailable {
+			result.noteProblem(res)
+		} else if err != nil && sent.Load() {
+			result.unknown = true
+		}
+
 		isLast := i == len(f.bases)-1
 		if res.StatusCode != http.StatusServiceUnavailable || (isProblem && isLast) {
 			f.last.Store(int32(at))
@@ -136,7 +155,7 @@ func (f *failoverTransport) setHeaders(req *http.Request) {
 	req.Header.Set("Authorization", "Bearer "+f.token)
 	req.Header.Set("User-Agent", "meridian")
 	if req.Method != http.MethodGet {
-		req.Header.Set("Idempotency-Key", rand.Text())
+		req.Header.Set("Idempotency-Key", f.nextRequestID(req))
 		if f.reason != "" {
 			req.Header.Set("X-Reason", f.reason)
 		}

@@ -22,7 +22,7 @@ func clusterCommand(g *globalFlags) *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterUpgradeCommand(g), clusterRemoveCommand(g))
+	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterStepDownCommand(g), clusterUpgradeCommand(g), clusterRemoveCommand(g))
 	return c
 }
 

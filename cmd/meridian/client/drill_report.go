@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -76,6 +77,9 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 			achieved = roundDuration(o.Total)
 			if o.AtLeast {
 				achieved = "at least " + achieved
+			}
+			if s := o.Split; s != nil && s.Moved != "" {
+				achieved = fmt.Sprintf("%s, except %s", roundDuration(s.Moved), strings.Join(s.Lost, ","))
 			}
 		}
 		rows = append(rows, []string{v.Id, orDash(v.Plan), formatTime(v.At.Ended), markPractice(v.Result, v.Practice), orDash(v.Code), orDash(v.Rto), achieved, met})

@@ -94,6 +94,9 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	g := &globalFlags{}
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		g.dryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
+		if cmd.Flags().Lookup("request-id") != nil {
+			g.notices = cmd.ErrOrStderr()
+		}
 		noteBareDurations(cmd)
 	}
 	f := root.PersistentFlags()
@@ -122,6 +125,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	add("access", "Access:", tokenCommand(g), tsigCommand(g), userCommand(g), oidcCommand(g), contextCommand(g))
 	root.AddCommand(checkCommand(g), importCommand(), versionCommand(g, version, commit))
 	eachCommand(root, acceptYes)
+	eachCommand(root, func(c *cobra.Command) { addRequestIDFlag(c, g) })
 	eachCommand(root, wrapDurationFlags)
 	return root
 }

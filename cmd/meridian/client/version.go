@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -49,7 +50,7 @@ func writeVersion(w io.Writer, g *globalFlags, version, commit string) error {
 
 	s := t.Source()
 	_, err = g.printStructuredValue(w, map[string]any{
-		"version": version, "commit": commit, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
+		"version": version, "commit": commit, "featureLevel": feature.Latest, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
 		"geo": map[string]any{"name": s.Name, "built": s.Built.Format("2006-01-02"), "networks": s.Networks, "attribution": s.Attribution, "link": s.Link},
 	})
 	return err

@@ -118,6 +118,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		lines = append(lines, struct{ line, input string }{line, ""})
 	}
 
+	lines = append(lines, struct{ line, input string }{"cluster step-down --to ns2", ""})
 	lines = append(lines, struct{ line, input string }{"zone key import example.com -", "hunter2"})
 	lines = append(lines, struct{ line, input string }{"tsig import other --secret-file -", strings.Repeat("hunter2", 4)})
 	for _, c := range lines {

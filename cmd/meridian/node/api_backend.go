@@ -51,7 +51,7 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 	}
 
 	out, err := store.Propose(ctx, c)
-	if err == nil && !store.Held() {
+	if err == nil && store.State().Index >= out.Index {
 		n.awaitIndex(ctx, out.Index)
 	}
 	return out, err
@@ -146,6 +146,11 @@ func (n *Node) Ready() error {
 // serving its last state.
 func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
 	return n.members.RemoveMember(ctx, label, c)
+}
+
+// StepDown implements [web.LeaderMover].
+func (n *Node) StepDown(ctx context.Context, from, to string) (previous, leader string, err error) {
+	return n.members.StepDown(ctx, from, to)
 }
 
 // Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each

@@ -27,7 +27,8 @@ func (n *Node) announceServing() {
 
 // awaitRestart returns restart.ErrReplaced when a new process asks to take over, or nil when ctx is done.
 func (n *Node) awaitRestart(ctx context.Context) error {
-	n.newProcess = restart.AwaitNewProcess(ctx, n.opts.Succession, n.oldProcess, n.sockets.Files, n.log)
+	succession := n.opts.Succession.Requiring(func() int { return n.State().Feature })
+	n.newProcess = restart.AwaitNewProcess(ctx, succession, n.oldProcess, n.sockets.Files, n.log)
 	if n.newProcess != nil {
 		return restart.ErrReplaced
 	}

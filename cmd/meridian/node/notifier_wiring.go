@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -44,9 +45,9 @@ func (n *Node) newNotifier() *notify.Notifier {
 }
 
 // reportLostMembers tells the notifier which members have gone silent. It does nothing without a leader; the next
-// leader checks again.
+// leader checks again. Nor does it at once after a gap: if this node was cut off, the others only seem to be silent.
 func (n *Node) reportLostMembers(s *policy.State) {
-	if s.Receivers.Len() == 0 || n.leaders.Leaderless() > 0 {
+	if s.Receivers.Len() == 0 || n.leaders.LedFor() < rpc.SilentAfter {
 		return
 	}
 	isLeader := n.leaders.LeaderID() == n.id.Get()

@@ -102,6 +102,7 @@ func (n *Node) Run(ctx context.Context) error {
 		return n.members.Run(workCtx)
 	})
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
+	work.Go(func() error { return n.members.NewWakeGuard(n.publishedIndex, n.dns.SetWithheld).Run(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
 	work.Go(func() error { return n.awaitRestart(workCtx) })
 
@@ -148,6 +149,14 @@ func (n *Node) applyState(s *policy.State) {
 	n.vantage.References.SetTargets(others)
 }
 
+// publishedIndex returns the index of the state that this node serves, or 0.
+func (n *Node) publishedIndex() uint64 {
+	if s := n.publisher.Snapshot(); s != nil {
+		return s.Position.Index
+	}
+	return 0
+}
+
 // needsHandOff reports whether a state has TSIG keys, secondaries or secondary zones, without which the handlers for
 // updates, NOTIFY and transfers have nothing to do.
 func needsHandOff(s *policy.State) bool {
@@ -183,8 +192,8 @@ func (n *Node) runReporter(ctx context.Context) error {
 			r.Failures = n.State().Feature >= feature.FailureRates
 			return r
 		},
-		Send: func(ctx context.Context, addr string, body []byte) error {
-			_, err := n.port.Call(ctx, addr, "report", body)
+		Send: func(ctx context.Context, addr, call string, body []byte) error {
+			_, err := n.port.Call(ctx, addr, call, body)
 			n.members.CheckRemoved(err, addr)
 			return err
 		},

@@ -21,10 +21,11 @@ type simNet struct {
 	cut     map[[2]string]bool  // links that are cut, by source and destination address
 	changed chan struct{}       // closed when links are cut or restored
 	addrs   []string
+	latency func() time.Duration // returns the delay of one packet
 }
 
 func newSimNet() *simNet {
-	return &simNet{ports: map[string]*simPort{}, cut: map[[2]string]bool{}, changed: make(chan struct{})}
+	return &simNet{ports: map[string]*simPort{}, cut: map[[2]string]bool{}, changed: make(chan struct{}), latency: latency}
 }
 
 // setLinks cuts the links for which broken returns true, and restores all others.
@@ -63,7 +64,7 @@ func latency() time.Duration {
 
 // travel waits for as long as a packet takes, which is until ctx is done if the link stays cut.
 func (n *simNet) travel(ctx context.Context, from, to string) error {
-	late := time.After(latency())
+	late := time.After(n.latency())
 	for {
 		cut, news := n.isCut(from, to)
 		if !cut {
@@ -287,7 +288,7 @@ func (p *simPipe) poke() {
 
 func (p *simPipe) send(data []byte) {
 	p.mu.Lock()
-	due := time.Now().Add(latency())
+	due := time.Now().Add(p.net.latency())
 	if n := len(p.packets); n > 0 && due.Before(p.packets[n-1].due) {
 		due = p.packets[n-1].due
 	}

@@ -102,12 +102,12 @@ func (n *Node) connectReporting() {
 	}
 	n.windows = &window.Service{
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
-		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.leaders.Leaderless, Started: n.started,
+		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.leaders.Leaderless, Started: n.started, ClockAhead: n.members.ClockAhead,
 	}
 	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
 	n.traffic = traffic.NewQueries(traffic.QueryDeps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
 	n.drillEnv = &drills.ClusterEnv{
-		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle,
+		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle, ClockAhead: n.members.ClockAhead,
 		Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,
 	}
 	n.backups = &datadir.BackupScheduler{
@@ -154,6 +154,7 @@ func (n *Node) registerPeerHandlers() {
 	// Agents may make these calls too.
 	assignments := &agent.Assigner{State: n.State, Vantage: n.vantage, Secret: n.secret, Log: n.log}
 	n.port.HandleForAgents("report", n.vantage.HandleReport)
+	n.port.HandleForAgents(vantage.CallUpdate, n.vantage.HandleUpdate)
 	n.port.HandleForAgents("announce", n.members.HandleAnnounce)
 	n.port.HandleForAgents("assignment", assignments.HandleAssignment)
 	n.port.HandleForAgents("renew", n.members.HandleRenewAgent)

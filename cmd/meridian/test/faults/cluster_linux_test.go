@@ -22,17 +22,36 @@ import (
 // come back. It does not touch the host's network.
 type faultCluster struct {
 	*harness.Cluster
-	net        *harness.LAN
+	net        network
 	clientHost *harness.Namespace // where queries and API calls come from
 }
 
+// network is a [harness.LAN] or a [harness.WAN].
+type network interface {
+	AddHost(name, addr string) *harness.Namespace
+	SetCable(name string, connected bool)
+}
+
 // newEmptyFaultCluster returns a network with a client machine and no nodes. It skips the test outside `make faults`.
+// If MERIDIAN_FAULTS is "oceans", the nodes are far apart and lose packets.
 func newEmptyFaultCluster(t *testing.T) *faultCluster {
 	t.Helper()
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
 	}
-	f := &faultCluster{Cluster: &harness.Cluster{T: t, Dir: t.TempDir(), Zone: "example.com"}, net: harness.NewLAN(t)}
+	if os.Getenv("MERIDIAN_FAULTS") != "oceans" {
+		return newFaultClusterOn(t, harness.NewLAN(t))
+	}
+
+	wan := harness.NewWAN(t)
+	wan.SetPaths(usualOceans)
+	return newFaultClusterOn(t, wan)
+}
+
+// newFaultClusterOn adds a client machine to a network, and returns a cluster without nodes.
+func newFaultClusterOn(t *testing.T, net network) *faultCluster {
+	t.Helper()
+	f := &faultCluster{Cluster: &harness.Cluster{T: t, Dir: t.TempDir(), Zone: "example.com"}, net: net}
 	f.clientHost = f.net.AddHost("clients", "45.33.99.1")
 	f.Client = &http.Client{Transport: &http.Transport{DialContext: f.clientHost.DialContext}}
 	t.Cleanup(f.KillAll)
@@ -153,9 +172,21 @@ func (f *faultCluster) setBankAddress(i int, address string) {
 	f.Must(f.CallAPI(i, http.MethodPut, "/zones/example.com/rrsets/bank.example.com/A", "application/json", fmt.Appendf(nil, `{"ttl":3600,"records":[%q]}`, address), nil))
 }
 
+// shortenDistances removes the network's delay and loss until restore is called, for setups that would take hours.
+func (f *faultCluster) shortenDistances() (restore func()) {
+	wan, ok := f.net.(*harness.WAN)
+	if !ok {
+		return func() {}
+	}
+	wan.SetPaths(func(string, string) harness.Path { return harness.Path{} })
+	return func() { wan.SetPaths(usualOceans) }
+}
+
 // writeMany makes count changes concurrently, spread over the given nodes.
 func (f *faultCluster) writeMany(count int, nodes ...int) {
 	f.T.Helper()
+	defer f.shortenDistances()()
+
 	var all sync.WaitGroup
 	failed := make(chan error, 16)
 	for w := range 16 {

@@ -80,6 +80,8 @@ func testMixedVersions(t *testing.T, old string) {
 func (f *faultCluster) forceLogCompaction() {
 	f.T.Helper()
 	f.writeMany(21_000, 0, 1, 2) // members keep 20,480 entries besides a snapshot
+	defer f.shortenDistances()()
+
 	large := strings.Repeat("x IN TXT "+strings.Repeat("y", 200)+"\n", 900)
 	for n := range 400 { // 64 MiB of entries trigger a snapshot
 		text := fmt.Sprintf("$ORIGIN large.example.\n$TTL 60\n@ IN SOA ns1.example.net. h.example.net. %d 3600 600 86400 60\n@ IN NS ns1.example.net.\n%s", n+1, withUniqueOwners(large))

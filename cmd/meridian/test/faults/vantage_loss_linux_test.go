@@ -159,8 +159,7 @@ func TestFaultCutOff(t *testing.T) {
 	f.startRegions(fmt.Sprintf("probing: {reference: [%q, %q]}\n", "tcp://"+outside1+":443", "tcp://"+outside2+":443"))
 	harness.Eventually(t, 30*time.Second, "no problems are reported", func() error { return f.checkClusterCheck(2, 0, "No problems found") })
 
-	line := func(state string) { f.net.Hub.MustRun("ip", "link", "set", f.Nodes[2].Name, state) }
-	line("down")
+	f.net.SetCable(f.Nodes[2].Name, false)
 	inside := *f.Cluster // calls the API from the node's own machine
 	inside.Client = &http.Client{Transport: &http.Transport{DialContext: f.Nodes[2].NS.DialContext}}
 	harness.Eventually(t, 60*time.Second, "it has been without a leader for twice as long as it waits", func() error {
@@ -178,7 +177,7 @@ func TestFaultCutOff(t *testing.T) {
 
 	f.setLink(0, false)
 	f.setLink(1, false)
-	line("up")
+	f.net.SetCable(f.Nodes[2].Name, true)
 	for region := range harness.TestRegions {
 		harness.Eventually(t, 60*time.Second, "it goes by what it reaches", func() error { return f.checkLocalAnswer(2, region, endpointOf(2)) })
 	}

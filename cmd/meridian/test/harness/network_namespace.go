@@ -92,6 +92,16 @@ func NewLAN(t *testing.T) *LAN {
 	return l
 }
 
+// SetCable connects or disconnects a host at the bridge.
+func (l *LAN) SetCable(name string, connected bool) {
+	l.t.Helper()
+	state := "down"
+	if connected {
+		state = "up"
+	}
+	l.Hub.MustRun("ip", "link", "set", name, state)
+}
+
 // AddHost adds a host, which reaches every other host directly, whatever its address.
 func (l *LAN) AddHost(name, addr string) *Namespace {
 	l.t.Helper()

@@ -3,5 +3,3 @@ replicas: 1
 tokenSecret: meridian-token
 cluster:
   peers: ["us.example.net:7300", "eu.example.net:7300", "ap.example.net:7300"]
-config:
-  cluster: {raftMultiplier: 5}

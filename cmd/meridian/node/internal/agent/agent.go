@@ -234,8 +234,8 @@ func (a *Agent) runReporter(ctx context.Context) error {
 			}
 			return r
 		},
-		Send: func(ctx context.Context, addr string, body []byte) error {
-			reply, err := a.port.Call(ctx, addr, "report", body)
+		Send: func(ctx context.Context, addr, call string, body []byte) error {
+			reply, err := a.port.Call(ctx, addr, call, body)
 			a.prober.Suspect(vantage.DecodeSuspicions(reply))
 			return err
 		},

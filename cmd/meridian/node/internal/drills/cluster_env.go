@@ -18,6 +18,9 @@ import (
 // ClusterEnv is the [Env] of a real cluster.
 type ClusterEnv struct {
 	Windows
+	// ClockAhead returns how far this node's wall clock is ahead of the state's clock. It may be nil.
+	ClockAhead func() time.Duration
+
 	State    func() *policy.State
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
 	Status   func(context.Context) policy.ClusterStatus
@@ -60,7 +63,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		case until.IsZero():
 			until = time.Now()
 		}
-		return until, w.Unreachable(), nil
+		return env.onStateClock()(until), w.Unreachable(), nil
 	}
 
 	nodes := env.Settle(ctx, index)
@@ -77,6 +80,10 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 
 	if until.IsZero() {
 		return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to take effect: no node's DNS answers reflect it yet")
+	}
+
+	if now := env.onStateClock()(time.Now()); until.After(now) { // a node's own clock is ahead
+		until = now
 	}
 
 	slices.Sort(lost)

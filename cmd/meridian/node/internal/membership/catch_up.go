@@ -26,7 +26,7 @@ const (
 	serveStaleAfter  = 10 * time.Second       // until it is served in any case; also how long a state must lag to be stale
 	maxCaughtUpLag   = time.Second            // a node that lags by no more than this has caught up
 	stuckAfter       = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
-	CutOffAfter      = 5 * time.Second        // without a leader, after which the node must catch up again
+	CutOffAfter      = 5 * time.Second        // without a leader, after which the node must catch up again; times raftMultiplier
 	CutOffPoll       = 100 * time.Millisecond // between checks whether the node was cut off
 	progressPoll     = 10 * time.Millisecond
 )
@@ -260,7 +260,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 		if store == nil { // the node is rejoining
 			continue
 		}
-		if m.Leaders.Leaderless() >= CutOffAfter {
+		if m.Leaders.Leaderless().Seconds() >= CutOffAfter.Seconds()*max(1, m.Config.Cluster.RaftMultiplier) {
 			store.Hold()
 		}
 		if store.Held() {

@@ -32,6 +32,7 @@ type LeaderTracker struct {
 
 	mu          sync.Mutex
 	lastContact time.Time // the last contact with a leader
+	ledSince    time.Time // when the last period without a leader ended
 	leader      string    // the leader's ID, or empty
 	lastLeader  string    // the ID of the most recent leader
 }
@@ -74,6 +75,10 @@ func (t *LeaderTracker) Update(st raftstore.Status) {
 		t.lastLeader = st.Leader
 	}
 
+	if t.leader == "" {
+		t.ledSince = time.Now()
+	}
+
 	t.leader = st.Leader
 	t.OnChange(st.Leader != "")
 	text, label := "there is no leader", ""
@@ -105,4 +110,14 @@ func (t *LeaderTracker) Leaderless() time.Duration {
 		return 0
 	}
 	return time.Since(t.lastContact)
+}
+
+// LedFor returns how long this node has had a leader without a gap, or 0 if it has none.
+func (t *LeaderTracker) LedFor() time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.leader == "" {
+		return 0
+	}
+	return time.Since(t.ledSince)
 }

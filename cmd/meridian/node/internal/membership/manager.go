@@ -103,6 +103,14 @@ func New(deps Deps) *Manager {
 // RaftStore returns the Raft store, or nil while Raft is not running.
 func (m *Manager) RaftStore() *raftstore.Store { return m.store.Load() }
 
+// ClockAhead returns how far this node's wall clock is ahead of the state's clock, or 0 if that is not known.
+func (m *Manager) ClockAhead() time.Duration {
+	if store := m.store.Load(); store != nil {
+		return store.WallClockAhead()
+	}
+	return 0
+}
+
 // Remedy returns the recorded explanation of why the node is not taking part, if there is one.
 func (m *Manager) Remedy() (text string, ok bool) {
 	if p := m.problemText.Load(); p != nil {

@@ -80,8 +80,8 @@ type Cluster struct {
 	Grace     units.Duration `json:"grace,omitempty"`     // time without a leader before island mode; 1s to 1h, default 10s
 	// WaitForPeers delays Bootstrap until every node in Join is up and has an empty data directory.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
-	// RaftMultiplier scales Raft's timeouts for slow links: 1 (the default) suits round trips up to 50 ms, 3 suits 150
-	// ms, and 5 suits 300 ms. It ranges from 1 to 20, and must be the same on every node.
+	// RaftMultiplier scales Raft's timeouts. The default, 1, suits round trips of up to 300 ms with 3% packet loss. A
+	// higher value delays failover when the leader is lost.
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
 	// UpgradeAfter is how long every member must have supported a higher feature level before this node, as leader,
 	// enables it. It ranges from 1s to 8760h, and defaults to 24h.

@@ -24,6 +24,28 @@ import (
 type Config struct {
 	Wanted <-chan os.Signal                                              // each value requests a restart
 	Start  func(sockets []*os.File) (line io.ReadWriteCloser, err error) // starts the new process, and returns a connection to it
+	Level  func() (int, error)                                           // returns the highest feature level of the binary that Start would run; may be nil
+}
+
+// Requiring returns a copy of c that refuses to start a binary below the cluster's feature level. Such a process could
+// not apply the log, and would serve frozen data. The old process must check, because released binaries do not.
+func (c Config) Requiring(clusterLevel func() int) Config {
+	start := c.Start
+	if c.Level == nil {
+		return c
+	}
+
+	c.Start = func(sockets []*os.File) (io.ReadWriteCloser, error) {
+		level, err := c.Level()
+		if err != nil {
+			return nil, fmt.Errorf("cannot ask the new binary for its feature level: %w", err)
+		}
+		if needed := clusterLevel(); level < needed {
+			return nil, fmt.Errorf("the new binary is too old: it supports feature level %d, and the cluster is at level %d; install a newer release", level, needed)
+		}
+		return start(sockets)
+	}
+	return c
 }
 
 // signalStep signals the next step of the handover to the other process.

@@ -71,6 +71,16 @@ func (t *ReportTable) Add(r policy.Report) (suspected []uint64) {
 	return suspected
 }
 
+// latest returns a vantage's latest report, which must not be modified.
+func (t *ReportTable) latest(id string) (policy.Report, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if v := t.last[id]; v != nil {
+		return v.report, true
+	}
+	return policy.Report{}, false
+}
+
 // sameOpinions reports whether two reports would lead to the same verdicts.
 func sameOpinions(a, b policy.Report) bool {
 	if a.Abstaining != b.Abstaining || len(a.Opinions) != len(b.Opinions) {

@@ -169,16 +169,16 @@ func TestReportOfAnotherVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	n := &Vantage{Reports: NewReportTable()}
-	if _, err := n.recordReport("m1", body); err != nil || len(n.Reports.Ages()) != 1 {
+	n := &Vantage{Reports: NewReportTable(), State: policy.NewState}
+	if _, err := n.HandleReport(t.Context(), "m1", body); err != nil || len(n.Reports.Ages()) != 1 {
 		t.Errorf("a good report: %v", err)
 	}
-	if _, err := n.recordReport("m2", body); apierr.KindOf(err) != apierr.Invalid {
+	if _, err := n.HandleReport(t.Context(), "m2", body); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("a report in another's name: %v", err)
 	}
 
 	body[0] = 9
-	if _, err := n.recordReport("m1", body); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "version 9") {
+	if _, err := n.HandleReport(t.Context(), "m1", body); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "version 9") {
 		t.Errorf("a report of version 9: %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package vantage
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -9,10 +10,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-// A vantage sends its report at a constant rate: once in each period. The period grows with the report, so that
-// at most reportRate bytes a second go to each node.
+// A vantage sends its report, or an update to it, once in each period. The period grows with the report, so that
+// at most reportRate bytes a second go to each node even if every opinion keeps changing.
 const (
 	minReportPeriod = 200 * time.Millisecond
 	maxReportPeriod = time.Second
@@ -33,34 +35,47 @@ func untilReport(period time.Duration) time.Duration {
 	return period
 }
 
-// NewBytesCounter registers and returns the counter of report bytes sent, whose rate does not depend on failures.
+// NewBytesCounter registers and returns the counter of report bytes sent.
 func NewBytesCounter(registry *prometheus.Registry) prometheus.Counter {
 	c := prometheus.NewCounter(prometheus.CounterOpts{
-		Namespace: "meridian", Subsystem: "probe", Name: "report_octets_total", Help: "Bytes of health reports sent to other nodes. The rate does not depend on failures.",
+		Namespace: "meridian", Subsystem: "probe", Name: "report_octets_total", Help: "Bytes of health reports and their updates sent to other nodes.",
 	})
 	registry.MustRegister(c)
 	return c
 }
 
 // Reporter sends a vantage's report to every node once in each period: at its end, or immediately when an opinion
-// changes. A slow node does not delay the others, and gets the newest report next.
+// changes. A slow node does not delay the others, and gets the newest report next. Every message stems from a call to
+// Current, so a prober that hangs falls silent.
 type Reporter struct {
 	Recipients   func() []policy.Member // returns the nodes to send to
 	Current      func() policy.Report
 	Changed      <-chan struct{}
 	DeliverLocal func(policy.Report) // delivers the report locally
-	Send         func(ctx context.Context, addr string, body []byte) error
+	Send         func(ctx context.Context, addr, call string, body []byte) error
 	BytesSent    prometheus.Counter // counts the bytes sent
 
-	mu      sync.Mutex
-	sending map[string]bool // addresses with a send in flight; true if a newer report is waiting
-	latest  []byte
-	running sync.WaitGroup
+	mu         sync.Mutex
+	recipients map[string]*recipient // by address
+	latest     *outgoingReport
+	running    sync.WaitGroup
 }
+
+// recipient is a node that gets reports.
+type recipient struct {
+	busy    bool // a send is in flight; guarded by the Reporter's lock, like waiting
+	waiting bool // a newer report is waiting for that send
+
+	// The goroutine that sends owns the rest.
+	copy       remoteCopy
+	wholeUntil time.Time // it runs an earlier release, and gets no updates until then
+}
+
+// upgradeCheck is how often a node that takes no updates is tried again.
+const upgradeCheck = 10 * time.Second
 
 // Run sends reports until ctx is done.
 func (r *Reporter) Run(ctx context.Context) error {
-	r.sending = map[string]bool{}
 	defer r.running.Wait()
 
 	period := minReportPeriod
@@ -102,51 +117,81 @@ func (r *Reporter) Run(ctx context.Context) error {
 func (r *Reporter) sendCurrent(ctx context.Context) (size int, err error) {
 	report := r.Current()
 	r.DeliverLocal(report)
-	body, err := report.MarshalBinary()
+	latest, err := prepareReport(report)
 	if err != nil {
 		return 0, err
 	}
+	members := r.Recipients()
 
-	r.mu.Lock()
-	r.latest = body
-	r.mu.Unlock()
-
-	for _, m := range r.Recipients() {
-		r.sendTo(ctx, m.Cluster)
-	}
-	return len(body), nil
-}
-
-// sendTo sends the latest report to addr in the background. If a send is in flight, the report follows it.
-func (r *Reporter) sendTo(ctx context.Context, addr string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if _, busy := r.sending[addr]; busy {
-		r.sending[addr] = true
-		return
+	known := r.recipients
+	r.recipients = make(map[string]*recipient, len(members))
+	r.latest = latest
+	for _, m := range members {
+		to := cmp.Or(known[m.Cluster], new(recipient))
+		r.recipients[m.Cluster] = to
+		to.waiting = true
+		if !to.busy {
+			to.busy = true
+			r.running.Go(func() { r.sendWaiting(ctx, m.Cluster, to) })
+		}
+	}
+	return len(latest.whole), nil
+}
+
+// sendWaiting sends the latest report to a node, until no newer one is waiting.
+func (r *Reporter) sendWaiting(ctx context.Context, addr string, to *recipient) {
+	for {
+		r.mu.Lock()
+		latest := r.latest
+		more := to.waiting && ctx.Err() == nil
+		to.busy = more
+		to.waiting = false
+		r.mu.Unlock()
+
+		if !more {
+			return
+		}
+		r.deliver(ctx, addr, to, latest)
+	}
+}
+
+// deliver sends a node an update, or the whole report if it needs that. It ignores failures: silence shows in the
+// status, and the next report follows within a second.
+func (r *Reporter) deliver(ctx context.Context, addr string, to *recipient, latest *outgoingReport) {
+	var update []byte
+	if now := time.Now(); !now.Before(to.wholeUntil) {
+		update = to.copy.update(latest, now)
 	}
 
-	r.sending[addr] = false
-	r.running.Go(func() {
-		for again := true; again; {
-			r.mu.Lock()
-			body := r.latest
-			r.mu.Unlock()
-
-			limit, cancel := context.WithTimeout(ctx, maxReportPeriod)
-			r.BytesSent.Add(float64(len(body)))
-			_ = r.Send(limit, addr, body) // silence shows in the status, and the next report follows within a second
-			cancel()
-
-			r.mu.Lock()
-			again = r.sending[addr] && ctx.Err() == nil
-			if again {
-				r.sending[addr] = false
-			} else {
-				delete(r.sending, addr)
-			}
-			r.mu.Unlock()
+	if update != nil {
+		switch err := r.send(ctx, addr, CallUpdate, update); {
+		case err == nil:
+			to.copy.confirm(latest)
+			return
+		case apierr.KindOf(err) == apierr.NotFound:
+			to.wholeUntil = time.Now().Add(upgradeCheck)
+		case apierr.KindOf(err) != apierr.Stale:
+			return
 		}
-	})
+	}
+
+	to.copy.confirmed = nil
+	if r.send(ctx, addr, "report", latest.whole) == nil {
+		to.copy.confirm(latest)
+	}
+}
+
+// slowestLink is the rate, in bytes a second, of a link with a round trip of 300 ms that loses 3% of its packets.
+const slowestLink = 32 << 10
+
+// send makes one call, with a timeout that allows for its size.
+func (r *Reporter) send(ctx context.Context, addr, call string, body []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, maxReportPeriod+time.Duration(len(body))*time.Second/slowestLink)
+	defer cancel()
+
+	r.BytesSent.Add(float64(len(body)))
+	return r.Send(ctx, addr, call, body)
 }

@@ -29,7 +29,7 @@ func TestReportsAtAConstantRate(t *testing.T) {
 				return policy.Report{Vantage: "m1", Opinions: make([]policy.Opinion, opinions.Load())}
 			},
 			Changed: changed, DeliverLocal: func(policy.Report) {},
-			Send: func(context.Context, string, []byte) error {
+			Send: func(context.Context, string, string, []byte) error {
 				mu.Lock()
 				defer mu.Unlock()
 				sent = append(sent, time.Since(began))

@@ -74,26 +74,24 @@ func (v *Vantage) AddReport(r policy.Report) {
 
 // HandleReport serves a report from another member. The reply to an agent holds the other vantages' suspicions.
 func (v *Vantage) HandleReport(_ context.Context, from string, body []byte) ([]byte, error) {
-	if _, err := v.recordReport(from, body); err != nil {
-		return nil, err
-	}
-	if m, _ := v.State().Members.Get(from); !m.Agent {
-		return nil, nil
-	}
-	return v.TakeSuspicions(from), nil
-}
-
-// recordReport decodes and records a report, which must be the sender's own.
-func (v *Vantage) recordReport(from string, body []byte) ([]byte, error) {
 	var r policy.Report
 	if err := r.UnmarshalBinary(body); err != nil {
 		return nil, err
 	}
+	return v.accept(from, r)
+}
+
+// accept records a report, which must be the sender's own, and returns the reply.
+func (v *Vantage) accept(from string, r policy.Report) ([]byte, error) {
 	if r.Vantage != from {
 		return nil, apierr.Errorf(apierr.Invalid, "node %[2]s sent a health report in the name of %[1]s, but a node may send only its own probe results", r.Vantage, from)
 	}
+
 	v.AddReport(r)
-	return nil, nil
+	if m, _ := v.State().Members.Get(from); !m.Agent {
+		return nil, nil
+	}
+	return v.TakeSuspicions(from), nil
 }
 
 // NewProber creates the prober and the reference-target checker of a node or agent. standbys and onSample

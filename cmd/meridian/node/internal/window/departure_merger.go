@@ -32,9 +32,14 @@ type departureReply struct {
 // LocalDepartures returns the endpoints that recently left this node's answers, oldest first.
 func (svc *Service) LocalDepartures() []departureReply {
 	latest, now := svc.Recorder.Tracker.latest(), time.Now()
+	var ahead time.Duration
+	if svc.ClockAhead != nil {
+		ahead = svc.ClockAhead()
+	}
+
 	list := make([]departureReply, 0, len(latest))
 	for _, e := range latest {
-		if e.predatesProcess(svc.Started) {
+		if e.predatesProcess(svc.Started, ahead) {
 			continue
 		}
 
@@ -64,10 +69,10 @@ func (svc *Service) LocalLeaderPeriods() leaderPeriodsReply {
 
 // predatesProcess reports whether a removal was decided well before this process started, and this process never
 // returned the endpoint. The time of the departure then only bounds when the process before stopped, which may have
-// been long ago.
-func (dep *Departure) predatesProcess(started time.Time) bool {
+// been long ago. ahead is how far the wall clock is ahead of the state's.
+func (dep *Departure) predatesProcess(started time.Time, ahead time.Duration) bool {
 	const restart = 5 * time.Second // the bound is close enough within it
-	return dep.by != "" && dep.decided != 0 && dep.lastAnswer.IsZero() && dep.leftAt.After(started) && started.Sub(time.Unix(0, dep.decided)) > restart
+	return dep.by != "" && dep.decided != 0 && dep.lastAnswer.IsZero() && dep.leftAt.After(started) && started.Sub(time.Unix(0, dep.decided))-ahead > restart
 }
 
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
@@ -85,7 +90,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 	})
 	replies := rpc.Broadcast(ctx, svc.Peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
 	both.Wait()
-	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader)}
+	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader), Running: runningSince(hasLeader)}
 	j := departureMerger{byDecision: map[string]*policy.Departure{}}
 	for i, r := range replies {
 		if r.Err != nil {

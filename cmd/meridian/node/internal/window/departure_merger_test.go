@@ -43,12 +43,12 @@ func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 func TestRestartIsNoTimeOfPublication(t *testing.T) {
 	started := time.Unix(1000, 0)
 	e := Departure{cause: policy.DepartureVerdict, by: "check/us/a@web", decided: started.Add(-time.Minute).UnixNano(), leftAt: started.Add(time.Second)}
-	if !e.predatesProcess(started) {
+	if !e.predatesProcess(started, 0) {
 		t.Error("the restart counts as the node's removal")
 	}
 
 	e.lastAnswer = e.leftAt
-	if e.predatesProcess(started) {
+	if e.predatesProcess(started, 0) {
 		t.Error("answers after the restart do not count")
 	}
 }

@@ -55,11 +55,26 @@ func (l *leaderLog) ages(now time.Time) leaderPeriodsReply {
 	return reply
 }
 
+// runningSince returns when each node that answered first had a leader, by label.
+func runningSince(replies []rpc.Reply[leaderPeriodsReply]) map[string]time.Time {
+	since := map[string]time.Time{}
+	for _, r := range replies {
+		if len(r.Value) > 0 {
+			since[r.Node] = r.ReceivedAt.Add(-r.Value[0][0])
+		}
+	}
+	return since
+}
+
 // leaderlessPeriods returns the periods in which none of the nodes that answered had a leader.
-// It returns none unless some node has had one.
+// It returns none unless some node has had one, or if most did not answer: those may have had a leader throughout.
 func leaderlessPeriods(replies []rpc.Reply[leaderPeriodsReply]) (gaps []policy.Period) {
 	var hasLeader []policy.Period
+	silent := 0
 	for _, r := range replies {
+		if r.Err != nil {
+			silent++
+		}
 		for _, ages := range r.Value {
 			p := policy.Period{From: r.ReceivedAt.Add(-ages[0])}
 			if ages[1] != 0 {
@@ -69,7 +84,7 @@ func leaderlessPeriods(replies []rpc.Reply[leaderPeriodsReply]) (gaps []policy.P
 		}
 	}
 
-	if len(hasLeader) == 0 {
+	if len(hasLeader) == 0 || 2*silent > len(replies) {
 		return nil
 	}
 

@@ -11,6 +11,7 @@ import { StatusBadge } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { Until } from './Certificates'
 import { rate } from './Cluster'
+import { StepDown } from './StepDown'
 import { type Cluster, type Member, clockText, lag, memberState, quorum, roleOf } from './members'
 
 const route = getRouteApi('/app/cluster')
@@ -25,7 +26,7 @@ export function NodeDetail({ c, name, stats }: { c: Cluster; name: string; stats
   const s = stats?.nodes.find((x) => x.id === m.id)
   const role = roleOf(m, c)
   return (
-    <Panel title={<span className="mono">{m.node}</span>} note={role} actions={<><span style={{ display: 'inline-flex', gap: 8, alignItems: 'center' }}><CopyAs json={m} cli="cluster status" curl={{ path: '/cluster' }} /><Remove c={c} m={m} />{close}</span></>}>
+    <Panel title={<span className="mono">{m.node}</span>} note={role} actions={<><span style={{ display: 'inline-flex', gap: 8, alignItems: 'center' }}><CopyAs json={m} cli="cluster status" curl={{ path: '/cluster' }} /><StepDown cluster={c} member={m} /><Remove c={c} m={m} />{close}</span></>}>
       <dl className="facts">
         <div><dt>State</dt><dd><StatusBadge state={memberState(m, c)} word={m.reachable || m.agent ? undefined : 'unreachable'} /></dd></div>
         <div><dt>ID</dt><dd className="mono">{m.id}</dd></div>

@@ -22,7 +22,7 @@ import { type Drill, type Plan, type Report, planText, recoveryText, scheduleTex
 const route = getRouteApi('/app/drills')
 
 interface PlanRow { plan: Plan; last?: Drill; report?: Report }
-interface Past { id: string; title: string; plan?: string; kind: string; targets: string; phase: string; code?: string; at?: string; achieved?: string; atLeast?: boolean; rto?: string; met?: boolean; report: boolean; practice?: boolean; actor?: string }
+interface Past { id: string; title: string; plan?: string; kind: string; targets: string; phase: string; code?: string; at?: string; achieved?: string; atLeast?: boolean; except?: string[]; rto?: string; met?: boolean; report: boolean; practice?: boolean; actor?: string }
 
 const plans: Column<PlanRow>[] = [
   { key: 'name', title: 'Plan', width: 'minmax(130px, 1fr)', sort: (r) => r.plan.name, text: (r) => `${r.plan.name} ${r.plan.title ?? ''}`, cell: (r) => <Go to="/drills/plans/$name" params={{ name: r.plan.name }} fw={600} className="mono">{r.plan.name}</Go> },
@@ -44,9 +44,9 @@ const past: Column<Past>[] = [
 ]
 
 /** What was achieved against what was expected. */
-export function Recovery({ achieved, atLeast, rto, met }: { achieved?: string; atLeast?: boolean; rto?: string; met?: boolean }) {
+export function Recovery({ achieved, atLeast, except, rto, met }: { achieved?: string; atLeast?: boolean; except?: string[]; rto?: string; met?: boolean }) {
   if (!achieved) return <Text span size="sm" c="dimmed">{rto ? `target ${recoveryText(rto)}` : ''}</Text>
-  return <span className="num">{atLeast && 'at least '}{recoveryText(achieved, rto)}{rto && <Text span size="xs" c={met === false ? 'var(--m-down-text)' : 'dimmed'}> / target {recoveryText(rto)}</Text>}</span>
+  return <span className="num">{atLeast && 'at least '}{recoveryText(achieved, rto)}{except && `, except ${except.join(', ')}`}{rto && <Text span size="xs" c={met === false ? 'var(--m-down-text)' : 'dimmed'}> / target {recoveryText(rto)}</Text>}</span>
 }
 
 export default function Drills() {
@@ -61,7 +61,7 @@ export default function Drills() {
   const history = useMemo<Past[]>(() => {
     const known = new Set(told?.map((r) => r.id))
     return [
-      ...(told ?? []).map((r): Past => ({ id: r.id, title: r.title, plan: r.plan, kind: r.kind, targets: r.targets.join(', '), phase: r.result, code: r.code, at: r.at.decided ?? r.at.ended, achieved: r.outage ? r.outage.total : r.achieved, atLeast: r.outage?.atLeast, rto: r.rto, met: r.met, report: true, practice: r.practice, actor: actorText(r.actor, r.actorName) })),
+      ...(told ?? []).map((r): Past => ({ id: r.id, title: r.title, plan: r.plan, kind: r.kind, targets: r.targets.join(', '), phase: r.result, code: r.code, at: r.at.decided ?? r.at.ended, ...(r.outage?.split?.moved ? { achieved: r.outage.split.moved, except: r.outage.split.lost } : { achieved: r.outage ? r.outage.total : r.achieved, atLeast: r.outage?.atLeast }), rto: r.rto, met: r.met, report: true, practice: r.practice, actor: actorText(r.actor, r.actorName) })),
       ...(runs ?? []).filter((d) => d.over && !known.has(d.id)).map((d): Past => ({ id: d.id, title: d.plan.title || d.plan.name, plan: d.plan.name, kind: 'drill', practice: d.practice, targets: (d.plan.evacuate ?? []).join(', '), phase: d.phase, code: d.code, at: d.startedAt ?? d.createdAt, report: false, actor: actorText(d.actor, d.actorName) })),
     ].filter((r) => !plan || r.plan === plan)
   }, [told, runs, plan])

@@ -7,6 +7,18 @@ const measured = (duration?: string) => (duration ? recoveryText(duration) : 'no
 export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
   return (
     <>
+      {of.split && (
+        <div>
+          <dt>Clients moved</dt>
+          <dd>{of.split.movedText}</dd>
+        </div>
+      )}
+      {of.split && (
+        <div>
+          <dt>Old answers</dt>
+          <dd>{of.split.lostText}</dd>
+        </div>
+      )}
       <div>
         <dt>{of.recovered ? 'First failure to recovery' : 'First failure to cache expiry'}</dt>
         <dd className="num">

@@ -1,0 +1,105 @@
+package client
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// A write whose outcome is unknown is sent again under the same request ID, which the cluster applies only once.
+const (
+	retryFor   = 30 * time.Second // from the first attempt to the start of the last
+	retryPause = time.Second
+)
+
+// addRequestIDFlag adds --request-id to a command that changes the cluster. Those are the commands with --dry-run.
+func addRequestIDFlag(c *cobra.Command, g *globalFlags) {
+	if c.Flags().Lookup("dry-run") != nil {
+		c.Flags().StringVar(&g.requestID, "request-id", "", "repeat a write whose outcome was unknown; it is applied only once")
+	}
+}
+
+// attemptResult classifies the attempts to send a request to each address.
+type attemptResult struct {
+	unknown   bool // a write may have been applied
+	transient bool // nothing happened, but a node expects the request to succeed soon
+}
+
+// noteProblem classifies a 503 response from the API, and leaves its body readable.
+func (r *attemptResult) noteProblem(res *http.Response) {
+	body, err := io.ReadAll(res.Body)
+	res.Body.Close()
+	res.Body = io.NopCloser(bytes.NewReader(body))
+
+	var p api.Problem
+	switch {
+	case err != nil || json.Unmarshal(body, &p) != nil:
+		r.unknown = true
+	case p.Code == message.OutcomeUnknown, strings.HasPrefix(p.Detail, "outcome unknown"): // earlier releases send no code
+		r.unknown = true
+	case p.Code == message.SlowLeader, p.Code == message.NodeBehind:
+		r.transient = true
+	}
+}
+
+// nextRequestID returns the Idempotency-Key for a request. The one from --request-id goes to the first real write.
+func (f *failoverTransport) nextRequestID(req *http.Request) string {
+	if f.requestID != "" && mayWrite(req) && !f.requestIDUsed.Swap(true) {
+		return f.requestID
+	}
+	return rand.Text()
+}
+
+// sendWithRetries sends a request until its outcome is certain, or retryFor has passed.
+func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, error) {
+	id := req.Header.Get("Idempotency-Key")
+	deadline := time.Now().Add(cmp.Or(f.retryFor, retryFor))
+	repeatable := req.Body == nil || req.GetBody != nil
+	unknown := false
+
+	for attempt := 1; ; attempt++ {
+		var result attemptResult
+		res, err := f.sendToAny(req, &result)
+		if f.notices == nil || (err == nil && res.StatusCode != http.StatusServiceUnavailable) {
+			return res, err
+		}
+
+		// Once an attempt may have been applied, a later "no leader" or "connection refused" settles nothing.
+		announced := unknown
+		unknown = unknown || (result.unknown && mayWrite(req))
+		if !unknown && !result.transient {
+			return res, err
+		}
+
+		_, err = readResponse(res, err)
+		if repeatable && req.Context().Err() == nil && (attempt == 1 || time.Now().Before(deadline)) {
+			if unknown && !announced {
+				fmt.Fprintf(f.notices, "The outcome is unknown; retrying for up to %v with request ID %s, which is applied only once.\n", retryFor, id)
+			} else if attempt == 1 {
+				fmt.Fprintf(f.notices, "The cluster is slow to respond; retrying for up to %v.\n", retryFor)
+			}
+
+			select {
+			case <-time.After(retryPause):
+				continue
+			case <-req.Context().Done():
+			}
+		}
+
+		if unknown {
+			err = fmt.Errorf("the change may or may not have been applied. To find out, run the same command with --request-id %s, which is applied only once.\nThe last attempt failed: %w", id, err)
+		}
+		return nil, err
+	}
+}

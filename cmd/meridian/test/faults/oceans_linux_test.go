@@ -1,0 +1,315 @@
+package faults
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+)
+
+// regionOf returns the region of the host with the given name. Nodes take the three regions in turn, and other hosts
+// have none.
+func regionOf(host string) (region int, ok bool) {
+	var n int
+	_, err := fmt.Sscanf(host, "ns%d", &n)
+	return (n - 1) % 3, err == nil
+}
+
+// oceans returns the paths between regions that lose the given shares of their packets, in both directions. Hosts
+// without a region reach every node at once.
+func oceans(loss ...float64) func(from, to string) harness.Path {
+	return func(from, to string) harness.Path {
+		a, fromRegion := regionOf(from)
+		b, toRegion := regionOf(to)
+		if !fromRegion || !toRegion {
+			return harness.Path{}
+		}
+		return harness.OceanPath(a, b, max(loss[a], loss[b]))
+	}
+}
+
+// usualOceans is the network on which all is well.
+var usualOceans = oceans(0.01, 0.01, 0.01)
+
+// oceanCluster is three nodes in three regions. Each region has servers, and a service that prefers them.
+type oceanCluster struct {
+	*faultCluster
+	wan       *harness.WAN
+	endpoints int
+}
+
+// newOceanCluster starts the cluster, with ns1 as its leader. settings go into the cluster section of each node's
+// configuration. Each region has five servers in each of its pools.
+func newOceanCluster(t *testing.T, settings string, pools int, monitor string) *oceanCluster {
+	wan := harness.NewWAN(t)
+	o := &oceanCluster{faultCluster: newFaultClusterOn(t, wan), wan: wan, endpoints: 3 * 5 * pools}
+	for i := range 3 {
+		how := "bootstrap: true"
+		if i > 0 {
+			how = fmt.Sprintf("join: [%q]", o.Nodes[0].ClusterAddr)
+		}
+
+		o.addMachine(how + settings)
+		o.Nodes[i].NS.MustRun("ip", "route", "add", "local", fmt.Sprintf("45.33.%d.0/28", 11+i), "dev", "lo")
+		acceptAndClose(t, o.Nodes[i].NS, ":80")
+		o.Start(i)
+	}
+
+	harness.Eventually(t, 2*time.Minute, "every node votes", func() error { return o.CheckVoters(3) })
+	o.Must(o.CallAPI(0, http.MethodPut, "/zones/"+o.Zone, "text/dns", harness.DemoZone, nil))
+	o.Must(o.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(oceanConfig(pools, monitor)), nil))
+	o.awaitHealthy()
+	wan.SetPaths(usualOceans)
+	return o
+}
+
+// oceanConfig returns the configuration of an oceanCluster. The service rN.example.com prefers the region rN.
+func oceanConfig(pools int, monitor string) string {
+	text := "regions: [{name: r0, place: {iata: IAD}}, {name: r1, place: {iata: FRA}}, {name: r2, place: {iata: SIN}}]\n"
+	text += "monitors: [{name: web, tcp: {port: 80}, " + monitor + "}]\npools:\n"
+	for r := range 3 {
+		var endpoints []string
+		for e := range 5 {
+			endpoints = append(endpoints, fmt.Sprintf("{name: e%d, address: 45.33.%d.%d}", e, 11+r, 1+e))
+		}
+		for p := range pools {
+			text += fmt.Sprintf("  - {name: r%d-%d, region: r%[1]d, monitor: web, endpoints: [%[3]s]}\n", r, p, strings.Join(endpoints, ", "))
+		}
+	}
+
+	text += "services:\n"
+	for r := range 3 {
+		text += fmt.Sprintf("  - {name: r%d.example.com, ttl: 5, steer: {failover: [{pool: r%[1]d-0}, {pool: r%d-0}, {pool: r%d-0}]}}\n", r, (r+1)%3, (r+2)%3)
+	}
+	return text
+}
+
+// serves reports whether node i sends the clients of a region's service to that region.
+func (o *oceanCluster) serves(i, region int) (bool, error) {
+	conn, err := o.clientHost.Dial("udp", o.Nodes[i].DNSAddr)
+	o.Must(err)
+	defer conn.Close()
+
+	query := new(dns.Msg).SetQuestion(fmt.Sprintf("r%d.example.com.", region), dns.TypeA)
+	reply, _, err := (&dns.Client{Timeout: 200 * time.Millisecond}).ExchangeWithConn(query, &dns.Conn{Conn: conn})
+	if err != nil {
+		return false, err
+	}
+
+	prefix := fmt.Sprintf("45.33.%d.", 11+region)
+	return slices.ContainsFunc(harness.AnswerAddresses(reply), func(a string) bool { return strings.HasPrefix(a, prefix) }), nil
+}
+
+// awaitServing waits until the given nodes serve a region, or have stopped doing so.
+func (o *oceanCluster) awaitServing(region int, want bool, nodes ...int) {
+	o.T.Helper()
+	harness.Eventually(o.T, 10*time.Minute, fmt.Sprintf("serving r%d is %v", region, want), func() error {
+		for _, i := range nodes {
+			if got, err := o.serves(i, region); err != nil || got != want {
+				return fmt.Errorf("%s: %v, %v", o.Nodes[i].Name, got, err)
+			}
+		}
+		return nil
+	})
+}
+
+// awaitHealthy waits until every node serves every region.
+func (o *oceanCluster) awaitHealthy() {
+	o.T.Helper()
+	harness.Eventually(o.T, 10*time.Minute, "every endpoint is up", func() error {
+		var down struct{ Items []struct{ Measured string } }
+		if err := o.CallAPI(0, http.MethodGet, "/health?limit=1000", "", nil, &down); err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(down.Items, func(e struct{ Measured string }) bool { return e.Measured != "up" }); i >= 0 {
+			return fmt.Errorf("one is %s", down.Items[i].Measured)
+		}
+		return nil
+	})
+
+	for r := range 3 {
+		o.awaitServing(r, true, 0, 1, 2)
+	}
+}
+
+// term returns node i's Raft term.
+func (o *oceanCluster) term(i int) int {
+	var st struct{ Term int }
+	o.Must(o.CallAPI(i, http.MethodGet, "/cluster", "", nil, &st))
+	return st.Term
+}
+
+// moveLead makes node i the leader.
+func (o *oceanCluster) moveLead(i int) {
+	o.T.Helper()
+	harness.Eventually(o.T, time.Minute, "the lead moves", func() error {
+		if out, err := o.RunCLI(i, "cluster", "step-down", "--to", o.Nodes[i].Name); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+
+	if got := o.Leader(); got != i {
+		o.T.Fatalf("%s leads instead of %s", o.Nodes[got].Name, o.Nodes[i].Name)
+	}
+}
+
+// drain drains a region through node i, and returns how long that took.
+func (o *oceanCluster) drain(i, region int) time.Duration {
+	o.T.Helper()
+	began := time.Now()
+	if out, err := o.RunCLI(i, "drain", fmt.Sprint("region/r", region), "--reason", "test"); err != nil {
+		o.T.Errorf("%v: %s", err, out)
+	}
+	return time.Since(began)
+}
+
+// checkDrains checks that node i has exactly the given number of controls.
+func (o *oceanCluster) checkDrains(i, want int) {
+	o.T.Helper()
+	harness.Eventually(o.T, 30*time.Second, "each drain is applied once", func() error {
+		var list struct{ Items []struct{} }
+		if err := o.CallAPI(i, http.MethodGet, "/controls", "", nil, &list); err != nil || len(list.Items) != want {
+			return fmt.Errorf("%d of %d: %v", len(list.Items), want, err)
+		}
+		return nil
+	})
+}
+
+const quickMonitor = "interval: 5s, timeout: 1500ms, confirm: 250ms"
+
+// The lead moves on request. When the leader's region then vanishes, leaving only the longest link, a drain issued at
+// that moment is applied once, and the region leaves the answers.
+func TestOceansShort(t *testing.T) {
+	harness.SkipInQuickSuite(t)
+	o := newOceanCluster(t, "", 1, "interval: 1s, timeout: 900ms, confirm: 250ms")
+	o.moveLead(1)
+
+	o.wan.SetCable("ns2", false)
+	o.drain(2, 0)
+	o.awaitServing(1, false, 0, 2)
+	o.checkDrains(0, 1)
+}
+
+// A node that was paused during a drain stops giving the old answer as soon as a peer has replied.
+func TestFaultNodeWakes(t *testing.T) {
+	requireEnv(t, "MERIDIAN_FAULTS", "make faults")
+	o := newOceanCluster(t, "", 1, quickMonitor)
+	o.Must(o.Nodes[2].Cmd.Process.Signal(syscall.SIGSTOP))
+	time.Sleep(30 * time.Second) // the pause, in which the leader's connections time out
+	o.drain(0, 2)
+	time.Sleep(35 * time.Second)
+
+	o.Must(o.Nodes[2].Cmd.Process.Signal(syscall.SIGCONT))
+	var old, current time.Duration
+	woke := time.Now()
+	harness.Eventually(t, time.Minute, "it serves the drain", func() error {
+		served, err := o.serves(2, 2)
+		if served {
+			old = time.Since(woke)
+			return fmt.Errorf("it serves the drained region")
+		}
+		current = time.Since(woke)
+		return err
+	})
+	t.Logf("after waking, the last old answer came at %v, and the first current one at %v", old.Round(time.Millisecond), current.Round(time.Millisecond))
+}
+
+// requireEnv skips the test unless an environment variable is set, as by the given command.
+func requireEnv(t *testing.T, name, command string) {
+	if os.Getenv(name) == "" {
+		t.Skip(command + " runs it")
+	}
+}
+
+// oceanRuns returns how often to repeat a measurement.
+func oceanRuns(t *testing.T) (runs int) {
+	requireEnv(t, "MERIDIAN_OCEANS", "make oceans")
+	if _, err := fmt.Sscan(os.Getenv("MERIDIAN_OCEANS"), &runs); err != nil {
+		t.Fatalf("MERIDIAN_OCEANS is not a number: %v", err)
+	}
+	return runs
+}
+
+// TestOceansRegionVanishes measures how long the middle region stays in the answers of the others, which are 280 ms
+// apart.
+func TestOceansRegionVanishes(t *testing.T) {
+	runs := oceanRuns(t)
+	o := newOceanCluster(t, "", 1, quickMonitor)
+	for leader, name := range []string{"without the leader", "with the leader"} {
+		var took []time.Duration
+		var elections []int
+		for range runs {
+			o.moveLead(leader)
+			time.Sleep(5 * time.Second) // for a cluster at rest, and a new moment in the probes' cycle
+			before, began := o.term(0), time.Now()
+
+			o.wan.SetCable("ns2", false)
+			o.awaitServing(1, false, 0, 2)
+			took = append(took, time.Since(began))
+			elections = append(elections, o.term(0)-before)
+
+			o.wan.SetCable("ns2", true)
+			o.awaitHealthy()
+		}
+
+		harness.LogPercentiles(t, "a region vanishes "+name, took)
+		t.Logf("elections: %v", elections)
+	}
+}
+
+// TestOceansLossyLeader drains through another node while the leader's region loses 30% of its packets.
+func TestOceansLossyLeader(t *testing.T) {
+	runs := 2 * oceanRuns(t)
+	for _, multiplier := range []int{1, 5} {
+		t.Run(fmt.Sprint("raftMultiplier=", multiplier), func(t *testing.T) {
+			o := newOceanCluster(t, fmt.Sprint(", raftMultiplier: ", multiplier), 1, quickMonitor)
+			o.moveLead(0)
+			time.Sleep(10 * time.Second) // for the nodes to measure the healthy links
+			o.wan.SetPaths(oceans(0.3, 0.01, 0.01))
+
+			var took []time.Duration
+			for range runs {
+				took = append(took, o.drain(2, 0).Round(10*time.Millisecond))
+			}
+
+			o.checkDrains(1, runs)
+			t.Logf("%s leads; the drains took %v", o.Nodes[o.Leader()].Name, took)
+		})
+	}
+}
+
+// TestOceansAtRest measures the traffic between the nodes with 2,010 endpoints and 3% loss, for six minutes for each
+// run. Nothing must happen meanwhile.
+func TestOceansAtRest(t *testing.T) {
+	rest := time.Duration(oceanRuns(t)) * 6 * time.Minute
+	o := newOceanCluster(t, "", 134, quickMonitor)
+	o.wan.SetPaths(oceans(0.03, 0.03, 0.03))
+	time.Sleep(10 * time.Second) // for the connections to adapt
+
+	term, sent, began := o.term(0), o.wan.ClusterBytes(), time.Now()
+	events := o.Events(0)
+	for end := time.After(rest); end != nil; {
+		select {
+		case e := <-events:
+			if e.At.After(began) && e.Type != "change" {
+				t.Errorf("%s: %s", e.Type, e.Text)
+			}
+		case <-end:
+			end = nil
+		}
+	}
+
+	t.Logf("%d endpoints for %v: %.0f KB/s between all nodes", o.endpoints, rest, float64(o.wan.ClusterBytes()-sent)/1000/rest.Seconds())
+	if elections := o.term(0) - term; elections != 0 {
+		t.Errorf("%d elections", elections)
+	}
+}

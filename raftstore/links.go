@@ -1,0 +1,220 @@
+package raftstore
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+// Each voter calls the others regularly, and counts the calls that are late. TCP hides a lost packet, but not the time
+// that it takes to send it again. The calls are small and touch neither the log nor a disk, so they measure the link
+// and not the load.
+const (
+	callLinks = "raft.links"
+
+	linkInterval = 500 * time.Millisecond  // from the start of one call to the next
+	linkTimeout  = 1500 * time.Millisecond // for one call
+	linkWindow   = 20                      // the calls that a link is judged by
+
+	retransmitDelay = 200 * time.Millisecond // the least that Linux waits before it sends a packet again
+	slowRoundTrip   = 600 * time.Millisecond // late on any link: twice the round trip that the defaults suit
+)
+
+// linkReport is a voter's reply to callLinks.
+type linkReport struct {
+	progress
+	Late         map[string]int `json:"late"`                   // by voter: how many of the last linkWindow calls were late
+	SteppedAside *time.Duration `json:"steppedAside,omitempty"` // how long ago it last handed over because of its links
+}
+
+// link holds the recent calls to one voter.
+type link struct {
+	took     []time.Duration // oldest first; linkTimeout for a call that failed
+	calling  bool
+	report   linkReport // the last reply
+	reportAt time.Time  // zero if there was none
+}
+
+// late returns how many of the recent calls were late.
+func (l *link) late() (n int) {
+	if len(l.took) == 0 {
+		return 0
+	}
+
+	limit := min(slices.Min(l.took)+retransmitDelay, slowRoundTrip)
+	for _, took := range l.took {
+		if took >= limit {
+			n++
+		}
+	}
+	return n
+}
+
+// linkTable holds this node's links to the other voters.
+type linkTable struct {
+	mu           sync.Mutex
+	links        map[string]*link // by server ID
+	steppedAside time.Time        // when this node last handed over because of its links
+}
+
+// begin returns the voters that are due for a call, and forgets all servers that are not voters.
+func (t *linkTable) begin(voters []Server) (due []Server) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	links := make(map[string]*link, len(voters))
+	for _, v := range voters {
+		l := t.links[v.ID]
+		if l == nil {
+			l = new(link)
+		}
+		if !l.calling {
+			due = append(due, v)
+		}
+
+		l.calling = true
+		links[v.ID] = l
+	}
+
+	t.links = links
+	return due
+}
+
+// record adds the result of a call. report is nil if there was no reply.
+func (t *linkTable) record(id string, took time.Duration, report *linkReport) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	l := t.links[id]
+	if l == nil {
+		return
+	}
+
+	l.calling = false
+	l.took = append(l.took, took)
+	if len(l.took) > linkWindow {
+		l.took = l.took[1:]
+	}
+	if report != nil {
+		l.report = *report
+		l.reportAt = time.Now()
+	}
+}
+
+// lateCalls returns the number of late calls on each link, by server ID.
+func (t *linkTable) lateCalls() map[string]int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	late := make(map[string]int, len(t.links))
+	for id, l := range t.links {
+		late[id] = l.late()
+	}
+	return late
+}
+
+// reports returns the replies that are no older than maxAge, by server ID.
+func (t *linkTable) reports(maxAge time.Duration) map[string]linkReport {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	reports := map[string]linkReport{}
+	for id, l := range t.links {
+		if time.Since(l.reportAt) <= maxAge {
+			reports[id] = l.report
+		}
+	}
+	return reports
+}
+
+// noteStepAside records that this node has handed over because of its links.
+func (t *linkTable) noteStepAside() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.steppedAside = time.Now()
+}
+
+// sinceStepAside returns how long ago a leader last handed over because of its links, or nil if none is known to have.
+func (t *linkTable) sinceStepAside() *time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if t.steppedAside.IsZero() {
+		return nil
+	}
+	return new(time.Since(t.steppedAside))
+}
+
+// learnStepAside records another voter's result of sinceStepAside, if it is more recent. Each trip between nodes makes
+// the event seem a little later, so small differences are ignored.
+func (t *linkTable) learnStepAside(ago *time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if ago != nil && *ago+2*linkTimeout < time.Since(t.steppedAside) {
+		t.steppedAside = time.Now().Add(-*ago)
+	}
+}
+
+// otherVoters returns the voters other than this node, or nil if this node does not vote.
+func (s *Store) otherVoters() []Server {
+	voters := slices.DeleteFunc(s.Status().Servers, func(v Server) bool { return !v.Voter })
+	self := slices.IndexFunc(voters, func(v Server) bool { return v.ID == s.cfg.ServerID })
+	if self < 0 {
+		return nil
+	}
+	return slices.Delete(voters, self, self+1)
+}
+
+// measureLinks calls the other voters regularly, until ctx is done.
+func (s *Store) measureLinks(ctx context.Context, inst *instance) {
+	tick := time.NewTicker(linkInterval)
+	defer tick.Stop()
+
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+
+		for _, v := range s.links.begin(s.otherVoters()) {
+			inst.group.Go(func() { s.measureLink(ctx, v) })
+		}
+	}
+}
+
+// measureLink makes one call to a voter, and records the result.
+func (s *Store) measureLink(ctx context.Context, v Server) {
+	ctx, cancel := context.WithTimeout(ctx, linkTimeout)
+	defer cancel()
+
+	addr := v.Addr
+	if s.cfg.Where != nil {
+		addr = s.cfg.Where(v.ID, addr)
+	}
+
+	began := time.Now()
+	answer, err := s.cfg.Calls.Call(ctx, addr, callLinks, nil)
+	took := time.Since(began)
+
+	var report linkReport
+	switch {
+	case err == nil && json.Unmarshal(answer, &report) == nil:
+		s.links.record(v.ID, took, &report)
+		s.links.learnStepAside(report.SteppedAside)
+	case apierr.KindOf(err) == apierr.NotFound: // an earlier release, whose refusal crossed the link all the same
+		s.links.record(v.ID, took, nil)
+	default:
+		s.links.record(v.ID, linkTimeout, nil)
+	}
+}
+
+// handleLinks serves another voter's request for this node's progress and links.
+func (s *Store) handleLinks(context.Context, string, []byte) ([]byte, error) {
+	return json.Marshal(linkReport{progress: s.progress(), Late: s.links.lateCalls(), SteppedAside: s.links.sinceStepAside()})
+}

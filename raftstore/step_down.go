@@ -1,0 +1,297 @@
+package raftstore
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+const (
+	callStepDown = "raft.step-down"
+
+	// A leader steps aside if badLink of the last linkWindow calls are late on its links to a majority, and at most
+	// goodLink are on another voter's. A loss of 3% in each direction makes about one call late, and 30% about ten.
+	badLink  = 6
+	goodLink = 2
+
+	stepAsidePause = 5 * time.Minute  // between two such handovers in the cluster
+	maxReportAge   = 10 * time.Second // of a successor's linkReport; few replies cross a bad link
+	importPause    = 10 * time.Second // after a chunk of a large change, which may have filled the links
+)
+
+// successor is a voter that has caught up, and so could take over.
+type successor struct {
+	Server
+	late int // late calls on the worst link that it needs for a majority
+}
+
+// majorityLate returns the late calls on the worst link that a voter needs for a majority. late holds its links to all
+// other voters.
+func majorityLate(late map[string]int) int {
+	needed := (len(late) + 1) / 2
+	if needed == 0 {
+		return 0
+	}
+	return slices.Sorted(maps.Values(late))[needed-1]
+}
+
+// successors returns the voters that could take over from this leader, those with the best links first.
+func (s *Store) successors() (list []successor) {
+	own := s.links.lateCalls()
+	reports := s.links.reports(maxReportAge)
+	last := s.Status().LastLog
+
+	for _, v := range s.otherVoters() {
+		r, ok := reports[v.ID]
+		if !ok || r.Problem != "" || len(r.Late) != len(own) || r.Applied+maxPromotionLag < last {
+			continue
+		}
+
+		late := maps.Clone(r.Late)
+		late[s.cfg.ServerID] = max(late[s.cfg.ServerID], own[v.ID]) // one link cannot be better from its other end
+		list = append(list, successor{v, majorityLate(late)})
+	}
+
+	slices.SortStableFunc(list, func(a, b successor) int {
+		return cmp.Or(cmp.Compare(a.late, b.late), cmp.Compare(own[a.ID], own[b.ID]))
+	})
+	return list
+}
+
+// switchingPool returns a pool whose database is being switched over, or "". A new leader would not repeat the request.
+func switchingPool(state *policy.State) string {
+	for pool, h := range state.Handovers.All {
+		if h.Phase == policy.HandoverLowering || h.Phase == policy.HandoverSwitching {
+			return pool
+		}
+	}
+	return ""
+}
+
+// importing reports whether a large change is being replicated at the given state clock.
+func importing(state *policy.State, now int64) bool {
+	for _, w := range state.Staged.All {
+		if now-w.Clock < int64(importPause) {
+			return true
+		}
+	}
+	return false
+}
+
+// betterLeader returns the voter that this leader should hand over to because of its links, if there is one.
+func (s *Store) betterLeader() (successor, bool) {
+	if majorityLate(s.links.lateCalls()) < badLink {
+		return successor{}, false
+	}
+	if ago := s.links.sinceStepAside(); ago != nil && *ago < stepAsidePause {
+		return successor{}, false
+	}
+	if state := s.State(); switchingPool(state) != "" || importing(state, s.Clock()) {
+		return successor{}, false
+	}
+
+	list := s.successors()
+	if len(list) == 0 || list[0].late > goodLink {
+		return successor{}, false
+	}
+	return list[0], true
+}
+
+// stepAsideOnBadLinks hands over whenever this node leads and another voter has much better links, until ctx is done.
+func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
+	tried := false         // a handover that timed out may still succeed
+	followed := time.Now() // when this node was last not the leader
+	for {
+		select {
+		case <-time.After(2 * linkInterval):
+		case <-ctx.Done():
+			return
+		}
+
+		if inst.raft.State() != raft.Leader {
+			if tried {
+				s.links.noteStepAside()
+			}
+			tried = false
+			followed = time.Now()
+			continue
+		}
+		if time.Since(followed) < linkWindow*linkInterval { // the calls may date from an outage that the election ended
+			continue
+		}
+
+		var next successor
+		if next, tried = s.betterLeader(); !tried {
+			continue
+		}
+
+		s.log.Warn("this leader's links to the other nodes are slow or lose packets; handing over", "to", s.label(next.ID))
+		if err := s.handOver(ctx, inst, next.Server); err != nil {
+			s.log.Warn("could not hand over; retrying", "error", err)
+			continue
+		}
+
+		s.links.noteStepAside()
+		tried = false
+	}
+}
+
+// handOver transfers leadership to a voter.
+func (s *Store) handOver(ctx context.Context, inst *instance, to Server) error {
+	return awaitFuture(ctx, inst, func() raft.Future {
+		return inst.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Addr))
+	})
+}
+
+// label returns the name of the node with the given server ID, or else the ID.
+func (s *Store) label(id string) string {
+	m, _ := s.State().Members.Get(id)
+	return cmp.Or(m.Node, id)
+}
+
+// StepDown makes the leader with the server ID from hand over to the voter to, or to the one with the best links if to
+// is empty. It returns the ID of the new leader. It may be called on any node, and again after an error: if the lead
+// has already moved as requested, it does nothing.
+func (s *Store) StepDown(ctx context.Context, from, to string) (leader string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.WriteTimeout)
+	defer cancel()
+
+	for {
+		changed := s.changed.wait()
+		st := s.Status()
+		switch {
+		case st.Leader == "":
+		case st.Leader == to, to == "" && st.Leader != from:
+			return st.Leader, nil
+		default:
+			err = s.requestStepDown(ctx, st, to)
+			if kind := apierr.KindOf(err); err != nil && kind != apierr.NotLeader && kind != apierr.Unavailable {
+				return "", err
+			}
+		}
+
+		select {
+		case <-changed:
+		case <-time.After(linkInterval):
+		case <-ctx.Done():
+			if s.Status().Leader == "" {
+				return "", s.noLeaderError()
+			}
+			return "", apierr.Errorf(apierr.Unavailable, "the leader has not handed over in time (%v); see meridian cluster status, and try again", cmp.Or(err, ctx.Err()))
+		}
+	}
+}
+
+// requestStepDown asks the leader in st, once, to hand over.
+func (s *Store) requestStepDown(ctx context.Context, st Status, to string) error {
+	inst := s.running.Load()
+	if inst == nil {
+		return apierr.Errorf(apierr.NotLeader, "Raft is not running on this node")
+	}
+
+	body, err := json.Marshal(to)
+	if err != nil {
+		return err
+	}
+	if st.Leader == s.cfg.ServerID {
+		_, err = s.handleStepDown(ctx, st.Leader, body)
+		return err
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go s.cancelOnLeaderChange(ctx, inst, st.LeaderAddr, cancel)
+
+	_, err = s.cfg.Calls.Call(ctx, st.LeaderAddr, callStepDown, body)
+	if apierr.KindOf(err) == apierr.NotFound {
+		return apierr.Errorf(apierr.Conflict, "the leader, %s, runs an older version that cannot step down on request; restart it, which also moves the lead", s.label(st.Leader))
+	}
+	return err
+}
+
+// handleStepDown serves a request that this leader hand over. The body holds the successor's ID, which may be empty.
+func (s *Store) handleStepDown(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var to string
+	if err := json.Unmarshal(body, &to); err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "a request to step down cannot be read: %v", err)
+	}
+
+	inst := s.running.Load()
+	if inst == nil || inst.raft.State() != raft.Leader {
+		return nil, apierr.Errorf(apierr.NotLeader, "this node is not the leader")
+	}
+	if pool := switchingPool(s.State()); pool != "" {
+		return nil, apierr.Errorf(apierr.Conflict, "the database of pool %s is being switched over, which a new leader would not continue; try again when that has ended (see meridian get primaries)", pool)
+	}
+
+	next, err := s.chooseSuccessor(ctx, inst, to)
+	if err != nil {
+		return nil, err
+	}
+
+	s.log.Info("handing over on request", "to", s.label(next.ID))
+	if err := s.handOver(ctx, inst, next); err != nil {
+		return nil, apierr.Errorf(apierr.Unavailable, "%s did not take over: %v", s.label(next.ID), err)
+	}
+	return nil, nil
+}
+
+// chooseSuccessor returns the voter to, or the best one if to is empty. It asks the voter first, because writes wait
+// during a handover, even to a node that is down.
+func (s *Store) chooseSuccessor(ctx context.Context, inst *instance, to string) (Server, error) {
+	voters := s.otherVoters()
+	if to != "" {
+		voters = slices.DeleteFunc(voters, func(v Server) bool { return v.ID != to })
+	}
+
+	switch {
+	case len(voters) == 0 && to != "":
+		return Server{}, apierr.Errorf(apierr.Conflict, "%s is not a voter, so it cannot lead; see meridian cluster status", s.label(to))
+	case len(voters) == 0:
+		return Server{}, apierr.Errorf(apierr.Conflict, "the leader is the only voter, so no other node can take over")
+	}
+
+	ranked := s.successors()
+	rank := func(v Server) int {
+		if i := slices.IndexFunc(ranked, func(r successor) bool { return r.ID == v.ID }); i >= 0 {
+			return i
+		}
+		return len(ranked)
+	}
+	slices.SortStableFunc(voters, func(a, b Server) int { return cmp.Compare(rank(a), rank(b)) })
+
+	var problems []error
+	for _, v := range voters {
+		err := s.checkCaughtUp(ctx, inst, v)
+		if err == nil {
+			return v, nil
+		}
+		problems = append(problems, err)
+	}
+	return Server{}, apierr.Errorf(apierr.Conflict, "the leader keeps the lead: %v; see meridian cluster status", errors.Join(problems...))
+}
+
+// checkCaughtUp returns an error unless a voter answers, and is close to the end of this leader's log.
+func (s *Store) checkCaughtUp(ctx context.Context, inst *instance, v Server) error {
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.LeaderWait)
+	defer cancel()
+
+	var p progress
+	answer, err := s.cfg.Calls.Call(ctx, v.Addr, callStatus, nil)
+	switch {
+	case err != nil || json.Unmarshal(answer, &p) != nil:
+		return errors.New(s.label(v.ID) + " cannot be reached")
+	case p.Problem != "" || p.Applied+maxPromotionLag < inst.raft.LastIndex():
+		return errors.New(s.label(v.ID) + " has not caught up")
+	}
+	return nil
+}

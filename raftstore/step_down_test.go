@@ -1,0 +1,117 @@
+package raftstore
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+// lossyCalls delays every other call to or from one node, as retransmissions do.
+type lossyCalls struct {
+	Calls
+	self  string
+	lossy *atomic.Value // that node's address
+	count atomic.Int64
+}
+
+func (c *lossyCalls) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+	if lossy := c.lossy.Load(); (lossy == addr || lossy == c.self) && c.count.Add(1)%4 < 2 {
+		time.Sleep(2 * retransmitDelay)
+	}
+	return c.Calls.Call(ctx, addr, name, body)
+}
+
+// newLossyCluster starts three voters in virtual time, with n0 as the leader. lossy selects the node with bad links.
+func newLossyCluster(t *testing.T) (stores []*Store, lossy *atomic.Value) {
+	lossy = new(atomic.Value)
+	stores, stop := newMemoryCluster(t, func(c *Config) { c.Calls = &lossyCalls{Calls: c.Calls, self: c.LocalAddr, lossy: lossy} })
+	t.Cleanup(stop)
+
+	for _, s := range stores[1:] {
+		eventually(t, "a new voter", func() bool { return stores[0].AddVoter(t.Context(), s.cfg.ServerID, s.cfg.LocalAddr) == nil })
+	}
+	time.Sleep(linkWindow * linkInterval)
+	return stores, lossy
+}
+
+func TestLeaderOnBadLinksStepsAside(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, lossy := newLossyCluster(t)
+		leaderAfter := func(d time.Duration) string {
+			time.Sleep(d)
+			return stores[1].Status().LeaderAddr
+		}
+
+		lossy.Store("node2")
+		if got := leaderAfter(time.Minute); got != "node0" {
+			t.Fatalf("one lossy follower moved the lead to %q", got)
+		}
+
+		lossy.Store("node0")
+		second := leaderAfter(20 * time.Second)
+		if second == "node0" || second == "" {
+			t.Fatalf("the leader is %q", second)
+		}
+
+		lossy.Store(second)
+		if got := leaderAfter(stepAsidePause - 30*time.Second); got != second {
+			t.Errorf("the lead moved again within five minutes, to %q", got)
+		}
+		if got := leaderAfter(time.Minute); got == second {
+			t.Errorf("%s still leads after five minutes", got)
+		}
+	})
+}
+
+func TestSwitchoversAndImportsKeepTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, lossy := newLossyCluster(t)
+		leader := stores[0]
+		usual := leader.State()
+		switching := usual.Clone()
+		switching.Handovers.Set("db", policy.Handover{Phase: policy.HandoverSwitching})
+		staging := usual.Clone()
+		staging.Staged.Set("zone", policy.StagedWrite{Clock: leader.Clock() + int64(time.Hour)})
+
+		lossy.Store("node0")
+		for _, state := range []*policy.State{staging, switching} {
+			leader.holder.state.Store(state)
+			time.Sleep(time.Minute)
+			if role := leader.Status().Role; role != "leader" {
+				t.Fatalf("it became a %s", role)
+			}
+		}
+
+		if _, err := stores[1].StepDown(t.Context(), "n0", ""); apierr.KindOf(err) != apierr.Conflict {
+			t.Errorf("a step-down during a switchover: %v", err)
+		}
+	})
+}
+
+func TestStepDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, lossy := newLossyCluster(t)
+		lossy.Store("node1")
+		time.Sleep(linkWindow * linkInterval)
+
+		for _, c := range []struct{ what, from, to, want string }{
+			{"the best links", "n0", "", "n2"},
+			{"a retry", "n0", "", "n2"},
+			{"a named node", "n2", "n0", "n0"},
+			{"the leader itself", "n0", "n0", "n0"},
+		} {
+			if got, err := stores[1].StepDown(t.Context(), c.from, c.to); got != c.want || err != nil {
+				t.Fatalf("%s: %q, %v", c.what, got, err)
+			}
+		}
+
+		if _, err := stores[1].StepDown(t.Context(), "n0", "n9"); apierr.KindOf(err) != apierr.Conflict {
+			t.Errorf("no voter: %v", err)
+		}
+	})
+}
