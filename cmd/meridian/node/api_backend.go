@@ -96,7 +96,7 @@ func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
 	return snapshot.Compile(n.publisher.Snapshot(), n.hostnames.WithResolutions(s), local)
 }
 
-// awaitConfig waits, for a few seconds at most, while the publisher compiles a new configuration. A draft can then reuse
+// awaitConfig waits, for 15 seconds at most, while the publisher compiles a new configuration. A draft can then reuse
 // its tables of client networks, which take tens of megabytes each to build.
 func (n *Node) awaitConfig() {
 	served, latest := n.publisher.Snapshot(), n.State()
@@ -105,7 +105,7 @@ func (n *Node) awaitConfig() {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 	defer cancel()
 	_, _ = n.publisher.Wait(ctx, latest.Index) // otherwise the draft builds its own
 }
