@@ -2,6 +2,7 @@ package health
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // perServerScore is how much more evidence a pool needs for each further server. It exceeds what the servers gather
@@ -31,6 +32,7 @@ type meteredPool struct {
 	servers []*meteredCheck // one check for each distinct probe, so that a shared probe counts once
 	near    *neighbourhood  // nil if no clients can move here or from here
 	avoided bool            // clients leave it if it is unreliable
+	limit   units.Percent
 
 	reliability policy.Reliability
 	suspect     bool // several of its servers have just failed
@@ -66,7 +68,7 @@ func (m *FailureMeter) SetChecks(checks []policy.Check) {
 		key := poolKey{check.Pool(), check.Monitor.Name}
 		p := pools[key]
 		if p == nil {
-			p = &meteredPool{avoided: check.Monitor.AvoidsUnreliable()}
+			p = &meteredPool{avoided: check.Monitor.AvoidsUnreliable(), limit: check.Monitor.FailureLimit()}
 			p.join(neighbourhoods, check.Neighbourhood)
 			pools[key] = p
 			m.markChanged(p)
@@ -220,12 +222,14 @@ type poolEvidence struct {
 	recurring        int
 	score, worst     float64
 	trust            float64
+	percentSum       int // of the servers' current rates
 	current, overall decayingRate
 }
 
 func (e *poolEvidence) add(t *failureTrack) {
 	e.servers++
 	e.trust += t.trust
+	e.percentSum += int(t.current().percent())
 	e.current.merge(t.current())
 	e.overall.merge(t.overall)
 	if t.score > 0 {
@@ -242,11 +246,16 @@ func (e *poolEvidence) add(t *failureTrack) {
 }
 
 // reliability returns what the servers show together. The worst of several is left out, because it may fail alone.
-func (e *poolEvidence) reliability() policy.Reliability {
+func (e *poolEvidence) reliability(limit units.Percent) policy.Reliability {
 	score, need := e.score, float64(unreliableScore)
 	if e.servers > 1 {
 		score -= e.worst
 		need += perServerScore * float64(e.servers-2)
+	}
+
+	// In a large pool, a few flaky servers gather any score, while the pool as a whole fails little.
+	if 2*e.percentSum < int(limit)*e.servers {
+		score = 0
 	}
 
 	switch {
@@ -271,7 +280,7 @@ func (p *meteredPool) assess() (changed bool) {
 		}
 	}
 
-	p.reliability = e.reliability()
+	p.reliability = e.reliability(p.limit)
 	p.suspect = e.recurring > 0 && e.failing > 1 && 4*e.failing >= e.servers
 
 	for _, c := range p.checks {

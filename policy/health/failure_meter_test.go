@@ -62,6 +62,26 @@ func TestFailureMeter(t *testing.T) {
 	}
 }
 
+func TestFewFlakyServersLeaveALargePoolReliable(t *testing.T) {
+	for flaky, want := range map[int]policy.Reliability{30: policy.Reliable, 90: policy.Unreliable} {
+		var m FailureMeter
+		checks := meteredChecks(100, false)
+		m.SetChecks(checks)
+
+		for second := range 100 {
+			for i := range checks {
+				failed := i < flaky && second%4 == 0
+				m.Add(i, &checks[i], &policy.Sample{OK: !failed, Started: int64(second) * int64(time.Second)})
+			}
+		}
+
+		m.Assess()
+		if o := m.Opinion(0); o.Endpoint != policy.Unreliable || o.Pool != want {
+			t.Errorf("%d of 100 servers fail a quarter of their probes: %+v, want the pool to be %v", flaky, o, want)
+		}
+	}
+}
+
 // condemnations returns how often two of three vantages came to find a pool, or any of its servers, unreliable at once.
 // Each server is probed every second while it is in doubt, and otherwise every five.
 func condemnations(servers int, rate float64, span time.Duration, r *rand.Rand) (count int) {

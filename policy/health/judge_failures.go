@@ -46,9 +46,9 @@ func (b *ballotBox) failureOpinion(vantage int32, check int) (o policy.FailureOp
 	return o
 }
 
-// anySuspicion reports whether some vantage suspects a check or its pool.
-func (b *ballotBox) anySuspicion(check int) bool {
-	return slices.ContainsFunc(b.voters(check), func(i int32) bool { return suspects(b.failureOpinion(i, check)) })
+// anyHolds reports whether some vantage holds an opinion of a check.
+func (b *ballotBox) anyHolds(check int, holds func(policy.FailureOpinion) bool) bool {
+	return slices.ContainsFunc(b.voters(check), func(i int32) bool { return holds(b.failureOpinion(i, check)) })
 }
 
 // Tests of a vantage's opinion, for polls.
@@ -58,6 +58,7 @@ func doubtsEndpoint(o policy.FailureOpinion) bool { return o.Endpoint >= policy.
 func doubtsPool(o policy.FailureOpinion) bool     { return o.Pool >= policy.Doubtful }
 func condemns(o policy.FailureOpinion) bool       { return max(o.Endpoint, o.Pool) == policy.Unreliable }
 func condemnsPool(o policy.FailureOpinion) bool   { return o.Pool == policy.Unreliable }
+func hasSteadyRate(o policy.FailureOpinion) bool  { return o.Sampled && !doubts(o) }
 func trusts(o policy.FailureOpinion) bool         { return o.Endpoint == policy.Reliable && !doubtsPool(o) }
 
 // poll counts the vantages for which against is true as voting down, and the others as voting up, and returns the
@@ -126,9 +127,11 @@ func (b *ballotBox) medianRate(check int, ofPool bool, holds func(policy.Failure
 // judgeSteadily is like Judge, but keeps an endpoint that fails intermittently from going down and up by chance, if its
 // monitor avoids unreliable endpoints. One that is down stays down while it is in doubt. Once it is known to be
 // unreliable it is up, and steering decides whether there is a better place for its clients.
+//
+// Database servers with roles are exempt, because their status decides where the writers go.
 func (b *ballotBox) judgeSteadily(prev policy.Verdict, check int, rule Rule, now int64) (v policy.Verdict, differs bool) {
 	c := &b.checks[check]
-	if !c.Monitor.AvoidsUnreliable() || !b.anySuspicion(check) {
+	if !c.Monitor.AvoidsUnreliable() || c.Monitor.ObservesRoles() || !b.anyHolds(check, suspects) {
 		return Judge(prev, *c, b.ballotsFor(check), rule, now)
 	}
 
@@ -160,7 +163,7 @@ func (b *ballotBox) judgeSteadily(prev policy.Verdict, check int, rule Rule, now
 // if that has not changed. needed reports whether a neighbour's clients need somewhere to go.
 func (b *ballotBox) judgeFailures(v *policy.Verdict, check int, needed bool, now int64) *policy.FailureVerdict {
 	prev := v.Failures
-	if v.Status == policy.Unknown || (prev == nil && !needed && !b.anySuspicion(check)) {
+	if v.Status == policy.Unknown || (prev == nil && !needed && !b.anyHolds(check, suspects)) {
 		return prev
 	}
 
@@ -194,8 +197,9 @@ func (b *ballotBox) judgeFailures(v *policy.Verdict, check int, needed bool, now
 		f = policy.FailureVerdict{State: policy.StateReliable, Since: now, Rate: f.Rate, Ramp: 100}
 	}
 
-	if !f.Impaired() {
-		rate, _ := b.medianRate(check, false, func(o policy.FailureOpinion) bool { return o.Sampled && !doubts(o) })
+	// The rate of a vantage in doubt rests on few probes. If no other has one, the stored rate stands.
+	if !f.Impaired() && b.anyHolds(check, hasSteadyRate) {
+		rate, _ := b.medianRate(check, false, hasSteadyRate)
 		f.Rate = steadyRate(f.Rate, rate, m.FailureLimit())
 	}
 
