@@ -71,6 +71,31 @@ func (f *Failures) clearlyBetter(from *Failures) bool {
 	return f.Measured && 2*f.Rate < from.Rate && (!f.Impaired || (f.Settled && from.Settled))
 }
 
+// destinations holds the best of the places that clients could move to.
+type destinations struct {
+	reliable Failures
+	impaired Failures // with a settled rate
+}
+
+func (d *destinations) add(f Failures) {
+	if !f.Measured || (f.Impaired && !f.Settled) {
+		return
+	}
+
+	best := &d.reliable
+	if f.Impaired {
+		best = &d.impaired
+	}
+	if !best.Measured || f.Rate < best.Rate {
+		*best = f
+	}
+}
+
+// clearlyBetter is like [Failures.clearlyBetter] for any of the destinations.
+func (d *destinations) clearlyBetter(from *Failures) bool {
+	return d.reliable.clearlyBetter(from) || d.impaired.clearlyBetter(from)
+}
+
 // AssumeFailures sets a hypothetical failure rate for the member, for explanations. It is up, and unreliable above the
 // limit of the given monitor.
 func (m *Member) AssumeFailures(rate int, by *monitor.Monitor) {
@@ -95,30 +120,41 @@ func (e *evaluation) withoutUnreliable(p *Pool, list []int) []int {
 		return list
 	}
 
-	var leaving []int
+	var unreliable []int
+	var serving, reserves destinations
+	active := 0 // members other than reserves
 	for _, i := range list {
-		if m := &p.Members[i]; m.Weight > 0 && m.Failures.Avoided && m.Failures.Regained == 0 {
-			leaving = append(leaving, i)
-		}
-	}
-	slices.SortStableFunc(leaving, func(a, b int) int { return cmp.Compare(p.Members[b].Failures.Rate, p.Members[a].Failures.Rate) })
-
-	least := max((len(list)+1)/2, p.Min)
-	for _, i := range leaving {
-		from := &p.Members[i].Failures
-		rest := slices.DeleteFunc(slices.Clone(list), func(j int) bool { return j == i })
-		if len(rest) < least {
-			break
+		m := &p.Members[i]
+		if m.Weight == 0 {
+			reserves.add(m.Failures)
+			continue
 		}
 
-		serving := withoutReserves(p, slices.Clone(rest))
-		better := slices.ContainsFunc(serving, func(j int) bool { return p.Members[j].Failures.clearlyBetter(from) })
-		if !better {
-			break // nor for the others, which fail less
+		active++
+		serving.add(m.Failures)
+		if m.Failures.Avoided && m.Failures.Regained == 0 {
+			unreliable = append(unreliable, i)
 		}
-		list = rest
 	}
-	return list
+	slices.SortStableFunc(unreliable, func(a, b int) int { return cmp.Compare(p.Members[b].Failures.Rate, p.Members[a].Failures.Rate) })
+
+	most := len(list) - max((len(list)+1)/2, p.Min)
+	leaving := map[int]bool{}
+	for _, i := range unreliable {
+		to := &serving
+		if active-len(leaving) == 1 {
+			to = &reserves
+		}
+		if len(leaving) >= most || !to.clearlyBetter(&p.Members[i].Failures) {
+			break // nor can the others leave, which fail less
+		}
+		leaving[i] = true
+	}
+
+	if len(leaving) == 0 {
+		return list
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(i int) bool { return leaving[i] })
 }
 
 // A failingPool is a pool whose clients leave for clearly better ones.
@@ -146,25 +182,26 @@ func (t *Tree) failures(n *Node) (best, worst Failures, ok bool) {
 // findFailing returns the unreliable pools whose clients may leave. They are at most half of the tree's pools, and
 // those that failed first, so that the choice does not follow the noise in their rates.
 func (t *Tree) findFailing() (list []failingPool) {
-	var all, inUse []*Node
+	var to destinations
+	all := map[*Pool]bool{}
 	t.Root.eachLeaf(func(n *Node) {
-		if !slices.ContainsFunc(all, func(o *Node) bool { return o.Pool == n.Pool }) {
-			all = append(all, n)
+		if all[n.Pool] {
+			return
+		}
+		all[n.Pool] = true
+		if _, worst, ok := t.failures(n); ok {
+			to.add(worst)
 		}
 	})
+
+	var inUse []*Node
 	t.appendInUse(t.Root, &inUse)
 
+	listed := map[*Pool]bool{}
 	for _, n := range inUse {
 		from, _, _ := t.failures(n)
-		listed := slices.ContainsFunc(list, func(p failingPool) bool { return p.Pool == n.Pool })
-		if !from.Avoided || listed {
-			continue
-		}
-
-		if slices.ContainsFunc(all, func(o *Node) bool {
-			_, to, ok := t.failures(o)
-			return ok && to.clearlyBetter(&from)
-		}) {
+		if from.Avoided && !listed[n.Pool] && to.clearlyBetter(&from) {
+			listed[n.Pool] = true
 			list = append(list, failingPool{n.Pool, from})
 		}
 	}
