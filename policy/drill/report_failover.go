@@ -38,7 +38,7 @@ type FailureNotes struct {
 	Local map[string]int64 // the same for removals in island mode, by LocalKey
 	Rules []string         // descriptions of the interventions of safety rules for automation
 
-	unreliable map[string]unreliablePool // by name
+	unreliable map[string]unreliableEndpoint // by ID
 }
 
 // LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
@@ -264,7 +264,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		region, since, ok := endpointRecovery(s, dep.Endpoint)
 		regions[cmp.Or(region, dep.Endpoint)] = true
 		up = up && ok
-		since = max(since, noted.unreliable[poolOf(dep.Endpoint)].back)
+		since = max(since, noted.unreliable[dep.Endpoint].back)
 		if ok && since > one.decided {
 			back = max(back, since)
 		}

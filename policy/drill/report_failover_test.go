@@ -72,6 +72,25 @@ func TestReportLeadsWithOutage(t *testing.T) {
 	}
 }
 
+func TestFlakyNeighbourLeavesAReportAlone(t *testing.T) {
+	s := upSince(200)
+	flaky := &policy.FailureVerdict{State: policy.StateUnreliable, Rate: 40}
+	s.Verdicts.Set("us/b@web", policy.Verdict{Check: "us/b@web", Status: policy.Up, Failures: flaky})
+
+	var noted FailureNotes
+	noted.NoteUnreliable(s, at(300))
+	dep := departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", 40, 64)
+	due, _ := Failovers(s, policy.Departures{Items: []policy.Departure{dep}}, noted, at(300))
+	if len(due) != 1 {
+		t.Fatalf("got %d reports", len(due))
+	}
+
+	blamed := slices.ContainsFunc(due[0].Checks, func(c policy.DrillCheck) bool { return c.Name == CheckFailureRate })
+	if blamed || due[0].At.Restored != at(200) {
+		t.Errorf("got %+v", due[0])
+	}
+}
+
 func TestFailureWithoutLeader(t *testing.T) {
 	d := policy.Departures{Items: []policy.Departure{islandRemoval("ns1", 20)}, Asked: []string{"ns1", "ns2"}}
 	if due, pending := Failovers(upSince(-100), d, FailureNotes{}, at(100)); len(due) != 0 || pending {

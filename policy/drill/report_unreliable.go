@@ -11,35 +11,36 @@ import (
 // CheckFailureRate is the name of the check that marks the report of an unreliable pool or endpoint.
 const CheckFailureRate = "failure-rate"
 
-// An unreliablePool is what the leader saw of a pool with unreliable endpoints.
-type unreliablePool struct {
+// An unreliableEndpoint is what the leader saw of an endpoint while it was unreliable.
+type unreliableEndpoint struct {
 	rate int   // the highest, in percent
-	back int64 // when its last endpoint stopped being unreliable
+	back int64 // when it stopped being unreliable
 }
 
-// NoteUnreliable records the pools that have unreliable endpoints. The state forgets them before their report is due.
+// NoteUnreliable records the unreliable endpoints. The state forgets them before their report is due.
 func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
 	for check, v := range s.Verdicts.Refs {
 		if !v.Failures.InIncident() {
 			continue
 		}
 		if n.unreliable == nil {
-			n.unreliable = map[string]unreliablePool{}
+			n.unreliable = map[string]unreliableEndpoint{}
 		}
 
-		name := poolOf(check)
-		p := n.unreliable[name]
-		p.rate = max(p.rate, v.Failures.Rate)
+		name, _, _ := strings.Cut(check, "@")
+		id := "endpoint/" + name
+		e := n.unreliable[id]
+		e.rate = max(e.rate, v.Failures.Rate)
 		if v.Failures.Unreliable() {
-			p.back = now
+			e.back = now
 		} else {
-			p.back = max(p.back, v.Failures.Since)
+			e.back = max(e.back, v.Failures.Since)
 		}
-		n.unreliable[name] = p
+		n.unreliable[id] = e
 	}
 }
 
-// poolOf returns the pool in the ID of an endpoint or check.
+// poolOf returns the pool in the ID of an endpoint.
 func poolOf(id string) string {
 	pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	return pool
@@ -62,7 +63,7 @@ func (n *FailureNotes) joinRelapses(all []incident) (joined []incident) {
 		for _, dep := range one.departures {
 			pool := poolOf(dep.Endpoint)
 			_, seen := first[pool]
-			if _, ok := n.unreliable[pool]; ok && !seen {
+			if _, ok := n.unreliable[dep.Endpoint]; ok && !seen {
 				first[pool] = len(joined)
 			}
 		}
@@ -98,7 +99,7 @@ func (i *incident) absorb(later incident) {
 func (n *FailureNotes) addUnreliable(v *policy.EvacuationReport, one incident) {
 	rate := 0
 	for _, dep := range one.departures {
-		rate = max(rate, n.unreliable[poolOf(dep.Endpoint)].rate)
+		rate = max(rate, n.unreliable[dep.Endpoint].rate)
 	}
 	if rate == 0 {
 		return
