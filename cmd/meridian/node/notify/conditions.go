@@ -165,11 +165,12 @@ func (ev *evaluation) addEndpoint(pool *policy.Pool, e *policy.Endpoint, inPool 
 	if h.Rated {
 		incident = ev.state.IncidentOf(pool, e)
 	}
-	if flaps(incident) {
+	flapping := flaps(ev.state, &h, incident)
+	if flapping {
 		ev.flapping[pool.Name] = true
 	}
 
-	down := h.Status == policy.Down && !flaps(incident)
+	down := h.Status == policy.Down && !flapping
 	drained := down && ev.controls.EffectOn(pool, e).Drained != ""
 	c := condition{down: down, since: h.Since, severity: notification.Warning, services: ev.services[pool.Name]}
 

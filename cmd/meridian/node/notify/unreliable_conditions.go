@@ -2,14 +2,25 @@ package notify
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // flaps reports whether an endpoint goes down and up by chance, because it is unreliable and its monitor does not act
-// on that. Such an endpoint must not open and close the incidents of its region and services.
-func flaps(i policy.Incident) bool { return i.Unreliable() && !i.Avoided }
+// on that. Such an endpoint must not open and close the incidents of its region and services. One that a
+// reliable check finds down does not flap.
+func flaps(s *policy.State, h *policy.Health, i policy.Incident) bool {
+	if !i.Unreliable() || i.Avoided {
+		return false
+	}
+
+	return !slices.ContainsFunc(h.Down, func(check string) bool {
+		v, _ := s.Verdicts.Get(check)
+		return !v.Failures.Unreliable()
+	})
+}
 
 // markUnreliable keeps the condition of an endpoint or pool open while it is in an incident, whether or not it is down
 // at the moment. i may be the zero Incident.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -47,4 +48,26 @@ func TestRelapseContinuesTheIncidentAndDeathPages(t *testing.T) {
 	s.step(setFailures(policy.Up, policy.StateProbation, 100))
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0))
 	s.step(setFailures(policy.Down, policy.StateUnreliable, 0), "region/us down")
+}
+
+func TestUnreliableCheckDoesNotHideAnotherOnesOutage(t *testing.T) {
+	setOther := func(status policy.Status) func(*policy.State) {
+		return func(s *policy.State) {
+			s.Verdicts.Set("us/a@other", policy.Verdict{Check: "us/a@other", Status: status, Since: s.Clock})
+		}
+	}
+
+	s := newScenario(t)
+	s.step(func(s *policy.State) {
+		s.Monitors.Set("other", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "other", TCP: &monitor.TCPCheck{Port: 443}}})
+		pool, _ := s.Pools.Get("us")
+		pool.Spec.Monitor = ""
+		pool.Spec.Monitors = &monitor.Set{All: []string{"m", "other"}}
+		s.Pools.Set("us", pool)
+		setOther(policy.Up)(s)
+	})
+
+	s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
+	s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down")
+	s.step(setOther(policy.Down), "region/us down", "service/www.example.com down")
 }
