@@ -88,7 +88,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 
 	c.Flags().StringVar(&params.At, "at", "now", "loads to use: now, or peak for the week's worst hour")
 	c.Flags().StringVar(&draft, "draft", "", "predict as if this document (- for standard input) or draft (d17) were applied")
-	c.Flags().StringArrayVar(&params.Assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
+	c.Flags().StringArrayVar(&params.Assume, "assume", nil, "simulate down:TARGET, up:TARGET, failing:TARGET=PERCENT or drain:TARGET (repeatable)")
 	_ = c.RegisterFlagCompletionFunc("assume", completeAssume(g)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("at", cobra.FixedCompletions([]string{"now", "peak"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.MarkFlagFilename("draft", "yaml", "yml", "json")

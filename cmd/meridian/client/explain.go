@@ -68,7 +68,7 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
 	c.Flags().StringVar(&source, "source", "", "address that the query comes from, which selects a service's inside or outside answer")
 	c.Flags().StringVar(&draft, "draft", "", "answer as if this YAML or JSON document were applied (- for standard input)")
-	c.Flags().StringArrayVar(&assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
+	c.Flags().StringArrayVar(&assume, "assume", nil, "simulate down:TARGET, up:TARGET, failing:TARGET=PERCENT or drain:TARGET (repeatable)")
 	_ = c.RegisterFlagCompletionFunc("assume", completeAssume(g)) // fails only for an unknown flag
 	_ = c.MarkFlagFilename("draft", "yaml", "yml", "json")
 	return c
