@@ -347,7 +347,8 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 		}
 
 		if before.unreliable && !c.down {
-			c.event, c.downText, c.upText, c.since = before.event, before.downText, before.upText, 0
+			c.event, c.since = before.event, 0
+			c.downText, c.upText = before.downText, before.upText
 		}
 		if c.down != before.down && (ok || c.down) {
 			list = append(list, c.notice(next, key))
