@@ -40,11 +40,24 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		pool.Name += "-fallback"
 	}
 
+	usable := 0
 	for _, o := range p.Origins {
 		e, ok := c.translateOrigin(p, o)
 		if !ok {
 			continue
 		}
+
+		usable++
+		same := func(other policy.Endpoint) bool {
+			return other.Hostname == e.Hostname && slices.Equal(other.Addrs(), e.Addrs())
+		}
+		if i := slices.IndexFunc(pool.Endpoints, same); i >= 0 {
+			first := &pool.Endpoints[i]
+			first.Weight = ptr(*first.Weight + *e.Weight)
+			c.noteSkipped(p.at, "pool %s: origin %s has the same address as %s, and DNS cannot tell them apart; they became one endpoint with the sum of their weights and the health check of %[3]s", p.Name, e.Name, first.Name)
+			continue
+		}
+
 		if monitored {
 			e.Monitor = c.monitorFor(p, o)
 		}
@@ -56,12 +69,12 @@ func (c *cloudflareImporter) poolTree(id string, monitored bool) (tree policy.St
 		pool.Endpoints = append(pool.Endpoints, e)
 	}
 
-	if len(pool.Endpoints) == 0 || (monitored && len(pool.Endpoints) < p.MinimumOrigins) {
+	if len(pool.Endpoints) == 0 || (monitored && usable < p.MinimumOrigins) {
 		c.note(p.at, "pool %s has too few usable origins to get traffic, and was left out", p.Name)
 		return tree, false
 	}
 	if monitored {
-		pool.MinAvailable.Count = max(p.MinimumOrigins, 0)
+		pool.MinAvailable.Count = min(max(p.MinimumOrigins, 0), len(pool.Endpoints))
 	}
 	if pool.MinAvailable.Count > 1 {
 		c.note(p.at, `pool %s: Cloudflare switches to the fallback pool once every pool has fewer healthy origins than its "minimum_origins"; Meridian switches only when no healthy origin is left`, p.Name)
@@ -123,6 +136,8 @@ func (c *cloudflareImporter) translateOrigin(p *cfPool, o cfOrigin) (e policy.En
 		c.note(p.at, "pool %s: origin %s has weight 0 and was left out, because Meridian would treat weight 0 as a standby that gets traffic when the other endpoints are down", p.Name, name)
 	case err != nil:
 		c.noteSkipped(p.at, "pool %s: origin %s: %v", p.Name, name, err)
+	case endpointProblem(e, weight, o.Port) != "":
+		c.noteSkipped(p.at, "pool %s: origin %s: %s", p.Name, name, endpointProblem(e, weight, o.Port))
 	case o.VirtualNetworkID != "" || (e.Hostname != "" && e.Hostname.Under(dnszone.MustName("cfargotunnel.com"))):
 		c.noteSkipped(p.at, "pool %s: origin %s is behind a Cloudflare tunnel, which clients cannot reach directly", p.Name, name)
 	default:
@@ -187,6 +202,10 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 		return ""
 	}
 
+	m, ok := c.validMonitor(from.at, from.ID, m)
+	if !ok {
+		return ""
+	}
 	return c.addMonitor(m)
 }
 

@@ -302,10 +302,19 @@ func (b *builder) validateService(s pendingService, owners map[dnszone.Name]bool
 		}
 	}
 
-	trial := policy.Config{Regions: b.regions, Monitors: b.monitors, Services: []policy.Service{s.spec}}
+	trial := policy.Config{Regions: b.regions, Services: []policy.Service{s.spec}}
 	for pool := range poolsOf(&s.spec) {
 		if p := b.findPool(pool); p != nil && !slices.ContainsFunc(trial.Pools, func(o policy.Pool) bool { return o.Name == pool }) {
 			trial.Pools = append(trial.Pools, *p)
+		}
+	}
+
+	for _, m := range b.monitors { // only its own, so that another service's monitor cannot make it invalid
+		uses := func(p policy.Pool) bool {
+			return p.Monitor == m.Name || slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return e.Monitor == m.Name })
+		}
+		if slices.ContainsFunc(trial.Pools, uses) {
+			trial.Monitors = append(trial.Monitors, m)
 		}
 	}
 

@@ -53,13 +53,26 @@ func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 	}
 }
 
+// checkSeconds returns the time that Route 53 allows a type of health check in all: 4 s to connect, 2 s for the status and
+// 2 s more for a body to search, or 10 s to connect over plain TCP.
+func checkSeconds(typ string) int {
+	switch {
+	case typ == "TCP":
+		return 10
+	case strings.HasSuffix(typ, "_STR_MATCH"):
+		return 8
+	}
+	return 6
+}
+
 // monitorFor converts a health check to a monitor. ok is false if the check is disabled or has no equivalent.
 func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool) {
 	c := &h.HealthCheckConfig
 	interval := cmp.Or(c.RequestInterval, 30)
 	n := cmp.Or(c.FailureThreshold, 3)
 	m = monitor.Monitor{
-		Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(4 * time.Second), Fall: n, Rise: n, Invert: c.Inverted,
+		Interval: units.Duration(time.Duration(interval) * time.Second), Timeout: units.Duration(time.Duration(min(checkSeconds(c.Type), interval)) * time.Second),
+		Fall: n, Rise: n, Invert: c.Inverted,
 	}
 	if c.Disabled && c.Inverted {
 		r.noteSkipped(h.at, "health check %s is disabled and inverted, so Route 53 always treats its endpoints as down, but Meridian will serve them; to keep them out of answers, run meridian drain on them after you apply the imported configuration", h.Id)
@@ -82,11 +95,12 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 	case "HTTP":
 		m.HTTP = web
 	case "HTTPS":
-		web.Insecure = true // Route 53 does not verify certificates
+		web.Insecure = true  // Route 53 does not verify certificates
+		web.LegacyTLS = true // and it accepts TLS 1.0 and 1.1
 		if c.EnableSNI != nil && !*c.EnableSNI {
 			r.note(h.at, "health check %s disables SNI, but Meridian sends it", h.Id)
 		}
-		r.note(h.at, `health check %s accepts any certificate, as in Route 53; to verify the certificate, remove the "insecure" setting from the monitor`, h.Id)
+		r.note(h.at, `health check %s accepts any certificate and old TLS versions, as in Route 53; to be strict, remove the "insecure" and "legacyTLS" settings from the monitor`, h.Id)
 		m.HTTPS = web
 	default:
 		r.noteSkipped(h.at, "health check %s of type %s has no equivalent in Meridian; its endpoints are unmonitored", h.Id, c.Type)
@@ -104,7 +118,7 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m monitor.Monitor, ok bool
 	if c.Port == 0 {
 		m.Name = strings.ToLower(kind)
 	}
-	return m, true
+	return r.validMonitor(h.at, h.Id, m)
 }
 
 // healthCheck is an element of the output of aws route53 list-health-checks.

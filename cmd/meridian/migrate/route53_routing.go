@@ -3,11 +3,13 @@ package migrate
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -162,21 +164,31 @@ func (r *route53Importer) geoproximityTree(branches []policy.Branch, from []*rec
 	return policy.Steering{Nearest: branches}
 }
 
-// geoTree returns a geo tree over branches. Without a fallback, the tree is fenced, so that clients never leave their
-// branch.
-func (r *route53Importer) geoTree(branches []policy.Branch, fallback *policy.Steering, at position) policy.Steering {
-	s := policy.Steering{Geo: branches, Default: fallback}
+// geoTree returns a geo tree over branches. It is fenced, because Route 53 never gives a client the record of a location
+// that it is not in: an unhealthy record gives way to those that wider returns for its match, and then to the fallback.
+func (r *route53Importer) geoTree(branches []policy.Branch, wider func(*policy.Match) []policy.Steering, fallback *policy.Steering, at position) policy.Steering {
 	if fallback == nil {
-		s.Fence = true
-		r.note(at, `there is no default record, so, as in Route 53, clients that match no location get NODATA, and a location whose records are all down does not fail over to another. To change that, add a "default" and remove "fence" from the imported service`)
+		r.note(at, `there is no default record, so, as in Route 53, clients that match no location get NODATA. To change that, add a "default" to the imported service`)
 	}
-	return s
+
+	tree := policy.Steering{Geo: []policy.Branch{}, Default: fallback, Fence: true}
+	for _, b := range branches {
+		order := append([]policy.Steering{b.Steering}, wider(b.Match)...)
+		if fallback != nil {
+			order = append(order, *fallback)
+		}
+
+		b.Steering = failoverTree(order)
+		tree.Geo = append(tree.Geo, b)
+	}
+	return tree
 }
 
 // geolocationTree translates geolocation routing.
 func (r *route53Importer) geolocationTree(branches []policy.Branch, from []*recordSet) policy.Steering {
-	list := []policy.Branch{}
+	var list []policy.Branch
 	var fallback *policy.Steering
+	countries, continents := map[string][]policy.Steering{}, map[string][]policy.Steering{}
 	for i, f := range from {
 		g := f.GeoLocation
 		b := branches[i]
@@ -188,8 +200,10 @@ func (r *route53Importer) geolocationTree(branches []policy.Branch, from []*reco
 			b.Match = &policy.Match{Subdivisions: []string{g.CountryCode + "-" + g.SubdivisionCode}}
 		case g.CountryCode != "":
 			b.Match = &policy.Match{Countries: []string{g.CountryCode}}
+			countries[g.CountryCode] = []policy.Steering{b.Steering}
 		default:
 			b.Match = &policy.Match{Continents: []string{g.ContinentCode}}
+			continents[g.ContinentCode] = []policy.Steering{b.Steering}
 		}
 		list = append(list, b)
 	}
@@ -197,7 +211,23 @@ func (r *route53Importer) geolocationTree(branches []policy.Branch, from []*reco
 	if len(list) == 0 && fallback != nil {
 		return *fallback
 	}
-	return r.geoTree(list, fallback, from[0].at)
+
+	continentOf := func(country string) []policy.Steering {
+		place, _ := geo.CountryPlace(country)
+		return continents[place.Continent]
+	}
+
+	wider := func(m *policy.Match) []policy.Steering {
+		switch {
+		case m.Subdivisions != nil:
+			country, _, _ := strings.Cut(m.Subdivisions[0], "-")
+			return slices.Concat(countries[country], continentOf(country))
+		case m.Countries != nil:
+			return continentOf(m.Countries[0])
+		}
+		return nil
+	}
+	return r.geoTree(list, wider, fallback, from[0].at)
 }
 
 // cidrTree translates IP-based routing.
@@ -231,5 +261,5 @@ func (r *route53Importer) cidrTree(branches []policy.Branch, from []*recordSet) 
 	if len(list) == 0 && fallback != nil {
 		return *fallback
 	}
-	return r.geoTree(list, fallback, from[0].at)
+	return r.geoTree(list, func(*policy.Match) []policy.Steering { return nil }, fallback, from[0].at)
 }
