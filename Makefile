@@ -53,7 +53,7 @@ test: ## the quick suite
 	@echo 'and the tests with real nodes or other servers, except one failover and one drain. To run them all: make test-all'
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
-BLACK_BOX = bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow
+BLACK_BOX = answers bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow
 IN_PROCESS = $(filter-out $(addprefix %/test/,$(BLACK_BOX)),$(WITH_TESTS))
 
 # While the black-box tests wait, the idle cores compile the others: go list -export compiles without linking.

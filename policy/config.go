@@ -37,6 +37,9 @@ type Config struct {
 	ZoneTransfers []ZoneTransfer `json:"zoneTransfers,omitempty"`
 	// Notifications are the receivers of alerts and events.
 	Notifications []notification.Receiver `json:"notifications,omitempty"`
+	// Geolocation switches the built-in data to [GeolocationCountries] or [GeolocationSubdivisions]. "" leaves it as it
+	// is. [State.Config] omits it, so that a copy of one cluster's document never switches another.
+	Geolocation string `json:"geolocation,omitempty"`
 }
 
 // Limits on the configuration, so that no document can overload the compiler or the probes (S-10).
@@ -123,6 +126,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 		c.Places[i].Validate(fmt.Sprintf("/places/%d", i), p)
 	}
 
+	c.validateGeolocation(p)
 	c.validateTransfers(p)
 	c.validateSecondaryZones(p)
 	c.validateSigning(p)

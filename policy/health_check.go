@@ -21,7 +21,7 @@ type Check struct {
 	Region   string // the endpoint's region
 	Host     string // address or host name to connect to
 	Port     int    // 0 for the monitor's own
-	Service  string // replaces "{service}" in the monitor: the first service that uses the pool
+	Service  string // replaces "{service}" in the monitor: the first service by name that uses the pool
 	Monitor  monitor.Monitor
 	Revision uint64 // changes whenever the probe's target or settings change
 	Key      uint64 // CheckKey of ID and Revision; identifies the check in reports
@@ -113,25 +113,29 @@ func (s *State) Checks() []Check {
 	return list
 }
 
-// newCheck applies a monitor to an endpoint. The monitor's target takes precedence over the endpoint's probe target,
-// and that over the endpoint's address.
+// ProbeHost returns the address or host name at which a monitor probes the endpoint. The monitor's target takes
+// precedence over the endpoint's probe target, and that over the endpoint's address. m may be nil.
+func (e *Endpoint) ProbeHost(m *monitor.Monitor) string {
+	switch a := e.Addrs(); {
+	case m != nil && m.Target != nil && m.Target.Address.IsValid():
+		return m.Target.Address.String()
+	case e.Probe != nil && e.Probe.Address.IsValid():
+		return e.Probe.Address.String()
+	case len(a) > 0:
+		return a[0].String()
+	}
+	return strings.TrimSuffix(e.Hostname.String(), ".")
+}
+
+// newCheck applies a monitor to an endpoint.
 func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check {
 	c := Check{
 		ID: CheckID(pool, e, m.Name), Endpoint: EndpointID(pool.Name, e.Name), Region: e.RegionOr(pool), Service: service,
-		Host: strings.TrimSuffix(e.Hostname.String(), "."), Monitor: m,
-	}
-	if a := e.Addrs(); len(a) > 0 {
-		c.Host = a[0].String()
+		Host: e.ProbeHost(&m), Monitor: m,
 	}
 
 	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
-		if t == nil {
-			continue
-		}
-		if t.Address.IsValid() {
-			c.Host = t.Address.String()
-		}
-		if t.Port != 0 {
+		if t != nil && t.Port != 0 {
 			c.Port = t.Port
 		}
 	}

@@ -111,6 +111,12 @@ type Verdict struct {
 	Waits string `json:"waits,omitempty"`
 	// Resumed is true if an operator has allowed it to come up again.
 	Resumed bool `json:"resumed,omitempty"`
+	// NewHost is the check's host if it has replaced another and has no verdict of its own yet. From
+	// feature.NewAddresses.
+	NewHost string `json:"newHost,omitempty"`
+	// Provisional is true while NewHost replaces a working address and its first probes have not failed. The status is
+	// unknown, but the endpoint is served if its pool needs it.
+	Provisional bool `json:"provisional,omitempty"`
 	// Rivals are the other endpoints of the pool that also pass an exclusive monitor.
 	Rivals []string `json:"rivals,omitempty"`
 	// Standing is the majority's view of a database server's role. It is nil if the monitor does not observe roles, and
@@ -125,6 +131,8 @@ type Verdict struct {
 type VerdictChange struct {
 	Verdict
 	Was Status `json:"was"`
+	// Host is the host that was judged, if the stored verdict has a NewHost.
+	Host string `json:"host,omitempty"`
 }
 
 // Health is an endpoint's health, combined from the verdicts on all its checks.
@@ -136,6 +144,8 @@ type Health struct {
 	Down   []string // the checks that are down
 	Own    bool     // down only by this node's local (island) verdicts
 	Rated  bool     // some check has a verdict on its failure rate
+
+	Provisional bool // unknown, but it would be up if its provisional verdicts were
 }
 
 // DecisiveVerdict returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
@@ -166,7 +176,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 	}
 
 	var ramps []int
-	var up, unknown, measured int
+	var up, unknown, provisional, measured int
 	for _, m := range names {
 		id := CheckID(pool, e, m)
 		h.Checks = append(h.Checks, id)
@@ -187,6 +197,9 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		case v.Status == Up:
 			up++
 			ramps = append(ramps, v.Ramp)
+		case v.Provisional:
+			provisional++
+			unknown++
 		default:
 			unknown++
 		}
@@ -199,6 +212,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		h.Ramp = ramps[need-1] // the slowest ramp among the best checks that it needs
 	case up+unknown >= need:
 		h.Status = Unknown
+		h.Provisional = up+provisional >= need
 	default:
 		h.Status = Down
 		h.Own = measured+unknown >= need

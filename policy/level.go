@@ -55,6 +55,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return p.waitsForTraffic() }) {
 		level = max(level, feature.Tail)
 	}
+	if c.Geolocation != "" {
+		level = max(level, feature.Subdivisions)
+	}
 	if c.NamesOwners() {
 		level = max(level, feature.Owners)
 	}

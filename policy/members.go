@@ -18,6 +18,9 @@ type Cluster struct {
 	Cookies *Cookies `json:"cookies,omitempty"`
 	// OIDC holds the OpenID Connect settings, and is nil if there are none. It is never modified, only replaced.
 	OIDC *OIDC `json:"oidc,omitempty"`
+	// Geolocation is the built-in data that was selected at bootstrap or by Config.Geolocation. It is "" in a cluster
+	// from before feature.Subdivisions that has not switched; see [State.Geolocation].
+	Geolocation string `json:"geolocation,omitempty"`
 }
 
 // Member is a node or an agent of the cluster. Both are vantages; an agent is nothing more.

@@ -108,6 +108,7 @@ type job struct {
 	tasks       []*task   // sorted by check ID; empty once the job is removed
 	next        time.Time // of the next probe; its phase never drifts
 	spreadShare float64   // if positive, the next probe is an early first one; the job's share of the interval
+	urgent      bool      // it has a new address, whose first probe is due at once
 	running     bool      // a scheduled probe is in flight
 	needed      int       // failures until all its checks vote down; see countNeeded
 	replied     bool      // the last probe got a reply

@@ -449,6 +449,26 @@ func TestSetChecks(t *testing.T) {
 	})
 }
 
+func TestNewAddressIsProbedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestProber(t, Config{Rand: fixedRand(0.5)})
+		c := makeChecks(3)
+		w.SetChecks(c[:2])
+		stop := w.start()
+		time.Sleep(time.Second)
+
+		// 0 gets a new address, 1 only another probe, and 2 is new.
+		c[0].Host, c[0].Revision = "192.0.2.9", 98
+		c[1].Revision = 99
+		w.SetChecks(c)
+		time.Sleep(100 * time.Millisecond)
+		stop()
+		if got := statuses(w.Report()); got != "u?u" {
+			t.Errorf("after 0.1 s: %s", got)
+		}
+	})
+}
+
 // A probe that was running when its check changed does not count for the new check.
 func TestChangeDuringAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

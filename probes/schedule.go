@@ -15,7 +15,8 @@ import (
 // SetChecks replaces the set of checks to probe. A check with an unchanged revision keeps its track, and its place in
 // the schedule unless its interval or timeout has changed. A new check starts at a random time within its first
 // interval, or within 30 s if the interval is longer, so that nodes and checks that start together do not probe
-// together (I-19). A check with a Phase is probed at that phase, and a StandIn at once.
+// together (I-19). A check with a Phase is probed at that phase. A StandIn is probed at once, and so is a new address
+// that joins checks already in progress.
 func (p *Prober) SetChecks(checks []policy.Check) {
 	checks = slices.Clone(checks)
 	slices.SortFunc(checks, func(a, b policy.Check) int { return strings.Compare(a.ID, b.ID) })
@@ -35,6 +36,8 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			old = old[1:]
 		}
 
+		known := len(old) > 0 && old[0].check.ID == c.ID
+		moved := known && old[0].check.Host != c.Host
 		t := &task{}
 		if len(old) > 0 && old[0].check.ID == c.ID && old[0].check.Revision == c.Revision {
 			t = old[0]
@@ -50,7 +53,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			j = oldJobs[key]
 			p.addJob(j)
 		default:
-			j = &job{key: key, invert: c.Monitor.Invert}
+			j = &job{key: key, invert: c.Monitor.Invert, urgent: !known && len(oldJobs) > 0}
 			if c.Monitor.Confirm > 0 {
 				j.confirm = new(confirmation)
 			}
@@ -60,10 +63,11 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 
 		// A new check waits no longer than it would in a new job. Otherwise the job keeps its place, or a stream of new checks
 		// would keep putting off the probe that the others share.
-		if t.job == nil && !j.next.IsZero() && (c.StandIn || j.next.Sub(now) > maxFirstDelay) {
+		if t.job == nil && !j.next.IsZero() && (c.StandIn || moved || j.next.Sub(now) > maxFirstDelay) {
 			j.next = time.Time{}
 			fresh = append(fresh, j)
 		}
+		j.urgent = j.urgent || moved
 		t.job, j.tasks = j, append(j.tasks, t)
 	}
 	p.confirms.index(p.tasks)
@@ -83,7 +87,7 @@ func (p *Prober) addJob(j *job) {
 // spread schedules the first probes of jobs. Jobs with the same interval each get an equal slice of it, in an order
 // that differs between nodes, and a random time within the slice. This gives full jitter without bursts.
 func (p *Prober) spread(list []*job, now time.Time) {
-	list = scheduleStandIns(list, now)
+	list = scheduleUrgent(list, now)
 	order := func(j *job) uint64 { return mixBits(j.key.probe ^ p.cfg.Boot) }
 	slices.SortFunc(list, func(a, b *job) int {
 		return cmp.Or(cmp.Compare(a.key.Interval, b.key.Interval), cmp.Compare(order(a), order(b)), cmp.Compare(a.key.Timeout, b.key.Timeout))
@@ -110,12 +114,12 @@ func (p *Prober) spread(list []*job, now time.Time) {
 	}
 }
 
-// scheduleStandIns schedules the jobs of stand-ins as soon as MaxExtraRate allows, but within their interval, and
-// returns the other jobs.
-func scheduleStandIns(list []*job, now time.Time) (others []*job) {
+// scheduleUrgent schedules the jobs of stand-ins and new addresses as soon as MaxExtraRate allows, but within their
+// interval, and returns the other jobs.
+func scheduleUrgent(list []*job, now time.Time) (others []*job) {
 	var wait time.Duration
 	for _, j := range list {
-		if !slices.ContainsFunc(j.tasks, func(t *task) bool { return t.check.StandIn }) {
+		if !j.urgent && !slices.ContainsFunc(j.tasks, func(t *task) bool { return t.check.StandIn }) {
 			others = append(others, j)
 			continue
 		}
@@ -236,7 +240,7 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 	at := int64(now.Sub(p.base))
 	for len(p.schedule) > 0 && !p.schedule[0].next.After(now) {
 		j := p.schedule[0]
-		missed := j.advance(now)
+		missed := j.advance(now, p.cfg.Rand)
 		heap.Fix(&p.schedule, 0)
 		if missed || j.running {
 			p.metrics.skipped.Inc()
@@ -270,8 +274,17 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 }
 
 // advance schedules the job's next probe after now, and reports whether any were skipped.
-func (j *job) advance(now time.Time) (missed bool) {
+func (j *job) advance(now time.Time, random func() float64) (missed bool) {
 	interval := max(time.Duration(j.key.Interval), time.Millisecond)
+	if j.urgent { // all vantages have probed at once, so each now takes its own place in the interval
+		j.urgent = false
+		wait, ok := j.untilPhase(now)
+		if !ok {
+			wait = time.Duration(random() * float64(interval))
+		}
+		j.next = now.Add(max(wait, time.Millisecond))
+		return false
+	}
 	if j.spreadShare > 0 {
 		// First probes fall within maxFirstDelay; later ones spread over the whole interval.
 		j.next = j.next.Add(time.Duration(j.spreadShare * float64(interval-maxFirstDelay)))

@@ -59,7 +59,7 @@ func TestConfigWarningsAreReturned(t *testing.T) {
 	doc = strings.Replace(doc, "nearest:\n", "nearest:\n        - {pool: west, bias: -99}\n", 1)
 	for _, path := range []string{"/config?dryRun=true", "/config"} {
 		w := decode[api.ConfigResult](r.call("PUT", path, doc, "Content-Type", "application/yaml").wantStatus(200))
-		if len(w.Warnings) == 0 || !strings.Contains(strings.Join(w.Warnings, "\n"), "City database") {
+		if len(w.Warnings) == 0 || !strings.Contains(strings.Join(w.Warnings, "\n"), "geolocation: subdivisions") {
 			t.Errorf("%s warned of %q", path, w.Warnings)
 		}
 	}

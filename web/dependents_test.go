@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A plan names the endpoints and services that use a changed object, although the document does not mention them.
-func TestPlanWarnsOfDependents(t *testing.T) {
+// A plan warns of a changed probe, whose result it cannot predict, and of no other change to a shared object.
+func TestPlanWarnsOfChangedProbes(t *testing.T) {
 	r := newLoadedRig(t)
 	const yaml = "application/yaml"
 	r.call("PUT", "/config?merge=true", `
@@ -25,15 +25,16 @@ services:
 `, "Content-Type", yaml).wantStatus(200)
 
 	for text, want := range map[string]string{
-		"monitors: [{name: shared, tcp: {port: 81}}]":                                 "the change to monitor shared affects endpoints one/a, one/b and two/a of services s1.example.com and s2.example.com: their health may change",
-		"pools: [{name: two, endpoints: [{name: a, address: 192.0.2.9}]}]":            "the change to pool two affects services s1.example.com and s2.example.com",
-		"templates: [{name: tree, steer: {pool: one}}]":                               "the change to template tree affects services s1.example.com and s2.example.com",
+		"monitors: [{name: shared, tcp: {port: 81}}]":                                 "monitor shared will send a different probe, and endpoints that fail it leave the answers of services s1.example.com and s2.example.com;",
+		"monitors: [{name: shared, tcp: {port: 80}, interval: 7s}]":                   "",
+		"pools: [{name: two, endpoints: [{name: a, address: 192.0.2.9}]}]":            "",
+		"templates: [{name: tree, steer: {pool: one}}]":                               "",
 		"pools: [{name: idle, endpoints: [{name: a, address: 192.0.2.9}]}]":           "",
 		"monitors: [{name: new, tcp: {port: 81}}, {name: shared, tcp: {port: 80}}]\n": "",
 	} {
 		plan := decode[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", text, "Content-Type", yaml).wantStatus(200))
-		at := slices.IndexFunc(plan.Warnings, func(w string) bool { return strings.Contains(w, "the change to") })
-		if (want == "" && at >= 0) || (want != "" && (at < 0 || plan.Warnings[at] != want)) {
+		at := slices.IndexFunc(plan.Warnings, func(w string) bool { return strings.Contains(w, "s2.example.com;") || strings.Contains(w, "affects") })
+		if (want == "" && at >= 0) || (want != "" && (at < 0 || !strings.HasPrefix(plan.Warnings[at], want))) {
 			t.Errorf("%s: %q, want %q", text, plan.Warnings, want)
 		}
 	}

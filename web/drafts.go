@@ -165,7 +165,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
 	if v.Closed == "" {
 		resp.Conditions = s.canaryConditions(state, v)
-		next, _, err := s.dryRun(change.Change{Actor: v.Author, Body: change.PublishDraft{ID: id}})
+		next, _, err := s.dryRunOn(state, change.Change{Actor: v.Author, Body: change.PublishDraft{ID: id}})
 		if err == nil {
 			resp.Fits = true
 		} else if p, known := problemOf(err); known {
@@ -189,27 +189,18 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 // addDraftPreview adds to resp the differences between state and next, the state after the draft, and their effects on
 // answers and health.
 func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state, next *policy.State) error {
-	d := diffStates(state, next)
-	resp.Changes = append(d.edits, signingEdits(state, next)...)
-	resp.More = d.more
-	resp.Records = d.records
-	draft, err := s.cfg.Node.Draft(next)
+	p, err := s.previewChange(ctx, state, next)
 	if err != nil {
 		return err
 	}
 
-	now, err := s.cfg.Node.Draft(state) // not Snapshot: this node may be the draft's canary
-	if err != nil {
-		return err
-	}
-
-	comparison := draft.Compare(now, s.demand(ctx, false))
-	effects, more := comparison.Effects()
-	resp.Warnings = append(resp.Warnings, loadWarnings(next, s.changeForecast(comparison, next))...)
-	resp.Warnings = append(resp.Warnings, truncationWarnings(d.more, more)...)
-	resp.Effects = append(resp.Effects, effects...)
-	resp.Warnings = append(resp.Warnings, change.OverrideWarnings(state, next)...)
-	resp.Health = compareHealth(now, draft)
+	resp.Changes = append(p.diff.edits, signingEdits(state, next)...)
+	resp.More = p.diff.more
+	resp.Records = p.diff.records
+	resp.Ttls = p.TTLs
+	resp.Effects = append(resp.Effects, p.Effects...)
+	resp.Warnings = append(resp.Warnings, slices.Concat(p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
+	resp.Health = compareHealth(p.before, p.after)
 	return nil
 }
 

@@ -63,13 +63,13 @@ func (s *server) dryRunOn(state *policy.State, ch change.Change) (*policy.State,
 	return next, out, err
 }
 
-// dryRunForced is like dryRun, but if ch is rejected as unsafe, it tries forced instead and turns the rejection into a
+// dryRunForced is like dryRunOn, but if ch is rejected as unsafe, it tries forced instead and turns the rejection into a
 // warning. A preview should not need force.
-func (s *server) dryRunForced(ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
-	next, out, err := s.dryRun(ch)
+func (s *server) dryRunForced(state *policy.State, ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
+	next, out, err := s.dryRunOn(state, ch)
 	if unsafe := new(apierr.Error); errors.As(err, &unsafe) && unsafe.Kind == apierr.Unsafe {
 		ch.Body = forced
-		if next, out, err = s.dryRun(ch); err != nil {
+		if next, out, err = s.dryRunOn(state, ch); err != nil {
 			return next, out, unsafe
 		}
 		out.Warn(needsForceWarning(unsafe))
@@ -93,33 +93,49 @@ func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy
 	s.writeJSON(c, http.StatusOK, r)
 }
 
+// A changePreview is what plans and drafts show of a change.
+type changePreview struct {
+	*snapshot.Preview
+	before, after *snapshot.Snapshot
+	diff          stateDiff
+	capacity      *capacity.Forecast
+	warnings      []string // about the change, not about the configuration that results
+}
+
+// previewChange previews a change that turns state into next. Both sides are judged by the same health.
+func (s *server) previewChange(ctx context.Context, state, next *policy.State) (p changePreview, err error) {
+	if p.after, err = s.cfg.Node.Draft(next); err != nil {
+		return p, err
+	}
+	if p.before, err = s.cfg.Node.Draft(state); err != nil { // not Snapshot, which may include a canary or a drill
+		return p, err
+	}
+	if p.before, err = p.before.WithInputsOf(p.after, state); err != nil {
+		return p, err
+	}
+	if p.Preview, err = p.after.Preview(p.before, s.demand(ctx, false)); err != nil {
+		return p, err
+	}
+
+	p.diff = diffStates(state, next, p.before, p.after)
+	p.capacity = s.changeForecast(p.Settled, next)
+	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next), truncationWarnings(p.diff.more, p.More))
+	return p, nil
+}
+
 // buildPlan returns the differences, effects on answers and warnings of a change that turns state into next.
 func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out policy.Outcome, rev uint64) (planResponse, error) {
-	draft, err := s.cfg.Node.Draft(next)
+	p, err := s.previewChange(ctx, state, next)
 	if err != nil {
 		return planResponse{}, err
 	}
 
-	r := planResponse{ConfigResult: api.ConfigResult{
-		DryRun: true, Revision: rev, Index: state.Index,
-		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...), WarningCodes: warningCodes(out),
-	}, Effects: []snapshot.Effect{}}
-
-	now, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary or a drill
-	if err != nil {
-		return planResponse{}, err
-	}
-
-	comparison := draft.Compare(now, s.demand(ctx, false))
-	effects, more := comparison.Effects()
-	r.Capacity = s.changeForecast(comparison, next)
-	r.Warnings = append(r.Warnings, loadWarnings(next, r.Capacity)...)
-	r.Effects = append(r.Effects, effects...)
-	d := diffStates(state, next)
-	r.Changes = d.edits
-	r.More = d.more
-	r.Records = d.records
-	r.Deletes = &d.deletes
-	r.Warnings = append(r.Warnings, slices.Concat(dependentWarnings(state, next), truncationWarnings(d.more, more))...)
-	return r, nil
+	return planResponse{
+		ConfigResult: api.ConfigResult{
+			DryRun: true, Revision: rev, Index: state.Index,
+			Warnings: append([]string{}, slices.Concat(out.Warnings, p.after.Warnings(), p.warnings)...), WarningCodes: warningCodes(out),
+			More: p.diff.more, Records: p.diff.records, Ttls: p.TTLs, Deletes: &p.diff.deletes,
+		},
+		Changes: p.diff.edits, Effects: append([]snapshot.Effect{}, p.Effects...), Capacity: p.capacity,
+	}, nil
 }

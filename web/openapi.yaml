@@ -3873,6 +3873,7 @@ components:
         capacity: {$ref: '#/components/schemas/Forecast', description: 'Dry run only: the loads after the change. Absent if no capacity is configured, or no region or pool gains clients.'}
         effects: {type: array, description: 'Dry run only: the effect on answers for up to 100 services, largest first.', items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: 'Dry run only: the number of static records that would change. These affect all clients.'}
+        ttls: {type: integer, description: 'Dry run only: the number of services whose clients would get the same records with another TTL.'}
       examples: [{"dryRun": true, "revision": 17, "index": 42, "warnings": [], "changes": [{"op": "change", "object": "pool/web-eu", "field": "endpoints[a].weight", "old": "1", "new": "2"}]}]
     Deletions:
       type: object
@@ -3886,25 +3887,37 @@ components:
     Effect:
       type: object
       description: |-
-        The effect of a change on the answers for one name.
+        The effect of a change on the records of one type that the clients of one name get, once new endpoints are up.
         Clients are weighted by request counts, else by DNS queries, else by population.
       required: [service, type, moved, moves]
       properties:
         service: {type: string, examples: [www.example.com], description: The service name.}
         inside: {type: boolean, description: 'Whether this is the effect on the service''s inside sources. They are weighted by population, because their demand is not measured.'}
-        type: {type: string, description: 'The record type compared: A, if the service has it.', examples: [A]}
+        type: {type: string, description: The record type compared., examples: [A]}
+        alsoTypes: {type: array, items: {type: string}, description: Further record types with the same effect.}
+        atFirst: {$ref: '#/components/schemas/FirstEffect'}
         moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients that get a different answer.}
         source: {type: string, description: 'The source of the clients'' weights: `requests`, `queries` or `population`.', examples: [requests]}
         moves: {type: array, description: 'Up to 30 moves, largest first.', items: {$ref: '#/components/schemas/Move'}}
         more: {type: integer, description: The number of moves not listed.}
       examples: [{"service": "www.example.com", "type": "A", "moved": 0.25, "moves": [{"country": "DE", "from": "eu-central", "to": "us-east", "share": 0.25, "ofCountry": 1}]}]
+    FirstEffect:
+      type: object
+      description: The effect in the first seconds, until new endpoints have a verdict. It is present only if it differs from the later one, which may be that nobody moves.
+      x-go-type-skip-optional-pointer: false
+      required: [moved, moves]
+      properties:
+        moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients that get a different answer.}
+        moves: {type: array, description: 'Up to 30 moves, largest first.', items: {$ref: '#/components/schemas/Move'}}
+        more: {type: integer, description: The number of moves not listed.}
+      examples: [{"moved": 0, "moves": []}]
     Move:
       type: object
       description: Clients in one country that move to a different destination.
       required: [country, from, to, share, ofCountry]
       properties:
         country: {type: string, description: 'ISO 3166-1 alpha-2; empty where it is not known.', examples: [DE]}
-        from: {type: string, description: 'The old region, or the old endpoint if the region stays the same. "nothing" means no answer.', examples: [eu-central]}
+        from: {type: string, description: 'The old region, or the old endpoint if the region stays the same, with its records if the endpoint does too. Ordinary records stand for themselves. "nothing" means no answer.', examples: [eu-central]}
         to: {type: string, examples: [us-east], description: 'The new destination, in the same format as `from`.'}
         share: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients.}
         ofCountry: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the country's clients.}
@@ -3944,6 +3957,7 @@ components:
         places: {type: array, items: {$ref: '#/components/schemas/PlaceOverride'}, description: Network locations that override the geographic data.}
         signingPolicies: {type: array, items: {$ref: '#/components/schemas/SigningPolicy'}, description: 'Which zones are signed with DNSSEC, and how.'}
         notifications: {type: array, maxItems: 32, items: {$ref: '#/components/schemas/Receiver'}, description: Receivers of notifications.}
+        geolocation: {type: string, examples: [subdivisions], description: 'Switches the built-in geolocation data to `countries` or `subdivisions`. If it is absent, the data stays as it is. Responses omit it.'}
       examples: [{"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}], "monitors": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}], "pools": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}], "services": [{"name": "www.example.com", "steer": {"pool": "web-us-east"}}]}]
     Place:
       type: object
@@ -5341,6 +5355,7 @@ components:
         more: {type: integer, description: The number of differences not listed in `changes`.}
         effects: {type: array, description: The effect on clients' answers., items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: The number of static records that would change. These affect all clients.}
+        ttls: {type: integer, description: The number of services whose clients would get the same records with another TTL.}
         health: {type: array, description: 'Endpoint health for up to 100 affected services, now and with the draft.', items: {$ref: '#/components/schemas/DraftHealth'}}
         conditions: {type: array, description: 'The status of the canary''s abort conditions, if there is a canary.', items: {$ref: '#/components/schemas/ConditionState'}}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
@@ -6608,6 +6623,7 @@ components:
         name: {type: string, description: The file name., examples: [GeoLite2-City.mmdb]}
         type: {type: string, description: The database type declared in the file., examples: [GeoLite2-City]}
         kind: {type: string, enum: [city, country, asn], description: The level of detail.}
+        subdivisions: {type: boolean, description: 'Whether this is the built-in data with the states and provinces of the largest countries. Its kind is `country`.'}
         built: {type: string, format: date-time, description: When the database was built.}
         attribution: {type: string, description: The attribution that the license requires you to display.}
         link: {type: string, description: The link for the attribution.}

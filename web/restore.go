@@ -71,7 +71,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 
 // planRestore responds with a preview of a restore.
 func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Change, forced change.Restore, warnings []string) {
-	next, out, err := s.dryRunForced(ch, forced)
+	next, out, err := s.dryRunForced(state, ch, forced)
 	var r planResponse
 	if err == nil {
 		r, err = s.buildPlan(c.Request.Context(), state, next, out, state.Revision)

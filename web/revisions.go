@@ -121,7 +121,7 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 	ch.Body = change.Rollback{Revision: rev, Force: params.Force}
 	if params.DryRun {
 		state := s.cfg.Node.State()
-		next, out, err := s.dryRunForced(ch, change.Rollback{Revision: rev, Force: true})
+		next, out, err := s.dryRunForced(state, ch, change.Rollback{Revision: rev, Force: true})
 		if err != nil {
 			s.writeError(c, err)
 			return

@@ -2,9 +2,9 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
-
 	"strconv"
 	"strings"
 
@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -29,7 +30,8 @@ type stateDiff struct {
 }
 
 // diffStates compares two states. If it cannot list every difference, it lists the deletions first.
-func diffStates(from, to *policy.State) stateDiff {
+// Records that a service answers for in one of the snapshots are not counted, because its effects cover them.
+func diffStates(from, to *policy.State, compiled ...*snapshot.Snapshot) stateDiff {
 	var d stateDiff
 	var all, objectsGone, setsGone, others []api.Edit // each at most maxEdits long
 	total := 0
@@ -58,6 +60,10 @@ func diffStates(from, to *policy.State) stateDiff {
 		addEdit(e)
 	}
 
+	if was, is := from.Geolocation(), to.Geolocation(); was != is {
+		addEdit(api.Edit{Op: document.Change, Object: change.GeolocationObject, Old: strconv.Quote(was), New: strconv.Quote(is)})
+	}
+
 	for _, name := range zoneNames(from, to) {
 		before, _ := from.Zones.Get(name.Key())
 		after, _ := to.Zones.Get(name.Key())
@@ -74,7 +80,11 @@ func diffStates(from, to *policy.State) stateDiff {
 		}
 
 		change.ZoneDiff(before, after, func(owner dnszone.Name, old, now *dnszone.RRset) {
-			d.records += countChangedRecords(old, now)
+			typ := cmp.Or(old, now).Type
+			if !slices.ContainsFunc(compiled, func(s *snapshot.Snapshot) bool { return s.Steers(owner, typ) }) {
+				d.records += countChangedRecords(old, now)
+			}
+
 			group := &others
 			if after != nil && now == nil {
 				group = &setsGone

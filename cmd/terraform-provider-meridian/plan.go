@@ -262,13 +262,18 @@ func effectsText(effects []api.Effect) string {
 	const mostServices, mostMoves = 10, 3
 	var out strings.Builder
 	for _, e := range effects[:min(len(effects), mostServices)] {
+		types := strings.Join(append([]string{e.Type}, e.AlsoTypes...), ", ")
 		if e.Inside { // shares and countries say nothing about the operator's own networks
-			fmt.Fprintf(&out, "%s %s (inside): inside sources get a different answer\n", e.Service, e.Type)
+			fmt.Fprintf(&out, "%s %s (inside): inside sources get a different answer\n", e.Service, types)
 			continue
 		}
-		fmt.Fprintf(&out, "%s %s: %s of clients get a different answer\n", e.Service, e.Type, percent(e.Moved))
+
+		fmt.Fprintf(&out, "%s %s: %s of clients get a different answer\n", e.Service, types, percent(e.Moved))
 		for _, m := range e.Moves[:min(len(e.Moves), mostMoves)] {
 			fmt.Fprintf(&out, "  %s: %s -> %s (%s of all clients)\n", cmp.Or(m.Country, "unknown country"), m.From, m.To, percent(m.Share))
+		}
+		if e.AtFirst != nil {
+			fmt.Fprintf(&out, "  That is once the new endpoints are up. Until their first probes, %s of clients get a different answer.\n", percent(e.AtFirst.Moved))
 		}
 	}
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -204,6 +205,7 @@ func (w *World) Tree(service string) *steer.Tree {
 		return nil
 	}
 
+	tree.LegacyIPv6 = w.state.Feature < feature.IPv6Answers // the safety rule maxLoad decides by these results
 	tree.ApplySafetyRules(w.state, &o.Spec)
 	return tree
 }

@@ -173,6 +173,13 @@ func (tx *txn) applyChecked(b Body) error {
 		return err
 	}
 
+	tx.resetNewAddresses(before)
+	if tx.Feature >= feature.Codes { // below it, warnings are hashed
+		for _, text := range ProbeNameWarnings(before, tx.State) {
+			tx.warnLimited(text)
+		}
+	}
+
 	tx.refreshAwaitingCatalogs(before)
 	tx.warnOfEmptyServices(before)
 	err := tx.checkSafety(before)

@@ -40,7 +40,7 @@ var configTables = func() (list []auditTable) {
 	for _, k := range policy.ObjectKinds {
 		list = append(list, configTable(k))
 	}
-	return list
+	return append(list, geolocationTable)
 }()
 
 // nonConfigTables are the audited tables outside the configuration document.

@@ -272,7 +272,7 @@ func TestEveryTableIsAudited(t *testing.T) {
 		}
 	}
 
-	if -shown != len(auditTables)-1 { // the OIDC settings are not a table
+	if -shown != len(auditTables)-2 { // the OIDC and geolocation settings are not tables
 		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into auditTables, or here", -shown, leave, len(auditTables))
 	}
 }

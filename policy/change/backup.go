@@ -35,7 +35,7 @@ type Backup struct {
 func backupState(s *policy.State, history bool) *policy.State {
 	b := policy.NewState()
 	b.Header = policy.Header{Index: s.Index, Clock: s.Clock, Feature: s.Feature, Revision: s.Revision, ConfigRevision: s.ConfigRevision}
-	b.Cluster = policy.Cluster{ID: s.Cluster.ID, JoinKeys: s.Cluster.JoinKeys, OIDC: s.Cluster.OIDC}
+	b.Cluster = policy.Cluster{ID: s.Cluster.ID, JoinKeys: s.Cluster.JoinKeys, OIDC: s.Cluster.OIDC, Geolocation: s.Cluster.Geolocation}
 	for _, k := range policy.ObjectKinds {
 		k.Take(b, s)
 	}

@@ -100,6 +100,7 @@ func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 	tx.NextID = t.after.NextID
 	tx.Revision = t.after.Revision
 	tx.ConfigRevision = t.after.ConfigRevision
+	tx.Cluster.Geolocation = t.after.Cluster.Geolocation
 	tx.IDs = t.after.IDs
 	tx.Zones = t.after.Zones
 	tx.Controls = t.after.Controls

@@ -53,6 +53,14 @@ func (b PutConfig) apply(tx *txn) error {
 		changed += n
 	}
 
+	switched, err := tx.putGeolocation(b.Config.Geolocation)
+	if err != nil {
+		return err
+	}
+	if switched {
+		changed++
+	}
+
 	if err := tx.finishConfig(before, changed, b.Force); err != nil {
 		if !b.Merge && tx.Feature >= feature.Codes {
 			return ExplainDeletions(err, before, tx.Config())

@@ -81,6 +81,12 @@ func CheckProposal(s *policy.State, b Body) error {
 		level = feature.Failover
 	}
 
+	if s.Feature < feature.Latest {
+		if needed := objectLevel(s, b); needed > feature.Failover {
+			level = max(level, needed)
+		}
+	}
+
 	if d, ok := b.(PutDraft); ok && s.Feature < feature.Failover { // an older node could not read its keys
 		if c, err := decodeKinds(d.Body, draftable); err == nil {
 			level = max(level, requiredLevel(bodyValue(c.Body)))

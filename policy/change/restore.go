@@ -87,6 +87,12 @@ func (b Restore) apply(tx *txn) error {
 		tx.restoreHistory(from)
 	}
 
+	if fresh && tx.Feature >= feature.Subdivisions { // it replaces the backup's cluster, whose clients must not move
+		if _, err := tx.putGeolocation(from.Geolocation()); err != nil {
+			return err
+		}
+	}
+
 	for name, v := range from.Secrets.All {
 		old, ok := tx.Secrets.Get(name)
 		if old.Binding != nil { // a restore never widens a binding
@@ -118,7 +124,7 @@ func (b Restore) apply(tx *txn) error {
 	if fresh || b.Controls {
 		tx.restoreControls(from, fresh)
 	}
-	if restoreSums(before) != restoreSums(tx.State) || before.Cluster.OIDC != tx.Cluster.OIDC {
+	if restoreSums(before) != restoreSums(tx.State) || before.Cluster.OIDC != tx.Cluster.OIDC || before.Geolocation() != tx.Geolocation() {
 		tx.bumpRevision()
 		return nil
 	}

@@ -99,6 +99,9 @@ func (tx *txn) summarizeForReview(after *policy.State) reviewSummary {
 		switch kind {
 		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
 			note("zone", e.Object)
+		case "setting": // geolocation, which steers every service as a place does
+			note("place", e.Object)
+			note("service", e.Object)
 		case "review-rule":
 			changed.reviewRules[name] = true
 		}

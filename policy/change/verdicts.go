@@ -26,7 +26,12 @@ func (b RecordVerdicts) apply(tx *txn) error {
 		if !live[e.Check] { // the check may have been deleted since the leader decided
 			continue
 		}
-		if current, _ := tx.Verdicts.Get(e.Check); current.Resumed && current.Status == policy.Down && e.Status == policy.Down {
+
+		current, _ := tx.Verdicts.Get(e.Check)
+		if current.NewHost != "" && !tx.probesAt(e.Check, e.Host) { // or it may have got a new address
+			continue
+		}
+		if current.Resumed && current.Status == policy.Down && e.Status == policy.Down {
 			e.Resumed = true // an operator may have resumed it since; only coming up clears that
 		}
 		tx.Verdicts.Set(e.Check, e.Verdict)

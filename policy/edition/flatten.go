@@ -65,6 +65,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 	}
 
 	tree.PerFamily = e.state.Feature < feature.Failover
+	tree.LegacyIPv6 = e.state.Feature < feature.IPv6Answers
 	tree.ApplySafetyRules(e.state, svc)
 	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange().Max)
 	var alias dnszone.Name

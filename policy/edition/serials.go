@@ -153,6 +153,7 @@ func (u *updater) updateFlats() {
 	c.zones = u.reevaluate
 	if u.newState.Feature >= feature.Secondaries {
 		c.all = c.all || u.oldState.Feature < feature.Secondaries
+		c.all = c.all || (u.oldState.Feature < feature.IPv6Answers && u.newState.Feature >= feature.IPv6Answers)
 		for _, key := range u.newState.Signings.Touched(u.oldState.Signings) {
 			if u.oldState.Signings.Has(key) != u.newState.Signings.Has(key) {
 				c.zones[dnszone.NameOfKey(key)] = true

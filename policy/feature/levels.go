@@ -39,6 +39,9 @@ const (
 
 	// Level 13 has a name for each of its subjects.
 	FailureRates = 13 // verdicts on the share of failed probes, and the monitor setting maxFailureRate
+	NewAddresses = 13 // an endpoint's new address does not inherit the verdicts on the old one
+	IPv6Answers  = 13 // secondaries get no IPv6 last resort beside working IPv4 endpoints
+	Subdivisions = 13 // the cluster can select the built-in geolocation data with states and provinces
 
 	// The cluster remembers the sources of traffic data and retracted loads, forecasts conserve load, reports keep the
 	// rows of their verdict, a control can target an address, and tokens can have the role observer.

@@ -1,8 +1,9 @@
 // Package geo locates IP addresses, and finds the widest prefix around an address that has the same location. It opens
 // no files and knows nothing of services or health. Start reading at place_table.go.
 //
-// A [Table] maps every address to a place. It comes from the country data embedded in the binary ([Embedded]) or from
-// the bytes of a MaxMind City or Country file ([Load]). [Table.Divide] groups the places into the classes that a
+// A [Table] maps every address to a place. It comes from the country data embedded in the binary ([Embedded], and
+// [Table.WithSubdivisions] for states and provinces) or from the bytes of a MaxMind City or Country file ([Load]).
+// [Table.Divide] groups the places into the classes that a
 // steering policy distinguishes, also by AS number and prefix if the policy uses them. [Classes.Lookup] is the only
 // call that a DNS query makes: it returns an address's class and RFC 7871 scope without allocating.
 //

@@ -27,7 +27,13 @@ const (
 var countryData []byte
 
 // embedded returns the built-in country table, decoding it on the first call.
-var embedded = sync.OnceValues(func() (*Table, error) { return decodeCountries(countryData, countryDataSum) })
+var embedded = sync.OnceValues(func() (*Table, error) {
+	t, err := decodeCountries(countryData, countryDataSum)
+	if err == nil {
+		t.source.builtin = true
+	}
+	return t, err
+})
 
 // Embedded returns the DB-IP country data (CC BY 4.0) built into the binary, which makes geo-proximity work without a
 // download. The table is decoded once and then shared. The license requires callers that show its results to show the
@@ -78,28 +84,40 @@ func (t *Table) EncodeCountries() ([]byte, error) {
 	b = binary.AppendUvarint(b, uint64(len(codes)))
 	b = append(b, strings.Join(codes, "")...)
 
-	b = binary.AppendUvarint(b, uint64(len(t.v4.starts)))
+	return compress(appendRuns(b, &t.v4, &t.v6, func(place uint32) byte {
+		if place == inEmbedding { // newTable restores it
+			return 0
+		}
+		return indexOf[place]
+	}))
+}
+
+// appendRuns appends the runs of both address families, with one byte for the value of each.
+func appendRuns(b []byte, v4 *runs4[uint32], v6 *runs6[uint32], encode func(uint32) byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(v4.starts)))
 	var before uint32
-	for _, start := range t.v4.starts {
+	for _, start := range v4.starts {
 		b = binary.AppendUvarint(b, uint64(start-before))
 		before = start
 	}
-	for _, place := range t.v4.values {
-		b = append(b, indexOf[place])
+	for _, v := range v4.values {
+		b = append(b, encode(v))
 	}
-	b = binary.AppendUvarint(b, uint64(len(t.v6.starts)))
+
+	b = binary.AppendUvarint(b, uint64(len(v6.starts)))
 	var before6 uint128
-	for _, start := range t.v6.starts {
+	for _, start := range v6.starts {
 		b = appendDelta(b, start.minus(before6))
 		before6 = start
 	}
-	for _, place := range t.v6.values {
-		if place == inEmbedding { // newTable restores it
-			place = 0
-		}
-		b = append(b, indexOf[place])
+	for _, v := range v6.values {
+		b = append(b, encode(v))
 	}
+	return b
+}
 
+// compress returns b as a gzip stream.
+func compress(b []byte) ([]byte, error) {
 	var out bytes.Buffer
 	z, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
 	if err != nil {

@@ -1,6 +1,7 @@
 package geo
 
 import (
+	"encoding/binary"
 	"net/netip"
 	"time"
 )
@@ -17,7 +18,7 @@ type Place struct {
 	Continent   string `json:"continent,omitempty"`   // AF AN AS EU NA OC SA
 	Subdivision string `json:"subdivision,omitempty"` // ISO 3166-2 without the country, "VA"; or its name where the data has no code
 	City        string `json:"city,omitempty"`        // name in English
-	Point       Point  `json:"point"`                 // of the city, or the population-weighted centroid of the country
+	Point       Point  `json:"point"`                 // of the city, or the population-weighted centroid of the subdivision or country
 	Located     bool   `json:"located"`               // whether Point is set
 
 	InnerSubdivision string `json:"innerSubdivision,omitempty"` // the code of the smallest subdivision inside Subdivision, if it has one
@@ -32,6 +33,10 @@ type Source struct {
 	Attribution string    `json:"attribution"` // text that the license requires to be shown with the data
 	Link        string    `json:"link"`        // URL for the attribution, or ""
 	Networks    int       `json:"networks"`    // number of networks that have a record
+	// Subdivisions is true for the built-in data with states and provinces, whose Kind is still "country".
+	Subdivisions bool `json:"subdivisions,omitempty"`
+
+	builtin bool
 }
 
 // Values of Source.Kind.
@@ -131,6 +136,32 @@ func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 		bits += shift
 	}
 	return class, bits
+}
+
+// Boundaries iterates over addresses that include the first of every range of one class.
+func (c *Classes) Boundaries(yield func(netip.Addr) bool) {
+	for x := uint64(0); x < 1<<32; {
+		a := netip.AddrFrom4([4]byte{byte(x >> 24), byte(x >> 16), byte(x >> 8), byte(x)})
+		if !yield(a) {
+			return
+		}
+		_, bits := c.Lookup(a)
+		x = (x | (1<<(32-bits) - 1)) + 1
+	}
+
+	starts := c.v6.starts
+	if c.classOfPlace != nil {
+		starts = c.table.v6.starts
+	}
+
+	for _, start := range starts {
+		var a [16]byte
+		binary.BigEndian.PutUint64(a[:8], start.hi)
+		binary.BigEndian.PutUint64(a[8:], start.lo)
+		if !yield(netip.AddrFrom16(a)) {
+			return
+		}
+	}
 }
 
 // Bytes returns the approximate size of the classes in memory, without the table that the result of [Table.Fold] refers

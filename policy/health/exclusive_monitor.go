@@ -91,7 +91,7 @@ func longestUp(group []claim) int {
 func (c claim) verdict(fenced bool, now int64) policy.Verdict {
 	v := c.v
 	if fenced && v.Status == policy.Up {
-		v = c.prev
+		v = withoutHistory(c.prev)
 		v.Waits = policy.WaitsForRival
 		v.Revision = c.v.Revision
 		if v.Status != policy.Down {

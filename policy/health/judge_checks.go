@@ -51,6 +51,10 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 
 		rule.reduced = box.electorate(at).reduced
 		v, changed := box.judgeSteadily(prev, at, rule, now)
+		if v.Provisional && !island && box.endsProvisional(at, v, now) {
+			v.Provisional, changed = false, true
+			v.Ballots = storedBallots(box.ballotsFor(at))
+		}
 		if judgesRates {
 			v.Failures = box.judgeFailures(&v, at, inNeed[checks[at].Neighbourhood], now)
 		}
@@ -85,6 +89,8 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		edges = append(edges, resolveExclusive(checks, claims, box, now)...)
 		slices.SortFunc(edges, func(a, b policy.VerdictChange) int { return strings.Compare(a.Check, b.Check) })
 	}
+
+	nameHosts(s, checks, edges)
 	return edges
 }
 

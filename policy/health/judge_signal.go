@@ -18,7 +18,7 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 		status = prev.Status
 	}
 
-	v = advanceVerdict(prev, check.Monitor, status, now)
+	v = advanceVerdict(withoutHistory(prev), check.Monitor, status, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	v.Rivals = nil
 	if v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive

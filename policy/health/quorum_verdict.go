@@ -85,7 +85,11 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 		return prev, false
 	}
 
-	v = advanceVerdict(prev, check.Monitor, majority, now)
+	if prev.NewHost != "" {
+		check.Monitor.HoldDown = 0 // it was the old host that failed
+	}
+
+	v = advanceVerdict(withoutHistory(prev), check.Monitor, majority, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if !check.Monitor.Exclusive { // it may have been exclusive before
 		v.Rivals = nil
@@ -116,7 +120,7 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 // verdictChanged reports whether two verdicts differ enough to need a replicated entry.
 func verdictChanged(a, b policy.Verdict) bool {
 	return a.Status != b.Status || a.Revision != b.Revision || a.Ramp != b.Ramp || a.Waits != b.Waits || !slices.Equal(a.Rivals, b.Rivals) ||
-		!sameRole(a.Standing, b.Standing) || a.Failures != b.Failures
+		!sameRole(a.Standing, b.Standing) || a.Failures != b.Failures || a.NewHost != b.NewHost || a.Provisional != b.Provisional
 }
 
 // storedBallots returns a copy of ballots without the fields that verdicts do not store.

@@ -47,6 +47,7 @@ type census struct {
 	countries []countryBlock // all with class 0
 
 	population population
+	localities sync.Map // caches geo.Table.Locality, from geo.Point to geo.Place
 }
 
 // load computes the census for t on the first call, and returns c.

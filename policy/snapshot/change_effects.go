@@ -10,20 +10,31 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Effect describes how a change alters one service's answers for its clients.
+// Effect describes how a change alters the records of one type that a service's clients get.
 type Effect struct {
-	Service string  `json:"service"`
-	Inside  bool    `json:"inside,omitempty"` // the effect is on the inside sources
-	Type    string  `json:"type"`             // the RR type that was compared, "A" where the service has it
-	Moved   float64 `json:"moved"`            // share of all clients whose answer changes, 0 to 1
-	Moves   []Move  `json:"moves"`            // largest first
-	More    int     `json:"more,omitempty"`   // number of moves omitted from Moves
-	Source  string  `json:"source,omitempty"` // of the clients' weights; see package capacity
+	Service   string   `json:"service"`             // or one of its other names, if that name has an effect of its own
+	Inside    bool     `json:"inside,omitempty"`    // the effect is on the inside sources
+	Type      string   `json:"type"`                // the RR type that was compared
+	AlsoTypes []string `json:"alsoTypes,omitempty"` // further types with the same effect
+	Moved     float64  `json:"moved"`               // share of all clients whose answer changes, 0 to 1
+	Moves     []Move   `json:"moves"`               // largest first
+	More      int      `json:"more,omitempty"`      // number of moves omitted from Moves
+	Source    string   `json:"source,omitempty"`    // of the clients' weights; see package capacity
+	// AtFirst is the effect until new endpoints have a verdict, if that is another. Moved may then be 0.
+	AtFirst *FirstEffect `json:"atFirst,omitempty"`
 
 	unlisted []Move
+}
+
+// FirstEffect is an [Effect] in the first seconds after a change.
+type FirstEffect struct {
+	Moved float64 `json:"moved"`
+	Moves []Move  `json:"moves"`
+	More  int     `json:"more,omitempty"`
 }
 
 // AllMoves returns Moves and the moves omitted from it.
@@ -32,7 +43,7 @@ func (e *Effect) AllMoves() []Move { return slices.Concat(e.Moves, e.unlisted) }
 // Move describes clients of one country whose answer changes from one region or endpoint to another.
 type Move struct {
 	Country   string  `json:"country"`   // ISO 3166-1; "" if unknown
-	From      string  `json:"from"`      // a region, or an endpoint for a move within a region; "nothing" for no answer
+	From      string  `json:"from"`      // a region, an endpoint within one, or records; "nothing" for no answer
 	To        string  `json:"to"`        // as From
 	Share     float64 `json:"share"`     // share of all clients
 	OfCountry float64 `json:"ofCountry"` // share of the country's clients
@@ -93,53 +104,39 @@ func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
 // AllEffectsFrom is like EffectsFrom, but compares every service. Checks must use it, because a limit on what is
 // listed must not limit what is checked.
 func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
-	list, _ := s.Compare(before, nil).effects(math.MaxInt)
+	c := s.Compare(before, nil)
+	list, _, _ := c.effects(c, math.MaxInt)
 	return list
 }
 
 // Effects returns the effect on each service whose answers differ, largest first. It lists at most 100 services. more
 // is the number of further changed services, which were not compared.
-func (c *Comparison) Effects() (list []Effect, more int) { return c.effects(maxEffects) }
+func (c *Comparison) Effects() (list []Effect, more int) {
+	list, more, _ = c.effects(c, maxEffects)
+	return list, more
+}
 
-// effects implements Effects with a limit on the number of effects.
-func (c *Comparison) effects(limit int) (list []Effect, more int) {
-	known := map[[2]*steer.Tree]Effect{} // unmeasured services that share a tree have the same effect
-	for _, id := range c.after.ChangedServices(c.before) {
-		if len(list) >= limit {
+// effects implements Effects with a limit on the number of services. first compares the same change before new endpoints
+// have a verdict, and may be c. ttls counts the services without an effect whose TTL changes.
+func (c *Comparison) effects(first *Comparison, limit int) (list []Effect, more, ttls int) {
+	listed := 0
+	for _, id := range first.after.ChangedServices(first.before) {
+		if listed >= limit {
 			more++
 			continue
 		}
 
-		oldSvc, newSvc := c.before.serviceByID(id), c.after.serviceByID(id)
-		b := c.blendOf(cmp.Or(oldSvc, newSvc))
-		var e Effect
-		if oldSvc == nil || newSvc == nil || b.source() != capacity.Population {
-			e = c.serviceEffect(id, oldSvc, newSvc, b)
-		} else {
-			trees, ok := [2]*steer.Tree{oldSvc.tree, newSvc.tree}, false
-			if e, ok = known[trees]; !ok {
-				e = c.serviceEffect(id, oldSvc, newSvc, b)
-				known[trees] = e
-			}
-		}
-
-		e.Service = id
-		if e.Moved > 0 {
-			list = append(list, e)
-		}
-
-		if was, is := insideOf(oldSvc), insideOf(newSvc); was != nil || is != nil {
-			// Without an inside, those sources get the outside answers.
-			e = c.serviceEffect(id, cmp.Or(was, oldSvc), cmp.Or(is, newSvc), c.blendOf(cmp.Or(is, was)))
-			e.Inside = true
-			if e.Moved > 0 {
-				list = append(list, e)
-			}
+		effects, ttlChanges := c.serviceEffects(first, id)
+		list = append(list, effects...)
+		if len(effects) > 0 {
+			listed++
+		} else if ttlChanges {
+			ttls++
 		}
 	}
 
 	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })
-	return list, more
+	return list, more, ttls
 }
 
 // ChangedServices returns the sorted IDs of the services whose answers may differ from those in before. It omits services
@@ -160,44 +157,191 @@ func (s *Snapshot) ChangedServices(before *Snapshot) (list []string) {
 	return list
 }
 
-// serviceEffect compares two versions of a service, either of which may be nil, for the first kind of answer that one
-// of them has.
-func (c *Comparison) serviceEffect(id string, before, after *Service, b blend) Effect {
-	k := policy.IPv4
-	for k < policy.AnswerKinds && (before == nil || !before.tree.Serves[k]) && (after == nil || !after.tree.Serves[k]) {
-		k++
+// A transition is what answers some queries for a name before a change and after it.
+type transition struct{ before, after responder }
+
+// transitions returns the transitions of one of a service's names: for outside sources, and then for any inside ones.
+func (c *Comparison) transitions(id string, name dnszone.Name) []transition {
+	was := c.before.responderOf(name, c.before.serviceByID(id))
+	is := c.after.responderOf(name, c.after.serviceByID(id))
+	list := []transition{{was, is}}
+	if insideOf(was.svc) == nil && insideOf(is.svc) == nil {
+		return list
 	}
-	if k == policy.AnswerKinds {
-		return Effect{Service: id}
+
+	list = append(list, transition{was.inside(), is.inside()}) // without an inside, those sources get the outside answers
+	if insideOf(was.svc) != nil && insideOf(is.svc) != nil {
+		old, now := was.svc.Spec().Inside.Sources, is.svc.Spec().Inside.Sources
+		if !containsAll(old, now) {
+			list = append(list, transition{was, is.inside()})
+		}
+		if !containsAll(now, old) {
+			list = append(list, transition{was.inside(), is})
+		}
 	}
-	return c.effectForKind(id, before, after, k, b)
+	return list
 }
 
-// effectForKind compares two versions of a service for one kind of answer.
-func (c *Comparison) effectForKind(id string, before, after *Service, k policy.AnswerKind, b blend) Effect {
-	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}, Source: b.source()}
-	flows := map[Move]float64{}
-	perCountry := map[string]float64{}
-	places := c.after.geo.Places()
-	type classes struct{ was, now uint16 }
+// containsAll reports whether each of the networks in inner lies within one of those in outer.
+func containsAll(outer, inner []netip.Prefix) bool {
+	return !slices.ContainsFunc(inner, func(p netip.Prefix) bool {
+		return !slices.ContainsFunc(outer, func(o netip.Prefix) bool { return o.Bits() <= p.Bits() && o.Contains(p.Addr()) })
+	})
+}
 
-	known := map[classes]map[[2]string]float64{}
-	for _, part := range b.parts {
-		for _, p := range c.cohorts(part.origin, before, after) {
-			pair := classes{p.was, p.now}
-			country := places[p.place].Country
-			share := part.share * p.share
-			if known[pair] == nil {
-				known[pair] = minimalMoves(before.distribution(k, p.was), after.distribution(k, p.now))
-			}
-			perCountry[country] += share
-			for move, moved := range known[pair] { // keys are distinct, so map order does not affect the sums
-				flows[Move{Country: country, From: move[0], To: move[1]}] += moved * share
+// serviceEffects returns the distinct effects on the names that a service has before or after a change, and whether
+// the TTL of any changes. first is as in effects.
+func (c *Comparison) serviceEffects(first *Comparison, id string) (list []Effect, ttlChanges bool) {
+	was, is := c.before.serviceByID(id), c.after.serviceByID(id)
+	var names []dnszone.Name
+	for _, svc := range []*Service{was, is} {
+		if svc != nil {
+			names = append(names, svc.Spec().Owners()...)
+		}
+	}
+
+	seen := map[dnszone.Name]bool{}
+	for _, name := range names {
+		settled := c.transitions(id, name)
+		outside := settled[0]
+		if seen[name] || (outside.after.svc != nil && outside.after.svc.ID != id && slices.Contains(outside.after.svc.Spec().Owners(), name)) {
+			continue // a name that goes to another service is listed there
+		}
+		seen[name] = true
+
+		early := first.transitions(id, name)
+		for i, t := range settled {
+			for k := range policy.AnswerKinds {
+				if !t.concerns(k) {
+					continue
+				}
+
+				e := c.cachedEffect(t, k)
+				if f := first.cachedEffect(early[i], k); !sameMoves(e.Moves, f.Moves) {
+					e.AtFirst = &FirstEffect{f.Moved, f.Moves, f.More}
+				}
+
+				e.Service, e.Inside = name.String(), i > 0
+				list = appendDistinct(list, e)
+				ttlChanges = ttlChanges || t.changesTTL(k)
 			}
 		}
 	}
 
-	for m, share := range flows {
+	return list, ttlChanges
+}
+
+// concerns reports whether a service answers a kind on either side, or its ordinary records appear or disappear, as
+// those of a wildcard do with a name. A CNAME answers every kind, but counts only for addresses.
+func (t transition) concerns(k policy.AnswerKind) bool {
+	has := func(r responder) bool {
+		set := r.records(k)
+		return set != nil && (set.Type == k.Type() || k.IsAddress())
+	}
+	return t.before.serves(k) || t.after.serves(k) || has(t.before) != has(t.after)
+}
+
+// changesTTL reports whether the TTL of a kind of answer differs between the two sides.
+func (t transition) changesTTL(k policy.AnswerKind) bool {
+	was, had := t.before.maxTTL(k)
+	is, has := t.after.maxTTL(k)
+	if t.before.serves(k) && t.after.serves(k) && t.before.svc.minTTL != t.after.svc.minTTL {
+		return true
+	}
+	return had && has && was != is
+}
+
+// sameMoves reports whether two lists have the same moves, apart from rounding.
+func sameMoves(a, b []Move) bool {
+	return slices.EqualFunc(a, b, func(x, y Move) bool {
+		return x.Country == y.Country && x.From == y.From && x.To == y.To && math.Abs(x.Share-y.Share) < 1e-9
+	})
+}
+
+// appendDistinct appends an effect to those of one service, unless nobody moves or an earlier one is the same.
+func appendDistinct(list []Effect, e Effect) []Effect {
+	if e.Moved == 0 && e.AtFirst == nil {
+		return list
+	}
+
+	for i := range list {
+		o := &list[i]
+		sameAtFirst := o.AtFirst == e.AtFirst || (o.AtFirst != nil && e.AtFirst != nil && sameMoves(o.AtFirst.Moves, e.AtFirst.Moves))
+		switch {
+		case o.Inside != e.Inside || !sameAtFirst || !sameMoves(o.Moves, e.Moves):
+		case o.Type == e.Type || slices.Contains(o.AlsoTypes, e.Type):
+			return list
+		case o.Service == e.Service:
+			o.AlsoTypes = append(o.AlsoTypes, e.Type)
+			return list
+		}
+	}
+	return append(list, e)
+}
+
+// effectKey identifies an effect that unmeasured services with the same trees have in common.
+type effectKey struct {
+	before, after *steer.Tree
+	kind          policy.AnswerKind
+}
+
+// cachedEffect is like effectForKind, but chooses the blend, and computes what services have in common only once.
+func (c *Comparison) cachedEffect(t transition, k policy.AnswerKind) Effect {
+	weighted := cmp.Or(t.before.svc, t.after.svc)
+	if t.after.svc != nil && t.after.svc.isInside {
+		weighted = t.after.svc
+	}
+
+	b := blend{parts: []blendPart{{origin{source: capacity.Population}, 1}}}
+	if weighted != nil {
+		b = c.blendOf(weighted)
+	}
+
+	if !t.before.serves(k) || !t.after.serves(k) || b.source() != capacity.Population {
+		return c.effectForKind(t, k, b)
+	}
+
+	key := effectKey{t.before.svc.tree, t.after.svc.tree, k}
+	e, ok := c.effectCache[key]
+	if !ok {
+		e = c.effectForKind(t, k, b)
+		c.effectCache[key] = e
+	}
+	return e
+}
+
+// effectForKind compares the answers of one kind. It leaves Service and Inside unset.
+func (c *Comparison) effectForKind(t transition, k policy.AnswerKind, b blend) Effect {
+	e := Effect{Type: k.TypeName(), Moves: []Move{}, Source: b.source()}
+	shares := map[Move]float64{}
+	perCountry := map[string]float64{}
+	places := c.after.geo.Places()
+
+	known := map[[2]uint16]flows{}
+	count := func(p cohort, share float64) {
+		pair, country := [2]uint16{p.was, p.now}, places[p.place].Country
+		if known[pair] == nil {
+			known[pair] = classFlows(t.before, t.after, k, p.was, p.now)
+		}
+		perCountry[country] += share
+		for move, moved := range known[pair] { // keys are distinct, so map order does not affect the sums
+			shares[Move{Country: country, From: move[0], To: move[1]}] += moved * share
+		}
+	}
+
+	for _, part := range b.parts {
+		for _, p := range c.cohorts(part.origin, t.before.svc, t.after.svc) {
+			count(p, part.share*p.share)
+		}
+	}
+
+	if len(shares) == 0 { // the samples miss IPv6, private networks and small ones
+		for _, p := range c.allCohorts(classifierOf(t.before.svc), classifierOf(t.after.svc)) {
+			count(p, fallbackShare*fallbackShare)
+		}
+	}
+
+	for m, share := range shares {
 		m.Share, m.OfCountry = min(share, 1), min(share/perCountry[m.Country], 1)
 		e.Moves = append(e.Moves, m)
 	}
@@ -221,62 +365,4 @@ func (c *Comparison) effectForKind(id string, before, after *Service, k policy.A
 	}
 
 	return e
-}
-
-// answerKey identifies an answer by its endpoints and their regions.
-type answerKey struct{ endpoints, regions string }
-
-// distribution returns the probability of each answer for a client class. svc may be nil.
-func (svc *Service) distribution(k policy.AnswerKind, class uint16) map[answerKey]float64 {
-	m := map[answerKey]float64{}
-	if svc == nil || !svc.tree.Serves[k] || len(svc.outcomes[k][class].sets) == 0 {
-		m[answerKey{"nothing", ""}] = 1
-		return m
-	}
-
-	o := &svc.outcomes[k][class]
-	for i, at := range o.sets {
-		set := &svc.Sets[at]
-		m[answerKey{strings.Join(set.Endpoints, "+"), strings.Join(set.Regions, "+")}] += o.probs[i]
-	}
-	return m
-}
-
-// minimalMoves returns the share of clients that moves between each pair of regions or endpoints when one distribution
-// replaces another. It assumes that the share common to both stays where it is.
-func minimalMoves(before, after map[answerKey]float64) map[[2]string]float64 {
-	var from, to []answerKey
-	loses := map[answerKey]float64{}
-	gains := map[answerKey]float64{}
-	total := 0.0
-	order := func(a, b answerKey) int {
-		return cmp.Or(strings.Compare(a.regions, b.regions), strings.Compare(a.endpoints, b.endpoints))
-	}
-	for _, a := range slices.SortedFunc(maps.Keys(before), order) {
-		p := before[a]
-		if d := p - after[a]; d > 1e-9 {
-			from, loses[a] = append(from, a), d
-			total += d
-		}
-	}
-
-	for _, a := range slices.SortedFunc(maps.Keys(after), order) {
-		p := after[a]
-		if d := p - before[a]; d > 1e-9 {
-			to, gains[a] = append(to, a), d
-		}
-	}
-
-	moves := map[[2]string]float64{}
-	for _, a := range from {
-		for _, b := range to {
-			x, y := cmp.Or(a.regions, a.endpoints), cmp.Or(b.regions, b.endpoints)
-			if a.regions == b.regions {
-				x, y = a.endpoints, b.endpoints
-			}
-			moves[[2]string{x, y}] += loses[a] * gains[b] / total
-		}
-	}
-
-	return moves
 }

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -16,13 +17,14 @@ type Comparison struct {
 	samples       map[origin]sampleList
 	cohortCache   map[cohortKey][]cohort
 	claims        *poolClaims // computed on first use
+	effectCache   map[effectKey]Effect
 }
 
 // Compare returns the comparison of s with an earlier snapshot, or with itself. demand may be nil.
 func (s *Snapshot) Compare(before *Snapshot, demand *capacity.Demand) *Comparison {
 	return &Comparison{
 		before: before, after: s, demand: cmp.Or(demand, new(capacity.Demand)),
-		samples: map[origin]sampleList{}, cohortCache: map[cohortKey][]cohort{},
+		samples: map[origin]sampleList{}, cohortCache: map[cohortKey][]cohort{}, effectCache: map[effectKey]Effect{},
 	}
 }
 
@@ -111,7 +113,7 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 
 	if o.source == capacity.Population {
 		byPlace := func(g *classifier) bool { return g == nil || len(g.prefixes)+len(g.asns) == 0 }
-		c.after.populationSamples(byPlace(key.was) && byPlace(key.now) && c.before.State.Places.Sum() == c.after.State.Places.Sum(), add)
+		c.after.populationSamples(byPlace(key.was) && byPlace(key.now) && sameGeography(c.before.State, c.after.State), add)
 	} else {
 		for _, v := range c.samplesOf(o).list {
 			add(v)
@@ -120,6 +122,51 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 
 	for i := range list {
 		list[i].share /= total
+	}
+
+	c.cohortCache[key] = list
+	return list
+}
+
+// allCohorts returns a cohort without a share for every pair of classes that any address has under two classifiers,
+// either of which may be nil.
+func (c *Comparison) allCohorts(was, now *classifier) []cohort {
+	key := cohortKey{was: was, now: now}
+	list, ok := c.cohortCache[key]
+	if ok {
+		return list
+	}
+
+	if was == now && was != nil {
+		for class := range uint16(len(was.orders)) {
+			list = append(list, cohort{was: class, now: class})
+		}
+		return list
+	}
+
+	seen := map[cohort]bool{}
+	add := func(addr netip.Addr) bool {
+		var k cohort
+		if was != nil {
+			k.was, _ = was.lookup(addr, addr.BitLen())
+		}
+		if now != nil {
+			k.now, _ = now.lookup(addr, addr.BitLen())
+		}
+
+		if !seen[k] {
+			seen[k] = true
+			k.place, _ = c.after.geo.Lookup(addr)
+			list = append(list, k)
+		}
+		return true
+	}
+
+	add(netip.IPv4Unspecified())
+	for _, g := range []*classifier{was, now} {
+		if g != nil && g.classes != nil {
+			g.classes.Boundaries(add)
+		}
 	}
 
 	c.cohortCache[key] = list

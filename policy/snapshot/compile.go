@@ -63,7 +63,10 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 		return s, s.update(prev, d)
 	}
 
-	s.loadClientData(prev)
+	if err := s.loadClientData(prev); err != nil {
+		return nil, err
+	}
+
 	s.regionLoads = new(steer.RegionLoads)
 	s.index = &nameIndex{pools: make(map[string]int32, state.Pools.Len()), services: make(map[string]int32, state.Services.Len())}
 	pools := make([]*steer.Pool, 0, state.Pools.Len())
@@ -221,12 +224,17 @@ func (s *Snapshot) poolIndex(name string) (i int32, ok bool) {
 
 // loadClientData sets the geolocation table, with the configured overrides applied, and the measured round-trip times.
 // It reuses those of prev if they are unchanged.
-func (s *Snapshot) loadClientData(prev *Snapshot) {
+func (s *Snapshot) loadClientData(prev *Snapshot) (err error) {
 	s.geo, s.census = prev.geo, prev.census
-	if s.geo == nil || prev.local.Geo != s.local.Geo || prev.State.Places.Sum() != s.State.Places.Sum() {
+	if s.geo == nil || prev.local.Geo != s.local.Geo || !sameGeography(prev.State, s.State) {
 		s.geo = s.local.Geo
 		if s.geo == nil {
 			s.geo = geo.EmptyTable()
+		}
+		if s.State.Geolocation() == policy.GeolocationSubdivisions {
+			if s.geo, err = s.geo.WithSubdivisions(); err != nil {
+				return err
+			}
 		}
 		if list := placeOverrides(s.State); len(list) > 0 {
 			s.geo = s.geo.Override(list)
@@ -238,6 +246,12 @@ func (s *Snapshot) loadClientData(prev *Snapshot) {
 	if s.rtt == nil || s.rtt.sum != latenciesSum(s.State) || s.geo != prev.geo {
 		s.rtt = newLatencies(s.State, s.geo)
 	}
+	return nil
+}
+
+// sameGeography reports whether two states put every client in the same place.
+func sameGeography(a, b *policy.State) bool {
+	return a.Places.Sum() == b.Places.Sum() && a.Geolocation() == b.Geolocation()
 }
 
 // placeOverrides converts the configured places to geolocation overrides.

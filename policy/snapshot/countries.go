@@ -153,13 +153,15 @@ func (c *Comparison) RegionShares(svc *Service) map[string]float64 {
 // as a plan would report it.
 func (c *Comparison) Difference(svc *Service, typ uint16) Effect {
 	k, _ := svc.Kind(typ)
-	before := c.before.serviceByID(svc.ID)
+	t := transition{responder{svc: c.before.serviceByID(svc.ID)}, responder{svc: svc}}
+	weighted := cmp.Or(t.before.svc, svc)
 	if svc.isInside {
-		e := c.effectForKind(svc.ID, cmp.Or(insideOf(before), before), svc, k, c.blendOf(svc))
-		e.Inside = true
-		return e
+		t.before, weighted = t.before.inside(), svc
 	}
-	return c.effectForKind(svc.ID, before, svc, k, c.blendOf(cmp.Or(before, svc)))
+
+	e := c.effectForKind(t, k, c.blendOf(weighted))
+	e.Service, e.Inside = svc.ID, svc.isInside
+	return e
 }
 
 // WorldReach returns the distribution of answers by country and region, over all services. It does not list endpoints.

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -373,7 +374,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 
 func placeText(p *ExplainedPlace) string {
 	var parts []string
-	for _, s := range []string{p.City, p.Country, p.Continent} {
+	for _, s := range []string{cmp.Or(p.City, p.Subdivision), p.Country, p.Continent} {
 		if s != "" {
 			parts = append(parts, s)
 		}

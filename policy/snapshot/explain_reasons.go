@@ -21,11 +21,16 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 	if source.Kind != "" {
 		from = fmt.Sprintf("%s (%s)", source.Name, source.Kind)
 	}
+	if source.Subdivisions {
+		from = source.Name
+	}
 
 	switch {
 	case q.City != nil:
 		cl.place, from = q.City.Place, "the built-in city list"
-		if source.Kind == geo.KindCountry {
+		if source.Subdivisions && geo.HasBuiltinSubdivisions(cl.place.Country) {
+			x.Reasons = append(x.Reasons, "this node locates addresses by state or province, so real clients in this city get the answer for its center; load a city database to steer by city")
+		} else if source.Kind == geo.KindCountry {
 			x.Reasons = append(x.Reasons, "this node locates addresses by country only, so real clients in this city get the answer for "+q.Somebody.String()+"; load a city database to steer by city")
 		}
 	case q.Somebody.ASN != 0:

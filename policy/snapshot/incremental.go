@@ -36,7 +36,7 @@ const churnDivisor = 16
 // deltaSince returns the changes since prev. ok is false if they need a full compilation.
 func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	oldState, newState := prev.State, s.State
-	if prev.index == nil || prev.local.Geo != s.local.Geo || catalogsDiffer(oldState, newState) {
+	if prev.index == nil || prev.local.Geo != s.local.Geo || !sameGeography(oldState, newState) || catalogsDiffer(oldState, newState) {
 		return d, false
 	}
 
@@ -48,7 +48,7 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	for _, sums := range [][2]uint64{
 		{oldState.Regions.Sum(), newState.Regions.Sum()}, {oldState.Monitors.Sum(), newState.Monitors.Sum()},
 		{oldState.Templates.Sum(), newState.Templates.Sum()}, {oldState.SafetyRules.Sum(), newState.SafetyRules.Sum()},
-		{oldState.Providers.Sum(), newState.Providers.Sum()}, {oldState.Places.Sum(), newState.Places.Sum()}, {oldState.Latencies.Sum(), newState.Latencies.Sum()},
+		{oldState.Providers.Sum(), newState.Providers.Sum()}, {oldState.Latencies.Sum(), newState.Latencies.Sum()},
 		{uint64(oldState.Feature), uint64(newState.Feature)},
 	} {
 		if sums[0] != sums[1] {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -145,7 +146,7 @@ func (s *Snapshot) ServiceWarnings(id string) []string {
 
 // treeWarnings returns the warnings that apply equally to all services with the same tree.
 func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
-	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.ttlWarnings(svc), s.insideWarnings(svc))
+	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.standbyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.ttlWarnings(svc), s.insideWarnings(svc))
 }
 
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
@@ -162,9 +163,10 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 			continue
 		}
 
+		s.resolutionWarnings(svc, j, n, add)
 		for i, c := range n.Children {
 			if c.Place.Located && !svc.classifier.isFirstChoice(j, n, i) {
-				add("%s is not the nearest destination for any client, so it is used only as a fallback. %s", c.Path, s.geoAdvice())
+				add("%s is not the nearest destination for any client, so it is used only as a fallback. %s", c.Path, s.geoAdvice(c.Place))
 			}
 			if !c.Place.Located {
 				add(`%s has no place (geographic location), so it is tried last; set the key "place" on its region`, c.Path)
@@ -204,12 +206,17 @@ func (cf *classifier) isFirstChoice(branch int, n *steer.Node, child int) bool {
 }
 
 // geoAdvice explains, based on the loaded geolocation data, why a branch may be nearest for no client.
-func (s *Snapshot) geoAdvice() string {
+func (s *Snapshot) geoAdvice(branch geo.Candidate) string {
+	at, _ := s.locality(branch)
 	switch {
 	case s.geo.Source().Kind == "":
 		return "No geographic data is loaded: set geo.database."
+	case at.Subdivision != "":
+		return "The built-in data puts every client of a state or province at one point; " + useCities + " to tell regions within one apart."
+	case s.finerData(at.Country) == useSubdivisions:
+		return "The country data puts every client of a country at one point; " + useSubdivisions + "."
 	case s.geo.Source().Kind != "city":
-		return "The country data puts every client of a country at one point; load a City database (geo.database in the node's configuration) to tell regions within a country apart."
+		return "The country data puts every client of a country at one point; " + useCities + " to tell regions within a country apart."
 	}
 	return "Every client location is closer to another branch."
 }
@@ -222,12 +229,17 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 		serves[policy.IPv6] = tree.HasAddresses(policy.IPv6)
 	}
 
+	// A last resort takes no IPv6 clients from working endpoints.
+	serves[policy.IPv6] = serves[policy.IPv6] && tree.Root.HasAddresses(policy.IPv6)
+
 	has := map[string][policy.AnswerKinds]bool{}
+	aliased := map[string]bool{}
 	var order []string
 	for _, p := range svc.tree.Pools {
 		for i := range p.Members {
 			m := &p.Members[i]
 			if m.Alias && tree.Mixed() {
+				aliased[m.Region] = true
 				continue
 			}
 
@@ -255,13 +267,22 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 			case r == "" || !serves[k] || has[r][k]:
 			case !k.IsAddress():
 				list = append(list, fmt.Sprintf("service %s: region %s has no %s endpoint, so its clients get the %s records of another region", svc.ID, r, k, k))
-			case together:
+			case together && !(k == policy.IPv6 && aliased[r]):
 				list = append(list, fmt.Sprintf("service %s: region %s has no %s endpoint, so it gets no clients while a region with both IPv4 and IPv6 is available (families: together); set families: independent to steer them separately", svc.ID, r, k))
 			}
 		}
 	}
 
 	return list
+}
+
+// standbyWarnings warns of a standby that gets the IPv6 clients only because the first choice has no IPv6 address.
+func (svc *Service) standbyWarnings(tree *steer.Tree) []string {
+	first, standby := tree.IPv6Standby()
+	if first == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("service %s: %s has no IPv6 address, so IPv6 clients go to the standby %s even while the first choice works; give it one, remove the standby's, or make the standby a lastResort", svc.ID, first, standby)}
 }
 
 // answerWarnings warns of endpoints whose records cannot be parsed or whose hostname is unusable.

@@ -46,8 +46,17 @@ func (s *Snapshot) unmatchable(m *policy.Match) (list []string) {
 		if s.geo.HasSubdivision(code) {
 			continue
 		}
-		if source := s.geo.Source(); source.Kind != geo.KindCity {
-			list = append(list, fmt.Sprintf("subdivisions, but %s has only countries: load a City database (geo.database in the node's configuration)", cmp.Or(source.Name, "no geographic data")))
+
+		country, _, _ := strings.Cut(code, "-")
+		source := s.geo.Source()
+		if source.Subdivisions && !geo.HasBuiltinSubdivisions(country) {
+			add(func() string {
+				return fmt.Sprintf("the subdivision %s, but the built-in data does not divide %s: %s", code, country, useCities)
+			})
+			continue
+		}
+		if source.Kind != geo.KindCity && !source.Subdivisions {
+			list = append(list, fmt.Sprintf("subdivisions, but %s has only countries: %s", cmp.Or(source.Name, "no geographic data"), s.finerData(country)))
 			break
 		}
 

@@ -60,7 +60,7 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 	}
 
 	if part == 0 {
-		r := t.evaluate(k, onlyAddresses, class, together, trace)
+		r := t.evaluateFamily(k, onlyAddresses, class, together, trace)
 		r.Need = sooner(r.Need, all.Need)
 		return r
 	}
@@ -68,7 +68,7 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 	r := t.evaluate(deciding, anyFamily, class, false, trace)
 	addresses, found := filterShares(all.Shares, func(m *Member) bool { return !m.Alias && m.Has[k] })
 	if found == 0 {
-		addresses = append([]Share{}, t.evaluate(k, onlyAddresses, class, together, nil).Shares...)
+		addresses = append([]Share{}, t.evaluateFamily(k, onlyAddresses, class, together, nil).Shares...)
 	}
 
 	r.Split, r.Picks = true, nil

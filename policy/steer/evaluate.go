@@ -66,6 +66,8 @@ type Share struct {
 	Pool   *Pool   // the endpoint's pool
 	Member int
 	Of     []Share // if not nil, the group to draw from next
+
+	resort bool // it comes from a lastResort branch
 }
 
 // Result is the distribution of endpoints that an evaluation produces.
@@ -89,6 +91,10 @@ type Result struct {
 	Split bool
 	// Declined is true if the clients are database writers that this node refuses to answer. There are no Picks.
 	Declined bool
+	// IPv4Only is true if an AAAA query gets an empty answer to keep the client at the endpoints of its A query.
+	IPv4Only bool
+
+	lacksIPv6 bool // the regions of all Picks count as having both families only because of an alias
 }
 
 // Text describes which endpoints the result was drawn from, for explanations.
@@ -96,6 +102,8 @@ func (r *Result) Text() string {
 	switch {
 	case r.Declined:
 		return "nothing: this node has no leader, no cluster manager confirms a primary, and the pool has unconfirmed: refuse"
+	case r.IPv4Only:
+		return "no data: this client is steered to working IPv4 endpoints, and an IPv6 answer would take it elsewhere"
 	case r.GaveWay:
 		return "drained endpoints, because nothing else works and their drain gives way"
 	case r.Fallback != NoFallback && r.Tier == BelowMin:
@@ -140,7 +148,7 @@ func (t *Tree) evaluateKind(k policy.AnswerKind, class Class, together bool, tra
 	if t.Mixed() && k.IsAddress() && !t.PerFamily {
 		return t.evaluateMixed(k, class, together, trace)
 	}
-	return t.evaluate(k, anyForm, class, together, trace)
+	return t.evaluateFamily(k, anyForm, class, together, trace)
 }
 
 // evaluate returns the result of the first pass that has one, among the members of a form.
@@ -149,8 +157,15 @@ func (t *Tree) evaluate(k policy.AnswerKind, f answerForm, class Class, together
 		e := evaluation{tree: t, pass: p, form: f, class: class, overrideResort: t.overridesResort(k)}
 		if together && t.Serves[policy.IPv4] && t.Serves[policy.IPv6] {
 			e.regions = t.dualStackRegions(&e)
+			aliased := t.aliasRegions(e, e.regions)
+			for _, region := range aliased {
+				e.regions[region] = true
+			}
+
 			if len(e.regions) > 0 && e.hasAnswer(policy.IPv4) && e.hasAnswer(policy.IPv6) && e.hasAnswer(k) && !e.missesResort(k) {
-				return e.result(k, trace)
+				r := e.result(k, trace)
+				r.lacksIPv6 = !slices.ContainsFunc(r.Picks, func(p Pick) bool { return !slices.Contains(aliased, p.Pool.Members[p.Member].Region) })
+				return r
 			}
 			e.regions = nil
 		}

@@ -16,7 +16,8 @@ func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need 
 	}
 	shares, need = e.branchWithoutResort(n, k)
 	if len(shares) == 0 && e.tier >= LastResort && n.Resort != nil && n.Resort.Branch != nil {
-		return e.branch(n.Resort.Branch, k) // drained like everything else, but the only endpoints of this kind (I-01)
+		shares, need = e.branch(n.Resort.Branch, k) // drained like everything else, but the only endpoints of this kind (I-01)
+		return asResort(shares), need
 	}
 	return shares, need
 }

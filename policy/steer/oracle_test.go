@@ -875,7 +875,8 @@ func TestAgainstOracle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)
 		tree := w.treeOf(t, svc)
-		tree.PerFamily = true // as in the oracle; TestOneFormForAllFamilies covers the other mode
+		tree.LegacyIPv6 = true // ipv6_test.go covers the other mode
+		tree.PerFamily = true  // as in the oracle; TestOneFormForAllFamilies covers the other mode
 
 		orders, at := drawOrders(t, w.s, svc)
 		if len(orders) != len(tree.Ordered) {

@@ -40,6 +40,8 @@ type Member struct {
 	Hidden   bool     // a replica that its manager excludes from reads
 	Primary  bool     // the pool's designated primary, regardless of its observed role
 	Unfit    bool     // a replica whose monitor requires the primary
+
+	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
 }
 
 // Remarks holds a member's descriptive strings. Most members have the same ones, so they are shared.
@@ -231,7 +233,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		m := Member{
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].kinds(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
-			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "",
+			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "", Provisional: h.Provisional,
 		}
 
 		names, need := spec.MonitorsOf(e).Names()
@@ -268,6 +270,8 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			remarks.Why = "this node has no leader and uses the vantages it can reach"
 		case m.Fallback != NoFallback:
 			remarks.Why = "it passes its probes, and is served if nothing is available"
+		case h.Provisional:
+			remarks.Why = "its address is new, and is served until its first probes if the pool needs it"
 		case len(h.Checks) == 0:
 			remarks.Why = "no monitor checks it"
 		}

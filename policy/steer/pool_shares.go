@@ -20,7 +20,8 @@ func (e *evaluation) members(n *Node, k policy.AnswerKind, only map[string]bool)
 }
 
 // eligibleMembers returns the indexes of the members that want accepts and the tier allows. It drops unknown members if
-// another is up, and reserves if another has a weight.
+// another is up, and reserves if another has a weight. Provisional members count as up while the pool is too small
+// without them.
 func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 	if n.Role != "" {
 		return e.membersInRole(n, want)
@@ -28,20 +29,27 @@ func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 
 	p := n.Pool
 	var candidates []int
-	up := false
+	up, active := false, 0 // active counts the members that are up and are not reserves
 	panics := p.panicsFor(want)
 	for i := range p.Members {
 		m := &p.Members[i]
 		down := e.down(m) && !(panics && p.panicKeeps(m))
-		if !want(m) || e.drained(m) || (!e.tier.asIfHealthy() && down) || (e.tier == Available && m.Pending) || m.downBefore(e.lastGoodCutoff) {
+		if !want(m) || e.drained(m) || (!e.tier.asIfHealthy() && down) || (e.tier == Available && m.Pending && !m.Provisional) || m.downBefore(e.lastGoodCutoff) {
 			continue
 		}
+
 		up = up || m.Status == policy.Up
+		if m.Status == policy.Up && m.Weight > 0 {
+			active++
+		}
 		candidates = append(candidates, i)
 	}
 
 	if up && !e.tier.asIfHealthy() {
-		candidates = slices.DeleteFunc(candidates, func(i int) bool { return p.Members[i].Status == policy.Unknown })
+		candidates = slices.DeleteFunc(candidates, func(i int) bool {
+			m := &p.Members[i]
+			return m.Status == policy.Unknown && (!m.Provisional || active >= max(1, p.Min) || (m.Weight == 0 && p.Min <= 1))
+		})
 	}
 	return withoutReserves(p, e.withoutUnreliable(p, e.withoutUnfit(p, candidates)))
 }
@@ -170,7 +178,7 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 
 			shares, need = e.branch(n.Resort.Branch, k)
 			if len(shares) > 0 {
-				return shares, need
+				return asResort(shares), need
 			}
 		}
 

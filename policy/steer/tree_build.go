@@ -59,6 +59,9 @@ type Tree struct {
 	// PerFamily selects the results that are stored below feature.Failover: each family chooses between aliases
 	// and addresses by itself, and keeping the families together may skip a working last resort.
 	PerFamily bool
+	// LegacyIPv6 selects the results that are stored below feature.IPv6Answers: AAAA queries may get a last resort
+	// while A queries get working endpoints, and an alias does not give its region IPv6.
+	LegacyIPv6 bool
 
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
 	addresses          [2]bool // by family: some member other than an alias has it

@@ -635,7 +635,7 @@ type Answers struct {
 	// Countries The countries, largest weight first.
 	Countries []CountryAnswers `json:"countries"`
 
-	// Difference The effect of a change on the answers for one name.
+	// Difference The effect of a change on the records of one type that the clients of one name get, once new endpoints are up.
 	// Clients are weighted by request counts, else by DNS queries, else by population.
 	//
 	// Examples: {"moved":0.25,"moves":[{"country":"DE","from":"eu-central","ofCountry":1,"share":0.25,"to":"us-east"}],"service":"www.example.com","type":"A"}
@@ -1425,6 +1425,11 @@ type Config struct {
 	// DrillPlans Drills to run on demand or on a schedule.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty,omitzero"`
 
+	// Geolocation Switches the built-in geolocation data to `countries` or `subdivisions`. If it is absent, the data stays as it is. Responses omit it.
+	//
+	// Examples: subdivisions
+	Geolocation string `json:"geolocation,omitempty,omitzero"`
+
 	// Monitors Health checks for endpoints.
 	Monitors []Monitor `json:"monitors,omitempty,omitzero"`
 
@@ -1527,6 +1532,9 @@ type ConfigResult struct {
 
 	// Revision The configuration's revision after the write. For a dry run, the revision that the plan is based on.
 	Revision uint64 `json:"revision"`
+
+	// Ttls Dry run only: the number of services whose clients would get the same records with another TTL.
+	Ttls int `json:"ttls,omitempty,omitzero"`
 
 	// Unpublished The nodes that have not published the change yet. Absent for a dry run.
 	Unpublished []string `json:"unpublished,omitempty,omitzero"`
@@ -2516,6 +2524,9 @@ type DraftShown struct {
 	// Records The number of static records that would change. These affect all clients.
 	Records int `json:"records,omitempty,omitzero"`
 
+	// Ttls The number of services whose clients would get the same records with another TTL.
+	Ttls int `json:"ttls,omitempty,omitzero"`
+
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`
 }
@@ -3137,11 +3148,19 @@ type Edit struct {
 // EditOp The kind of edit.
 type EditOp string
 
-// Effect The effect of a change on the answers for one name.
+// Effect The effect of a change on the records of one type that the clients of one name get, once new endpoints are up.
 // Clients are weighted by request counts, else by DNS queries, else by population.
 //
 // Examples: {"moved":0.25,"moves":[{"country":"DE","from":"eu-central","ofCountry":1,"share":0.25,"to":"us-east"}],"service":"www.example.com","type":"A"}
 type Effect struct {
+	// AlsoTypes Further record types with the same effect.
+	AlsoTypes []string `json:"alsoTypes,omitempty,omitzero"`
+
+	// AtFirst The effect in the first seconds, until new endpoints have a verdict. It is present only if it differs from the later one, which may be that nobody moves.
+	//
+	// Examples: {"moved":0,"moves":[]}
+	AtFirst *FirstEffect `json:"atFirst,omitempty"`
+
 	// Inside Whether this is the effect on the service's inside sources. They are weighted by population, because their demand is not measured.
 	Inside bool `json:"inside,omitempty,omitzero"`
 
@@ -3164,7 +3183,7 @@ type Effect struct {
 	// Examples: requests
 	Source string `json:"source,omitempty,omitzero"`
 
-	// Type The record type compared: A, if the service has it.
+	// Type The record type compared.
 	//
 	// Examples: A
 	Type string `json:"type"`
@@ -3638,6 +3657,20 @@ type FeatureStatus struct {
 	RaisedIn Duration `json:"raisedIn,omitempty,omitzero"`
 }
 
+// FirstEffect The effect in the first seconds, until new endpoints have a verdict. It is present only if it differs from the later one, which may be that nobody moves.
+//
+// Examples: {"moved":0,"moves":[]}
+type FirstEffect struct {
+	// More The number of moves not listed.
+	More int `json:"more,omitempty,omitzero"`
+
+	// Moved The share of all clients that get a different answer.
+	Moved float64 `json:"moved"`
+
+	// Moves Up to 30 moves, largest first.
+	Moves []Move `json:"moves"`
+}
+
 // Forecast Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
 //
 // Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
@@ -3849,6 +3882,9 @@ type GeoSource struct {
 
 	// Networks The number of networks in the database.
 	Networks int `json:"networks"`
+
+	// Subdivisions Whether this is the built-in data with the states and provinces of the largest countries. Its kind is `country`.
+	Subdivisions bool `json:"subdivisions,omitempty,omitzero"`
 
 	// Type The database type declared in the file.
 	//
@@ -4717,7 +4753,7 @@ type Move struct {
 	// Examples: DE
 	Country string `json:"country"`
 
-	// From The old region, or the old endpoint if the region stays the same. "nothing" means no answer.
+	// From The old region, or the old endpoint if the region stays the same, with its records if the endpoint does too. Ordinary records stand for themselves. "nothing" means no answer.
 	//
 	// Examples: eu-central
 	From string `json:"from"`

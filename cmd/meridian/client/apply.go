@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -173,6 +174,13 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
 	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	revision := strconv.FormatUint(result.Revision, 10)
+
+	if i := slices.IndexFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }); i >= 0 {
+		fmt.Fprintf(out, "Undo leaves the geolocation data alone. To switch back, apply: geolocation: %s\n", plan.Changes[i].Old)
+		if len(plan.Changes) == 1 {
+			return nil
+		}
+	}
 
 	inHistory := len(warningsWithCode(message.NoRollback, result)) == 0
 	if inHistory && plan.Deletes != nil { // older nodes send no totals, and may lack undo

@@ -101,11 +101,11 @@ func deletionSummary(plan api.ConfigResult) string {
 			moved = append(moved, fmt.Sprintf("%s %s (inside)", e.Service, e.Type))
 			continue
 		}
-		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(e.Moved)))
+		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(peakMoved(e))))
 	}
 
 	if len(moved) == 0 {
-		return text + ". " + recordChangesText(plan.Records)
+		return text + ". " + recordChangesText(plan.Records, plan.Ttls)
 	}
 	return text + ". Answers change for " + shortList(moved)
 }
@@ -115,7 +115,7 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 		fmt.Fprintf(w, "No changes: the configuration already matches the document (revision %d).\n", plan.Revision)
 	} else {
 		printChangesInFull(w, plan.Changes)
-		printEffects(w, plan.Effects, plan.Records)
+		printEffects(w, plan.Effects, plan.Records, plan.Ttls)
 		if plan.Capacity != nil {
 			printForecast(w, "Capacity", plan.Capacity, false)
 			fmt.Fprintln(w)
@@ -125,23 +125,39 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	printWarnings(w, plan.Warnings)
 }
 
-// recordChangesText describes the effect of a change that alters no steered answer, given the number of DNS records
-// that it changes.
-func recordChangesText(records int) string {
+// peakMoved returns the share of clients that an effect moves, at first or later, whichever is larger.
+func peakMoved(e api.Effect) float64 {
+	if e.AtFirst != nil {
+		return max(e.Moved, e.AtFirst.Moved)
+	}
+	return e.Moved
+}
+
+// recordChangesText describes the effect of a change that moves no client of a service, given the number of DNS records
+// that it changes and of services whose TTL it changes.
+func recordChangesText(records, ttls int) string {
+	text := "No steered answer changes"
+	switch {
+	case ttls > 0:
+		text = "No clients move; the TTL of " + countText(ttls, "service") + " changes"
+	case records == 0:
+		return "No DNS answers change"
+	}
+
 	switch records {
 	case 0:
-		return "No DNS answers change"
+		return text
 	case 1:
-		return "No steered answer changes; 1 DNS record changes"
+		return text + "; 1 DNS record changes"
 	}
-	return fmt.Sprintf("No steered answer changes; %d DNS records change", records)
+	return fmt.Sprintf("%s; %d DNS records change", text, records)
 }
 
 // printEffects prints the share of each service's clients that would get a different answer. Changed zone
 // records affect all clients.
-func printEffects(w io.Writer, effects []api.Effect, records int) {
+func printEffects(w io.Writer, effects []api.Effect, records, ttls int) {
 	if len(effects) == 0 {
-		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records))
+		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records, ttls))
 		return
 	}
 
@@ -151,25 +167,49 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", countText(len(effects)-10, "service"))
 			break
 		}
-		if e.Inside { // countries say nothing about the operator's own networks
-			fmt.Fprintf(w, "  %s %s: inside sources get a different answer\n", e.Service, e.Type)
-			continue
+		printEffect(w, e)
+	}
+
+	if records > 0 {
+		fmt.Fprintf(w, "  %s changed for all clients\n", countText(records, "DNS record"))
+	}
+	if ttls > 0 {
+		fmt.Fprintf(w, "  %s changed only in TTL\n", countText(ttls, "service"))
+	}
+	fmt.Fprintln(w)
+}
+
+// printEffect prints one effect, and then that of the first seconds if it differs.
+func printEffect(w io.Writer, e api.Effect) {
+	describe := func(moved float64, moves []api.Move, more int, when string) {
+		switch {
+		case moved == 0:
+			fmt.Fprintf(w, "no clients move%s\n", when)
+		case e.Inside: // countries say nothing about the operator's own networks
+			fmt.Fprintf(w, "inside sources get a different answer%s\n", when)
+			return
+		default:
+			fmt.Fprintf(w, "%s of clients get a different answer%s\n", formatPercent(moved), when)
 		}
 
-		fmt.Fprintf(w, "  %s %s: %s of clients get a different answer\n", e.Service, e.Type, formatPercent(e.Moved))
-		for j, m := range e.Moves {
+		for j, m := range moves {
 			if j == 5 {
-				fmt.Fprintf(w, "      and %d more moves\n", len(e.Moves)-5+e.More)
+				fmt.Fprintf(w, "      and %d more moves\n", len(moves)-5+more)
 				break
 			}
 			fmt.Fprintf(w, "      %-2s  %s -> %s  %s, %s of the country\n", cmp.Or(m.Country, "?"), m.From, m.To, formatPercent(m.Share), formatPercent(m.OfCountry))
 		}
 	}
 
-	if records > 0 {
-		fmt.Fprintf(w, "  %s changed for all clients\n", countText(records, "DNS record"))
+	fmt.Fprintf(w, "  %s %s: ", e.Service, strings.Join(append([]string{e.Type}, e.AlsoTypes...), ", "))
+	if e.AtFirst == nil {
+		describe(e.Moved, e.Moves, e.More, "")
+		return
 	}
-	fmt.Fprintln(w)
+
+	describe(e.Moved, e.Moves, e.More, " once the new endpoints are up")
+	fmt.Fprint(w, "    until their first probes: ")
+	describe(e.AtFirst.Moved, e.AtFirst.Moves, e.AtFirst.More, "")
 }
 
 // printChanges prints one line per edit, shortened to fit. It is for changes that have been made.

@@ -84,6 +84,12 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 
 	c.Spare = n.vantage.FailureTolerance(func(id string) bool { return reached[id] })
 	c.Amiss, c.Notes = alarms.ForCluster(c, time.Now()), n.vantage.Checks(s).LossNotes(s)
+	if snap := n.publisher.Snapshot(); snap != nil {
+		if note := snap.GeolocationNote(); note != "" {
+			c.Notes = append(slices.Clip(c.Notes), note)
+		}
+	}
+
 	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
 		n.vantage.AddStalledAlarms(s, &c.Amiss)
 	}

@@ -26,11 +26,13 @@ export function countryName(code: string): string {
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
 export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effect']; rows?: number; down?: ReadonlySet<string> }) {
-  if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.</Text>
+  const atFirst = effect.atFirst && ` That is once the new endpoints are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
+  const types = effect.type !== 'A' && ` (${[effect.type, ...(effect.alsoTypes ?? [])].join(', ')})`
+  if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.{atFirst}</Text>
   const shown = effect.moves.slice(0, rows)
   return (
     <Stack gap={4}>
-      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: <b>{percent(effect.moved)}</b> of all clients get a different answer. <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
+      <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>From</Table.Th><Table.Th>To</Table.Th><Table.Th ta="right" className="nowrap">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>

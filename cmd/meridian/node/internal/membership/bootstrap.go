@@ -141,7 +141,7 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	return &change.Change{
 		Request: "init-" + clusterID, Actor: "node/" + m.Config.Node, Clock: time.Now().UnixNano(),
 		Body: change.InitCluster{
-			Cluster: policy.Cluster{ID: clusterID, CA: authority.Certificate, CAKey: sealedCA, JoinKeys: map[string][]byte{record.ID: joinKey}},
+			Cluster: policy.Cluster{ID: clusterID, CA: authority.Certificate, CAKey: sealedCA, JoinKeys: map[string][]byte{record.ID: joinKey}, Geolocation: policy.GeolocationSubdivisions},
 			Member:  member, Token: record, Feature: feature.Latest,
 		},
 	}, nil

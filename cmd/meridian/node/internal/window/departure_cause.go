@@ -41,6 +41,10 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 		return string(newest.Action), "control/" + newest.ID, max(newest.CreatedAt, newest.StartsAt)
 	}
 
+	if v, _ := is.DecisiveVerdict(&o.Spec, e, nil); v.NewHost != "" && v.Status == policy.Unknown {
+		return policy.DepartureConfiguration, "", is.Clock // it has a new address, and has not failed
+	}
+
 	before, _, _ := old.Effective(pool, name)
 	now, _, _ := next.Effective(pool, name)
 

@@ -43,7 +43,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
   const { draft, fits, problem, changes, more = 0, effects, records = 0, health, conditions, warnings } = got.body
   const open = draft.state === 'open'
   const previewed = fits || changes.length > 0 // a draft that only lacks approval does not "fit", but has a preview
-  const moved = effects.reduce((m, e) => Math.max(m, e.moved), 0)
+  const moved = effects.reduce((m, e) => Math.max(m, e.moved, e.atFirst?.moved ?? 0), 0)
   const objects = new Set(changes.map((c) => c.object)).size
   const etag = `"${draft.version}"`
   return (

@@ -41,7 +41,10 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
   const { changes = [], effects = [] } = result
   const created = changes.filter((e) => e.op === 'add' && !e.field)
   const edits = changes.filter((e) => !created.some((c) => c.object === e.object))
-  const first = effects.filter((effect) => created.some((e) => e.object === `service/${effect.service}`))
+  const first = effects.filter(
+    (effect) =>
+      effect.moves.every((m) => m.from === 'nothing') && created.some((e) => e.object === `service/${effect.service}`),
+  )
   const moving = effects.filter((e) => !first.includes(e))
   // The API also returns warnings about the rest of the configuration. The save panel explains review rules.
   const names = new Set([...changes.map((e) => bare(e.object)), ...effects.map((e) => e.service)])
@@ -50,35 +53,26 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
       !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) &&
       w.split(/[\s:,;"/]+/).some((word) => names.has(word)),
   )
-  const unprobed =
-    first.length === 0 &&
-    changes.some(
-      (e) => e.op === 'add' && (e.field ? /^endpoints[^.]*$/.test(e.field) : /^(pool|endpoint)\//.test(e.object)),
-    )
-  // The API compares answers by endpoint and with today's verdicts. It sees neither a new address nor the result of a new check.
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
   const rechecked = edits.some((e) => e.object.startsWith('monitor/') || /(^|\.)(monitor|probe)/.test(e.field ?? ''))
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
     <Stack gap="sm">
       {first.slice(0, 3).map((e) => (
-        <FirstAnswers key={e.service + e.inside} effect={e} />
+        <FirstAnswers key={e.service + e.type + e.inside} effect={e} />
       ))}
-      {readdressed && (
+      {readdressed && moving.length > 0 && (
         <Text size="sm">
           Clients of the changed endpoints get the new address or records as their cached answers expire.
         </Text>
       )}
-      {showEffects && (moving.length > 0 || (first.length === 0 && !readdressed)) && (
+      {showEffects && (moving.length > 0 || first.length === 0) && (
         <Effects list={moving} edits={edits.length ? [] : changes} rows={6} />
       )}
       {rechecked && (
         <p className="edit-note">
           Clients may move later, if the changed health check marks different endpoints as up or down.
         </p>
-      )}
-      {unprobed && edits.length > 0 && (
-        <p className="edit-note">Clients may move once the new endpoints pass their health checks.</p>
       )}
       {warnings.length > 0 && (
         <Alert color="yellow" p="xs" role="note">

@@ -1,0 +1,109 @@
+package change
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+// resetNewAddresses keeps the new addresses of existing pools from inheriting the health of the old ones. If they
+// replace a working address of a pool that is in use, it marks them as provisional.
+func (tx *txn) resetNewAddresses(before *policy.State) {
+	if tx.Feature < feature.NewAddresses || tx.Pools.Sum() == before.Pools.Sum() {
+		return
+	}
+
+	var used map[string]bool // listed only if needed, because that visits every service
+	for _, name := range tx.Pools.Touched(before.Pools) {
+		was, is := before.Pools.Ref(name), tx.Pools.Ref(name)
+		if was == nil || is == nil {
+			continue
+		}
+
+		replaces := losesWorkingAddress(before, &was.Spec, &is.Spec)
+		if replaces && used == nil {
+			used = poolsInUse(before)
+		}
+
+		for i := range is.Spec.Endpoints {
+			tx.resetEndpoint(&was.Spec, &is.Spec, &is.Spec.Endpoints[i], replaces && used[name])
+		}
+	}
+}
+
+// resetEndpoint resets the verdicts on those checks of an endpoint of the pool is that probe another host than in was.
+func (tx *txn) resetEndpoint(was, is *policy.Pool, e *policy.Endpoint, provisional bool) {
+	old := endpointNamed(was, e.Name)
+	primary, _ := tx.Primaries.Get(is.Name)
+	if primary.Endpoint == e.Name || (old == nil && !provisional) { // writers keep their primary until another is promoted
+		return
+	}
+
+	names, _ := is.MonitorsOf(e).Names()
+	for _, name := range names {
+		m := tx.Monitors.Ref(name)
+		if m == nil || m.Spec.Signal != nil {
+			continue
+		}
+
+		host := e.ProbeHost(&m.Spec)
+		if old != nil && old.ProbeHost(&m.Spec) == host {
+			continue
+		}
+
+		id := policy.CheckID(is, e, name)
+		v, _ := tx.Verdicts.Get(id)
+		if v.Status != policy.Down { // one that is down waits for its probes anyway, and may be held for an operator
+			v = policy.Verdict{Check: id, Since: tx.Clock, Ramp: 100, Provisional: provisional}
+		}
+		if v.Waits == policy.WaitsForPenalty {
+			v.Waits = "" // it was the old address that passed its probes
+		}
+
+		v.NewHost, v.Failures = host, nil
+		tx.Verdicts.Set(id, v)
+	}
+}
+
+// losesWorkingAddress reports whether an endpoint that worked in the pool was is gone from is, or is probed elsewhere.
+func losesWorkingAddress(before *policy.State, was, is *policy.Pool) bool {
+	for i := range was.Endpoints {
+		old := &was.Endpoints[i]
+		if e := endpointNamed(is, old.Name); e != nil && e.ProbeHost(nil) == old.ProbeHost(nil) {
+			continue
+		}
+		if h := before.Health(was, old, nil); h.Status == policy.Up || h.Provisional {
+			return true
+		}
+	}
+	return false
+}
+
+// endpointNamed returns the pool's endpoint with a name, or nil.
+func endpointNamed(pool *policy.Pool, name string) *policy.Endpoint {
+	i := slices.IndexFunc(pool.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })
+	if i < 0 {
+		return nil
+	}
+	return &pool.Endpoints[i]
+}
+
+// poolsInUse returns the names of the pools that some service uses.
+func poolsInUse(s *policy.State) map[string]bool {
+	used := map[string]bool{}
+	for _, o := range s.Services.Refs {
+		for pool := range s.PoolsOf(&o.Spec) {
+			used[pool] = true
+		}
+	}
+	return used
+}
+
+// probesAt reports whether an existing check probes a host.
+func (tx *txn) probesAt(check, host string) bool {
+	pool, rest, _ := strings.Cut(check, "/")
+	endpoint, monitor, _ := strings.Cut(rest, "@")
+	return endpointNamed(&tx.Pools.Ref(pool).Spec, endpoint).ProbeHost(&tx.Monitors.Ref(monitor).Spec) == host
+}

@@ -1,0 +1,228 @@
+package geo
+
+import (
+	"bytes"
+	"compress/gzip"
+	_ "embed"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+//go:embed subdivision.bin.gz
+var subdivisionRuns []byte
+
+// HasBuiltinSubdivisions reports whether the built-in data divides a country into its states or provinces.
+func HasBuiltinSubdivisions(country string) bool {
+	return slices.Contains([]string{"AU", "BR", "CA", "CN", "IN", "RU", "US"}, country)
+}
+
+// embeddedSubdivisions returns the built-in table with subdivisions, decoding it on the first call.
+var embeddedSubdivisions = sync.OnceValues(func() (*Table, error) {
+	countries, err := embedded()
+	if err != nil {
+		return nil, err
+	}
+
+	t, err := countries.subdivide(subdivisionRuns)
+	if err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "the embedded subdivision data cannot be read: %v; run policy/geo/gen/rebuild.sh and build again", err)
+	}
+	return t, nil
+})
+
+// CanSubdivide reports whether the table is the built-in country data, to which [Table.WithSubdivisions] can add.
+func (t *Table) CanSubdivide() bool { return t.source.builtin && !t.source.Subdivisions }
+
+// WithSubdivisions returns the built-in country data with the states and provinces of the largest countries, from DB-IP
+// City Lite. Every address keeps its country and its AS number. Any other table is returned unchanged. t must have no
+// overrides. An error means that the binary is damaged.
+func (t *Table) WithSubdivisions() (*Table, error) {
+	if !t.CanSubdivide() {
+		return t, nil
+	}
+
+	finer, err := embeddedSubdivisions()
+	if err != nil {
+		return nil, err
+	}
+	return finer.WithASNs(t.asns), nil
+}
+
+// subdivisionMagic starts the embedded subdivision data, inside the gzip stream. These fields follow:
+//   - the number of subdivisions, and for each the length of its code, the code ("US-CA"), and its latitude and
+//     longitude as signed varints in hundredths of a degree;
+//   - the IPv4 and IPv6 runs as in the country data, with one subdivision byte per run (0 for none).
+const subdivisionMagic = "MERIDIAN-SUBDIVISION-1\n"
+
+// The embedded subdivisions cover whole networks of these sizes, which is what resolvers reveal of their clients.
+const (
+	subdivisionBits4 = 24
+	subdivisionBits6 = 48
+)
+
+// A few IPv6 providers have thousands of runs in one /32, which would take most of the table's memory. A /32 with more
+// than maxRuns32 is stored in networks of the size denseBits6.
+const (
+	maxRuns32  = 256
+	denseBits6 = 40
+)
+
+// EncodeSubdivisions encodes the subdivisions of two City tables, one for each address family, in the format that
+// [Table.WithSubdivisions] reads. centers locates the subdivisions to keep, and codeOf returns a place's key in it. Each
+// network gets the subdivision of its first address. policy/geo/gen uses it to produce the embedded data.
+func EncodeSubdivisions(ipv4, ipv6 *Table, centers map[string]Point, codeOf func(Place) string) ([]byte, error) {
+	codes := slices.Sorted(maps.Keys(centers))
+	if len(codes) > math.MaxUint8 {
+		return nil, fmt.Errorf("geo: cannot encode %d subdivisions; the limit is %d", len(codes), math.MaxUint8)
+	}
+
+	b := binary.AppendUvarint([]byte(subdivisionMagic), uint64(len(codes)))
+	for _, code := range codes {
+		b = append(binary.AppendUvarint(b, uint64(len(code))), code...)
+		b = binary.AppendVarint(b, int64(math.Round(centers[code].Lat*100)))
+		b = binary.AppendVarint(b, int64(math.Round(centers[code].Lon*100)))
+	}
+
+	// numbers returns the byte of each of a table's places.
+	numbers := func(t *Table) map[uint32]uint32 {
+		of := map[uint32]uint32{}
+		for place, p := range t.places {
+			if i, ok := slices.BinarySearch(codes, codeOf(p)); ok {
+				of[uint32(place)] = uint32(i + 1)
+			}
+		}
+		return of
+	}
+
+	var v4 runs4[uint32]
+	of := numbers(ipv4)
+	for network := range uint32(1 << subdivisionBits4) {
+		first := network << (32 - subdivisionBits4)
+		place, _ := ipv4.v4.lookup(first)
+		v4.append(first, of[place])
+	}
+
+	of = numbers(ipv6)
+	v6 := coarsen(&ipv6.v6, func(place uint32) uint32 { return of[place] }, func(uint128) int { return subdivisionBits6 })
+	runsIn := map[uint64]int{} // by /32
+	for _, start := range v6.starts {
+		runsIn[start.hi>>32]++
+	}
+
+	v6.finish()
+	v6 = coarsen(&v6, func(number uint32) uint32 { return number }, func(start uint128) int {
+		if runsIn[start.hi>>32] > maxRuns32 {
+			return denseBits6
+		}
+		return subdivisionBits6
+	})
+
+	return compress(appendRuns(b, &v4, &v6, func(number uint32) byte { return byte(number) }))
+}
+
+// coarsen returns runs in which each network has the converted value of its first address in from. bits returns the
+// length of the networks at the start of a run.
+func coarsen(from *runs6[uint32], convert func(uint32) uint32, bits func(uint128) int) (to runs6[uint32]) {
+	for _, start := range from.starts {
+		first := lastOf(start.previous(), bits(start)).next() // of the first network that begins in or after the run
+		if n := len(to.starts); n == 0 || to.starts[n-1].less(first) {
+			v, _ := from.lookup(first)
+			to.append(first, convert(v))
+		}
+	}
+	return to
+}
+
+// subdivide returns the country table t with the subdivisions in data, which is in the format of [EncodeSubdivisions].
+// A network keeps the center of its country if its subdivision is unknown, or is in another country.
+func (t *Table) subdivide(data []byte) (*Table, error) {
+	z, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+
+	b, err := io.ReadAll(z)
+	if err != nil {
+		return nil, err
+	}
+
+	d := decoder{b: b}
+	if string(d.take(len(subdivisionMagic))) != subdivisionMagic {
+		return nil, errors.New("it does not start with the expected format marker")
+	}
+
+	places, n := slices.Clone(t.places), d.count()
+	for range n {
+		country, subdivision, _ := strings.Cut(string(d.take(d.count())), "-")
+		p, _ := CountryPlace(country)
+		p.Subdivision = subdivision
+		p.Point = Point{Lat: d.degrees(), Lon: d.degrees()}
+		places = append(places, p)
+	}
+
+	finer4, finer6 := d.runs4(n+1), d.runs6(n+1)
+	if d.bad || len(d.b) > 0 {
+		return nil, errors.New("it is cut short, is malformed, or has extra bytes at its end")
+	}
+
+	placeOf := func(country, number uint32) uint32 {
+		at := uint32(len(t.places)) + number - 1
+		if number == 0 || country == inEmbedding || places[at].Country != places[country].Country {
+			return country
+		}
+		return at
+	}
+
+	var v4 runs4[uint32]
+	v4.reserve(len(t.v4.starts) + len(finer4.starts))
+	zip4(&t.v4, &finer4, func(start, country, number uint32) { v4.append(start, placeOf(country, number)) })
+
+	var v6 runs6[uint32]
+	v6.reserve(len(t.v6.starts) + len(finer6.starts))
+	zip6(&t.v6, &finer6, func(start uint128, country, number uint32) { v6.append(start, placeOf(country, number)) })
+
+	source := t.source
+	source.Name = "DB-IP Country and City Lite"
+	source.Subdivisions = true
+	return newTable(source, places, v4, v6), nil
+}
+
+// degrees consumes an angle, stored as a signed varint in hundredths of a degree.
+func (d *decoder) degrees() float64 {
+	v := d.uvarint()
+	return float64(int64(v>>1)^-int64(v&1)) / 100
+}
+
+// Locality returns the place where the table puts the clients that live at a point, as far as the built-in cities tell:
+// the center of their country, or the nearest center of one of its subdivisions. ok is false if the table has no data, or
+// locates cities.
+func (t *Table) Locality(at Point) (place Place, ok bool) {
+	if t.source.Kind != KindCountry {
+		return Place{}, false
+	}
+
+	nearest := math.Inf(1)
+	for _, c := range cities() {
+		if d := Distance(at, c.Point); d < nearest {
+			nearest, place = d, c.Place
+		}
+	}
+
+	place, ok = CountryPlace(place.Country)
+	nearest = math.Inf(1)
+	for _, p := range t.withoutOverrides().places {
+		if d := Distance(at, p.Point); t.source.Subdivisions && p.Country == place.Country && p.Subdivision != "" && d < nearest {
+			nearest, place = d, p
+		}
+	}
+	return place, ok
+}

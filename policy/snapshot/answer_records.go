@@ -1,0 +1,273 @@
+package snapshot
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+)
+
+// A responder is what answers a name: a service, and ordinary records for the types that it lacks. Either may be nil.
+type responder struct {
+	svc   *Service
+	owner *dnszone.Owner
+}
+
+// responderOf returns what answers a name, which may be a wildcard above it. svc is the snapshot's version of a service
+// that may have the name, or nil. It counts only if no zone holds the name.
+func (s *Snapshot) responderOf(name dnszone.Name, svc *Service) (r responder) {
+	static := s.State.ZoneFor(name)
+	if static == nil {
+		if svc != nil && slices.Contains(svc.Spec().Owners(), name) {
+			r.svc = svc
+		}
+		return r
+	}
+
+	owners := s.zones[static.Name.Key()].Owners
+	owner, exists := owners.Get(name.Key())
+	for above := name.Parent(); !exists && above != ""; above = above.Parent() {
+		if owners.Has(above.Key()) { // the closest encloser (RFC 4592)
+			owner, _ = owners.Get(("\x01*" + above).Key())
+			break
+		}
+	}
+
+	r.owner = owner
+	if owner != nil && owner.Service > 0 {
+		r.svc = s.Services.At(owner.Service - 1)
+	}
+	return r
+}
+
+// Steers reports whether a service answers the queries of an RR type for a name. It does so for CNAME too, which no
+// steered name has among its ordinary records.
+func (s *Snapshot) Steers(name dnszone.Name, typ uint16) bool {
+	svc := s.responderOf(name, nil).svc
+	if svc == nil || !slices.Contains(svc.Spec().Owners(), name) {
+		return false
+	}
+
+	k, ok := policy.AnswerKindOf(typ)
+	return typ == dnszone.TypeCNAME || (ok && svc.tree.Serves[k])
+}
+
+// inside returns the responder for the inside sources of r's service.
+func (r responder) inside() responder {
+	r.svc = cmp.Or(insideOf(r.svc), r.svc)
+	return r
+}
+
+// serves reports whether r's service has endpoints with a kind of answer.
+func (r responder) serves(k policy.AnswerKind) bool { return r.svc != nil && r.svc.tree.Serves[k] }
+
+// outcome returns the outcome for a class of clients, or nil if ordinary records answer the kind.
+func (r responder) outcome(k policy.AnswerKind, class uint16) *outcome {
+	if r.svc == nil {
+		return nil
+	}
+	if own, ok := r.svc.Kind(k.Type()); ok {
+		return &r.svc.outcomes[own][class]
+	}
+	return nil
+}
+
+// records returns the ordinary records that answer a kind, or nil.
+func (r responder) records(k policy.AnswerKind) *dnszone.RRset {
+	if r.owner == nil {
+		return nil
+	}
+
+	for i := range r.owner.RRsets {
+		if set := &r.owner.RRsets[i]; set.Type == k.Type() || set.Type == dnszone.TypeCNAME {
+			return set
+		}
+	}
+	return nil
+}
+
+// maxTTL returns the longest TTL of the answers of a kind. ok is false if there are none.
+func (r responder) maxTTL(k policy.AnswerKind) (ttl uint32, ok bool) {
+	if r.serves(k) {
+		for _, set := range r.svc.Sets {
+			if set.Type == k.Type() || set.CNAME != "" {
+				ttl, ok = max(ttl, set.TTL), true
+			}
+		}
+		return ttl, ok
+	}
+
+	if set := r.records(k); set != nil {
+		return set.TTL, true
+	}
+	return 0, false
+}
+
+// An answer is the records of one response, with their origin. The zero answer is an empty one.
+type answer struct {
+	records            string // as in a zone file, sorted
+	endpoints, regions string // "" for ordinary records
+}
+
+// recordsText formats records so that equal answers have equal text.
+func recordsText(typ uint16, data [][]byte) string {
+	var list []string
+	for _, d := range slices.SortedFunc(slices.Values(data), bytes.Compare) {
+		text, _ := zonefile.FormatRData(typ, d) // they were validated on input
+		list = append(list, text)
+	}
+
+	if typ == dnszone.TypeCNAME {
+		return "CNAME " + strings.ToLower(strings.Join(list, ""))
+	}
+	return strings.Join(list, "+")
+}
+
+// answerOf returns the answer that the set with an index gives to a query of a kind. The index may be -1.
+func (svc *Service) answerOf(index int32, k policy.AnswerKind) answer {
+	if index < 0 {
+		return answer{}
+	}
+
+	set := &svc.Sets[index]
+	a := answer{endpoints: strings.Join(set.Endpoints, "+"), regions: strings.Join(set.Regions, "+")}
+	switch {
+	case set.CNAME != "":
+		a.records = recordsText(dnszone.TypeCNAME, [][]byte{[]byte(set.CNAME)})
+	case set.Type == k.Type():
+		a.records = recordsText(set.Type, set.Data)
+	default:
+		return answer{}
+	}
+	return a
+}
+
+// A distribution holds the probability of each answer, by its records.
+type distribution map[string]likelyAnswer
+
+type likelyAnswer struct {
+	answer
+	probability float64
+}
+
+func (d distribution) add(a answer, probability float64) {
+	known, ok := d[a.records]
+	if !ok {
+		known.answer = a
+	}
+	known.probability += probability
+	d[a.records] = known
+}
+
+// distribution returns the answers that a class of clients gets for a kind.
+func (r responder) distribution(k policy.AnswerKind, class uint16) distribution {
+	d, rest := distribution{}, 1.0
+	if o := r.outcome(k, class); o != nil {
+		for i, at := range o.sets {
+			d.add(r.svc.answerOf(at, k), o.probs[i])
+			rest -= o.probs[i]
+		}
+	} else if set := r.records(k); set != nil {
+		d.add(answer{records: recordsText(set.Type, set.Data)}, 1)
+		rest = 0
+	}
+
+	if rest > 1e-9 {
+		d.add(answer{}, rest)
+	}
+	return d
+}
+
+// moveNames returns the From and To of a move between two answers: the coarsest names that differ.
+func moveNames(from, to answer) [2]string {
+	name := func(a answer) string {
+		switch {
+		case a.records == "":
+			return "nothing"
+		case a.endpoints == "":
+			return a.records
+		case from.endpoints == to.endpoints:
+			return a.endpoints + " (" + a.records + ")"
+		case from.regions == to.regions && from.endpoints != "" && to.endpoints != "":
+			return a.endpoints
+		}
+		return cmp.Or(a.regions, a.endpoints)
+	}
+	return [2]string{name(from), name(to)}
+}
+
+// flows holds the share of some clients that makes each move, by its From and To.
+type flows map[[2]string]float64
+
+// classFlows returns the moves of the clients that are in one class before a change and in one after it.
+func classFlows(before, after responder, k policy.AnswerKind, was, now uint16) flows {
+	least, total := minimalFlows(before.distribution(k, was), after.distribution(k, now))
+	if sticky, share := stickyFlows(before, after, k, was, now); share > total+stickyTolerance || (share > 0 && total == 0) {
+		return sticky
+	}
+	return least
+}
+
+// minimalFlows returns the moves when one distribution replaces another, and their sum. It assumes that the share
+// common to both stays where it is.
+func minimalFlows(before, after distribution) (moves flows, total float64) {
+	surplus := func(of, over distribution) (list []likelyAnswer) {
+		for _, records := range slices.Sorted(maps.Keys(of)) {
+			if d := of[records].probability - over[records].probability; d > 1e-9 {
+				list = append(list, likelyAnswer{of[records].answer, d})
+			}
+		}
+		return list
+	}
+
+	losses, gains := surplus(before, after), surplus(after, before)
+	for _, from := range losses {
+		total += from.probability
+	}
+
+	moves = flows{}
+	for _, from := range losses {
+		for _, to := range gains {
+			moves[moveNames(from.answer, to.answer)] += from.probability * to.probability / total
+		}
+	}
+	return moves, total
+}
+
+// Sticky clients are compared by a sample. Its result counts only if it exceeds the least possible by the tolerance.
+const (
+	stickySamples   = 1024
+	stickyTolerance = 0.04
+)
+
+// stickyFlows returns the moves of sticky clients, and their sum. They can trade places while the distribution stays
+// the same, because they follow the names of endpoints and branches.
+func stickyFlows(before, after responder, k policy.AnswerKind, was, now uint16) (moves flows, total float64) {
+	from, to := before.outcome(k, was), after.outcome(k, now)
+	if from == nil || to == nil || before.svc.sticky == nil || after.svc.sticky == nil || from.choices == nil || to.choices == nil {
+		return nil, 0
+	}
+
+	counts := map[[2]int32]float64{}
+	for i := range uint64(stickySamples) {
+		client, same := mix(i), mix(i)
+		if *before.svc.sticky != *after.svc.sticky {
+			same = mix(client) // other prefix lengths give another hash
+		}
+		counts[[2]int32{from.stickySet(client), to.stickySet(same)}]++
+	}
+
+	moves = flows{}
+	for sets, n := range counts { // the terms are exact, so their order does not affect the sums
+		if a, b := before.svc.answerOf(sets[0], k), after.svc.answerOf(sets[1], k); a.records != b.records {
+			moves[moveNames(a, b)] += n / stickySamples
+			total += n / stickySamples
+		}
+	}
+	return moves, total
+}

@@ -1,0 +1,145 @@
+package snapshot
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// A Preview describes what a change does to the answers of services, and of the records that they replace.
+type Preview struct {
+	// Effects and More are as from [Comparison.Effects], once the endpoints that await a verdict are up.
+	Effects []Effect
+	More    int
+	// TTLs is the number of services that have no effect listed, but whose TTL changes.
+	TTLs int
+	// Settled compares the two sides once those endpoints are up.
+	Settled *Comparison
+}
+
+// Preview compares s with the snapshot before a change. Both must have the same verdicts and local inputs, apart from
+// what the change did; see [Snapshot.WithInputsOf]. demand may be nil.
+func (s *Snapshot) Preview(before *Snapshot, demand *capacity.Demand) (*Preview, error) {
+	first := s.Compare(before, demand)
+	was, err := before.settled(before.State)
+	if err != nil {
+		return nil, err
+	}
+
+	is, err := s.settled(before.State)
+	if err != nil {
+		return nil, err
+	}
+
+	p := &Preview{Settled: first}
+	if was != before || is != s {
+		p.Settled = is.Compare(was, demand)
+	}
+
+	p.Effects, p.More, p.TTLs = p.Settled.effects(first, maxEffects)
+	return p, nil
+}
+
+// WithInputsOf returns s if it has the same local inputs as another snapshot from the same node. Otherwise it compiles
+// state, the one that s is of, with the inputs of the other.
+func (s *Snapshot) WithInputsOf(other *Snapshot, state *policy.State) (*Snapshot, error) {
+	if s.local.Generation == other.local.Generation {
+		return s, nil
+	}
+	return Compile(s, state, other.local)
+}
+
+// A probe identifies the checks that have the same result.
+type probe struct {
+	host, monitor string
+	port          int
+}
+
+// probeOf returns the probe of an endpoint by a monitor.
+func probeOf(e *policy.Endpoint, m *monitor.Monitor) probe {
+	p := probe{host: e.ProbeHost(m), monitor: m.Fingerprint()}
+	if e.Probe != nil {
+		p.port = e.Probe.Port
+	}
+	return p
+}
+
+// eachCheck calls visit for every check of a state, in no particular order. It is much faster than State.Checks.
+func eachCheck(s *policy.State, visit func(id string, e *policy.Endpoint, m *monitor.Monitor)) {
+	for _, o := range s.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			names, _ := o.Spec.MonitorsOf(e).Names()
+			for _, name := range names {
+				if m := s.Monitors.Ref(name); m != nil {
+					visit(policy.CheckID(&o.Spec, e, name), e, &m.Spec)
+				}
+			}
+		}
+	}
+}
+
+// settled returns the snapshot once the checks that await a verdict have one, or s if there are none. They pass, unless
+// they follow a signal that says otherwise, or the same probe is failing in the state known.
+func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
+	var failing map[probe]bool // listed only if needed
+	var signals []policy.Check
+	next := s.State.Clone()
+	eachCheck(s.State, func(id string, e *policy.Endpoint, m *monitor.Monitor) {
+		v, _ := s.State.Verdicts.Get(id)
+		switch {
+		case m.Signal != nil:
+			signals = append(signals, policy.Check{ID: id, Monitor: m.WithDefaults(), Revision: v.Revision})
+			return
+		case v.Status == policy.Down && m.Resume == monitor.ResumeManual && !v.Resumed:
+			return
+		case v.Status != policy.Unknown && v.NewHost == "":
+			return
+		case failing == nil:
+			failing = failingProbes(known)
+		}
+
+		v = policy.Verdict{Check: id, Status: policy.Up, Since: next.Clock, Ramp: 100}
+		if len(failing) > 0 && failing[probeOf(e, m)] {
+			v.Status = policy.Down
+		}
+		next.Verdicts.Set(id, v)
+	})
+
+	if len(signals) > 0 {
+		slices.SortFunc(signals, func(a, b policy.Check) int { return strings.Compare(a.ID, b.ID) })
+		for _, edge := range health.Step(s.State, signals, nil, health.Rule{}, next.Clock) {
+			next.Verdicts.Set(edge.Check, edge.Verdict)
+		}
+	}
+
+	if next.Verdicts.Sum() == s.State.Verdicts.Sum() {
+		return s, nil
+	}
+
+	settled, err := Compile(s, next, s.local)
+	if err != nil {
+		return nil, fmt.Errorf("previewing the answers after the first probes: %w", err)
+	}
+	return settled, nil
+}
+
+// failingProbes returns the probes that fail in a state. It leaves out those that depend on the name of a service.
+func failingProbes(s *policy.State) map[probe]bool {
+	failing := map[probe]bool{}
+	eachCheck(s, func(id string, e *policy.Endpoint, m *monitor.Monitor) {
+		v, _ := s.Verdicts.Get(id)
+		if v.Status != policy.Down || v.Waits != "" || v.NewHost != "" || m.Signal != nil || m.Exec != nil {
+			return
+		}
+		if p := probeOf(e, m); !strings.Contains(p.monitor, "{service}") {
+			failing[p] = true
+		}
+	})
+	return failing
+}

@@ -1,0 +1,117 @@
+package steer
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// evaluateFamily is like evaluate, but gives a client no IPv6 address while its IPv4 answer works and the alternative
+// would be a last resort, or a region that it was not steered to. Clients prefer IPv6, so all that have it would go there.
+func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, together bool, trace *[]Step) Result {
+	r := t.evaluate(k, f, class, together, trace)
+	if k != policy.IPv6 || t.LegacyIPv6 || !t.addresses[policy.IPv4] {
+		return r
+	}
+
+	resort := r.Tier >= LastResort && hasResort(r.Shares)
+	if !resort && (f != onlyAddresses || !r.Together) {
+		return r
+	}
+
+	v4 := t.evaluate(policy.IPv4, f, class, together, nil)
+	empty := Result{Tier: Nothing, Need: sooner(r.Need, v4.Need), IPv4Only: true}
+	switch {
+	case v4.lacksIPv6:
+		return empty
+	case !resort || v4.Tier >= LastResort:
+		return r
+	}
+
+	e := evaluation{tree: t, pass: pass{tier: DrainedDown}, form: f, class: class}
+	if own, _ := e.branch(t.Root, k); len(own) > 0 && !hasResort(own) {
+		empty.Tier = Withheld // the client has IPv6 endpoints of its own, and they have failed
+	}
+	return empty
+}
+
+// asResort marks shares as coming from a lastResort branch, and returns them.
+func asResort(shares []Share) []Share {
+	for i := range shares {
+		shares[i].resort = true
+	}
+	return shares
+}
+
+// hasResort reports whether any of the shares comes from a lastResort branch.
+func hasResort(shares []Share) bool {
+	return slices.ContainsFunc(shares, func(s Share) bool { return s.resort || hasResort(s.Of) })
+}
+
+// aliasRegions returns the regions that have usable IPv4 addresses and a usable alias, but are not in dual. An alias
+// has both families, so keeping the families together does not take such a region's clients away.
+func (t *Tree) aliasRegions(e evaluation, dual map[string]bool) (regions []string) {
+	if e.form != onlyAddresses || t.LegacyIPv6 {
+		return nil
+	}
+
+	usable := func(f answerForm, k policy.AnswerKind, keep func(*Member) bool) (list []string) {
+		e.form = f
+		for _, n := range t.leaves {
+			for _, i := range e.members(n, k, nil) {
+				if m := &n.Pool.Members[i]; m.Region != "" && !dual[m.Region] && keep(m) {
+					list = append(list, m.Region)
+				}
+			}
+		}
+		return list
+	}
+
+	aliased := usable(anyForm, policy.IPv6, func(m *Member) bool { return m.Alias })
+	return usable(onlyAddresses, policy.IPv4, func(m *Member) bool { return slices.Contains(aliased, m.Region) })
+}
+
+// IPv6Standby returns the path of a first choice that has IPv4 addresses but no IPv6, and names its standby that has
+// IPv6 addresses. They are "" if there is none.
+func (t *Tree) IPv6Standby() (first, standby string) { return t.Root.ipv6Standby() }
+
+func (n *Node) ipv6Standby() (first, standby string) {
+	lacks := func(has func(policy.AnswerKind) bool) bool { return has(policy.IPv4) && !has(policy.IPv6) }
+	if n.Pool != nil && n.Role == "" {
+		weighted := func(k policy.AnswerKind) bool {
+			return slices.ContainsFunc(n.Pool.Members, func(m Member) bool { return m.Weight > 0 && m.Has[k] })
+		}
+		reserve := slices.IndexFunc(n.Pool.Members, func(m Member) bool { return m.Has[policy.IPv6] && !m.Alias })
+		if reserve >= 0 && lacks(weighted) {
+			return n.Path, n.Pool.Members[reserve].ID
+		}
+	}
+
+	if n.Kind == "failover" || n.Kind == "weighted" {
+		preferred := Node{Children: n.Children[:min(1, len(n.Children))]}
+		if n.Kind == "weighted" {
+			preferred.Children = slices.DeleteFunc(slices.Clone(n.Children), func(c *Node) bool { return c.Weight == 0 })
+		}
+
+		other := slices.IndexFunc(n.Children, func(c *Node) bool { return c.HasAddresses(policy.IPv6) })
+		if other >= 0 && lacks(preferred.HasAddresses) {
+			return preferred.Children[0].Path, n.Children[other].Path
+		}
+	}
+
+	for _, c := range n.Children {
+		first, standby = c.ipv6Standby()
+		if first != "" {
+			break
+		}
+	}
+	return first, standby
+}
+
+// HasAddresses reports whether the branch has an address of a family, apart from its aliases and last resorts.
+func (n *Node) HasAddresses(family policy.AnswerKind) bool {
+	if n.Pool != nil {
+		return slices.ContainsFunc(n.Pool.Members, func(m Member) bool { return m.Has[family] && !m.Alias })
+	}
+	return slices.ContainsFunc(n.Children, func(c *Node) bool { return c.HasAddresses(family) })
+}
