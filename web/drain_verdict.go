@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -71,14 +70,13 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		facts.Obstacles = append(facts.Obstacles, "a drained primary has not been replaced")
 	}
 
-	for i, other := range s.controlWindows(ctx, state, twins.drains) {
-		if other.State != policy.WindowDrained {
-			facts.Obstacles = append(facts.Obstacles, "the TTL window of "+twins.drains[i].ID+", which drains the same address, has not closed")
-		}
+	evidence := &tail.Curve{Rows: s.twinEvidence(ctx, state, twins, &facts)}
+	if traffic.curve != nil {
+		evidence.Rows = slices.Concat(traffic.curve.Rows, evidence.Rows)
 	}
 
 	switch {
-	case len(twins.inUse) > 0:
+	case len(twins.InUse) > 0:
 		facts.Obstacles = append(facts.Obstacles, twins.String())
 	case len(a.Covers.SharedWith) > 0:
 		facts.Caveats = append(facts.Caveats, "the same address is also in "+strings.Join(a.Covers.SharedWith, ", "))
@@ -91,105 +89,96 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		facts.Caveats = append(facts.Caveats, "other services may use the same servers")
 	}
 
-	a.Verdict = renderVerdict(tail.Judge(traffic.query, traffic.curve, limit, facts))
-	a.Verdict.ServedThrough = twins.inUse[:min(len(twins.inUse), maxVerdictRows)]
-	a.Verdict.StillAnswering = twins.answering[:min(len(twins.answering), maxVerdictRows)]
-}
+	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
+	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 
-// twins describes the endpoints outside a drain that have the address or host name of one inside it. The lists are sorted.
-type twins struct {
-	inUse     []string         // those that a service uses, and that are not drained
-	answering []string         // the services that lost a drained endpoint, and answer with one of inUse
-	drains    []policy.Control // the controls that drain the others
-}
-
-// String names the twins that are in use.
-func (t twins) String() string {
-	text := "the same address is still served through " + strings.Join(t.inUse[:min(len(t.inUse), maxNamed)], ", ")
-	if more := len(t.inUse) - maxNamed; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	answering := s.stillAnswering(state, v, twins.InUse)
+	a.Verdict.StillAnswering = answering[:min(len(answering), maxVerdictRows)]
 }
 
 // twinsOf returns the twins of a drain's endpoints. A drain for one service has none, because it leaves the servers in use.
-func (s *server) twinsOf(state *policy.State, v policy.Control) (found twins) {
+func (s *server) twinsOf(state *policy.State, v policy.Control) policy.Twins {
 	t, err := policy.ParseTarget(v.Target)
 	if err != nil || t.Kind == "service" {
-		return found
+		return policy.Twins{}
 	}
+	return state.TwinsOf(state.EndpointsOf(t), s.endpointNames.get(state))
+}
 
-	byName := s.endpointNames.get(state)
-	covered := map[string]bool{}
-	drainedPools := map[string]bool{}
-	names := map[string]bool{}
-	for pool, e := range state.CoveredEndpoints(t) {
-		covered[policy.EndpointID(pool.Name, e.Name)] = true
-		drainedPools[pool.Name] = true
-		names[e.Hostname.String()] = true
-		for _, a := range e.Addrs() {
-			names[a.String()] = true
+// twinEvidence adds to facts what the drains of twins leave open, and returns the rows of the twins' own sources. Their
+// clients reach the same servers.
+func (s *server) twinEvidence(ctx context.Context, state *policy.State, twins policy.Twins, facts *tail.Facts) (rows []tail.Row) {
+	var drains []policy.Control
+	for _, id := range slices.Compact(slices.Sorted(maps.Values(twins.Drained))) {
+		if v, ok := state.Controls.Get(id); ok {
+			drains = append(drains, v)
 		}
 	}
 
-	undrained := map[string]bool{}
-	drains := map[string]policy.Control{}
-	effects := state.ActiveControls("")
-	for name := range names {
-		for _, id := range byName[name] {
-			if covered[id] {
-				continue
-			}
+	if len(drains) == 0 {
+		return nil
+	}
 
-			for pool, e := range state.EndpointsNamed(id) {
-				if other, ok := state.Controls.Get(effects.EffectOn(pool, e).Drained); ok {
-					drains[other.ID] = other
-				} else {
-					undrained[id] = true
+	traffic := s.measureTraffic(ctx, state, drains...)
+	for i, w := range s.controlWindows(ctx, state, drains) {
+		v := drains[i]
+		if w.State != policy.WindowDrained {
+			facts.Obstacles = append(facts.Obstacles, "the TTL window of "+v.ID+", which drains the same address, has not closed")
+		}
+		if v.GiveWay {
+			facts.Caveats = append(facts.Caveats, v.ID+", which drains the same address, gives way when nothing else works")
+		}
+
+		if c := traffic[v.ID].curve; c != nil {
+			for _, r := range c.Rows {
+				if r.Kind != "" && twins.Drained[r.Endpoint] == v.ID {
+					rows = append(rows, r)
 				}
 			}
 		}
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(drains)) {
-		found.drains = append(found.drains, drains[id])
-	}
-	if len(undrained) > 0 {
-		found.inUse, found.answering = s.usesOf(state, undrained, drainedPools)
-	}
-	return found
+	return rows
 }
 
-// usesOf returns those of some endpoints that a service uses, and the services that answer with one of them and also use
-// one of the given pools.
-func (s *server) usesOf(state *policy.State, endpoints, pools map[string]bool) (used, answering []string) {
-	usedPools, affected := map[string]bool{}, map[string]bool{}
+// stillAnswering returns the sorted IDs of the services that use a pool with an endpoint that v drains, and answer with
+// one of its twins.
+func (s *server) stillAnswering(state *policy.State, v policy.Control, twins []string) (services []string) {
+	if len(twins) == 0 {
+		return nil
+	}
+
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil {
+		return nil
+	}
+
+	t, _ := policy.ParseTarget(v.Target) // only a valid target has twins
+	drainedPools := map[string]bool{}
+	for pool := range state.CoveredEndpoints(t) {
+		drainedPools[pool.Name] = true
+	}
+
+	affected := map[string]bool{}
 	for id, o := range state.Services.Refs {
 		for pool := range state.PoolsOf(&o.Spec) {
-			usedPools[pool] = true
-			if pools[pool] {
-				affected[id] = true
-			}
+			affected[id] = affected[id] || drainedPools[pool]
 		}
 	}
 
-	for id := range endpoints {
-		if t, _ := policy.ParseTarget(id); usedPools[t.Name] {
-			used = append(used, id)
+	endpoints := map[string]bool{}
+	for _, id := range twins {
+		endpoints[id] = true
+	}
+
+	snap.EachServing(endpoints, func(_ int32, service, _ string, _ uint32) {
+		if affected[service] {
+			services = append(services, service)
 		}
-	}
+	})
 
-	if snap, err := s.cfg.Node.Snapshot(); err == nil {
-		snap.EachServing(endpoints, func(_ int32, service, _ string, _ uint32) {
-			if affected[service] {
-				answering = append(answering, service)
-			}
-		})
-	}
-
-	slices.Sort(used)
-	slices.Sort(answering)
-	return used, slices.Compact(answering)
+	slices.Sort(services)
+	return slices.Compact(services)
 }
 
 // twinWarnings warns that a new drain leaves one of its addresses in use.
@@ -197,7 +186,7 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 	if v.Action != policy.Drain {
 		return nil
 	}
-	if t := s.twinsOf(state, v); len(t.inUse) > 0 {
+	if t := s.twinsOf(state, v); len(t.InUse) > 0 {
 		return []string{t.String() + "; to take a server out of every pool, drain its address"}
 	}
 	return nil

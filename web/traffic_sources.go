@@ -126,7 +126,8 @@ func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams)
 }
 
 // admitObservations reports whether the caller may send a batch and the cluster can remember its logs, and responds with
-// an error if not. An address counts for every endpoint that has it, so all of those must be in scope.
+// an error if not. An address counts for every endpoint that has it, so all of those must be in scope. So must a service
+// that uses none of them, because its requests weight its forecasts.
 func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) bool {
 	state := s.cfg.Node.State()
 	scoped, full := len(callerOf(c).scopes) > 0, state.Sources.Len() >= feed.MaxSources
@@ -135,7 +136,15 @@ func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) b
 	}
 
 	byName, objects := s.endpointNames.get(state), map[string][]string{}
+	seen := map[[2]string]bool{} // pairs of an endpoint and a service
 	for _, o := range batch {
+		if pair := [2]string{o.Endpoint, o.Service}; !seen[pair] {
+			seen[pair] = true
+			if svc := state.Services.Ref(o.Service); svc != nil && !usesAny(state, &svc.Spec, byName[o.Endpoint]) {
+				objects["service/"+o.Service] = []string{"service/" + o.Service}
+			}
+		}
+
 		switch ids := byName[o.Endpoint]; {
 		case o.Endpoint == "":
 			objects["service/"+o.Service] = []string{"service/" + o.Service}
@@ -155,6 +164,16 @@ func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) b
 		}
 	}
 	return true
+}
+
+// usesAny reports whether a service uses the pool of one of the endpoints with the given IDs.
+func usesAny(state *policy.State, svc *policy.Service, endpoints []string) bool {
+	for pool := range state.PoolsOf(svc) {
+		if slices.ContainsFunc(endpoints, func(id string) bool { return strings.HasPrefix(id, "endpoint/"+pool+"/") }) {
+			return true
+		}
+	}
+	return false
 }
 
 // endpointNameCache holds the result of [policy.State.EndpointsByName] for the latest pools.

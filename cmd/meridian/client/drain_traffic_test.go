@@ -188,6 +188,41 @@ func TestObserverRole(t *testing.T) {
 	}
 }
 
+func TestObserverCannotCountForAnotherService(t *testing.T) {
+	const config = `
+pools:
+  - {name: main, endpoints: [{name: a, address: 192.0.2.77}]}
+  - {name: other, endpoints: [{name: a, address: 192.0.2.78}]}
+services:
+  - {name: shop.example.com, steer: {pool: main}}
+  - {name: blog.example.com, steer: {pool: other}}
+`
+
+	addr := apiServer(t, loadedNode(t)).URL
+	if out, code := runLine(t, addr, "apply -f -", config); code != 0 {
+		t.Fatal(out)
+	}
+
+	out, _ := runLine(t, addr, "token create main --role observer --scope pool/main", "")
+	conn, err := (&globalFlags{addr: addr, token: strings.Fields(out)[0], output: "table"}).connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	send := func(service string) error {
+		o := api.Observation{Client: "91.10.3.77", Count: 1, Endpoint: "192.0.2.77", Service: service}
+		_, err := readResponse(conn.PutObservations(t.Context(), api.Observations{Observations: []api.Observation{o}}))
+		return err
+	}
+
+	if err := send("shop.example.com"); err != nil {
+		t.Errorf("the endpoint's own service: %v", err)
+	}
+	if err := send("blog.example.com"); !isErrorKind(err, "forbidden") {
+		t.Errorf("another service: %v", err)
+	}
+}
+
 func TestDrainOfASharedAddress(t *testing.T) {
 	const config = `
 pools:
@@ -212,6 +247,52 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, %s]}}]
 			t.Fatal(out)
 		}
 		if out, code := runLine(t, addr, "drain --reason x "+c.drain, ""); code != c.code || !strings.Contains(out, c.want) {
+			t.Errorf("%+v: %d: %s", c, code, out)
+		}
+	}
+}
+
+func TestVerdictReadsTheLogsOfDrainedTwins(t *testing.T) {
+	const config = `
+pools:
+  - {name: main, endpoints: [{name: a, address: 192.0.2.77}]}
+  - {name: copy, endpoints: [{name: a, address: 192.0.2.77}]}
+  - {name: other, endpoints: [{name: a, address: 192.0.2.78}]}
+services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy}, {pool: other}]}}]
+`
+
+	for _, c := range []struct {
+		stays int // requests per second at the twin
+		flags string
+		code  int
+		want  string
+	}{
+		{0, "", 0, "\nsafe to power off: "},
+		{50, "", 1, "(50 requests/s, was 100) at endpoint/copy/a"},
+		{0, " --give-way", 0, "which drains the same address, gives way"},
+	} {
+		node := loadedNode(t)
+		addr := apiServer(t, node).URL
+		if out, code := runLine(t, addr, "apply -f -", config); code != 0 {
+			t.Fatal(out)
+		}
+
+		start := time.Unix(0, node.State().Clock).Add(time.Second) // when the first drain will begin
+		node.SetTime(start.Add(time.Minute))
+		for id, stays := range map[string]int{"endpoint/main/a": 0, "endpoint/copy/a": c.stays} {
+			for second := -70; second < 60; second++ {
+				at, count := start.Add(time.Duration(second)*time.Second), stays
+				if second < 5 {
+					count = 100
+				}
+				node.Observe([]policy.Observation{{At: at, Endpoint: id, Count: count}, {At: at.Add(time.Second), Endpoint: id, Heartbeat: time.Second}})
+			}
+		}
+
+		if out, code := runLine(t, addr, "drain pool/copy --reason x"+c.flags, ""); code != 0 {
+			t.Fatal(out)
+		}
+		if out, code := runLine(t, addr, "drain pool/main --reason x --timeout 1ms --until-below 1%", ""); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("%+v: %d: %s", c, code, out)
 		}
 	}

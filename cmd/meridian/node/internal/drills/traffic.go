@@ -3,6 +3,7 @@ package drills
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +37,9 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 		if len(lost) > 0 {
 			facts.Doubts = []string{"cannot reach " + strings.Join(lost, ", ")}
 		}
+		if twins := twinsOf(s, r, endpoints); len(twins.InUse) > 0 {
+			facts.Obstacles = append(facts.Obstacles, twins.String())
+		}
 
 		q := s.TailQuery(endpoints, since, 0)
 		verdict := tail.Judge(q, d.env.tail(ctx, q), tail.Limit{Share: limit}, facts)
@@ -52,6 +56,15 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 		case <-time.After(trafficInterval):
 		}
 	}
+}
+
+// twinsOf returns the twins of the endpoints that a run has taken out. A drill of a service has none, because it leaves
+// the servers in use.
+func twinsOf(s *policy.State, r *policy.Drill, endpoints []string) policy.Twins {
+	if slices.ContainsFunc(r.Plan.Targets(), func(id string) bool { return strings.HasPrefix(id, "service/") }) {
+		return policy.Twins{}
+	}
+	return s.TwinsOf(endpoints, s.EndpointsByName())
 }
 
 // addTail adds to a report how the traffic at its endpoints left.
