@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 func TestDrillsFindSharedAddresses(t *testing.T) {
@@ -15,7 +16,7 @@ func TestDrillsFindSharedAddresses(t *testing.T) {
 		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Endpoints: endpoints}})
 	}
 
-	shop := policy.Service{Name: "shop.example.com.", Steer: policy.Steering{Pool: "copy"}}
+	shop := policy.Service{Name: dnszone.MustName("shop.example.com"), Steer: policy.Steering{Pool: "copy"}}
 	s.Services.Set(shop.ID(), policy.Object[policy.Service]{Spec: shop})
 
 	for _, c := range []struct {
