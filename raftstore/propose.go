@@ -33,7 +33,8 @@ func (e *unknownOutcomeError) Error() string { return e.cause.Error() }
 func (e *unknownOutcomeError) Unwrap() error { return e.cause }
 
 // Propose commits a change, forwarding it to the leader if necessary, and returns its outcome once the local State
-// includes it, or a second later if this node is behind. For a rejected change, it returns the outcome and also the rejection as the error.
+// includes it, or a second later if this node is behind. For a rejected change, it returns the outcome and also the
+// rejection as the error.
 //
 // It fails with apierr.Unavailable, within WriteTimeout, if there is no leader or the outcome is unknown; the change
 // may then still be committed. A change with a Request ID can be proposed again and takes effect only once, and Propose

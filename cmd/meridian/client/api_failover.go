@@ -91,6 +91,7 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
 		res, err := f.clients[at].Do(attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace)))
 		if err != nil {
+			result.unknown = result.unknown || sent.Load() // the node may have acted on a request that it did not answer
 			err = unreachableError(base, err)
 			if req.Context().Err() != nil {
 				return nil, err
@@ -102,8 +103,6 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		isProblem := strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
 		if isProblem && res.StatusCode == http.StatusServiceUnavailable {
 			result.noteProblem(res)
-		} else if err != nil && sent.Load() {
-			result.unknown = true
 		}
 
 		isLast := i == len(f.bases)-1

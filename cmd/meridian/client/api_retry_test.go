@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
 	"regexp"
 	"strings"
@@ -52,6 +53,27 @@ func TestUnknownOutcomeIsRetried(t *testing.T) {
 	node.FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
 	if out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x"); code != 1 || strings.Contains(out, "retrying") {
 		t.Errorf("a certain refusal: exit code %d: %s", code, out)
+	}
+}
+
+func TestWriteWithoutResponseIsRetried(t *testing.T) {
+	node := loadedNode(t)
+	handler := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
+	var lost atomic.Bool
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if mayWrite(r) && !lost.Swap(true) {
+			handler.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		handler.ServeHTTP(w, r)
+	}))
+	s.Config.SetKeepAlivesEnabled(false) // net/http itself repeats a request that fails on a reused connection
+	s.Start()
+	defer s.Close()
+
+	out, code := runArgs(t, s.URL, "drain", "region/us-east", "--reason", "x")
+	if code != 0 || !strings.Contains(out, "The outcome is unknown; retrying") || node.State().Controls.Len() != 1 {
+		t.Errorf("exit code %d, %d controls: %s", code, node.State().Controls.Len(), out)
 	}
 }
 
