@@ -37,10 +37,12 @@ func (p *Prober) lockFor(what string) (unlock func()) {
 
 // noteIfHung records that a running job's probe has outlived its timeout, unless another is known to. The lock must be
 // held.
+//
+// The wait counts from now and not from the deadline, because every probe in flight is overdue when a paused process resumes.
 func (p *Prober) noteIfHung(j *job, now time.Time) {
 	if deadline := j.deadline.Load(); deadline != nil && now.After(*deadline) {
 		what := fmt.Sprintf("waiting for a probe of %s that has outlived its timeout", j.tasks[0].check.ID)
-		p.stalls.hung.CompareAndSwap(nil, &hungProbe{activity{what, *deadline}, j})
+		p.stalls.hung.CompareAndSwap(nil, &hungProbe{activity{what, now}, j})
 	}
 }
 

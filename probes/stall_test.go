@@ -59,6 +59,21 @@ func TestStalledByProbesThatNeverEnd(t *testing.T) {
 	}
 }
 
+func TestPauseIsNoStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestProber(t, Config{})
+		w.SetChecks(makeChecks(1))
+		j := w.tasks[0].job
+		j.deadline.Store(new(time.Now().Add(-time.Minute))) // as if the process had been paused during a probe
+
+		w.noteIfHung(j, time.Now())
+		wantStall(t, w.Prober, "")
+
+		time.Sleep(16 * time.Second)
+		wantStall(t, w.Prober, "outlived its timeout")
+	})
+}
+
 func TestTimeoutsAreNoStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, checks := newTestProber(t, Config{Concurrency: 2}), makeChecks(200)
