@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
@@ -96,8 +97,8 @@ func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
 	return snapshot.Compile(n.publisher.Snapshot(), n.hostnames.WithResolutions(s), local)
 }
 
-// awaitConfig waits, for 15 seconds at most, while the publisher compiles a new configuration. A draft can then reuse
-// its tables of client networks, which take tens of megabytes each to build.
+// awaitConfig waits while the publisher compiles a new configuration, until it counts as stuck at most. A draft can then
+// reuse its tables of client networks, which take tens of megabytes each to build.
 func (n *Node) awaitConfig() {
 	served, latest := n.publisher.Snapshot(), n.State()
 	_, _, failed := n.publisher.Position()
@@ -105,7 +106,11 @@ func (n *Node) awaitConfig() {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+	if n.publisher.Stalled(alarms.StallLimit) != nil {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), alarms.StallLimit)
 	defer cancel()
 	_, _ = n.publisher.Wait(ctx, latest.Index) // otherwise the draft builds its own
 }
