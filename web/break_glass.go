@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"encoding/base32"
 	"net/http"
 	"time"
 
@@ -22,7 +23,8 @@ type Local interface {
 	Is(token string) bool
 	// Controls returns the break-glass drains, which apply only on this node.
 	Controls() []policy.Control
-	// Drain creates a break-glass drain while the node has no leader. The usual safety rules apply to it.
+	// Drain creates a break-glass drain while the node has no leader. The usual safety rules apply to it. If c has
+	// the ID of a drain that is in force, Drain returns that one.
 	Drain(ctx context.Context, c policy.Control, lasts units.Duration) (policy.Control, error)
 	// Lift ends a break-glass drain.
 	Lift(ctx context.Context, id string) error
@@ -61,15 +63,26 @@ func (s *server) auditBreakGlass(c *gin.Context, text string) {
 	}
 }
 
-// drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only.
-func (s *server) drainLocally(c *gin.Context, in controlRequest) {
+// localDrainID derives the ID of a break-glass drain from its request, so that a retry creates no second one. It
+// returns "" if the request has no Idempotency-Key.
+func localDrainID(key string, body []byte) string {
+	if key == "" {
+		return ""
+	}
+
+	sum := sha256Sum(append([]byte(key+"\x00"), body...))
+	return policy.LocalID(base32.StdEncoding.EncodeToString(sum)[:8])
+}
+
+// drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only. id may be empty.
+func (s *server) drainLocally(c *gin.Context, id string, in controlRequest) {
 	if in.Action != policy.Drain || in.StartsIn != 0 || in.Share != nil || in.Ramp != nil {
 		s.writeError(c, apierr.Errorf(apierr.Invalid, "the break-glass token can only create immediate drains, with no delay and no gradual steps; use an operator token for anything else"))
 		return
 	}
 
 	s.auditBreakGlass(c, "drain of "+in.Target+": "+in.Reason)
-	made, err := s.cfg.Local.Drain(c.Request.Context(), policy.Control{Target: in.Target, Reason: in.Reason, GiveWay: in.GiveWay, Actor: c.GetString(actorKey)}, in.ExpiresIn)
+	made, err := s.cfg.Local.Drain(c.Request.Context(), policy.Control{ID: id, Target: in.Target, Reason: in.Reason, GiveWay: in.GiveWay, Actor: c.GetString(actorKey)}, in.ExpiresIn)
 	if err != nil {
 		s.auditBreakGlass(c, "refused: "+err.Error())
 		s.writeError(c, err)

@@ -48,7 +48,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		err = apierr.Errorf(badRequest, "a break-glass drain does not support dry runs")
 	}
 	if err == nil && callerOf(c).breakGlass {
-		s.drainLocally(c, in)
+		s.drainLocally(c, localDrainID(params.IdempotencyKey, data), in)
 		return
 	}
 

@@ -1,6 +1,7 @@
 package breakglass
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,6 +11,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -151,7 +153,8 @@ func (ctl *Controller) all() []policy.Control {
 	return ctl.controls
 }
 
-// Drain puts a drain in force on this node alone, and returns once the node serves it.
+// Drain puts a drain in force on this node alone, and returns once the node serves it. If c has the ID of a drain that
+// is in force, it returns that one instead. An empty ID is replaced by a random one.
 func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration units.Duration) (policy.Control, error) {
 	if leader := ctl.Leader(); leader != "" {
 		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s), so a local drain (an emergency drain on this node only) is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
@@ -175,11 +178,15 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	defer ctl.changeMu.Unlock()
 
 	list := ctl.Controls()
+	if i := slices.IndexFunc(list, func(v policy.Control) bool { return v.ID == c.ID }); i >= 0 {
+		return list[i], ctl.set(ctx, list) // the first attempt may have failed to publish it
+	}
 	if len(list) >= maxLocalControls {
 		return c, apierr.Errorf(apierr.Conflict, "this node has reached the limit of %d local drains (emergency drains on this node only); end some before you add another", len(list))
 	}
 
-	c.ID, c.Action = policy.LocalID(rand.Text()[:8]), policy.Drain
+	c.ID = cmp.Or(c.ID, policy.LocalID(rand.Text()[:8]))
+	c.Action = policy.Drain
 	c.CreatedAt = ctl.Now().UnixNano()
 	c.ExpiresAt = ctl.Now().Add(time.Duration(duration)).UnixNano()
 	before := ctl.State().WithControls(list)

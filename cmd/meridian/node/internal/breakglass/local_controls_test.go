@@ -197,3 +197,13 @@ func TestDamagedDrain(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRepeatedDrainIsCreatedOnce(t *testing.T) {
+	g := newTestController(t, t.TempDir())
+	want := policy.Control{ID: policy.LocalID("retried"), Target: "endpoint/web/a", Reason: "cut off"}
+	for range 2 {
+		if got, err := g.Drain(t.Context(), want, 0); err != nil || got.ID != want.ID || len(g.published) != 1 {
+			t.Fatalf("drain %q, with %d published: %v", got.ID, len(g.published), err)
+		}
+	}
+}
