@@ -56,7 +56,9 @@ func (tx *txn) resetEndpoint(was, is *policy.Pool, e *policy.Endpoint, provision
 		id := policy.CheckID(is, e, name)
 		v, _ := tx.Verdicts.Get(id)
 		if v.Status != policy.Down { // one that is down waits for its probes anyway, and may be held for an operator
-			v = policy.Verdict{Check: id, Since: tx.Clock, Ramp: 100, Provisional: provisional}
+			// An exclusive monitor allows one endpoint to be served, so only the one that had that place may keep it.
+			allowed := !m.Spec.Exclusive || v.Status == policy.Up || v.Provisional || len(is.Endpoints) == 1
+			v = policy.Verdict{Check: id, Since: tx.Clock, Ramp: 100, Provisional: provisional && allowed}
 		}
 		if v.Waits == policy.WaitsForPenalty {
 			v.Waits = "" // it was the old address that passed its probes

@@ -102,6 +102,51 @@ func TestNewAddress(t *testing.T) {
 	want("held for an operator", "a", policy.Down, false)
 }
 
+func TestNewAddressUnderExclusiveMonitor(t *testing.T) {
+	c := config("us")
+	c.Monitors[0].Exclusive = true
+	cl := startCluster(t).withLevel(feature.Latest)
+	cl.accept(PutConfig{Config: c})
+
+	judge := func(a, b policy.Status) {
+		reports := []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{{Status: a}, {Status: b}}}}
+		rule := health.Rule{Assigned: []health.Vantage{{ID: "m1"}}, Reachable: true}
+		cl.accept(RecordVerdicts{Edges: health.Step(cl.s, cl.s.Checks(), reports, rule, cl.s.Clock+int64(time.Second))})
+	}
+
+	wantServed := func(when, want string) {
+		t.Helper()
+		var served []string
+		for id, v := range cl.s.Verdicts.All {
+			if v.Status == policy.Up || v.Provisional {
+				served = append(served, id)
+			}
+		}
+		if got := strings.Join(served, " "); got != want {
+			t.Errorf("%s: %q is served, want %q", when, got, want)
+		}
+	}
+
+	judge(policy.Up, policy.Down)
+	moved := pool("us", "us")
+	moved.Endpoints[0].Address = netip.MustParseAddr("192.0.2.99")
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{moved}}})
+	judge(policy.Unknown, policy.Up)
+	wantServed("before the first probe", "us/a@web")
+	judge(policy.Up, policy.Up)
+	wantServed("after it", "us/a@web")
+
+	renamed := pool("us", "us")
+	renamed.Endpoints[0].Name = "c"
+	renamed.Endpoints[1].Name = "d"
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{renamed}}})
+	for _, id := range []string{"us/c@web", "us/d@web"} {
+		if v, _ := cl.s.Verdicts.Get(id); v.Provisional {
+			t.Errorf("%s is served, although it is not known which new endpoint is the active one", id)
+		}
+	}
+}
+
 func TestProbeNameWarning(t *testing.T) {
 	for host, want := range map[string]string{"{service}": "pool us will be probed as shop.example.com instead of www.example.com", "www.example.com": ""} {
 		cl := startCluster(t).withLevel(feature.Latest)

@@ -18,7 +18,7 @@ func ProbeNameWarnings(before, after *policy.State) (list []string) {
 
 	monitors := map[string]string{} // by pool whose services may have changed: a monitor with the placeholder
 	for _, name := range poolsOfChangedServices(before, after) {
-		if o := after.Pools.Ref(name); o != nil {
+		if o := after.Pools.Ref(name); o != nil && before.Pools.Has(name) { // a new pool would cost a scan of all services
 			if m := monitorNamingService(after, &o.Spec); m != "" {
 				monitors[name] = m
 			}

@@ -75,11 +75,12 @@ func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox,
 	return edges
 }
 
-// longestUp returns the index of the endpoint that has been up longest and stays up, or -1.
+// longestUp returns the index of the endpoint that has been up longest and stays up, or -1. A provisional verdict
+// counts as up, so that a standby does not take the place of an endpoint while its new address is first probed.
 func longestUp(group []claim) int {
 	longest := -1
 	for i, c := range group {
-		staysUp := c.prev.Status == policy.Up && c.v.Status == policy.Up
+		staysUp := (c.prev.Status == policy.Up || c.prev.Provisional) && (c.v.Status == policy.Up || c.v.Provisional)
 		if staysUp && (longest < 0 || c.prev.Since < group[longest].prev.Since) {
 			longest = i
 		}
