@@ -22,10 +22,13 @@ func (r *managedResource) checkNames(ctx context.Context, w *write, replaces boo
 
 	err := r.checkRecreation(ctx, w, replaces, private, diags)
 	if err == nil {
+		err = r.checkZoneMove(w)
+	}
+	if err == nil {
 		err = r.session.names.plan(ctx, r.session, changes)
 	}
 	if err != nil {
-		diags.AddError("The plan would take a live name out of DNS", err.Error())
+		diags.AddError("The plan would take a live name out of DNS", err.Error()+destroyAdvice)
 		return false
 	}
 
@@ -42,6 +45,10 @@ func (r *managedResource) checkNames(ctx context.Context, w *write, replaces boo
 // Terraform does not tell a provider about -replace or replace_triggered_by. It plans an update, and then a creation
 // with the private state of that update, so the update leaves a mark there. The mark is valid for this run only.
 func (r *managedResource) checkRecreation(ctx context.Context, w *write, replaces bool, private privateState, diags *diag.Diagnostics) error {
+	if r.Name == "secondary_zone" { // its records are served while it is deleted and created again
+		return nil
+	}
+
 	const key = "planned_in"
 	mark, _ := json.Marshal(r.session.run) // cannot fail for a string
 
@@ -63,6 +70,40 @@ func (r *managedResource) checkRecreation(ctx context.Context, w *write, replace
 	}
 	return nil
 }
+
+// checkZoneMove returns an error if a record set keeps its name and moves into a new zone, or out of a zone to its
+// parent. The inner zone answers for the name as long as it exists, so there is a gap whichever write comes first.
+//
+// It checks only a plan that has read the record set. In an apply, an error would leave the new zone without it.
+func (r *managedResource) checkZoneMove(w *write) error {
+	if r.Name != "record_set" || w.newID == "" || !r.wasRead(w) {
+		return nil
+	}
+
+	from, name, _, _ := tfconfig.SplitRecordSetID(w.id) // both IDs are canonical
+	to, newName, _, _ := tfconfig.SplitRecordSetID(w.newID)
+	_, isNew := r.session.pending.Load(objectKey{"zone", to})
+
+	switch {
+	case name != newName:
+		return nil
+
+	case len(to) < len(from): // both contain the name, so the shorter one is the parent
+		return fmt.Errorf("%s would move to the zone %s, but the zone %s answers for it until that is deleted. Use two applies:\n\n"+
+			"1. Add a copy of each record set to %[2]s, as a new resource. Set force = true on the zone %[3]s.\n"+
+			"2. Remove that zone, and have each of its record sets forgotten, with its label in place of OLD:\n\n%[4]s", name, to, from, removedBlock(r.Resource))
+
+	case len(to) > len(from) && isNew:
+		return fmt.Errorf("the new zone %s would answer for %s before it has the records. Create the zone together with its records, with `meridian zone import`. "+
+			"Then import the zone, remove the old record sets, and import each new one, with its label in place of NEW:\n\n%s", to, name, importBlock(r.Resource, "NEW", w.newID))
+	}
+
+	return nil
+}
+
+// destroyAdvice ends every refusal. A destroy refreshes the state with an ordinary plan, which looks like any other to
+// a provider.
+const destroyAdvice = "\n\nIf you are destroying everything, `destroy -refresh=false` skips this check."
 
 // handoverError returns the error for a name that one write gives up and another has, with the steps that are safe.
 func handoverError(from, to nameChange) error {
@@ -90,6 +131,9 @@ func handoverAdvice(from, to nameChange) string {
 	case to.action == keepName:
 		return "An import does not stop the old resource from deleting the object. Have that resource forget it instead:\n\n" + removedBlock(old) +
 			"\n\nOr, in place of an import block that is not applied yet:\n\n" + movedBlock(old)
+
+	case old != next && from.isZone():
+		return "Have the zone and each of its record sets forgotten instead of deleted. Meridian then serves their records until the first transfer:\n\n" + removedBlock(old)
 
 	case old == next && from.action == retypeName:
 		return "Use two applies: first change the type, and then add the other record set.\n\n" + movedAdvice(old)

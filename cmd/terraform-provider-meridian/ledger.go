@@ -92,7 +92,7 @@ func (l *nameLedger) conflict(ctx context.Context, s *session, from, to nameChan
 	case to.action == keepName: // two resources have one object, as after an import
 		return from.by.resource == to.by.resource && from.by.id == to.by.id
 	case from.isZone() || to.isZone():
-		return from.kind == to.kind
+		return from.kind == to.kind || (from.kind == "zone" && to.isZone()) // deleting a secondary zone only promotes it
 	case from.excludes(to.claim):
 		return true
 	}

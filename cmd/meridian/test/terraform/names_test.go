@@ -158,6 +158,19 @@ output "names" { value = join(" ", data.meridian_service.alias.names) }`)
 	contains(t, s.apply(), `"www.example.com alias.example.com"`)
 }
 
+func TestDestroyAfterRefusedEdit(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, nil)
+	s := newStack(t, c)
+	s.write(zoneHCL + recordHCL("old", "a", "A", `"192.0.2.1"`))
+	s.apply()
+
+	s.edit(`"old"`, `"new"`)
+	contains(t, s.exits(1, "destroy", "-auto-approve"), refusedPlan, "destroy -refresh=false")
+	s.must("destroy", "-auto-approve", "-refresh=false")
+	checkEmpty(t, c)
+}
+
 // TestRecordsToServiceAndBack follows the manual's steps.
 func TestRecordsToServiceAndBack(t *testing.T) {
 	t.Parallel()
