@@ -65,12 +65,3 @@ func parseUDPCheck(c *monitor.UDPCheck) (send []byte, accept func([]byte) bool, 
 	}
 	return send, re.Match, nil
 }
-
-// probeTCP succeeds if the target accepts a connection.
-func probeTCP(ctx context.Context, t *Target) error {
-	conn, err := t.dial(ctx, t.Check.Monitor.TCP.Port)
-	if err != nil {
-		return err
-	}
-	return conn.Close()
-}
