@@ -84,7 +84,12 @@ export function dropOrphans(before: Json, after: Json, subject?: string): Json {
 const stemOf = (doc: Json) =>
   /[a-z0-9][a-z0-9-]{0,40}/.exec(nameOf(valueAt(doc, '/services/0')).toLowerCase())?.[0] ?? 'pool'
 
-export const newMonitor = (name: string): Json => ({ name, https: { path: '/', host: '{service}' }, confirm: '1s', maxFailureRate: '20%' })
+export const newMonitor = (name: string): Json => ({
+  name,
+  https: { path: '/', host: '{service}' },
+  confirm: '1s',
+  maxFailureRate: '20%',
+})
 
 /** Adds an object to the document and refers to it at a pointer. */
 export function withRelated(doc: Json, config: Json, list: Related, at: string, given: Json = {}): Json {
