@@ -112,7 +112,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 		}},
 		{"swapped letters", "{\"polos\": []}", []string{`f:1:2: /polos: unknown key "polos"; did you mean "pools"?`}},
 		{"key with slash and tilde", "a/b~c: 1\n", []string{
-			`f:1:1: /a~1b~0c: unknown key "a/b~c"; valid keys are regions, providers, monitors, pools, templates, services, safetyRules, reviewRules, places, secondaryZones, signingPolicies, drillPlans, zoneTransfers, notifications`,
+			`f:1:1: /a~1b~0c: unknown key "a/b~c"; valid keys are regions, providers, monitors, pools, templates, services, safetyRules, reviewRules, places, secondaryZones, signingPolicies, drillPlans, zoneTransfers, notifications, geolocation`,
 		}},
 		{"repeated key", "regions:\n  - name: a\n    provider: x\n    name: b\n", []string{
 			`f:4:5: /regions/0/name: duplicate key "name"; the first is on line 2`,
@@ -156,7 +156,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 		}},
 		{"wrong shapes", "regions: {name: a}\nmonitors: [http]\npools: [{name: p, endpoints: a, region: [x]}]\nservices: [{name: [a], steer: web, ttl: []}]\n", []string{
 			`f:1:10: /regions: expected a list, not a mapping`,
-			`f:2:12: /monitors/0: expected a mapping (with keys name, owner, http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec, signal, interval, timeout, fall, confirm, rise, quorum, holdDown, ramp, vantages, target, invert, exclusive, resume), not the text "http"`,
+			`f:2:12: /monitors/0: expected a mapping (with keys name, owner, http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec, signal, interval, timeout, fall, confirm, rise, quorum, holdDown, ramp, maxFailureRate, vantages, target, invert, exclusive, resume), not the text "http"`,
 			`f:3:30: /pools/0/endpoints: expected a list, not the text "a"; write [a]`,
 			`f:3:41: /pools/0/region: expected text, not a list`,
 			`f:4:19: /services/0/name: expected a single value, not a list; for several, use names`,
@@ -168,7 +168,7 @@ func TestDecodeReportsEveryProblem(t *testing.T) {
 			`f:1:53: /monitors/0/redis/ca: credentials do not belong in the document: use {secret: NAME}, and store the value with: meridian secret set NAME`,
 		}},
 		{"a list for the document", "- regions\n", []string{
-			`f:1:1: expected a mapping (with keys regions, providers, monitors, pools, templates, services, safetyRules, reviewRules, places, secondaryZones, signingPolicies, drillPlans, zoneTransfers, notifications), not a list`,
+			`f:1:1: expected a mapping (with keys regions, providers, monitors, pools, templates, services, safetyRules, reviewRules, places, secondaryZones, signingPolicies, drillPlans, zoneTransfers, notifications, geolocation), not a list`,
 		}},
 		{"values that do not parse", "pools: [{name: p, endpoints: [{name: a, address: 1.2.3, hostname: a..b}, {name: b, address: \"\"}]}]\nmonitors: [{name: m, interval: 5 parsecs, timeout: 0x10}]\nservices: [{names: [a], ttl: 1.5}]\n", []string{
 			`f:1:50: /pools/0/endpoints/0/address: "1.2.3" is not an IP address, such as 192.0.2.1 or 2001:db8::1`,
