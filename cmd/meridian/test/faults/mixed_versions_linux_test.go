@@ -19,6 +19,14 @@ import (
 func forEachRelease(t *testing.T, test func(t *testing.T, old string)) {
 	for _, commit := range harness.ReleasedCommits {
 		t.Run(commit, func(t *testing.T) {
+			if dir := os.Getenv("MERIDIAN_RELEASES"); dir != "" {
+				built := filepath.Join(dir, "meridian-"+commit)
+				if _, err := os.Stat(built); err == nil {
+					test(t, built)
+					return
+				}
+			}
+
 			dir := t.TempDir()
 			script := "cd \"$(git rev-parse --show-toplevel)\" && git archive " + commit + " | tar -x -C " + dir + " && cd " + dir + " && go build -o meridian ./cmd/meridian"
 			if out, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
