@@ -89,7 +89,8 @@ func (j *simJudge) commit(c change.Change) (policy.Outcome, error) {
 	c.Clock = time.Now().UnixNano()
 	next, out, err := change.Apply(s, s.Index+1, c)
 	simCheck(err)
-	if j.states = append(j.states, next); out.Refused != nil {
+	j.states = append(j.states, next)
+	if out.Refused != nil {
 		return out, out.Refused
 	}
 	return out, nil
@@ -150,7 +151,8 @@ func (j *simJudge) elect() {
 	j.replicate()
 	for _, v := range j.servers {
 		var st raftstore.Status
-		if v.led = j.leader != nil && j.connected(j.leader, v); v.led {
+		v.led = j.leader != nil && j.connected(j.leader, v)
+		if v.led {
 			st.Leader = j.leader.name
 		}
 		v.leaders.Update(st)
@@ -199,7 +201,8 @@ func (j *simJudge) work(tick int) {
 				continue
 			}
 
-			if to.vantage.AddReport(r); from.agent {
+			to.vantage.AddReport(r)
+			if from.agent {
 				from.vantage.Prober.Suspect(vantage.DecodeSuspicions(to.vantage.TakeSuspicions(from.name)))
 				if list := to.vantage.Checks(to.State()); to.led && list != from.list && to == j.leader {
 					from.list = list

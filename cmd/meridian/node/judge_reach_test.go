@@ -64,14 +64,18 @@ func (j *simJudge) seenByQuorum(t *simTruth, e *simEndpoint, reporting []*simVan
 			continue
 		}
 
-		assigned, votes, regions, providers := 0, 0, map[int]bool{}, map[int]bool{}
+		var assigned, votes int
+		regions, providers := map[int]bool{}, map[int]bool{}
 		check := list.PositionOf(e.pool.name + "/" + e.name + "@" + m.name)
 		for _, v := range j.vantages {
 			if !simAssigned(list, check, v) {
 				continue
 			}
-			if assigned++; slices.Contains(reporting, v) {
-				votes, regions[v.region], providers[j.providers[v.region]] = votes+1, true, true
+			assigned++
+			if slices.Contains(reporting, v) {
+				votes++
+				regions[v.region] = true
+				providers[j.providers[v.region]] = true
 			}
 		}
 
@@ -126,7 +130,8 @@ func (j *simJudge) expectation() (d simExpectation) {
 	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
 	for _, e := range j.endpoints {
 		if monitored := len(e.pool.monitors) > 0; !monitored || j.seenByQuorum(t, e, reporting, list) {
-			d.good[e.index], d.bad[e.index] = t.works(e) && j.usable(s, e, true), monitored && !t.works(e) && !e.pool.panics
+			d.good[e.index] = t.works(e) && j.usable(s, e, true)
+			d.bad[e.index] = monitored && !t.works(e) && !e.pool.panics
 		}
 	}
 	return d
@@ -138,7 +143,8 @@ func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
 	j.noteDrains(&d, s)
 	for _, e := range j.endpoints {
 		if j.probes(v, e, v.vantage.Checks(s)) {
-			d.good[e.index], d.bad[e.index] = t.passes(v.region, e) && j.usable(s, e, false), !t.passes(v.region, e) && !e.pool.panics
+			d.good[e.index] = t.passes(v.region, e) && j.usable(s, e, false)
+			d.bad[e.index] = !t.passes(v.region, e) && !e.pool.panics
 		}
 	}
 	return d

@@ -117,12 +117,14 @@ func (j *simJudge) happens(chance float64) bool { return chance > 0 && rand.Floa
 func (j *simJudge) alter(edit func(*simTruth), format string, args ...any) {
 	old := j.truth.Load()
 	next := *old
-	if edit(&next); next == *old {
+	edit(&next)
+	if next == *old {
 		return
 	}
 
 	j.truth.Store(&next)
-	if j.changed = time.Now(); next.cut != old.cut || next.vanished != old.vanished {
+	j.changed = time.Now()
+	if next.cut != old.cut || next.vanished != old.vanished {
 		j.rewired = time.Now()
 	}
 	j.logf(format, args...)
@@ -158,7 +160,8 @@ func (j *simJudge) cutOff(region int, out, in bool) {
 	j.alter(func(t *simTruth) {
 		for other := range j.regions {
 			if other != region {
-				t.cut[region][other], t.cut[other][region] = out || t.cut[region][other], in || t.cut[other][region]
+				t.cut[region][other] = out || t.cut[region][other]
+				t.cut[other][region] = in || t.cut[other][region]
 			}
 		}
 	}, "r%d is cut off (outbound: %v, inbound: %v)", region, out, in)

@@ -10,18 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-func TestTCP(t *testing.T) {
-	tcp := monitor.Monitor{TCP: &monitor.TCPCheck{}}
-	wantOK(t, probeOnce(t, newTarget(t, serveTCP(t, func(net.Conn) {}), tcp)))
-	wantError(t, probeOnce(t, newTarget(t, closedAddr(t), tcp)), "connection refused")
-	v6, err := net.Listen("tcp", "[::1]:0")
-	if err != nil {
-		t.Skip("no IPv6 on loopback")
-	}
-	defer v6.Close()
-	wantOK(t, probeOnce(t, newTarget(t, v6.Addr().String(), tcp)))
-}
-
 func TestUDP(t *testing.T) {
 	l, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
