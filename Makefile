@@ -43,14 +43,16 @@ run: build ## the three-region demo on loopback
 TEST_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
 TEST_FLAGS = $(LAZY_GC) -vet off $(TEST_JOBS)
 
-# The quick suite does not compile the packages whose tests all need real nodes or other servers.
-ONLY_SLOW = bench conformance dnssec faults kubernetes packaging terraform ttlwindow
+# The quick suite does not compile the packages whose tests all need real nodes or other servers, nor the Terraform
+# provider, whose libraries take a minute.
+ONLY_SLOW = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging terraform ttlwindow) %/terraform-provider-meridian
 WITH_TESTS = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 
 test: ## the quick suite
-	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(filter-out $(addprefix %/test/,$(ONLY_SLOW)),$(WITH_TESTS))
+	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(filter-out $(ONLY_SLOW),$(WITH_TESTS))
 	@echo 'This was the quick suite. It left out the race detector, the slowest unit tests, most seeds of the simulations,'
-	@echo 'and the tests with real nodes or other servers, except one failover and one drain. To run them all: make test-all'
+	@echo 'the Terraform provider, and the tests with real nodes or other servers, except one failover and one drain.'
+	@echo 'To run them all: make test-all'
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
 BLACK_BOX = answers bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow

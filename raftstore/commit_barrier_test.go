@@ -9,6 +9,10 @@ import (
 
 // One barrier follows a commit, and an idle cluster then appends no entries.
 func TestIdleClusterAppendsNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	synctest.Test(t, func(t *testing.T) {
 		stores, stop := newMemoryCluster(t, func(cfg *Config) { cfg.WatchInterval = 24 * time.Hour })
 		defer stop()

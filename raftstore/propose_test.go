@@ -111,6 +111,10 @@ func TestClockIsAheadOfTheMachine(t *testing.T) {
 // with many writers retrying across leader changes, each request takes effect exactly once, identically on every
 // node.
 func TestEveryRequestTakesEffectOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	c := newCluster(t, 3)
 	const writers, each = 6, 15
 	var group sync.WaitGroup

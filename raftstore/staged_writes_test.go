@@ -100,6 +100,10 @@ func TestBigWriteIsStaged(t *testing.T) {
 
 // A large write survives the loss of the leader between its chunks.
 func TestBigWriteAcrossLeaders(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	c := newCluster(t, 3)
 	old := c.leader()
 	at := c.followers()[0]

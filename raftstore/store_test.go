@@ -95,6 +95,10 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 
 // I-06: without a leader, a write fails promptly with the reason, and reads continue.
 func TestNoLeaderFailsFast(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	c := newCluster(t, 3)
 	c.nodes[0].write("a")
 	c.awaitConvergence()

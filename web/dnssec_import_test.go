@@ -147,6 +147,10 @@ func TestKeyImportSkipsUnpublishedKeys(t *testing.T) {
 }
 
 func TestKeyImportTakesABackupNewerThanTheZonesRecords(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	from := newLoadedRig(t)
 	to := newLoadedRig(t)
 	current := newSignerKey(t, 257)

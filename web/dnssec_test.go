@@ -76,6 +76,10 @@ func TestSigningRetryStartsNoSecondRollover(t *testing.T) {
 }
 
 func TestSigningKeysMoveToAnotherCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	from, to := newLoadedRig(t), newLoadedRig(t)
 	from.send("POST", dnssecPath+"/import", bindKeyImport).wantStatus(200)
 	file := from.send("POST", dnssecPath+"/export", passphraseBody).wantStatus(200).body

@@ -208,6 +208,10 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 // TestPasswordGuessingIsLimited checks that all failed logins get the same response and are soon rate-limited, and that
 // guesses from another address do not lock the user out (S-11).
 func TestPasswordGuessingIsLimited(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	s := newServerWithUser(t)
 	now := webtest.Start
 	s.cfg.Now = func() time.Time { return now }

@@ -84,6 +84,10 @@ func TestRestoreDryRun(t *testing.T) {
 
 // Credentials in a passphrase-protected backup need the passphrase, and any that are lost cause an error or a warning.
 func TestRestoreCredentials(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	r := newLoadedRig(t)
 	r.send("PUT", "/secrets/probe", `{"value":"old"}`).wantStatus(201)
 	r.send("POST", "/users", annaUser).wantStatus(201)

@@ -49,6 +49,10 @@ func zoneChange(zone string, serial int, more string) string {
 
 // An undo must leave the same content as a history without that revision.
 func TestUndoKeepsLaterRevisions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	const dropService = `{"deleteObject":{"object":"service/www.example.com"}}`
 	const dropRecord = `{"editZone":{"zone":"example.com","updates":[{"op":"deleteName","name":"old.example.com"}]}}`
 	for name, changes := range map[string][]string{

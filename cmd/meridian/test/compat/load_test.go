@@ -66,6 +66,10 @@ func loadModule(t *testing.T, dir string) packageSet {
 		if _, err := os.ReadDir(p.Dir); err != nil {
 			t.Fatal(err)
 		}
+		if p.Name == "main" {
+			continue
+		}
+
 		for _, path := range p.Imports {
 			if !strings.HasPrefix(path, module) {
 				external[path] = true
