@@ -42,8 +42,8 @@ export default {
       }
     })
     await s.step('it warns when real clients in a city get the answer for their country', async () => {
-      await ask('Vladivostok')
-      await s.sees(page.getByRole('note').filter({ hasText: 'get the answer for Russia: 127.0.2.1' }))
+      await ask('Cape Town')
+      await s.sees(page.getByRole('note').filter({ hasText: 'get the answer for South Africa: 127.0.3.1' }))
       await s.look(page, 'city')
     })
     await s.step('suggestions work by click and by keyboard', async () => {
