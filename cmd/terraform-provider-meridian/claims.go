@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -57,6 +59,33 @@ func (r *managedResource) claimsOf(a attributes) (claims []claim, complete bool)
 	return claims, tfconfig.IsKnown(names)
 }
 
+// checkWildcardSpelling returns an error if a write adds a name with Route 53's octal escape for an asterisk, which is
+// the digit 4 in standard notation. A name that the resource has already may keep that spelling.
+func (r *managedResource) checkWildcardSpelling(w *write) (err error) {
+	if r.Name != "record_set" && r.Name != "service" {
+		return nil
+	}
+
+	const escape = `\052`
+	before, _ := r.claimsOf(w.prior)
+	for _, attribute := range []string{"name", "names"} {
+		tfconfig.Walk(plain(w.planned[attribute]), "", func(_ string, leaf any) {
+			text, _ := leaf.(string)
+			if !strings.Contains(text, escape) {
+				return
+			}
+
+			name, _ := dnszone.ParseName(text) // ValidateConfig has reported any error
+			if !slices.ContainsFunc(before, func(c claim) bool { return c.name == name.String() }) {
+				err = &attributeError{attribute, fmt.Sprintf("Route 53 writes * as %s, but here that is the digit 4, so the name would be %s. For a wildcard, write %s.",
+					escape, name, tfconfig.Quote(strings.ReplaceAll(text, escape, "*")))}
+			}
+		})
+	}
+
+	return err
+}
+
 // nameAction is what a write does to a claim.
 type nameAction int
 
@@ -80,6 +109,7 @@ type nameChange struct {
 	action nameAction
 	by     writeKey
 	zone   string // of a record set, if it is known
+	splits bool   // the write deletes this claim, but keeps another
 }
 
 // givesUp reports whether the write gives up the claim.
@@ -99,19 +129,20 @@ func (r *managedResource) nameChanges(w *write) (changes []nameChange, complete 
 		staying[c.name] = true
 	}
 
+	keepsAny := slices.ContainsFunc(before, func(c claim) bool { return slices.Contains(after, c) })
 	for _, c := range before {
 		switch _, stays := actions[c]; {
 		case stays:
 			actions[c] = keepName
 		case staying[c.name]:
-			changes = append(changes, nameChange{c, retypeName, by, w.prior.text("zone")})
+			changes = append(changes, nameChange{c, retypeName, by, w.prior.text("zone"), false})
 		case complete:
-			changes = append(changes, nameChange{c, deleteName, by, w.prior.text("zone")})
+			changes = append(changes, nameChange{c, deleteName, by, w.prior.text("zone"), keepsAny})
 		}
 	}
 
 	for _, c := range after {
-		changes = append(changes, nameChange{c, actions[c], by, w.planned.text("zone")})
+		changes = append(changes, nameChange{c, actions[c], by, w.planned.text("zone"), false})
 	}
 	return changes, complete
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -85,12 +86,18 @@ func (r *managedResource) withImportHint(err error, w *write) error {
 		"A replacement under the same name, as with -replace, cannot use create_before_destroy", err, importBlock(r.Resource, "NAME", w.id))
 }
 
+// inUse matches the refusals to delete something that other objects refer to. They have no code in common.
+var inUse = regexp.MustCompile(`is (in use|used) by |uses the secret |(delete the service|change those endpoints) first`)
+
 // advice returns a paragraph with the next step after a refusal, or "". It adds to what inTerraformTerms rewords.
 func (r *managedResource) advice(e *refusal) string {
 	_, forces := r.store.attributes()["force"]
 	for _, p := range e.Problems {
 		if p.Rule != "" && e.Kind == "unsafe" {
 			return "\n\nA safety check (" + p.Rule + ") refuses this change, and the provider never overrides one. `meridian safety` shows the rules and what they allow now."
+		}
+		if p.Code == message.NeedsReplace && r.Name != "service" {
+			return "\n\nThe setting belongs on this " + r.Type() + ". On a meridian_service, it applies only when the service itself changes."
 		}
 	}
 
@@ -102,8 +109,13 @@ func (r *managedResource) advice(e *refusal) string {
 	case e.Kind == "conflict" && e.deletion && r.Name == "region" && strings.Contains(e.Detail, "provider/"):
 		return "\n\nA meridian_provider needs a region, so it must be deleted before its last one. Write the region's provider_name as plain text, " +
 			"and list the region in the depends_on of the meridian_provider."
-	case e.Kind == "conflict" && e.deletion:
-		return "\n\nIf this plan also removes what refers to the " + r.Text + ", the deletion came too early. " +
+	case e.Kind == "conflict" && e.deletion && r.Name == "service" && strings.Contains(e.Detail, "nothing to copy"):
+		return "\n\nkeep_records copies what the service answers now. If its endpoints are down, apply again once one is up. " +
+			"Or put the resource back with last_resort = \"all\", or without keep_records if the name may leave DNS, apply, and then remove it again."
+	case e.Kind == "conflict" && e.deletion && inUse.MatchString(e.Detail):
+		return "\n\nIf the " + r.Text + " is being replaced under the same name, leave out -replace or replace_triggered_by, or untaint it: " +
+			"it cannot be replaced while it is in use, even with create_before_destroy.\n\n" +
+			"If this plan instead removes what refers to the " + r.Text + ", the deletion came too early. " +
 			"Put the resource back with `lifecycle { create_before_destroy = true }`, apply, and then remove it again."
 	case e.Kind == "unauthenticated":
 		return "\n\nCheck token in the provider block, or MERIDIAN_TOKEN."

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // checkNames fails the plan if a write would take a name out of DNS that the plan also creates, and reports whether the
@@ -64,11 +66,26 @@ func (r *managedResource) checkRecreation(ctx context.Context, w *write, replace
 			"Leave that out: the provider makes every change to a %s in place", strings.TrimSpace("this "+r.Text+" "+w.id), r.Text)
 	}
 
+	if r.wasRead(w) && r.splitsService(ctx, w) {
+		return fmt.Errorf("the plan creates service %s, but that is one of several names of a service that the state has already.\n\n%s\n\n"+
+			"If the old resource does not stay, use a moved block instead", w.id, splitAdvice)
+	}
 	if r.wasRead(w) {
 		return fmt.Errorf("the plan creates %s %s, which the state has already. If it is deleted first, the name is out of DNS in between.\n\n%s\n\n"+
 			"If the resource is tainted, run `tofu untaint` or `terraform untaint`. If two resources describe it, remove one", r.Text, w.id, movedAdvice(r.Resource)+countAdvice)
 	}
 	return nil
+}
+
+// splitsService reports whether a new service has the ID of an existing one, but not all of its names.
+func (r *managedResource) splitsService(ctx context.Context, w *write) bool {
+	if r.Name != "service" {
+		return false
+	}
+
+	existing, _ := findService(ctx, r.session, w.id) // empty after an error
+	taken := serviceNames(w.object)
+	return slices.ContainsFunc(serviceNames(existing.Object), func(name string) bool { return !slices.Contains(taken, name) })
 }
 
 // checkZoneMove returns an error if a record set keeps its name and moves into a new zone, or out of a zone to its
@@ -106,14 +123,14 @@ func (r *managedResource) checkZoneMove(w *write) error {
 const destroyAdvice = "\n\nIf you are destroying everything, `destroy -refresh=false` skips this check."
 
 // handoverError returns the error for a name that one write gives up and another has, with the steps that are safe.
-func handoverError(from, to nameChange) error {
+func handoverError(ctx context.Context, s *session, from, to nameChange) error {
 	verb := "creates"
 	if to.action == keepName {
 		verb = "imports or keeps"
 	}
 
 	return errors.New("One resource deletes " + from.describe() + ", and another " + verb + " " + to.describe() + ". " +
-		"They are applied separately and in any order, so the name could be left without an answer, and resolvers would cache that.\n\n" + handoverAdvice(from, to))
+		"They are applied separately and in any order, so the name could be left without an answer, and resolvers would cache that.\n\n" + handoverAdvice(ctx, s, from, to))
 }
 
 // describe returns a phrase such as "the A records of www.example.com".
@@ -125,7 +142,7 @@ func (c nameChange) describe() string {
 }
 
 // handoverAdvice returns the steps that get a name from one resource to another without a gap.
-func handoverAdvice(from, to nameChange) string {
+func handoverAdvice(ctx context.Context, s *session, from, to nameChange) string {
 	old, next := from.by.resource, to.by.resource
 	switch {
 	case to.action == keepName:
@@ -138,9 +155,11 @@ func handoverAdvice(from, to nameChange) string {
 	case old == next && from.action == retypeName:
 		return "Use two applies: first change the type, and then add the other record set.\n\n" + movedAdvice(old)
 
+	case old == next && from.splits:
+		return splitAdvice
+
 	case old == next && old.Name == "service":
-		return movedAdvice(old) + countAdvice + "\n\nTo move one name between two services, use two applies. First take it from the old service, with keep_records = true. " +
-			"Then add it to the new one, with replace_records = true."
+		return movedAdvice(old) + countAdvice + "\n\n" + splitAdvice
 
 	case old == next && from.kind != to.kind:
 		return movedAdvice(old) + "\n\nThe provider then changes the type in one step. If several record sets become one, delete the others in an earlier apply."
@@ -157,20 +176,38 @@ func handoverAdvice(from, to nameChange) string {
 			"\n\nFor one instance of a resource with count or for_each, use `tofu state rm` or `terraform state rm` instead of the block."
 	}
 
-	id := "ZONE/" + to.name + "/" + to.kind
-	if to.by.creates && to.by.id != "" {
-		id = to.by.id
+	return keepRecordsAdvice(to, s.keptTypes(ctx, from.name))
+}
+
+// keepRecordsAdvice returns the steps from a service to a record set. kept has the types that the service can leave.
+func keepRecordsAdvice(to nameChange, kept []string) string {
+	zone := "ZONE"
+	if name, err := dnszone.ParseName(to.zone); err == nil && to.zone != "" {
+		zone = name.String()
 	}
-	return "Use three applies:\n\n" +
+
+	typ := to.kind
+	if len(kept) > 0 && !slices.Contains(kept, typ) {
+		typ = kept[0]
+	}
+
+	advice := "Use three applies:\n\n" +
 		"1. Keep the service, and set keep_records = true on it.\n" +
 		"2. Remove the service, or this name from it. Its answers stay as records.\n" +
-		"3. Add the record set, and import those records, with its label in place of NEW:\n\n" + importBlock(next, "NEW", id) +
-		"\n\nIf the kept records have another type, write that type in the id. The provider then changes the type in one step."
+		"3. Add the record set, and import those records, with its label in place of NEW:\n\n" + importBlock(to.by.resource, "NEW", zone+"/"+to.name+"/"+typ) +
+		"\n\nThe id has the type of the kept records, which `meridian zone export` shows. If the record set has another type, the provider changes it in one step."
+	if to.kind == "CNAME" && len(kept) > 1 {
+		advice += " If both A and AAAA records were kept, delete the AAAA records before step 3, because a CNAME cannot stand beside them."
+	}
+	return advice
 }
 
 func movedAdvice(r *tfconfig.Resource) string {
 	return "If the name only moves to another resource, say so, with the two addresses in place of OLD and NEW:\n\n" + movedBlock(r)
 }
+
+const splitAdvice = "To move one name between two services, use two applies. First take it from the old service, with keep_records = true. " +
+	"Then add it to the new one, with replace_records = true."
 
 const countAdvice = "\n\nIf the items of a count have shifted, use for_each with the names as keys, and move each index to its key."
 

@@ -78,7 +78,7 @@ func (l *nameLedger) check(ctx context.Context, s *session, changes []nameChange
 			}
 
 			if from.givesUp() && !to.givesUp() && from.by != to.by && l.conflict(ctx, s, from, to) {
-				return handoverError(from, to)
+				return handoverError(ctx, s, from, to)
 			}
 		}
 	}

@@ -70,6 +70,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		if name := w.planned.text("provider_name"); r.Name == "region" && name != w.prior.text("provider_name") {
 			r.session.pending.Store(objectKey{regionOfProvider, name}, true)
 		}
+		r.warnOfHiddenRecords(ctx, w, &res.Diagnostics)
 		r.warnOfDrains(ctx, w, &res.Diagnostics)
 		r.preview(ctx, w, &res.Diagnostics)
 	}
@@ -132,6 +133,10 @@ func (r *managedResource) claims(w *write) bool {
 
 // planWrite completes w.planned for a creation or an update, and returns the attributes that force a replacement.
 func (r *managedResource) planWrite(w *write) (replacedBy []string, err error) {
+	if err := r.checkWildcardSpelling(w); err != nil {
+		return nil, err
+	}
+
 	id := r.ID(w.object)
 	w.planned.setText("id", id)
 	if id == "" {

@@ -250,9 +250,12 @@ func (r *managedResource) apply(ctx context.Context, verb string, w *write, priv
 	return true
 }
 
-// send makes a write, unless it would delete a name that another resource has yet to create.
+// send makes a write, unless it would leave a name without the answer that another resource has yet to create.
 func (r *managedResource) send(ctx context.Context, w *write) error {
 	changes, _ := r.nameChanges(w)
+	if err := r.checkTakeover(ctx, w, changes); err != nil {
+		return err
+	}
 	if err := r.session.names.begin(ctx, r.session, changes); err != nil {
 		return err
 	}
