@@ -88,7 +88,7 @@ sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000
 	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
 
 sim-clients: ## only the 1,000 schedules against what clients get
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run 'TestSimulationOf(Clients|Brownouts)' -timeout 30m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 30m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
 

@@ -37,7 +37,8 @@ func (j *simJudge) checkWindows(v *simVantage) {
 		q := s.WindowOf(c, j.drains[id])
 		w := v.windows.QueryNodes(j.ctx, []policy.WindowQuery{q}, false)[0]
 		for _, name := range q.Endpoints {
-			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(w.ClosesAt) {
+			// A closed window no longer counts the answers that earlier changes ended, so only the future matters.
+			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(timing.Later(w.ClosesAt, time.Now())) {
 				j.fault("window", "%s says that the window of %s is %s and closes in %v, but resolvers may hold %s for %v",
 					v.name, c.Target, w.State, time.Until(w.ClosesAt), name, time.Until(until))
 			}
@@ -51,7 +52,8 @@ func (j *simJudge) checkWindows(v *simVantage) {
 
 // expiredEverywhere reports whether v can know that no resolver holds any of the endpoints.
 func (j *simJudge) expiredEverywhere(v *simVantage, endpoints []string) bool {
-	if !j.stableFor(j.ttl) || slices.ContainsFunc(j.servers, func(other *simVantage) bool { return !other.led || !j.connected(v, other) }) {
+	apart := func(other *simVantage) bool { return !other.led || !j.connected(v, other) || !j.connected(other, v) }
+	if !j.stableFor(j.ttl) || slices.ContainsFunc(j.servers, apart) {
 		return false
 	}
 
@@ -139,6 +141,9 @@ func (j *simJudge) checkPublication(r *policy.EvacuationReport, targets []*simEn
 			}
 			if before := j.history[from].withheld; before != nil && before[service]&(1<<e.index) != 0 {
 				continue // the failure did not take it from this service
+			}
+			if svc.fenced != nil && j.history[to].truth.isolated(e.region, j.regions) {
+				continue // all of the fenced pool seems to fail, and a node that learns this at once keeps serving all of it
 			}
 
 			for i, v := range j.servers {

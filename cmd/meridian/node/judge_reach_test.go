@@ -226,7 +226,7 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 	}
 
 	var got string
-	if reply.empty {
+	if reply.empty && !(family == 1 && mayStayOnIPv4(d, svc, good)) {
 		got = "no address"
 	}
 	for _, e := range j.endpoints {
@@ -242,6 +242,28 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 	if got != "" {
 		j.fault(kind, "%s gives a client in r%d %s for %s (%s), although %s works", from, region, got, svc.name, policy.AnswerKind(family), good)
 	}
+}
+
+// mayStayOnIPv4 reports whether a client may get no IPv6 address although good has one. While its A query gets a working
+// endpoint, it does not get the last resort, nor does it leave a region that has a hostname in reserve.
+func mayStayOnIPv4(d *simExpectation, svc *simService, good *simEndpoint) bool {
+	var aliased [simMaxRegions]bool
+	for _, p := range svc.all {
+		for _, e := range p.endpoints {
+			aliased[e.region] = aliased[e.region] || e.alias
+		}
+	}
+
+	// A hostname does not serve a client that gets addresses, which leaves only the last resort.
+	onlyResort := good.pool == svc.resort || (good.alias && svc.resort != nil)
+	for _, p := range svc.tree {
+		for _, e := range p.endpoints {
+			if e.has[0] && !e.alias && !d.bad[e.index] && (onlyResort || aliased[e.region]) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // checkNodes checks what each node answers.
