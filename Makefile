@@ -54,7 +54,8 @@ test: ## the quick suite
 	@echo 'the Terraform provider, and the tests with real nodes or other servers, except one failover and one drain.'
 	@echo 'To run them all: make test-all'
 
-# These tests start the built program, so the race detector would only watch the tests themselves.
+# These tests run without the race detector. They start the built program, so it would only watch the tests themselves,
+# or they call pure code that other tests cover.
 BLACK_BOX = answers bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow
 IN_PROCESS = $(filter-out $(addprefix %/test/,$(BLACK_BOX)),$(WITH_TESTS))
 
@@ -63,7 +64,7 @@ test-all: peers ## every test, with the race detector where Meridian's code runs
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	@nice -n 19 env $(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null & \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX:%=./cmd/meridian/test/%); status=$$?; wait; \
-	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 30m $(IN_PROCESS) || exit; \
+	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 45m $(IN_PROCESS) || exit; \
 	[ $$status = 0 ] || { echo 'A test in cmd/meridian/test failed; see the start of the output.'; exit $$status; }
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.

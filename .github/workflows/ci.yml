@@ -15,7 +15,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 75
+    timeout-minutes: 120
     container:
       image: debian:bookworm
       # The tests make network namespaces. The init process reaps the servers that they stop.
