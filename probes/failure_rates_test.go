@@ -101,6 +101,12 @@ func (b *brownout) configure(m monitor.Monitor, servers int) {
 	b.rule = health.Rule{Assigned: health.Vantages(s), Of: make([][]int32, len(b.checks)), Reachable: true}
 }
 
+func (b *brownout) probeCount() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.probes
+}
+
 func (b *brownout) probe(ctx context.Context, vantage int, c *policy.Check) policy.Sample {
 	b.mu.Lock()
 	b.probes++
@@ -306,9 +312,9 @@ func TestNoExtraProbesAtRest(t *testing.T) {
 		b.fail(nil)
 		b.until(2*time.Minute, nil)
 
-		before := b.probes
+		before := b.probeCount()
 		b.until(time.Minute, nil)
-		if got, want := b.probes-before, 3*15*12; got != want {
+		if got, want := b.probeCount()-before, 3*15*12; got != want {
 			t.Errorf("%d probes in a minute, want %d", got, want)
 		}
 	})

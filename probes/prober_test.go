@@ -478,7 +478,10 @@ func TestChangeDuringAProbe(t *testing.T) {
 		w.SetChecks(c)
 		stop := w.start()
 		time.Sleep(200 * time.Millisecond)
+		w.Prober.mu.Lock()
 		w.cfg.Rand = fixedRand(0.9)
+		w.Prober.mu.Unlock()
+
 		edited := slices.Clone(c)
 		edited[0].Revision, edited[0].Key = 99, 99
 		w.SetChecks(edited)

@@ -18,6 +18,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// defaultHeaderTimeout is how long a node has to begin its response. Tests raise it.
+var defaultHeaderTimeout = 10 * time.Second
+
 const defaultAddr = "http://127.0.0.1:8080"
 
 // globalFlags holds the flags that all client commands share, and the API client built from them.
@@ -71,7 +74,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 		return nil, errors.New("--reason must be a single line")
 	}
 
-	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: 10 * time.Second, textOutput: g.output == "table"}
+	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: defaultHeaderTimeout, textOutput: g.output == "table"}
 	transport.requestID = g.requestID
 	transport.notices = g.notices
 	if transport.token == "" {

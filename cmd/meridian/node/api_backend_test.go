@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,6 +37,10 @@ func TestSettleNamesUnreachableNodes(t *testing.T) {
 	})
 
 	index := n2.State().Index
+	nodetest.Eventually(t, "both have published it", func() bool {
+		return !slices.ContainsFunc(n1.Settle(t.Context(), index), func(p policy.Publication) bool { return p.Error != "" })
+	})
+
 	for _, p := range n1.Settle(t.Context(), index) {
 		if !p.Reachable || p.Error != "" || p.PublishedAt.IsZero() || p.JournalledAt.IsZero() {
 			t.Errorf("%s has change %d: %+v", p.Node, index, p)

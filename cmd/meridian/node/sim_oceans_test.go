@@ -27,8 +27,10 @@ func newSimOceans(t *testing.T) *simWorld {
 		return took
 	}
 
-	for i, m := range w.machines {
-		m.start(i == 0)
+	w.machines[0].start(true)
+	w.write(t.Context(), rand.New(rand.NewPCG(1, 0)), "first") // the others join a cluster that exists
+	for _, m := range w.machines[1:] {
+		m.start(false)
 	}
 	if err := w.repair(); err != nil {
 		t.Fatal(err)
