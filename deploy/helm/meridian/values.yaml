@@ -1,4 +1,4 @@
-# There is no public image. Build one with `make packages` and push it to your registry (docs/install.md).
+# There is no public image. Build one with `make packages` and push it to your registry (docs/cluster.md).
 # The .invalid default keeps Kubernetes from pulling somebody else's image.
 image:
   repository: registry.invalid/meridian

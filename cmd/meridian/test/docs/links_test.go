@@ -42,11 +42,24 @@ func TestDocsLinks(t *testing.T) {
 	}
 }
 
+// pointerPage matches a page that only says where its content went, which keeps the paths that releases cite alive.
+var pointerPage = regexp.MustCompile(`^# .*\n\nSee \[.*\]\(.*\)\.\n$`)
+
+// TestDocsIndex checks that docs/README.md lists every page once, and no pointer page.
 func TestDocsIndex(t *testing.T) {
-	readme := harness.ReadRepoFile(t, "README.md")
-	for file := range harness.DocFiles(t) {
-		if name := filepath.Base(file); filepath.Dir(file) == filepath.Join(harness.Root, "docs") && !strings.Contains(readme, "(docs/"+name+")") {
-			t.Errorf("README.md does not link to docs/%s", name)
+	index := harness.ReadRepoFile(t, "docs/README.md")
+	listed := map[string]int{}
+	for _, m := range regexp.MustCompile(`(?m)^- \[.+\]\((.+\.md)\): .+$`).FindAllStringSubmatch(index, -1) {
+		listed[filepath.Join(harness.Root, "docs", m[1])]++
+	}
+
+	for file, text := range harness.DocFiles(t) {
+		want := 1
+		if filepath.Base(file) == "README.md" || pointerPage.MatchString(text) {
+			want = 0
+		}
+		if listed[file] != want {
+			t.Errorf("docs/README.md lists %s %d times, want %d", file, listed[file], want)
 		}
 	}
 }

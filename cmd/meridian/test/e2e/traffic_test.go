@@ -77,7 +77,7 @@ setInterval(() => session.request({ ':path': '/' }).resume().end(), 100)`
 type trafficLab struct {
 	*harness.Cluster
 	dir, addr, metrics, h2 string
-	manual                 string // docs/traffic.md, with this lab's names and paths
+	manual                 string // docs/drain.md, with this lab's names and paths
 	token                  string // of the role observer
 }
 
@@ -170,7 +170,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	fmt.Fprint(idle, "GET / HTTP/1.1\r\nHost: www.example.com\r\n\r\n")
 	began := time.Now()
 	drain := func(timeout time.Duration) string {
-		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .*`), "30m", timeout.String(), 1))
+		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .* --until-below .*`), "30m", timeout.String(), 1))
 	}
 	out = drain(patience)
 	t.Logf("with the recipe, after %v:\n%s", time.Since(began), out)
@@ -298,7 +298,7 @@ func (l *trafficLab) startServer(name, meridian string) (flag string) {
 		"/etc/"+name, l.dir, "/var/log/nginx", l.dir, "ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name,
 		"\nmeridian ", "\n"+meridian+" ", "watch.sh endpoint", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" endpoint",
 		"nginx -s reload", program+" -c "+config+" -s reload", "systemctl reload haproxy", "sh -c 'kill -USR2 $(cat "+pid+")'",
-	).Replace(harness.ReadRepoFile(l.T, "docs/traffic.md"))
+	).Replace(harness.ReadRepoFile(l.T, "docs/drain.md"))
 
 	flag = l.dir + map[string]string{"nginx": "/drained.conf", "haproxy": "/drained.acl"}[name]
 	fill := strings.NewReplacer(

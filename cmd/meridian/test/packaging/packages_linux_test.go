@@ -170,7 +170,7 @@ func (d *debian) upgradeWithoutLoss() {
 
 // debLifeCycle installs, reloads, upgrades, removes and purges the deb package.
 func debLifeCycle(d *debian) {
-	blocks := shellBlocks(d.t, "docs/install.md", "Packages")
+	blocks := shellBlocks(d.t, "docs/cluster.md", "Packages")
 	d.expect("cd /mnt/1.0.0\n"+blocks[0], "Edit /etc/meridian/node.yaml")
 	d.expect("systemctl show -P ActiveState meridian", "inactive")
 	d.expect(blocks[1], mailAddress)
@@ -225,7 +225,7 @@ func rpmLifeCycle(t *testing.T, base, packages string) {
 
 // testImageServes pushes the image to a directory, unpacks it, and runs a node in it as the image's user.
 func testImageServes(t *testing.T, dir string) {
-	push, _, _ := strings.Cut(shellBlocks(t, "docs/install.md", "Containers")[0], "docker://")
+	push, _, _ := strings.Cut(shellBlocks(t, "docs/cluster.md", "Containers")[0], "docker://")
 	hostShell(t, dir, push+`oci:registry:all
 		skopeo copy oci:registry:all oci:pulled:one
 		umoci unpack --image pulled:one bundle
