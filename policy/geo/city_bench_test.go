@@ -53,7 +53,7 @@ var cityFile = sync.OnceValue(func() []byte {
 		for next&(1<<(64-bits)-1) != 0 {
 			bits++
 		}
-		insert(netip.PrefixFrom(addrOf(uint128{next, 0}), bits))
+		insert(netip.PrefixFrom(fromUint128(uint128{next, 0}), bits))
 		next += 1 << (64 - bits)
 	}
 	return serialize(w)
@@ -110,7 +110,7 @@ func BenchmarkCityLookup(b *testing.B) {
 		for i := range clients {
 			clients[i] = addr4(r.Uint32())
 			if !is4 {
-				clients[i] = addrOf(table.v6.starts[r.IntN(len(table.v6.starts))])
+				clients[i] = fromUint128(table.v6.starts[r.IntN(len(table.v6.starts))])
 			}
 		}
 

@@ -328,7 +328,7 @@ func TestPartsCoverAddressSpace(t *testing.T) {
 			}
 			if _, _, embedded := extractIPv4(from); !embedded {
 				n := to.minus(from)
-				count(nets, addrOf(from), math.Ldexp(float64(n.hi), 64-80)+math.Ldexp(float64(n.lo), -80))
+				count(nets, fromUint128(from), math.Ldexp(float64(n.hi), 64-80)+math.Ldexp(float64(n.lo), -80))
 			}
 		}
 		if first := (clientKey{"/", 0, -1}); slices.Contains(order, first) { // Divide classifies it first

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -120,4 +121,19 @@ func BenchmarkSubdivide(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(finer.Bytes()), "table-bytes")
+}
+
+func TestRepresentativesCoverEveryPlace(t *testing.T) {
+	_, table := builtinTables(t)
+	count := map[uint32]int{}
+	for a := range table.Representatives {
+		place, _ := table.Lookup(a)
+		count[place]++
+	}
+
+	for _, place := range slices.Concat(table.v4.values, table.v6.values) {
+		if place != inEmbedding && count[place] != 1 {
+			t.Fatalf("%+v has %d representatives, want 1", table.places[place], count[place])
+		}
+	}
 }

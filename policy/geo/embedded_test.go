@@ -216,7 +216,7 @@ func randomClients(n int, is4 bool) []netip.Addr {
 		if is4 {
 			clients[i] = netip.AddrFrom4([4]byte{byte(x >> 56), byte(x >> 48), byte(x >> 40), byte(x >> 32)})
 		} else {
-			clients[i] = addrOf(table.v6.starts[x>>32%uint64(len(table.v6.starts))])
+			clients[i] = fromUint128(table.v6.starts[x>>32%uint64(len(table.v6.starts))])
 		}
 	}
 

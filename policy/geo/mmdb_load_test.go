@@ -171,7 +171,7 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 		code := countryCodes[random.IntN(len(countryCodes))]
 		v4 := binary.BigEndian.AppendUint32(nil, random.Uint32())
 		p4, _ := netip.AddrFrom4([4]byte(v4)).Prefix(4 + random.IntN(29))
-		p6, _ := addrOf(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}).Prefix(20 + random.IntN(60))
+		p6, _ := fromUint128(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}).Prefix(20 + random.IntN(60))
 		records[p4], records[p6] = countryRecord(code), countryRecord(code)
 	}
 
@@ -206,7 +206,7 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 
 	for range 20_000 {
 		check(netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, random.Uint32()))))
-		check(addrOf(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}))
+		check(fromUint128(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}))
 	}
 }
 

@@ -133,7 +133,7 @@ func (o oracle) edges(a netip.Addr) []netip.Addr {
 
 	for _, e := range embeddings {
 		if !is4 {
-			edges = append(edges, addrOf(e.first), addrOf(e.last), addrOf(e.first.previous()), addrOf(e.last.next()))
+			edges = append(edges, fromUint128(e.first), fromUint128(e.last), fromUint128(e.first.previous()), fromUint128(e.last.next()))
 		}
 	}
 
@@ -153,10 +153,10 @@ func embed(p netip.Prefix, near netip.Addr) []netip.Prefix {
 	a := uint64(toUint32(p.Addr()))
 	flipped := uint64(^uint32(a)) >> (32 - p.Bits()) << (32 - p.Bits())
 	return []netip.Prefix{
-		netip.PrefixFrom(addrOf(uint128{0, 0xffff<<32 | a}), 96+p.Bits()),
-		netip.PrefixFrom(addrOf(uint128{0x64ff9b << 32, a}), 96+p.Bits()),
-		netip.PrefixFrom(addrOf(uint128{teredo.hi, teredo.lo>>32<<32 | flipped}), 96+p.Bits()),
-		netip.PrefixFrom(addrOf(uint128{0x2002<<48 | a<<16, 0}), 16+p.Bits()),
+		netip.PrefixFrom(fromUint128(uint128{0, 0xffff<<32 | a}), 96+p.Bits()),
+		netip.PrefixFrom(fromUint128(uint128{0x64ff9b << 32, a}), 96+p.Bits()),
+		netip.PrefixFrom(fromUint128(uint128{teredo.hi, teredo.lo>>32<<32 | flipped}), 96+p.Bits()),
+		netip.PrefixFrom(fromUint128(uint128{0x2002<<48 | a<<16, 0}), 16+p.Bits()),
 	}
 }
 
@@ -182,20 +182,13 @@ func widest[T comparable](a netip.Addr, edges []netip.Addr, class func(netip.Add
 	return a.BitLen()
 }
 
-func addrOf(w uint128) netip.Addr {
-	var b [16]byte
-	binary.BigEndian.PutUint64(b[:8], w.hi)
-	binary.BigEndian.PutUint64(b[8:], w.lo)
-	return netip.AddrFrom16(b)
-}
-
 // lastAddr returns the last address of p.
 func lastAddr(p netip.Prefix) netip.Addr {
 	if p.Addr().Is4() {
 		b := binary.BigEndian.AppendUint32(nil, toUint32(p.Addr())|uint32(uint64(1)<<(32-p.Bits())-1))
 		return netip.AddrFrom4([4]byte(b))
 	}
-	return addrOf(lastOf(toUint128(p.Addr()), p.Bits()))
+	return fromUint128(lastOf(toUint128(p.Addr()), p.Bits()))
 }
 
 // addrAfter returns the first address after p.

@@ -1,7 +1,6 @@
 package geo
 
 import (
-	"encoding/binary"
 	"net/netip"
 	"time"
 )
@@ -100,6 +99,29 @@ func (t *Table) Lookup(a netip.Addr) (place uint32, bits int) {
 	return t.lookup(a)
 }
 
+// Representatives iterates over one address of every place that has any.
+func (t *Table) Representatives(yield func(netip.Addr) bool) {
+	seen := make([]bool, len(t.places))
+	isNew := func(place uint32) bool {
+		if place == inEmbedding || seen[place] {
+			return false
+		}
+		seen[place] = true
+		return true
+	}
+
+	for i, place := range t.v4.values {
+		if isNew(place) && !yield(fromUint32(t.v4.starts[i])) {
+			return
+		}
+	}
+	for i, place := range t.v6.values {
+		if isNew(place) && !yield(fromUint128(t.v6.starts[i])) {
+			return
+		}
+	}
+}
+
 // Classes maps every address to a client class. It is immutable.
 type Classes struct {
 	zeroAddrClass uint16 // the class of the zero Addr
@@ -141,7 +163,7 @@ func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 // Boundaries iterates over addresses that include the first of every range of one class.
 func (c *Classes) Boundaries(yield func(netip.Addr) bool) {
 	for x := uint64(0); x < 1<<32; {
-		a := netip.AddrFrom4([4]byte{byte(x >> 24), byte(x >> 16), byte(x >> 8), byte(x)})
+		a := fromUint32(uint32(x))
 		if !yield(a) {
 			return
 		}
@@ -155,10 +177,7 @@ func (c *Classes) Boundaries(yield func(netip.Addr) bool) {
 	}
 
 	for _, start := range starts {
-		var a [16]byte
-		binary.BigEndian.PutUint64(a[:8], start.hi)
-		binary.BigEndian.PutUint64(a[8:], start.lo)
-		if !yield(netip.AddrFrom16(a)) {
+		if !yield(fromUint128(start)) {
 			return
 		}
 	}

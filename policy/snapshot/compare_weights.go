@@ -112,8 +112,7 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 	}
 
 	if o.source == capacity.Population {
-		byPlace := func(g *classifier) bool { return g == nil || len(g.prefixes)+len(g.asns) == 0 }
-		c.after.populationSamples(byPlace(key.was) && byPlace(key.now) && sameGeography(c.before.State, c.after.State), add)
+		c.after.populationSamples(c.onlyPlacesMatter(key.was, key.now), add)
 	} else {
 		for _, v := range c.samplesOf(o).list {
 			add(v)
@@ -126,6 +125,13 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 
 	c.cohortCache[key] = list
 	return list
+}
+
+// onlyPlacesMatter reports whether all addresses of a place have the same classes under two classifiers, either of
+// which may be nil.
+func (c *Comparison) onlyPlacesMatter(was, now *classifier) bool {
+	byPlace := func(g *classifier) bool { return g == nil || len(g.prefixes)+len(g.asns) == 0 }
+	return byPlace(was) && byPlace(now) && sameGeography(c.before.State, c.after.State)
 }
 
 // allCohorts returns a cohort without a share for every pair of classes that any address has under two classifiers,
@@ -164,8 +170,12 @@ func (c *Comparison) allCohorts(was, now *classifier) []cohort {
 
 	add(netip.IPv4Unspecified())
 	for _, g := range []*classifier{was, now} {
-		if g != nil && g.classes != nil {
-			g.classes.Boundaries(add)
+		switch {
+		case g == nil || g.classes == nil:
+		case c.onlyPlacesMatter(was, now):
+			g.table.Representatives(add)
+		default:
+			g.classes.Boundaries(add) // hundreds of thousands of addresses
 		}
 	}
 
