@@ -84,8 +84,15 @@ func isSplit(x *snapshot.Explanation) bool {
 	return slices.ContainsFunc(x.Reasons, func(r string) bool { return strings.Contains(r, "either a hostname or addresses") })
 }
 
+// staysOnIPv4 reports whether an explanation withholds IPv6 addresses to keep the client at its IPv4 endpoints.
+func staysOnIPv4(x *snapshot.Explanation) bool {
+	return slices.ContainsFunc(x.Reasons, func(r string) bool {
+		return strings.Contains(r, "steered to working IPv4 endpoints") || strings.Contains(r, "gets addresses, and there are none of this type")
+	})
+}
+
 // I-01 on the wire: regardless of weights, drains, verdicts and local inputs, a service with an endpoint of a family
-// answers that family, and the answer is one that Explain lists.
+// answers that family, and the answer is one that Explain lists. The exception is a client that is kept on IPv4.
 func TestAnswersAreNeverEmpty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
@@ -106,6 +113,7 @@ func TestAnswersAreNeverEmpty(t *testing.T) {
 						t.Fatalf("%s %s: %v out of nothing (explain: %s)", svc.ID, f, got, x.Result)
 					case exists && len(got) == 0 && !alwaysAnswers(state, svc.Spec()):
 					case len(got) == 0 && isMixed(state, svc.Spec()) && len(resolveOnWire(t, view, svc.Spec().Name, 1-f, client, random)) > 0 && !hasAddress(state, svc.Spec(), f):
+					case len(got) == 0 && f == policy.IPv6 && staysOnIPv4(x) && len(resolveOnWire(t, view, svc.Spec().Name, policy.IPv4, client, random)) > 0:
 					case exists && len(got) == 0:
 						t.Fatalf("%s %s: an empty answer\n%s", svc.ID, f, x.Text())
 					case exists && !slices.ContainsFunc(x.Distribution, func(d snapshot.Share) bool { return sameSet(d.Answers, got) }):
