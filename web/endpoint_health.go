@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // healthStates lists the endpoint states that openapi.yaml defines.
@@ -42,7 +44,7 @@ func newHealthFilter(p api.ListHealthParams) (f healthFilter, err error) {
 }
 
 // matches reports whether h passes every filter except f.states, which does not apply to the counts.
-func (f healthFilter) matches(h *policy.EndpointHealth) bool {
+func (f healthFilter) matches(h *policy.EndpointHealth, finder *endpointFinder) bool {
 	switch {
 	case f.pools != nil && !slices.Contains(f.pools, h.Pool),
 		f.region != "" && f.region != h.Region,
@@ -52,8 +54,16 @@ func (f healthFilter) matches(h *policy.EndpointHealth) bool {
 		return true
 	}
 
-	text := strings.ToLower(h.Endpoint + "\n" + h.Region + "\n" + h.State + "\n" + h.Why)
+	_, cause := status.Cause(h)
+	text := strings.ToLower(strings.Join(append(finder.addresses(h), h.Endpoint, h.Region, h.State, h.Why, cause), "\n"))
 	for _, w := range f.words {
+		if a, err := netip.ParseAddr(w); err == nil { // in any spelling; and 192.0.2.1 is not 192.0.2.10
+			if !slices.Contains(finder.addresses(h), a.Unmap().String()) {
+				return false
+			}
+			continue
+		}
+
 		if !strings.Contains(text, w) {
 			return false
 		}
@@ -63,9 +73,9 @@ func (f healthFilter) matches(h *policy.EndpointHealth) bool {
 
 // healthPage is the response of ListHealth. It encodes as an api.HealthList.
 type healthPage struct {
-	Items  []policy.EndpointHealth `json:"items"`
-	Counts api.HealthCounts        `json:"counts"`
-	Next   string                  `json:"next,omitempty"`
+	Items  []endpointDetails `json:"items"`
+	Counts api.HealthCounts  `json:"counts"`
+	Next   string            `json:"next,omitempty"`
 }
 
 // ListHealth responds with the health of all matching endpoints, or a page of them. The counts cover all pages, but
@@ -91,13 +101,14 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		return
 	}
 
-	resp := healthPage{}
+	resp := healthPage{Items: []endpointDetails{}}
+	finder := s.newEndpointFinder()
 	pastCursor := after == ""
 	last := ""
 	list := s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		inPage := pastCursor
 		pastCursor = pastCursor || h.Endpoint == policy.EndpointID(pool, name)
-		if !f.matches(h) {
+		if !f.matches(h, finder) {
 			return false
 		}
 
@@ -114,9 +125,8 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		last = h.Endpoint
 		return true
 	})
-	resp.Items = list
-	if list == nil {
-		resp.Items = []policy.EndpointHealth{}
+	for _, h := range list {
+		resp.Items = append(resp.Items, finder.details(h))
 	}
 
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
@@ -182,7 +192,7 @@ func (s *server) GetHealth(c *gin.Context, _ string) {
 	}
 
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
-	s.writeJSON(c, http.StatusOK, h)
+	s.writeJSON(c, http.StatusOK, s.newEndpointFinder().details(h))
 }
 
 // ProbeEndpoint probes an endpoint now and responds with the result. It changes no state, so it waits only for the

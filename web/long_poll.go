@@ -35,7 +35,7 @@ var pollFingerprints = func() map[string]func(*policy.State) uint64 {
 	signals := func(s *policy.State) uint64 { return s.Signals.Sum() }
 
 	table := map[string]func(*policy.State) uint64{
-		"GET /zones": signed, "GET /zones/:zone/dnssec": signed,
+		"GET /zones": func(s *policy.State) uint64 { return signed(s) + s.Editions.Sum() }, "GET /zones/:zone/dnssec": signed,
 		"GET /zones/:zone": zones, "GET /zones/:zone/rrsets": zones, "GET /zones/:zone/rrsets/:name/:type": zones,
 		"GET /pools/:name/endpoints/:endpoint": config, "GET /config": config, "GET /controls": controls, "GET /controls/:id": controls,
 		"GET /latency": func(s *policy.State) uint64 { return s.Latencies.Sum() }, "GET /load": func(s *policy.State) uint64 { return s.Loads.Sum() },

@@ -4,6 +4,9 @@ import (
 	"net/http"
 
 	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // ListNotifications responds with the delivery status of each notification receiver.
@@ -13,7 +16,20 @@ func (s *server) ListNotifications(c *gin.Context) {
 		s.writeError(c, err)
 		return
 	}
-	s.writeJSON(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Receivers})
+
+	state := s.cfg.Node.State()
+	items := make([]ownedReceiver, len(n.Receivers))
+	for i, r := range n.Receivers {
+		o, _ := state.Receivers.Get(r.Name)
+		items[i] = ownedReceiver{r, policy.OwnerName(o.Spec.Owner)}
+	}
+	s.writeJSON(c, http.StatusOK, map[string]any{"node": n.Node, "items": items})
+}
+
+// ownedReceiver is a receiver's status with its owner. It encodes as an api.ReceiverStatus.
+type ownedReceiver struct {
+	notification.ReceiverStatus
+	Owner string `json:"owner,omitempty"`
 }
 
 // ListDeliveries responds with the log of notification deliveries.

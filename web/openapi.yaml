@@ -2370,7 +2370,7 @@ paths:
         - {name: pool, in: query, description: Filter by a comma-separated list of pools., schema: {type: string}, example: 'web-us-east,web-eu'}
         - {name: region, in: query, description: Filter by region., schema: {type: string}, example: us-east}
         - {name: monitor, in: query, description: Filter by monitor., schema: {type: string}, example: web}
-        - {name: q, in: query, description: 'Search terms. Each must appear in the ID, region, state or reason.', schema: {type: string, maxLength: 200}, example: us-east}
+        - {name: q, in: query, description: 'Search terms. Each must appear in the ID, region, state, reason, cause or addresses. A whole IP address must match exactly.', schema: {type: string, maxLength: 200}, example: us-east}
         - {name: after, in: query, description: 'The `next` value from the previous page.', schema: {type: string}, example: endpoint/web-us-east/a}
         - {name: limit, in: query, description: The page size. Omit it to get all endpoints., schema: {type: integer, minimum: 0, maximum: 1000}}
       responses:
@@ -2534,6 +2534,22 @@ paths:
         '200':
           description: The setting was applied, except on the nodes in `missing`.
           content: {application/json: {schema: {$ref: '#/components/schemas/QuerySample'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /status:
+    get:
+      operationId: getStatus
+      tags: [seeing]
+      summary: Read whether users are all right, and what to do if not
+      description: |
+        Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
+        It needs no leader, and waits up to about 1 second for other nodes.
+        Its size does not grow with the number of services.
+        The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
+      responses:
+        '200':
+          description: The status. A node that is cut off, or has no state yet, says so here.
+          headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/StatusReport'}}}
         default: {$ref: '#/components/responses/Refused'}
   /stats:
     get:
@@ -3621,6 +3637,7 @@ components:
         records: {type: integer, description: The number of records.}
         dnssec: {$ref: '#/components/schemas/DnssecState'}
         secondary: {type: boolean, description: 'The zone comes from other primaries, so its records are read-only.'}
+        serial: {type: integer, format: uint32, x-go-type-skip-optional-pointer: false, description: 'In the list of zones: the SOA serial that queries and transfers get. It differs from the stored one once Meridian manages it.'}
       examples: [{"name": "example.com", "revision": 3, "records": 7}]
     ZoneList:
       description: 'All zones.'
@@ -4691,6 +4708,7 @@ components:
       properties:
         name: {type: string, description: The name.}
         kind: {type: string, enum: [webhook, slack, pagerduty, alertmanager], description: The kind of receiver.}
+        owner: {type: string, description: The tool that manages the receiver. Absent if there is none.}
         lastSuccess: {type: string, format: date-time, description: 'The time of the last successful delivery, by the leader''s clock.'}
         lastFailure: {type: string, format: date-time, description: When an attempt last failed.}
         failing: {type: string, description: Why the last attempt failed. Absent if it succeeded.}
@@ -6128,6 +6146,7 @@ components:
         scheduled: {type: boolean, description: The change created a control that starts later.}
         practice: {type: boolean, description: The change belongs to a practice run of a drill.}
         reason: {type: string, description: The reason given., examples: ['CHG-4711, more capacity in Frankfurt']}
+        summary: {type: string, description: 'What it changed in the configuration or the zones, in one line. Absent if it changed neither, or was too large to keep.', examples: ['changed pool web: endpoints[a].weight from 1 to 2']}
         objects: {type: integer, description: How many objects it changed., examples: [3]}
         rollback: {type: boolean, description: Whether you can roll back past this revision. False if the change was too large to keep.}
         undo: {type: boolean, description: 'The revision changed the configuration or a zone, so it can be undone unless a later revision conflicts.'}
@@ -6653,6 +6672,10 @@ components:
         lagging: {type: boolean, description: The replica lags more than its monitor allows.}
         lag: {$ref: '#/components/schemas/Duration', description: 'The median replica lag across vantages, if known.'}
         resolved: {$ref: '#/components/schemas/ResolvedName'}
+        addresses: {type: array, description: 'Its addresses, or its hostname followed by the addresses that this resolves to.', items: {type: string}}
+        cause: {type: string, description: 'Why its probes fail. A list gives the kind of failure that most vantages report, and a single endpoint the latest error in full.', examples: [connection refused]}
+        drainedSince: {type: string, format: date-time, description: 'When its drain began, if it is drained.'}
+        drainReason: {type: string, description: The reason given for that drain.}
       examples: [{"endpoint": "endpoint/web-us-east/a", "pool": "web-us-east", "region": "us-east", "measured": "down", "effective": "down", "state": "down", "checks": [{"check": "web-us-east/a@web", "monitor": "web", "verdict": {"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}, "reports": [{"vantage": "ns1", "status": "down", "fresh": true, "cause": "refused", "age": "1s"}]}]}]
     DatabaseRole:
       type: string
@@ -7095,6 +7118,85 @@ components:
         up: {type: integer, description: Endpoints that are up and not drained.}
         endpoints: {type: integer, description: The number of endpoints.}
       examples: [{"service": "www.example.com", "up": 4, "endpoints": 5}]
+    StatusReport:
+      type: object
+      description: Whether users are all right, what is wrong and what to do, as one node sees it.
+      required: [ok, tone, headline, node, current, at, index, services, problems, work, cluster]
+      properties:
+        ok: {type: boolean, description: 'False if any problem is `urgent`. `meridian status` then exits with 2.'}
+        tone: {$ref: '#/components/schemas/EndpointState', description: 'The tone of the headline. `up`: green. `degraded`: amber; clients get errors or are away from their first choice. `down`: red; a service is down. `unknown`: not known or not monitored.'}
+        headline: {type: string, description: 'One sentence: the summary of the worst problem that affects users, or else that all is well.'}
+        node: {type: string, description: The node that made the report.}
+        current: {type: boolean, description: 'False if this node has no state or no leader, or too few vantages vote. Health may then be out of date, and no service counts as up.'}
+        at: {type: string, format: date-time, description: 'When the report was made, by this node''s clock.'}
+        index: {type: integer, format: uint64, description: The Raft index that this node has applied.}
+        services: {$ref: '#/components/schemas/StatusServices'}
+        problems: {type: array, description: 'Up to 50 problems, sorted by their effect on users. Set-up advice comes last.', items: {$ref: '#/components/schemas/StatusProblem'}}
+        moreProblems: {type: integer, description: The number of problems that are not listed.}
+        work: {type: array, description: 'Up to 50 running drills, and drains and other controls, oldest first.', items: {$ref: '#/components/schemas/StatusWork'}}
+        moreWork: {type: integer, description: The number of those that are not listed.}
+        cluster: {$ref: '#/components/schemas/StatusCluster'}
+      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are in eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/troubleshooting#an-endpoint-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
+    StatusServices:
+      type: object
+      description: The number of services in each state. Each counts once, under its worst.
+      required: [all, up, down, degraded, onFallback, unknown, unmonitored]
+      properties:
+        all: {type: integer, description: All services.}
+        up: {type: integer, description: 'Every client has its first choice of pool, and gets endpoints that work.'}
+        down: {type: integer, description: Nothing works for some or all clients.}
+        degraded: {type: integer, description: Some clients get endpoints that are unreliable or down.}
+        onFallback: {type: integer, description: 'Some clients are away from their first choice, because of a failure, a control or shedding.'}
+        unknown: {type: integer, description: 'Monitored, but the health of the endpoints in use is not known.'}
+        unmonitored: {type: integer, description: No endpoint in use has a monitor.}
+      examples: [{"all": 2, "up": 1, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}]
+    StatusProblem:
+      type: object
+      description: One line of the status, with the next step.
+      required: [kind, tone, summary, next, manual]
+      properties:
+        kind: {type: string, description: 'About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `cluster` or `set-up`. More may be added.', examples: [down]}
+        tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
+        urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
+        advice: {type: boolean, description: It is about the set-up and not about a fault.}
+        summary: {type: string, description: 'What is wrong, and what has become of the clients.'}
+        cause: {type: string, description: 'Why, such as the error of a probe, or who drained the target and for what reason.'}
+        since: {type: string, format: date-time, description: 'When it began, if that is known.'}
+        target: {type: string, description: 'The region, pool, endpoint or service, if one target covers just what is affected.', examples: [region/us-east]}
+        region: {type: string, description: 'The region of the endpoints, if they have one.'}
+        control: {type: string, description: 'The ID of the control, for the kind `control`.'}
+        services: {type: array, description: Up to 5 of the services whose clients are affected., items: {type: string}}
+        serviceCount: {type: integer, description: The number of services whose clients are affected.}
+        destinations: {type: array, description: 'Where the clients went: regions, or `pool NAME`.', items: {type: string}}
+        next: {type: string, description: 'What to do, without a final full stop. A colon and `command` can follow it.'}
+        command: {type: string, description: The command for that step.}
+        manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/troubleshooting#an-endpoint-is-down']}
+      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/troubleshooting#an-endpoint-is-down"}]
+    StatusWork:
+      type: object
+      description: A drill that has not ended, or a drain or other control.
+      required: [kind, id, summary, detail, since, command]
+      properties:
+        kind: {type: string, description: '`drill`, or the action of a control.', examples: [drain]}
+        id: {type: string, description: The ID of the drill or control.}
+        target: {type: string, description: The target of a control.}
+        summary: {type: string, description: What it does.}
+        detail: {type: string, description: 'Who started it, when and why.'}
+        since: {type: string, format: date-time, description: When it started or will start.}
+        expiresAt: {type: string, format: date-time, description: When a control ends by itself.}
+        command: {type: string, description: The command that ends it.}
+      examples: [{"kind": "drain", "id": "c17", "target": "region/us-east", "summary": "us-east is drained", "detail": "by ci 3 days ago, with no end: kernel upgrade", "since": "2026-01-02T03:04:05Z", "command": "meridian undrain region/us-east"}]
+    StatusCluster:
+      type: object
+      description: Whether the cluster itself is sound.
+      required: [tone, summary, nodes, reachable]
+      properties:
+        tone: {$ref: '#/components/schemas/EndpointState', description: '`up`, `degraded` with a missing member or a warning, or `down` with a critical problem.'}
+        summary: {type: string, description: One line for people.}
+        leader: {type: string, description: The leader. Absent if there is none.}
+        nodes: {type: integer, description: 'The number of nodes, without agents.'}
+        reachable: {type: integer, description: 'How many of them this node can reach, including itself.'}
+      examples: [{"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}]
     ClusterStatus:
       type: object
       description: The cluster status as one node sees it.

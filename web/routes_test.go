@@ -134,6 +134,7 @@ var examples = map[string]example{
 	"deleteSignal":       {path: "/signals/ok", before: sendStep("PUT", "/signals/ok", `{"status":"up","maxAge":"5m"}`)},
 	"postBeacon":         {path: "/beacons", body: `{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}`, status: 202},
 	"listHealth":         {path: "/health"},
+	"getStatus":          {path: "/status"},
 	"listPoolHealth":     {path: "/pool-health"},
 	"listCertificates":   {path: "/certificates?limit=2"},
 	"getHealth":          {path: "/health/web-eu%2Fa"},

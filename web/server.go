@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 	"github.com/meridian-gtm/meridian/web/routes"
 )
 
@@ -63,6 +64,7 @@ type server struct {
 	inProgress      requestCounter
 	waiting         waitingRequests
 	acknowledged    acknowledgedWrites
+	reporter        status.Reporter
 }
 
 var _ routes.ServerInterface = (*server)(nil)

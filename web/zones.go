@@ -27,8 +27,8 @@ func (s *server) ListZones(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.ZoneList{Items: []api.ZoneSummary{}}
 	for _, z := range state.Zones.All {
-		item := api.ZoneSummary{Name: z.Name.String(), Revision: z.Rev, Records: z.Records, Secondary: state.Fetched.Has(z.Name.Key())}
-		if item.Secondary || state.SigningOf(z.Name.Key()) != nil { // plain zones keep the fields that existing scripts expect
+		item := api.ZoneSummary{Name: z.Name.String(), Revision: z.Rev, Records: z.Records, Secondary: state.Fetched.Has(z.Name.Key()), Serial: new(state.ServedSerial(z))}
+		if item.Secondary || state.SigningOf(z.Name.Key()) != nil { // scripts take its absence to mean a plain zone
 			item.Dnssec = signingState(state, z)
 		}
 		list.Items = append(list.Items, item)

@@ -79,3 +79,30 @@ func (v HealthView) isHealthyStandby(h *policy.EndpointHealth) bool {
 		return c.Verdict.Status == policy.Down && !(ok && m.Spec.RequiresPrimary())
 	})
 }
+
+// EndpointAddresses returns the addresses of an endpoint as text, or else its hostname.
+func EndpointAddresses(e *policy.Endpoint) (list []string) {
+	for _, a := range e.Addrs() {
+		list = append(list, a.String())
+	}
+	if e.Hostname != "" {
+		list = append(list, e.Hostname.String())
+	}
+	return list
+}
+
+// BallotError returns the error that most vantages gave with their votes for down, or "" if none gave one.
+func BallotError(ballots []policy.Ballot) (text string) {
+	votes := map[string]int{}
+	for _, b := range ballots {
+		if b.Status != policy.Down || b.Absent != "" || b.Error == "" {
+			continue
+		}
+
+		votes[b.Error]++
+		if votes[b.Error] > votes[text] {
+			text = b.Error
+		}
+	}
+	return text
+}

@@ -121,6 +121,9 @@ type EndpointStatus struct {
 	Quorum   string          `json:"quorum,omitempty"` // "3/3": how many of the assigned vantages agreed
 	Ballots  []policy.Ballot `json:"ballots,omitempty"`
 	Since    *units.Duration `json:"for,omitempty"` // age of the verdict, on the state clock
+
+	Addresses []string `json:"addresses,omitempty"` // or its hostname
+	Cause     string   `json:"cause,omitempty"`     // the error that led to a verdict of down
 }
 
 // Explain answers an ExplainQuery. It runs the same evaluation as Compile, with a trace.
@@ -350,6 +353,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 	}
 
 	if o, ok := s.State.Pools.Get(p.Name); ok && i < len(o.Spec.Endpoints) {
+		st.Addresses = EndpointAddresses(&o.Spec.Endpoints[i])
 		if v, ok := s.State.DecisiveVerdict(&o.Spec, &o.Spec.Endpoints[i], s.local.Down); ok {
 			agreed := 0
 			for _, b := range v.Ballots {
@@ -361,6 +365,9 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 			st.Ballots = v.Ballots
 			if _, signal := policy.SignalBallot(v.Ballots); len(v.Ballots) > 0 && !signal {
 				st.Quorum = fmt.Sprintf("%d/%d", agreed, len(v.Ballots))
+			}
+			if v.Status == policy.Down {
+				st.Cause = BallotError(v.Ballots)
 			}
 			if v.Since > 0 {
 				age := units.Duration(max(0, s.State.Clock-v.Since))

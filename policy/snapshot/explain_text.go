@@ -72,6 +72,13 @@ func (x *Explanation) Text(sections ...string) string {
 			if e.Why != "" {
 				fmt.Fprintf(&b, "  %s", e.Why)
 			}
+
+			if len(e.Addresses) > 0 {
+				fmt.Fprintf(&b, "  at %s", strings.Join(e.Addresses, " "))
+			}
+			if _, signal := policy.SignalBallot(e.Ballots); e.Cause != "" && !signal {
+				fmt.Fprintf(&b, ": %s", e.Cause)
+			}
 			b.WriteByte('\n')
 		}
 	}

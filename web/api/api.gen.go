@@ -3280,11 +3280,25 @@ type EndpointCount struct {
 //
 // Examples: {"checks":[{"check":"web-us-east/a@web","monitor":"web","reports":[{"age":"1s","cause":"refused","fresh":true,"status":"down","vantage":"ns1"}],"verdict":{"ballots":[{"error":"connection refused","status":"down","vantage":"ns1"}],"check":"web-us-east/a@web","ramp":100,"revision":1,"since":1767323045000000000,"status":"down"}}],"effective":"down","endpoint":"endpoint/web-us-east/a","measured":"down","pool":"web-us-east","region":"us-east","state":"down"}
 type EndpointHealth struct {
+	// Addresses Its addresses, or its hostname followed by the addresses that this resolves to.
+	Addresses []string `json:"addresses,omitempty,omitzero"`
+
+	// Cause Why its probes fail. A list gives the kind of failure that most vantages report, and a single endpoint the latest error in full.
+	//
+	// Examples: connection refused
+	Cause string `json:"cause,omitempty,omitzero"`
+
 	// Checks One check per monitor. Empty if the endpoint has no monitor.
 	Checks []CheckHealth `json:"checks"`
 
 	// Controls The IDs of the controls on the endpoint.
 	Controls []string `json:"controls,omitempty,omitzero"`
+
+	// DrainReason The reason given for that drain.
+	DrainReason string `json:"drainReason,omitempty,omitzero"`
+
+	// DrainedSince When its drain began, if it is drained.
+	DrainedSince time.Time `json:"drainedSince,omitempty,omitzero"`
 
 	// Effective The status used for answers, after applying failure domains, island mode and controls.
 	Effective EndpointHealthEffective `json:"effective"`
@@ -6004,6 +6018,9 @@ type ReceiverStatus struct {
 
 	// Name The name.
 	Name string `json:"name"`
+
+	// Owner The tool that manages the receiver. Absent if there is none.
+	Owner string `json:"owner,omitempty,omitzero"`
 }
 
 // ReceiverStatusKind The kind of receiver.
@@ -6655,6 +6672,11 @@ type Revision struct {
 	//
 	// Examples: 42
 	Seq uint64 `json:"seq"`
+
+	// Summary What it changed in the configuration or the zones, in one line. Absent if it changed neither, or was too large to keep.
+	//
+	// Examples: changed pool web: endpoints[a].weight from 1 to 2
+	Summary string `json:"summary,omitempty,omitzero"`
 
 	// Target The target of the control, if the change affects exactly one.
 	//
@@ -7746,10 +7768,194 @@ type Stats struct {
 // Status The status of a check or endpoint. unknown means that it cannot be determined or has not been probed yet.
 type Status string
 
+// StatusCluster Whether the cluster itself is sound.
+//
+// Examples: {"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"}
+type StatusCluster struct {
+	// Leader The leader. Absent if there is none.
+	Leader string `json:"leader,omitempty,omitzero"`
+
+	// Nodes The number of nodes, without agents.
+	Nodes int `json:"nodes"`
+
+	// Reachable How many of them this node can reach, including itself.
+	Reachable int `json:"reachable"`
+
+	// Summary One line for people.
+	Summary string `json:"summary"`
+
+	// Tone A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	Tone EndpointState `json:"tone"`
+}
+
+// StatusProblem One line of the status, with the next step.
+//
+// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/troubleshooting#an-endpoint-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are in eu-central","tone":"down","urgent":true}
+type StatusProblem struct {
+	// Advice It is about the set-up and not about a fault.
+	Advice bool `json:"advice,omitempty,omitzero"`
+
+	// Cause Why, such as the error of a probe, or who drained the target and for what reason.
+	Cause string `json:"cause,omitempty,omitzero"`
+
+	// Command The command for that step.
+	Command string `json:"command,omitempty,omitzero"`
+
+	// Control The ID of the control, for the kind `control`.
+	Control string `json:"control,omitempty,omitzero"`
+
+	// Destinations Where the clients went: regions, or `pool NAME`.
+	Destinations []string `json:"destinations,omitempty,omitzero"`
+
+	// Kind About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `cluster` or `set-up`. More may be added.
+	//
+	// Examples: down
+	Kind string `json:"kind"`
+
+	// Manual The path of the manual's page on this node.
+	//
+	// Examples: /docs/troubleshooting#an-endpoint-is-down
+	Manual string `json:"manual"`
+
+	// Next What to do, without a final full stop. A colon and `command` can follow it.
+	Next string `json:"next"`
+
+	// Region The region of the endpoints, if they have one.
+	Region string `json:"region,omitempty,omitzero"`
+
+	// ServiceCount The number of services whose clients are affected.
+	ServiceCount int `json:"serviceCount,omitempty,omitzero"`
+
+	// Services Up to 5 of the services whose clients are affected.
+	Services []string `json:"services,omitempty,omitzero"`
+
+	// Since When it began, if that is known.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Summary What is wrong, and what has become of the clients.
+	Summary string `json:"summary"`
+
+	// Target The region, pool, endpoint or service, if one target covers just what is affected.
+	//
+	// Examples: region/us-east
+	Target string `json:"target,omitempty,omitzero"`
+
+	// Tone A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	Tone EndpointState `json:"tone"`
+
+	// Urgent Users are affected or on a fallback, or that cannot be ruled out.
+	Urgent bool `json:"urgent,omitempty,omitzero"`
+}
+
 // StatusRange A status (200), or a range of them as text ("200-299").
 //
 // Examples: 200, 200-299
 type StatusRange = any
+
+// StatusReport Whether users are all right, what is wrong and what to do, as one node sees it.
+//
+// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are in eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/troubleshooting#an-endpoint-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are in eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
+type StatusReport struct {
+	// At When the report was made, by this node's clock.
+	At time.Time `json:"at"`
+
+	// Cluster Whether the cluster itself is sound.
+	//
+	// Examples: {"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"}
+	Cluster StatusCluster `json:"cluster"`
+
+	// Current False if this node has no state or no leader, or too few vantages vote. Health may then be out of date, and no service counts as up.
+	Current bool `json:"current"`
+
+	// Headline One sentence: the summary of the worst problem that affects users, or else that all is well.
+	Headline string `json:"headline"`
+
+	// Index The Raft index that this node has applied.
+	Index uint64 `json:"index"`
+
+	// MoreProblems The number of problems that are not listed.
+	MoreProblems int `json:"moreProblems,omitempty,omitzero"`
+
+	// MoreWork The number of those that are not listed.
+	MoreWork int `json:"moreWork,omitempty,omitzero"`
+
+	// Node The node that made the report.
+	Node string `json:"node"`
+
+	// Ok False if any problem is `urgent`. `meridian status` then exits with 2.
+	Ok bool `json:"ok"`
+
+	// Problems Up to 50 problems, sorted by their effect on users. Set-up advice comes last.
+	Problems []StatusProblem `json:"problems"`
+
+	// Services The number of services in each state. Each counts once, under its worst.
+	//
+	// Examples: {"all":2,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":1}
+	Services StatusServices `json:"services"`
+
+	// Tone A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	Tone EndpointState `json:"tone"`
+
+	// Work Up to 50 running drills, and drains and other controls, oldest first.
+	Work []StatusWork `json:"work"`
+}
+
+// StatusServices The number of services in each state. Each counts once, under its worst.
+//
+// Examples: {"all":2,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":1}
+type StatusServices struct {
+	// All All services.
+	All int `json:"all"`
+
+	// Degraded Some clients get endpoints that are unreliable or down.
+	Degraded int `json:"degraded"`
+
+	// Down Nothing works for some or all clients.
+	Down int `json:"down"`
+
+	// OnFallback Some clients are away from their first choice, because of a failure, a control or shedding.
+	OnFallback int `json:"onFallback"`
+
+	// Unknown Monitored, but the health of the endpoints in use is not known.
+	Unknown int `json:"unknown"`
+
+	// Unmonitored No endpoint in use has a monitor.
+	Unmonitored int `json:"unmonitored"`
+
+	// Up Every client has its first choice of pool, and gets endpoints that work.
+	Up int `json:"up"`
+}
+
+// StatusWork A drill that has not ended, or a drain or other control.
+//
+// Examples: {"command":"meridian undrain region/us-east","detail":"by ci 3 days ago, with no end: kernel upgrade","id":"c17","kind":"drain","since":"2026-01-02T03:04:05Z","summary":"us-east is drained","target":"region/us-east"}
+type StatusWork struct {
+	// Command The command that ends it.
+	Command string `json:"command"`
+
+	// Detail Who started it, when and why.
+	Detail string `json:"detail"`
+
+	// ExpiresAt When a control ends by itself.
+	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
+
+	// Id The ID of the drill or control.
+	Id string `json:"id"`
+
+	// Kind `drill`, or the action of a control.
+	//
+	// Examples: drain
+	Kind string `json:"kind"`
+
+	// Since When it started or will start.
+	Since time.Time `json:"since"`
+
+	// Summary What it does.
+	Summary string `json:"summary"`
+
+	// Target The target of a control.
+	Target string `json:"target,omitempty,omitzero"`
+}
 
 // Steering A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
 //
@@ -8909,6 +9115,9 @@ type Zone struct {
 
 	// Secondary The zone comes from other primaries, so its records are read-only.
 	Secondary bool `json:"secondary,omitempty,omitzero"`
+
+	// Serial In the list of zones: the SOA serial that queries and transfers get. It differs from the stored one once Meridian manages it.
+	Serial *uint32 `json:"serial,omitempty"`
 }
 
 // ZoneEdit Edits to the RRsets of one zone (RFC 2136).
@@ -9023,6 +9232,9 @@ type ZoneSummary struct {
 
 	// Secondary The zone comes from other primaries, so its records are read-only.
 	Secondary bool `json:"secondary,omitempty,omitzero"`
+
+	// Serial In the list of zones: the SOA serial that queries and transfers get. It differs from the stored one once Meridian manages it.
+	Serial *uint32 `json:"serial,omitempty"`
 }
 
 // ZoneTransfer Lets other name servers copy zones. Set at least one of secondaries, allow and key. A request needs to satisfy only one of the settings that cover its zone.
@@ -9703,7 +9915,7 @@ type ListHealthParams struct {
 	// Monitor Filter by monitor.
 	Monitor string `form:"monitor,omitempty" json:"monitor,omitempty,omitzero"`
 
-	// Q Search terms. Each must appear in the ID, region, state or reason.
+	// Q Search terms. Each must appear in the ID, region, state, reason, cause or addresses. A whole IP address must match exactly.
 	Q string `form:"q,omitempty" json:"q,omitempty,omitzero"`
 
 	// After The `next` value from the previous page.
@@ -12930,6 +13142,16 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /stats (the `GetStats` operationId).
 	GetStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetStatus Read whether users are all right, and what to do if not
+	//
+	// Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
+	// It needs no leader, and waits up to about 1 second for other nodes.
+	// Its size does not grow with the number of services.
+	// The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
+	//
+	// Corresponds with GET /status (the `GetStatus` operationId).
+	GetStatus(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSwitches List switches
 	//
@@ -17116,6 +17338,26 @@ func (c *Client) ListSources(ctx context.Context, reqEditors ...RequestEditorFn)
 // Corresponds with GET /stats (the `GetStats` operationId).
 func (c *Client) GetStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetStatsRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetStatus Read whether users are all right, and what to do if not
+//
+// Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
+// It needs no leader, and waits up to about 1 second for other nodes.
+// Its size does not grow with the number of services.
+// The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
+//
+// Corresponds with GET /status (the `GetStatus` operationId).
+func (c *Client) GetStatus(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetStatusRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -27574,6 +27816,33 @@ func NewGetStatsRequest(server string) (*http.Request, error) {
 	}
 
 	operationPath := fmt.Sprintf("/stats")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetStatusRequest constructs an http.Request for the GetStatus method
+func NewGetStatusRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/status")
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}

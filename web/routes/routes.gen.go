@@ -341,6 +341,9 @@ type ServerInterface interface {
 	// GetStats Read traffic and health statistics
 	// (GET /stats)
 	GetStats(c *gin.Context)
+	// GetStatus Read whether users are all right, and what to do if not
+	// (GET /status)
+	GetStatus(c *gin.Context)
 	// ListSwitches List switches
 	// (GET /switches)
 	ListSwitches(c *gin.Context)
@@ -4686,6 +4689,19 @@ func (siw *ServerInterfaceWrapper) GetStats(c *gin.Context) {
 	siw.Handler.GetStats(c)
 }
 
+// GetStatus operation middleware
+func (siw *ServerInterfaceWrapper) GetStatus(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetStatus(c)
+}
+
 // ListSwitches operation middleware
 func (siw *ServerInterfaceWrapper) ListSwitches(c *gin.Context) {
 
@@ -6505,6 +6521,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.DELETE(options.BaseURL+"/sources", wrapper.ForgetSource)
 	router.GET(options.BaseURL+"/sources", wrapper.ListSources)
 	router.GET(options.BaseURL+"/stats", wrapper.GetStats)
+	router.GET(options.BaseURL+"/status", wrapper.GetStatus)
 	router.GET(options.BaseURL+"/switches", wrapper.ListSwitches)
 	router.DELETE(options.BaseURL+"/switches/:name", wrapper.DeleteSwitch)
 	router.PUT(options.BaseURL+"/switches/:name", wrapper.PutSwitch)

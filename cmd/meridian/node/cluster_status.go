@@ -20,7 +20,16 @@ import (
 )
 
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
-func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
+func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus { return n.clusterStatus(ctx, false) }
+
+// BriefCluster is like Cluster, but without the alarms about missing members, outages and unreliable pools, which the
+// status report words by itself.
+func (n *Node) BriefCluster(ctx context.Context) policy.ClusterStatus {
+	return n.clusterStatus(ctx, true)
+}
+
+// clusterStatus implements Cluster and BriefCluster.
+func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStatus {
 	s := n.State()
 	c := policy.ClusterStatus{Node: n.cfg.Node, ID: n.id.Get(), Role: "none", Applied: s.Index, Authority: alarms.AuthorityStatus(s.Cluster, time.Now())}
 	if store := n.members.RaftStore(); store != nil && !n.members.IsRemoved() {
@@ -83,7 +92,12 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	}
 
 	c.Spare = n.vantage.FailureTolerance(func(id string) bool { return reached[id] })
-	c.Amiss, c.Notes = alarms.ForCluster(c, time.Now()), n.vantage.Checks(s).LossNotes(s)
+	alarmsOf := alarms.ForCluster
+	if brief {
+		alarmsOf = alarms.ForPresentMembers
+	}
+
+	c.Amiss, c.Notes = alarmsOf(c, time.Now()), n.vantage.Checks(s).LossNotes(s)
 	if snap := n.publisher.Snapshot(); snap != nil {
 		if note := snap.GeolocationNote(); note != "" {
 			c.Notes = append(slices.Clip(c.Notes), note)
@@ -94,9 +108,12 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		n.vantage.AddStalledAlarms(s, &c.Amiss)
 	}
 
-	local := n.publisher.LocalInputs()
-	alarms.PrependOutages(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
-	c.Notes = slices.Concat(alarms.AddUnreliable(s, &c.Amiss), c.Notes)
+	if !brief {
+		local := n.publisher.LocalInputs()
+		alarms.PrependOutages(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
+		c.Notes = slices.Concat(alarms.AddUnreliable(s, &c.Amiss), c.Notes)
+	}
+
 	alarms.AddHashMismatches(hashes, &c.Amiss)
 	n.members.AddSplitAlarms(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)

@@ -19,7 +19,19 @@ const MemberLostAfter = 10 * time.Second
 // problems, clocks, certificates and versions.
 func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 	addMissingMembers(c, &a)
-	addMemberProblems(c, &a)
+	addPresentMembers(c, &a, now)
+	return a
+}
+
+// ForPresentMembers is like ForCluster, but leaves out missing members and failure tolerance.
+func ForPresentMembers(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
+	addPresentMembers(c, &a, now)
+	return a
+}
+
+// addPresentMembers reports the members' own problems, clocks, certificates and versions.
+func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) {
+	addMemberProblems(c, a)
 	for _, m := range c.Members {
 		if m.Clock != nil && m.Clock.Off {
 			d := time.Duration(m.Clock.Difference)
@@ -44,8 +56,7 @@ func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
 		a.AddWarning("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
 	}
 
-	addMixedVersions(c, &a)
-	return a
+	addMixedVersions(c, a)
 }
 
 // PrependOutages inserts the services that have no working endpoint before all other problems.

@@ -1,0 +1,148 @@
+package snapshot
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// A Site is the part of a pool that is in one region.
+type Site struct{ Pool, Region string }
+
+// A Diversion describes clients that are away from their first choice.
+type Diversion struct {
+	From Site
+	To   []Site // in no particular order; empty if the clients get no answer
+	Shed bool   // some of them were moved by shedding
+}
+
+// minDiverted is the share of a class below which a difference is only rounding.
+const minDiverted = 1e-4
+
+// Diversions compares the answers of a service with those that it would give if the members that impaired selects were
+// up, free of controls and had all their clients, and nothing were shed. It returns the sites that would then have more
+// clients, in no particular order. Clients that only move within their pool count if they have all left a region.
+func (s *Snapshot) Diversions(svc *Service, impaired func(*steer.Pool, *steer.Member) bool) []Diversion {
+	found := map[Site]*Diversion{}
+	for side := range svc.sides {
+		pools, restored := restoredPools(side.tree.Pools, impaired)
+		if restored || side.shedsClients() {
+			side.compareWith(s.rebuildTree(side, func(name string) *steer.Pool { return pools[name] }), found)
+		}
+	}
+
+	var list []Diversion
+	for d := range maps.Values(found) {
+		list = append(list, *d)
+	}
+	return list
+}
+
+// restoredPools returns the pools by name, with the impaired members up and free of controls. It reports whether there
+// were any.
+func restoredPools(list []*steer.Pool, impaired func(*steer.Pool, *steer.Member) bool) (pools map[string]*steer.Pool, restored bool) {
+	pools = make(map[string]*steer.Pool, len(list))
+	for _, p := range list {
+		whole := p
+		for i := range p.Members {
+			if !impaired(p, &p.Members[i]) {
+				continue
+			}
+
+			if whole == p {
+				whole = new(*p)
+				whole.Members = slices.Clone(p.Members)
+			}
+
+			m := &whole.Members[i]
+			m.Remarks = &steer.Remarks{Role: m.Role}
+			m.Status, m.Measured = policy.Up, policy.Up
+			m.Share, m.Ramp = 100, 100
+			m.Pending, m.Provisional = false, false
+			m.Fallback = steer.NoFallback
+		}
+
+		if whole != p {
+			whole.UpdatePanic()
+			restored = true
+		}
+		pools[p.Name] = whole
+	}
+
+	return pools, restored
+}
+
+// shedsClients reports whether part of any class of one side of a service is shed.
+func (svc *Service) shedsClients() bool {
+	return svc.tree.HasCapacity() && slices.ContainsFunc(svc.outcomes[firstKind(svc.tree)], func(o outcome) bool { return o.division != nil })
+}
+
+// compareWith adds to found the sites that have fewer clients in one side of a service than they would under tree.
+func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
+	sites := map[string]Site{} // by endpoint
+	for _, p := range tree.Pools {
+		for i := range p.Members {
+			sites[p.Members[i].ID] = Site{p.Name, p.Members[i].Region}
+		}
+	}
+
+	ideal := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
+	b := outcomeBuilder{svc: ideal, known: map[setKey]int32{}}
+	gains := map[Site]float64{}
+	for k := range policy.AnswerKinds {
+		list := svc.outcomes[k]
+		for class := range list {
+			now := &list[class]
+			if first := int(svc.classifier.firstAlike[class]); first < class && now.division == nil && list[first].division == nil {
+				continue
+			}
+
+			would := b.outcome(tree.Evaluate(k, steer.Class{Orders: svc.classifier.orders[class]}, svc.familiesTogether(), nil), k)
+			clear(gains)
+			now.addShares(gains, svc.Sets, sites, 1)
+			served := slices.Collect(maps.Keys(gains))
+			would.addShares(gains, ideal.Sets, sites, -1)
+			addDiversions(found, gains, served, now.division != nil)
+		}
+	}
+}
+
+// addShares adds each site's share of the outcome to shares, multiplied by sign.
+func (o *outcome) addShares(shares map[Site]float64, sets []AnswerSet, sites map[string]Site, sign float64) {
+	for i, set := range o.sets {
+		endpoints := sets[set].Endpoints
+		for _, id := range endpoints {
+			shares[sites[id]] += sign * o.probs[i] / float64(len(endpoints))
+		}
+	}
+}
+
+// addDiversions adds to found the sites that lose clients of one class. gains holds the change in each site's share,
+// and served the sites that still have a share.
+func addDiversions(found map[Site]*Diversion, gains map[Site]float64, served []Site, shed bool) {
+	byPool := map[string]float64{}
+	for site, gain := range gains {
+		byPool[site.Pool] += gain
+	}
+
+	for from, gain := range gains {
+		if gain > -minDiverted || (byPool[from.Pool] > -minDiverted && slices.Contains(served, from)) {
+			continue
+		}
+
+		d := found[from]
+		if d == nil {
+			d = &Diversion{From: from}
+			found[from] = d
+		}
+
+		d.Shed = d.Shed || shed
+		for to, gain := range gains {
+			if gain >= minDiverted && !slices.Contains(d.To, to) {
+				d.To = append(d.To, to)
+			}
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package web
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/web/internal/status"
+)
+
+// endpointDetails is an endpoint's health with its addresses, the cause of its failure and its drain. It encodes as an
+// api.EndpointHealth.
+type endpointDetails struct {
+	policy.EndpointHealth
+	Addresses    []string  `json:"addresses,omitempty"`
+	Cause        string    `json:"cause,omitempty"`
+	DrainedSince time.Time `json:"drainedSince,omitzero"`
+	DrainReason  string    `json:"drainReason,omitempty"`
+}
+
+// An endpointFinder looks up the configuration of endpoints in one state. It is quickest if they are asked for pool by
+// pool.
+type endpointFinder struct {
+	state  *policy.State
+	pool   string
+	byName map[string]*policy.Endpoint
+}
+
+// newEndpointFinder returns a finder for the node's state, with its break-glass drains.
+func (s *server) newEndpointFinder() *endpointFinder {
+	return &endpointFinder{state: s.cfg.Node.State().WithControls(s.cfg.Local.Controls())}
+}
+
+// addresses returns an endpoint's addresses, or its hostname followed by the addresses that it resolves to.
+func (f *endpointFinder) addresses(h *policy.EndpointHealth) []string {
+	if f.pool != h.Pool {
+		f.pool = h.Pool
+		f.byName = map[string]*policy.Endpoint{}
+		if o := f.state.Pools.Ref(h.Pool); o != nil {
+			for i := range o.Spec.Endpoints {
+				f.byName[o.Spec.Endpoints[i].Name] = &o.Spec.Endpoints[i]
+			}
+		}
+	}
+
+	e := f.byName[strings.TrimPrefix(h.Endpoint, "endpoint/"+h.Pool+"/")]
+	if e == nil {
+		return nil
+	}
+
+	list := snapshot.EndpointAddresses(e)
+	if h.Resolved != nil {
+		for _, a := range h.Resolved.Addresses {
+			list = append(list, a.String())
+		}
+	}
+	return list
+}
+
+// details completes an endpoint's health for the API.
+func (f *endpointFinder) details(h policy.EndpointHealth) endpointDetails {
+	d := endpointDetails{EndpointHealth: h, Addresses: f.addresses(&h)}
+	cause, text := status.Cause(&h)
+	d.Cause = text
+	if sample := status.LatestFailure(&h); sample != nil && (text == "" || cause == sample.Cause) {
+		d.Cause = sample.Error
+	}
+
+	at := slices.IndexFunc(h.Controls, func(id string) bool {
+		c := f.state.Controls.Ref(id)
+		return c != nil && (c.Action == policy.Drain || c.Action == policy.Share)
+	})
+	if at >= 0 && h.State == "drained" {
+		c := f.state.Controls.Ref(h.Controls[at])
+		d.DrainedSince, d.DrainReason = clockTime(c.Since()), c.Reason
+	}
+	return d
+}

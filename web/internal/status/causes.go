@@ -1,0 +1,186 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	// maxInquiries limits the endpoints for whose samples a report asks the vantages.
+	maxInquiries = 5
+	// certificateWarning is how long before its expiry an endpoint's certificate is a problem.
+	certificateWarning = 7 * 24 * time.Hour
+)
+
+// plainCauses are the causes to which a sample has nothing to add.
+var plainCauses = []monitor.Cause{monitor.CauseTimeout, monitor.CauseRefused, monitor.CauseUnreachable, monitor.CauseStatus}
+
+// addCauses adds to each problem why the probes of its sample endpoint fail. Vantages report only the kind of a failure,
+// so for the first few it asks them for the error itself.
+func addCauses(problems []problem, from Sources) {
+	var endpoints []string
+	for _, p := range problems {
+		if p.sample != "" {
+			endpoints = append(endpoints, p.sample)
+		}
+	}
+	if len(endpoints) == 0 {
+		return
+	}
+
+	health := from.Health(endpoints)
+	var wg sync.WaitGroup
+	inquiries := 0
+	for i := range problems {
+		p := &problems[i]
+		at := slices.IndexFunc(health, func(h policy.EndpointHealth) bool { return h.Endpoint == p.sample })
+		if at < 0 {
+			continue
+		}
+
+		cause, text := Cause(&health[at])
+		plain := slices.Contains(plainCauses, cause) || (text == "" && p.Kind != faultUnreliable)
+		if plain || inquiries == maxInquiries {
+			p.addCause(cause, text)
+			continue
+		}
+
+		inquiries++
+		wg.Go(func() {
+			if h, err := from.Evidence(p.sample); err == nil && LatestFailure(&h) != nil {
+				cause, text = LatestFailure(&h).Cause, LatestFailure(&h).Error
+			}
+			p.addCause(cause, text)
+		})
+	}
+
+	wg.Wait()
+}
+
+// addCause adds a probe's error to a problem, with the next step if the cause has its own.
+func (p *problem) addCause(cause monitor.Cause, text string) {
+	switch {
+	case text == "":
+	case p.Kind == faultUnreliable:
+		p.Cause += " (" + text + ")"
+	default:
+		p.Cause = text
+	}
+
+	switch {
+	case p.Kind != faultDown:
+	case cause == monitor.CauseCertificate:
+		p.Next, p.Manual = "Renew or replace its certificate. To see the probes", manualCertificate
+	case text == waitsForOperator:
+		p.Next = "Check it, and then let its clients return"
+		p.Command = "meridian resume " + strings.TrimPrefix(p.sample, "endpoint/") + " --reason repaired"
+	case text == passesAgain:
+		p.Next = "Wait; clients return by themselves. To see the probes"
+	}
+}
+
+// Why an endpoint is down although its probes pass.
+const (
+	waitsForOperator = "it passes its probes again, and waits for an operator"
+	passesAgain      = "it passes its probes again, but not yet for long enough"
+)
+
+// Cause returns why an endpoint's probes fail, according to most vantages. Without current reports it returns the error
+// that led to the verdict. text is "" if nothing fails.
+func Cause(h *policy.EndpointHealth) (cause monitor.Cause, text string) {
+	for _, c := range h.Checks {
+		v := &c.Verdict
+		if v.Status == policy.Up && !v.Failures.Impaired() {
+			continue
+		}
+
+		votes := map[string]int{}
+		passing := false
+		for _, r := range c.Reports {
+			switch {
+			case !r.Fresh || r.Abstaining:
+			case r.Error == "" || (r.Status == policy.Up && v.Status != policy.Up):
+				passing = passing || r.Status == policy.Up
+			default:
+				votes[r.Error]++
+				if votes[r.Error] > votes[text] {
+					cause, text = r.Cause, r.Error
+				}
+			}
+		}
+
+		switch {
+		case v.Waits == policy.WaitsForOperator:
+			return monitor.CauseNone, waitsForOperator
+		case text != "":
+			return cause, text
+		case v.Status != policy.Down:
+		case passing && v.Waits != policy.WaitsForRival:
+			return monitor.CauseNone, passesAgain
+		case snapshot.BallotError(v.Ballots) != "":
+			return monitor.CauseOther, snapshot.BallotError(v.Ballots)
+		}
+	}
+
+	return monitor.CauseNone, ""
+}
+
+// LatestFailure returns the newest failed sample of an endpoint's checks that are not simply up, or nil.
+func LatestFailure(h *policy.EndpointHealth) (latest *policy.SampleView) {
+	for _, c := range h.Checks {
+		if c.Verdict.Status == policy.Up && !c.Verdict.Failures.Impaired() {
+			continue
+		}
+
+		for _, vantage := range c.Samples {
+			for i := range vantage.Samples {
+				if s := &vantage.Samples[i]; !s.OK && s.Error != "" && (latest == nil || s.At.After(latest.At)) {
+					latest = s
+				}
+			}
+		}
+	}
+
+	return latest
+}
+
+// certificateProblems returns a line about the certificates of working endpoints that have expired or soon will. An
+// endpoint that is down for its certificate has a line already.
+func certificateProblems(from Sources) []problem {
+	list := slices.DeleteFunc(slices.Clone(from.Certificates), func(c policy.SeenCertificate) bool {
+		v := from.State.Verdicts.Ref(c.Check)
+		return c.Expires.Sub(from.Now) > certificateWarning || v == nil || v.Status != policy.Up
+	})
+	if len(list) == 0 {
+		return nil
+	}
+
+	first := slices.MinFunc(list, func(a, b policy.SeenCertificate) int {
+		return cmp.Or(a.Expires.Compare(b.Expires), strings.Compare(a.Check, b.Check))
+	})
+	name := strings.TrimPrefix(first.Endpoint, "endpoint/")
+	p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+		Kind: "certificate", Tone: toneDegraded, Target: first.Endpoint,
+		Summary: "The certificate of " + name + " expires in " + roughly(first.Expires.Sub(from.Now)),
+		Next:    "Renew it. To see the probes", Command: "meridian get health " + name, Manual: manualCertificate,
+	}}
+
+	if first.Expires.Before(from.Now) {
+		p.rank = rankSpare
+		p.Summary = "The certificate of " + name + " has expired, but its monitor does not verify it"
+		p.Since = first.Expires.UTC()
+	}
+	if len(list) > 1 {
+		p.Summary += fmt.Sprintf(" (and %d more within %s)", len(list)-1, roughly(certificateWarning))
+	}
+	return []problem{p}
+}

@@ -1,0 +1,141 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// referenceAdvice is part of the one alarm that is about the set-up and not about a fault. Members of every version send
+// their alarms as plain text.
+const referenceAdvice = "probing.reference needs"
+
+// membership counts the members that a node can reach.
+type membership struct {
+	nodes, voters, votersReached int
+	lostNodes, lostAgents        []string
+}
+
+func membershipOf(c policy.ClusterStatus) (n membership) {
+	for _, m := range c.Members {
+		switch {
+		case m.Agent && (m.Absent || (!m.Reachable && time.Duration(m.LastHeard) > agentLostAfter)):
+			n.lostAgents = append(n.lostAgents, m.Node)
+		case !m.Agent && !m.Reachable:
+			n.lostNodes = append(n.lostNodes, m.Node)
+		}
+
+		if !m.Agent {
+			n.nodes++
+		}
+		if m.Voter {
+			n.voters++
+		}
+		if m.Voter && m.Reachable {
+			n.votersReached++
+		}
+	}
+
+	slices.Sort(n.lostNodes)
+	slices.Sort(n.lostAgents)
+	return n
+}
+
+// agentLostAfter is how long an agent must be silent to count as missing.
+const agentLostAfter = 10 * time.Second
+
+// judgesHealth reports whether the cluster can still mark endpoints up and down, and this node hears of it.
+func judgesHealth(c policy.ClusterStatus) bool {
+	return c.Leader != "" && c.Problem == "" && (c.Spare == nil || c.Spare.Vantages >= 0)
+}
+
+// clusterSummary says in one line whether the cluster itself is sound.
+func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
+	n := membershipOf(c)
+	s := api.StatusCluster{Tone: toneUp, Leader: c.Leader, Nodes: n.nodes, Reachable: n.nodes - len(n.lostNodes)}
+	s.Summary = countOf(s.Reachable, s.Nodes, "node") + " reachable, "
+	if c.Leader == "" {
+		s.Summary += "no leader"
+	} else {
+		s.Summary += "leader " + c.Leader
+	}
+
+	faults := slices.DeleteFunc(slices.Clone(c.Warnings), func(text string) bool { return strings.Contains(text, referenceAdvice) })
+	if len(faults) > 0 {
+		s.Summary += ", " + count(len(faults), "alarm")
+	}
+
+	switch {
+	case !judgesHealth(c) || len(c.Critical) > 0:
+		s.Tone = toneDown
+	case len(faults)+len(n.lostNodes)+len(n.lostAgents) > 0:
+		s.Tone = toneDegraded
+	}
+	return s
+}
+
+// clusterProblems returns the lines about the cluster itself. serving is false if this node has no answers yet.
+func clusterProblems(c policy.ClusterStatus, serving bool) []problem {
+	list := memberProblems(c, serving)
+	for _, text := range c.Warnings {
+		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
+			Kind: "cluster", Tone: toneDegraded, Summary: text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
+		}}
+
+		switch before, _, isAdvice := strings.Cut(text, referenceAdvice); {
+		case slices.Contains(c.Critical, text):
+			p.rank, p.Tone = rankCritical, toneDown
+		case isAdvice:
+			p.rank, p.Kind, p.Tone = rankAdvice, "set-up", toneUnknown
+			p.Summary = "probing.reference is incomplete on " + strings.TrimSuffix(before, ": ")
+			p.Cause = "a node that is cut off could take other regions for dead"
+			p.Next, p.Command, p.Manual = "List two targets outside your regions in node.yaml", "", manualReference
+		}
+		list = append(list, p)
+	}
+
+	return list
+}
+
+// memberProblems returns the lines about a missing leader, and missing nodes and agents.
+func memberProblems(c policy.ClusterStatus, serving bool) (list []problem) {
+	add := func(r rank, tone api.EndpointState, summary, cause, next string) {
+		list = append(list, problem{rank: r, StatusProblem: api.StatusProblem{
+			Kind: "cluster", Tone: tone, Summary: summary, Cause: cause, Next: next, Command: "meridian cluster status", Manual: manualCutOff,
+		}})
+	}
+
+	const frozen = "it still answers DNS, but takes no changes"
+	n := membershipOf(c)
+	needed := n.voters/2 + 1
+	switch {
+	case !serving:
+		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node with --addr, and read this node's log")
+	case c.Leader == "" && n.votersReached < needed && len(n.lostNodes) > 0:
+		add(rankBlind, toneUnknown, c.Node+" is cut off from the cluster, so what it knows may be out of date",
+			fmt.Sprintf("it cannot reach %s; %s", joinNames(n.lostNodes), frozen), "Ask another node with --addr, and check the network and the other nodes")
+		return list
+	case c.Leader == "":
+		add(rankBlind, toneUnknown, c.Node+" has no leader, so what it knows may be out of date", frozen, "An election takes seconds. If this lasts, ask another node with --addr")
+	case c.Problem != "":
+		add(rankBlind, toneUnknown, c.Node+" does not follow the cluster, so what it knows may be out of date", c.Problem, "Ask another node with --addr, and read this node's log")
+	case !judgesHealth(c):
+		add(rankBlind, toneUnknown, "Too few nodes and agents vote on health, so nothing can fail over", c.Spare.DescribeVerdicts(), "Bring the missing ones back, and check their probing.reference")
+	}
+
+	if k := len(n.lostNodes); k > 0 {
+		cause := "if it runs, it still answers DNS, but misses changes"
+		if c.Leader != "" && c.Spare != nil {
+			cause += "; " + c.Spare.DescribeChanges()
+		}
+		add(rankMember, toneDegraded, fmt.Sprintf("%s %s cannot be reached from %s", verb(k, "Node", "Nodes"), joinNames(n.lostNodes), c.Node), cause, "Check the machine and the network to its cluster port")
+	}
+	if k := len(n.lostAgents); k > 0 {
+		add(rankMember, toneDegraded, fmt.Sprintf("%s %s %s no probe results", verb(k, "Agent", "Agents"), joinNames(n.lostAgents), verb(k, "sends", "send")), "", "Check the machine and its network")
+	}
+	return list
+}

@@ -1,0 +1,205 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// effectRanks holds the rank of a finding by its worst effect.
+var effectRanks = [...]rank{noEffect: rankSpare, servesUnknown: rankUnknown, diverts: rankDiverted, servesErrors: rankErrors}
+
+// endpointProblems returns a line for each finding, in a fixed order. Controls and recoveries that move nobody away from
+// their first choice are no problem.
+func (v *survey) endpointProblems() (list []problem) {
+	for _, f := range v.findings {
+		if f.effect != noEffect || (f.kind != faultControl && f.kind != faultRecovering) {
+			list = append(list, v.describe(f))
+		}
+	}
+
+	slices.SortFunc(list, func(a, b problem) int {
+		return cmp.Or(strings.Compare(a.Summary, b.Summary), strings.Compare(a.Control, b.Control))
+	})
+	return list
+}
+
+// describe puts a finding into words. addCauses adds what its probes say.
+func (v *survey) describe(f *finding) problem {
+	p := problem{rank: effectRanks[f.effect], StatusProblem: api.StatusProblem{Kind: f.kind, Tone: toneDegraded, Destinations: f.destinations()}}
+	var affected nameList
+	for e := servesErrors; e > noEffect; e-- {
+		affected.count += f.services[e].count
+		affected.first = append(affected.first, f.services[e].first...)
+	}
+	p.Services = affected.first[:min(len(affected.first), maxNames)]
+	p.ServiceCount = affected.count
+
+	var sample *steer.Member
+	for _, m := range f.members {
+		if sample == nil || m.ID < sample.ID {
+			sample = m
+		}
+	}
+
+	if f.kind == faultControl {
+		v.describeControl(f, &p)
+		return p
+	}
+
+	subject, several := v.subject(f, sample, &p)
+	is := "is"
+	if several {
+		is = "are"
+	}
+	p.Summary = fmt.Sprintf("%s %s %s; %s", subject, is, cmp.Or(faultStates[f.kind], f.kind), f.outcome(several))
+
+	if f.kind == faultOverloaded {
+		p.Cause = "its load is above its capacity"
+		p.Next, p.Command, p.Manual = "Add capacity. To see the loads", "meridian capacity", manualCapacity
+		return p
+	}
+
+	p.sample = sample.ID
+	p.Since = clockTime(sample.Since)
+	p.Command = "meridian get health " + strings.TrimPrefix(sample.ID, "endpoint/")
+	switch f.kind {
+	case faultDown:
+		p.Tone = toneDown
+		p.Next, p.Manual = "Repair it; clients return by themselves. To see the probes", manualDown
+		if sample.Measured != policy.Down {
+			p.Cause = sample.Why
+		}
+	case faultUnknown:
+		p.Tone = toneUnknown
+		p.Cause = "too few probes have reported yet"
+		p.Next, p.Manual = "If this lasts, see why the probes give no result", manualUnknown
+	case faultRecovering:
+		p.sample = ""
+		p.Cause = fmt.Sprintf("it has regained %d%% of its weight", sample.Ramp)
+		p.Next, p.Manual = "Wait for its ramp to end. To follow it", manualDown
+	case faultUnreliable:
+		describeUnreliable(f, sample, &p)
+	}
+	return p
+}
+
+// faultStates holds the words that follow "is" for the kinds of fault whose names do not.
+var faultStates = map[string]string{faultUnknown: "of unknown health"}
+
+// describeUnreliable adds the rate and the next step to the line of an unreliable pool or endpoint.
+func describeUnreliable(f *finding, sample *steer.Member, p *problem) {
+	p.Since = clockTime(sample.Failures.Since)
+	p.Manual = manualUnreliable
+	p.Cause = fmt.Sprintf("%d%% of probes failed", sample.Failures.Rate)
+	p.Next = "Repair it; clients return by themselves. To see the probes"
+	switch {
+	case sample.Failures.Regained > 0:
+		p.Cause += fmt.Sprintf(", and it is recovering (%d%%)", sample.Failures.Regained)
+	case f.effect != servesErrors:
+	case sample.Failures.Avoided:
+		p.Next = "Repair it; no other place is clearly better. To see the probes"
+	case p.Target != "":
+		p.Next = "Set maxFailureRate on its monitor, or move its clients now"
+		p.Command = "meridian drain " + shellWord(p.Target) + " --reason unreliable"
+	default:
+		p.Next = "Set maxFailureRate on the monitors to move clients. To see the probes"
+	}
+}
+
+// subject names the endpoints of a finding as briefly as it can, and sets the target of p if one covers just them.
+func (v *survey) subject(f *finding, sample *steer.Member, p *problem) (text string, several bool) {
+	region, n := f.site.Region, len(f.members)
+	p.Region = region
+	in := ""
+	if region != "" {
+		in = " in " + region
+	}
+
+	switch {
+	case f.site.Pool == "" && region != "" && n == v.inRegion[region]:
+		p.Target = "region/" + region
+		return region, false
+	case f.site.Pool == "":
+		return fmt.Sprintf("%s of %s%s", count(n, "endpoint"), count(len(f.pools), "pool"), in), true
+	}
+
+	pool := &v.snap.State.Pools.Ref(f.site.Pool).Spec
+	switch {
+	case f.kind == faultOverloaded || n == len(pool.Endpoints):
+		p.Target = "pool/" + pool.Name
+		return "Pool " + pool.Name + in, false
+	case n > 1:
+		return fmt.Sprintf("%s of pool %s%s", countOf(n, len(pool.Endpoints), "endpoint"), pool.Name, in), true
+	}
+
+	p.Target = sample.ID
+	text = "Endpoint " + strings.TrimPrefix(sample.ID, "endpoint/")
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if addresses := snapshot.EndpointAddresses(e); len(addresses) > 0 && policy.EndpointID(pool.Name, e.Name) == sample.ID {
+			text += " (" + addresses[0] + ")"
+		}
+	}
+	return text + in, false
+}
+
+// destinations names the places where the clients went: regions, or pools within the region that they left.
+func (f *finding) destinations() []string {
+	left := map[string]bool{f.site.Region: true, "": true}
+	for _, m := range f.members {
+		left[m.Region] = true
+	}
+
+	names := map[string]bool{}
+	for site := range f.to {
+		if left[site.Region] {
+			names["pool "+site.Pool] = true
+		} else {
+			names[site.Region] = true
+		}
+	}
+
+	list := slices.Sorted(maps.Keys(names))
+	return list[:min(len(list), maxListed)]
+}
+
+// outcome says what has become of the clients of a finding's endpoints.
+func (f *finding) outcome(several bool) string {
+	its := "its"
+	if several {
+		its = "their"
+	}
+
+	switch to := f.destinations(); {
+	case f.effect == servesErrors:
+		return "clients are still sent there"
+	case f.effect == servesUnknown:
+		return "clients are sent there"
+	case f.effect == noEffect:
+		return "all clients still have their first choice of pool"
+	case len(to) == 0:
+		return its + " clients have nowhere to go"
+	case f.kind == faultOverloaded || f.kind == faultRecovering || f.keepsClients():
+		return "some of " + its + " clients are in " + joinNames(to)
+	default:
+		return its + " clients are in " + joinNames(to)
+	}
+}
+
+// keepsClients reports whether the finding is about a control that leaves its endpoints a share.
+func (f *finding) keepsClients() bool {
+	for _, m := range f.members {
+		if f.kind == faultControl && m.Shared == f.control && m.Share > 0 {
+			return true
+		}
+	}
+	return false
+}

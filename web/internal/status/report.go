@@ -1,0 +1,157 @@
+// Package status sums up an installation for somebody in an incident: whether users are all right, what is wrong and
+// why, where the clients went, and what to do next. It builds the response of GET /status.
+//
+// Start at report.go. survey.go finds the effect of each fault on each service. endpoints.go, services.go, work.go and
+// cluster.go put the findings into words.
+package status
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// maxListed limits the problems of a report, and its drains and drills.
+const maxListed = 50
+
+// The tones of a report or a problem. They are the states of an endpoint.
+const (
+	toneUp       api.EndpointState = "up"
+	toneDegraded api.EndpointState = "degraded"
+	toneDown     api.EndpointState = "down"
+	toneDrained  api.EndpointState = "drained"
+	toneUnknown  api.EndpointState = "unknown"
+)
+
+// A rank orders problems by their effect on users, worst first.
+type rank int
+
+const (
+	rankOutage   rank = iota // services have nothing that works
+	rankBlind                // nothing can be known, or fail over
+	rankErrors               // clients get endpoints that fail
+	rankResort               // clients get a last resort
+	rankCritical             // a critical alarm of the cluster
+	rankDiverted             // clients are away from their first choice
+	rankUnknown              // clients get endpoints whose health is unknown
+	rankMember               // a member is missing; from here on, users are all right
+	rankSpare                // an endpoint fails, and others stand in for it
+	rankWarning
+	rankAdvice
+)
+
+// A problem is a line of the report with its place in the order.
+type problem struct {
+	api.StatusProblem
+	rank   rank
+	sample string // an endpoint whose probes tell the cause
+}
+
+// Sources are the parts of a node that a report is made from.
+type Sources struct {
+	State    *policy.State
+	Snapshot *snapshot.Snapshot // nil if the node serves nothing yet
+	Now      time.Time
+
+	// Cluster returns the cluster's status, without the alarms that the report derives by itself: those about missing
+	// members, outages and unreliable pools. It may wait for other nodes.
+	Cluster func() policy.ClusterStatus
+	// Health returns the health of some endpoints, by ID, with the vantages' reports.
+	Health func(endpoints []string) []policy.EndpointHealth
+	// Evidence returns an endpoint's health with its samples. It may wait for other nodes.
+	Evidence     func(endpoint string) (policy.EndpointHealth, error)
+	Certificates []policy.SeenCertificate
+}
+
+// A Reporter makes reports. It remembers the effect of faults on each service until that service's answers change. The
+// zero value is ready to use.
+type Reporter struct {
+	mu       sync.Mutex
+	monitors uint64                    // checksum of the monitors that impacts were found under
+	impacts  map[*atomic.Value]*impact // by snapshot.Service.Common
+}
+
+// Report returns the status as one node sees it. It needs no leader.
+func (r *Reporter) Report(from Sources) api.StatusReport {
+	pending := make(chan policy.ClusterStatus, 1)
+	go func() { pending <- from.Cluster() }()
+
+	report := api.StatusReport{Index: from.State.Index, At: from.Now.UTC().Truncate(time.Second), Problems: []api.StatusProblem{}}
+	var problems []problem
+	if from.Snapshot != nil {
+		from.State = from.Snapshot.State // what is served, with this node's own drains
+		v := r.survey(from.Snapshot, from.Now)
+		report.Services = v.counts
+		problems = slices.Concat(v.serviceProblems(), v.endpointProblems())
+		sortProblems(problems)
+		addCauses(problems[:min(len(problems), maxListed)], from)
+	}
+
+	cluster := <-pending
+	report.Node = cluster.Node
+	report.Cluster = clusterSummary(cluster)
+	report.Current = from.Snapshot != nil && judgesHealth(cluster)
+	if !report.Current {
+		report.Services.Unknown += report.Services.Up
+		report.Services.Up = 0
+	}
+
+	problems = slices.Concat(problems, clusterProblems(cluster, from.Snapshot != nil), controlProblems(from.State), certificateProblems(from))
+	sortProblems(problems)
+	report.Ok = len(problems) == 0 || problems[0].rank >= rankMember
+	report.Tone, report.Headline = headline(problems, report.Services)
+
+	for _, p := range problems[:min(len(problems), maxListed)] {
+		p.Advice = p.rank == rankAdvice
+		p.Urgent = p.rank < rankMember
+		report.Problems = append(report.Problems, p.StatusProblem)
+	}
+	report.MoreProblems = len(problems) - len(report.Problems)
+
+	work := runningWork(from.State, from.Now)
+	report.Work = work[:min(len(work), maxListed)]
+	report.MoreWork = len(work) - len(report.Work)
+	return report
+}
+
+// sortProblems sorts by the effect on users, and then by the number of services affected.
+func sortProblems(list []problem) {
+	slices.SortStableFunc(list, func(a, b problem) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.ServiceCount, a.ServiceCount))
+	})
+}
+
+// headline answers whether users are all right, given the sorted problems.
+func headline(problems []problem, n api.StatusServices) (api.EndpointState, string) {
+	critical := false
+	for _, p := range problems {
+		switch {
+		case p.rank == rankCritical: // an alarm is too long for a headline
+			critical = true
+		case p.rank == rankOutage:
+			return toneDown, p.Summary
+		case p.rank == rankBlind || p.rank == rankUnknown:
+			return toneUnknown, p.Summary
+		case p.rank < rankMember:
+			return toneDegraded, p.Summary
+		}
+	}
+
+	switch {
+	case critical:
+		return toneDegraded, "No service is known to be down, but the cluster has a critical problem"
+	case n.All == 0:
+		return toneUnknown, "There are no services yet"
+	case n.Unmonitored > 0:
+		return toneUnknown, "No service is known to be down, but " + count(n.Unmonitored, "service") + " " + verb(n.Unmonitored, "is", "are") + " not monitored"
+	case n.All == 1:
+		return toneUp, "Your service is up"
+	}
+	return toneUp, "All " + count(n.All, "service") + " are up"
+}

@@ -1,0 +1,101 @@
+package status
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxNames limits the services that a problem lists.
+const maxNames = 5
+
+// The sections of the manual that problems point to.
+const (
+	manualService     = "/docs/troubleshooting#a-service-is-down"
+	manualDown        = "/docs/troubleshooting#an-endpoint-is-down"
+	manualUnreliable  = "/docs/troubleshooting#a-pool-is-unreliable"
+	manualUnknown     = "/docs/troubleshooting#endpoints-stay-unknown"
+	manualDrain       = "/docs/troubleshooting#a-drain-was-forgotten"
+	manualCertificate = "/docs/troubleshooting#a-certificate-has-expired"
+	manualCutOff      = "/docs/troubleshooting#a-node-is-cut-off"
+	manualCapacity    = "/docs/capacity"
+	manualMonitors    = "/docs/monitors"
+	manualReference   = "/docs/node-config"
+	manualOther       = "/docs/troubleshooting"
+)
+
+// A nameList counts names, and keeps the first few in alphabetical order.
+type nameList struct {
+	count int
+	first []string
+}
+
+func (l *nameList) add(name string) {
+	l.count++
+	if at, _ := slices.BinarySearch(l.first, name); at < maxNames {
+		l.first = slices.Insert(l.first, at, name)
+		l.first = l.first[:min(len(l.first), maxNames)]
+	}
+}
+
+// count formats a number with its noun, such as "2 services".
+func count(n int, noun string) string {
+	return fmt.Sprintf("%d %s", n, verb(n, noun, noun+"s"))
+}
+
+// verb returns the form that agrees with n.
+func verb(n int, singular, plural string) string {
+	if n == 1 {
+		return singular
+	}
+	return plural
+}
+
+// joinNames formats names as "a", "a and b" or "a, b, c and 4 more".
+func joinNames(names []string) string {
+	const most = 3
+	switch n := len(names); {
+	case n > most:
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), n-most)
+	case n > 1:
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return strings.Join(names, "")
+}
+
+// clockTime converts a reading of the state's clock to a time. It returns the zero time for 0.
+func clockTime(clock int64) time.Time {
+	if clock == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, clock).UTC()
+}
+
+// roughly formats a duration in its largest unit, such as "3 days".
+func roughly(d time.Duration) string {
+	switch {
+	case d >= 48*time.Hour:
+		return count(int(d/(24*time.Hour)), "day")
+	case d >= 2*time.Hour:
+		return count(int(d/time.Hour), "hour")
+	case d >= 2*time.Minute:
+		return count(int(d/time.Minute), "minute")
+	}
+	return count(int(max(d, 0)/time.Second), "second")
+}
+
+// countOf formats a part of a whole, such as "2 of 5 services".
+func countOf(n, all int, noun string) string { return fmt.Sprintf("%d of %s", n, count(all, noun)) }
+
+// plainWord matches text that a shell leaves alone.
+var plainWord = regexp.MustCompile(`^[\w./:=@-]+$`)
+
+// shellWord quotes text for a command, if it needs that.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

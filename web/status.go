@@ -1,0 +1,44 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/internal/status"
+)
+
+// briefClusterer is implemented by a [Node] that can leave out the alarms which GetStatus derives by itself.
+type briefClusterer interface {
+	// BriefCluster is like Cluster, but without the alarms about missing members, outages and unreliable pools.
+	BriefCluster(ctx context.Context) policy.ClusterStatus
+}
+
+// GetStatus responds with whether users are all right, what is wrong and what to do. It needs no leader.
+func (s *server) GetStatus(c *gin.Context) {
+	ctx, node := c.Request.Context(), s.cfg.Node
+	cluster := node.Cluster
+	if brief, ok := node.(briefClusterer); ok {
+		cluster = brief.BriefCluster
+	}
+
+	from := status.Sources{
+		State: node.State(), Now: s.cfg.Now(), Certificates: node.Certificates(),
+		Cluster:  func() policy.ClusterStatus { return cluster(ctx) },
+		Evidence: func(endpoint string) (policy.EndpointHealth, error) { return node.Evidence(ctx, endpoint) },
+		Health: func(endpoints []string) []policy.EndpointHealth {
+			return node.Health(func(h *policy.EndpointHealth) bool { return slices.Contains(endpoints, h.Endpoint) })
+		},
+	}
+	if snap, err := node.Snapshot(); err == nil { // otherwise the report says that the node serves nothing
+		from.Snapshot = snap
+	}
+
+	report := s.reporter.Report(from)
+	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
+	s.writeJSON(c, http.StatusOK, report)
+}

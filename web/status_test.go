@@ -1,0 +1,357 @@
+package web_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// newStatusRig returns a loaded rig whose endpoints are all up.
+func newStatusRig(t *testing.T) *rig {
+	r := newLoadedRig(t)
+	for _, check := range []string{"web-eu/a@web", "web-us-east/a@web", "web-us-east/b@web"} {
+		r.node.SetVerdict(check, policy.Up)
+	}
+	return r
+}
+
+// fail marks endpoints as down, with an error in the ballots.
+func (r *rig) fail(endpoints ...string) {
+	var edges []policy.VerdictChange
+	for _, e := range endpoints {
+		ballots := []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "connection refused"}}
+		edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: e + "@web", Status: policy.Down, Ballots: ballots, Ramp: 100}})
+	}
+	r.node.RecordVerdicts(edges...)
+}
+
+// failPartly marks pool web-us-east as unreliable, and web-eu as reliable.
+func (r *rig) failPartly() {
+	verdict := func(check string, f policy.FailureVerdict) policy.VerdictChange {
+		return policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100, Failures: &f}}
+	}
+
+	bad := policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
+	good := policy.FailureVerdict{State: policy.StateReliable, Settled: true, Ramp: 100}
+	r.node.RecordVerdicts(verdict("web-us-east/a@web", bad), verdict("web-us-east/b@web", bad), verdict("web-eu/a@web", good))
+}
+
+// merge merges a YAML document into the configuration.
+func (r *rig) merge(document string) {
+	r.t.Helper()
+	r.call("PUT", "/config?merge=true", document, "Content-Type", "application/yaml").wantStatus(200)
+}
+
+func (r *rig) status() api.StatusReport {
+	r.t.Helper()
+	return decode[api.StatusReport](r.call("GET", "/status", "").wantStatus(200))
+}
+
+func TestStatusSaysWhatClientsGet(t *testing.T) {
+	const usEastFirst = "services: [{name: www.example.com, steer: {failover: [{pool: web-us-east}, {pool: web-eu}]}}]"
+	for name, c := range map[string]struct {
+		prepare        func(*rig)
+		ok             bool
+		tone, headline string
+		first, command string // of the first problem; first defaults to the headline
+		counts         api.StatusServices
+	}{
+		"all is well": {
+			prepare: func(*rig) {}, ok: true, tone: "up", headline: "Your service is up", first: "-", counts: api.StatusServices{Up: 1},
+		},
+		"a dead region": {
+			prepare: func(r *rig) { r.fail("web-us-east/a", "web-us-east/b") },
+			tone:    "degraded", headline: "us-east is down; its clients are in eu-central",
+			command: "meridian get health web-us-east/a", counts: api.StatusServices{OnFallback: 1},
+		},
+		"one server of two": {
+			prepare: func(r *rig) { r.fail("web-us-east/b") },
+			ok:      true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
+			first: "Endpoint web-us-east/b (192.0.2.12) in us-east is down; all clients still have their first choice of pool",
+		},
+		"a dead standby": {
+			prepare: func(r *rig) {
+				r.merge(usEastFirst)
+				r.fail("web-eu/a")
+			},
+			ok: true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
+			first: "eu-central is down; all clients still have their first choice of pool",
+		},
+		"everything is dead": {
+			prepare: func(r *rig) { r.fail("web-us-east/a", "web-us-east/b", "web-eu/a") },
+			tone:    "down", headline: "www.example.com is down", command: "meridian explain www.example.com", counts: api.StatusServices{Down: 1},
+		},
+		"the only working region is drained": {
+			prepare: func(r *rig) {
+				r.drain(`{"target":"region/eu-central","action":"drain","reason":"r"}`).wantStatus(201)
+				r.fail("web-us-east/a", "web-us-east/b")
+			},
+			tone: "down", headline: "www.example.com is down", command: "meridian undrain region/eu-central", counts: api.StatusServices{Down: 1},
+		},
+		"a working last resort": {
+			prepare: func(r *rig) {
+				r.merge("services: [{name: www.example.com, steer: {pool: web-us-east}, lastResort: {pool: web-eu}}]")
+				r.fail("web-us-east/a", "web-us-east/b")
+			},
+			tone: "degraded", headline: "www.example.com is on the last resort", counts: api.StatusServices{OnFallback: 1},
+		},
+		"a forgotten drain": {
+			prepare: func(r *rig) { r.drain(`{"target":"region/us-east","action":"drain","reason":"r"}`).wantStatus(201) },
+			tone:    "degraded", headline: "us-east is drained; its clients are in eu-central",
+			command: "meridian undrain region/us-east", counts: api.StatusServices{OnFallback: 1},
+		},
+		"a drained server": {
+			prepare: func(r *rig) {
+				r.drain(`{"target":"endpoint/web-us-east/a","action":"drain","reason":"r"}`).wantStatus(201)
+			},
+			ok: true, tone: "up", headline: "Your service is up", first: "-", counts: api.StatusServices{Up: 1},
+		},
+		"a half-broken region keeps its clients": {
+			prepare: func(r *rig) { r.failPartly() },
+			tone:    "degraded", headline: "us-east is unreliable; clients are still sent there",
+			command: "meridian drain region/us-east --reason unreliable", counts: api.StatusServices{Degraded: 1},
+		},
+		"a half-broken region loses its clients": {
+			prepare: func(r *rig) {
+				r.merge("monitors: [{name: web, http: {port: 8080, path: /healthz}, interval: 1s, timeout: 500ms, maxFailureRate: 20%}]")
+				r.failPartly()
+			},
+			tone: "degraded", headline: "us-east is unreliable; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+		},
+		"a dead endpoint is forced up": {
+			prepare: func(r *rig) {
+				r.drain(`{"target":"pool/web-eu","action":"force-up","reason":"r"}`).wantStatus(201)
+				r.fail("web-eu/a")
+			},
+			tone: "degraded", headline: "Pool web-eu is forced up; clients are still sent there", counts: api.StatusServices{Degraded: 1},
+		},
+		"no verdict yet": {
+			prepare: func(r *rig) {
+				r.merge("pools: [{name: new, monitor: web, endpoints: [{name: a, address: 192.0.2.99}]}]\nservices: [{name: www.example.com, steer: {pool: new}}]")
+			},
+			tone: "unknown", headline: "Pool new is of unknown health; clients are sent there", counts: api.StatusServices{Unknown: 1},
+		},
+		"no monitor": {
+			prepare: func(r *rig) {
+				r.merge("pools: [{name: new, endpoints: [{name: a, address: 192.0.2.99}]}]\nservices: [{name: www.example.com, steer: {pool: new}}]")
+			},
+			ok: true, tone: "unknown", headline: "No service is known to be down, but 1 service is not monitored",
+			first: "www.example.com is not monitored", counts: api.StatusServices{Unmonitored: 1},
+		},
+		"another node is lost": {
+			prepare: func(r *rig) { r.node.SetUnreachable("ns3", true) },
+			ok:      true, tone: "up", headline: "Your service is up", first: "Node ns3 cannot be reached from ns1", counts: api.StatusServices{Up: 1},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newStatusRig(t)
+			r.status() // what it remembers must not outlive the change
+			c.prepare(r)
+
+			got := r.status()
+			c.counts.All = 1
+			if got.Ok != c.ok || string(got.Tone) != c.tone || got.Headline != c.headline || got.Services != c.counts {
+				t.Fatalf("got %+v", got)
+			}
+
+			first := api.StatusProblem{Summary: "-"}
+			if len(got.Problems) > 0 {
+				first = got.Problems[0]
+			}
+			if c.first == "" {
+				c.first = c.headline
+			}
+			if first.Summary != c.first || (c.command != "" && first.Command != c.command) {
+				t.Errorf("the first problem is %+v", first)
+			}
+		})
+	}
+}
+
+// alteredNode is a fake node whose cluster status, snapshot and probes a test can change.
+type alteredNode struct {
+	*webtest.Node
+	cluster func(*policy.ClusterStatus)
+	empty   bool
+	sample  *policy.SampleView
+}
+
+func (n alteredNode) Cluster(ctx context.Context) policy.ClusterStatus {
+	c := n.Node.Cluster(ctx)
+	if n.cluster != nil {
+		n.cluster(&c)
+	}
+	return c
+}
+
+func (n alteredNode) Snapshot() (*snapshot.Snapshot, error) {
+	if n.empty {
+		return nil, errors.New("no state")
+	}
+	return n.Node.Snapshot()
+}
+
+func (n alteredNode) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+	h, err := n.Node.Evidence(ctx, id)
+	if err == nil && n.sample != nil {
+		h.Checks[0].Samples = []policy.VantageSamples{{Vantage: "ns1", Samples: []policy.SampleView{*n.sample}}}
+	}
+	return h, err
+}
+
+// serveAltered points the rig at a new server for n, which wraps the rig's node.
+func (r *rig) serveAltered(n alteredNode) {
+	n.Node = r.node
+	s := httptest.NewServer(web.New(web.Config{Node: n, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return webtest.Start }}))
+	r.t.Cleanup(s.Close)
+	r.url = s.URL
+}
+
+func TestStatusIsNeverFineWithoutKnowing(t *testing.T) {
+	for want, n := range map[string]alteredNode{
+		"ns1 is cut off from the cluster": {cluster: func(c *policy.ClusterStatus) {
+			c.Leader = ""
+			for i := range c.Members {
+				c.Members[i].Reachable = c.Members[i].Node == "ns1"
+			}
+		}},
+		"ns1 has no leader":        {cluster: func(c *policy.ClusterStatus) { c.Leader = "" }},
+		"Too few nodes and agents": {cluster: func(c *policy.ClusterStatus) { c.Spare = &policy.FailureTolerance{Vantages: -1} }},
+		"ns1 does not answer DNS":  {empty: true},
+	} {
+		r := newStatusRig(t)
+		r.serveAltered(n)
+		if got := r.status(); got.Ok || got.Current || got.Tone != "unknown" || got.Services.Up != 0 || !strings.HasPrefix(got.Headline, want) {
+			t.Errorf("want %q, got %+v", want, got)
+		}
+	}
+}
+
+func TestStatusOrderAndCause(t *testing.T) {
+	const expired = "certificate expired on 2026-01-01; renew it at the server"
+	r := newStatusRig(t)
+	r.node.SetUnreachable("ns3", true)
+	r.fail("web-us-east/a", "web-us-east/b")
+	r.serveAltered(alteredNode{
+		sample: &policy.SampleView{Cause: monitor.CauseCertificate, Error: expired},
+		cluster: func(c *policy.ClusterStatus) {
+			c.AddWarning("ns1, ns2: probing.reference needs 2 targets outside your regions")
+			c.AddWarning("ns2: the disk is nearly full")
+		},
+	})
+
+	got := r.status()
+	var kinds []string
+	for _, p := range got.Problems {
+		kinds = append(kinds, p.Kind)
+	}
+	if !slices.Equal(kinds, []string{"down", "cluster", "cluster", "set-up"}) || !got.Problems[3].Advice || got.Cluster.Tone != "degraded" {
+		t.Fatalf("got %+v", got)
+	}
+	if p := got.Problems[0]; p.Cause != expired || !strings.Contains(p.Manual, "certificate") || !slices.Equal(p.Services, []string{"www.example.com"}) {
+		t.Errorf("the first problem is %+v", p)
+	}
+}
+
+func TestStatusStaysShortWithManyServices(t *testing.T) {
+	const n = 200
+	var pools, services strings.Builder
+	var dead []string
+	for i := range n {
+		fmt.Fprintf(&pools, "  - {name: p%d, region: us-east, monitor: web, endpoints: [{name: a, address: 192.0.2.1}]}\n", i)
+		fmt.Fprintf(&services, "  - {name: s%d.example.com, steer: {failover: [{pool: p%d}, {pool: web-eu}]}}\n", i, i)
+		dead = append(dead, fmt.Sprintf("p%d/a", i))
+	}
+
+	r := newStatusRig(t)
+	r.merge("pools:\n" + pools.String() + "services:\n" + services.String())
+	r.fail(dead...)
+
+	got := r.status()
+	want := "200 endpoints of 200 pools in us-east are down; their clients are in eu-central"
+	if len(got.Problems) != 1 || got.Headline != want || got.Problems[0].ServiceCount != n || len(got.Problems[0].Services) != 5 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestStatusFollowsRolesAndScopes(t *testing.T) {
+	r := newStatusRig(t)
+	for body, want := range map[string]int{
+		`{"name":"viewer","role":"viewer"}`:                             200,
+		`{"name":"team","role":"operator","scopes":["pool/web-eu"]}`:    200, // scopes limit only changes
+		`{"name":"shipper","role":"observer","scopes":["pool/web-eu"]}`: 403,
+	} {
+		token := decode[struct{ Token string }](r.call("POST", "/tokens", body, "Content-Type", "application/json").wantStatus(201)).Token
+		r.callRaw("GET", "/api/v1/status", "", "Authorization", "Bearer "+token).wantStatus(want)
+	}
+}
+
+func TestHealthHasAddressesCausesAndDrains(t *testing.T) {
+	r := newStatusRig(t)
+	r.fail("web-us-east/a")
+	r.drain(`{"target":"endpoint/web-us-east/b","action":"drain","reason":"new disk"}`).wantStatus(201)
+
+	for query, want := range map[string]string{"192.0.2.11": "web-us-east/a", "192.0.2.1": "", "192.0.2.": "web-us-east/a web-us-east/b", "refused": "web-us-east/a"} {
+		if got, _ := listHealth(r, "?q="+query); got != want {
+			t.Errorf("%s: %q, want %q", query, got, want)
+		}
+	}
+
+	_, list := listHealth(r, "?pool=web-us-east")
+	if a := list.Items[0]; a.Cause != "connection refused" || !slices.Equal(a.Addresses, []string{"192.0.2.11"}) {
+		t.Errorf("got %+v", a)
+	}
+	if b := list.Items[1]; b.DrainReason != "new disk" || b.DrainedSince.IsZero() || b.Cause != "" {
+		t.Errorf("got %+v", b)
+	}
+
+	text := r.call("GET", "/explain?name=www.example.com&client=192.0.2.200", "", "Accept", "text/plain").wantStatus(200).body
+	if !strings.Contains(string(text), "at 192.0.2.11: connection refused") {
+		t.Errorf("explain lacks the address and cause:\n%s", text)
+	}
+}
+
+func TestRevisionsSayWhatChanged(t *testing.T) {
+	r := newLoadedRig(t)
+	r.merge("services: [{name: www.example.com, ttl: 60, steer: {nearest: [{pool: web-us-east}, {pool: web-eu}]}}]")
+	r.send("PUT", "/zones/example.com/rrsets/example.com/NS", `{"ttl":300,"records":["ns9.example.net."]}`)
+	r.drain(`{"target":"region/us-east","action":"drain","reason":"r"}`).wantStatus(201)
+
+	var got []string
+	for _, v := range decode[api.RevisionPage](r.call("GET", "/revisions", "").wantStatus(200)).Items {
+		got = append(got, v.Summary)
+	}
+
+	want := []string{"", "changed the NS records of example.com", "changed service www.example.com: ttl from 30 to 60"}
+	if len(got) < 5 || !slices.Equal(got[:3], want) || !strings.HasSuffix(got[3], "; and 4 more") || got[4] != "added zone example.com" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestListsHaveSerialsAndOwners(t *testing.T) {
+	r := newLoadedRig(t)
+	r.merge("notifications: [{name: oncall, owner: terraform, webhook: {url: 'https://hooks.example.com/x'}}]")
+	if list := decode[api.ReceiverStatusList](r.call("GET", "/notifications", "").wantStatus(200)); list.Items[0].Owner != "terraform" {
+		t.Errorf("got %+v", list)
+	}
+
+	r.merge("zoneTransfers: [{name: out, zones: [example.com], secondaries: [192.0.2.53]}]") // Meridian now manages the serial
+	soa := decode[api.Explanation](r.call("GET", "/explain?name=example.com&type=SOA", "").wantStatus(200)).Distribution[0].Answers[0]
+	zone := decode[api.ZoneList](r.call("GET", "/zones", "").wantStatus(200)).Items[0]
+	if fmt.Sprint(*zone.Serial) != strings.Fields(soa)[2] {
+		t.Errorf("the serial is %d, but queries get %s", *zone.Serial, soa)
+	}
+}
