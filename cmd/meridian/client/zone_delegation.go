@@ -2,61 +2,91 @@ package client
 
 import (
 	"fmt"
+	"io"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneCheckCommand(g *globalFlags) *cobra.Command {
-	var name string
-	var chain dnssecCheckFlags
+// zoneDelegationCommand returns meridian zone delegation, which shows what the UI's Delegation page does.
+func zoneDelegationCommand(g *globalFlags) *cobra.Command {
+	var params api.GetDelegationParams
 	c := &cobra.Command{
-		Use:   "check FILE | --dnssec ZONE",
-		Short: "Validate a zone file offline, or a live zone's DNSSEC",
-		Long: `Run the checks of zone import without contacting a node. Each error and warning is printed
-with its line number.
+		Use:   "delegation ZONE",
+		Short: "Check that the parent zone delegates a zone to your nodes",
+		Long: `Have a node ask the parent zone's servers for the zone's NS, glue and DS records, compare
+them with the zone, and ask each delegated nameserver whether it serves the zone.
 
-Exits with 2 if the file has errors. Warnings alone exit with 0.
-
-With --dnssec, validate a live zone instead: the chain of trust from the root, the records
-at the apex, and the denial of a missing name. The resolver only fetches the records. Use
---server to test nameservers before you delegate to them. Exits with 0 if the zone is
-secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.`,
-		Example: `  meridian zone check example.com.zone
-  meridian zone check --dnssec example.com --resolver 192.0.2.1
-  meridian zone check --dnssec example.com --server 192.0.2.53,198.51.100.53`,
-		Args: chain.validateArgs,
+Exits with 0 if the delegation is correct, 2 if there is something to fix, and 1 if the
+check could not be completed.`,
+		Example: "  meridian zone delegation example.com\n  meridian zone delegation example.com --resolver 9.9.9.9",
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if chain.enabled {
-				return chain.run(cmd, g, args[0])
-			}
-
-			text, err := readText(cmd, args[0])
+			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
 
-			out := cmd.OutOrStdout()
-			zone, warnings, err := parseZoneFile(text, args[0], name)
-			found := validationProblems(err)
-			if err != nil && found == nil {
+			d, r, err := decode[api.Delegation](readResponse(conn.GetDelegation(cmd.Context(), args[0], &params)))
+			if err != nil {
 				return err
 			}
 
-			var noted []string
-			for _, w := range warnings {
-				noted = append(noted, w.String())
-			}
-
-			if done, err := g.printCheckResult(out, args[0], found, noted); done || err != nil {
+			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
+			if err != nil {
 				return err
 			}
+			if !done {
+				printDelegation(cmd.OutOrStdout(), d)
+			}
 
-			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), countText(zone.Records, "record"))
-			return nil
+			switch d.State {
+			case dnszone.DelegationOK:
+				return nil
+			case dnszone.DelegationWarnings:
+				return errFound
+			}
+			return fmt.Errorf("cannot check the delegation of %s: %s", d.Zone, d.Problem)
 		},
 	}
 
-	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
-	chain.addFlags(c)
+	c.Flags().StringVar(&params.Resolver, "resolver", "", "IP address of the resolver that finds the parent zone (default: the node's)")
 	return c
+}
+
+// printDelegation prints the delegated nameservers, and then the verdict.
+func printDelegation(w io.Writer, d api.Delegation) {
+	var rows [][]string
+	for _, s := range d.Servers {
+		serves, serial := "no", "-"
+		if s.Answers {
+			serves, serial = "yes", strconv.FormatUint(uint64(s.Serial), 10)
+		} else if strings.HasPrefix(s.Error, "not checked") {
+			serves = "not checked"
+		}
+		rows = append(rows, []string{s.Name, strings.Join(s.Addresses, ", "), serves, serial})
+	}
+	if len(rows) > 0 {
+		printTable(w, []string{"NAMESERVER", "ADDRESSES", "SERVES THE ZONE", "SERIAL"}, rows)
+	}
+
+	for _, p := range d.Parents {
+		if p.Error != "" {
+			fmt.Fprintf(w, "note: no answer from the parent's server %s: %s\n", escape(p.Name), escape(p.Error))
+		}
+	}
+
+	switch d.State {
+	case dnszone.DelegationOK:
+		fmt.Fprintf(w, "The delegation of %s is correct.\n", d.Zone)
+	case dnszone.DelegationWarnings:
+		fmt.Fprintf(w, "The delegation of %s has %s to fix:\n", d.Zone, countText(len(d.Warnings), "problem"))
+		for _, text := range d.Warnings {
+			fmt.Fprintln(w, "-", escape(text))
+		}
+	}
 }

@@ -134,7 +134,9 @@ func (n *Node) connectZones() {
 		Config: n.cfg, State: n.State, Peers: n.peers, Others: n.members.OtherNodes, Keys: n.dir, DNS: n.dns, Wall: wall,
 		Settle: n.Settle, SecondariesBehind: n.outgoing.SecondariesBehind, QueryFailed: n.resolver.Failures.Inc, Log: n.log,
 	}
-	n.delegations = &delegation.Checker{State: n.State, Guard: guard, QueryFailed: n.resolver.Failures.Inc}
+	n.delegations = &delegation.Checker{
+		State: n.State, Guard: guard, Listen: n.cfg.DNS.Listen, Resolvers: n.cfg.Probing.Resolvers, QueryFailed: n.resolver.Failures.Inc,
+	}
 }
 
 // actor returns the name under which this node's own changes appear in the audit log.

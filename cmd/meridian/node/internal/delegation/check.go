@@ -27,10 +27,15 @@ const (
 	maxConcurrentChecks = 4 // the most concurrent checks
 )
 
+// notChecked starts the error of a server that this node could not ask. The API documents it.
+const notChecked = "not checked: "
+
 // Checker checks the delegations of the cluster's zones, a limited number at a time.
 type Checker struct {
 	State       func() *policy.State
 	Guard       probes.Guard // restricts the servers that may be queried
+	Listen      []string     // this node's dns.listen
+	Resolvers   []string     // probing.resolvers; if empty, the system's are used
 	QueryFailed func()       // called for each query that no server answers
 
 	running atomic.Int32
@@ -48,7 +53,14 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 	}
 	defer c.running.Add(-1)
 
-	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Port: "53", Resolvers: dnsquery.SystemResolvers(), OnFailure: c.QueryFailed}}
+	// The guard keeps probes away from this node and from private addresses, but the nodes are the servers to check.
+	nodes := find.Nodes(c.State(), "")
+	listeners := dnsListeners(nodes, c.Listen)
+	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Exempt: listeners, Port: "53", Resolvers: c.Resolvers, OnFailure: c.QueryFailed}}
+	if len(d.Resolvers) == 0 {
+		d.Resolvers = dnsquery.SystemResolvers()
+	}
+
 	signing := c.State().SigningOf(zone.Key())
 	d.signed = signing != nil || c.State().Presigned(z)
 	out := d.run(ctx, z, resolver)
@@ -56,7 +68,9 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 		out.State, out.Warnings = dnszone.DelegationWarnings, append(out.Warnings, status.Action)
 	}
 
-	checkDelegatedToCluster(&out, memberAddresses(find.Nodes(c.State(), "")))
+	if !delegatesTo(out.Servers, listeners) {
+		checkDelegatedToCluster(&out, memberAddresses(nodes))
+	}
 	return out, nil
 }
 
@@ -66,7 +80,7 @@ type zoneCheck struct {
 	signed bool // the zone is served with signatures
 }
 
-// run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the system's
+// run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the node's
 // resolvers.
 func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Addr) dnszone.Delegation {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
@@ -74,7 +88,7 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 
 	out := dnszone.Delegation{Zone: z.Name.String(), Wanted: dnsquery.ApexNameservers(z), Parents: []dnszone.ParentServer{}, Servers: []dnszone.DelegatedServer{}, Warnings: []string{}}
 	via := zc.Resolvers
-	check := false // the system's resolvers may have loopback or private addresses
+	check := false // the node's resolvers may have loopback or private addresses
 	if resolver.IsValid() {
 		via, check = zc.WithPort([]string{resolver.String()}), true
 	}
@@ -83,7 +97,7 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 	parent, hosts, err := findParent(z.Name.FQDN(), req)
 	if err != nil {
 		out.State = dnszone.DelegationUnknown
-		out.Problem = fmt.Sprintf("no resolver responds (%v); set one with resolver=ADDRESS, or check from a machine with network access", err)
+		out.Problem = fmt.Sprintf("no resolver responds (%v); choose another resolver, or ask a node with network access", err)
 		return out
 	}
 
@@ -141,7 +155,11 @@ func (zc *zoneCheck) queryParent(ctx context.Context, zone, host string, req fun
 
 	m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeNS)
 	if err != nil {
-		p.Error = err.Error()
+		p.Error = describeFailure(err)
+		return p
+	}
+	if m.Rcode != dns.RcodeSuccess && m.Rcode != dns.RcodeNameError {
+		p.Error = "it returns " + dns.RcodeToString[m.Rcode]
 		return p
 	}
 
@@ -163,7 +181,20 @@ func (zc *zoneCheck) queryParent(ctx context.Context, zone, host string, req fun
 		}
 	}
 
-	if m, err := zc.Query(ctx, zc.WithPort(to), true, false, zone, dns.TypeDS); err == nil {
+	// A server of both zones answers from the child instead of referring to it, and then need not add addresses.
+	ask := func(name string, typ uint16) (*dns.Msg, error) {
+		return zc.Query(ctx, zc.WithPort(to), true, false, name, typ)
+	}
+	for _, ns := range p.NS[:min(len(p.NS), dnsquery.MaxNameservers)] {
+		if !m.Authoritative || len(p.Glue[ns]) > 0 || !dns.IsSubDomain(zone, dns.Fqdn(ns)) {
+			continue
+		}
+		if addresses := dnsquery.ResolveHost(ask, dns.Fqdn(ns)); len(addresses) > 0 {
+			p.Glue[ns] = addresses
+		}
+	}
+
+	if m, err := ask(zone, dns.TypeDS); err == nil {
 		for _, rr := range m.Answer {
 			if ds, ok := rr.(*dns.DS); ok {
 				p.DS = append(p.DS, fmt.Sprintf("%d %d %d %s", ds.KeyTag, ds.Algorithm, ds.DigestType, strings.ToUpper(ds.Digest)))
@@ -172,6 +203,14 @@ func (zc *zoneCheck) queryParent(ctx context.Context, zone, host string, req fun
 	}
 
 	return p
+}
+
+// describeFailure returns the error to show for a server whose query failed.
+func describeFailure(err error) string {
+	if dnsquery.NotSent(err) {
+		return notChecked + err.Error()
+	}
+	return err.Error()
 }
 
 // queryServers asks each delegated server for the zone's SOA record, to see whether it is authoritative.
@@ -205,7 +244,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 			m, err := zc.Query(ctx, zc.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
 			switch {
 			case err != nil:
-				s.Error = err.Error()
+				s.Error = describeFailure(err)
 			case !m.Authoritative || len(m.Answer) == 0:
 				s.Error = fmt.Sprintf("it returns %s and is not authoritative for the zone", dns.RcodeToString[m.Rcode])
 			default:
@@ -257,20 +296,28 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 
 	if responding == 0 {
 		out.State = dnszone.DelegationUnknown
-		out.Problem = "no server of the parent zone responds; check from a machine with network access"
+		out.Problem = fmt.Sprintf("no server of the parent zone gave this node an answer (%s: %s)", out.Parents[0].Name, out.Parents[0].Error)
 		return
 	}
 
+	var unasked []string
 	for _, s := range out.Servers {
-		if !s.Answers {
+		if reason, ok := strings.CutPrefix(s.Error, notChecked); ok {
+			unasked = append(unasked, fmt.Sprintf("%s (%s)", s.Name, reason))
+		} else if !s.Answers {
 			warn("the parent delegates to %s, which does not serve the zone: %s", s.Name, s.Error)
 		}
 	}
 
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
-	out.State = dnszone.DelegationOK
-	if len(out.Warnings) > 0 {
+	switch {
+	case len(out.Warnings) > 0:
 		out.State = dnszone.DelegationWarnings
+	case len(unasked) > 0:
+		out.State = dnszone.DelegationUnknown
+		out.Problem = "this node cannot send a query to " + strings.Join(unasked, ", ")
+	default:
+		out.State = dnszone.DelegationOK
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/probes"
@@ -90,6 +91,9 @@ func TestDelegation(t *testing.T) {
 			[]string{soa, "ns1.zone.example. 60 IN A 127.0.0.1", "zone.example. 60 IN DS 1 8 2 " + strings.Repeat("ab", 32)}, loopback, false, dnszone.DelegationWarnings,
 			[]string{"does not list ns2.example", "no glue for the in-zone nameserver ns1.zone.example", "lists old.example", "has DS records", "the parent delegates to old.example, which does not serve the zone"},
 		},
+		"a nameserver that may not be asked": {
+			good, []string{soa, "ns2.example. 60 IN A 127.0.0.2"}, []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, false, dnszone.DelegationUnknown, nil,
+		},
 		"servers that may not be asked (S-16)":    {good, []string{soa}, nil, false, dnszone.DelegationUnknown, nil},
 		"a resolver that may not be asked (S-16)": {good, []string{soa}, nil, true, dnszone.DelegationUnknown, nil},
 	} {
@@ -112,6 +116,36 @@ func TestDelegation(t *testing.T) {
 		}
 
 		if c.state == dnszone.DelegationOK && (len(got.Servers) != 2 || !got.Servers[0].Answers || got.Servers[0].Serial != 7 || got.Parent != "example") {
+			t.Errorf("%s: %+v", what, got)
+		}
+	}
+}
+
+// The guard refuses a node's own listeners and private addresses, but the cluster's nodes must still be checked.
+func TestDelegationToThisNode(t *testing.T) {
+	z, _, err := zonefile.Parse(strings.NewReader("$TTL 60\n@ SOA ns1 h 7 3600 600 86400 60\n@ NS ns1\nns1 A 127.0.0.1\n"), dnszone.MustName("zone.example"), "zone", zonefile.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	port := startParentServer(t, []string{"zone.example. 60 IN NS ns1.zone.example.", "ns1.zone.example. 60 IN A 127.0.0.1"},
+		"zone.example. 60 IN SOA ns1.zone.example. h.zone.example. 7 3600 600 86400 60")
+	addr := "127.0.0.1:" + port
+	guard := probes.Guard{Own: []netip.AddrPort{netip.MustParseAddrPort(addr)}}
+
+	for what, c := range map[string]struct {
+		listeners []netip.AddrPort
+		state     string
+	}{
+		"this node":               {dnsListeners(nil, []string{addr}), dnszone.DelegationOK},
+		"this node, any address":  {dnsListeners(nil, []string{":" + port}), dnszone.DelegationOK},
+		"a member":                {dnsListeners([]policy.Member{{DNS: []string{addr}}}, nil), dnszone.DelegationOK},
+		"a member, any address":   {dnsListeners([]policy.Member{{Cluster: "127.0.0.1:7300", DNS: []string{"0.0.0.0:" + port}}}, nil), dnszone.DelegationOK},
+		"a member's other port":   {dnsListeners([]policy.Member{{Cluster: addr, API: addr, DNS: []string{"127.0.0.1:1"}}}, nil), dnszone.DelegationUnknown},
+		"not a node of a cluster": {nil, dnszone.DelegationUnknown},
+	} {
+		d := zoneCheck{Client: dnsquery.Client{Guard: guard, Exempt: c.listeners, Port: port, Resolvers: []string{addr}}}
+		if got := d.run(t.Context(), z, netip.Addr{}); got.State != c.state || len(got.Warnings) > 0 {
 			t.Errorf("%s: %+v", what, got)
 		}
 	}

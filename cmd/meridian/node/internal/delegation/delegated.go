@@ -28,6 +28,54 @@ func memberAddresses(members []policy.Member) (list []netip.Addr) {
 	return list
 }
 
+// dnsListeners returns the addresses at which the nodes are known to serve DNS. own is this node's dns.listen. A
+// wildcard stands for a node's cluster address, and on this node for the address of every interface.
+func dnsListeners(nodes []policy.Member, own []string) (list []netip.AddrPort) {
+	add := func(listen, wildcard []string) {
+		for _, addr := range listen {
+			host, port, _ := net.SplitHostPort(addr)
+			hosts := []string{host}
+			if host == "" || net.ParseIP(host).IsUnspecified() {
+				hosts = wildcard
+			}
+
+			for _, host := range hosts {
+				if to, err := netip.ParseAddrPort(net.JoinHostPort(host, port)); err == nil {
+					list = append(list, to)
+				}
+			}
+		}
+	}
+
+	for _, m := range nodes {
+		host, _, _ := net.SplitHostPort(m.Cluster)
+		add(m.DNS, []string{host})
+	}
+	add(own, interfaceAddresses())
+	return list
+}
+
+// interfaceAddresses returns this machine's IP addresses, or none if a sandbox hides them.
+func interfaceAddresses() (list []string) {
+	addrs, _ := net.InterfaceAddrs()
+	for _, a := range addrs {
+		if network, ok := a.(*net.IPNet); ok {
+			list = append(list, network.IP.String())
+		}
+	}
+	return list
+}
+
+// delegatesTo reports whether any of the servers has the address of one of the listeners.
+func delegatesTo(servers []dnszone.DelegatedServer, listeners []netip.AddrPort) bool {
+	for _, s := range servers {
+		if slices.ContainsFunc(listeners, func(l netip.AddrPort) bool { return slices.Contains(s.Addresses, l.Addr().String()) }) {
+			return true
+		}
+	}
+	return false
+}
+
 // isInternal reports whether a is a private, loopback or link-local address.
 func isInternal(a netip.Addr) bool { return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() }
 

@@ -26,10 +26,21 @@ const MaxNameservers = 32 // the most servers of the zone to query
 // connecting (S-16). Configured resolvers are exempt, because the operator chose them.
 type Client struct {
 	Guard          probes.Guard
-	Resolvers      []string // recursive resolvers, as HOST:PORT
-	Port           string   // of nameservers; 53 except in tests
-	WantSignatures bool     // set the DO bit, to get signatures
-	OnFailure      func()   // called for each query that no server answers; may be nil
+	Exempt         []netip.AddrPort // servers that may be queried whatever the guard says
+	Resolvers      []string         // recursive resolvers, as HOST:PORT
+	Port           string           // of nameservers; 53 except in tests
+	WantSignatures bool             // set the DO bit, to get signatures
+	OnFailure      func()           // called for each query that no server answers; may be nil
+}
+
+// refusal is the guard's reason for not sending a query.
+type refusal struct{ error }
+
+// NotSent reports whether an error from Query means that the query never left this node, because of the guard or
+// because the node has no route, as to IPv6 addresses. Such an error says nothing about the server.
+func NotSent(err error) bool {
+	var refused refusal
+	return errors.As(err, &refused) || errors.Is(err, syscall.ENETUNREACH) || errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)
 }
 
 // WithPort adds the nameserver port to each address.
@@ -41,15 +52,17 @@ func (c *Client) WithPort(addresses []string) (list []string) {
 }
 
 // Query queries up to three servers in turn, and returns the first response. It retries over TCP after a truncated one.
-// If guarded is set, the addresses must pass the guard.
-func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse bool, name string, typ uint16) (m *dns.Msg, err error) {
-	err = errors.New("the server to query has no address")
+// If guarded is set, the addresses must pass the guard. If all fail, it prefers the error of a query that was sent.
+func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse bool, name string, typ uint16) (*dns.Msg, error) {
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
-		if err == nil && guarded {
-			err = c.Guard.Check(to)
+		if err != nil || !guarded || slices.Contains(c.Exempt, to) {
+			return err
 		}
-		return err
+		if err := c.Guard.Check(to); err != nil {
+			return refusal{err}
+		}
+		return nil
 	}}
 
 	client := dnsclient.Client{Timeout: Timeout, Dialer: dialer}
@@ -57,16 +70,21 @@ func (c *Client) Query(ctx context.Context, servers []string, guarded, recurse b
 	q.RecursionDesired = recurse
 	q.SetEdns0(1232, c.WantSignatures)
 
-	for _, server := range servers[:min(len(servers), 3)] {
-		if m, _, err = client.Exchange(ctx, q, server); err == nil {
+	failure := errors.New("the server to query has no address")
+	for i, server := range servers[:min(len(servers), 3)] {
+		m, _, err := client.Exchange(ctx, q, server)
+		if err == nil {
 			return m, nil
+		}
+		if i == 0 || !NotSent(err) {
+			failure = err
 		}
 	}
 
 	if c.OnFailure != nil {
 		c.OnFailure()
 	}
-	return nil, err
+	return nil, failure
 }
 
 // SystemResolvers returns the resolvers currently in /etc/resolv.conf, as HOST:PORT.

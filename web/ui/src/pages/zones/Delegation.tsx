@@ -90,7 +90,7 @@ function Parents({ d }: { d: Delegation }) {
 function Servers({ d }: { d: Delegation }) {
   const columns = useMemo<Column<Schemas['DelegatedServer']>[]>(() => [
     { key: 'name', title: 'Nameserver', width: 'minmax(180px, 1fr)', cell: (s) => <span className="mono">{s.name}</span> },
-    { key: 'state', title: 'Serves the zone', width: 'minmax(150px, 1fr)', wrap: true, cell: (s) => <><StatusBadge state={s.answers ? 'up' : 'down'} word={s.answers ? 'authoritative' : 'no'} />{s.error && <Text size="xs" c="dimmed">{s.error}</Text>}</> },
+    { key: 'state', title: 'Serves the zone', width: 'minmax(150px, 1fr)', wrap: true, cell: (s) => <>{s.error?.startsWith('not checked') ? <StatusBadge state="unknown" word="unknown" /> : <StatusBadge state={s.answers ? 'up' : 'down'} word={s.answers ? 'authoritative' : 'no'} />}{s.error && <Text size="xs" c="dimmed">{s.error}</Text>}</> },
     { key: 'addresses', title: 'Addresses checked', width: 'minmax(160px, 1.2fr)', wrap: true, cell: (s) => <span className="mono">{s.addresses.join(', ')}</span> },
     { key: 'serial', title: 'Serial', width: '120px', align: 'right', cell: (s) => s.serial !== undefined ? <span className="num">{s.serial}</span> : '' },
   ], [])
@@ -102,5 +102,5 @@ function Resolver() {
   const navigate = route.useNavigate()
   const [text, setText] = useState(resolver ?? '')
   const ask = (e: FormEvent) => { e.preventDefault(); void navigate({ search: { resolver: text.trim() || undefined } }) }
-  return <form onSubmit={ask}><TextInput size="xs" w={300} label="Use another resolver" description="Defaults to the node's system resolvers" placeholder="9.9.9.9" value={text} onChange={(e) => setText(e.currentTarget.value)} spellCheck={false} rightSectionWidth={60} rightSection={<Button type="submit" size="compact-xs" variant="subtle">Check</Button>} /></form>
+  return <form onSubmit={ask}><TextInput size="xs" w={300} label="Use another resolver" description="Defaults to the node's resolvers" placeholder="9.9.9.9" value={text} onChange={(e) => setText(e.currentTarget.value)} spellCheck={false} rightSectionWidth={60} rightSection={<Button type="submit" size="compact-xs" variant="subtle">Check</Button>} /></form>
 }
