@@ -139,9 +139,10 @@ traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, ng
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
 	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e
 
-current: ## the probes against current servers, whose bin directories MERIDIAN_CURRENT lists (see docs/contributing.md)
+current: ## the probes and the recipes against current servers, whose bin directories MERIDIAN_CURRENT lists (see docs/contributing.md)
 	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT to the bin directories of the servers; see docs/contributing.md.'; exit 1; }
 	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run 'Current|Agrees|^TestPostgres' -timeout 30m ./probes
+	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run TestRecipe -timeout 30m ./cmd/meridian/test/docs
 
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian/test/dnssec
@@ -180,6 +181,11 @@ $(TOOLS:%=bin/tools/%):
 bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-%:
 	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
 	mv $@.tmp/external-dns $@ && rmdir $@.tmp
+
+.PHONY: site
+site: ## the manual as a static website, in bin/site
+	rm -rf bin/site
+	$(GO) run ./cmd/meridian/internal/manual/export -version '$(VERSION)' -out bin/site
 
 geo: ## rebuild the embedded country data (needs npm)
 	policy/geo/gen/rebuild.sh

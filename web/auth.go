@@ -20,6 +20,7 @@ const actorKey = "actor"
 var publicPaths = map[string]bool{
 	"/healthz": true, "/readyz": true,
 	"/": true, "/assets/*file": true, // the UI, which prompts for credentials itself
+	"/docs": true, "/docs/*page": true, // the manual
 	basePath + "/openapi.json": true, basePath + "/docs": true, basePath + "/docs/style.css": true, // the OpenAPI document is public
 }
 

@@ -7,12 +7,13 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 )
 
-// withCompression gzips the API's longer responses for clients that accept it. It skips the event stream, whose events
-// must be sent at once, and the UI's files, which are precompressed. ETags are the same with and without compression,
-// because they are revisions that writes send in If-Match.
+// withCompression gzips the manual and the API's longer responses for clients that accept it. It skips the event stream,
+// whose events must be sent at once, and the UI's files, which are precompressed. ETags are the same with and without
+// compression, because they are revisions that writes send in If-Match.
 func withCompression(next http.Handler) http.Handler {
 	wrap, err := gzhttp.NewWrapper(gzhttp.MinSize(1400), gzhttp.CompressionLevel(1), gzhttp.ContentTypes([]string{
 		mediaJSON, "application/problem+json", "application/x-ndjson", mediaYAML, mediaZone, mediaText, mediaMarkdown, mediaHTML, "text/css",
+		"text/javascript",
 	}))
 	if err != nil {
 		panic("web: " + err.Error()) // the options are constant, so this is a programming error
@@ -20,7 +21,8 @@ func withCompression(next http.Handler) http.Handler {
 
 	compressed := wrap(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, basePath+"/") && r.URL.Path != basePath+"/events" {
+		isAPI := strings.HasPrefix(r.URL.Path, basePath+"/") && r.URL.Path != basePath+"/events"
+		if isAPI || strings.HasPrefix(r.URL.Path+"/", "/docs/") {
 			compressed(w, r)
 			return
 		}

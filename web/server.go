@@ -38,6 +38,8 @@ type Config struct {
 	Version  string               // the program's version, recorded in backups
 	Memory   int64                // bytes that the process may use; 0: unknown
 
+	Manual http.Handler // serves /docs and the paths below it; may be nil
+
 	MetricsNeedToken bool             // require a token for /metrics even from this machine
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
 
@@ -135,6 +137,10 @@ func (s *server) newRouter() *gin.Engine {
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
 		e.Handle(method, "/", s.handleUIPage)
 		e.Handle(method, "/assets/*file", s.handleUIAsset)
+		if s.cfg.Manual != nil {
+			e.Handle(method, "/docs", gin.WrapH(s.cfg.Manual))
+			e.Handle(method, "/docs/*page", gin.WrapH(s.cfg.Manual))
+		}
 	}
 
 	e.NoRoute(func(c *gin.Context) {

@@ -26,8 +26,6 @@ var packagedFiles = map[string]string{
 	"deploy/anycast/*":                 "share/anycast/",
 	"deploy/grafana/*":                 "share/grafana/",
 	"*.md":                             "doc/",
-	"docs/*.md":                        "doc/docs/",
-	"docs/recipes/*.md":                "doc/docs/recipes/",
 }
 
 // packageFiles collects the files that all packages share. It runs the binary for its help and completion scripts.
@@ -45,6 +43,10 @@ func packageFiles(binary string) (fileSet, error) {
 		}
 	}
 
+	if err := files.addManual(); err != nil {
+		return nil, err
+	}
+
 	unit, err := os.ReadFile("deploy/systemd/meridian.service")
 	if err != nil {
 		return nil, err
@@ -59,6 +61,17 @@ func packageFiles(binary string) (fileSet, error) {
 		}
 	}
 	return files, addManPages(files, binary, nil, "self-hosted global traffic manager")
+}
+
+// addManual adds every page and picture in docs/.
+func (f fileSet) addManual() error {
+	return filepath.WalkDir("docs", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || filepath.Ext(name) == ".go" {
+			return err
+		}
+		f["doc/"+name], err = os.ReadFile(name)
+		return err
+	})
 }
 
 // unitEdits turn the unit for manual installs into the packaged one, whose system user reads node.yaml directly.

@@ -52,6 +52,20 @@ func TestPackagedUnit(t *testing.T) {
 	assertContains(t, string(unit), "\nUser=meridian\n", "\nExecStart=/usr/bin/meridian ", "\nExecReload=", "\nProtectSystem=strict\n")
 }
 
+func TestPackagesHaveTheWholeManual(t *testing.T) {
+	t.Chdir("../..")
+	files := fileSet{}
+	if err := files.addManual(); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]bool{"README.md": true, "recipes/patroni.md": true, "performance.svg": true, "ui/overview-light.png": true, "embed.go": false} {
+		if got := len(files["doc/docs/"+name]) > 0; got != want {
+			t.Errorf("%s packaged: %v, want %v", name, got, want)
+		}
+	}
+}
+
 func TestManPageKeepsTextLiteral(t *testing.T) {
 	help := ".zone files use \\DDD.\n\nUsage:\n  meridian x 'a'\n\nFlags:\n  -y, --yes   do not ask\n"
 	assertContains(t, manPage("meridian-x", "Do it", help, []string{"meridian"}),

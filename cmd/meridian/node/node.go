@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"time"
 
@@ -48,6 +49,8 @@ type Options struct {
 	Notify  func(line string) // shows the operator the admin token at the first start
 	// Terminal reports that Notify writes to a terminal. Otherwise it gets only the path of the token's file.
 	Terminal bool
+
+	Manual http.Handler // serves /docs on the API's port; may be nil
 
 	Sockets    []*os.File               // DNS sockets that are already open
 	Before     io.ReadWriteCloser       // connection to the process that this one replaces, or nil

@@ -134,7 +134,7 @@ var allowedImports = map[string][]string{
 	"web/routes":                {"web/api"},
 	"web":                       {"policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/status", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
-	"cmd/meridian":              {"policy/feature", "cmd/meridian/node", "cmd/meridian/client"},
+	"cmd/meridian":              {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/client":       {"cmd/meridian/tfconfig", "cmd/meridian/accesslog", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/accesslog":    {},
@@ -160,6 +160,10 @@ var allowedImports = map[string][]string{
 
 	"cmd/meridian/internal/atomicfile": {},
 	"cmd/meridian/internal/dnsclient":  {},
+
+	"docs":                                {},
+	"cmd/meridian/internal/manual":        {},
+	"cmd/meridian/internal/manual/export": {"cmd/meridian/internal/manual", "docs"},
 
 	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
 	component + "alarms":     {"policy", "policy/safety", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},

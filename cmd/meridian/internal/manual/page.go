@@ -1,0 +1,162 @@
+package manual
+
+import (
+	"bytes"
+	"html/template"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
+)
+
+// page is a rendered Markdown file.
+type page struct {
+	Name     string // the path in docs/
+	Title    string
+	Body     template.HTML
+	Sections []section
+	Groups   []group // only of the index
+}
+
+// section is a heading, and the text up to the next one.
+type section struct {
+	Level       int
+	ID, Heading string
+	text        string
+}
+
+// group is a part of the sidebar.
+type group struct {
+	Heading string
+	Links   []sidebarLink
+}
+
+// sidebarLink leads to a page, or to a section if Fragment is set.
+type sidebarLink struct{ Title, Page, Fragment string }
+
+// Has reports whether the group links to the named page.
+func (g group) Has(name string) bool {
+	return slices.ContainsFunc(g.Links, func(l sidebarLink) bool { return l.Page == name })
+}
+
+// parsePage renders a page, and leaves out any raw HTML.
+func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
+	// The Content-Security-Policy forbids style attributes, which are the default way to align cells.
+	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
+	markdown := goldmark.New(goldmark.WithExtensions(tables, extension.Strikethrough))
+	doc := markdown.Parser().Parse(text.NewReader(source))
+
+	p := &page{Name: name, Title: name, Sections: anchorSections(doc, source)}
+	if len(p.Sections) > 0 {
+		p.Title = p.Sections[0].Heading
+	}
+	if name == indexPage {
+		p.Groups = sidebarGroups(doc, source)
+	}
+
+	walk(doc, func(n ast.Node) {
+		switch n := n.(type) {
+		case *ast.Link:
+			n.Destination = []byte(urls.link(name, string(n.Destination)))
+		case *ast.Image:
+			n.Destination = []byte(urls.link(name, string(n.Destination)))
+		}
+	})
+
+	var body bytes.Buffer
+	err := markdown.Renderer().Render(&body, source, doc)
+	p.Body = template.HTML(body.String())
+	return p, err
+}
+
+// notInAnchor matches the characters that GitHub drops from a heading to make its anchor.
+var notInAnchor = regexp.MustCompile(`[^\pL\pM\pN_ -]`)
+
+// anchorSections gives each heading the ID that GitHub would, and returns the sections.
+func anchorSections(doc ast.Node, source []byte) (list []section) {
+	uses := map[string]int{}
+	for n := doc.FirstChild(); n != nil; n = n.NextSibling() {
+		words := plainText(n, source)
+		heading, ok := n.(*ast.Heading)
+		if !ok {
+			if len(list) > 0 {
+				list[len(list)-1].text += words + " "
+			}
+			continue
+		}
+
+		anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(words), ""), " ", "-")
+		id := anchor
+		if uses[anchor] > 0 {
+			id += "-" + strconv.Itoa(uses[anchor])
+		}
+		uses[anchor]++
+
+		heading.SetAttributeString("id", []byte(id))
+		list = append(list, section{Level: heading.Level, ID: id, Heading: words})
+	}
+	return list
+}
+
+// sidebarGroups returns a group for each second-level heading that is followed by list items that start with a link into
+// docs/.
+func sidebarGroups(doc ast.Node, source []byte) (groups []group) {
+	walk(doc, func(n ast.Node) {
+		if heading, ok := n.(*ast.Heading); ok && heading.Level == 2 {
+			groups = append(groups, group{Heading: plainText(n, source)})
+		}
+
+		link, ok := n.(*ast.Link)
+		if !ok || len(groups) == 0 || n.PreviousSibling() != nil || n.Parent().Parent().Kind() != ast.KindListItem {
+			return
+		}
+
+		target, fragment, _ := resolve(indexPage, string(link.Destination))
+		if name, inside := strings.CutPrefix(target, "docs/"); inside {
+			last := &groups[len(groups)-1]
+			last.Links = append(last.Links, sidebarLink{plainText(n, source), name, fragment})
+		}
+	})
+	return slices.DeleteFunc(groups, func(g group) bool { return len(g.Links) == 0 })
+}
+
+// plainText returns the text of a node without markup, on one line.
+func plainText(root ast.Node, source []byte) string {
+	var b strings.Builder
+	walk(root, func(n ast.Node) {
+		if n.Type() == ast.TypeBlock {
+			b.WriteByte(' ')
+		}
+
+		switch n := n.(type) {
+		case *ast.Text:
+			if n.IsRaw() {
+				b.Write(n.Value(source))
+			} else {
+				b.Write(util.UnescapePunctuations(n.Value(source)))
+			}
+			if n.SoftLineBreak() || n.HardLineBreak() {
+				b.WriteByte(' ')
+			}
+		case *ast.AutoLink:
+			b.Write(n.Label(source))
+		case *ast.FencedCodeBlock, *ast.CodeBlock:
+			b.Write(n.Lines().Value(source))
+		}
+	})
+	return strings.Join(strings.Fields(b.String()), " ")
+}
+
+// walk calls visit for root and its descendants, in the order of the text.
+func walk(root ast.Node, visit func(ast.Node)) {
+	visit(root)
+	for n := root.FirstChild(); n != nil; n = n.NextSibling() {
+		walk(n, visit)
+	}
+}
