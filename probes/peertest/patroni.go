@@ -38,6 +38,12 @@ var patroniHosts = []string{"127.69.8.1", "127.69.8.2", "127.69.8.3"}
 // every acknowledged write.
 func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 	t.Helper()
+	return StartPatroniAt(t, patroniHosts, CommonPort(t, patroniHosts), CommonPort(t, patroniHosts), synchronous)
+}
+
+// StartPatroniAt is like StartPatroni, but takes the members' addresses and the ports of PostgreSQL and the REST API.
+func StartPatroniAt(t testing.TB, hosts []string, port, api int, synchronous bool) *Patroni {
+	t.Helper()
 	bin := filepath.Dir(Program(t, "initdb", "/usr/lib/postgresql/*/bin"))
 	program, etcd := Program(t, "patroni"), Program(t, "etcd")
 
@@ -48,8 +54,8 @@ func StartPatroni(t testing.TB, synchronous bool) *Patroni {
 		"--listen-peer-urls", peerURL, "--initial-advertise-peer-urls", peerURL, "--initial-cluster", "default="+peerURL, "--log-level", "error"), syscall.SIGKILL)
 	AwaitPort(t, client)
 
-	p := &Patroni{Port: CommonPort(t, patroniHosts), API: CommonPort(t, patroniHosts)}
-	for i, host := range patroniHosts {
+	p := &Patroni{Port: port, API: api}
+	for i, host := range hosts {
 		m := &Member{Name: "pg" + strconv.Itoa(i+1), cluster: p}
 		m.PG = PG{Host: host, Port: p.Port, dir: filepath.Join(Dir(t, "postgres"), "data"), bin: bin}
 		p.Members = append(p.Members, m)

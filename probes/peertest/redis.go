@@ -34,9 +34,15 @@ var redisHosts = []string{"127.69.10.1", "127.69.10.2", "127.69.10.3"}
 // StartRedis starts a group with the given master name. The Sentinels fail over when the primary is silent for 3 s.
 func StartRedis(t testing.TB, name string) *Sentinels {
 	t.Helper()
+	return StartRedisAt(t, name, redisHosts, CommonPort(t, redisHosts), CommonPort(t, redisHosts))
+}
+
+// StartRedisAt is like StartRedis, but takes the members' addresses and the ports of Redis and the Sentinels.
+func StartRedisAt(t testing.TB, name string, hosts []string, port, sentinelPort int) *Sentinels {
+	t.Helper()
 	Program(t, "redis-server")
 	sentinel := Program(t, "redis-sentinel")
-	s := &Sentinels{name: name, Port: CommonPort(t, redisHosts)}
+	s := &Sentinels{name: name, Port: port}
 
 	write := func(file, text string) string {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
@@ -45,11 +51,11 @@ func StartRedis(t testing.TB, name string) *Sentinels {
 		return file
 	}
 
-	for i, host := range redisHosts {
+	for i, host := range hosts {
 		dir := Dir(t, "")
 		text := fmt.Sprintf("bind %[1]s\nport %[2]d\ndir %[3]s\nsave \"\"\nrequirepass %[4]s\nmasterauth %[4]s\nrepl-diskless-sync-delay 0\nrepl-ping-replica-period 1\nreplica-announce-ip %[1]s\n", host, s.Port, dir, Password)
 		if i > 0 {
-			text += fmt.Sprintf("replicaof %s %d\n", redisHosts[0], s.Port)
+			text += fmt.Sprintf("replicaof %s %d\n", hosts[0], s.Port)
 		}
 		r := &Redis{Name: "redis" + strconv.Itoa(i+1), Host: host, Port: s.Port, config: write(filepath.Join(dir, "conf"), text)}
 		r.Revive(t)
@@ -60,13 +66,12 @@ func StartRedis(t testing.TB, name string) *Sentinels {
 		r.AwaitLink(t)
 	}
 
-	port := CommonPort(t, redisHosts)
-	for _, host := range redisHosts {
+	for _, host := range hosts {
 		dir := Dir(t, "")
 		file := write(filepath.Join(dir, "conf"), fmt.Sprintf("bind %[1]s\nport %[2]d\ndir %[3]s\nrequirepass %[6]s\nsentinel announce-ip %[1]s\nsentinel sentinel-pass %[6]s\nsentinel monitor %[7]s %[4]s %[5]d 2\n"+
-			"sentinel auth-pass %[7]s %[6]s\nsentinel down-after-milliseconds %[7]s 3000\nsentinel failover-timeout %[7]s 6000\n", host, port, dir, redisHosts[0], s.Port, Password, name))
+			"sentinel auth-pass %[7]s %[6]s\nsentinel down-after-milliseconds %[7]s 3000\nsentinel failover-timeout %[7]s 6000\n", host, sentinelPort, dir, hosts[0], s.Port, Password, name))
 		Start(t, Command(t, "", dir, sentinel, file), syscall.SIGKILL)
-		s.Addresses = append(s.Addresses, net.JoinHostPort(host, strconv.Itoa(port)))
+		s.Addresses = append(s.Addresses, net.JoinHostPort(host, strconv.Itoa(sentinelPort)))
 	}
 
 	Await(t, "waiting for the Sentinels to know all of the group", func() error {

@@ -1,0 +1,360 @@
+package docs
+
+import (
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/probes/peertest"
+)
+
+// recipeEnv is set in a test process that runs in a recipe's network namespace. It holds the path of meridian.
+const recipeEnv = "MERIDIAN_RECIPE_BINARY"
+
+// Clients near the recipes' regions. They appear only as the client subnet of queries.
+const (
+	american = "8.8.8.0/24"
+	german   = "91.10.0.0/24"
+)
+
+var (
+	documentationAddr = regexp.MustCompile(`\b(192\.0\.2|198\.51\.100|203\.0\.113)\.\d+`)
+	quiet             = log.New(io.Discard, "", 0)
+)
+
+// retryCommand is like harness.Eventually, but polls less often, because fn starts processes.
+func retryCommand(t *testing.T, limit time.Duration, what string, fn func() error) {
+	t.Helper()
+	harness.Eventually(t, limit, what, func() error {
+		err := fn()
+		if err != nil {
+			time.Sleep(500 * time.Millisecond)
+		}
+		return err
+	})
+}
+
+// recipe is a page of docs/recipes, and a node with the zone example.com.
+type recipe struct {
+	t         *testing.T
+	text      string
+	dir       string
+	cert, key string // for every name in the recipes; the node trusts it
+}
+
+// runRecipe calls test in a network namespace that has the page's addresses, so that its configuration needs no edits.
+// To put the test's own sockets and servers there too, it runs the test again in a child process.
+func runRecipe(t *testing.T, page string, programs []string, test func(*recipe)) {
+	t.Parallel()
+	text := harness.ReadRepoFile(t, "docs/recipes/"+page)
+	if os.Getenv(recipeEnv) != "" {
+		test(startRecipe(t, text))
+		return
+	}
+
+	for _, program := range programs {
+		peertest.Program(t, program, "/usr/lib/postgresql/*/bin")
+	}
+	addrs := documentationAddr.FindAllString(text, -1)
+	slices.Sort(addrs)
+	network := harness.NewNamespace(t, t.Name(), slices.Compact(addrs)...)
+
+	binary, err := harness.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cmd := network.Command(os.Args[0], "-test.v", "-test.timeout=15m", "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), recipeEnv+"="+binary)
+	out, err := cmd.CombinedOutput()
+	switch {
+	case err != nil:
+		t.Fatalf("%v\n%s", err, out)
+	case !strings.Contains(string(out), "--- PASS: "+t.Name()):
+		t.Skipf("%s", out)
+	}
+}
+
+func startRecipe(t *testing.T, text string) *recipe {
+	r := &recipe{t: t, text: text, dir: t.TempDir()}
+	r.cert, r.key = (&harness.Cluster{T: t, Dir: r.dir}).WriteSelfSignedCert("example.com", "*.example.com")
+	r.write("example.com.zone", string(harness.DemoZone))
+	r.write("node.yaml", "node: ns1\ndataDir: "+r.dir+"/data\ndns: {listen: [\"127.0.0.1:53\"]}\ncluster: {listen: \"127.0.0.1:7300\", bootstrap: true}\n")
+
+	peertest.Start(t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
+	retryCommand(t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })
+	return r
+}
+
+func (r *recipe) write(name, text string) string {
+	file := filepath.Join(r.dir, name)
+	harness.WriteFile(r.t, file, text)
+	return file
+}
+
+func (r *recipe) command(line string) *exec.Cmd {
+	cmd := exec.Command("sh", "-c", line)
+	cmd.Dir = r.dir
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(os.Getenv(recipeEnv))+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+r.cert,
+		"MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+harness.AdminToken, "XDG_CACHE_HOME="+r.dir, "MERIDIAN_CONFIG="+r.dir+"/contexts.yaml")
+	return cmd
+}
+
+func (r *recipe) run(line string) string {
+	r.t.Helper()
+	return peertest.Run(r.t, r.command(line))
+}
+
+// quote returns the first match of pattern in the page, or of its group if it has one.
+func (r *recipe) quote(pattern string) string {
+	r.t.Helper()
+	m := regexp.MustCompile(pattern).FindStringSubmatch(r.text)
+	if m == nil {
+		r.t.Fatalf("the page has no %s", pattern)
+	}
+	return m[len(m)-1]
+}
+
+// apply stores the passwords that the page's configuration needs, and applies it. edits are pairs of old and new text.
+func (r *recipe) apply(edits ...string) {
+	r.t.Helper()
+	config := strings.NewReplacer(edits...).Replace(r.quote("(?s)```yaml\n(.*?)```"))
+	for _, m := range regexp.MustCompile(`password: \{secret: ([\w-]+)\}`).FindAllStringSubmatch(config, -1) {
+		r.run("echo " + peertest.Password + " | meridian secret set " + m[1])
+	}
+	r.run("meridian apply -f " + r.write("recipe.yaml", config))
+}
+
+// rehearse runs the page's line that starts with prefix.
+func (r *recipe) rehearse(prefix string) string {
+	r.t.Helper()
+	return r.run(r.quote("(?m)^" + prefix + ".*"))
+}
+
+// awaitUp waits until the probes of the endpoints succeed. Answers would not show that, because a service whose
+// endpoints are all down still serves them.
+func (r *recipe) awaitUp(endpoints ...string) {
+	r.t.Helper()
+	for _, endpoint := range endpoints {
+		retryCommand(r.t, 2*time.Minute, endpoint+" is up", func() error {
+			out, _ := r.command("meridian get health -o json " + endpoint).CombinedOutput()
+			if !regexp.MustCompile(`"measured": ?"up"`).Match(out) {
+				return fmt.Errorf("%s", out)
+			}
+			return nil
+		})
+	}
+}
+
+// await waits until ten answers in a row give client only addresses among want.
+func (r *recipe) await(name, client string, want ...string) {
+	r.t.Helper()
+	query := harness.WWWQuery(client)
+	query.Question[0].Name = dns.Fqdn(name)
+
+	harness.Eventually(r.t, 2*time.Minute, fmt.Sprintf("%s leads %s to %v", name, client, want), func() error {
+		for range 10 {
+			m, err := dns.Exchange(query, "127.0.0.1:53")
+			if err != nil {
+				return err
+			}
+			got := harness.AnswerAddresses(m)
+			if len(got) == 0 || slices.ContainsFunc(got, func(a string) bool { return !slices.Contains(want, a) }) {
+				return fmt.Errorf("got %v", got)
+			}
+		}
+		return nil
+	})
+}
+
+// serveHealth serves HTTP at addr. Every request fails while the result is set.
+func (r *recipe) serveHealth(addr string) (failing *atomic.Bool) {
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	failing = new(atomic.Bool)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if failing.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})}
+	go func() { _ = server.Serve(l) }()
+	r.t.Cleanup(func() { server.Close() })
+	return failing
+}
+
+// startPostgres starts a server without TLS, as it comes, with the user of docs/monitors.md.
+func (r *recipe) startPostgres(host string, port int) *peertest.PG {
+	hba := peertest.PrivateFile(r.t, "postgres", "host all,replication all all scram-sha-256\n")
+	db := peertest.PostgresAt(r.t, host, port, "-c", "hba_file="+hba)
+	db.Query(r.t, "CREATE ROLE meridian LOGIN PASSWORD '"+peertest.Password+"'; GRANT pg_monitor TO meridian")
+	return db
+}
+
+func TestRecipePoolers(t *testing.T) {
+	runRecipe(t, "poolers.md", []string{"initdb", "pgbouncer"}, func(r *recipe) {
+		db := r.startPostgres("127.0.0.2", 5432)
+		db.Query(t, "CREATE DATABASE orders")
+		r.run("meridian zone set example.com orders-rw.example.com 300 A 127.0.0.2")
+		r.run("mount --bind " + peertest.PrivateFile(t, "postgres", "nameserver 127.0.0.1\n") + " /etc/resolv.conf") // mounts are private here
+
+		users := peertest.PrivateFile(t, "postgres", fmt.Sprintf("\"meridian\" %q\n", peertest.Password))
+		startPooler := func(host string) (stop func()) {
+			config := fmt.Sprintf("[databases]\n%s\n[pgbouncer]\n%s\nlisten_addr = %s\nunix_socket_dir =\nauth_type = scram-sha-256\nauth_file = %s\nserver_login_retry = 1\n",
+				r.quote("`(orders = .*?)`"), r.quote("`(dns_max_ttl .*?)`"), host, users)
+			cmd := peertest.Command(t, "postgres", "/", peertest.Program(t, "pgbouncer"), peertest.PrivateFile(t, "postgres", config))
+			return peertest.Start(t, cmd, syscall.SIGKILL)
+		}
+		stopAmerican := startPooler("192.0.2.61")
+		startPooler("198.51.100.61")
+
+		r.apply()
+		r.awaitUp("pooler-us/a", "pooler-eu/a")
+		r.await("orders.example.com", american, "192.0.2.61")
+
+		stopAmerican()
+		r.await("orders.example.com", american, "198.51.100.61")
+		if out := r.rehearse("meridian explain"); !strings.Contains(out, "198.51.100.61") {
+			t.Error(out)
+		}
+
+		// The pooler follows the name to a new primary, long before the record's TTL has passed.
+		db.Stop()
+		db.Host = "127.0.0.3"
+		db.Restart(t)
+		r.run("meridian zone set example.com orders-rw.example.com 300 A 127.0.0.3")
+		retryCommand(t, 2*time.Minute, "the pooler finds the new primary", func() error { return r.command("meridian probe pooler-eu/a").Run() })
+	})
+}
+
+func TestRecipeReadReplicas(t *testing.T) {
+	runRecipe(t, "read-replicas.md", []string{"initdb"}, func(r *recipe) {
+		primary := r.startPostgres("192.0.2.31", 5432)
+		replica := primary.ReplicaAt(t, "198.51.100.31", 5432)
+		r.apply("role: observe", "role: observe, "+r.quote("add `(tls: .*?)`"))
+		r.awaitUp("ledger/a", "ledger/b")
+		r.await("ledger-rw.example.com", american, primary.Host)
+		r.await("ledger-ro.example.com", american, replica.Host)
+		r.await("ledger-fresh.example.com", american, replica.Host)
+
+		primary.Stop()
+		replica.Promote(t)
+		r.await("ledger-rw.example.com", american, replica.Host)
+		r.rehearse("meridian get health")
+	})
+}
+
+// PostgreSQL stands in for YugabyteDB, which speaks its protocol and also comes without TLS.
+func TestRecipeYugabyte(t *testing.T) {
+	runRecipe(t, "distributed-sql.md", []string{"initdb"}, func(r *recipe) {
+		r.startPostgres("198.51.100.81", 5433).Query(t, "CREATE DATABASE yugabyte")
+		r.apply(r.quote(`https: \{.*?\}\}`), r.quote("`(postgres: .*?)`"))
+		r.awaitUp("roach-eu/a")
+		r.await("sql.example.com", american, "198.51.100.81")
+	})
+}
+
+func TestRecipeCircuitBreaker(t *testing.T) {
+	runRecipe(t, "circuit-breaker.md", nil, func(r *recipe) {
+		a, b := r.serveHealth("192.0.2.111:8080"), r.serveHealth("192.0.2.112:8080")
+		r.serveHealth("192.0.2.113:8080")
+		r.apply()
+		r.awaitUp("search/a", "search/b", "search/c")
+
+		a.Store(true)
+		b.Store(true)
+		r.await("search.example.com", american, "198.51.100.111")
+		r.rehearse("meridian force down")
+		r.rehearse("meridian get health")
+	})
+}
+
+// skipUnlessCurrent leaves a slow test to `make current`.
+func skipUnlessCurrent(t *testing.T) {
+	if os.Getenv(peertest.CurrentEnv) == "" {
+		t.Skip("run make current")
+	}
+}
+
+func TestRecipePatroni(t *testing.T) {
+	skipUnlessCurrent(t)
+	runRecipe(t, "patroni.md", []string{"initdb", "patroni", "etcd"}, func(r *recipe) {
+		hosts := []string{"192.0.2.21", "198.51.100.21", "203.0.113.21"}
+		cluster := peertest.StartPatroniAt(t, hosts, 5432, 8008, false)
+		cluster.AwaitAll(t)
+		r.apply()
+		r.awaitUp("orders/pg1", "orders/pg2", "orders/pg3")
+		r.await("orders-rw.example.com", american, hosts[0])
+		r.await("orders-ro.example.com", american, hosts[1:]...)
+
+		r.rehearse("meridian drain")
+		primary := cluster.AwaitNewPrimary(t, cluster.Members[0])
+		r.rehearse("meridian undrain")
+		r.await("orders-rw.example.com", american, primary.Host)
+	})
+}
+
+func TestRecipeSessions(t *testing.T) {
+	skipUnlessCurrent(t)
+	runRecipe(t, "sessions.md", []string{"redis-server", "redis-sentinel"}, func(r *recipe) {
+		group := peertest.StartRedisAt(t, "sessions", []string{"192.0.2.41", "198.51.100.41", "203.0.113.41"}, 6379, 26379)
+		r.serveHealth("192.0.2.11:8080")
+		r.serveHealth("198.51.100.11:8080")
+		r.apply()
+		r.awaitUp("app-us/a", "app-eu/a", "sessions/a", "sessions/b", "sessions/c")
+		r.await("app.example.com", american, "192.0.2.11")
+		r.await("sessions.example.com", american, "192.0.2.41")
+
+		r.run("echo " + peertest.Password + " | " + r.quote("(?m)^redis-cli .*"))
+		r.await("sessions.example.com", american, group.AwaitNewPrimary(t, group.Members[0]).Host)
+		r.rehearse("meridian drain")
+		r.await("app.example.com", american, "198.51.100.11")
+	})
+}
+
+func TestRecipeObjectStores(t *testing.T) {
+	minio := peertest.CurrentProgram(t, "minio")
+	runRecipe(t, "object-stores.md", nil, func(r *recipe) {
+		const us, eu = "192.0.2.91", "198.51.100.91"
+		r.run("mkdir certs && cp " + r.cert + " certs/public.crt && cp " + r.key + " certs/private.key")
+		startSite := func(host string) (stop func()) {
+			// MINIO_CI_CD allows drives that are directories on the system's disk.
+			line := fmt.Sprintf("MINIO_CI_CD=1 MINIO_UPDATE=off MINIO_BROWSER=off exec %s server --certs-dir certs --address %s:9000 %s/%[2]s/'{1...4}'", minio, host, r.dir)
+			return peertest.Start(t, r.command(line), syscall.SIGKILL)
+		}
+		stopAmerican := startSite(us)
+		startSite(eu)
+
+		r.apply()
+		r.awaitUp("store-us/lb", "store-eu/lb", "files-us/lb", "files-eu/lb")
+		r.await("s3.example.com", american, us)
+		r.await("s3.example.com", german, eu)
+
+		// Two of four drives are enough to read, but not to write.
+		r.run("cd " + us + " && for drive in 3 4; do mv $drive lost-$drive && touch $drive; done")
+		r.await("s3.example.com", american, eu)
+		r.run("meridian probe files-us/lb")
+		r.await("files.example.com", american, us)
+
+		stopAmerican()
+		r.await("files.example.com", american, eu)
+		r.rehearse("meridian drain")
+	})
+}
