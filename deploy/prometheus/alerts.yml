@@ -9,6 +9,7 @@ groups:
         annotations:
           summary: "Some clients of {{ $labels.service }} have no healthy endpoint"
           description: "Clients get the last resort. Run `meridian explain SERVICE`, then repair an endpoint or lift a drain."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedown
 
       - alert: MeridianServiceDrained
         expr: max by (job, service) (meridian_service_state{state="drained"}) == 1
@@ -17,6 +18,7 @@ groups:
         annotations:
           summary: "{{ $labels.service }} returns drained endpoints because it has no others"
           description: "Hold off maintenance: the endpoints still get traffic. Lift the drain or add a pool."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedrained
 
       - alert: MeridianUnlistedServicesDown
         expr: |
@@ -30,6 +32,7 @@ groups:
         annotations:
           summary: "Services without metrics of their own have no healthy endpoint"
           description: "They are beyond `metrics.maxServices`. Find the failed endpoints with `meridian get health`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianunlistedservicesdown
 
       - alert: MeridianRegionDown
         expr: |
@@ -42,6 +45,7 @@ groups:
         annotations:
           summary: "No endpoint in {{ $labels.region }} is up"
           description: "Check that the other regions can carry the load. To control when traffic returns, run `meridian drain region/NAME`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianregiondown
 
       - alert: MeridianPoolDown
         expr: max by (job, pool) (meridian_pool_state{state="down"}) == 1
@@ -50,6 +54,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.pool }} has fewer endpoints than its minAvailable"
           description: "Run `meridian describe pool/NAME`, and repair or undrain its endpoints."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpooldown
 
       - alert: MeridianPoolPanic
         expr: max by (job, pool) (meridian_pool_panic) == 1
@@ -58,6 +63,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.pool }} is below its panicThreshold and serves failed endpoints"
           description: "Look for a broken monitor or a shared dependency. If the failure is real, drain the pool."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolpanic
 
       - alert: MeridianPoolUnreliable
         expr: max by (job, pool) (meridian_pool_unreliable_failure_ratio)
@@ -66,6 +72,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.pool }} fails {{ $value | humanizePercentage }} of its probes"
           description: "Run `meridian get health`. Its clients leave only if its monitor sets maxFailureRate."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
 
       - alert: MeridianEndpointDown
         expr: max by (job, pool, endpoint, region) (meridian_endpoint_state{state="down"}) == 1
@@ -74,6 +81,7 @@ groups:
         annotations:
           summary: "Endpoint {{ $labels.pool }}/{{ $labels.endpoint }} is down"
           description: "Run `meridian probe POOL/ENDPOINT` to see what fails."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointdown
 
       - alert: MeridianEndpointFlapping
         expr: max by (job, pool, endpoint) (changes(meridian_endpoint_state{state="down"}[30m])) >= 6
@@ -81,6 +89,7 @@ groups:
         annotations:
           summary: "Endpoint {{ $labels.pool }}/{{ $labels.endpoint }} failed three times in 30 minutes"
           description: "Drain it until it is stable, or raise the monitor's `timeout` or `fall`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointflapping
 
       - alert: MeridianEndpointCertificateExpiring
         expr: min by (job, pool, endpoint) (meridian_endpoint_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
@@ -89,6 +98,7 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.pool }}/{{ $labels.endpoint }} expires within 7 days"
           description: "Renew it before clients and probes reject it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointcertificateexpiring
 
       - alert: MeridianControlForgotten
         expr: time() - min by (job, action, target) (meridian_control_start_timestamp_seconds) > 86400
@@ -96,6 +106,7 @@ groups:
         annotations:
           summary: "The {{ $labels.action }} of {{ $labels.target }} has been in force for over a day"
           description: "Run `meridian get controls` to see who set it and why. Lift it, or change the configuration instead."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolforgotten
 
       - alert: MeridianControlPaused
         expr: max by (job, action, target) (meridian_control_paused) == 1
@@ -104,6 +115,7 @@ groups:
         annotations:
           summary: "The gradual {{ $labels.action }} of {{ $labels.target }} is paused"
           description: "Run `meridian get controls`, then fix the condition that holds it or lift it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolpaused
 
       - alert: MeridianDrillFailed
         expr: time() - max by (job, plan) (meridian_drill_last_end_timestamp_seconds{result=~"failed|expired"}) < 3600
@@ -111,6 +123,7 @@ groups:
         annotations:
           summary: "A drill of {{ $labels.plan }} failed"
           description: "Find it with `meridian drill list`, and read `meridian drill report ID`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrillfailed
 
       - alert: MeridianSignalStale
         expr: max by (job) (meridian_node_stale_signals) > 0
@@ -119,6 +132,7 @@ groups:
         annotations:
           summary: "A signal is no longer refreshed"
           description: "Find it with `meridian get signals`, and restart its sender."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignalstale
 
       - alert: MeridianCapacityShort
         expr: min by (job) (meridian_capacity_headroom_ratio) < 0
@@ -127,6 +141,7 @@ groups:
         annotations:
           summary: "Losing one region or provider would overload another, or strand clients"
           description: "Run `meridian capacity`, and add capacity where it is short."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancapacityshort
 
       - alert: MeridianCapacityUnknown
         expr: min by (job) (meridian_capacity_unknown_losses) > 0
@@ -135,6 +150,7 @@ groups:
         annotations:
           summary: "The loads after losing a region or provider cannot be predicted"
           description: "Run `meridian capacity`, and report the loads or set the capacities that it misses."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancapacityunknown
 
       - alert: MeridianDatabaseWithoutPrimary
         expr: max by (job, pool) (meridian_database_without_primary_seconds) > 60
@@ -142,6 +158,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.pool }} has no primary"
           description: "Check the database's failover manager, or promote a replica."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasewithoutprimary
 
       - alert: MeridianDatabaseCompetingPrimaries
         expr: max by (job, pool) (meridian_database_primaries) > 1
@@ -150,6 +167,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.pool }} has several primaries"
           description: "Keep the one in `meridian_database_primary`, and stop the others."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasecompetingprimaries
 
   - name: meridian-cluster
     rules:
@@ -160,6 +178,7 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: "Run `meridian cluster status`. If the node is fine, check the scrape token; otherwise restart it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodedown
 
       - alert: MeridianClusterUnreachable
         expr: max by (job) (up{job=~".*meridian.*"}) == 0 or absent(up{job=~".*meridian.*"})
@@ -168,6 +187,7 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape any node"
           description: "Query the nodes with `dig`. If they answer, check the scrape token and job name."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianclusterunreachable
 
       - alert: MeridianNoLeader
         expr: meridian_node_leaderless_seconds > 10
@@ -176,6 +196,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no leader"
           description: "DNS still works, but changes do not. Check the cluster port, or restore the majority."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannoleader
 
       - alert: MeridianNoSpareVoter
         expr: max by (job) (meridian_node_spare_voters and meridian_raft_voters >= 3) <= 0
@@ -184,6 +205,7 @@ groups:
         annotations:
           summary: "The cluster cannot afford to lose another node"
           description: "Stop maintenance. Bring back or replace the missing node."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannosparevoter
 
       - alert: MeridianVerdictsFrozen
         expr: max by (job) (meridian_node_spare_vantages) < 0
@@ -192,6 +214,7 @@ groups:
         annotations:
           summary: "Too few vantages report, so some endpoints cannot fail over"
           description: "Bring back the members that `meridian cluster check` names. Until then, drain failed endpoints yourself."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianverdictsfrozen
 
       - alert: MeridianLeaderFlapping
         expr: max by (job) (changes(meridian_raft_term[15m])) > 3
@@ -199,6 +222,7 @@ groups:
         annotations:
           summary: "The cluster keeps holding elections"
           description: "Look for packet loss and slow disks, or allow for slow links."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianleaderflapping
 
       - alert: MeridianNodeBehind
         expr: meridian_node_published_index < on (job) group_left max by (job) (meridian_node_published_index offset 1m)
@@ -207,6 +231,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} serves a state that is over a minute old"
           description: "It may return drained or failed endpoints. Check its log and its link to the leader."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodebehind
 
       - alert: MeridianStorageFailing
         expr: meridian_node_journal_failed == 1 or meridian_raft_healthy == 0
@@ -215,6 +240,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot store changes"
           description: "Read its log. Free space in the data directory, or replace the disk."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianstoragefailing
 
       - alert: MeridianCompileFailed
         expr: meridian_node_compile_failed == 1
@@ -223,6 +249,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot compile the state and serves old answers"
           description: "Undo the last change, and report the logged error as a bug."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancompilefailed
 
       - alert: MeridianBackupFailing
         expr: meridian_node_backup_failed == 1
@@ -231,6 +258,7 @@ groups:
         annotations:
           summary: "Scheduled backups fail on {{ $labels.instance }}"
           description: "Run `meridian cluster status` for the cause. Check `backup.dir` and the passphrase file."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianbackupfailing
 
       - alert: MeridianCertificateExpiring
         expr: min by (job, instance, use) (meridian_node_certificate_expiry_seconds > 0) - time() < 14 * 86400
@@ -239,6 +267,7 @@ groups:
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires within 14 days"
           description: "Replace the files; no restart is needed. If it should renew by itself, the node's log says why it has not."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificateexpiring
 
       - alert: MeridianCertificateRenewalFailing
         expr: meridian_acme_renewal_failing == 1
@@ -247,6 +276,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot obtain its certificate by ACME"
           description: "Read the CA's error in the log, and check the zone's delegation and CAA records."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificaterenewalfailing
 
       - alert: MeridianCrashLoop
         expr: max_over_time(meridian_node_crash_loop[5m]) == 1
@@ -254,6 +284,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps crashing and has paused its probes"
           description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancrashloop
 
       - alert: MeridianNodeStalled
         expr: meridian_node_stalled == 1
@@ -261,6 +292,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stopped probing or publishing"
           description: "meridian cluster check names the cause. Run meridian debug against the node, then restart it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodestalled
 
       - alert: MeridianVantageAbstaining
         expr: meridian_probe_abstaining == 1
@@ -269,6 +301,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches none of its reference targets"
           description: "Check its outbound network and its reference targets."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianvantageabstaining
 
       - alert: MeridianProbesRefused
         expr: sum by (job, instance) (rate(meridian_probe_samples_total{result="refused"}[5m])) > 0
@@ -277,6 +310,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} may not probe some endpoints"
           description: "Run `meridian probe POOL/ENDPOINT` for the cause. Private addresses need `probing.allow`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianprobesrefused
 
       - alert: MeridianProbesLate
         expr: sum by (job, instance) (rate(meridian_probe_late_total[5m])) > 0
@@ -285,6 +319,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot keep up with its probes"
           description: "Add CPU or agents, or probe less often."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianprobeslate
 
   - name: meridian-dns
     rules:
@@ -297,6 +332,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers over 1% of queries with SERVFAIL"
           description: "Look for an expired secondary zone or a signing failure. `dig` shows the cause as an extended error."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianserverfailures
 
       - alert: MeridianQueriesStalled
         expr: sum by (job, instance) (rate(meridian_dns_dropped_total{reason="stale"}[5m])) > 0
@@ -304,6 +340,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} dropped queries that waited over 2 seconds"
           description: "Look for CPU throttling, swapping or a paused virtual machine."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianqueriesstalled
 
       - alert: MeridianRateLimiting
         expr: sum by (job, instance) (rate(meridian_dns_dropped_total{reason="limit"}[5m])) > 0
@@ -312,6 +349,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps rate-limiting responses"
           description: "Find the source with dnstap. If it is a real resolver, exempt it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianratelimiting
 
       - alert: MeridianQueryPanics
         expr: sum by (job, instance) (rate(meridian_dns_panics_total[5m])) > 0
@@ -319,6 +357,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} dropped queries because of a bug"
           description: "Report the stack trace in its log."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianquerypanics
 
       - alert: MeridianDnstapDropping
         expr: sum by (job, instance) (rate(meridian_dnstap_samples_total{result="dropped"}[5m])) > 0
@@ -327,6 +366,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is dropping dnstap samples"
           description: "DNS is unaffected. Restart the collector, or raise `dnstap.every`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandnstapdropping
 
   - name: meridian-zones
     rules:
@@ -337,6 +377,7 @@ groups:
         annotations:
           summary: "The parent's DS for {{ $labels.zone }} matches no key"
           description: "Validating resolvers reject the zone. At the registrar, remove the DS or replace it with the one from `meridian zone ds ZONE`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandswithoutkey
 
       - alert: MeridianKeyWithoutDS
         expr: max by (job, zone) (meridian_dnssec_key_without_ds) == 1
@@ -345,6 +386,7 @@ groups:
         annotations:
           summary: "{{ $labels.zone }} has waited a day for its DS"
           description: "Give the registrar the record that `meridian zone ds ZONE` prints."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiankeywithoutds
 
       - alert: MeridianSignaturesExpiring
         expr: min by (job, instance) (meridian_dnssec_signature_expiry_timestamp_seconds) - time() < 300
@@ -353,6 +395,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot renew the signatures of a zone"
           description: "Check the node's clock and log. If you cannot fix it quickly, stop it so that resolvers use the others."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignaturesexpiring
 
       - alert: MeridianSigningFailing
         expr: sum by (job, instance) (rate(meridian_dnssec_signing_failures_total[5m])) > 0
@@ -361,6 +404,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers SERVFAIL because it cannot sign"
           description: "It cannot use a private key. Read its log, and replace the node if its data is damaged."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningfailing
 
       - alert: MeridianSigningOverloaded
         expr: sum by (job, instance) (rate(meridian_dnssec_signing_deferred_total{reason="budget"}[5m])) > 0
@@ -369,6 +413,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is over its CPU budget for signing"
           description: "Resolvers have to retry over TCP. Look for a flood of random names with dnstap, or add CPU."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningoverloaded
 
       - alert: MeridianCatalogHeld
         expr: max by (job, zone) (meridian_secondary_catalog_held) == 1
@@ -377,6 +422,7 @@ groups:
         annotations:
           summary: "Catalog {{ $labels.zone }} dropped zones, and their removal needs approval"
           description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogheld
 
       - alert: MeridianCatalogMembersHeld
         expr: max by (job, zone) (meridian_secondary_catalog_held_members) > 0
@@ -385,6 +431,7 @@ groups:
         annotations:
           summary: "Catalog {{ $labels.zone }} has new members that need approval"
           description: "They would take names from other zones, and are not served. See `meridian zone secondary status CATALOG`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogmembersheld
 
       - alert: MeridianSecondaryRefreshFailing
         expr: max by (job, zone) (meridian_secondary_zone_refresh_failing) == 1
@@ -393,6 +440,7 @@ groups:
         annotations:
           summary: "{{ $labels.zone }} cannot be refreshed from its primaries"
           description: "Check that the primaries are up, allow transfers to every node, and have the same TSIG key."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondaryrefreshfailing
 
       - alert: MeridianSecondaryZoneExpiring
         expr: |
@@ -403,6 +451,7 @@ groups:
         annotations:
           summary: "{{ $labels.zone }} expires within a day, or is not being served"
           description: "Restore transfers now. An expired zone gets SERVFAIL."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondaryzoneexpiring
 
       - alert: MeridianSecondarySignaturesExpiring
         expr: min by (job, zone) (meridian_secondary_zone_signature_expiry_timestamp_seconds > 0) - time() < 86400
@@ -411,6 +460,7 @@ groups:
         annotations:
           summary: "The primary's signatures for {{ $labels.zone }} expire within a day"
           description: "Re-sign the zone on its primary, and raise the serial."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondarysignaturesexpiring
 
       - alert: MeridianSecondaryLagging
         expr: max by (job, zone, secondary) (meridian_transfer_secondary_lag_seconds) > 600
@@ -419,3 +469,4 @@ groups:
         annotations:
           summary: "{{ $labels.secondary }} is behind on {{ $labels.zone }}"
           description: "Read the secondary's log. Check that it receives NOTIFY and may transfer the zone."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondarylagging

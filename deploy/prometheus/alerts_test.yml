@@ -17,6 +17,7 @@ tests:
             exp_annotations:
               summary: "Some clients of www.example.com have no healthy endpoint"
               description: "Clients get the last resort. Run `meridian explain SERVICE`, then repair an endpoint or lift a drain."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedown
       - {alertname: MeridianServiceDown, eval_time: 130m}
 
   - name: MeridianServiceDrained
@@ -33,6 +34,7 @@ tests:
             exp_annotations:
               summary: "www.example.com returns drained endpoints because it has no others"
               description: "Hold off maintenance: the endpoints still get traffic. Lift the drain or add a pool."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedrained
       - {alertname: MeridianServiceDrained, eval_time: 130m}
 
   - name: MeridianUnlistedServicesDown
@@ -51,6 +53,7 @@ tests:
             exp_annotations:
               summary: "Services without metrics of their own have no healthy endpoint"
               description: "They are beyond `metrics.maxServices`. Find the failed endpoints with `meridian get health`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianunlistedservicesdown
       - {alertname: MeridianUnlistedServicesDown, eval_time: 130m}
 
   - name: MeridianRegionDown
@@ -69,6 +72,7 @@ tests:
             exp_annotations:
               summary: "No endpoint in eu is up"
               description: "Check that the other regions can carry the load. To control when traffic returns, run `meridian drain region/NAME`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianregiondown
       - {alertname: MeridianRegionDown, eval_time: 130m}
 
   - name: MeridianPoolDown
@@ -85,6 +89,7 @@ tests:
             exp_annotations:
               summary: "Pool web has fewer endpoints than its minAvailable"
               description: "Run `meridian describe pool/NAME`, and repair or undrain its endpoints."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpooldown
       - {alertname: MeridianPoolDown, eval_time: 130m}
 
   - name: MeridianPoolPanic
@@ -101,6 +106,7 @@ tests:
             exp_annotations:
               summary: "Pool web is below its panicThreshold and serves failed endpoints"
               description: "Look for a broken monitor or a shared dependency. If the failure is real, drain the pool."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolpanic
       - {alertname: MeridianPoolPanic, eval_time: 130m}
 
   - name: MeridianPoolUnreliable
@@ -117,6 +123,7 @@ tests:
             exp_annotations:
               summary: "Pool web fails 50% of its probes"
               description: "Run `meridian get health`. Its clients leave only if its monitor sets maxFailureRate."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
       - {alertname: MeridianPoolUnreliable, eval_time: 130m}
 
   - name: MeridianEndpointDown
@@ -133,6 +140,7 @@ tests:
             exp_annotations:
               summary: "Endpoint web/a is down"
               description: "Run `meridian probe POOL/ENDPOINT` to see what fails."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointdown
       - {alertname: MeridianEndpointDown, eval_time: 130m}
 
   - name: MeridianEndpointFlapping
@@ -149,6 +157,7 @@ tests:
             exp_annotations:
               summary: "Endpoint web/a failed three times in 30 minutes"
               description: "Drain it until it is stable, or raise the monitor's `timeout` or `fall`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointflapping
       - {alertname: MeridianEndpointFlapping, eval_time: 130m}
 
   - name: MeridianEndpointCertificateExpiring
@@ -165,6 +174,7 @@ tests:
             exp_annotations:
               summary: "The certificate of web/a expires within 7 days"
               description: "Renew it before clients and probes reject it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointcertificateexpiring
       - {alertname: MeridianEndpointCertificateExpiring, eval_time: 130m}
 
   - name: MeridianControlForgotten
@@ -181,6 +191,7 @@ tests:
             exp_annotations:
               summary: "The drain of region/eu has been in force for over a day"
               description: "Run `meridian get controls` to see who set it and why. Lift it, or change the configuration instead."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolforgotten
       - {alertname: MeridianControlForgotten, eval_time: 130m}
 
   - name: MeridianControlPaused
@@ -197,6 +208,7 @@ tests:
             exp_annotations:
               summary: "The gradual drain of region/eu is paused"
               description: "Run `meridian get controls`, then fix the condition that holds it or lift it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolpaused
       - {alertname: MeridianControlPaused, eval_time: 130m}
 
   - name: MeridianDrillFailed
@@ -213,6 +225,7 @@ tests:
             exp_annotations:
               summary: "A drill of weekly failed"
               description: "Find it with `meridian drill list`, and read `meridian drill report ID`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrillfailed
       - {alertname: MeridianDrillFailed, eval_time: 130m}
 
   - name: MeridianSignalStale
@@ -229,6 +242,7 @@ tests:
             exp_annotations:
               summary: "A signal is no longer refreshed"
               description: "Find it with `meridian get signals`, and restart its sender."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignalstale
       - {alertname: MeridianSignalStale, eval_time: 130m}
 
   - name: MeridianCapacityShort
@@ -245,6 +259,7 @@ tests:
             exp_annotations:
               summary: "Losing one region or provider would overload another, or strand clients"
               description: "Run `meridian capacity`, and add capacity where it is short."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancapacityshort
       - {alertname: MeridianCapacityShort, eval_time: 130m}
 
   - name: MeridianCapacityUnknown
@@ -261,6 +276,7 @@ tests:
             exp_annotations:
               summary: "The loads after losing a region or provider cannot be predicted"
               description: "Run `meridian capacity`, and report the loads or set the capacities that it misses."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancapacityunknown
       - {alertname: MeridianCapacityUnknown, eval_time: 130m}
 
   - name: MeridianDatabaseWithoutPrimary
@@ -277,6 +293,7 @@ tests:
             exp_annotations:
               summary: "Pool web has no primary"
               description: "Check the database's failover manager, or promote a replica."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasewithoutprimary
       - {alertname: MeridianDatabaseWithoutPrimary, eval_time: 130m}
 
   - name: MeridianDatabaseCompetingPrimaries
@@ -293,6 +310,7 @@ tests:
             exp_annotations:
               summary: "Pool web has several primaries"
               description: "Keep the one in `meridian_database_primary`, and stop the others."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasecompetingprimaries
       - {alertname: MeridianDatabaseCompetingPrimaries, eval_time: 130m}
 
   - name: MeridianNodeDown
@@ -309,6 +327,7 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot scrape ns1"
               description: "Run `meridian cluster status`. If the node is fine, check the scrape token; otherwise restart it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodedown
       - {alertname: MeridianNodeDown, eval_time: 130m}
 
   - name: MeridianClusterUnreachable
@@ -327,6 +346,7 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot scrape any node"
               description: "Query the nodes with `dig`. If they answer, check the scrape token and job name."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianclusterunreachable
       - {alertname: MeridianClusterUnreachable, eval_time: 130m}
 
   - name: MeridianNoLeader
@@ -343,6 +363,7 @@ tests:
             exp_annotations:
               summary: "ns1 has no leader"
               description: "DNS still works, but changes do not. Check the cluster port, or restore the majority."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannoleader
       - {alertname: MeridianNoLeader, eval_time: 130m}
 
   - name: MeridianNoSpareVoter
@@ -361,6 +382,7 @@ tests:
             exp_annotations:
               summary: "The cluster cannot afford to lose another node"
               description: "Stop maintenance. Bring back or replace the missing node."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannosparevoter
       - {alertname: MeridianNoSpareVoter, eval_time: 130m}
 
   - name: MeridianVerdictsFrozen
@@ -377,6 +399,7 @@ tests:
             exp_annotations:
               summary: "Too few vantages report, so some endpoints cannot fail over"
               description: "Bring back the members that `meridian cluster check` names. Until then, drain failed endpoints yourself."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianverdictsfrozen
       - {alertname: MeridianVerdictsFrozen, eval_time: 130m}
 
   - name: MeridianLeaderFlapping
@@ -393,6 +416,7 @@ tests:
             exp_annotations:
               summary: "The cluster keeps holding elections"
               description: "Look for packet loss and slow disks, or allow for slow links."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianleaderflapping
       - {alertname: MeridianLeaderFlapping, eval_time: 130m}
 
   - name: MeridianNodeBehind
@@ -411,6 +435,7 @@ tests:
             exp_annotations:
               summary: "ns1 serves a state that is over a minute old"
               description: "It may return drained or failed endpoints. Check its log and its link to the leader."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodebehind
       - {alertname: MeridianNodeBehind, eval_time: 130m}
 
   - name: MeridianStorageFailing
@@ -429,6 +454,7 @@ tests:
             exp_annotations:
               summary: "ns1 cannot store changes"
               description: "Read its log. Free space in the data directory, or replace the disk."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianstoragefailing
       - {alertname: MeridianStorageFailing, eval_time: 130m}
 
   - name: MeridianCompileFailed
@@ -445,6 +471,7 @@ tests:
             exp_annotations:
               summary: "ns1 cannot compile the state and serves old answers"
               description: "Undo the last change, and report the logged error as a bug."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancompilefailed
       - {alertname: MeridianCompileFailed, eval_time: 130m}
 
   - name: MeridianBackupFailing
@@ -461,6 +488,7 @@ tests:
             exp_annotations:
               summary: "Scheduled backups fail on ns1"
               description: "Run `meridian cluster status` for the cause. Check `backup.dir` and the passphrase file."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianbackupfailing
       - {alertname: MeridianBackupFailing, eval_time: 130m}
 
   - name: MeridianCertificateExpiring
@@ -477,6 +505,7 @@ tests:
             exp_annotations:
               summary: "The api certificate of ns1 expires within 14 days"
               description: "Replace the files; no restart is needed. If it should renew by itself, the node's log says why it has not."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificateexpiring
       - {alertname: MeridianCertificateExpiring, eval_time: 130m}
 
   - name: MeridianCertificateRenewalFailing
@@ -493,6 +522,7 @@ tests:
             exp_annotations:
               summary: "ns1 cannot obtain its certificate by ACME"
               description: "Read the CA's error in the log, and check the zone's delegation and CAA records."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificaterenewalfailing
       - {alertname: MeridianCertificateRenewalFailing, eval_time: 130m}
 
   - name: MeridianCrashLoop
@@ -509,6 +539,7 @@ tests:
             exp_annotations:
               summary: "ns1 keeps crashing and has paused its probes"
               description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancrashloop
       - {alertname: MeridianCrashLoop, eval_time: 130m}
 
   - name: MeridianNodeStalled
@@ -525,6 +556,7 @@ tests:
             exp_annotations:
               summary: "ns1 has stopped probing or publishing"
               description: "meridian cluster check names the cause. Run meridian debug against the node, then restart it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodestalled
       - {alertname: MeridianNodeStalled, eval_time: 130m}
 
   - name: MeridianVantageAbstaining
@@ -541,6 +573,7 @@ tests:
             exp_annotations:
               summary: "ns1 reaches none of its reference targets"
               description: "Check its outbound network and its reference targets."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianvantageabstaining
       - {alertname: MeridianVantageAbstaining, eval_time: 130m}
 
   - name: MeridianProbesRefused
@@ -557,6 +590,7 @@ tests:
             exp_annotations:
               summary: "ns1 may not probe some endpoints"
               description: "Run `meridian probe POOL/ENDPOINT` for the cause. Private addresses need `probing.allow`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianprobesrefused
       - {alertname: MeridianProbesRefused, eval_time: 130m}
 
   - name: MeridianProbesLate
@@ -573,6 +607,7 @@ tests:
             exp_annotations:
               summary: "ns1 cannot keep up with its probes"
               description: "Add CPU or agents, or probe less often."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianprobeslate
       - {alertname: MeridianProbesLate, eval_time: 130m}
 
   - name: MeridianServerFailures
@@ -591,6 +626,7 @@ tests:
             exp_annotations:
               summary: "ns1 answers over 1% of queries with SERVFAIL"
               description: "Look for an expired secondary zone or a signing failure. `dig` shows the cause as an extended error."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianserverfailures
       - {alertname: MeridianServerFailures, eval_time: 130m}
 
   - name: MeridianQueriesStalled
@@ -607,6 +643,7 @@ tests:
             exp_annotations:
               summary: "ns1 dropped queries that waited over 2 seconds"
               description: "Look for CPU throttling, swapping or a paused virtual machine."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianqueriesstalled
       - {alertname: MeridianQueriesStalled, eval_time: 130m}
 
   - name: MeridianRateLimiting
@@ -623,6 +660,7 @@ tests:
             exp_annotations:
               summary: "ns1 keeps rate-limiting responses"
               description: "Find the source with dnstap. If it is a real resolver, exempt it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianratelimiting
       - {alertname: MeridianRateLimiting, eval_time: 130m}
 
   - name: MeridianQueryPanics
@@ -639,6 +677,7 @@ tests:
             exp_annotations:
               summary: "ns1 dropped queries because of a bug"
               description: "Report the stack trace in its log."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianquerypanics
       - {alertname: MeridianQueryPanics, eval_time: 130m}
 
   - name: MeridianDnstapDropping
@@ -655,6 +694,7 @@ tests:
             exp_annotations:
               summary: "ns1 is dropping dnstap samples"
               description: "DNS is unaffected. Restart the collector, or raise `dnstap.every`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandnstapdropping
       - {alertname: MeridianDnstapDropping, eval_time: 130m}
 
   - name: MeridianDSWithoutKey
@@ -671,6 +711,7 @@ tests:
             exp_annotations:
               summary: "The parent's DS for example.com matches no key"
               description: "Validating resolvers reject the zone. At the registrar, remove the DS or replace it with the one from `meridian zone ds ZONE`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandswithoutkey
       - {alertname: MeridianDSWithoutKey, eval_time: 130m}
 
   - name: MeridianKeyWithoutDS
@@ -687,6 +728,7 @@ tests:
             exp_annotations:
               summary: "example.com has waited a day for its DS"
               description: "Give the registrar the record that `meridian zone ds ZONE` prints."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiankeywithoutds
       - {alertname: MeridianKeyWithoutDS, eval_time: 1630m}
 
   - name: MeridianSignaturesExpiring
@@ -703,6 +745,7 @@ tests:
             exp_annotations:
               summary: "ns1 cannot renew the signatures of a zone"
               description: "Check the node's clock and log. If you cannot fix it quickly, stop it so that resolvers use the others."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignaturesexpiring
       - {alertname: MeridianSignaturesExpiring, eval_time: 130m}
 
   - name: MeridianSigningFailing
@@ -719,6 +762,7 @@ tests:
             exp_annotations:
               summary: "ns1 answers SERVFAIL because it cannot sign"
               description: "It cannot use a private key. Read its log, and replace the node if its data is damaged."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningfailing
       - {alertname: MeridianSigningFailing, eval_time: 130m}
 
   - name: MeridianSigningOverloaded
@@ -735,6 +779,7 @@ tests:
             exp_annotations:
               summary: "ns1 is over its CPU budget for signing"
               description: "Resolvers have to retry over TCP. Look for a flood of random names with dnstap, or add CPU."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningoverloaded
       - {alertname: MeridianSigningOverloaded, eval_time: 130m}
 
   - name: MeridianCatalogHeld
@@ -751,6 +796,7 @@ tests:
             exp_annotations:
               summary: "Catalog example.com dropped zones, and their removal needs approval"
               description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogheld
       - {alertname: MeridianCatalogHeld, eval_time: 130m}
 
   - name: MeridianCatalogMembersHeld
@@ -767,6 +813,7 @@ tests:
             exp_annotations:
               summary: "Catalog example.com has new members that need approval"
               description: "They would take names from other zones, and are not served. See `meridian zone secondary status CATALOG`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogmembersheld
       - {alertname: MeridianCatalogMembersHeld, eval_time: 130m}
 
   - name: MeridianSecondaryRefreshFailing
@@ -783,6 +830,7 @@ tests:
             exp_annotations:
               summary: "example.com cannot be refreshed from its primaries"
               description: "Check that the primaries are up, allow transfers to every node, and have the same TSIG key."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondaryrefreshfailing
       - {alertname: MeridianSecondaryRefreshFailing, eval_time: 130m}
 
   - name: MeridianSecondaryZoneExpiring
@@ -801,6 +849,7 @@ tests:
             exp_annotations:
               summary: "example.com expires within a day, or is not being served"
               description: "Restore transfers now. An expired zone gets SERVFAIL."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondaryzoneexpiring
       - {alertname: MeridianSecondaryZoneExpiring, eval_time: 130m}
 
   - name: MeridianSecondarySignaturesExpiring
@@ -817,6 +866,7 @@ tests:
             exp_annotations:
               summary: "The primary's signatures for example.com expire within a day"
               description: "Re-sign the zone on its primary, and raise the serial."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondarysignaturesexpiring
       - {alertname: MeridianSecondarySignaturesExpiring, eval_time: 130m}
 
   - name: MeridianSecondaryLagging
@@ -833,4 +883,5 @@ tests:
             exp_annotations:
               summary: "192.0.2.53:53 is behind on example.com"
               description: "Read the secondary's log. Check that it receives NOTIFY and may transfer the zone."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondarylagging
       - {alertname: MeridianSecondaryLagging, eval_time: 130m}

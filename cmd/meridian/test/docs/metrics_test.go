@@ -40,14 +40,20 @@ func declaredMetrics(t *testing.T) map[string]bool {
 func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 	runbook := harness.ReadRepoFile(t, "docs/alerts.md")
 	tests := harness.ReadRepoFile(t, "deploy/prometheus/alerts_test.yml")
-	alerts := regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(harness.ReadRepoFile(t, alertRules), -1)
+	rules := harness.ReadRepoFile(t, alertRules)
+	alerts := regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(rules, -1)
 	if n := strings.Count(runbook, "`Meridian"); n != len(alerts) || n == 0 {
 		t.Errorf("docs/alerts.md lists %d alerts, but there are %d", n, len(alerts))
 	}
 
 	for _, m := range alerts {
 		if !strings.Contains(runbook, "`"+m[1]+"`") || !strings.Contains(tests, "- alertname: "+m[1]+"\n") {
-			t.Errorf("%s needs a line in docs/alerts.md and a case in alerts_test.yml", m[1])
+			t.Errorf("%s needs a section in docs/alerts.md and a case in alerts_test.yml", m[1])
+		}
+
+		link := "/docs/alerts.md#" + strings.ToLower(m[1]) + "\n"
+		if !strings.Contains(rules, link) || !strings.Contains(runbook, "\n### `"+m[1]+"`\n") {
+			t.Errorf("%s needs a runbook_url that leads to its heading in docs/alerts.md", m[1])
 		}
 	}
 }
