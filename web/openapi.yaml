@@ -142,10 +142,11 @@ paths:
       description: |
         Queries up to 4 servers of the parent zone for NS, glue and DS records, then checks that the delegated servers serve the zone.
         Takes up to 5 seconds.
-        Skips addresses that `probing.allow` does not permit.
+        Skips addresses that `probing.allow` does not permit, except those of the cluster's nodes.
+        The `error` of a server that the node cannot ask starts with `not checked`.
         Without network access, `state` is `unknown`.
       parameters:
-        - {name: resolver, in: query, description: The IP address of a recursive resolver on port 53. Defaults to the node's system resolvers., schema: {type: string}, example: 9.9.9.9}
+        - {name: resolver, in: query, description: The IP address of a recursive resolver on port 53. Defaults to the node's resolvers., schema: {type: string}, example: 9.9.9.9}
       responses:
         '200':
           description: The parent's records, compared with the zone.

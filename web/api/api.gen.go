@@ -11041,7 +11041,7 @@ type PutZoneParams struct {
 
 // GetDelegationParams defines parameters for GetDelegation.
 type GetDelegationParams struct {
-	// Resolver The IP address of a recursive resolver on port 53. Defaults to the node's system resolvers.
+	// Resolver The IP address of a recursive resolver on port 53. Defaults to the node's resolvers.
 	Resolver string `form:"resolver,omitempty" json:"resolver,omitempty,omitzero"`
 }
 
@@ -13503,7 +13503,8 @@ type ClientInterface interface {
 	//
 	// Queries up to 4 servers of the parent zone for NS, glue and DS records, then checks that the delegated servers serve the zone.
 	// Takes up to 5 seconds.
-	// Skips addresses that `probing.allow` does not permit.
+	// Skips addresses that `probing.allow` does not permit, except those of the cluster's nodes.
+	// The `error` of a server that the node cannot ask starts with `not checked`.
 	// Without network access, `state` is `unknown`.
 	//
 	// Corresponds with GET /zones/{zone}/delegation (the `GetDelegation` operationId).
@@ -18118,7 +18119,8 @@ func (c *Client) PutZone(ctx context.Context, zone ZonePath, params *PutZonePara
 //
 // Queries up to 4 servers of the parent zone for NS, glue and DS records, then checks that the delegated servers serve the zone.
 // Takes up to 5 seconds.
-// Skips addresses that `probing.allow` does not permit.
+// Skips addresses that `probing.allow` does not permit, except those of the cluster's nodes.
+// The `error` of a server that the node cannot ask starts with `not checked`.
 // Without network access, `state` is `unknown`.
 //
 // Corresponds with GET /zones/{zone}/delegation (the `GetDelegation` operationId).

@@ -3485,7 +3485,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// Queries up to 4 servers of the parent zone for NS, glue and DS records, then checks that the delegated servers serve the zone.
 	// Takes up to 5 seconds.
-	// Skips addresses that `probing.allow` does not permit.
+	// Skips addresses that `probing.allow` does not permit, except those of the cluster's nodes.
+	// The `error` of a server that the node cannot ask starts with `not checked`.
 	// Without network access, `state` is `unknown`.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -18566,7 +18567,8 @@ func (c *ClientWithResponses) PutZoneWithResponse(ctx context.Context, zone Zone
 //
 // Queries up to 4 servers of the parent zone for NS, glue and DS records, then checks that the delegated servers serve the zone.
 // Takes up to 5 seconds.
-// Skips addresses that `probing.allow` does not permit.
+// Skips addresses that `probing.allow` does not permit, except those of the cluster's nodes.
+// The `error` of a server that the node cannot ask starts with `not checked`.
 // Without network access, `state` is `unknown`.
 //
 // Returns a wrapper object for the known response body format(s).
