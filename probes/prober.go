@@ -110,6 +110,7 @@ type job struct {
 	spreadShare float64   // if positive, the next probe is an early first one; the job's share of the interval
 	urgent      bool      // it has a new address, whose first probe is due at once
 	running     bool      // a scheduled probe is in flight
+	hungSince   time.Time // when that probe was found to have outlived its timeout; zero if it was not
 	needed      int       // failures until all its checks vote down; see countNeeded
 	replied     bool      // the last probe got a reply
 	recent      recentSamples
@@ -197,7 +198,8 @@ func (p *Prober) Base() time.Time { return p.base }
 // of a check with confirm. Changes are coalesced until the channel is read.
 func (p *Prober) Changed() <-chan struct{} { return p.changed }
 
-// Report returns all of this vantage's opinions, sorted by check ID. The caller owns the result.
+// Report returns all of this vantage's opinions, sorted by check ID. A check whose probe hangs is unknown. The caller
+// owns the result.
 func (p *Prober) Report() policy.Report {
 	r := p.buildReport()
 	// Call Abstaining last, so that it sees the samples behind the opinions, and without the lock, because References
@@ -212,6 +214,11 @@ func (p *Prober) buildReport() policy.Report {
 	p.seq++
 	r := policy.Report{Vantage: p.cfg.Vantage, Boot: p.cfg.Boot, Seq: p.seq, Opinions: make([]policy.Opinion, len(p.tasks))}
 	for i, t := range p.tasks {
+		if t.job.isOutdated() {
+			r.Opinions[i] = health.Track{}.Opinion(t.check)
+			continue
+		}
+
 		r.Opinions[i] = t.track.Opinion(t.check)
 		r.Opinions[i].Failures = p.rates.Opinion(i)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // stallTracker records what a Prober is waiting for. It needs no lock, so it can be read while the Prober is stuck.
@@ -35,20 +37,31 @@ func (p *Prober) lockFor(what string) (unlock func()) {
 	}
 }
 
-// noteIfHung records that a running job's probe has outlived its timeout, unless another is known to. The lock must be
-// held.
+// noteIfHung records whether a running job's probe has outlived its timeout. The lock must be held.
 //
 // The wait counts from now and not from the deadline, because every probe in flight is overdue when a paused process resumes.
 func (p *Prober) noteIfHung(j *job, now time.Time) {
-	if deadline := j.deadline.Load(); deadline != nil && now.After(*deadline) {
-		what := fmt.Sprintf("waiting for a probe of %s that has outlived its timeout", j.tasks[0].check.ID)
-		p.stalls.hung.CompareAndSwap(nil, &hungProbe{activity{what, now}, j})
+	if deadline := j.deadline.Load(); deadline == nil || !now.After(*deadline) {
+		return
 	}
+	if j.hungSince.IsZero() {
+		j.hungSince = now
+	}
+
+	what := fmt.Sprintf("waiting for a probe of %s that has outlived its timeout", j.tasks[0].check.ID)
+	p.stalls.hung.CompareAndSwap(nil, &hungProbe{activity{what, now}, j})
+}
+
+// isOutdated reports whether the job's probe has hung for as long as the votes of a silent vantage count. The Prober's
+// lock must be held.
+func (j *job) isOutdated() bool {
+	return !j.hungSince.IsZero() && time.Since(j.hungSince) > time.Duration(health.DefaultFreshFor)
 }
 
 // finishProbe marks a job's scheduled probe as finished. The lock must be held.
 func (p *Prober) finishProbe(j *job) {
 	j.running = false
+	j.hungSince = time.Time{}
 	j.deadline.Store(nil)
 	if h := p.stalls.hung.Load(); h != nil && h.job == j {
 		p.stalls.hung.Store(nil)
@@ -69,6 +82,13 @@ func (p *Prober) Stalled(limit time.Duration) error {
 		}
 	}
 	return nil
+}
+
+// Blocked reports whether the Prober has been unable to start any probe for longer than limit, so that all its opinions
+// are old. It never blocks.
+func (p *Prober) Blocked(limit time.Duration) bool {
+	a := p.stalls.slots.Load()
+	return a != nil && time.Since(a.since) > limit
 }
 
 // isLockStuck reports whether the lock has been held for so long that a scrape should not wait for it.

@@ -50,6 +50,9 @@ func TestStalledByProbesThatNeverEnd(t *testing.T) {
 			stop := w.start()
 			time.Sleep(20 * time.Second)
 			wantStall(t, w.Prober, cause)
+			if got := w.Blocked(15 * time.Second); got != (concurrency == 1) {
+				t.Errorf("with %d slots, Blocked returns %v", concurrency, got)
+			}
 
 			close(release)
 			time.Sleep(time.Second)
@@ -57,6 +60,40 @@ func TestStalledByProbesThatNeverEnd(t *testing.T) {
 			stop()
 		})
 	}
+}
+
+func TestHungProbeLosesItsVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestProber(t, Config{})
+		checks := makeChecks(2)
+		release := make(chan struct{})
+		hangsFrom := time.Now().Add(time.Minute)
+		w.cfg.Kinds["tcp"] = func(_ context.Context, target Target) policy.Sample {
+			if target.Check.ID == checks[0].ID && time.Now().After(hangsFrom) {
+				<-release
+			}
+			return policy.Sample{OK: true}
+		}
+		wantVotes := func(first policy.Status) {
+			t.Helper()
+			if o := w.Report().Opinions; o[0].Key != checks[0].Key || o[0].Status != first || o[1].Status != policy.Up {
+				t.Errorf("the opinions are %+v, want %v and up", o, first)
+			}
+		}
+
+		w.SetChecks(checks)
+		stop := w.start()
+		time.Sleep(time.Minute)
+		wantVotes(policy.Up)
+
+		time.Sleep(time.Minute)
+		wantVotes(policy.Unknown)
+
+		close(release)
+		synctest.Wait()
+		wantVotes(policy.Up)
+		stop()
+	})
 }
 
 func TestPauseIsNoStall(t *testing.T) {

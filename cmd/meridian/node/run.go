@@ -186,6 +186,7 @@ func (n *Node) steps() []timing.Step {
 func (n *Node) runReporter(ctx context.Context) error {
 	r := vantage.Reporter{
 		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.members.OtherNodes, Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
+		Blocked: func() bool { return n.vantage.Prober.Blocked(alarms.StallLimit) },
 		Current: func() policy.Report {
 			r := n.vantage.Prober.Report()
 			r.Vantage, r.Roles = n.id.Get(), n.State().Feature >= feature.Roles

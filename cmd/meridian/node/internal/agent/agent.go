@@ -226,6 +226,7 @@ func (a *Agent) runReporter(ctx context.Context) error {
 			return nil
 		},
 		Changed: a.prober.Changed(), DeliverLocal: func(policy.Report) {},
+		Blocked: func() bool { return a.prober.Blocked(alarms.StallLimit) },
 		Current: func() policy.Report {
 			r := a.prober.Report()
 			r.Vantage = *a.id.Load()

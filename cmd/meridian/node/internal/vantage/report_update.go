@@ -3,7 +3,9 @@ package vantage
 import (
 	"context"
 	"crypto/sha256"
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -61,22 +63,49 @@ func prepareReport(r policy.Report) (*outgoingReport, error) {
 
 // remoteCopy is what a vantage knows of one node's copy of its report. The zero value is a node without one.
 type remoteCopy struct {
-	confirmed   []policy.Opinion // of the last report that the node accepted; never modified
-	unsure      map[int]bool     // indexes of opinions that changed in updates without a reply
+	mu          sync.Mutex
+	confirmed   []policy.Opinion // of the newest report that the node accepted; never modified
+	seq         uint64           // of that report
+	unsure      map[int]uint64   // opinions that changed in updates without a reply: by index, the last such update's Seq
+	wholeUntil  time.Time        // the node runs an earlier release, and gets no updates until then
 	next        int              // index of the next opinion whose latency is due
 	refreshedAt time.Time        // when next last advanced
 }
 
 // confirm records that the node has accepted a report, or an update to it.
 func (c *remoteCopy) confirm(r *outgoingReport) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if r.report.Seq < c.seq {
+		return
+	}
 	c.confirmed = r.report.Opinions
-	c.unsure = nil
+	c.seq = r.report.Seq
+	maps.DeleteFunc(c.unsure, func(_ int, seq uint64) bool { return seq <= c.seq })
+}
+
+// forget records that the node needs a whole report.
+func (c *remoteCopy) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.confirmed = nil
+}
+
+// suspendUpdates makes update return nil until the given time.
+func (c *remoteCopy) suspendUpdates(until time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.wholeUntil = until
 }
 
 // update returns the update that brings the copy up to r, or nil if the whole report should be sent instead.
 func (c *remoteCopy) update(r *outgoingReport, now time.Time) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
 	all := r.report.Opinions
-	if c.confirmed == nil || !slices.EqualFunc(c.confirmed, all, func(a, b policy.Opinion) bool { return a.Key == b.Key }) {
+	if c.confirmed == nil || now.Before(c.wholeUntil) || !slices.EqualFunc(c.confirmed, all, func(a, b policy.Opinion) bool { return a.Key == b.Key }) {
 		c.refreshedAt = now
 		return nil
 	}
@@ -87,11 +116,11 @@ func (c *remoteCopy) update(r *outgoingReport, now time.Time) []byte {
 	for i, o := range all {
 		if withoutLatency(o) != withoutLatency(c.confirmed[i]) {
 			if c.unsure == nil {
-				c.unsure = map[int]bool{}
+				c.unsure = map[int]uint64{}
 			}
-			c.unsure[i] = true
+			c.unsure[i] = r.report.Seq
 		}
-		if c.unsure[i] || (i-from+len(all))%len(all) < due {
+		if _, unsure := c.unsure[i]; unsure || (i-from+len(all))%len(all) < due {
 			part.Opinions = append(part.Opinions, o)
 		}
 	}
@@ -104,6 +133,7 @@ func (c *remoteCopy) update(r *outgoingReport, now time.Time) []byte {
 }
 
 // takeDue returns the run of opinions whose latencies are due: its first index and its length. It may wrap around.
+// The caller must hold c.mu.
 func (c *remoteCopy) takeDue(now time.Time) (from, due int) {
 	n := len(c.confirmed)
 	due = int(min(now.Sub(c.refreshedAt), latencyRefresh) * time.Duration(n) / latencyRefresh)
@@ -127,6 +157,9 @@ func applyUpdate(earlier policy.Report, body []byte) (r policy.Report, err error
 	}
 	if err := r.UnmarshalBinary(body[sha256.Size:]); err != nil {
 		return r, err
+	}
+	if r.Boot == earlier.Boot && r.Seq < earlier.Seq { // a later update has overtaken it
+		return earlier, nil
 	}
 
 	changed := r.Opinions // in the order of the whole report

@@ -26,6 +26,11 @@ type reportLink struct {
 	loseNext bool // the next reply is lost
 	bytes    int
 	wholes   int // whole reports sent
+
+	delay     time.Duration // in each direction
+	delayNext time.Duration // added once, on the way to the node
+	calls     int           // in flight
+	mostCalls int
 }
 
 func newReportLink(t *testing.T) *reportLink {
@@ -61,7 +66,26 @@ func (l *reportLink) current() policy.Report {
 	return r
 }
 
-func (l *reportLink) send(ctx context.Context, _, call string, body []byte) (err error) {
+func (l *reportLink) send(ctx context.Context, _, call string, body []byte) error {
+	l.mu.Lock()
+	there := l.delay + l.delayNext
+	back := l.delay
+	l.delayNext = 0
+	l.calls++
+	l.mostCalls = max(l.mostCalls, l.calls)
+	l.mu.Unlock()
+
+	time.Sleep(there)
+	err := l.receive(ctx, call, body)
+	time.Sleep(back)
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.calls--
+	return err
+}
+
+func (l *reportLink) receive(ctx context.Context, call string, body []byte) (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -88,6 +112,7 @@ func (l *reportLink) run(d time.Duration, change func()) {
 	l.mu.Lock()
 	l.bytes = 0
 	l.wholes = 0
+	l.mostCalls = 0
 	change()
 	l.mu.Unlock()
 
@@ -138,6 +163,35 @@ func TestUpdatesKeepTheReportCurrent(t *testing.T) {
 		l.check("the node restarts", 1)
 		l.run(time.Second, func() { l.report.Boot++ })
 		l.check("the vantage restarts", 0)
+	})
+}
+
+func TestSmallUpdatesOverlap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newReportLink(t)
+		l.run(time.Second, func() { l.delay = 150 * time.Millisecond })
+		for i := range 20 {
+			l.run(minReportPeriod+l.delay, func() { l.report.Opinions[i].Against = 1 })
+			if got, _ := l.node.Reports.latest("m1"); got.Opinions[i].Against != 1 {
+				t.Fatalf("change %d has waited for the reply to an earlier update", i)
+			}
+		}
+
+		l.run(minReportPeriod, func() { l.delayNext = 500 * time.Millisecond })
+		l.run(time.Second, func() { l.report.Opinions[30].Against = 1 })
+		l.mu.Lock()
+		if l.wholes != 0 {
+			t.Errorf("an update that was overtaken cost %d whole reports", l.wholes)
+		}
+		l.mu.Unlock()
+
+		l.run(time.Second, func() { l.old = true })
+		l.run(time.Second, func() {})
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.mostCalls != 1 {
+			t.Errorf("%d whole reports were in flight at once", l.mostCalls)
+		}
 	})
 }
 

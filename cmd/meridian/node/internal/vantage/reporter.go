@@ -46,10 +46,11 @@ func NewBytesCounter(registry *prometheus.Registry) prometheus.Counter {
 
 // Reporter sends a vantage's report to every node once in each period: at its end, or immediately when an opinion
 // changes. A slow node does not delay the others, and gets the newest report next. Every message stems from a call to
-// Current, so a prober that hangs falls silent.
+// Current, so a prober that hangs falls silent, like one that is Blocked.
 type Reporter struct {
 	Recipients   func() []policy.Member // returns the nodes to send to
 	Current      func() policy.Report
+	Blocked      func() bool // reports whether the prober cannot start probes; may be nil
 	Changed      <-chan struct{}
 	DeliverLocal func(policy.Report) // delivers the report locally
 	Send         func(ctx context.Context, addr, call string, body []byte) error
@@ -63,12 +64,24 @@ type Reporter struct {
 
 // recipient is a node that gets reports.
 type recipient struct {
-	busy    bool // a send is in flight; guarded by the Reporter's lock, like waiting
-	waiting bool // a newer report is waiting for that send
+	// The Reporter's lock guards these.
+	senders  int  // goroutines that send to it
+	waiting  bool // a newer report is waiting for one of them
+	overlaps bool // the last call was a small update, and succeeded
 
-	// The goroutine that sends owns the rest.
-	copy       remoteCopy
-	wholeUntil time.Time // it runs an earlier release, and gets no updates until then
+	copy remoteCopy
+}
+
+// Across an ocean a call takes longer than a period, so a new vote would always wait for the reply to the last update.
+// Small updates therefore overlap. Large ones do not, because they would only compete for the link.
+const (
+	maxOverlap  = 3
+	smallUpdate = 4 << 10 // bytes
+)
+
+// admits reports whether the given number of calls to the node may be in flight.
+func (to *recipient) admits(calls int) bool {
+	return calls == 1 || (to.overlaps && calls <= maxOverlap)
 }
 
 // upgradeCheck is how often a node that takes no updates is tried again.
@@ -102,6 +115,10 @@ func (r *Reporter) Run(ctx context.Context) error {
 			sent = true
 		}
 
+		if r.Blocked != nil && r.Blocked() {
+			continue
+		}
+
 		size, err := r.sendCurrent(ctx)
 		if err != nil {
 			return err
@@ -133,8 +150,8 @@ func (r *Reporter) sendCurrent(ctx context.Context) (size int, err error) {
 		to := cmp.Or(known[m.Cluster], new(recipient))
 		r.recipients[m.Cluster] = to
 		to.waiting = true
-		if !to.busy {
-			to.busy = true
+		if to.admits(to.senders + 1) {
+			to.senders++
 			r.running.Go(func() { r.sendWaiting(ctx, m.Cluster, to) })
 		}
 	}
@@ -143,45 +160,42 @@ func (r *Reporter) sendCurrent(ctx context.Context) (size int, err error) {
 
 // sendWaiting sends the latest report to a node, until no newer one is waiting.
 func (r *Reporter) sendWaiting(ctx context.Context, addr string, to *recipient) {
-	for {
-		r.mu.Lock()
-		latest := r.latest
-		more := to.waiting && ctx.Err() == nil
-		to.busy = more
-		to.waiting = false
-		r.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 
-		if !more {
-			return
-		}
-		r.deliver(ctx, addr, to, latest)
+	for to.waiting && to.admits(to.senders) && ctx.Err() == nil {
+		latest := r.latest
+		to.waiting = false
+
+		r.mu.Unlock()
+		small := r.deliver(ctx, addr, &to.copy, latest)
+		r.mu.Lock()
+
+		to.overlaps = small
 	}
+	to.senders--
 }
 
-// deliver sends a node an update, or the whole report if it needs that. It ignores failures: silence shows in the
-// status, and the next report follows within a second.
-func (r *Reporter) deliver(ctx context.Context, addr string, to *recipient, latest *outgoingReport) {
-	var update []byte
-	if now := time.Now(); !now.Before(to.wholeUntil) {
-		update = to.copy.update(latest, now)
-	}
-
-	if update != nil {
+// deliver sends a node an update, or the whole report if it needs that, and reports whether a small update was enough.
+// It ignores failures: silence shows in the status, and the next report follows within a second.
+func (r *Reporter) deliver(ctx context.Context, addr string, remote *remoteCopy, latest *outgoingReport) (small bool) {
+	if update := remote.update(latest, time.Now()); update != nil {
 		switch err := r.send(ctx, addr, CallUpdate, update); {
 		case err == nil:
-			to.copy.confirm(latest)
-			return
+			remote.confirm(latest)
+			return len(update) <= smallUpdate
 		case apierr.KindOf(err) == apierr.NotFound:
-			to.wholeUntil = time.Now().Add(upgradeCheck)
+			remote.suspendUpdates(time.Now().Add(upgradeCheck))
 		case apierr.KindOf(err) != apierr.Stale:
-			return
+			return false
 		}
 	}
 
-	to.copy.confirmed = nil
+	remote.forget()
 	if r.send(ctx, addr, "report", latest.whole) == nil {
-		to.copy.confirm(latest)
+		remote.confirm(latest)
 	}
+	return false
 }
 
 // slowestLink is the rate, in bytes a second, of a link with a round trip of 300 ms that loses 3% of its packets.

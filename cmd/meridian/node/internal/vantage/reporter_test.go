@@ -88,3 +88,34 @@ func TestReportsAtAConstantRate(t *testing.T) {
 		}
 	})
 }
+
+func TestBlockedProberSendsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var blocked atomic.Bool
+		var delivered atomic.Int64
+		r := Reporter{
+			BytesSent:    NewBytesCounter(prometheus.NewRegistry()),
+			Recipients:   func() []policy.Member { return []policy.Member{{Cluster: "peer"}} },
+			Current:      func() policy.Report { return policy.Report{Vantage: "m1"} },
+			Blocked:      blocked.Load,
+			DeliverLocal: func(policy.Report) { delivered.Add(1) },
+			Send: func(context.Context, string, string, []byte) error {
+				delivered.Add(1)
+				return nil
+			},
+		}
+		var running sync.WaitGroup
+		running.Go(func() { _ = r.Run(t.Context()) })
+		t.Cleanup(running.Wait)
+
+		for _, is := range []bool{false, true, false} {
+			blocked.Store(is)
+			delivered.Store(0)
+			time.Sleep(time.Second)
+			synctest.Wait()
+			if n := delivered.Load(); (n == 0) != is {
+				t.Errorf("%d reports in a second, while Blocked returns %v", n, is)
+			}
+		}
+	})
+}
