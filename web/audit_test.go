@@ -21,6 +21,19 @@ func TestBackupIsAudited(t *testing.T) {
 	}
 }
 
+func TestStepDownIsAuditedOnce(t *testing.T) {
+	r := newLoadedRig(t)
+	for range 2 {
+		r.call("POST", "/cluster/step-down?to=ns2", "", "Idempotency-Key", "one", "X-Reason", "maintenance").wantStatus(200)
+	}
+	r.call("POST", "/cluster/step-down?to=ns1", "").wantStatus(200) // it leads already
+
+	list := decode[api.AuditPage](r.send("GET", "/audit", "").wantStatus(200)).Items
+	if e := list[0]; e.Kind != "cluster.step-down" || e.Object != "member/ns2" || e.Actor == "" || e.Reason != "maintenance" || list[1].Kind == e.Kind {
+		t.Errorf("the newest entries are %+v", list[:2])
+	}
+}
+
 func TestOIDCAuditShowsTheMapping(t *testing.T) {
 	r := newLoadedRig(t)
 	r.send("PUT", "/secrets/oidc", `{"value":"s3cret"}`).wantStatus(201)

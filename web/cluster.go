@@ -62,14 +62,37 @@ func (s *server) StepDown(c *gin.Context, params api.StepDownParams) {
 		return
 	}
 
+	note, err := s.newChange(c, "", c.GetHeader("Idempotency-Key"), nil)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
 	previous, leader, err := mover.StepDown(context.WithoutCancel(c.Request.Context()), params.From, params.To)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	s.cfg.Log.Info("the lead was moved on request", "from", previous, "to", leader, "actor", c.GetString(actorKey), "reason", c.GetHeader("X-Reason"))
+	if leader != previous {
+		s.auditStepDown(c, note, previous, leader)
+	}
 	s.writeJSON(c, http.StatusOK, api.LeaderChange{Leader: leader, Previous: previous})
+}
+
+// auditStepDown records that the lead has moved. It does so afterwards, because the old leader may have been unable to
+// commit anything. Until the cluster's feature level allows the entry, only this node's log has the record.
+func (s *server) auditStepDown(c *gin.Context, note change.Change, previous, leader string) {
+	s.cfg.Log.Info("the lead was moved on request", "from", previous, "to", leader, "actor", note.Actor, "reason", note.Reason)
+
+	note.Body = change.NoteStepDown{Leader: leader}
+	note.Override = nil
+	if change.CheckFeatureLevel(s.cfg.Node.State(), note.Body) != nil {
+		return
+	}
+	if _, err := s.propose(c, note); err != nil {
+		s.cfg.Log.Error("the move of the lead may be missing from the audit log", "actor", note.Actor, "error", err)
+	}
 }
 
 // RemoveMember permanently removes a member from the cluster.

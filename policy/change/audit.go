@@ -22,6 +22,9 @@ var unaudited = map[string]bool{
 	"logs.remember": true,
 }
 
+// auditOnly lists the kinds of change that exist only for their entry in the audit log.
+var auditOnly = map[string]bool{"dnssec.export": true, "backup.create": true, "cluster.step-down": true}
+
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
 // returns their number.
 func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Error) (omitted int) {
@@ -52,7 +55,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 		e.Note = refused.Error()
 	}
 
-	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
+	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && !auditOnly[kind] {
 		return 0 // nothing changed
 	}
 

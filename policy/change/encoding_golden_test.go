@@ -134,6 +134,7 @@ func sampleChanges(t testingT) []Change {
 		with(&OverrideSigningWait{name("example.com")}),
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
+		with(&NoteStepDown{"ns2"}),
 		with(&AdmitMember{name("catalog.example"), name("shop.example.com")}),
 		with(&BindSecret{"token", &secrets.Binding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24"}}}),
 		with(&EditForeignKeys{name("example.com"), foreignKey(3), foreignKey(4)}),

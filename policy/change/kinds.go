@@ -121,6 +121,7 @@ var kinds = []kind{
 	{"logs.remember", 1, func() Body { return new(RememberLogs) }},           // from feature.Evidence
 	{"source.forget", 1, func() Body { return new(ForgetSource) }},           // likewise
 	{"load.retract", 1, func() Body { return new(RetractLoad) }},             // likewise
+	{"cluster.step-down", 1, func() Body { return new(NoteStepDown) }},       // likewise
 	{"endpoint.put", 1, func() Body { return new(PutEndpoint) }},             // from feature.Owners
 	{"endpoint.delete", 1, func() Body { return new(DeleteEndpoint) }},       // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log

@@ -28,6 +28,7 @@ const phrases: Record<string, string> = {
   'tsig.delete': 'deleted TSIG key %',
   'catalog.admit': 'approved catalog member %',
   'backup.create': 'downloaded a backup from %',
+  'cluster.step-down': 'moved the lead to %',
   'secret.bind': 'changed the binding of secret %',
   'dnssec.export': 'exported the private keys of %',
   'dnssec.override': 'stopped waiting for the nameservers of %',
