@@ -126,6 +126,9 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 	if err == nil {
 		s.acknowledged.add(policy.Position{Epoch: s.cfg.Node.State().Epoch, Index: out.Index})
 	}
+	if out.Refused != nil { // tells a client that its earlier attempts with this key had no effect either
+		c.Header("X-Index", strconv.FormatUint(out.Index, 10))
+	}
 	return out, err
 }
 

@@ -54,7 +54,8 @@ func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
 	c.transport.once = sync.Once{}
 }
 
-// Do implements [api.HttpRequestDoer]. It tries the next address after a network error or a 503 response.
+// Do implements [api.HttpRequestDoer]. It tries the next address after a network error, a proxy's error or a 503
+// response.
 func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 	if f.captureWrites && req.Method != http.MethodGet {
 		var err error
@@ -101,12 +102,17 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		}
 
 		isProblem := strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
-		if isProblem && res.StatusCode == http.StatusServiceUnavailable {
+		unavailable := isProblem && res.StatusCode == http.StatusServiceUnavailable
+		if unavailable {
 			result.noteProblem(res)
 		}
 
+		// A proxy may have passed the request on before it gave up. Envoy then responds with 503, and Cloudflare with 52x.
+		proxyFailed := !isProblem && res.StatusCode >= http.StatusBadGateway
+		result.unknown = result.unknown || proxyFailed
+
 		isLast := i == len(f.bases)-1
-		if res.StatusCode != http.StatusServiceUnavailable || (isProblem && isLast) {
+		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
 			return res, nil
 		}

@@ -61,6 +61,12 @@ func (f *failoverTransport) nextRequestID(req *http.Request) string {
 	return rand.Text()
 }
 
+// isFinal reports whether a response also holds for all earlier attempts with the same request ID. A refusal does only
+// if the cluster has recorded it, and so gave it an index. A node's own refusal may be due to an earlier attempt's effect.
+func isFinal(res *http.Response) bool {
+	return res.StatusCode < 300 || (res.StatusCode != http.StatusServiceUnavailable && res.Header.Get("X-Index") != "")
+}
+
 // sendWithRetries sends a request until its outcome is certain, or retryFor has passed.
 func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, error) {
 	id := req.Header.Get("Idempotency-Key")
@@ -71,19 +77,20 @@ func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, 
 	for attempt := 1; ; attempt++ {
 		var result attemptResult
 		res, err := f.sendToAny(req, &result)
-		if f.notices == nil || (err == nil && res.StatusCode != http.StatusServiceUnavailable) {
+		if f.notices == nil || (err == nil && isFinal(res)) {
 			return res, err
 		}
 
-		// Once an attempt may have been applied, a later "no leader" or "connection refused" settles nothing.
+		// Once an attempt may have been applied, a later "no leader", "connection refused" or "not found" settles nothing.
 		announced := unknown
 		unknown = unknown || (result.unknown && mayWrite(req))
-		if !unknown && !result.transient {
+		refused := err == nil && res.StatusCode != http.StatusServiceUnavailable
+		if !unknown && (refused || !result.transient) {
 			return res, err
 		}
 
 		_, err = readResponse(res, err)
-		if repeatable && req.Context().Err() == nil && (attempt == 1 || time.Now().Before(deadline)) {
+		if !refused && repeatable && req.Context().Err() == nil && (attempt == 1 || time.Now().Before(deadline)) {
 			if unknown && !announced {
 				fmt.Fprintf(f.notices, "The outcome is unknown; retrying for up to %v with request ID %s, which is applied only once.\n", retryFor, id)
 			} else if attempt == 1 {
@@ -97,8 +104,8 @@ func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, 
 			}
 		}
 
-		if unknown {
-			err = fmt.Errorf("the change may or may not have been applied. To find out, run the same command with --request-id %s, which is applied only once.\nThe last attempt failed: %w", id, err)
+		if unknown { // not wrapped, or a command would act on the refusal
+			err = fmt.Errorf("the change may or may not have been applied. To find out, run the same command with --request-id %s, which is applied only once.\nThe last attempt failed: %v", id, err)
 		}
 		return nil, err
 	}

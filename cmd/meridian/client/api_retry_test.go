@@ -56,24 +56,62 @@ func TestUnknownOutcomeIsRetried(t *testing.T) {
 	}
 }
 
-func TestWriteWithoutResponseIsRetried(t *testing.T) {
-	node := loadedNode(t)
+// newFailingProxy serves a node's API. The first writes reach the node, but get the given responses instead of its own.
+func newFailingProxy(t *testing.T, node *webtest.Node, responses ...http.HandlerFunc) (url string) {
 	handler := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
-	var lost atomic.Bool
+	var writes atomic.Int64
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if mayWrite(r) && !lost.Swap(true) {
-			handler.ServeHTTP(httptest.NewRecorder(), r)
-			panic(http.ErrAbortHandler)
+		if mayWrite(r) {
+			if n := int(writes.Add(1)); n <= len(responses) {
+				handler.ServeHTTP(httptest.NewRecorder(), r)
+				responses[n-1](w, r)
+				return
+			}
 		}
 		handler.ServeHTTP(w, r)
 	}))
+
 	s.Config.SetKeepAlivesEnabled(false) // net/http itself repeats a request that fails on a reused connection
 	s.Start()
-	defer s.Close()
+	t.Cleanup(s.Close)
+	return s.URL
+}
 
-	out, code := runArgs(t, s.URL, "drain", "region/us-east", "--reason", "x")
-	if code != 0 || !strings.Contains(out, "The outcome is unknown; retrying") || node.State().Controls.Len() != 1 {
-		t.Errorf("exit code %d, %d controls: %s", code, node.State().Controls.Len(), out)
+// proxyError returns a handler that responds as a proxy does when it gives up.
+func proxyError(status int) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "upstream failed", status) }
+}
+
+func TestWriteWithoutResponseIsRetried(t *testing.T) {
+	for name, response := range map[string]http.HandlerFunc{
+		"broken connection": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		"bad gateway":       proxyError(http.StatusBadGateway),
+		"gateway timeout":   proxyError(http.StatusGatewayTimeout),
+	} {
+		node := loadedNode(t)
+		out, code := runArgs(t, newFailingProxy(t, node, response), "drain", "region/us-east", "--reason", "x")
+		if code != 0 || !strings.Contains(out, "The outcome is unknown; retrying") || node.State().Controls.Len() != 1 {
+			t.Errorf("%s: exit code %d, %d controls: %s", name, code, node.State().Controls.Len(), out)
+		}
+	}
+}
+
+func TestRefusalAfterUnknownOutcome(t *testing.T) {
+	tooMany := func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusTooManyRequests)
+		io.WriteString(w, `{"kind":"too-many","status":429,"detail":"slow down"}`)
+	}
+	url := newFailingProxy(t, loadedNode(t), proxyError(http.StatusGatewayTimeout), tooMany)
+	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
+	if code != 1 || !strings.Contains(out, "--request-id") || !strings.Contains(out, "slow down") {
+		t.Errorf("a node's own refusal: exit code %d: %s", code, out)
+	}
+
+	url = newFailingProxy(t, loadedNode(t), proxyError(http.StatusGatewayTimeout))
+	out, code = runArgs(t, url, "drain", "region/atlantis", "--reason", "x")
+	if code == 0 || !strings.Contains(out, "retrying") || strings.Contains(out, "may or may not") {
+		t.Errorf("a refusal that the cluster has recorded: exit code %d: %s", code, out)
 	}
 }
 
