@@ -2,6 +2,7 @@ package faults
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"slices"
@@ -65,23 +66,29 @@ func newOceanCluster(t *testing.T, settings string, pools int, monitor string) *
 
 	harness.Eventually(t, 2*time.Minute, "every node votes", func() error { return o.CheckVoters(3) })
 	o.Must(o.CallAPI(0, http.MethodPut, "/zones/"+o.Zone, "text/dns", harness.DemoZone, nil))
-	o.Must(o.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(oceanConfig(pools, monitor)), nil))
-	o.awaitHealthy()
+	o.configure(oceanConfig(pools, "web", monitor))
 	wan.SetPaths(usualOceans)
 	return o
 }
 
+// configure applies a configuration, and waits until all nodes have it and serve every region.
+func (o *oceanCluster) configure(text string) {
+	o.T.Helper()
+	o.Must(o.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(text), nil))
+	o.awaitHealthy()
+}
+
 // oceanConfig returns the configuration of an oceanCluster. The service rN.example.com prefers the region rN.
-func oceanConfig(pools int, monitor string) string {
+func oceanConfig(pools int, monitor, settings string) string {
 	text := "regions: [{name: r0, place: {iata: IAD}}, {name: r1, place: {iata: FRA}}, {name: r2, place: {iata: SIN}}]\n"
-	text += "monitors: [{name: web, tcp: {port: 80}, " + monitor + "}]\npools:\n"
+	text += "monitors: [{name: " + monitor + ", tcp: {port: 80}, " + settings + "}]\npools:\n"
 	for r := range 3 {
 		var endpoints []string
 		for e := range 5 {
 			endpoints = append(endpoints, fmt.Sprintf("{name: e%d, address: 45.33.%d.%d}", e, 11+r, 1+e))
 		}
 		for p := range pools {
-			text += fmt.Sprintf("  - {name: r%d-%d, region: r%[1]d, monitor: web, endpoints: [%[3]s]}\n", r, p, strings.Join(endpoints, ", "))
+			text += fmt.Sprintf("  - {name: r%d-%d, region: r%[1]d, monitor: %[3]s, endpoints: [%s]}\n", r, p, monitor, strings.Join(endpoints, ", "))
 		}
 	}
 
@@ -121,10 +128,32 @@ func (o *oceanCluster) awaitServing(region int, want bool, nodes ...int) {
 	})
 }
 
+// keepServing checks for a period that the given nodes serve a region, or that they do not.
+func (o *oceanCluster) keepServing(period time.Duration, region int, want bool, nodes ...int) {
+	o.T.Helper()
+	end := time.After(period)
+	poll := time.Tick(250 * time.Millisecond)
+	for {
+		select {
+		case <-end:
+			return
+		case <-poll:
+		}
+
+		for _, i := range nodes {
+			if got, err := o.serves(i, region); err == nil && got != want { // a busy machine may answer late
+				o.T.Fatalf("%s: serving r%d is %v", o.Nodes[i].Name, region, got)
+			}
+		}
+	}
+}
+
 // awaitHealthy waits until every node serves every region.
 func (o *oceanCluster) awaitHealthy() {
 	o.T.Helper()
+	poll := time.Tick(500 * time.Millisecond) // the list is dear with many endpoints
 	harness.Eventually(o.T, 10*time.Minute, "every endpoint is up", func() error {
+		<-poll
 		var down struct{ Items []struct{ Measured string } }
 		if err := o.CallAPI(0, http.MethodGet, "/health?limit=1000", "", nil, &down); err != nil {
 			return err
@@ -132,7 +161,7 @@ func (o *oceanCluster) awaitHealthy() {
 		if i := slices.IndexFunc(down.Items, func(e struct{ Measured string }) bool { return e.Measured != "up" }); i >= 0 {
 			return fmt.Errorf("one is %s", down.Items[i].Measured)
 		}
-		return nil
+		return o.checkSameState(0)
 	})
 
 	for r := range 3 {
@@ -199,14 +228,16 @@ func TestOceansShort(t *testing.T) {
 	o.checkDrains(0, 1)
 }
 
-// A node that was paused during a drain stops giving the old answer as soon as a peer has replied.
+// A node that was paused during a drain stops giving the old answer as soon as a peer has replied. The others serve
+// throughout.
 func TestFaultNodeWakes(t *testing.T) {
 	requireEnv(t, "MERIDIAN_FAULTS", "make faults")
 	o := newOceanCluster(t, "", 1, quickMonitor)
 	o.Must(o.Nodes[2].Cmd.Process.Signal(syscall.SIGSTOP))
-	time.Sleep(30 * time.Second) // the pause, in which the leader's connections time out
+	o.keepServing(30*time.Second, 2, true, 0, 1) // the leader's connections time out meanwhile
 	o.drain(0, 2)
-	time.Sleep(35 * time.Second)
+	o.awaitServing(2, false, 0, 1)
+	o.keepServing(30*time.Second, 2, false, 0, 1)
 
 	o.Must(o.Nodes[2].Cmd.Process.Signal(syscall.SIGCONT))
 	var old, current time.Duration
@@ -239,77 +270,140 @@ func oceanRuns(t *testing.T) (runs int) {
 	return runs
 }
 
-// TestOceansRegionVanishes measures how long the middle region stays in the answers of the others, which are 280 ms
-// apart.
+// TestOceansRegionVanishes measures how long a region stays in the answers of the others. Without the middle one, they
+// are 280 ms apart. There is one election if the region held the leader, and none otherwise.
 func TestOceansRegionVanishes(t *testing.T) {
 	runs := oceanRuns(t)
-	o := newOceanCluster(t, "", 1, quickMonitor)
-	for leader, name := range []string{"without the leader", "with the leader"} {
-		var took []time.Duration
-		var elections []int
-		for range runs {
-			o.moveLead(leader)
-			time.Sleep(5 * time.Second) // for a cluster at rest, and a new moment in the probes' cycle
-			before, began := o.term(0), time.Now()
+	for _, c := range []struct {
+		name                      string
+		region, leader, elections int
+	}{
+		{"far", 2, 0, 0},
+		{"far with the leader", 2, 2, 1},
+		{"middle", 1, 0, 0},
+		{"middle with the leader", 1, 1, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			o := newOceanCluster(t, "", 1, quickMonitor)
+			var took []time.Duration
+			for run := range runs {
+				o.moveLead(c.leader)
+				o.keepServing(5*time.Second+rand.N(5*time.Second), c.region, true, 0, 1, 2) // until any moment in the probes' cycle
+				before := o.term(0)
 
-			o.wan.SetCable("ns2", false)
-			o.awaitServing(1, false, 0, 2)
-			took = append(took, time.Since(began))
-			elections = append(elections, o.term(0)-before)
+				began := time.Now()
+				o.wan.SetCable(o.Nodes[c.region].Name, false)
+				o.awaitServing(c.region, false, (c.region+1)%3, (c.region+2)%3)
+				took = append(took, time.Since(began).Round(10*time.Millisecond))
 
-			o.wan.SetCable("ns2", true)
-			o.awaitHealthy()
-		}
+				if elections := o.term(0) - before; elections != c.elections {
+					t.Errorf("%d elections, want %d", elections, c.elections)
+				}
 
-		harness.LogPercentiles(t, "a region vanishes "+name, took)
-		t.Logf("elections: %v", elections)
+				o.wan.SetCable(o.Nodes[c.region].Name, true)
+				o.configure(oceanConfig(1, fmt.Sprint("web", run), quickMonitor)) // a new monitor has no flap penalties
+			}
+
+			t.Log(took)
+			harness.LogPercentiles(t, "until it has left the answers", took)
+		})
 	}
 }
 
-// TestOceansLossyLeader drains through another node while the leader's region loses 30% of its packets.
+// TestOceansLossyLeader drains through another node while the leader's region loses 30% of its packets. Each drain must
+// succeed and be applied once, and the leader must step aside.
 func TestOceansLossyLeader(t *testing.T) {
 	runs := 2 * oceanRuns(t)
 	for _, multiplier := range []int{1, 5} {
 		t.Run(fmt.Sprint("raftMultiplier=", multiplier), func(t *testing.T) {
 			o := newOceanCluster(t, fmt.Sprint(", raftMultiplier: ", multiplier), 1, quickMonitor)
 			o.moveLead(0)
-			time.Sleep(10 * time.Second) // for the nodes to measure the healthy links
+			o.keepServing(10*time.Second, 0, true, 0, 1, 2) // the nodes measure the healthy links
 			o.wan.SetPaths(oceans(0.3, 0.01, 0.01))
 
 			var took []time.Duration
 			for range runs {
 				took = append(took, o.drain(2, 0).Round(10*time.Millisecond))
 			}
+			t.Logf("the drains took %v", took)
 
 			o.checkDrains(1, runs)
-			t.Logf("%s leads; the drains took %v", o.Nodes[o.Leader()].Name, took)
+			harness.Eventually(t, 2*time.Minute, "another node leads", func() error {
+				st, err := o.Status(1)
+				if err == nil && (st.Leader == "" || st.Leader == "ns1") {
+					err = fmt.Errorf("the leader is %q", st.Leader)
+				}
+				return err
+			})
 		})
 	}
 }
 
-// TestOceansAtRest measures the traffic between the nodes with 2,010 endpoints and 3% loss, for six minutes for each
-// run. Nothing must happen meanwhile.
+// TestOceansAtRest watches a cluster with 3% loss, for six minutes for each run.
 func TestOceansAtRest(t *testing.T) {
-	rest := time.Duration(oceanRuns(t)) * 6 * time.Minute
+	period := time.Duration(oceanRuns(t)) * 6 * time.Minute
+	o := newOceanCluster(t, "", 1, quickMonitor)
+	o.wan.SetPaths(oceans(0.03, 0.03, 0.03))
+	o.stayQuiet(period)
+}
+
+// TestOceansTraffic measures the traffic between the nodes at rest, with 2,010 endpoints and 3% loss, for 18 s for each
+// run.
+func TestOceansTraffic(t *testing.T) {
+	period := time.Duration(oceanRuns(t)) * 18 * time.Second
 	o := newOceanCluster(t, "", 134, quickMonitor)
 	o.wan.SetPaths(oceans(0.03, 0.03, 0.03))
-	time.Sleep(10 * time.Second) // for the connections to adapt
 
-	term, sent, began := o.term(0), o.wan.ClusterBytes(), time.Now()
+	before := o.wan.ClusterBytes()
+	o.stayQuiet(period)
+	rate := float64(o.wan.ClusterBytes()-before) / 1000 / period.Seconds()
+
+	t.Logf("%d endpoints for %v: %.0f KB/s between all nodes", o.endpoints, period, rate)
+	if rate >= 100 {
+		t.Error("that is not under 100 KB/s")
+	}
+}
+
+// stayQuiet watches the cluster for a period, and fails the test if there is an election, an event or a new alarm.
+func (o *oceanCluster) stayQuiet(period time.Duration) {
+	o.T.Helper()
+	term := o.term(0)
+	known := o.warnings(0)
 	events := o.Events(0)
-	for end := time.After(rest); end != nil; {
+
+	began := time.Now()
+	end := time.After(period)
+	poll := time.Tick(5 * time.Second)
+	for turn := 0; ; {
 		select {
-		case e := <-events:
-			if e.At.After(began) && e.Type != "change" {
-				t.Errorf("%s: %s", e.Type, e.Text)
+		case e, open := <-events:
+			if !open {
+				o.T.Fatal("the stream of events has ended")
 			}
+			if e.At.After(began) && e.Type != "change" && e.Type != "window" { // the setup's TTL windows close late
+				o.T.Errorf("after %v: %s: %s", e.At.Sub(began), e.Type, e.Text)
+			}
+
+		case <-poll:
+			turn = (turn + 1) % len(o.Nodes)
+			for _, text := range o.warnings(turn) {
+				if !slices.Contains(known, text) {
+					o.T.Errorf("after %v: %s warns: %s", time.Since(began), o.Nodes[turn].Name, text)
+				}
+			}
+
 		case <-end:
-			end = nil
+			if elections := o.term(0) - term; elections != 0 {
+				o.T.Errorf("%d elections", elections)
+			}
+			return
 		}
 	}
+}
 
-	t.Logf("%d endpoints for %v: %.0f KB/s between all nodes", o.endpoints, rest, float64(o.wan.ClusterBytes()-sent)/1000/rest.Seconds())
-	if elections := o.term(0) - term; elections != 0 {
-		t.Errorf("%d elections", elections)
-	}
+// warnings returns node i's alarms.
+func (o *oceanCluster) warnings(i int) []string {
+	var st struct{ Warnings []string }
+	o.Must(o.CallAPI(i, http.MethodGet, "/cluster", "", nil, &st))
+	return st.Warnings
 }

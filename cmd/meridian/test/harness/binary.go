@@ -30,8 +30,14 @@ func Main(m *testing.M) {
 	os.Exit(code)
 }
 
-// Binary returns the path of the meridian binary under test, which it builds on the first call.
-func Binary() (string, error) { return buildOnce() }
+// Binary returns the path of the meridian binary under test, which it builds on the first call. The variable
+// MERIDIAN_TEST_BINARY names one to test instead.
+func Binary() (string, error) {
+	if file := os.Getenv("MERIDIAN_TEST_BINARY"); file != "" {
+		return filepath.Abs(file)
+	}
+	return buildOnce()
+}
 
 // buildOnce builds the binary on the first call, and returns the same result afterwards.
 var buildOnce = sync.OnceValues(build)
