@@ -53,8 +53,8 @@ type DrillSimulation struct {
 	Nameserver string   `json:"nameserver,omitempty"` // label of a node that stops answering DNS
 }
 
-// DrillStep is one step of a drill plan. It sets exactly one action, besides Name and the options Ramp, Over, Timeout
-// and OnFailure.
+// DrillStep is one step of a drill plan. It sets exactly one action, besides Name and the options Floor, Ramp, Over,
+// Timeout and OnFailure.
 type DrillStep struct {
 	Name            string         `json:"name"`
 	LowerTTL        []string       `json:"lowerTTL,omitempty"` // targets whose services switch to their minimum TTL
@@ -64,6 +64,7 @@ type DrillStep struct {
 	SilenceNode     string         `json:"silenceNode,omitempty"`
 	Window          bool           `json:"window,omitempty"`     // wait until the TTL window has closed
 	UntilBelow      string         `json:"untilBelow,omitempty"` // also wait until less than this share of the traffic remains: "1%"
+	Floor           float64        `json:"floor,omitempty"`      // with untilBelow: a rate that may remain whatever its share is
 	Restore         string         `json:"restore,omitempty"`    // the name of a step to undo, or "all"
 	Ramp            *RampPlan      `json:"ramp,omitempty"`       // with drain: drain gradually; nil for at once
 	Over            units.Duration `json:"over,omitempty"`       // with restore: restore gradually over this time; 0 for at once

@@ -78,6 +78,9 @@ type Control struct {
 	// LoweredAt is the state clock since which the target has been served with minimum TTLs ahead of the control. It is
 	// 0 if the TTLs were not lowered, and below feature.Failover.
 	LoweredAt int64 `json:"loweredAt,omitempty"`
+	// UntilBelow and Floor are the operator's threshold for the verdict on a drain. They need feature.Evidence.
+	UntilBelow string  `json:"untilBelow,omitempty"`
+	Floor      float64 `json:"floor,omitempty"`
 }
 
 // Active reports whether the control currently has an effect.

@@ -213,6 +213,10 @@ type EvacuationReport struct {
 	Steps    []DrillStepRun      `json:"steps,omitempty"`
 	Timeline []DrillNote         `json:"timeline,omitempty"`
 	Cut      bool                `json:"cut,omitempty"` // details were dropped to fit the size limit
+
+	// ServedThrough lists some of the other endpoints that services use and that have an address of the targets. It needs
+	// feature.Evidence.
+	ServedThrough []string `json:"servedThrough,omitempty"`
 }
 
 // EvacuationTimes holds the milestones of an evacuation by the state clock. Unknown times are 0.

@@ -55,6 +55,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return p.waitsForTraffic() }) {
 		level = max(level, feature.Tail)
 	}
+	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return hasFloor(p.Steps) }) {
+		level = max(level, feature.Evidence)
+	}
 	if c.Geolocation != "" {
 		level = max(level, feature.Subdivisions)
 	}

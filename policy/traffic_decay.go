@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"iter"
 	"net/netip"
 	"slices"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
@@ -19,6 +22,7 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 		out[id] = true
 	}
 
+	earlier := s.controlsBefore(start)
 	q := tail.Query{Start: start / int64(time.Second), End: end / int64(time.Second)}
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -27,7 +31,9 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 			region := "region/" + e.RegionOr(&o.Spec)
 			pool := "pool/" + name
 			if out[id] {
-				q.Endpoints = append(q.Endpoints, tail.Endpoint{ID: id, Names: s.ObservableNames(id), Loads: []string{region, pool, id}})
+				in := s.Region(e.RegionOr(&o.Spec))
+				since := earlier.outSince(func(t Target) bool { return t.Covers(in, &o.Spec, e) })
+				q.Endpoints = append(q.Endpoints, tail.Endpoint{ID: id, Names: s.ObservableNames(id), Loads: []string{region, pool, id}, Since: since})
 			} else {
 				partial[region], partial[pool] = true, true
 			}
@@ -41,16 +47,91 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 }
 
 // TailOf returns the query for the traffic at an active control's target. It returns false unless the control is meant
-// to remove all of that traffic.
+// to remove all of that traffic. If earlier controls had taken out the whole target, the query starts with them.
 func (s *State) TailOf(c Control) (tail.Query, bool) {
 	t, err := ParseTarget(c.Target)
-	if err != nil || !c.Active() || !c.Removes() || (c.Action == Share && c.Share > 0) {
+	if err != nil || !c.empties() {
 		return tail.Query{}, false
 	}
 	if t.Kind == "service" { // the endpoints' logs include other services
-		return tail.Query{Start: c.Since() / int64(time.Second), Endpoints: []tail.Endpoint{{ID: c.Target, Loads: []string{c.Target}}}}, true
+		since := s.controlsBefore(c.Since()).outSince(func(other Target) bool { return other == t })
+		return tail.Query{Start: cmp.Or(since, c.Since()/int64(time.Second)), Endpoints: []tail.Endpoint{{ID: c.Target, Loads: []string{c.Target}}}}, true
 	}
-	return s.TailQuery(s.EndpointsOf(t), c.Since(), 0), true
+
+	q := s.TailQuery(s.EndpointsOf(t), c.Since(), 0)
+	var last int64
+	for _, e := range q.Endpoints {
+		last = max(last, q.StartOf(e))
+	}
+
+	q.Start = cmp.Or(last, q.Start)
+	return q, true
+}
+
+// empties reports whether the control is active, and is meant to remove all of its target's traffic.
+func (c *Control) empties() bool {
+	return c.Active() && c.Removes() && (c.Action != Share || c.Share == 0)
+}
+
+// controlHistory lists the controls that took their targets out or forced them up, oldest first.
+type controlHistory []controlStart
+
+// controlStart is the start of a control that is still active.
+type controlStart struct {
+	target Target
+	at     int64 // state clock
+	up     bool  // the control is a force-up
+}
+
+// controlsBefore returns the history of the active controls that started before a time of the state clock. It leaves out
+// the drains whose targets may have had their clients back since.
+func (s *State) controlsBefore(end int64) (history controlHistory) {
+	for _, c := range s.Controls.Refs {
+		out := c.empties() && !c.GiveWay && c.Phase != Returning
+		up := c.Action == ForceUp && c.Active()
+		if c.Since() >= end || (!out && !up) {
+			continue
+		}
+		if t, err := ParseTarget(c.Target); err == nil {
+			history = append(history, controlStart{t, c.Since(), up})
+		}
+	}
+
+	slices.SortFunc(history, func(a, b controlStart) int { return cmp.Compare(a.at, b.at) })
+	return history
+}
+
+// outSince returns the Unix time since which the controls on the matching targets have kept something out, or 0.
+func (h controlHistory) outSince(matches func(Target) bool) (since int64) {
+	for _, c := range h {
+		switch {
+		case !matches(c.target):
+		case c.up:
+			since = 0
+		case since == 0:
+			since = c.at / int64(time.Second)
+		}
+	}
+	return since
+}
+
+// LimitOf returns the threshold for the verdict on a control: the operator's, or else that of its drill.
+func (s *State) LimitOf(c Control) tail.Limit {
+	if r := s.Drills.Ref(c.Drill); r != nil {
+		return LimitOfSteps(r.Steps)
+	}
+	return tail.NewLimit(c.UntilBelow, c.Floor)
+}
+
+// LimitOfSteps returns the threshold of the last step that waits for traffic to leave, or the default.
+func LimitOfSteps(steps []DrillStepRun) tail.Limit {
+	limit := tail.DefaultLimit
+	for i := range steps {
+		if st := &steps[i]; st.UntilBelow != "" {
+			limit = tail.NewLimit(st.UntilBelow, st.Floor)
+		}
+	}
+	return limit
 }
 
 // ObservableName returns an endpoint's ID, address or host name in the form that [State.ObservableNames] uses.
@@ -97,6 +178,22 @@ func (p *DrillPlan) waitsForTraffic() bool {
 	return slices.ContainsFunc(p.Steps, func(st DrillStep) bool {
 		return st.UntilBelow != "" || slices.ContainsFunc(st.Parallel, func(in DrillStep) bool { return in.UntilBelow != "" })
 	})
+}
+
+// hasFloor reports whether one of the steps has a floor, which needs feature.Evidence.
+func hasFloor(steps []DrillStep) bool {
+	return slices.ContainsFunc(steps, func(st DrillStep) bool { return st.Floor != 0 || hasFloor(st.Parallel) })
+}
+
+// CheckFloor checks the floor of a drain or a drill step that has the given untilBelow.
+func CheckFloor(untilBelow string, floor float64) error {
+	if floor != 0 && untilBelow == "" {
+		return message.Errorf(`the key "floor" applies only together with "untilBelow"`)
+	}
+	if feed.CheckLoad(floor) != nil {
+		return message.Errorf("the floor must be a rate of 0 or more, such as 0.5, not %v", floor)
+	}
+	return nil
 }
 
 // validateUntilBelow checks a step's untilBelow. It must see every step of the plan, in order.

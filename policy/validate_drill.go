@@ -287,6 +287,10 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	}
 
 	v.validateUntilBelow(at+"/untilBelow", st)
+	if err := CheckFloor(st.UntilBelow, st.Floor); err != nil {
+		p.Add(at+"/floor", "%v", err)
+	}
+
 	if st.WaitFor != "" {
 		if err := CheckWaitFor(st.WaitFor); err != nil {
 			p.Add(at+"/waitFor", "%v", err)

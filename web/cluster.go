@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/gin-gonic/gin"
@@ -16,7 +17,11 @@ import (
 
 // GetCluster responds with this node's view of the members and their progress.
 func (s *server) GetCluster(c *gin.Context) {
-	status := s.cfg.Node.Cluster(c.Request.Context())
+	ctx, notes := c.Request.Context(), make(chan []string, 1)
+	go func() { notes <- sourceNotes(s.sources(ctx)) }()
+
+	status := s.cfg.Node.Cluster(ctx)
+	status.Notes = slices.Concat(status.Notes, <-notes)
 	if status.Members == nil {
 		status.Members = []policy.MemberStatus{}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -30,11 +30,17 @@ type controlRequest struct {
 	Ramp      *policy.RampPlan `json:"ramp"`
 	Override  []string         `json:"override"`
 	GiveWay   bool             `json:"giveWay"`
+
+	UntilBelow string  `json:"untilBelow"`
+	Floor      float64 `json:"floor"`
 }
 
 // body returns the change that creates the control.
 func (r *controlRequest) body() change.PutControl {
-	return change.PutControl{Target: policy.CanonicalTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp, GiveWay: r.GiveWay}
+	return change.PutControl{
+		Target: policy.CanonicalTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp,
+		GiveWay: r.GiveWay, UntilBelow: r.UntilBelow, Floor: r.Floor,
+	}
 }
 
 // CreateControl creates a drain or another control, or previews it, and responds with its TTL window and warnings.
@@ -63,6 +69,10 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	if err != nil {
 		s.writeError(c, err)
 		return
+	}
+
+	if s.cfg.Node.State().Feature < feature.Evidence { // an unfinished upgrade must not prevent a drain
+		in.UntilBelow, in.Floor = "", 0
 	}
 
 	ch.Reason = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason)
@@ -146,7 +156,7 @@ func (s *server) ListControls(c *gin.Context) {
 		addOverlap(&a, overlaps[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
 		s.addOutages(&a, state)
-		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, tail.DefaultLimit)
+		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, state.LimitOf(v))
 		list.Items = append(list.Items, a)
 	}
 
@@ -180,7 +190,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	addOverlap(&a, s.controlOverlaps(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
 	s.addOutages(&a, state)
-	s.addTraffic(c.Request.Context(), &a, state, v, w, s.measureTraffic(c.Request.Context(), state, v), tail.DefaultLimit)
+	s.addTraffic(c.Request.Context(), &a, state, v, w, s.measureTraffic(c.Request.Context(), state, v), state.LimitOf(v))
 	s.writeJSON(c, http.StatusOK, a)
 }
 

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/http"
@@ -19,7 +20,7 @@ import (
 // maxVerdictRows limits the rows in a response. Those that stand in the way come first.
 const maxVerdictRows = 200
 
-// GetVerdict responds with the verdict on a drain, by the caller's threshold.
+// GetVerdict responds with the verdict on a drain, by the caller's threshold or else the drain's own.
 func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictParams) {
 	limit := tail.Limit{Share: tail.SafeShare, Floor: params.Floor}
 	valid := true
@@ -39,6 +40,10 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 	case !ok:
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q in the cluster; it may have expired or been lifted", id))
 		return
+	}
+
+	if params.Below == "" && params.Floor == 0 {
+		limit = state.LimitOf(v)
 	}
 
 	a := api.Control{Id: id, Handovers: s.controlHandovers(state, id), Covers: &api.Coverage{SharedWith: sharedAddresses(state, v)[id]}}
@@ -70,10 +75,11 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		facts.Obstacles = append(facts.Obstacles, "a drained primary has not been replaced")
 	}
 
-	evidence := &tail.Curve{Rows: s.twinEvidence(ctx, state, twins, &facts)}
+	evidence := &tail.Curve{}
 	if traffic.curve != nil {
-		evidence.Rows = slices.Concat(traffic.curve.Rows, evidence.Rows)
+		*evidence = *traffic.curve
 	}
+	evidence.AddRows(s.twinEvidence(ctx, state, twins, &facts))
 
 	switch {
 	case len(twins.InUse) > 0:
@@ -89,11 +95,29 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		facts.Caveats = append(facts.Caveats, "other services may use the same servers")
 	}
 
+	if a.Tail != nil && w.State == policy.WindowDrained && len(a.Outages) == 0 {
+		qualifyTail(a.Tail, traffic.query, evidence, facts)
+	}
+
 	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 
 	answering := s.stillAnswering(state, v, twins.InUse)
 	a.Verdict.StillAnswering = answering[:min(len(answering), maxVerdictRows)]
+}
+
+// qualifyTail gives t a problem if its total looks better than the evidence is. Programs that were written before the
+// verdict compare the total with their own threshold, unless there is a problem.
+func qualifyTail(t *api.Tail, q tail.Query, evidence *tail.Curve, facts tail.Facts) {
+	reasons := slices.Concat(facts.Obstacles, facts.Doubts)
+	if hidden := evidence.Hidden(); hidden != "" {
+		reasons = append(reasons, hidden)
+	}
+
+	t.Problem = cmp.Or(t.Problem, evidence.Problem, strings.Join(reasons, "; "))
+	if verdict := tail.Judge(q, evidence, tail.DefaultLimit, facts); t.State == tail.Gone && !verdict.Left() {
+		t.State, t.Text = tail.Unknown, verdict.Text
+	}
 }
 
 // twinsOf returns the twins of a drain's endpoints. A drain for one service has none, because it leaves the servers in use.

@@ -96,6 +96,7 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 	out.Tail = renderTail(v.Tail)
 	if verdict, ok := drill.TrafficVerdict(v); ok {
 		out.Verdict = renderVerdict(verdict)
+		out.Verdict.ServedThrough = v.ServedThrough
 	}
 	if v.Kind == "failover" {
 		out.Outage = renderOutage(drill.OutageOf(v))

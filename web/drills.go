@@ -203,6 +203,9 @@ func stepText(st *policy.DrillStepRun) string {
 	case policy.StepWebhook:
 		return st.Webhook.URL
 	case policy.StepUntilBelow:
+		if st.Floor > 0 {
+			return fmt.Sprintf("%s, or a rate of at most %v", st.UntilBelow, st.Floor)
+		}
 		return st.UntilBelow
 	case policy.StepWaitFor:
 		return st.WaitFor

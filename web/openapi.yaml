@@ -2116,7 +2116,7 @@ paths:
       summary: Ask whether a drained target can be powered off
       description: This is the control's `verdict`, by a threshold of your own.
       parameters:
-        - {name: below, in: query, description: 'The share of its earlier rate that each row must be below. 1% by default.', schema: {type: string}, example: 2%}
+        - {name: below, in: query, description: 'The share of its earlier rate that each row must be below. Without it and floor, the drain''s own threshold applies.', schema: {type: string}, example: 2%}
         - {name: floor, in: query, description: 'A rate that passes whatever its share is, in each row''s own unit. 0 by default.', schema: {type: number, format: double}, example: 0.5}
       responses:
         '200':
@@ -2152,6 +2152,7 @@ paths:
       summary: Learn how to recognize probes in an access log
       parameters:
         - {name: service, in: query, description: 'The service that the log is for, to check that it exists.', schema: {type: string}, example: www.example.com}
+        - {name: endpoint, in: query, description: 'The ID, address or host name of the endpoint that writes the log.', schema: {type: string}, example: 192.0.2.10}
       responses:
         '200':
           description: What probes ask for, and where they come from.
@@ -4946,7 +4947,7 @@ components:
       type: object
       description: |
         One step of a plan.
-        It has exactly one action, besides name, ramp, over, timeout and onFailure.
+        It has exactly one action, besides name, floor, ramp, over, timeout and onFailure.
       additionalProperties: false
       required: [name]
       properties:
@@ -4959,6 +4960,7 @@ components:
         silenceNode: {type: string, description: A node that stops answering DNS queries.}
         window: {type: boolean, x-default: false, description: Wait for the TTL window to close.}
         untilBelow: {type: string, description: 'Wait for the TTL window to close, and until fresh measurements show less than this share of the drained traffic.', examples: ['1%']}
+        floor: {type: number, format: double, minimum: 0, description: 'With untilBelow: also accept this rate from a source, in its own unit. Needs feature level 13.', examples: [0.5]}
         restore: {type: string, description: 'Reverse an earlier step, given by name, or all.', examples: [drain-a]}
         over: {$ref: '#/components/schemas/Duration', description: 'With restore: bring drained targets back in equal steps over this time, 9s to 168h; immediate by default.'}
         webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook'}
@@ -5574,6 +5576,8 @@ components:
         share: {type: integer, minimum: 0, maximum: 100, x-go-type: '*int', description: 'For the share action: the percentage of its usual clients that the target keeps. 0 acts as a drain.', examples: [20]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: Apply a drain or share gradually. Immediate by default.}
         giveWay: {type: boolean, description: 'For a drain: serve the target''s working endpoints to clients for whom nothing else works. Needs feature level 12.'}
+        untilBelow: {type: string, description: 'For a drain: the threshold of its verdict, 1% by default. If the caller has a drain in force with the same target, reason and giveWay, that drain gets the threshold and the later expiry, and none is added. Not stored below feature level 13.', examples: ['2%']}
+        floor: {type: number, format: double, minimum: 0, description: 'With untilBelow: a rate that passes whatever its share is, in each row''s own unit.', examples: [0.5]}
         reason: {type: string, description: 'The reason, for the next person on call.', maxLength: 1000}
         startsIn:
           $ref: '#/components/schemas/Duration'
@@ -5848,6 +5852,7 @@ components:
       properties:
         paths: {type: array, items: {type: string}, description: 'The paths of the HTTP and HTTPS monitors, without queries.'}
         addresses: {type: array, items: {type: string}, description: The addresses of the cluster's members.}
+        rate: {type: number, format: double, description: The most connections per second that one member's regular probes open to `endpoint`.}
       examples: [{"paths": ["/healthz"], "addresses": ["192.0.2.53"]}]
     Tail:
       type: object
@@ -5862,7 +5867,7 @@ components:
         before: {type: number, format: double, x-go-type: '*float64', description: The average rate in the minute before the drain. Absent if unknown.}
         rate: {type: number, format: double, x-go-type: '*float64', description: The current rate at the endpoints that have fresh data. Absent if unknown.}
         share: {type: number, format: double, x-go-type: '*float64', description: '`rate` divided by `before`, or 0 if there is no traffic. Absent if unknown.'}
-        problem: {type: string, description: Why there may be more traffic than `rate`.}
+        problem: {type: string, description: 'Why `rate` does not prove that the servers are idle: there may be more traffic, or the sum hides an endpoint whose traffic has stayed.'}
         gone50: {type: integer, format: int64, x-go-type: '*int64', description: The seconds until half of the traffic had gone for good. Absent until then.}
         gone90: {type: integer, format: int64, x-go-type: '*int64', description: The same for 90%.}
         gone99: {type: integer, format: int64, x-go-type: '*int64', description: The same for 99%.}

@@ -104,7 +104,7 @@ var queryParameters = map[string][]string{
 	"DELETE /controls/:id": {"over"},
 
 	"GET /controls/:id/verdict": {"below", "floor"},
-	"GET /probe-traits":         {"service"},
+	"GET /probe-traits":         {"service", "endpoint"},
 	"DELETE /sources":           {"id"},
 	"DELETE /load/peaks":        {"target", "above"},
 

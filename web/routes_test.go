@@ -115,7 +115,7 @@ var examples = map[string]example{
 	"putObservations":    {path: "/observations", body: `{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}`, status: 202},
 	"getDrained":         {path: "/drained?endpoint=192.0.2.11", before: sendStep("POST", "/controls", drainUSEast)},
 	"getVerdict":         {path: "/controls/c6/verdict?below=2%25&floor=0.5", before: sendStep("POST", "/controls", drainUSEast)},
-	"getProbeTraits":     {path: "/probe-traits?service=www.example.com"},
+	"getProbeTraits":     {path: "/probe-traits?service=www.example.com&endpoint=192.0.2.11"},
 	"listSources":        {path: "/sources", before: sendStep("PUT", "/load", `{"loads":[{"target":"pool/web-eu","value":1}]}`)},
 	"forgetSource":       {path: "/sources?id=load/pool/web-eu", before: sendStep("PUT", "/load", `{"loads":[{"target":"pool/web-eu","value":1}]}`)},
 	"retractLoad":        {path: "/load/peaks?target=pool/web-eu&above=5000"},

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -30,10 +32,15 @@ type LogSource interface {
 
 // ListSources responds with the access logs and loads that have reported, the silent ones first.
 func (s *server) ListSources(c *gin.Context) {
+	s.writeJSON(c, http.StatusOK, s.sources(c.Request.Context()))
+}
+
+// sources returns the access logs and loads that have reported, the silent ones first.
+func (s *server) sources(ctx context.Context) api.SourceList {
 	var logs []tail.Series
 	list := api.SourceList{Items: []api.TrafficSource{}}
 	if node, ok := s.cfg.Node.(LogSource); ok {
-		logs, list.Missing = node.Logs(c.Request.Context())
+		logs, list.Missing = node.Logs(ctx)
 	}
 
 	state, now := s.cfg.Node.State(), s.cfg.Now()
@@ -69,7 +76,36 @@ func (s *server) ListSources(c *gin.Context) {
 		}
 		return 1
 	})
-	s.writeJSON(c, http.StatusOK, list)
+	return list
+}
+
+// maxSourceNotes limits the sources that the cluster's status names.
+const maxSourceNotes = 5
+
+// sourceNotes returns notes about the sources that would keep a drain from being called safe.
+func sourceNotes(list api.SourceList) (notes []string) {
+	unless := ""
+	if len(list.Missing) > 0 {
+		unless = ", or reports only to " + strings.Join(list.Missing, ", ")
+	}
+
+	for _, source := range list.Items {
+		dropped := source.Log == tail.Dropped
+		if !source.Silent && !dropped {
+			continue
+		}
+		if len(notes) == maxSourceNotes {
+			return append(notes, "more sources are silent or dropped; see meridian get sources")
+		}
+
+		forget := "meridian source forget " + wording.ShellQuote(source.Id)
+		if dropped {
+			notes = append(notes, fmt.Sprintf("a node had no room for more logs and dropped some of %s, so a drain cannot be called safe; stop sending logs for endpoints that do not exist, restart the node that got them, and run %s", source.Target, forget))
+		} else {
+			notes = append(notes, fmt.Sprintf("the source %s is silent%s, so a drain cannot be called safe; restart it, or if it is retired, run %s", source.Id, unless, forget))
+		}
+	}
+	return notes
 }
 
 // ForgetSource makes the cluster forget an access log or a load.
@@ -106,7 +142,7 @@ func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams)
 		return
 	}
 
-	out := api.ProbeTraits{Paths: []string{}, Addresses: []string{}}
+	out := api.ProbeTraits{Paths: []string{}, Addresses: []string{}, Rate: probeRate(state, params.Endpoint)}
 	for _, o := range state.Monitors.Refs {
 		if h := cmp.Or[*monitor.HTTPCheck](o.Spec.HTTP, o.Spec.HTTPS); h != nil {
 			path, _, _ := strings.Cut(h.Path, "?")
@@ -123,6 +159,28 @@ func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams)
 	slices.Sort(out.Paths)
 	out.Paths = slices.Compact(out.Paths)
 	s.writeJSON(c, http.StatusOK, out)
+}
+
+// probeRate returns how many connections per second one member's regular probes open to the endpoints with a name.
+// Endpoints with the same address and monitor share their probes.
+func probeRate(state *policy.State, endpoint string) (rate float64) {
+	seen := map[string]bool{}
+	for pool, e := range state.EndpointsNamed(policy.ObservableName(endpoint)) {
+		names, _ := pool.MonitorsOf(e).Names()
+		for _, name := range names {
+			o, ok := state.Monitors.Get(name)
+			if !ok || seen[name] {
+				continue
+			}
+
+			seen[name] = true
+			m := o.Spec.WithDefaults()
+			if c := m.Connection(); c.Port != 0 && !c.Datagram {
+				rate += 1 / time.Duration(m.Interval).Seconds()
+			}
+		}
+	}
+	return rate
 }
 
 // admitObservations reports whether the caller may send a batch and the cluster can remember its logs, and responds with

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -32,12 +33,19 @@ type PutControl struct {
 	Share     *int             `json:"share,omitempty"`     // percent, for the share action; this and Ramp need feature.Drill
 	Ramp      *policy.RampPlan `json:"ramp,omitempty"`
 	GiveWay   bool             `json:"giveWay,omitempty"` // drains only; from feature.Failover
+
+	// UntilBelow and Floor are the threshold for the verdict on a drain, from feature.Evidence. A drain that has one
+	// continues an equal drain, so that the operator can repeat a wait that timed out.
+	UntilBelow string  `json:"untilBelow,omitempty"`
+	Floor      float64 `json:"floor,omitempty"`
 }
 
 // requiredLevel returns the feature level that the control needs.
 func (b *PutControl) requiredLevel() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
+	case b.UntilBelow != "" || b.Floor != 0:
+		return feature.Evidence
 	case b.GiveWay:
 		return feature.Failover
 	case b.Action != policy.Drain && slices.Contains(controlActions, b.Action), b.Share != nil, b.Ramp != nil:
@@ -71,6 +79,7 @@ func (b PutControl) apply(tx *txn) error {
 	c := policy.Control{
 		ID: tx.newControlID(), Target: b.Target, Action: b.Action, Reason: tx.change.Reason,
 		Actor: tx.change.Actor, CreatedAt: tx.Clock, Override: tx.change.Override, GiveWay: b.GiveWay,
+		UntilBelow: b.UntilBelow, Floor: b.Floor,
 	}
 	if b.Share != nil {
 		c.Share = *b.Share
@@ -91,6 +100,11 @@ func (b PutControl) apply(tx *txn) error {
 	}
 	if b.StartsIn > 0 {
 		c.StartsAt = tx.Clock + int64(b.StartsIn)
+	}
+
+	if earlier, ok := tx.repeatedDrain(c); ok {
+		c = continueDrain(earlier, c)
+		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s already drains %s for this reason, so no second drain was added", c.ID, c.Target))
 	}
 	if err := tx.startControl(c); err != nil { // also for a planned control, to report now what would be unsafe now
 		return err
@@ -142,7 +156,49 @@ func (b *PutControl) validate(reason string) error {
 		return apierr.Errorf(apierr.Invalid, `a %s takes effect immediately; only drains and shares can have a ramp (a schedule that moves traffic in steps), so remove the "ramp" setting`, b.Action)
 	}
 
+	return b.validateThreshold()
+}
+
+// validateThreshold checks UntilBelow and Floor.
+func (b *PutControl) validateThreshold() error {
+	if err := policy.CheckFloor(b.UntilBelow, b.Floor); err != nil {
+		return apierr.Errorf(apierr.Invalid, "%v", err)
+	}
+
+	switch _, ok := tail.ParseShare(b.UntilBelow); {
+	case b.UntilBelow == "":
+	case b.Action != policy.Drain:
+		return apierr.Errorf(apierr.Invalid, `the key "untilBelow" applies only to a drain, not to %s`, b.Action)
+	case !ok:
+		return apierr.Errorf(apierr.Invalid, "untilBelow must be a percentage above 0 and below 100, such as 1%%, not %q", b.UntilBelow)
+	}
 	return nil
+}
+
+// repeatedDrain returns the drain that c repeats, if c has a threshold and is immediate. That drain is in force
+// throughout its target, and has the same actor and reason, so nobody else relies on it.
+func (tx *txn) repeatedDrain(c policy.Control) (policy.Control, bool) {
+	if c.UntilBelow == "" || c.StartsAt != 0 || c.Ramp != nil {
+		return policy.Control{}, false
+	}
+
+	for id, old := range tx.Controls.All {
+		same := old.Action == c.Action && old.Target == c.Target && old.GiveWay == c.GiveWay && old.Actor == c.Actor && old.Reason == c.Reason
+		plain := old.Source == policy.ByOperator && old.Phase == policy.InForce && old.Ramp == nil
+		if same && plain && len(tx.ControlOverlaps()[id].OverriddenBy) == 0 {
+			return old, true
+		}
+	}
+	return policy.Control{}, false
+}
+
+// continueDrain returns a drain with the threshold of its repetition, and the later of their ends.
+func continueDrain(c, repeat policy.Control) policy.Control {
+	c.UntilBelow, c.Floor = repeat.UntilBelow, repeat.Floor
+	if c.ExpiresAt != 0 && (repeat.ExpiresAt == 0 || repeat.ExpiresAt > c.ExpiresAt) {
+		c.ExpiresAt = repeat.ExpiresAt
+	}
+	return c
 }
 
 // newControlID returns an unused control ID, derived from the log index.

@@ -42,13 +42,14 @@ func AddTail(v policy.EvacuationReport, c *tail.Curve) policy.EvacuationReport {
 	v.Tail = c
 	if c != nil && len(c.Rows) > maxReportRows {
 		short := *c
-		short.Rows = c.Rows[:maxReportRows]
+		verdict, _ := TrafficVerdict(&v)
+		short.Rows = verdict.Rows[:maxReportRows]
 		v.Tail, v.Cut = &short, true
 	}
 	return shrinkReport(v)
 }
 
-// maxReportRows limits the rows of a stored curve. The worst come first, so the others do not affect the verdict.
+// maxReportRows limits the rows of a stored curve. Those that stand in the way are kept, so the verdict is the same.
 const maxReportRows = 20
 
 // TrafficVerdict returns the verdict on a report's traffic at the end of the evacuation, by the limit of the last step
@@ -58,18 +59,14 @@ func TrafficVerdict(v *policy.EvacuationReport) (verdict tail.Verdict, ok bool) 
 		return verdict, false
 	}
 
-	limit := tail.DefaultLimit
-	for i := range v.Steps {
-		if share, ok := tail.ParseShare(v.Steps[i].UntilBelow); ok {
-			limit.Share = share
-		}
-	}
-
 	facts := tail.Facts{Caveats: []string{"this was at the end of the evacuation"}}
 	if len(v.Missing) > 0 {
 		facts.Doubts = []string{strings.Join(v.Missing, ", ") + " did not confirm the removal"}
 	}
-	return tail.Judge(tail.Query{}, v.Tail, limit, facts), true
+	if len(v.ServedThrough) > 0 {
+		facts.Obstacles = []string{policy.Twins{InUse: v.ServedThrough}.String()}
+	}
+	return tail.Judge(tail.Query{}, v.Tail, policy.LimitOfSteps(v.Steps), facts), true
 }
 
 // tailRows returns the summary rows about a report's tail, if it has one.

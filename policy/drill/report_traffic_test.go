@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,31 @@ func TestReportsDrawTheTail(t *testing.T) {
 	for _, want := range []string{"`0s █▄?▁ 4s`", "50% gone: after 1s, 90% gone: not reached", `d="M50.0 10.0L235.0 10.0L420.0 75.0M790.0 133.5"`} {
 		if text := Markdown(&v) + page; !strings.Contains(text, want) {
 			t.Errorf("%s is missing from:\n%s", want, text)
+		}
+	}
+}
+
+func TestReportsJudgeAsTheirStep(t *testing.T) {
+	row := func(before, rate float64) tail.Row {
+		return tail.Row{Endpoint: "endpoint/web/a", Kind: tail.Requests, Before: &before, Rate: &rate, Complete: true}
+	}
+	scanned := slices.Repeat([]tail.Row{row(1, 0.4)}, maxReportRows)
+
+	for name, c := range map[string]struct {
+		rows  []tail.Row
+		floor float64
+		twins []string
+		want  string
+	}{
+		"scanners":             {scanned, 0, nil, tail.Unsafe},
+		"a floor":              {scanned, 0.5, nil, tail.Quiet},
+		"a row beyond the cut": {append(slices.Clone(scanned), row(100, 5)), 0.5, nil, tail.Unsafe},
+		"a shared address":     {scanned, 0.5, []string{"endpoint/copy/a"}, tail.Unsafe},
+	} {
+		steps := []policy.DrillStepRun{{DrillStep: policy.DrillStep{UntilBelow: "1%", Floor: c.floor}}}
+		v := AddTail(policy.EvacuationReport{Steps: steps, ServedThrough: c.twins}, &tail.Curve{Rows: c.rows})
+		if got, _ := TrafficVerdict(&v); got.Result != c.want {
+			t.Errorf("%s: %s: %s", name, got.Result, got.Text)
 		}
 	}
 }

@@ -70,6 +70,8 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 		m.finishPreflight(step, res)
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
+	case st.Kind == policy.StepUntilBelow && st.Floor > 0:
+		m.finishStep(step, message.Coded("traffic-at-floor", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s, or at a rate of at most %v", st.UntilBelow, st.Floor))
 	case st.Kind == policy.StepUntilBelow:
 		m.finishStep(step, message.Coded("traffic-left", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s", st.UntilBelow))
 	case st.Kind == policy.StepWindow:

@@ -44,7 +44,8 @@ const (
 	Subdivisions = 13 // the cluster can select the built-in geolocation data with states and provinces
 
 	// The cluster remembers the sources of traffic data and retracted loads, forecasts conserve load, reports keep the
-	// rows of their verdict, a control can target an address, and tokens can have the role observer.
+	// rows of their verdict, a control can target an address, drains and drill steps keep their threshold, and tokens can
+	// have the role observer.
 	Evidence = 13
 )
 

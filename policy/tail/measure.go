@@ -1,6 +1,7 @@
 package tail
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -36,7 +37,11 @@ type Endpoint struct {
 	ID    string   `json:"id"`
 	Names []string `json:"names,omitempty"` // its names in logs
 	Loads []string `json:"loads,omitempty"` // the load targets that contain it and are drained as a whole, widest first
+	Since int64    `json:"since,omitempty"` // when an earlier control took it out; 0 if it served until the query's start
 }
+
+// StartOf returns when traffic began to leave one of the query's endpoints.
+func (q Query) StartOf(e Endpoint) int64 { return cmp.Or(e.Since, q.Start) }
 
 // Measure computes a tail at the time now, from the series that belong to the query. If there are both requests and
 // loads, it draws the one that shows more traffic. A series without samples stands for a source that is known but

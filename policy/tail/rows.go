@@ -73,24 +73,30 @@ func measureRows(q Query, all []Series, now int64) (rows []Row) {
 		byTarget[k] = append(byTarget[k], &all[i])
 	}
 
-	measured := map[*Series]Row{} // a region's load has a row for each endpoint
-	for _, e := range q.Endpoints {
-		var sources []*Series
+	sources := make([][]*Series, len(q.Endpoints))
+	starts := map[*Series]int64{} // when the last of the endpoints that a series covers was taken out
+	for i, e := range q.Endpoints {
 		for _, name := range e.Names {
-			sources = append(sources, byTarget[key{Requests, name}]...)
+			sources[i] = append(sources[i], byTarget[key{Requests, name}]...)
 		}
 		for _, name := range e.Loads {
-			sources = append(sources, byTarget[key{Load, name}]...)
+			sources[i] = append(sources[i], byTarget[key{Load, name}]...)
 		}
+		for _, s := range sources[i] {
+			starts[s] = max(starts[s], q.StartOf(e))
+		}
+	}
 
-		if len(sources) == 0 {
+	measured := map[*Series]Row{} // a region's load has a row for each endpoint
+	for i, e := range q.Endpoints {
+		if len(sources[i]) == 0 {
 			rows = append(rows, unmeasured(e.ID))
 		}
 
-		for _, s := range sources {
+		for _, s := range sources[i] {
 			row, ok := measured[s]
 			if !ok {
-				row = measureRow(q, *s, now)
+				row = measureRow(Query{Start: starts[s], End: q.End}, *s, now)
 				measured[s] = row
 			}
 
@@ -123,6 +129,28 @@ func worstFirst(a, b Row) int {
 		cmp.Compare(a.Endpoint, b.Endpoint), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Target, b.Target), cmp.Compare(a.Log, b.Log))
 }
 
+// AddRows adds rows that bear on the same servers as the curve's own.
+func (c *Curve) AddRows(rows []Row) {
+	if len(rows) > 0 {
+		c.Rows = slices.Concat(c.Rows, rows)
+		slices.SortFunc(c.Rows, worstFirst)
+		c.Problem = c.Rows[0].Problem
+	}
+}
+
+// Hidden describes a row whose traffic the curve's total hides, or returns "". That is a row at SafeShare or above, while
+// the total is below it or has less than half of the row's share.
+func (c *Curve) Hidden() string {
+	total := c.remaining()
+	for i := range c.Rows {
+		r := &c.Rows[i]
+		if r.State(DefaultLimit) == Flowing && (total < SafeShare || 2*total < r.curve().remaining()) {
+			return r.describe()
+		}
+	}
+	return ""
+}
+
 // kindOf returns Requests or Load.
 func kindOf(s *Series) string {
 	if s.Load {
@@ -135,6 +163,12 @@ func kindOf(s *Series) string {
 func measureRow(q Query, s Series, now int64) Row {
 	row := Row{Kind: kindOf(&s), Target: s.Name, Log: s.Source}
 	s = q.clip(s)
+	if s.Source == Dropped {
+		row.Silent = s.Silent(now)
+		row.Problem = "stands for logs that a node had no room for; see meridian cluster check"
+		return row
+	}
+
 	if len(s.Samples) == 0 {
 		row.Silent = true
 		row.Problem = "is silent"

@@ -11,6 +11,9 @@ import (
 // gap in its data.
 const MaxSilence = 120
 
+// Dropped is the name of a log that stands for all the logs of an endpoint for which a node had no room.
+const Dropped = "(dropped)"
+
 // Sample is the traffic in a period. Times are Unix seconds, and To is exclusive.
 type Sample struct {
 	From  int64   `json:"from"`

@@ -22,6 +22,15 @@ type Limit struct {
 // DefaultLimit applies unless the operator gives another.
 var DefaultLimit = Limit{Share: SafeShare}
 
+// NewLimit returns the limit for a percentage, such as "1%", and a floor. Without a valid percentage, its share is
+// SafeShare.
+func NewLimit(percentage string, floor float64) Limit {
+	if share, ok := ParseShare(percentage); ok {
+		return Limit{Share: share, Floor: floor}
+	}
+	return Limit{Share: SafeShare, Floor: floor}
+}
+
 // Facts holds what is known about a drain besides its traffic, as phrases for people.
 type Facts struct {
 	Obstacles []string // why clients are still sent to the target

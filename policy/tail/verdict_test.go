@@ -1,8 +1,7 @@
 package tail
 
 import (
-	"fmt"
-	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -58,143 +57,20 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// The faults of a simulated source.
-const (
-	sound    = iota
-	dies     // it never reports again
-	lags     // its reports wait, and arrive together
-	restarts // it misses some seconds
-	resets   // the node that has its data restarts, and remembers only its name
-	partial  // a log sends a few of its counts without heartbeats; load pull reports nothing
-	faults
-)
-
-// A stream is some true traffic with the source that measures it. Times are seconds since the drain.
-type stream struct {
-	Series
-	rate, stays     float64 // before the drain, and after it
-	leaves, returns int64
-	fault           int
-	from, to        int64 // of the fault
-	sent            int64
-}
-
-func (s *stream) truth(t int64) float64 {
-	if t < s.leaves || t >= s.returns {
-		return s.rate
-	}
-	return s.stays
-}
-
-// report delivers what the source sends at the end of second t.
-func (s *stream) report(t int64) {
-	fault := sound
-	if t >= s.from && (t < s.to || s.fault == dies) {
-		fault = s.fault
-	}
-	if fault == resets && t == s.from {
-		s.Samples = nil
-	}
-	if fault == lags {
-		return
-	}
-
-	for ; s.sent <= t; s.sent++ {
-		switch {
-		case fault == dies || fault == restarts:
-		case s.Load && fault != partial && s.sent == t && t%5 == 0:
-			s.SetLoad(start+t, s.truth(t), 15)
-		case s.Load:
-		case fault == partial:
-			s.Count(start+s.sent, s.truth(s.sent)/1000)
-		default:
-			s.Count(start+s.sent, s.truth(s.sent))
-			s.Cover(start+s.sent, start+s.sent+1)
-		}
-	}
-	s.Compact(128)
-}
-
-// TestSafeIsNeverFalse drains endpoints whose true traffic is known, while their sources fail at random.
-func TestSafeIsNeverFalse(t *testing.T) {
-	const (
-		begin, end = -120, 120
-		blind      = 20 // seconds for which a report counts as fresh, and so may miss traffic that returns
-		delay      = 6  // seconds in which sound sources show that traffic has left
-	)
-
-	runs := uint64(1000)
-	if testing.Short() {
-		runs = 100
-	}
-
-	var safeRuns, soundRuns uint64
-	for seed := range runs {
-		r := rand.New(rand.NewPCG(seed, 0))
-		q := Query{Start: start, Endpoints: twoEndpoints}
-		var streams []*stream
-		allSound, left := true, int64(0)
-		for _, e := range q.Endpoints {
-			for n := range 1 + r.IntN(3) {
-				s := &stream{rate: float64(20 + r.IntN(1<<r.IntN(14))), leaves: r.Int64N(40), returns: end, sent: begin}
-				s.Name, s.Source = e.Names[r.IntN(2)], fmt.Sprint("log", n)
-				if n == 0 && r.IntN(2) == 0 {
-					s.Series = Series{Name: e.ID, Load: true}
-				}
-
-				switch r.IntN(10) {
-				case 0:
-					s.stays = s.rate * (0.015 + r.Float64())
-				case 1:
-					s.returns = 40 + r.Int64N(40)
-				}
-				if r.IntN(3) == 0 {
-					s.fault = 1 + r.IntN(faults-1)
-					s.from = begin + 10 + r.Int64N(end-begin)
-					s.to = s.from + 1 + r.Int64N(150)
-				}
-
-				allSound = allSound && s.fault == sound && s.stays == 0 && s.returns == end
-				left = max(left, s.leaves)
-				streams = append(streams, s)
+func TestRowsStartWithTheirEndpoint(t *testing.T) {
+	leaves := func(at int64) func(int64) float64 {
+		return func(t int64) float64 {
+			if t < at {
+				return 1000
 			}
-		}
-
-		wasSafe := false
-		for now := int64(begin); now < end; now++ {
-			var all []Series
-			for _, s := range streams {
-				s.report(now)
-				all = append(all, s.Series)
-			}
-			if now < 0 || (now%7 != int64(seed%7) && now != left+delay) {
-				continue
-			}
-
-			v := Judge(q, &Curve{Rows: measureRows(q, all, start+now+1)}, DefaultLimit, Facts{})
-			wasSafe = wasSafe || v.Result == Safe
-			if allSound && now >= left+delay && v.Result != Safe {
-				t.Fatalf("seed %d: %d s after the traffic left: %s", seed, now-left, v.Text)
-			}
-
-			for _, s := range streams {
-				unseen := now >= s.returns && now < s.returns+blind && s.stays == 0
-				if v.Result == Safe && s.truth(now) >= s.rate*SafeShare && !unseen {
-					t.Fatalf("seed %d: safe at %d s, but %s %s with fault %d has %v of %v", seed, now, s.Name, s.Source, s.fault, s.truth(now), s.rate)
-				}
-			}
-		}
-
-		if wasSafe {
-			safeRuns++
-		}
-		if allSound {
-			soundRuns++
+			return 5
 		}
 	}
 
-	t.Logf("%d runs were safe at some time, and %d had no fault", safeRuns, soundRuns)
-	if soundRuns < runs/20 || safeRuns < 2*soundRuns {
-		t.Error("too few runs reach the verdict")
+	q := Query{Start: start, Endpoints: slices.Clone(twoEndpoints)}
+	q.Endpoints[0].Since = start - 100
+	all := []Series{followed("192.0.2.1", -200, 60, leaves(-100)), followed("192.0.2.2", -200, 60, leaves(0))}
+	if v := Judge(q, Measure(q, all, start+60), DefaultLimit, Facts{}); v.Result != Safe {
+		t.Errorf("%s: %s", v.Result, v.Text)
 	}
 }

@@ -1901,6 +1901,11 @@ type ControlRequest struct {
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
 
+	// Floor With untilBelow: a rate that passes whatever its share is, in each row's own unit.
+	//
+	// Examples: 0.5
+	Floor float64 `json:"floor,omitempty,omitzero"`
+
 	// GiveWay For a drain: serve the target's working endpoints to clients for whom nothing else works. Needs feature level 12.
 	GiveWay bool `json:"giveWay,omitempty,omitzero"`
 
@@ -1931,6 +1936,11 @@ type ControlRequest struct {
 	//
 	// Examples: region/us-east
 	Target string `json:"target"`
+
+	// UntilBelow For a drain: the threshold of its verdict, 1% by default. If the caller has a drain in force with the same target, reason and giveWay, that drain gets the threshold and the later expiry, and none is added. Not stored below feature level 13.
+	//
+	// Examples: 2%
+	UntilBelow string `json:"untilBelow,omitempty,omitzero"`
 }
 
 // CountryAnswers Where one country's clients go.
@@ -2952,7 +2962,7 @@ type DrillStart struct {
 }
 
 // DrillStep One step of a plan.
-// It has exactly one action, besides name, ramp, over, timeout and onFailure.
+// It has exactly one action, besides name, floor, ramp, over, timeout and onFailure.
 //
 // Examples: {"drain":["region/us-east"],"name":"drain-a"}
 type DrillStep struct {
@@ -2963,6 +2973,11 @@ type DrillStep struct {
 	//
 	// Examples: ["region/us-east"]
 	Drain []string `json:"drain,omitempty,omitzero"`
+
+	// Floor With untilBelow: also accept this rate from a source, in its own unit. Needs feature level 13.
+	//
+	// Examples: 0.5
+	Floor float64 `json:"floor,omitempty,omitzero"`
 
 	// ForceDown The targets to treat as down.
 	ForceDown []string `json:"forceDown,omitempty,omitzero"`
@@ -5690,6 +5705,9 @@ type ProbeTraits struct {
 
 	// Paths The paths of the HTTP and HTTPS monitors, without queries.
 	Paths []string `json:"paths"`
+
+	// Rate The most connections per second that one member's regular probes open to `endpoint`.
+	Rate float64 `json:"rate,omitempty,omitzero"`
 }
 
 // Problem RFC 9457 problem details.
@@ -8240,7 +8258,7 @@ type Tail struct {
 	// Points Up to 120 points, oldest first. Periods without data have none.
 	Points []TailPoint `json:"points"`
 
-	// Problem Why there may be more traffic than `rate`.
+	// Problem Why `rate` does not prove that the servers are idle: there may be more traffic, or the sum hides an endpoint whose traffic has stayed.
 	Problem string `json:"problem,omitempty,omitzero"`
 
 	// Rate The current rate at the endpoints that have fresh data. Absent if unknown.
@@ -9644,7 +9662,7 @@ type DeleteControlParams struct {
 
 // GetVerdictParams defines parameters for GetVerdict.
 type GetVerdictParams struct {
-	// Below The share of its earlier rate that each row must be below. 1% by default.
+	// Below The share of its earlier rate that each row must be below. Without it and floor, the drain's own threshold applies.
 	Below string `form:"below,omitempty" json:"below,omitempty,omitzero"`
 
 	// Floor A rate that passes whatever its share is, in each row's own unit. 0 by default.
@@ -10221,6 +10239,9 @@ type PutPoolEndpointParams struct {
 type GetProbeTraitsParams struct {
 	// Service The service that the log is for, to check that it exists.
 	Service string `form:"service,omitempty" json:"service,omitempty,omitzero"`
+
+	// Endpoint The ID, address or host name of the endpoint that writes the log.
+	Endpoint string `form:"endpoint,omitempty" json:"endpoint,omitempty,omitzero"`
 }
 
 // DeleteProviderParams defines parameters for DeleteProvider.
@@ -24020,6 +24041,14 @@ func NewGetProbeTraitsRequest(server string, params *GetProbeTraitsParams) (*htt
 		var rawQueryFragments []string
 
 		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "service", params.Service, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "endpoint", params.Endpoint, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 			return nil, err
 		} else {
 			for _, qp := range strings.Split(queryFrag, "&") {

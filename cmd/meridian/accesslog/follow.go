@@ -22,6 +22,8 @@ const (
 type Follower struct {
 	path  string
 	files []*logFile // oldest first; a server writes to a renamed file until it is told to reopen its log
+
+	diskFull func(*os.File) bool
 }
 
 // logFile is an open log file and the position up to which it has been read.
@@ -41,7 +43,7 @@ func Open(path string) (*Follower, error) {
 		return nil, err
 	}
 
-	f := &Follower{path: path, files: []*logFile{file}}
+	f := &Follower{path: path, files: []*logFile{file}, diskFull: diskFull}
 	file.offset = max(file.info.Size()-maxLine, 0) // far enough back to find the start of an incomplete line
 	if err := file.read(func(string) {}); err != nil {
 		f.Close()
@@ -69,8 +71,8 @@ func openLog(path string) (*logFile, error) {
 	return &logFile{File: file, info: info, readAt: time.Now()}, nil
 }
 
-// Poll calls yield for each new line. After an error, such as a missing file, lines may have been missed; a later call
-// can succeed again.
+// Poll calls yield for each new line. After an error, such as a missing file or a full disk, lines may have been
+// missed; a later call can succeed again.
 func (f *Follower) Poll(yield func(line string)) error {
 	info, err := os.Stat(f.path)
 	if err == nil && !slices.ContainsFunc(f.files, func(file *logFile) bool { return os.SameFile(file.info, info) }) {
@@ -85,6 +87,10 @@ func (f *Follower) Poll(yield func(line string)) error {
 	}
 
 	newest := f.files[len(f.files)-1]
+	if f.diskFull(newest.File) {
+		err = errors.Join(err, fmt.Errorf("the disk that holds %s is full, so the server may be unable to log its requests", f.path))
+	}
+
 	idlest := slices.MinFunc(f.files, func(a, b *logFile) int { return a.readAt.Compare(b.readAt) })
 	if idlest != newest && (len(f.files) > maxRotated+1 || (newest.offset > 0 && time.Since(idlest.readAt) > rotatedIdle)) {
 		idlest.Close()

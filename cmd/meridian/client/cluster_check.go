@@ -49,7 +49,6 @@ cluster could not be queried.`,
 				return unknown(err)
 			}
 
-			status.Notes = append(status.Notes, silentSourceNotes(cmd.Context(), conn)...)
 			critical, warnings := splitAlarms(status)
 			none := []string{}
 			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{

@@ -91,6 +91,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 		return err
 	}
 
+	body.UntilBelow, body.Floor = f.untilBelow, f.floor
 	return createControl(cmd, g, body, f.dryRun, wait, !f.yes && !f.breakGlass.enabled && body.Action != "force-up")
 }
 
@@ -153,7 +154,7 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 		return err
 	}
 
-	call := func() (*http.Response, error) { return conn.CreateControl(cmd.Context(), nil, body) }
+	call := func() (*http.Response, error) { return postControl(cmd.Context(), conn, nil, body) }
 	if dryRun.enabled {
 		return previewControl(cmd, g, conn, body, dryRun, call)
 	}
@@ -202,7 +203,7 @@ func previewControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, body ap
 	}
 
 	dryRun.validate = func() error {
-		preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+		preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
 		if g.output == "table" {
 			if preview.Capacity != nil {
 				printForecast(cmd.OutOrStdout(), "Capacity", preview.Capacity, false)

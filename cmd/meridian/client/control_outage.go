@@ -15,7 +15,7 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 	if !isTerminal(cmd.InOrStdin()) {
 		return nil
 	}
-	preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+	preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
 	if err != nil || len(preview.Outages) == 0 {
 		return nil //nolint:nilerr // the request itself reports the error
 	}

@@ -36,7 +36,8 @@ answers with a drained address through another endpoint.
 Clients with open connections can stay after that. Add --until-below to also wait until
 every log and load of every drained endpoint shows that they have left (see meridian
 observe and meridian load pull). While one is silent or missing it keeps waiting, and exits
-with 1 at --timeout.
+with 1 at --timeout. Repeat the command, with the same reason, to go on waiting for the
+same drain.
 
 A drain holds even if everything else is down. On a terminal, the command asks before it
 takes a service's last working endpoints. With --give-way, TARGET serves clients again

@@ -1,8 +1,11 @@
 package client
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -17,6 +20,29 @@ const sparklineWidth = 60
 
 // maxPrintedRows is the most rows in the table of a verdict.
 const maxPrintedRows = 20
+
+// postControl asks for a control. A node of an earlier release rejects a threshold as an unknown key, so it is asked again
+// without one. The command then judges the traffic itself.
+func postControl(ctx context.Context, conn *apiClient, params *api.CreateControlParams, body api.ControlRequest) (*http.Response, error) {
+	res, err := conn.CreateControl(ctx, params, body)
+	if err != nil || body.UntilBelow == "" || res.StatusCode != http.StatusUnprocessableEntity {
+		return res, err
+	}
+
+	problem, err := io.ReadAll(res.Body)
+	res.Body.Close()
+	if err != nil {
+		return nil, err
+	}
+	if !bytes.Contains(problem, []byte(`"/untilBelow"`)) {
+		res.Body = io.NopCloser(bytes.NewReader(problem))
+		return res, nil
+	}
+
+	body.UntilBelow, body.Floor = "", 0
+	conn.transport.requestIDUsed.Store(false) // nothing was written
+	return conn.CreateControl(ctx, params, body)
+}
 
 // curveOf converts a tail from its API form. It returns nil for nil.
 func curveOf(t *api.Tail) *tail.Curve {
@@ -62,6 +88,8 @@ func trafficWaitText(v api.Control, live bool) string {
 	switch r := rowOf(v.Verdict.Rows[0]); {
 	case v.Verdict.Rows[0].State == tail.Gone:
 		return "waiting: " + v.Verdict.Text
+	case r.Log == tail.Dropped:
+		return "waiting: " + v.Verdict.Rows[0].Problem
 	case r.Silent:
 		return fmt.Sprintf("waiting: %s is silent", r.Source())
 	case v.Verdict.Rows[0].State == tail.Unknown:

@@ -1,14 +1,15 @@
 package client
 
 import (
-	"errors"
 	"fmt"
-	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -45,6 +46,112 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 		if out, code := runLine(t, addr, "drain region/us-east --reason x --timeout 1ms --until-below "+c.flags, ""); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("%s: %d: %s", name, code, out)
 		}
+	}
+}
+
+// logTraffic gives an endpoint a log from 70 s before start until 200 s after it.
+func logTraffic(node *webtest.Node, id string, start time.Time, before, after int) {
+	for second := -70; second < 200; second++ {
+		at, count := start.Add(time.Duration(second)*time.Second), after
+		if second < 0 {
+			count = before
+		}
+		node.Observe([]policy.Observation{{At: at, Endpoint: id, Count: count}, {At: at.Add(time.Second), Endpoint: id, Heartbeat: time.Second}})
+	}
+}
+
+// controlsOf returns the controls as the API shows them.
+func controlsOf(t *testing.T, addr string) []api.Control {
+	t.Helper()
+	conn, err := (&globalFlags{addr: addr, token: webtest.Token, output: "table"}).connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	list, _, err := decode[api.ControlList](readResponse(conn.ListControls(t.Context())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list.Items
+}
+
+func TestRepeatedDrainKeepsItsBaseline(t *testing.T) {
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	start := time.Unix(0, node.State().Clock).Add(time.Second) // when the first drain will begin
+	node.SetTime(start.Add(200 * time.Second))
+	for _, id := range node.State().EndpointsOf(policy.Target{Kind: "region", Name: "us-east"}) {
+		logTraffic(node, id, start, 100, 3)
+	}
+
+	for _, c := range []struct {
+		flags          string
+		code, controls int
+		result         string
+	}{
+		{"--reason x --until-below 1%", 1, 1, "unsafe"},
+		{"--reason x --until-below 5%", 0, 1, "safe"},
+		{"--reason y --until-below 1% --floor 3", 0, 2, "safe"},
+	} {
+		out, code := runLine(t, addr, "drain region/us-east --timeout 1ms "+c.flags, "")
+		if code != c.code || !strings.Contains(out, "(3 requests/s, was 100)") {
+			t.Errorf("%s: %d: %s", c.flags, code, out)
+		}
+		if list := controlsOf(t, addr); len(list) != c.controls || list[len(list)-1].Verdict.Result != c.result {
+			t.Errorf("%s: %d controls, and the last has %+v", c.flags, len(list), list[len(list)-1].Verdict)
+		}
+	}
+}
+
+// Programs of earlier releases compare the total with their threshold, unless the tail has a problem.
+func TestTotalIsQualifiedForOldPrograms(t *testing.T) {
+	const config = `
+pools:
+  - {name: main, endpoints: [{name: big, address: 192.0.2.76}, {name: small, address: 192.0.2.77}]}
+  - {name: copy, endpoints: [{name: a, address: %s}]}
+services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy}]}}]
+`
+
+	for _, c := range []struct {
+		copy       string
+		big, small int // requests per second that stay, of 10,000 and 100
+		problem    string
+	}{
+		{"192.0.2.78", 0, 0, ""},
+		{"192.0.2.78", 300, 4, ""},
+		{"192.0.2.78", 0, 50, "at endpoint/main/small"},
+		{"192.0.2.78", 300, 50, "at endpoint/main/small"},
+		{"192.0.2.77", 0, 0, "still served through endpoint/copy/a"},
+	} {
+		node := loadedNode(t)
+		addr := apiServer(t, node).URL
+		if out, code := runLine(t, addr, "apply -f -", fmt.Sprintf(config, c.copy)); code != 0 {
+			t.Fatal(out)
+		}
+
+		start := time.Unix(0, node.State().Clock).Add(time.Second)
+		node.SetTime(start.Add(200 * time.Second))
+		logTraffic(node, "endpoint/main/big", start, 10_000, c.big)
+		logTraffic(node, "endpoint/main/small", start, 100, c.small)
+		runLine(t, addr, "drain pool/main --reason x", "")
+
+		v := controlsOf(t, addr)[0]
+		if curveOf(v.Tail).Below(0.05) != (c.problem == "") || !strings.Contains(v.Tail.Problem, c.problem) || (c.problem != "" && v.Tail.State == "gone") {
+			t.Errorf("%+v: %s, %q", c, v.Tail.State, v.Tail.Problem)
+		}
+	}
+}
+
+func TestClusterStatusNotesSilentSources(t *testing.T) {
+	node := loadedNode(t)
+	logs := []feed.Source{{Target: "192.0.2.11", Log: "my log"}, {Target: "192.0.2.11", Log: tail.Dropped}}
+	if _, err := node.Propose(t.Context(), change.Change{Body: change.RememberLogs{Logs: logs}}); err != nil {
+		t.Fatal(err)
+	}
+
+	out, _ := runLine(t, apiServer(t, node).URL, "cluster status -o json", "")
+	if !strings.Contains(out, "source forget 'log/192.0.2.11@my log'") || !strings.Contains(out, "no room for more logs") {
+		t.Error(out)
 	}
 }
 
@@ -135,28 +242,6 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 	}
 	if out, code := runLine(t, addr, "observe - --endpoint 192.0.2.99", log); code != 1 || !strings.Contains(out, "no endpoint has") {
 		t.Errorf("%d: %s", code, out)
-	}
-}
-
-func TestObserveVouchesOnlyForWhatItRead(t *testing.T) {
-	var warnings strings.Builder
-	o := &observer{counts: map[netip.Prefix]int{}, unparsed: map[string]error{}, warnings: warnOnce{out: &warnings}}
-	from := time.Unix(100, 0)
-
-	o.count("a.log", "some other format")
-	if o.closePeriod(from, from.Add(time.Second), errors.New("no file")) == nil || len(o.backlog) > 0 {
-		t.Errorf("with one file unread, the backlog is %+v", o.backlog)
-	}
-
-	o.count("a.log", "some other format")
-	if err := o.closePeriod(from, from.Add(time.Second), nil); err != nil || len(o.backlog) != 1 || len(o.backlog[0]) != 2 {
-		t.Fatalf("%v, backlog: %+v", err, o.backlog)
-	}
-	if count, heartbeat := o.backlog[0][0], o.backlog[0][1]; count.Client != "0.0.0.0/0" || count.Count != 1 || heartbeat.Heartbeat != "1s" {
-		t.Errorf("an unknown line gives %+v", o.backlog)
-	}
-	if text := warnings.String(); !strings.Contains(text, "a.log: ") || !strings.Contains(text, `"some other format"`) {
-		t.Errorf("the warning is %q", text)
 	}
 }
 

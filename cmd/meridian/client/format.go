@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // orDash returns s, or "-" if s is empty, for a table cell.
@@ -48,14 +49,7 @@ func truncateLine(line string) string {
 }
 
 // ShellQuote quotes a word for a shell, if it needs quoting.
-func ShellQuote(word string) string {
-	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
-		return !((r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("-_.:/@%+,=", r))
-	}) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+func ShellQuote(word string) string { return wording.ShellQuote(word) }
 
 // formatPercent formats a share between 0 and 1 as a rounded percentage.
 func formatPercent(share float64) string {

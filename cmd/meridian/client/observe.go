@@ -11,27 +11,24 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/accesslog"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/shipper"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const (
-	maxObserveBacklog = 100_000 // observations kept while no node accepts them
-	maxObserveSource  = 64      // bytes in the name of a source
-)
+// maxObserveSource is the most bytes in the name of a source.
+const maxObserveSource = 64
 
 // observeCommand returns meridian observe, which follows access logs and uploads their request counts.
 func observeCommand(g *globalFlags) *cobra.Command {
-	o := &observer{counts: map[netip.Prefix]int{}, unparsed: map[string]error{}}
+	o := &observer{}
 	c := &cobra.Command{
 		Use:   "observe FILE... --endpoint ENDPOINT",
 		Short: "Follow a server's access log, to measure its traffic",
@@ -66,58 +63,49 @@ container, whose host name changes, set a name that stays the same.`,
 		},
 	}
 
-	c.Flags().StringVar(&o.endpoint, "endpoint", "", "ID, address or host name of the endpoint that writes the log (required)")
-	c.Flags().StringVar(&o.service, "service", "", "the service, if the log has requests for only one")
-	c.Flags().StringVar(&o.source, "source", "", "a name that no other log of the endpoint has (default: the host and file name)")
-	c.Flags().StringArrayVar(&o.ignoredPaths, "ignore-path", nil, "leave out requests for this path, such as other health checks (repeatable)")
+	c.Flags().StringVar(&o.Endpoint, "endpoint", "", "ID, address or host name of the endpoint that writes the log (required)")
+	c.Flags().StringVar(&o.Service, "service", "", "the service, if the log has requests for only one")
+	c.Flags().StringVar(&o.Source, "source", "", "a name that no other log of the endpoint has (default: the host and file name)")
+	c.Flags().StringArrayVar(&o.IgnoredPaths, "ignore-path", nil, "leave out requests for this path, such as other health checks (repeatable)")
 	return c
 }
 
 // observer is one run of meridian observe.
 type observer struct {
-	endpoint, service, source string
-	ignoredPaths              []string
-
-	conn       *apiClient
-	probePaths []string     // of the HTTP and HTTPS monitors
-	probers    []netip.Addr // the cluster's members
-	warnings   warnOnce
-	backlog    [][]api.Observation // unsent periods, oldest first
-
-	mu       sync.Mutex
-	counts   map[netip.Prefix]int // requests in the current period
-	unparsed map[string]error     // by file: a line of the current period that was not understood
+	shipper.Shipper
+	conn     *apiClient
+	warnings warnOnce
 }
 
 // connect checks the flags against the cluster's configuration, and learns how to recognize its probes.
 func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (err error) {
-	if o.endpoint == "" {
+	if o.Endpoint == "" {
 		return errors.New("--endpoint is required to say which server wrote this access log: add --endpoint with an address, a host name or endpoint/POOL/NAME")
 	}
-	if len(o.source) > maxObserveSource {
-		return fmt.Errorf("--source has %d bytes; the limit is %d", len(o.source), maxObserveSource)
+	if len(o.Source) > maxObserveSource {
+		return fmt.Errorf("--source has %d bytes; the limit is %d", len(o.Source), maxObserveSource)
 	}
 
 	host, _ := os.Hostname()
 	host, _, _ = strings.Cut(host, ".")
 	name := host + ":" + filepath.Base(file)
-	o.source = cmp.Or(o.source, strings.ToValidUTF8(name[max(len(name)-maxObserveSource, 0):], ""))
+	o.Source = cmp.Or(o.Source, strings.ToValidUTF8(name[max(len(name)-maxObserveSource, 0):], ""))
 	if o.conn, err = g.connect(); err != nil {
 		return err
 	}
-	if _, err := readResponse(o.conn.GetDrained(ctx, &api.GetDrainedParams{Endpoint: o.endpoint})); err != nil { // checks the endpoint
+	if _, err := readResponse(o.conn.GetDrained(ctx, &api.GetDrainedParams{Endpoint: o.Endpoint})); err != nil { // checks the endpoint
 		return err
 	}
 
-	traits, _, err := decode[api.ProbeTraits](readResponse(o.conn.GetProbeTraits(ctx, &api.GetProbeTraitsParams{Service: o.service})))
+	traits, _, err := decode[api.ProbeTraits](readResponse(o.conn.GetProbeTraits(ctx, &api.GetProbeTraitsParams{Service: o.Service, Endpoint: o.Endpoint})))
 	if isErrorKind(err, "not-found") {
 		return o.readProbeTraits(ctx)
 	}
 
-	o.probePaths = traits.Paths
+	o.ProbePaths, o.ProbeRate = traits.Paths, traits.Rate
 	for _, text := range traits.Addresses {
 		if a, err := netip.ParseAddr(text); err == nil {
-			o.probers = append(o.probers, a)
+			o.Probers = append(o.Probers, a)
 		}
 	}
 	return err
@@ -130,22 +118,22 @@ func (o *observer) readProbeTraits(ctx context.Context) error {
 		return err
 	}
 
-	service, _ := dnszone.ParseName(o.service)
-	if o.service != "" && !slices.ContainsFunc(cfg.Services, func(s policy.Service) bool { return s.Name == service }) {
-		return fmt.Errorf("there is no service %q; see meridian get services", o.service)
+	service, _ := dnszone.ParseName(o.Service)
+	if o.Service != "" && !slices.ContainsFunc(cfg.Services, func(s policy.Service) bool { return s.Name == service }) {
+		return fmt.Errorf("there is no service %q; see meridian get services", o.Service)
 	}
 
 	for i := range cfg.Monitors {
 		if h := cmp.Or(cfg.Monitors[i].HTTP, cfg.Monitors[i].HTTPS); h != nil {
 			path, _, _ := strings.Cut(h.Path, "?")
-			o.probePaths = append(o.probePaths, cmp.Or(path, "/"))
+			o.ProbePaths = append(o.ProbePaths, cmp.Or(path, "/"))
 		}
 	}
 
 	cluster, _, err := decode[api.ClusterStatus](readResponse(o.conn.GetCluster(ctx)))
 	for _, m := range cluster.Members {
 		if at, err := netip.ParseAddrPort(m.Cluster); err == nil {
-			o.probers = append(o.probers, at.Addr())
+			o.Probers = append(o.Probers, at.Addr())
 		}
 	}
 	return err
@@ -157,6 +145,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 	ended := make(chan error, 1)
 	for _, path := range paths {
 		if path == "-" {
+			o.ExpectReplay()
 			go func() { ended <- accesslog.ReadLines(cmd.InOrStdin(), o.counter("standard input")) }()
 			continue
 		}
@@ -169,7 +158,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 		logs = append(logs, log)
 	}
 
-	fmt.Fprintf(cmd.ErrOrStderr(), "Sending the requests at %s as source %s. Press Ctrl-C to stop.\n", o.endpoint, o.source)
+	fmt.Fprintf(cmd.ErrOrStderr(), "Sending the requests at %s as source %s. Press Ctrl-C to stop.\n", o.Endpoint, o.Source)
 
 	// The first second is incomplete, so no heartbeat covers it.
 	for from := time.Now().Truncate(time.Second).Add(time.Second); ; {
@@ -178,7 +167,8 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 			return nil
 		case err := <-ended:
 			now := time.Now()
-			o.warnings.set("log", o.closePeriod(now, now, nil))
+			o.EndReplay()
+			o.closePeriod(now, now, nil)
 			return errors.Join(err, o.send(ctx))
 		case <-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second))):
 		}
@@ -189,7 +179,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 			unread = errors.Join(unread, log.Poll(o.counter(paths[i])))
 		}
 
-		o.warnings.set("log", o.closePeriod(from, to, unread))
+		o.closePeriod(from, to, unread)
 		from = to
 		err := o.send(ctx)
 		if ctx.Err() != nil {
@@ -204,94 +194,34 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 
 // counter returns the function that counts the lines of a file.
 func (o *observer) counter(file string) func(line string) {
-	return func(line string) { o.count(file, line) }
+	return func(line string) { o.Count(file, line) }
 }
 
-// count counts one line of a log. A line in an unknown format may be a request, so it counts as one.
-func (o *observer) count(file, line string) {
-	r, err := accesslog.Parse(line)
-
-	// Without a User-Agent in the log, a probe is a member's request for a monitor's path. Others can share a member's
-	// address, so the root never counts as one.
-	probe := r.Probe || (r.Path != "/" && slices.Contains(o.probePaths, r.Path) && slices.Contains(o.probers, r.Client))
-
-	o.mu.Lock()
-	defer o.mu.Unlock()
-
-	if errors.Is(err, accesslog.ErrFormat) && o.unparsed[file] == nil {
-		o.unparsed[file] = fmt.Errorf("%s: %w; such lines count as requests from an unknown client: %s", file, err, quoteExcerpt(line))
+// closePeriod ends a period, and warns of the problems with its logs.
+func (o *observer) closePeriod(from, to time.Time, unread error) {
+	for file, err := range o.ClosePeriod(from, to, unread == nil) {
+		o.warnings.set("format of "+file, fmt.Errorf("%s: %w; such lines count as requests from an unknown client: %s", file, err.Err, quoteExcerpt(err.Line)))
 	}
-
-	switch {
-	case errors.Is(err, accesslog.ErrNotRequest) || probe || (r.Path != "" && slices.Contains(o.ignoredPaths, r.Path)):
-	case r.Client.IsValid():
-		o.counts[policy.ClientPrefix(netip.PrefixFrom(r.Client.WithZone(""), r.Client.BitLen()))]++
-	default:
-		o.counts[netip.PrefixFrom(netip.IPv4Unspecified(), 0)]++
-	}
-}
-
-// closePeriod moves the counts to the backlog, with a heartbeat. If a file could not be read, it drops them instead and
-// returns the reason, because a node would take them for all of the traffic.
-func (o *observer) closePeriod(from, to time.Time, unread error) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-
-	for file, err := range o.unparsed {
-		o.warnings.set("format of "+file, err)
-	}
-
-	clear(o.unparsed)
 	if unread != nil {
-		clear(o.counts)
+		o.warnings.set("log", fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until all of its access logs can be read and written", unread))
 	}
-
-	var period []api.Observation
-	for client, n := range o.counts {
-		period = append(period, api.Observation{At: to.Add(-time.Millisecond), Client: client.String(), Count: n, Endpoint: o.endpoint, Service: o.service, Source: o.source})
-	}
-
-	clear(o.counts)
-	if length := to.Sub(from); unread == nil && length >= time.Second && length <= tail.MaxSilence*time.Second {
-		period = append(period, api.Observation{At: to, Heartbeat: length.String(), Endpoint: o.endpoint, Source: o.source})
-	}
-	if len(period) > 0 {
-		o.backlog = append(o.backlog, period)
-	}
-
-	size := 0
-	for i, p := range slices.Backward(o.backlog) {
-		size += len(p)
-		if i < len(o.backlog)-1 && (size > maxObserveBacklog || to.Sub(p[0].At) > time.Hour) {
-			o.backlog = o.backlog[i+1:]
-			break
-		}
-	}
-
-	if unread != nil {
-		return fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until all of its access logs can be read", unread)
-	}
-	return nil
 }
 
 // send sends the backlog. It keeps what no node accepts for the next call.
 func (o *observer) send(ctx context.Context) error {
-	for all := slices.Concat(o.backlog...); len(all) > 0; {
-		n := min(len(all), policy.MaxObserveBatch)
-		if _, err := readResponse(o.conn.PutObservations(ctx, api.Observations{Observations: all[:n]})); err != nil {
-			return withoutLineNumbers(err)
-		}
-
-		all = all[n:]
-		for n > 0 {
-			sent := min(n, len(o.backlog[0]))
-			n -= sent
-			o.backlog[0] = o.backlog[0][sent:]
-			if len(o.backlog[0]) == 0 {
-				o.backlog = o.backlog[1:]
+	return o.Send(func(batch []policy.Observation) error {
+		var body api.Observations
+		for _, one := range batch {
+			out := api.Observation{At: one.At, Count: one.Count, Endpoint: one.Endpoint, Service: one.Service, Source: one.Source}
+			if one.Heartbeat > 0 {
+				out.Heartbeat = one.Heartbeat.String()
+			} else {
+				out.Client = one.Client.String()
 			}
+			body.Observations = append(body.Observations, out)
 		}
-	}
 
-	return nil
+		_, err := readResponse(o.conn.PutObservations(ctx, body))
+		return withoutLineNumbers(err)
+	})
 }

@@ -5,15 +5,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// maxSilentNotes limits the silent sources that cluster check names.
-const maxSilentNotes = 5
 
 // sourcesKind defines get sources, which lists the access logs and loads that have reported.
 var sourcesKind = resourceKind{
@@ -113,32 +109,6 @@ reports are not affected.`,
 	addReasonFlag(c, g)
 	c.Flags().Float64Var(&above, "above", 0, "retract the loads above this value (required)")
 	return c
-}
-
-// silentSourceNotes returns the notes of cluster check about sources that have stopped reporting.
-func silentSourceNotes(ctx context.Context, conn *apiClient) (notes []string) {
-	list, _, err := decode[api.SourceList](readResponse(conn.ListSources(ctx)))
-	if isErrorKind(err, "not-found") { // the node is of an earlier release
-		return nil
-	} else if err != nil {
-		return []string{"cannot list the sources of traffic data: " + err.Error()}
-	}
-
-	unless := ""
-	if len(list.Missing) > 0 {
-		unless = ", or reports only to " + strings.Join(list.Missing, ", ")
-	}
-
-	for _, s := range list.Items {
-		switch {
-		case !s.Silent:
-		case len(notes) == maxSilentNotes:
-			return append(notes, "more sources are silent; see meridian get sources")
-		default:
-			notes = append(notes, fmt.Sprintf("the source %s is silent%s, so a drain cannot be called safe; restart it, or if it is retired, run %s", s.Id, unless, forgetCommandLine(s.Id)))
-		}
-	}
-	return notes
 }
 
 // forgetCommandLine returns the command that forgets a source.

@@ -113,7 +113,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 // pollControl returns a control whose verdict, once the TTL window has closed, is by the threshold in wait.
 func pollControl(ctx context.Context, conn *apiClient, id string, wait *drainWait) (api.Control, error) {
 	v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
-	if err != nil || wait.below == 0 || v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && wait.floor == 0) {
+	if err != nil || wait.below == 0 || v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && v.Verdict.Floor == wait.floor) {
 		return v, err
 	}
 

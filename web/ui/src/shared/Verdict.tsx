@@ -33,8 +33,9 @@ const columns: Column<Row>[] = [
 
 /** The evidence for a drain's verdict. The node puts the rows that stand in the way first. */
 export function VerdictPanel({ verdict }: { verdict: Schemas['DrainVerdict'] }) {
+  const floor = verdict.floor ? `, or at a rate of at most ${verdict.floor}` : ''
   return (
-    <Panel title="Evidence" note={`Every row must be complete and below ${rate(100 * verdict.below)}\u00a0%.`}>
+    <Panel title="Evidence" note={`Every row must be complete and below ${rate(100 * verdict.below)}\u00a0%${floor}.`}>
       <DataTable label="Evidence" rows={verdict.rows} columns={columns} id={(r) => `${r.endpoint} ${r.source}`} />
       {!!verdict.more && (
         <Text size="xs" c="dimmed" mt="xs">

@@ -52,19 +52,7 @@ func (svc *Residual) localSeries(q seriesQuery) []tail.Series {
 
 // Tails asks every node for its traffic data, and returns a curve for each query, or nil if no source has reported.
 func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*tail.Curve) {
-	q := seriesQuery{Logs: map[string]bool{}, Loads: map[string]bool{}, Since: math.MaxInt64}
-	for _, one := range list {
-		q.Since = min(q.Since, one.Start-tail.Lookback)
-		for _, e := range one.Endpoints {
-			for _, name := range e.Names {
-				q.Logs[name] = true
-			}
-			for _, name := range e.Loads {
-				q.Loads[name] = true
-			}
-		}
-	}
-
+	q := seriesFor(list)
 	all, missing := svc.gather(ctx, q)
 	all = withSilent(all, svc.State(), q)
 	for _, one := range list {
@@ -84,21 +72,45 @@ func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Seri
 		remote.Loads = nil
 	}
 
-	index := map[seriesKey]int{}
+	var parts []tail.Series
 	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
 		if r.Err != nil {
 			missing = append(missing, r.Node)
 		}
+		parts = append(parts, r.Value...)
+	}
 
-		for _, s := range r.Value {
-			k := seriesKey{s.Name, s.Source, s.Load}
-			if i, ok := index[k]; ok {
-				all[i].Merge(s)
-			} else {
-				index[k], all = len(all), append(all, s)
+	return mergeSeries(parts), missing
+}
+
+// mergeSeries merges the series that several nodes have from the same source.
+func mergeSeries(parts []tail.Series) (all []tail.Series) {
+	index := map[seriesKey]int{}
+	for _, s := range parts {
+		k := seriesKey{s.Name, s.Source, s.Load}
+		if i, ok := index[k]; ok {
+			all[i].Merge(s)
+		} else {
+			index[k] = len(all)
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// seriesFor returns the query for the series that measure some tails.
+func seriesFor(list []tail.Query) seriesQuery {
+	q := seriesQuery{Logs: map[string]bool{}, Loads: map[string]bool{}, Since: math.MaxInt64}
+	for _, one := range list {
+		for _, e := range one.Endpoints {
+			q.Since = min(q.Since, one.StartOf(e)-tail.Lookback)
+			for _, name := range e.Names {
+				q.Logs[name] = true
+			}
+			for _, name := range e.Loads {
+				q.Loads[name] = true
 			}
 		}
 	}
-
-	return all, missing
+	return q
 }

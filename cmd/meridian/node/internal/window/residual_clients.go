@@ -51,7 +51,7 @@ func (svc *Residual) RegisterHandlers(port *peer.Port) {
 
 // Observe records which clients were seen at endpoints, as reported by access logs.
 func (svc *Residual) Observe(batch []policy.Observation) {
-	svc.rates.addObservations(batch)
+	svc.rates.addObservations(svc.State(), batch)
 	svc.observed.add(slices.DeleteFunc(slices.Clone(batch), func(o policy.Observation) bool { return o.Heartbeat > 0 }), time.Now())
 }
 

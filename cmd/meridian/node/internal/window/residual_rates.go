@@ -13,8 +13,8 @@ import (
 
 // Limits of a rateStore. A sample takes 32 bytes.
 const (
-	maxSeries        = 2 * feed.MaxLoads
-	maxSamples       = 1 << 20 // in all series
+	maxSeries        = 2 * feed.MaxLoads // beyond this, only loads and dropped logs get one, and the state limits those
+	maxSamples       = 1 << 20           // in all series
 	maxSeriesSamples = 1024
 )
 
@@ -44,13 +44,10 @@ type storedSeries struct {
 	remembered bool  // the state has had the source, so its absence means that it was forgotten
 }
 
-// update calls change on a series, which it creates if there is room. The caller must hold r.mu.
+// update calls change on a series, which it creates if necessary. The caller must hold r.mu.
 func (r *rateStore) update(k seriesKey, change func(*storedSeries)) {
 	s := r.series[k]
 	if s == nil {
-		if len(r.series) >= maxSeries {
-			return
-		}
 		if r.series == nil {
 			r.series = map[seriesKey]*storedSeries{}
 		}
@@ -66,14 +63,24 @@ func (r *rateStore) update(k seriesKey, change func(*storedSeries)) {
 // samplesEach returns how many samples each series may keep. There must be at least one series.
 func (r *rateStore) samplesEach() int { return min(maxSamples/len(r.series), maxSeriesSamples) }
 
-// addObservations records the observations that name an endpoint.
-func (r *rateStore) addObservations(batch []policy.Observation) {
+// addObservations records the observations that name an endpoint. If there is no room for the log of an endpoint in
+// state, it counts towards that endpoint's [tail.Dropped], so that the loss is noticed.
+func (r *rateStore) addObservations(state *policy.State, batch []policy.Observation) {
 	batch = slices.SortedStableFunc(slices.Values(batch), func(a, b policy.Observation) int { return a.At.Compare(b.At) })
+	endpoints := sync.OnceValue(state.EndpointsByName)
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, o := range batch {
-		if o.Endpoint != "" {
-			r.update(seriesKey{name: o.Endpoint, source: o.Source}, func(s *storedSeries) { o.AddTo(&s.Series) })
+		k := seriesKey{name: o.Endpoint, source: o.Source}
+		dropped := seriesKey{name: o.Endpoint, source: tail.Dropped}
+		switch {
+		case o.Endpoint == "":
+		case r.series[k] != nil || len(r.series) < maxSeries:
+			r.update(k, func(s *storedSeries) { o.AddTo(&s.Series) })
+		case r.series[dropped] != nil || endpoints()[o.Endpoint] != nil:
+			r.update(dropped, func(s *storedSeries) { s.Count(o.At.Unix(), float64(o.Count)) })
 		}
 	}
 }

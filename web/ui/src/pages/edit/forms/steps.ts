@@ -143,6 +143,7 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
         custom: /^[\d.]+%$/,
         required: true,
       },
+      { key: 'floor', label: 'Rate that always passes', type: 'number', hint: '0' },
     ],
   },
   {

@@ -1,0 +1,206 @@
+// Package shipper turns the lines of access logs into the counts and heartbeats that meridian observe sends. It reads no
+// clock and no file.
+package shipper
+
+import (
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/accesslog"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
+)
+
+const (
+	maxBacklog = 100_000 // observations kept while no node accepts them
+
+	// probeCredit is how many seconds' worth of probes may be logged at once, as their times and those of the log vary.
+	probeCredit = 60
+)
+
+// A Shipper counts the requests of one source. Count may be called concurrently with the other methods.
+type Shipper struct {
+	Endpoint, Service, Source string
+	IgnoredPaths              []string
+
+	ProbePaths []string     // of the HTTP and HTTPS monitors
+	Probers    []netip.Addr // the cluster's members
+	ProbeRate  float64      // connections per second from each of them
+
+	backlog [][]policy.Observation // unsent periods, oldest first
+
+	mu       sync.Mutex
+	counts   map[netip.Prefix]int   // requests in the current period
+	unparsed map[string]BadLine     // by file, in the current period
+	probes   map[netip.Addr]float64 // by member: the connections taken for probes, less those that were due since
+	replay   *replay                // nil once the log is known to be live
+	behind   bool                   // the current period may have lines from long ago
+}
+
+// BadLine is a line that was not understood.
+type BadLine struct {
+	Line string
+	Err  error
+}
+
+// ExpectReplay says that the log may begin with old lines, as the output of docker logs does. They are not sent, because
+// they would inflate the rate with which a drain is compared.
+func (s *Shipper) ExpectReplay() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.replay = &replay{}
+}
+
+// EndReplay makes the next period send the old lines after all, for a log that turns out to consist of nothing else.
+func (s *Shipper) EndReplay() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.replay, s.behind = nil, false
+}
+
+// Count counts one line of a log. A line in an unknown format may be a request, so it counts as one.
+func (s *Shipper) Count(file, line string) {
+	r, err := accesslog.Parse(line)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.counts == nil {
+		s.counts = map[netip.Prefix]int{}
+		s.unparsed = map[string]BadLine{}
+		s.probes = map[netip.Addr]float64{}
+	}
+	if s.replay != nil {
+		s.replay.add(line)
+	}
+	if errors.Is(err, accesslog.ErrFormat) && s.unparsed[file].Err == nil {
+		s.unparsed[file] = BadLine{line, err}
+	}
+
+	switch {
+	case errors.Is(err, accesslog.ErrNotRequest) || s.takeProbe(r) || (r.Path != "" && slices.Contains(s.IgnoredPaths, r.Path)):
+	case r.Client.IsValid():
+		s.counts[policy.ClientPrefix(netip.PrefixFrom(r.Client.WithZone(""), r.Client.BitLen()))]++
+	default:
+		s.counts[netip.PrefixFrom(netip.IPv4Unspecified(), 0)]++
+	}
+}
+
+// takeProbe reports whether r counts as a probe. Clients can share a member's address. So without a User-Agent, a request
+// must be for a monitor's path other than the root, and bare connections are probes only up to the rate at which those
+// are sent. The caller must hold s.mu.
+func (s *Shipper) takeProbe(r accesslog.Request) bool {
+	switch {
+	case r.Probe:
+		return true
+	case !slices.Contains(s.Probers, r.Client):
+		return false
+	case strings.HasPrefix(r.Path, "/"):
+		return r.Path != "/" && slices.Contains(s.ProbePaths, r.Path)
+	case s.probes[r.Client] >= probeCredit*s.ProbeRate:
+		return false
+	}
+
+	s.probes[r.Client]++
+	return true
+}
+
+// ClosePeriod moves the counts to the backlog, with a heartbeat, and returns a bad line of each file that had one.
+// Unless all logs were read, it drops the counts instead, because a node would take them for all of the traffic. It
+// also drops those of the period in which the reader catches up.
+func (s *Shipper) ClosePeriod(from, to time.Time, read bool) map[string]BadLine {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for member, n := range s.probes {
+		s.probes[member] = max(0, n-s.ProbeRate*max(0, to.Sub(from).Seconds()))
+	}
+
+	replaying := s.replay != nil && s.replay.racing(to)
+	if s.replay != nil && s.replay.over() {
+		s.replay = nil
+	}
+
+	switch {
+	case replaying: // the counts are kept for EndReplay
+		s.behind = true
+	case !read || s.behind:
+		s.behind = !read
+		clear(s.counts)
+	default:
+		s.enqueue(s.observations(from, to), to)
+		clear(s.counts)
+	}
+
+	bad := maps.Clone(s.unparsed)
+	clear(s.unparsed)
+	return bad
+}
+
+// observations returns the counts of a period and its heartbeat. The counts of a long period are spread over its seconds,
+// so that they do not look like a burst at its end.
+func (s *Shipper) observations(from, to time.Time) (list []policy.Observation) {
+	length := to.Sub(from)
+	vouched := length >= time.Second && length <= tail.MaxSilence*time.Second
+	seconds := 1
+	if vouched {
+		seconds = int(length / time.Second)
+	}
+
+	for client, n := range s.counts {
+		parts := min(n, seconds)
+		for i := range parts {
+			at := to.Add(-time.Millisecond - time.Duration(i*seconds/parts)*time.Second)
+			count := (n + parts - 1 - i) / parts
+			list = append(list, policy.Observation{At: at, Client: client, Count: count, Endpoint: s.Endpoint, Service: s.Service, Source: s.Source})
+		}
+	}
+
+	if vouched {
+		list = append(list, policy.Observation{At: to, Heartbeat: length, Endpoint: s.Endpoint, Source: s.Source})
+	}
+	return list
+}
+
+// enqueue adds a period to the backlog, and drops the oldest ones if there are too many or they are an hour old.
+func (s *Shipper) enqueue(period []policy.Observation, now time.Time) {
+	if len(period) > 0 {
+		s.backlog = append(s.backlog, period)
+	}
+
+	size := 0
+	for i, p := range slices.Backward(s.backlog) {
+		size += len(p)
+		if i < len(s.backlog)-1 && (size > maxBacklog || now.Sub(p[0].At) > time.Hour) {
+			s.backlog = s.backlog[i+1:]
+			break
+		}
+	}
+}
+
+// Send passes the backlog to put in batches, until that fails. It keeps the rest for the next call.
+func (s *Shipper) Send(put func([]policy.Observation) error) error {
+	for all := slices.Concat(s.backlog...); len(all) > 0; {
+		n := min(len(all), policy.MaxObserveBatch)
+		if err := put(all[:n]); err != nil {
+			return err
+		}
+
+		all = all[n:]
+		for n > 0 {
+			sent := min(n, len(s.backlog[0]))
+			n -= sent
+			s.backlog[0] = s.backlog[0][sent:]
+			if len(s.backlog[0]) == 0 {
+				s.backlog = s.backlog[1:]
+			}
+		}
+	}
+
+	return nil
+}

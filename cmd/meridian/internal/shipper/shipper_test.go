@@ -1,0 +1,113 @@
+package shipper
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// request returns a line of nginx for a request at a Unix time.
+func request(at int64) string {
+	return `91.10.3.77 - - [` + time.Unix(at, 0).Format("02/Jan/2006:15:04:05 -0700") + `] "GET / HTTP/1.1" 200 3 "-" "curl"`
+}
+
+// finish closes the period from one Unix time to another, and returns the requests by second and the seconds vouched for.
+func finish(s *Shipper, from, to int64, read bool) (counts map[int64]int, vouched time.Duration) {
+	s.ClosePeriod(time.Unix(from, 0), time.Unix(to, 0), read)
+	counts = map[int64]int{}
+	_ = s.Send(func(batch []policy.Observation) error {
+		for _, o := range batch {
+			vouched += o.Heartbeat
+			if o.Count > 0 {
+				counts[o.At.Unix()] += o.Count
+			}
+		}
+		return nil
+	})
+	return counts, vouched
+}
+
+func TestVouchesOnlyForWhatItRead(t *testing.T) {
+	var s Shipper
+	for i, read := range []bool{false, true} { // the second period catches up
+		s.Count("a.log", request(1))
+		if counts, vouched := finish(&s, int64(i), int64(i+1), read); len(counts) > 0 || vouched > 0 {
+			t.Errorf("period %d sends %v for %v", i, counts, vouched)
+		}
+	}
+
+	s.Count("a.log", "some other format")
+	if bad := s.ClosePeriod(time.Unix(2, 0), time.Unix(3, 0), true); bad["a.log"].Line != "some other format" {
+		t.Errorf("the bad lines are %v", bad)
+	}
+	if count, heartbeat := s.backlog[0][0], s.backlog[0][1]; count.Client.String() != "0.0.0.0/0" || count.Count != 1 || heartbeat.Heartbeat != time.Second {
+		t.Errorf("an unknown line gives %+v", s.backlog)
+	}
+}
+
+func TestLongPeriodIsNoBurst(t *testing.T) {
+	var s Shipper
+	for range 31 {
+		s.Count("a.log", request(1))
+	}
+	if counts, _ := finish(&s, 100, 103, true); counts[100] != 10 || counts[101] != 10 || counts[102] != 11 {
+		t.Errorf("the counts are %v", counts)
+	}
+}
+
+func TestOldLinesAreNotSent(t *testing.T) {
+	var s Shipper
+	s.ExpectReplay()
+	for i, c := range []struct {
+		from, to int64 // the times of the period's lines
+		sent     int
+	}{{0, 0, 0}, {100, 102, 2}, {102, 600, 0}, {600, 1003, 0}, {1003, 1004, 0}, {1004, 1005, 1}, {1005, 1100, 95}} {
+		for at := c.from; at < c.to; at++ {
+			s.Count("-", request(at))
+		}
+
+		now := int64(1000 + i)
+		if counts, _ := finish(&s, now, now+1, true); counts[now] != c.sent {
+			t.Errorf("period %d sends %v", i, counts)
+		}
+	}
+}
+
+func TestWholeOldLogIsSentAtItsEnd(t *testing.T) {
+	var s Shipper
+	s.ExpectReplay()
+	s.Count("-", request(100))
+	s.Count("-", request(200))
+	finish(&s, 1000, 1001, true)
+
+	s.EndReplay()
+	if counts, vouched := finish(&s, 1002, 1002, true); counts[1001] != 2 || vouched > 0 {
+		t.Errorf("it sends %v for %v", counts, vouched)
+	}
+}
+
+func TestProbesInALogOfConnections(t *testing.T) {
+	connection := func(client string) string {
+		return client + `:40000 [26/Dec/2026:03:04:05.678] db db/a 1/0/3 0 -- 1/1/0/0/0 0/0`
+	}
+
+	for _, c := range []struct {
+		client          string
+		perSecond, want int
+	}{{"192.0.2.53", 2, 0}, {"192.0.2.53", 7, 5}, {"91.10.3.77", 2, 2}} {
+		s := Shipper{Probers: []netip.Addr{netip.MustParseAddr("192.0.2.53")}, ProbeRate: 2}
+		var counts map[int64]int
+		for now := range int64(100) {
+			for range c.perSecond {
+				s.Count("a.log", connection(c.client))
+			}
+			counts, _ = finish(&s, now, now+1, true)
+		}
+
+		if counts[99] != c.want {
+			t.Errorf("%+v: the last second has %v", c, counts)
+		}
+	}
+}
