@@ -130,7 +130,7 @@ var allowedImports = map[string][]string{
 	"deploy/release":            {},
 	"web/api":                   {},
 	"web/api/gen":               {},
-	"web/internal/status":       {"policy", "policy/safety", "policy/snapshot", "policy/steer", "web/api"},
+	"web/internal/status":       {"policy/wording", "policy", "policy/safety", "policy/snapshot", "policy/steer", "web/api"},
 	"web/routes":                {"web/api"},
 	"web":                       {"policy/wording", "policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/status", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
