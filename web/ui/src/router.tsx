@@ -11,6 +11,7 @@ import { routes as controls } from './pages/controls/route'
 import { routes as drills } from './pages/drills/route'
 import { routes as edit } from './pages/edit/route'
 import { routes as health } from './pages/health/route'
+import { routes as incidents } from './pages/incidents/route'
 import { routes as login } from './pages/login/route'
 import { routes as overview } from './pages/overview/route'
 import { routes as queries } from './pages/queries/route'
@@ -25,7 +26,7 @@ const lost = createRoute({ getParentRoute: () => appRoute, path: '$', component:
 // Each page has its routes in its own directory; nothing here changes when one gets another.
 const tree = rootRoute.addChildren([
   ...login,
-  appRoute.addChildren([...overview, ...services, ...edit, ...controls, ...safety, ...health, ...whatIf, ...capacity, ...queries, ...drills, ...zones, ...changes, ...cluster, ...access, lost]),
+  appRoute.addChildren([...overview, ...services, ...edit, ...controls, ...safety, ...health, ...incidents, ...whatIf, ...capacity, ...queries, ...drills, ...zones, ...changes, ...cluster, ...access, lost]),
 ])
 
 export const router = createRouter({ routeTree: tree, context: { queries: cache }, defaultPreload: 'intent', defaultPreloadStaleTime: 0, scrollRestoration: true, defaultNotFoundComponent: Lost, defaultErrorComponent: Lost })

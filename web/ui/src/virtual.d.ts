@@ -9,5 +9,6 @@ declare module 'virtual:clouds' {
 declare module 'virtual:theme.css'
 
 declare module 'punycode/punycode.es6.js' {
+  export function toASCII(name: string): string
   export function toUnicode(name: string): string
 }

@@ -78,7 +78,7 @@ export default {
     })
     try {
       await s.step('a receiver is made, tried, edited and deleted', async () => {
-        await page.getByRole('tab', { name: 'Notifications' }).click()
+        await s.go(page, '/access?tab=notifications', 'Notifications') // its address in earlier releases
         await s.axe(page, 'notifications, none')
         await s.confirm(page, 'New receiver', { reason: 'CHG-8', fill: async (b) => { await s.field(b, 'Name').fill('bell'); await s.field(b, 'URL').fill(bell.url); await s.axe(page, 'new receiver') } })
         const row = page.getByRole('table', { name: 'Receivers' }).getByRole('row', { name: /bell/ })
@@ -95,6 +95,7 @@ export default {
       })
     } finally { bell.server.close() }
     await s.step('an address is looked up, an override made and deleted', async () => {
+      await s.go(page, '/access', 'Access')
       await page.getByRole('tab', { name: 'Geographic data' }).click()
       await s.field(page, 'Address').fill('91.10.0.1')
       await page.getByRole('button', { name: 'Look up' }).click()

@@ -1,3 +1,5 @@
+import { settled } from './lib/places.mjs'
+
 /** A region breaks, and is healed: what the page that is always open shows of it. */
 export default {
   title: 'a region breaks: map, counters and timeline', short: true, order: 3, variants: true, fresh: true,
@@ -7,21 +9,20 @@ export default {
     const down = page.locator('.counter', { hasText: /^\d+down$/ }).or(page.locator('.counter').filter({ has: page.locator('small', { hasText: 'down' }) }))
     await s.go(page, '/', 'Overview')
     await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'))
-    await s.step('an endpoint that was never probed is grey, not red', async () => {
+    await s.step('a service that is never probed is grey, not red', async () => {
       await s.put('PUT', '/pools/unprobed', { name: 'unprobed', region: 'eu-central', endpoints: [{ name: 'a', address: '127.0.2.9' }] })
-      await s.sees(page.locator('.trouble', { hasText: 'unprobed/a in eu-central is not monitored' }).locator('path[fill="var(--m-unknown)"]'))
-      await s.put('DELETE', '/pools/unprobed')
+      await s.put('PUT', '/services/unprobed.example.com', { name: 'unprobed.example.com', steer: { pool: 'unprobed' } })
+      await s.sees(page.locator('.trouble', { hasText: 'unprobed.example.com is not monitored' }).locator('path[fill="var(--m-unknown)"]'))
+      await s.put('DELETE', '/services/unprobed.example.com')
+      await s.put('DELETE', '/pools/unprobed?force=true')
     })
     await s.step('the map, the counters and what is wrong follow, with nobody reloading', async () => {
       await s.world.faults('break', 'us-east')
       await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$="down"]'), 30_000)
       await s.until('one is counted down', async () => { if (!/^1/.test(await down.innerText())) throw new Error(await down.innerText()) })
-      await s.sees(page.locator('.trouble', { hasText: 'us-east' }))
+      await s.sees(page.getByRole('heading', { name: /^us-east is down/ }))
       await s.sees(page.locator('.change', { hasText: 'us-east' }).filter({ hasText: /down/ }))
-      await s.until('no country is answered by it', async () => {
-        const row = await page.getByRole('table', { name: 'Regions' }).getByRole('row', { name: /us-east/ }).innerText()
-        if (!/\b0 ?%/.test(row)) throw new Error(row)
-      })
+      await s.sees(page.getByRole('table', { name: 'Regions' }).getByRole('row', { name: /us-east/ }).getByText('down', { exact: true }))
       await s.look(page, 'overview with a region down')
     })
     await s.step('health says who voted, and the timeline has the fall', async () => {
@@ -55,6 +56,8 @@ export default {
     })
     await s.step('the probe from another vantage succeeds, with where its time went', async () => {
       await s.go(page, '/health/web-us-east/a', 'web-us-east/a')
+      await s.sees(page.getByRole('img', { name: /^Verdicts from/ }))
+      await settled(s, page) // the history moves the field when it arrives
       await s.choose(page, s.field(page, 'From'), 'eu-central')
       await page.getByRole('button', { name: 'Probe now' }).click()
       await s.sees(page.getByText('succeeded', { exact: true }))

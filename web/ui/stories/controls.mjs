@@ -30,7 +30,7 @@ export default {
       await s.confirm(page, page.getByRole('table', { name: 'Controls' }).getByRole('button', { name: 'Lift' }), {
         fill,
       })
-      await s.sees(page.getByText('No controls are set'))
+      await s.sees(page.getByText('Nothing is drained'))
     }
     await s.step('a reason and Enter drain, and the drain does not lift itself', async () => {
       await s.go(page, '/health/web-eu-central/a', 'web-eu-central/a')
@@ -46,7 +46,7 @@ export default {
       )
     })
     await s.step('clients return gradually', async () => {
-      await s.go(page, '/controls', 'Controls')
+      await s.go(page, '/controls', 'Drains')
       await s.confirm(page, page.getByRole('table', { name: 'Controls' }).getByRole('button', { name: 'Lift' }), {
         async fill(box) {
           await f.select('Return clients', 'Gradually', box)
@@ -56,7 +56,7 @@ export default {
       const [returning] = await controls()
       assert.equal(returning.phase, 'returning')
       await s.put('DELETE', `/controls/${returning.id}`)
-      await s.sees(page.getByText('No controls are set'))
+      await s.sees(page.getByText('Nothing is drained'))
       await s.look(page, 'no controls')
     })
     await s.step('a gradual drain that pauses', async () => {
@@ -121,7 +121,7 @@ export default {
       await s.look(page, 'rules')
     })
     await s.step('the rule refuses a drain, until an admin overrides it', async () => {
-      await s.go(page, '/controls', 'Controls')
+      await s.go(page, '/controls', 'Drains')
       const box = await begin('region/us-east')
       await box.getByLabel('Reason').fill('INC-7')
       await s.sees(box.getByRole('alert').getByText(/requires 3 undrained regions/))

@@ -19,7 +19,7 @@ export default {
     const regions = page.getByRole('table', { name: 'Regions' })
     const row = regions.getByRole('row').filter({ has: page.getByRole('link', { name: 'eu-central', exact: true }) })
     const planned = page.getByRole('region', { name: 'Planned work' })
-    const problems = page.getByRole('region', { name: 'Problems' })
+    const users = page.getByRole('region', { name: 'Your users' })
     const control = async (body) =>
       (await s.put('POST', '/controls', { action: 'drain', reason: 'CHG-2', ...body })).body.id
     const declared = (await s.put('GET', service)).body
@@ -41,14 +41,17 @@ export default {
       const [drain] = (await s.put('GET', '/controls')).body.items
       assert.equal(drain.window.state, 'drained')
       await s.sees(planned.getByText(`CHG-1, kernel upgrade · ${drain.actorName}`))
-      await s.sees(problems.getByText('No problems, only planned work.'))
+      await s.sees(users.getByRole('heading', { name: /^eu-central is drained; its clients are in / }))
       await s.sees(page.getByRole('link', { name: 'drained eu-central' }))
       await s.sees(page.locator('svg [aria-label^="eu-central"][aria-label$="drained"]'))
       assert.ok(!(await page.locator('main').innerText()).includes(drain.actor), 'a token id is shown')
     })
     await s.step('the service page shows the drain too', async () => {
       await s.go(page, service, 'www.example.com')
-      await s.sees(page.getByText('CHG-1, kernel upgrade'))
+      const endpoint = page.getByRole('table', { name: 'Endpoints' }).getByRole('row', { name: /web-eu-central/ })
+      await s.sees(endpoint.getByText('drained: CHG-1, kernel upgrade'))
+      const [{ createdAt }] = (await s.put('GET', '/controls')).body.items
+      assert.equal(Date.parse(await endpoint.locator('time').getAttribute('datetime')), Date.parse(createdAt))
       await s.axe(page, 'service with a control')
       await s.go(page, '/', 'Overview')
     })
@@ -73,7 +76,7 @@ export default {
       await s.sees(page.getByRole('link', { name: 'scheduled a drain for ap-southeast' }))
       await s.sees(planned.getByText('Forced down'))
       await s.sees(page.locator('svg [aria-label^="ap-southeast"][aria-label$="down"]'))
-      await s.sees(problems.getByText('No problems, only planned work.'))
+      await s.sees(users.getByRole('heading', { name: / is (limited to|forced down)/ }))
       await s.look(page, 'planned work')
       const fast = await s.login() // a browser whose clock is an hour ahead
       await fast.clock.setSystemTime(Date.now() + 3_600_000)

@@ -90,7 +90,7 @@ export default {
     })
     await s.step('the list has both, and plans are edited and deleted', async () => {
       await s.go(page, '/drills', 'Drills')
-      await s.sees(page.getByRole('table', { name: 'Past drills and failovers' }).getByText('Singapore is away').first())
+      await s.sees(page.getByRole('table', { name: 'Past drills' }).getByText('Singapore is away').first())
       await s.look(page, 'drills')
       await s.go(page, '/drills/plans/with-approval', 'with-approval')
       await page.getByRole('link', { name: 'Edit' }).click()

@@ -49,6 +49,7 @@ export default {
       assert.deepEqual((await f.stored('/services/app.example.org')).steer, {
         nearest: [{ pool: 'app-1' }, { pool: 'app-eu' }],
       })
+      assert.equal((await f.stored('/monitors/health')).http.host, 'app.example.org')
       await s.sees(page.getByText('2/2 up'), 90_000)
       assert.deepEqual((await f.stored('/explain?name=app.example.org&client=country/DE')).distribution[0].answers, [
         '127.0.2.1',

@@ -18,7 +18,7 @@ export default {
     })
     await s.step('a receiver is tried from the page, and hears it', async () => {
       await s.put('PUT', '/notifications/bell', { name: 'bell', webhook: { url: bell.url } })
-      await s.go(page, '/access?tab=notifications', 'Access')
+      await s.go(page, '/notifications', 'Notifications')
       const tried = page.getByRole('table', { name: 'Receivers' }).getByRole('row', { name: /bell/ })
       await tried.getByRole('button', { name: 'Test' }).click()
       await s.sees(tried.getByRole('button', { name: 'Delivered' }))

@@ -31,9 +31,10 @@ export default {
       await s.go(page, '/', 'Overview')
       await s.sees(page.locator('svg [aria-label^="sa-east"][aria-label$=": up"]'), 60_000)
       await s.until('it answers a part of the world', async () => {
-        const row = await page.getByRole('table', { name: 'Regions' }).getByRole('row', { name: /sa-east/ }).innerText()
-        if (!/[1-9]\d*(\.\d+)? ?%/.test(row)) throw new Error(row)
+        const brazil = (await s.put('GET', '/answers')).body.countries.find((c) => c.country === 'BR')
+        if (!brazil.distribution.some((d) => d.region === 'sa-east')) throw new Error(JSON.stringify(brazil))
       })
+      await s.sees(page.getByRole('table', { name: 'Regions' }).getByRole('row', { name: /sa-east/ }).getByText('not reported')) // the demo sends no load for it
     })
     await s.put('PUT', '/services/www.example.com', www)
     await s.put('DELETE', '/pools/web-sa-east')

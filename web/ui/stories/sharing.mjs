@@ -114,12 +114,13 @@ export default {
         ['/services', 'terraform'],
         ['/services/shop.example.com', 'terraform'],
         ['/health/shared/b', 'external-dns'],
-        ['/access?tab=notifications', 'terraform'],
+        ['/notifications', 'terraform'],
       ]) {
         await s.go(page, path)
         await s.sees(page.getByText(owner, { exact: true }))
       }
       await s.look(page, 'receivers')
+      await s.go(page, '/access', 'Access')
       for (const tab of await page.getByRole('tab').all()) {
         const { x, width } = await tab.boundingBox()
         assert.ok(x >= 0 && x + width <= s.variant.width, `the tab ${await tab.innerText()} is cut off`)

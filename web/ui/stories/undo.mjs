@@ -32,7 +32,7 @@ export default {
         await s.sees(
           page
             .getByRole('row')
-            .filter({ hasText: `saved service ${second}` })
+            .filter({ hasText: `${list === 'audit' ? 'saved' : 'changed'} service ${second}` })
             .getByText('deploy-bot'),
         )
         assert.doesNotMatch(await page.locator('main').innerText(), new RegExp(bot.id))

@@ -17,12 +17,14 @@ export default {
     }
     await s.step('the shares on the overview add up to 100 %', async () => {
       await s.go(page, '/', 'Overview')
-      for (const cells of ['.legend .num', '.sharecell']) {
-        await s.sees(page.locator(cells))
-        assert.equal(
-          (await page.locator(cells).allInnerTexts()).reduce((sum, text) => sum + Math.round(parseFloat(text) * 10), 0),
-          1000,
-        )
+      for (const cells of [page.locator('.legend .num'), page.getByRole('table', { name: 'Regions' })]) {
+        await s.until('the reported loads are shown', async () => {
+          const shares = [...(await cells.allInnerTexts()).join(' ').matchAll(/\d \(([\d.]+) %\)/g)]
+          assert.equal(
+            shares.reduce((sum, [, share]) => sum + Math.round(share * 10), 0),
+            1000,
+          )
+        })
       }
     })
     await s.step('a click on the map opens What-if at that place', async () => {

@@ -8,7 +8,7 @@ import { stale } from './queries'
 export type LiveEvent = components['schemas']['Event']
 
 const config = ['/config', ...kinds.map((k) => k.path)]
-const seen = ['/health', '/pool-health', '/explain', '/answers', '/safety', '/windows', '/stats']
+const seen = ['/status', '/health', '/pool-health', '/explain', '/answers', '/safety', '/windows', '/stats']
 
 /** What an event of each type makes stale. */
 export const touched: Record<string, readonly string[]> = {
@@ -21,10 +21,10 @@ export const touched: Record<string, readonly string[]> = {
   hostname: seen,
   dnssec: ['/zones', '/audit'],
   zone: ['/zones', '/secondary-zones', '/secondary-status', '/transfers', '/revisions', '/audit', '/drafts'],
-  member: ['/cluster'],
-  leader: ['/cluster'],
+  member: ['/cluster', '/status'],
+  leader: ['/cluster', '/status'],
   island: ['/cluster', ...seen],
-  drill: ['/drills', '/reports', '/controls'],
+  drill: ['/status', '/drills', '/reports', '/controls'],
   gap: [''],
 }
 

@@ -28,6 +28,8 @@ export interface StandingOf {
   forced?: string
   why?: string
   quorum?: string
+  addresses?: string[]
+  cause?: string
 }
 
 /** The state that the decision used, assumptions included. */

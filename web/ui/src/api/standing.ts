@@ -43,10 +43,22 @@ export function groupBy(list: readonly PoolHealth[], key: (g: PoolHealth) => str
   return new Map([...Map.groupBy(list, key)].map(([k, v]) => [k, standing(v)]))
 }
 
-/** What vantages have against an endpoint, or what else decided. */
+/** Why an endpoint is not simply up: its drain or whatever else decided, and the error of its probes. */
 export function reason(e: EndpointHealth): string {
-  if (e.why) return e.why
-  return [...new Set(e.checks.flatMap((c) => c.reports).filter((r) => r.status === 'down').map((r) => r.error || r.cause || ''))].filter(Boolean).join('; ')
+  const decided = e.drainedSince && e.drainReason ? `drained: ${e.drainReason}` : e.why
+  return [decided, !(e.cause && decided?.includes(e.cause)) && e.cause].filter(Boolean).join('; ')
+}
+
+/** When an endpoint entered the state that is shown. An unreliable one may have gone up and down many times since. */
+export function sinceOf(e: EndpointHealth): string | undefined {
+  if (e.state === 'drained') return e.drainedSince
+  const unreliable = e.checks.find((c) => c.verdict.failures?.state === 'unreliable')?.verdict.failures?.since
+  return e.state === 'degraded' && unreliable ? new Date(unreliable / 1e6).toISOString() : e.since
+}
+
+/** "2/3 up", or "1/3 degraded" if that is all that is wrong, because degraded endpoints count as up. */
+export function ratioText({ up, all, count: { degraded } }: Standing): string {
+  return up === all && degraded > 0 ? `${degraded}/${all} degraded` : `${up.toLocaleString('en')}/${all.toLocaleString('en')} up`
 }
 
 /** What a database server is, beside being up or down: "primary", "replica, 0.2 s behind". */

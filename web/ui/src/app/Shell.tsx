@@ -37,10 +37,15 @@ export function Shell() {
       <a className="skip" href="#content" onClick={(e) => { e.preventDefault(); main.current?.focus() }}>Skip to the content</a>
       <header className="header"><Header menu={menu} toggle={() => setMenu(!menu)} help={() => setHelp(true)} goTo={goTo} /></header>
       <nav className="navbar" aria-label="Pages">
-        {pages.map((p) => (
-          <Link key={p.to} to={p.to} className="navitem" onClick={() => setMenu(false)} activeOptions={{ exact: p.to === '/', includeSearch: false }}><p.icon size={17} stroke={1.6} />{p.label}</Link>
+        {[...Map.groupBy(pages, (p) => p.group)].map(([group, list]) => (
+          <div key={group} role="group" aria-labelledby={`nav-${group}`}>
+            <p className="navgroup" id={`nav-${group}`}>{group}</p>
+            {list.map((p) => (
+              <Link key={p.to} to={p.to} className="navitem" onClick={() => setMenu(false)} activeOptions={{ exact: p.to === '/', includeSearch: false }}><p.icon size={17} stroke={1.6} />{p.label}</Link>
+            ))}
+          </div>
         ))}
-        <p className="keyhint">Press <kbd>?</kbd> for shortcuts</p>
+        <p className="keyhint"><a href="/docs" target="_blank" rel="noreferrer">Manual</a><span className="from-sm"> · <kbd>?</kbd> shortcuts</span></p>
       </nav>
       <main className="main" id="content" ref={main} tabIndex={-1}>
         <StaleBanner />

@@ -3,6 +3,8 @@ import IconPlugOff from '@tabler/icons-react/dist/esm/icons/IconPlugConnectedX.m
 
 import { useLive } from '../api/events'
 import { useStale } from '../api/guard'
+import { manualOn } from '../shared/manual'
+import { ManualLink } from '../shared/ManualLink'
 import { Time } from '../shared/Time'
 
 /** Says that what is shown may be old, and that nothing can be changed now. */
@@ -14,6 +16,7 @@ export function StaleBanner() {
     <div className="stale" role="alert">
       <IconPlugOff size={18} />
       <Text size="sm"><b>Read only.</b> {why} {lost !== undefined && <>Disconnected <Time at={lost} />. Reconnecting…</>}</Text>
+      {lost === undefined && <ManualLink href={manualOn('leaderless')}>What to do</ManualLink>}
     </div>
   )
 }

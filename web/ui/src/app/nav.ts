@@ -1,9 +1,11 @@
 import IconActivity from '@tabler/icons-react/dist/esm/icons/IconActivityHeartbeat.mjs'
+import IconBell from '@tabler/icons-react/dist/esm/icons/IconBell.mjs'
 import IconCapacity from '@tabler/icons-react/dist/esm/icons/IconGauge.mjs'
 import IconChange from '@tabler/icons-react/dist/esm/icons/IconGitPullRequest.mjs'
 import IconCluster from '@tabler/icons-react/dist/esm/icons/IconServer2.mjs'
 import IconControls from '@tabler/icons-react/dist/esm/icons/IconHandStop.mjs'
 import IconDrill from '@tabler/icons-react/dist/esm/icons/IconFlame.mjs'
+import IconIncidents from '@tabler/icons-react/dist/esm/icons/IconUrgent.mjs'
 import IconKey from '@tabler/icons-react/dist/esm/icons/IconKey.mjs'
 import IconMonitors from '@tabler/icons-react/dist/esm/icons/IconRadar2.mjs'
 import IconPools from '@tabler/icons-react/dist/esm/icons/IconStack2.mjs'
@@ -18,23 +20,25 @@ import IconZones from '@tabler/icons-react/dist/esm/icons/IconDatabase.mjs'
 
 /** The pages, in the order of the sidebar. `key` goes there after g. */
 export const pages = [
-  { to: '/', label: 'Overview', key: 'o', icon: IconWorld, about: 'Traffic, problems and planned work' },
-  { to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and where their traffic goes' },
-  { to: '/templates', label: 'Templates', key: 't', icon: IconTemplates, about: 'Routing rules that several services share' },
-  { to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of endpoints' },
-  { to: '/monitors', label: 'Monitors', key: 'm', icon: IconMonitors, about: 'Health checks' },
-  { to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
-  { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which endpoints are up or down' },
-  { to: '/controls', label: 'Controls', key: 'x', icon: IconControls, about: 'Drain, limit or force traffic by hand' },
-  { to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Rules that block risky drains and changes' },
-  { to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },
-  { to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Predicted load if a region or provider fails' },
-  { to: '/queries', label: 'Queries', key: 'q', icon: IconQueries, about: 'A live sample of DNS queries' },
-  { to: '/drills', label: 'Drills', key: 'd', icon: IconDrill, about: 'Failover rehearsals and reports' },
-  { to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Records, secondary zones, transfers and TSIG keys' },
-  { to: '/changes', label: 'Changes', key: 'c', icon: IconChange, about: 'Drafts, history, rollback and audit log' },
-  { to: '/cluster', label: 'Cluster', key: 'n', icon: IconCluster, about: 'Meridian’s nodes, their leader and replication lag' },
-  { to: '/access', label: 'Access', key: 'a', icon: IconKey, about: 'Users, tokens, notifications, geographic data' },
+  { group: 'Operate', to: '/', label: 'Overview', key: 'o', icon: IconWorld, about: 'Traffic, problems and planned work' },
+  { group: 'Operate', to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which endpoints are up or down' },
+  { group: 'Operate', to: '/incidents', label: 'Incidents', key: 'i', icon: IconIncidents, about: 'Current problems and reports of real failovers' },
+  { group: 'Operate', to: '/controls', label: 'Drains', key: 'x', icon: IconControls, about: 'Controls that drain, limit or force traffic by hand' },
+  { group: 'Configure', to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and where their traffic goes' },
+  { group: 'Configure', to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of endpoints' },
+  { group: 'Configure', to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
+  { group: 'Configure', to: '/monitors', label: 'Monitors', key: 'm', icon: IconMonitors, about: 'Health checks' },
+  { group: 'Configure', to: '/templates', label: 'Templates', key: 't', icon: IconTemplates, about: 'Routing rules that several services share' },
+  { group: 'Configure', to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Records, secondary zones, transfers and TSIG keys' },
+  { group: 'Configure', to: '/changes', label: 'Changes', key: 'c', icon: IconChange, about: 'Drafts, history, rollback and audit log' },
+  { group: 'Prepare', to: '/what-if', label: 'What-if', key: 'w', icon: IconWhatIf, about: 'Which answer a client gets, and why' },
+  { group: 'Prepare', to: '/capacity', label: 'Capacity', key: 'l', icon: IconCapacity, about: 'Predicted load if a region or provider fails' },
+  { group: 'Prepare', to: '/drills', label: 'Drills', key: 'd', icon: IconDrill, about: 'Failover rehearsals and reports' },
+  { group: 'Prepare', to: '/safety-rules', label: 'Safety rules', key: 'f', icon: IconSafety, about: 'Rules that block risky drains and changes' },
+  { group: 'System', to: '/cluster', label: 'Cluster', key: 'n', icon: IconCluster, about: 'Meridian’s nodes, their leader and replication lag' },
+  { group: 'System', to: '/queries', label: 'Queries', key: 'q', icon: IconQueries, about: 'A live sample of DNS queries' },
+  { group: 'System', to: '/notifications', label: 'Notifications', key: 'b', icon: IconBell, about: 'Where alerts are sent' },
+  { group: 'System', to: '/access', label: 'Access', key: 'a', icon: IconKey, about: 'Users, tokens, single sign-on, geographic data' },
 ] as const
 
 /** The forms that the command palette offers. */

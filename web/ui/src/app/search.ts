@@ -1,6 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
+import { addressesOf } from '../api/addresses'
+import type { Schemas } from '../api/client'
 import { controlName } from '../api/controls'
 import { serviceName } from '../api/names'
 import { get } from '../api/queries'
@@ -31,10 +33,18 @@ const entry = (kind: string, label: string, href: string, more?: Partial<Match>)
 })
 const whatIf = (kind: string, client: string) =>
   entry(kind, clientText(client), `/what-if?client=${part(client)}`, { about: 'Open in What-if' })
-const drain = (kind: string, name: string) =>
+const drain = (kind: string, name: string, aliases: string[] = []) =>
   entry('Action', `Drain ${name}`, `/?drain=${part(`${kind}/${name}`)}`, {
     about: `Take this ${kind} out of DNS answers`,
+    keys: [name, ...aliases].map((key) => fold(`drain ${key}`)),
   })
+const endpointsOf = (pools: Schemas['Pool'][] = []) =>
+  pools.flatMap((p) =>
+    p.endpoints.map((e) => ({
+      name: `${p.name}/${e.name}`,
+      addresses: addressesOf(e).map((a) => a.replace(/\.$/, '')),
+    })),
+  )
 
 const fixed = [
   ...pages.map((p) => entry('Page', p.label, p.to, { about: p.about })),
@@ -68,6 +78,7 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
     () => [
       ...(regions.data?.body.items ?? []).map((r) => drain('region', r.name)),
       ...(pools.data?.body.items ?? []).map((p) => drain('pool', p.name)),
+      ...endpointsOf(pools.data?.body.items).map((e) => drain('endpoint', e.name, e.addresses)),
       ...(controls.data?.body.items ?? [])
         .filter((c) => !c.local)
         .map((c) => entry('Action', `Lift ${targetText(c.target)}`, `/?lift=${part(c.id)}`, { about: controlName(c) })),
@@ -88,6 +99,12 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
       ...(zones.data?.body.items ?? [])
         .map((z) => z.name.replace(/\.$/, ''))
         .map((name) => entry('Zone', name, `/zones/${part(name)}`)),
+      ...endpointsOf(pools.data?.body.items).map(({ name, addresses }) =>
+        entry('Endpoint', name, `/health/${name}`, {
+          about: addresses.join(', '),
+          keys: [name, ...addresses].map(fold),
+        }),
+      ),
     ],
     [services.data, regions.data, pools.data, monitors.data, zones.data],
   )

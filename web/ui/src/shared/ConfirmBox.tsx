@@ -20,15 +20,15 @@ export default function ConfirmBox({ label, submit = label, incomplete, title, c
   useEffect(() => { if (opened) { setTyped(''); setError(undefined) } }, [opened, setError])
   const missing = incomplete || (reason === 'required' && !why.trim()) || (type !== undefined && typed !== type)
   return (
-    <Modal opened={opened} onClose={close} title={title} size="lg" centered closeButtonProps={{ 'aria-label': 'Close' }}>
+    <Modal opened={opened} onClose={close} title={title} size="lg" yOffset={12} centered closeButtonProps={{ 'aria-label': 'Close' }}>
       <form onSubmit={(e) => { e.preventDefault(); if (!missing && !forbidden) void go() }}>
-        <Stack gap="md">
+        <Stack gap="sm">
           {children}
           {reason !== 'none' && <ReasonInput value={why} onChange={setWhy} required={reason === 'required'} />}
           {type !== undefined && <TextInput label={<>Type <b>{type}</b> to confirm</>} value={typed} onChange={(e) => setTyped(e.currentTarget.value)} autoComplete="off" spellCheck={false} />}
           {forbidden && <Text size="sm" c="var(--m-down-text)" role="status">{forbidden}</Text>}
           <ErrorBox error={error} />
-          <Group justify="space-between">
+          <Group justify="space-between" className="boxactions">
             {does ? <CopyAs {...does(why)} /> : <span />}
             <Group>
               <Button variant="default" onClick={close}>Cancel</Button>

@@ -114,7 +114,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
       {plan.action === 'drain' && (
         <Checkbox
           label="Use the drained endpoints if all others are down"
-          description="If all other endpoints for a client are down, Meridian sends that client to the drained endpoints anyway. Do not select this option if you plan to shut down the drained servers."
+          description="Leave this off if you will shut down the drained servers."
           checked={plan.giveWay}
           onChange={(e) => change({ giveWay: e.currentTarget.checked })}
         />

@@ -4,6 +4,7 @@ import { type ReactNode, useState } from 'react'
 
 import { read, write } from '../api/client'
 import { serverTime } from '../api/clock'
+import { drains } from '../api/controls'
 import { get, useWrite } from '../api/queries'
 import { ConfirmAction } from './ConfirmAction'
 import { canRamp, commandOf, durationOf, flags, plainDrain, question, requestOf, verbs } from './controlPlan'
@@ -18,17 +19,24 @@ const LiftOptions = later(() => import('./LiftOptions'))
 const touches = ['/controls', '/health', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
 
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
-export function DrainAction({ target, services, button }: { target: string; services: string[]; button?: ButtonProps }) {
+export function DrainAction({ target, service, button }: { target: string; service?: string; button?: ButtonProps }) {
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
   const there = useQuery(get('/controls')).data?.body.items.find((c) => c.target === target && c.action === 'drain')
-  const unsafe = outlook && !outlook.allowed ? outlook.problems.join('; ') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Controls page.' : '') : undefined
-  return <ControlAction label="Drain" target={target} services={services} button={button} refused={there ? `Control ${there.id} already drains this target.` : unsafe} />
+  const unsafe = outlook && !outlook.allowed ? outlook.problems.join('; ') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
+  return <ControlAction label="Drain" target={target} service={service} button={button} refused={there ? `Control ${there.id} already drains this target.` : unsafe} />
+}
+
+/** The button of a list's row: Lift if the target has a control, or if one of `covering` drains it, and otherwise Drain. */
+export function DrainOrLift({ target, covering, service, button = { size: 'compact-xs' } }: { target: string; covering?: string[]; service?: string; button?: ButtonProps }) {
+  const controls = useQuery(get('/controls')).data?.body.items.filter((c) => !c.local)
+  const control = controls?.find((c) => c.target === target) ?? controls?.find((c) => drains(c) && covering?.includes(c.id))
+  return control ? <LiftAction id={control.id} what={control.target} button={button} /> : <DrainAction target={target} service={service} button={button} />
 }
 
 interface ControlProps {
   label: string
   target: string // empty until `children` have chosen one
-  services: string[]
+  service?: string // the service whose clients are listed first
   button?: ButtonProps
   refused?: string
   onOpen?: () => void
@@ -36,7 +44,7 @@ interface ControlProps {
 }
 
 /** Sets a control. The dialog starts as a plain drain, so a reason and Enter are all that it needs. */
-export function ControlAction({ label, target, services, button, refused, onOpen, children }: ControlProps) {
+export function ControlAction({ label, target, service, button, refused, onOpen, children }: ControlProps) {
   const [plan, setPlan] = useState(plainDrain)
   const [rejected, setRejected] = useState(false)
   const controls = useQuery(get('/controls')).data
@@ -49,7 +57,7 @@ export function ControlAction({ label, target, services, button, refused, onOpen
       does={(reason) => ({ curl: { method: 'POST', path: '/controls', body: { ...current().request, reason } }, cli: commandOf(current().request, reason) })}
       onOpen={() => { setPlan(plainDrain); setRejected(false); onOpen?.() }}>
       {children}
-      {target && <Outlook {...{ target, services, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
+      {target && <Outlook {...{ target, service, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
     </ConfirmAction>
   )
 }

@@ -1,14 +1,9 @@
-import { Group, Skeleton, Stack, Table, Text } from '@mantine/core'
-import { useQuery } from '@tanstack/react-query'
+import { Stack, Table, Text } from '@mantine/core'
 
 import type { Schemas } from '../api/client'
-import { serviceName } from '../api/names'
-import { get } from '../api/queries'
-import { ErrorBox } from './ErrorBox'
 import { count } from './number'
 import { percent } from './Share'
 import { weightedBy } from './sources'
-import { insideOnly } from './steering'
 
 const listed = 100 // services, at most, of which a node tells whose answers change
 
@@ -25,14 +20,23 @@ export function countryName(code: string): string {
 }
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
-export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effect']; rows?: number; down?: ReadonlySet<string> }) {
+export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; rows?: number }) {
   const atFirst = effect.atFirst && ` That is once the new endpoints are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
   const types = effect.type !== 'A' && ` (${[effect.type, ...(effect.alsoTypes ?? [])].join(', ')})`
   if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.{atFirst}</Text>
-  const shown = effect.moves.slice(0, rows)
   return (
     <Stack gap={4}>
       <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
+      <MovesTable effect={effect} rows={rows} />
+    </Stack>
+  )
+}
+
+/** The largest moves of an effect, by country. */
+export function MovesTable({ effect, rows, down }: { effect: Schemas['Effect']; rows: number; down?: ReadonlySet<string> }) {
+  const shown = effect.moves.slice(0, rows)
+  return (
+    <>
       <Table verticalSpacing={3} fz="sm" className="num moves">
         <Table.Thead><Table.Tr><Table.Th>Clients in</Table.Th><Table.Th>From</Table.Th><Table.Th>To</Table.Th><Table.Th ta="right" className="nowrap">Of all clients</Table.Th></Table.Tr></Table.Thead>
         <Table.Tbody>
@@ -45,25 +49,8 @@ export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effec
         </Table.Tbody>
       </Table>
       {(effect.moves.length > rows || effect.more) && <Text size="xs" c="dimmed">and {effect.moves.length - shown.length + (effect.more ?? 0)} more moves</Text>}
-    </Stack>
+    </>
   )
-}
-
-/** What assumptions do to a service's answers. */
-export function EffectOf(props: EffectProps) {
-  const spec = useQuery(get('/services')).data?.body.items.find((s) => serviceName(s) === props.service)
-  return <>{!(spec && insideOnly(spec)) && <SideEffect {...props} />}{spec?.inside && <SideEffect {...props} inside />}</>
-}
-
-interface EffectProps { service: string; assume: string[]; rows?: number; down?: ReadonlySet<string> }
-
-function SideEffect({ service, assume, rows, down, inside }: EffectProps & { inside?: true }) {
-  const q = useQuery({ ...get('/answers', { params: { query: { service, assume, inside } } }), retry: false })
-  if (q.error) return <ErrorBox error={q.error} />
-  const effect = q.data?.body.difference
-  if (q.data && !effect) return <Text size="sm"><b className="mono">{service}</b>{inside && ' (inside)'}: no clients move.</Text>
-  if (!effect) return <Group><Skeleton height={18} /></Group>
-  return <EffectTable effect={{ ...effect, inside }} rows={rows} down={down} />
 }
 
 /** What an object that is new does not do by itself, and what it takes. */
@@ -76,17 +63,18 @@ const alone: Record<string, string> = {
 }
 
 /** Whose answers a change gives to others, the largest services first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
-export function Effects({ list, records = 0, edits, most = 3, rows = 4 }: { list?: readonly Schemas['Effect'][]; records?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number }) {
+export function Effects({ list, records = 0, ttls = 0, edits, most = 3, rows = 4 }: { list?: readonly Schemas['Effect'][]; records?: number; ttls?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number }) {
   const others = records > 0 && `${count(records)} DNS record${records === 1 ? ' changes' : 's change'} for all clients.`
+  const retimed = ttls > 0 && `The TTL of ${count(ttls)} service${ttls === 1 ? '' : 's'} changes.`
   if (list?.length) {
     return (
       <>
         {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} />)}
         {list.length > most && <Text size="xs" c="dimmed">and {list.length >= listed && 'at least '}{count(list.length - most)} more services</Text>}
-        {others && <Text size="sm">{others}</Text>}
+        {(others || retimed) && <Text size="sm">{retimed} {others}</Text>}
       </>
     )
   }
   const made = new Set(edits.filter((e) => e.op === 'add' && !e.field).map((e) => e.object.slice(0, e.object.indexOf('/'))))
-  return <Text size="sm">{others ? `The DNS answers of your services stay the same. ${others}` : 'No clients move.'} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
+  return <Text size="sm">{others && !retimed ? 'The DNS answers of your services stay the same.' : 'No clients move.'} {retimed} {others} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
 }

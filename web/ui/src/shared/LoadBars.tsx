@@ -2,8 +2,7 @@ import { Group, Stack, Text } from '@mantine/core'
 
 import type { Schemas } from '../api/client'
 import css from './LoadBars.module.css'
-import { count } from './number'
-import { weightedBy } from './sources'
+import { loadText } from './number'
 import { type State, StatusBadge, stateColor } from './Status'
 import { Time } from './Time'
 
@@ -29,13 +28,7 @@ export function ResultBadge({ result }: { result: string }) {
   return <StatusBadge state={states[result] ?? 'unknown'} word={result} />
 }
 
-/** Formats a load that may be unknown. */
-export function loadText(load: number | undefined): string {
-  if (load === undefined) return 'unknown'
-  return count(load < 1000 ? Number(load.toPrecision(4)) : Math.round(load))
-}
-
-function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
+function LoadBar({ load, brief }: { load: Schemas['ForecastLoad']; brief?: boolean }) {
   const scale = Math.max(load.limit ?? 0, load.atLeast, load.now ?? 0) * 1.05 || 1
   const width = (value: number) => `${(100 * value) / scale}%`
   const color = stateColor[states[load.result] ?? 'unknown']
@@ -69,7 +62,7 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
         <i style={{ width: width(Math.min(load.now ?? 0, load.atLeast)), background: color }} />
         {load.limit ? <b style={{ left: width(load.limit) }} /> : null}
       </div>
-      {load.origin && (
+      {load.origin && !brief && (
         <Text size="xs" c="dimmed">
           {origins[load.origin] ?? load.origin} <Time at={load.reportedAt} />
         </Text>
@@ -81,28 +74,47 @@ function LoadBar({ load }: { load: Schemas['ForecastLoad'] }) {
 export const barKey =
   'The solid part of a bar is the load now, and the faint part is the load that would be added. The line marks the capacity.'
 
-/** Draws the current and predicted loads of a forecast against their limits. With `explained`, the page says how to read them. */
-export function LoadBars({
-  forecast,
-  onlyAffected,
-  explained,
-}: {
-  forecast: Schemas['Forecast']
-  onlyAffected?: boolean
-  explained?: boolean
-}) {
-  const loads = forecast.targets.filter((t) => t.affected || !onlyAffected)
-  if (loads.length === 0) return null
+/** Draws the current and predicted loads of a forecast against their limits. */
+export function LoadBars({ forecast }: { forecast: Schemas['Forecast'] }) {
+  if (forecast.targets.length === 0) return null
   return (
     <Stack gap="sm">
-      {loads.slice(0, onlyAffected ? 4 : undefined).map((load) => (
+      {forecast.targets.map((load) => (
         <LoadBar key={load.target} load={load} />
       ))}
-      {!explained && (
-        <Text size="xs" c="dimmed">
-          {barKey} Client percentages are {weightedBy(forecast.sources)}.
-        </Text>
-      )}
+      <Gaps forecast={forecast} />
+    </Stack>
+  )
+}
+
+const affected = (forecast?: Schemas['Forecast']) => forecast?.targets.filter((t) => t.affected).slice(0, 3) ?? []
+
+/** Is like LoadBars, but short enough for a dialog: it draws only the worst of the loads that would change. */
+export function LoadLines({ forecast }: { forecast: Schemas['Forecast'] }) {
+  const loads = affected(forecast)
+  if (loads.length === 0) return null
+  return (
+    <Stack gap={6}>
+      {loads.map((load) => (
+        <LoadBar key={load.target} load={load} brief />
+      ))}
+      <Gaps forecast={forecast} />
+    </Stack>
+  )
+}
+
+/** Drops the warnings about the loads that LoadLines draws. A reworded warning is kept, so nothing can get lost. */
+export function besidesLoads(warnings: readonly string[], forecast?: Schemas['Forecast']): string[] {
+  const drawn = affected(forecast).flatMap(({ target }) => [
+    `${target} would carry `,
+    `the load of ${target} would be `,
+  ])
+  return warnings.filter((w) => !drawn.some((text) => w.includes(text)))
+}
+
+function Gaps({ forecast }: { forecast: Schemas['Forecast'] }) {
+  return (
+    <>
       {forecast.doubts?.map((doubt) => (
         <Text key={doubt} size="xs" c="dimmed">
           Not predicted: {doubt}.
@@ -113,6 +125,6 @@ export function LoadBars({
           No load is reported for {forecast.unreported.slice(0, 5).join(', ')}.
         </Text>
       )}
-    </Stack>
+    </>
   )
 }

@@ -1,11 +1,15 @@
 import { Box, Group, Stack, Text, Title } from '@mantine/core'
+import { useLocation } from '@tanstack/react-router'
 import { type ReactNode, useEffect } from 'react'
 
 import { ErrorBox } from './ErrorBox'
+import { type Topic, manualFor, manualOn } from './manual'
+import { ManualLink } from './ManualLink'
 import { Waiting } from './Waiting'
 
 /** A page: its name, a line that says what it shows, and what one can do there. */
-export function Page({ title, lead, actions, children, status }: { title: string; lead?: ReactNode; actions?: ReactNode; children: ReactNode; status?: ReactNode }) {
+export function Page({ title, lead, actions, children, status, manual }: { manual?: Topic; title: string; lead?: ReactNode; actions?: ReactNode; children: ReactNode; status?: ReactNode }) {
+  const path = useLocation({ select: (l) => l.pathname })
   useEffect(() => {
     document.title = `${title} · Meridian`
   }, [title])
@@ -13,7 +17,7 @@ export function Page({ title, lead, actions, children, status }: { title: string
     <Stack gap="md" className="page">
       <Group justify="space-between" align="flex-start" gap="sm">
         <Box miw={0}>
-          <Group gap="sm"><Title order={1} className="pagetitle">{title}</Title>{status}</Group>
+          <Group gap="sm"><Title order={1} className="pagetitle">{title}</Title>{status}<ManualLink href={manual ? manualOn(manual) : manualFor(path)} /></Group>
           {lead && <Text size="sm" c="dimmed" mt={2}>{lead}</Text>}
         </Box>
         {actions && <Group gap="xs">{actions}</Group>}

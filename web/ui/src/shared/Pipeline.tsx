@@ -74,7 +74,7 @@ function Node({ node, told, kept, reason, endpoints, action }: NodeProps) {
               const out = told?.dropped.get(`${node.path}|${e.endpoint}`)
               const share = kept ? told?.share.get(e.endpoint) : undefined
               return (
-                <li key={e.endpoint} data-kept={told && kept ? out === undefined : undefined} title={[out ? `skipped: ${out}` : stateWord[state], roleText(e)].filter(Boolean).join(', ')}>
+                <li key={e.endpoint} data-kept={told && kept ? out === undefined : undefined} title={[...(e.addresses ?? []), out ? `skipped: ${out}` : stateWord[state], e.cause, roleText(e)].filter(Boolean).join(', ')}>
                   <StateIcon state={state} size={10} /><span className="mono">{bare(e.endpoint).split('/')[1]}</span>{e.role && <span className={css.role}>{e.role}</span>}<span className="visually-hidden">{stateWord[state]}</span>
                   <span className="num">{share ?? out ?? ''}</span>
                 </li>

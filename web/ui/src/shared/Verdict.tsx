@@ -3,6 +3,9 @@ import { Text } from '@mantine/core'
 import type { Schemas } from '../api/client'
 import { bare } from '../api/names'
 import { type Column, DataTable } from './DataTable'
+import { EndpointLink } from './EndpointLink'
+import { manualOn } from './manual'
+import { ManualLink } from './ManualLink'
 import { Panel } from './Panel'
 import { type State, StatusBadge } from './Status'
 import { span } from './Time'
@@ -10,7 +13,9 @@ import { span } from './Time'
 type Row = Schemas['TrafficRow']
 
 const states: Record<string, State> = { gone: 'up', flowing: 'degraded' }
-const rate = (value: number | undefined) => (value === undefined ? '–' : String(Number(value.toPrecision(3))))
+const rate = (value: number) => String(Number(value.toPrecision(3)))
+const traffic = (row: Row, value?: number) =>
+  value === undefined ? '–' : rate(value) + (row.kind === 'requests' ? '/s' : '')
 
 function source(row: Row): string {
   if (!row.kind) return 'none'
@@ -18,16 +23,34 @@ function source(row: Row): string {
 }
 
 const columns: Column<Row>[] = [
-  { key: 'endpoint', title: 'Endpoint', cell: (r) => <span className="mono">{bare(r.endpoint)}</span> },
-  { key: 'source', title: 'Source', width: 'minmax(180px, 2fr)', wrap: true, cell: source },
-  { key: 'before', title: 'Before', align: 'right', cell: (r) => rate(r.before) },
-  { key: 'now', title: 'Now', align: 'right', cell: (r) => rate(r.rate) },
-  { key: 'age', title: 'Age', align: 'right', cell: (r) => (r.age === undefined ? '–' : span(r.age * 1000)) },
-  { key: 'complete', title: 'Complete', cell: (r) => (r.complete ? 'yes' : 'no') },
+  {
+    key: 'endpoint',
+    title: 'Endpoint',
+    width: 'minmax(150px, 1.5fr)',
+    wrap: true,
+    cell: (r) =>
+      r.endpoint.startsWith('endpoint/') ? (
+        <EndpointLink id={r.endpoint} />
+      ) : (
+        <span className="mono">{bare(r.endpoint)}</span>
+      ),
+  },
   {
     key: 'state',
     title: 'Traffic',
+    width: '110px',
     cell: (r) => <StatusBadge state={states[r.state] ?? 'unknown'} word={r.silent ? 'silent' : r.state} />,
+  },
+  { key: 'source', title: 'Source', width: 'minmax(130px, 1.5fr)', wrap: true, cell: source },
+  { key: 'before', title: 'Before', width: '90px', cell: (r) => traffic(r, r.before) },
+  { key: 'now', title: 'Now', width: '90px', cell: (r) => traffic(r, r.rate) },
+  { key: 'age', title: 'Data age', width: '90px', cell: (r) => (r.age === undefined ? '–' : span(r.age * 1000)) },
+  {
+    key: 'complete',
+    title: 'Complete',
+    width: 'minmax(100px, 1.5fr)',
+    wrap: true,
+    cell: (r) => (r.complete ? 'yes' : ['no', r.problem].filter(Boolean).join(': ')),
   },
 ]
 
@@ -35,7 +58,11 @@ const columns: Column<Row>[] = [
 export function VerdictPanel({ verdict }: { verdict: Schemas['DrainVerdict'] }) {
   const floor = verdict.floor ? `, or at a rate of at most ${verdict.floor}` : ''
   return (
-    <Panel title="Evidence" note={`Every row must be complete and below ${rate(100 * verdict.below)}\u00a0%${floor}.`}>
+    <Panel
+      title="Evidence"
+      actions={<ManualLink href={manualOn('evidence')}>How traffic is measured</ManualLink>}
+      note={`Every row must be complete and below ${rate(100 * verdict.below)}\u00a0% of its earlier traffic${floor}.`}
+    >
       <DataTable label="Evidence" rows={verdict.rows} columns={columns} id={(r) => `${r.endpoint} ${r.source}`} />
       {!!verdict.more && (
         <Text size="xs" c="dimmed" mt="xs">

@@ -7,6 +7,11 @@ test.each([
   [{ kind: 'control.put', action: 'drain', target: 'region/eu-central' }, 'drained eu-central'],
   [{ kind: 'control.put', action: 'force-down', target: 'endpoint/web/a' }, 'forced endpoint web/a down'],
   [{ kind: 'token.put', object: 'token/0a1b', objectName: 'ci $& %' }, 'created token ci $& %'],
+  [
+    { kind: 'batch', object: 'zone/a.test', summary: 'changed the NS records of a.test' },
+    'changed the NS records of a.test',
+  ],
+  [{ kind: 'revision.rollback', summary: 'deleted pool web' }, 'rolled back: deleted pool web'],
   [{ kind: 'zone.edit' }, 'edited records'],
   [{ kind: 'newer.kind', object: 'pool/web' }, 'newer.kind pool web'],
 ])('%j reads %s', (change, text) => {

@@ -6,6 +6,7 @@ export interface Change {
   action?: string
   target?: string
   scheduled?: boolean
+  summary?: string
 }
 
 // `%` stands for the object's name, `@` for its kind and name.
@@ -90,11 +91,15 @@ const controlPhrases: Record<string, string> = {
   'control.delete force-down': 'stopped forcing @ down',
 }
 
+// The kinds of change that are plain edits, so that their summary says everything.
+const edits = /^(batch|(config|object|endpoint|zone)\.(put|edit|delete))$/
+
 /** A control's target: "eu-central" for a region, otherwise with its kind, as in "pool web". */
 export const targetText = (target: string): string => target.replace(/^region\//, '').replace('/', ' ')
 
 /** What a change did: "drained eu-central", "drill d7 advanced". An unknown kind is shown as the API names it. */
-export function changeText({ kind, object, objectName, action, target, scheduled }: Change): string {
+export function changeText({ kind, object, objectName, action, target, scheduled, summary }: Change): string {
+  if (summary) return edits.test(kind) ? summary : `${did(kind)}: ${summary}`
   if (scheduled && target && kind === 'control.put')
     return `scheduled a ${action === 'drain' ? 'drain' : 'control'} for ${targetText(target)}`
   const control = controlPhrases[`${kind} ${action}`]

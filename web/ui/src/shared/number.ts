@@ -1,2 +1,8 @@
 /** A count for people: 10,000. */
 export const count = new Intl.NumberFormat('en').format as (n: number) => string
+
+/** Formats a load that may be unknown. */
+export function loadText(load: number | undefined): string {
+  if (load === undefined) return 'unknown'
+  return count(load < 1000 ? Number(load.toPrecision(4)) : Math.round(load))
+}

@@ -35,3 +35,8 @@ export function shift(before = '0 %', after = '0 %'): string {
   const by = Math.round((value(after) - value(before)) * 10) / 10
   return by === 0 ? '' : `${by > 0 ? '+' : '−'}${Math.abs(by)} %`
 }
+
+/** Percentages for the first rows of a list, followed by one for all the rest. */
+export function topPercents(shares: number[], rows: number): string[] {
+  return percents([...shares.slice(0, rows), shares.slice(rows).reduce((sum, share) => sum + share, 0)])
+}

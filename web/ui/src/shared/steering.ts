@@ -73,3 +73,10 @@ export function summary(tree: Branch): string {
   const kind = kinds.find((k) => Array.isArray(tree[k]))
   return kind ? `${kind} of ${(tree[kind]?.length ?? 0) + (tree.default ? 1 : 0)}` : ''
 }
+
+/** Whether a client's location can change its answer anywhere in a tree, its templates or its last resort. */
+export function byLocation(node: unknown, templates: Map<string, unknown>, depth = 0): boolean {
+  if (typeof node !== 'object' || node === null || depth > 100) return false
+  return Object.entries(node).some(([key, child]) =>
+    ['nearest', 'latency', 'geo'].includes(key) || byLocation(key === 'template' ? templates.get(String(child)) : child, templates, depth + 1))
+}

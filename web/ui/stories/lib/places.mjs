@@ -7,9 +7,9 @@ export async function places(s) {
   ])
   return [
     '/', '/services', '/health', '/what-if', '/drills', '/drills/new', '/drills/new?what=steps', '/zones', '/changes', '/changes/new', '/changes/new?object=document', '/changes/history', '/changes/audit', '/cluster', '/queries',
-    '/capacity', '/controls', '/safety-rules', '/templates', ...['secondary', 'transfers', 'keys'].map((t) => `/zones?tab=${t}`),
+    '/incidents', '/notifications', '/capacity', '/controls', '/safety-rules', '/templates', ...['secondary', 'transfers', 'keys'].map((t) => `/zones?tab=${t}`),
     '/pools', '/monitors', '/regions', '/new/service', ...of('/edit/pool', pools.slice(0, 2).map((p) => p.name)),
-    ...['users', 'tokens', 'roles', 'sign-on', 'notifications', 'geo'].map((t) => `/access?tab=${t}`), '/no/such/page',
+    ...['users', 'tokens', 'roles', 'sign-on', 'geo'].map((t) => `/access?tab=${t}`), '/no/such/page',
     ...of('/services', services.slice(0, 12).map((v) => v.name ?? v.names[0])), ...of('/zones', zones.slice(0, 12).map((z) => z.name.replace(/\.$/, ''))),
     ...of('/changes/drafts', drafts.slice(0, 12).map((d) => d.id)), ...of('/drills/plans', plans.slice(0, 12).map((p) => p.name)), ...plans.slice(0, 2).map((p) => `/drills/new?from=${p.name}`),
     ...of('/drills', drills.slice(0, 12).map((d) => d.id)), ...of('/drills/reports', reports.slice(0, 12).map((r) => r.id)),

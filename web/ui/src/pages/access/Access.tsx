@@ -15,7 +15,6 @@ const parts: Record<Tab, { label: string; of: React.LazyExoticComponent<React.Co
   tokens: { label: 'Tokens', of: lazy(() => import('./Tokens')) },
   roles: { label: 'Roles', of: lazy(() => import('./Roles')) },
   'sign-on': { label: 'Single sign-on', of: lazy(() => import('./SignOn')) },
-  notifications: { label: 'Notifications', of: lazy(() => import('./Notifications')) },
   geo: { label: 'Geographic data', of: lazy(() => import('./Geo')) },
 }
 

@@ -1,5 +1,5 @@
-import { Alert, Button, Group, MultiSelect, Select, Stack, Text, TextInput } from '@mantine/core'
-import { useQueries, useQuery } from '@tanstack/react-query'
+import { Alert, Button, Group, MultiSelect, Select, Text, TextInput } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 
 import { type Schemas, read, write } from '../../api/client'
@@ -12,7 +12,7 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { withOwners } from '../../shared/ManagedBy'
-import { Loaded } from '../../shared/Page'
+import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { type State, StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
@@ -30,24 +30,23 @@ const how: Record<Delivery['status'], [State, string]> = { delivered: ['up', 'de
 export default function Notifications() {
   const list = useQuery({ ...get('/notifications'), refetchInterval: 10_000 })
   const deliveries = useQuery({ ...get('/notifications/deliveries'), refetchInterval: 10_000 })
-  const receivers = useQueries({ queries: (list.data?.body.items ?? []).map(({ name }) => get('/notifications/{name}', { params: { path: { name } } })) }) // the list has no owners
   const columns = useMemo<Column<Status>[]>(() => [
     { key: 'name', title: 'Receiver', width: 'minmax(130px, 1fr)', sort: (r) => r.name, cell: (r) => <b className="mono">{r.name}</b> },
     { key: 'kind', title: 'Kind', width: '120px', sort: (r) => r.kind, cell: (r) => r.kind },
-    { key: 'state', title: 'State', width: '110px', cell: (r) => <StatusBadge state={r.failing ? 'down' : r.lastSuccess ? 'up' : 'unknown'} word={r.failing ? 'failing' : r.lastSuccess ? 'working' : 'not used yet'} /> },
+    { key: 'state', title: 'State', width: '128px', cell: (r) => <StatusBadge state={r.failing ? 'down' : r.lastSuccess ? 'up' : 'unknown'} word={r.failing ? 'failing' : r.lastSuccess ? 'working' : 'not used yet'} /> },
     { key: 'told', title: 'Last delivery', width: '128px', sort: (r) => r.lastSuccess ?? '', cell: (r) => <Time at={r.lastSuccess} /> },
     { key: 'why', title: 'Error', long: true, width: 'minmax(140px, 2fr)', cell: (r) => r.failing && <Text span size="xs" c="dimmed" title={r.failing}>{r.failing}</Text> },
     { key: 'act', title: '', width: '220px', align: 'right', cell: (r) => <Group gap={6} justify="flex-end" wrap="nowrap"><Test name={r.name} /><Edit name={r.name} /><Remove name={r.name} /></Group> },
   ], [])
   return (
-    <Stack gap="md">
+    <Page title="Notifications" lead="Where Meridian sends alerts about outages, drains and changes.">
       <Loaded of={list}>
         {({ body }) => body.items.length === 0
           ? <EmptyState title="No receivers yet" command="meridian apply -f meridian.yaml" action={<Edit />}>Meridian can alert you to events such as outages and drains. Alerts can go to a webhook, Slack, PagerDuty or Alertmanager. Each destination is called a receiver, and you choose which alerts it gets. In YAML, receivers are listed under <span className="mono">notifications</span>.</EmptyState>
-          : <DataTable label="Receivers" rows={body.items} columns={withOwners(columns, body.items, (r) => receivers.find((q) => q.data?.body.name === r.name)?.data?.body)} id={(r) => r.name} sortBy={{ key: 'name' }} tools={<><Edit /><CopyAs curl={{ path: '/notifications' }} cli="notify list" json={body} /></>} />}
+          : <DataTable label="Receivers" rows={body.items} columns={withOwners(columns, body.items)} id={(r) => r.name} sortBy={{ key: 'name' }} tools={<><Edit /><CopyAs curl={{ path: '/notifications' }} cli="notify list" json={body} /></>} />}
       </Loaded>
       <Panel title="Deliveries" note="the last 500 notifications that the current leader sent, newest first"><Loaded of={deliveries}>{({ body }) => <Deliveries items={body.items} />}</Loaded></Panel>
-    </Stack>
+    </Page>
   )
 }
 

@@ -1,10 +1,10 @@
-import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
+import { createRoute, lazyRouteComponent, redirect } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
 
-export const tabs = ['users', 'tokens', 'roles', 'sign-on', 'notifications', 'geo'] as const
+export const tabs = ['users', 'tokens', 'roles', 'sign-on', 'geo'] as const
 export type Tab = (typeof tabs)[number]
 
 const index = createRoute({
@@ -13,7 +13,13 @@ const index = createRoute({
   validateSearch: (s: Record<string, unknown>): { tab?: Tab; q?: string; address?: string } => ({
     tab: tabs.find((t) => t === s.tab), q: text(s.q), address: text(s.address),
   }),
+  beforeLoad: ({ location }) => {
+    // Notifications used to be a tab of this page.
+    if (new URLSearchParams(location.searchStr).get('tab') === 'notifications') throw redirect({ to: '/notifications', replace: true })
+  },
   component: lazyRouteComponent(() => import('./Access')),
 })
 
-export const routes = [index] as const
+const notifications = createRoute({ getParentRoute: () => appRoute, path: '/notifications', component: lazyRouteComponent(() => import('./Notifications')) })
+
+export const routes = [index, notifications] as const

@@ -47,7 +47,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
             </>
           )}
         </Text>
-        <LoadBars forecast={forecast} explained />
+        <LoadBars forecast={forecast} />
       </Stack>
     </Panel>
   )

@@ -10,6 +10,8 @@ import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Command } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { manualOn } from '../../shared/manual'
+import { ManualLink } from '../../shared/ManualLink'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
@@ -51,11 +53,12 @@ export default function ClusterPage() {
 }
 
 function Warnings({ c }: { c: Cluster }) {
+  const help = <ManualLink href={manualOn('troubleshooting')}>What to do</ManualLink>
   const rest = c.warnings?.filter((w) => !c.critical?.includes(w))
   return (
     <>
-      {c.critical?.length ? <Alert color="red" variant="light" title="Critical"><List size="sm">{c.critical.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert> : null}
-      {rest?.length ? <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{rest.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert> : null}
+      {c.critical?.length ? <Alert color="red" variant="light" title="Critical"><List size="sm">{c.critical.map((w) => <List.Item key={w}>{w}</List.Item>)}</List>{help}</Alert> : null}
+      {rest?.length ? <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{rest.map((w) => <List.Item key={w}>{w}</List.Item>)}</List>{help}</Alert> : null}
     </>
   )
 }

@@ -13,7 +13,7 @@ import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { Loaded, Page } from '../../shared/Page'
 import { Time } from '../../shared/Time'
-import { servicesAt, targetsOf } from './targets'
+import { targetsOf } from '../../shared/targets'
 
 const columns: Column<Control>[] = [
   {
@@ -66,8 +66,8 @@ export default function Controls() {
   const controls = useControls()
   return (
     <Page
-      title="Controls"
-      lead="A control is a manual override that leaves the configuration unchanged. For example, a drain takes a region out of DNS answers until you lift (end) it."
+      title="Drains"
+      lead="A drain takes endpoints out of DNS answers until you lift it. Other controls limit their traffic, or force them up or down."
       actions={
         <>
           <NewControl />
@@ -80,10 +80,9 @@ export default function Controls() {
           items.length > 0 ? (
             <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} />
           ) : (
-            <EmptyState title="No controls are set" command='meridian drain region/NAME --reason "maintenance"'>
-              Nobody has moved any traffic by hand, so traffic follows your configuration and health checks. Choose New
-              control to drain a target (take it out of DNS answers), such as a region or a pool. You can also limit the
-              target’s share of the traffic, or override its health checks.
+            <EmptyState title="Nothing is drained" command='meridian drain region/NAME --reason "maintenance"'>
+              Traffic follows your configuration and health checks. Choose Drain beside a region, pool or endpoint, or
+              New control for any other target.
             </EmptyState>
           )
         }
@@ -96,15 +95,8 @@ function NewControl() {
   const config = useQuery(get('/config')).data?.body
   const [target, setTarget] = useState('')
   const targets = useMemo(() => targetsOf(config ?? {}), [config])
-  const services = useMemo(() => servicesAt(config ?? {}, target), [config, target])
   return (
-    <ControlAction
-      label="New control"
-      target={target}
-      services={services}
-      button={{ variant: 'filled' }}
-      onOpen={() => setTarget('')}
-    >
+    <ControlAction label="New control" target={target} button={{ variant: 'filled' }} onOpen={() => setTarget('')}>
       <Select
         label="Target"
         placeholder="Type the name of a region, provider, pool, service or endpoint"

@@ -15,14 +15,14 @@ import { Panel } from '../../shared/Panel'
 import { Time, parseDuration } from '../../shared/Time'
 import { EditLink } from '../edit/EditLink'
 import { RunningNow } from './Clock'
-import { Result } from './Result'
+import { Recovery, Result, recoveryOf } from './Result'
 import { Trend } from './Trend'
-import { type Drill, type Plan, type Report, planText, recoveryText, scheduleText, trend } from './words'
+import { type Drill, type Plan, type Report, planText, scheduleText, trend } from './words'
 
 const route = getRouteApi('/app/drills')
 
 interface PlanRow { plan: Plan; last?: Drill; report?: Report }
-interface Past { id: string; title: string; plan?: string; kind: string; targets: string; phase: string; code?: string; at?: string; achieved?: string; atLeast?: boolean; except?: string[]; rto?: string; met?: boolean; report: boolean; practice?: boolean; actor?: string }
+interface Past { id: string; title: string; plan?: string; targets: string; phase: string; code?: string; at?: string; achieved?: string; atLeast?: boolean; except?: string[]; rto?: string; met?: boolean; report: boolean; practice?: boolean; actor?: string }
 
 const plans: Column<PlanRow>[] = [
   { key: 'name', title: 'Plan', width: 'minmax(130px, 1fr)', sort: (r) => r.plan.name, text: (r) => `${r.plan.name} ${r.plan.title ?? ''}`, cell: (r) => <Go to="/drills/plans/$name" params={{ name: r.plan.name }} fw={600} className="mono">{r.plan.name}</Go> },
@@ -35,19 +35,12 @@ const plans: Column<PlanRow>[] = [
 
 const past: Column<Past>[] = [
   { key: 'id', title: 'Run', width: '92px', text: (r) => r.id, cell: (r) => r.report ? <Go to="/drills/reports/$id" params={{ id: r.id }} fw={600} className="mono">{r.id}</Go> : <Go to="/drills/$id" params={{ id: r.id }} fw={600} className="mono">{r.id}</Go> },
-  { key: 'kind', title: 'Kind', width: '86px', sort: (r) => r.kind, text: (r) => r.kind, cell: (r) => r.kind },
   { key: 'title', title: 'Title', width: 'minmax(150px, 1.4fr)', wrap: true, text: (r) => `${r.title} ${r.plan ?? ''} ${r.targets}`, cell: (r) => <span title={r.targets}>{r.title}{r.targets && r.targets !== r.title && <Text span size="xs" c="dimmed" className="mono"> {r.targets}</Text>}</span> },
   { key: 'result', title: 'Result', width: 'minmax(170px, 1fr)', sort: (r) => r.phase, text: (r) => `${r.phase} ${r.code ?? ''} ${r.practice ? 'practice' : ''} ${r.met === false ? 'target missed' : ''}`, cell: (r) => <><Result phase={r.phase} met={r.met} practice={r.practice} />{r.code && r.code !== r.phase && <Text span size="xs" c="dimmed"> ({r.code})</Text>}</> },
   { key: 'rto', title: 'Recovery', width: '210px', align: 'right', sort: (r) => (r.achieved ? parseDuration(r.achieved) : -1), cell: (r) => <Recovery {...r} /> },
   { key: 'actor', title: 'By', width: 'minmax(90px, .8fr)', text: (r) => r.actor ?? '', cell: (r) => <Text span size="sm" c="dimmed">{r.actor}</Text> },
   { key: 'at', title: 'When', width: '140px', align: 'right', sort: (r) => (r.at ? -new Date(r.at).getTime() : 0), cell: (r) => r.at ? <Time at={r.at} /> : '' },
 ]
-
-/** What was achieved against what was expected. */
-export function Recovery({ achieved, atLeast, except, rto, met }: { achieved?: string; atLeast?: boolean; except?: string[]; rto?: string; met?: boolean }) {
-  if (!achieved) return <Text span size="sm" c="dimmed">{rto ? `target ${recoveryText(rto)}` : ''}</Text>
-  return <span className="num">{atLeast && 'at least '}{recoveryText(achieved, rto)}{except && `, except ${except.join(', ')}`}{rto && <Text span size="xs" c={met === false ? 'var(--m-down-text)' : 'dimmed'}> / target {recoveryText(rto)}</Text>}</span>
-}
 
 export default function Drills() {
   const { q, plan } = route.useSearch()
@@ -56,13 +49,13 @@ export default function Drills() {
   const drills = useQuery(get('/drills'))
   const reports = useQuery(get('/reports'))
   const runs = drills.data?.body.items
-  const told = reports.data?.body.items
+  const told = useMemo(() => reports.data?.body.items.filter((r) => r.kind === 'drill'), [reports.data])
   const rows = useMemo<PlanRow[]>(() => (planned.data?.body.items ?? []).map((p) => ({ plan: p, last: runs?.find((d) => d.plan.name === p.name), report: told?.find((r) => r.plan === p.name && r.achieved) })), [planned.data, runs, told])
   const history = useMemo<Past[]>(() => {
     const known = new Set(told?.map((r) => r.id))
     return [
-      ...(told ?? []).map((r): Past => ({ id: r.id, title: r.title, plan: r.plan, kind: r.kind, targets: r.targets.join(', '), phase: r.result, code: r.code, at: r.at.decided ?? r.at.ended, ...(r.outage?.split?.moved ? { achieved: r.outage.split.moved, except: r.outage.split.lost } : { achieved: r.outage ? r.outage.total : r.achieved, atLeast: r.outage?.atLeast }), rto: r.rto, met: r.met, report: true, practice: r.practice, actor: actorText(r.actor, r.actorName) })),
-      ...(runs ?? []).filter((d) => d.over && !known.has(d.id)).map((d): Past => ({ id: d.id, title: d.plan.title || d.plan.name, plan: d.plan.name, kind: 'drill', practice: d.practice, targets: (d.plan.evacuate ?? []).join(', '), phase: d.phase, code: d.code, at: d.startedAt ?? d.createdAt, report: false, actor: actorText(d.actor, d.actorName) })),
+      ...(told ?? []).map((r): Past => ({ id: r.id, title: r.title, plan: r.plan, targets: r.targets.join(', '), phase: r.result, code: r.code, at: r.at.decided ?? r.at.ended, ...recoveryOf(r), report: true, practice: r.practice, actor: actorText(r.actor, r.actorName) })),
+      ...(runs ?? []).filter((d) => d.over && !known.has(d.id)).map((d): Past => ({ id: d.id, title: d.plan.title || d.plan.name, plan: d.plan.name, practice: d.practice, targets: (d.plan.evacuate ?? []).join(', '), phase: d.phase, code: d.code, at: d.startedAt ?? d.createdAt, report: false, actor: actorText(d.actor, d.actorName) })),
     ].filter((r) => !plan || r.plan === plan)
   }, [told, runs, plan])
   const going = runs?.filter((d) => !d.over) ?? []
@@ -88,11 +81,11 @@ export default function Drills() {
         </Panel>
       )}
       <Loaded of={reports}>
-        {() => history.length === 0 && !q && !plan ? (planned.data?.body.items.length ? <Text size="sm" c="dimmed">No drills have run yet. Reports of real failovers also appear here.</Text> : null) : (
-          <Panel title="History" note="drills and real failovers">
+        {() => history.length === 0 && !q && !plan ? (planned.data?.body.items.length ? <Text size="sm" c="dimmed">No drills have run yet.</Text> : null) : (
+          <Panel title="History" note={<>Real failovers are under <Go to="/incidents" size="xs" className="underlined">Incidents</Go>.</>}>
             <Stack gap="xs">
               {plan && <Text size="sm">Showing runs of <b className="mono">{plan}</b>. <Anchor component="button" size="sm" onClick={() => set({ plan: undefined })}>Show all</Anchor></Text>}
-              <DataTable label="Past drills and failovers" rows={history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}
+              <DataTable label="Past drills" rows={history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}
                 open={(r) => void (r.report ? navigate({ to: '/drills/reports/$id', params: { id: r.id } }) : navigate({ to: '/drills/$id', params: { id: r.id } }))} />
             </Stack>
           </Panel>

@@ -1,7 +1,7 @@
 import { Table } from '@mantine/core'
 
 import type { Schemas } from '../../api/client'
-import { loadText } from '../../shared/LoadBars'
+import { loadText } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
 import { weightedBy } from '../../shared/sources'
 

@@ -1,6 +1,6 @@
 import { Alert, Button, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { getRouteApi } from '@tanstack/react-router'
+import { Navigate, useMatch, useParams } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
@@ -24,12 +24,12 @@ import { Checks, Notes, Steps } from './Steps'
 import { Trend } from './Trend'
 import { type Report, after, compared, failoverText, phaseOf, recoveryText, trend } from './words'
 
-const route = getRouteApi('/app/drills/reports/$id')
-
 export default function ReportPage() {
-  const { id } = route.useParams()
+  const { id = '' } = useParams({ strict: false })
+  const underDrills = !!useMatch({ from: '/app/drills/reports/$id', shouldThrow: false })
   const q = useQuery(get('/reports/{id}', { params: { path: { id } } }))
   if (!q.data) return <Page title={`Report ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
+  if (underDrills && q.data.body.kind !== 'drill') return <Navigate to="/incidents/$id" params={{ id }} replace />
   return <Shown report={q.data.body} />
 }
 

@@ -1,6 +1,8 @@
+import { Text } from '@mantine/core'
+
 import { StatusBadge } from '../../shared/Status'
 import css from './Drills.module.css'
-import { resultOf } from './words'
+import { type Report, recoveryText, resultOf } from './words'
 
 /** Marks a run that moves no traffic, or a record of one. */
 export function Practice() {
@@ -26,4 +28,45 @@ export function Result({ phase, met, practice, size }: Props) {
       {practice && <Practice />}
     </span>
   )
+}
+
+/** The recovery time beside its target. */
+export function Recovery({
+  achieved,
+  atLeast,
+  except,
+  rto,
+  met,
+}: {
+  achieved?: string
+  atLeast?: boolean
+  except?: string[]
+  rto?: string
+  met?: boolean
+}) {
+  if (!achieved)
+    return (
+      <Text span size="sm" c="dimmed">
+        {rto ? `target ${recoveryText(rto)}` : ''}
+      </Text>
+    )
+  return (
+    <span className="num">
+      {atLeast && 'at least '}
+      {recoveryText(achieved, rto)}
+      {except && `, except ${except.join(', ')}`}
+      {rto && (
+        <Text span size="xs" c={met === false ? 'var(--m-down-text)' : 'dimmed'}>
+          {' '}
+          / target {recoveryText(rto)}
+        </Text>
+      )}
+    </span>
+  )
+}
+
+/** The recovery time of a report. That of a real failover counts from the first failed probe. */
+export function recoveryOf({ outage, achieved, rto, met }: Report) {
+  if (outage?.split?.moved) return { achieved: outage.split.moved, except: outage.split.lost, rto, met }
+  return { achieved: outage ? outage.total : achieved, atLeast: outage?.atLeast, rto, met }
 }

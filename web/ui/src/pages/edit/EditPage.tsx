@@ -20,7 +20,7 @@ import { ServiceForm, newService } from './forms/Service'
 import { TemplateForm } from './forms/Template'
 import { SecondaryZoneForm, ZoneTransferForm } from './forms/Transfers'
 import { type Json, listOf, same, valueAt } from './model/json'
-import { idOf, kindOfList, nameOf, newMonitor, nounOf } from './model/objects'
+import { idOf, kindOfList, nameOf, newMonitor, nounOf, soleHost } from './model/objects'
 import { OwnerNotice } from './OwnerNotice'
 
 const poolForm = (
@@ -54,7 +54,7 @@ const forms: Form[] = [
   {
     list: 'monitors',
     lead: 'A monitor checks the health of the endpoints in the pools that use it.',
-    start: () => ({ monitors: [newMonitor('')] }),
+    start: (config) => ({ monitors: [newMonitor('', soleHost(config))] }),
     fields: (
       <Section title="Monitor" at="/monitors/0">
         <MonitorFields at="/monitors/0" />

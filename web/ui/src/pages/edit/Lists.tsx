@@ -1,12 +1,14 @@
+import { Group } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate, useSearch } from '@tanstack/react-router'
 import { useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
-import { groupBy } from '../../api/standing'
+import { groupBy, ratioText } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
+import { DrainOrLift } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { ownerOf, withOwners } from '../../shared/ManagedBy'
@@ -39,6 +41,7 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
   const { q = '' } = useSearch({ strict: false })
   const navigate = useNavigate()
   const create = <EditLink to={`/new/${kind}`}>New {kind}</EditLink>
+  const drainable = kind === 'pool' || kind === 'region'
   const all: Column<T>[] = [
     {
       ...text('Name', (r) => r.name),
@@ -52,12 +55,15 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
     {
       key: 'edit',
       title: '',
-      width: '68px',
+      width: drainable ? '130px' : '68px',
       align: 'right',
       cell: (r) => (
-        <EditLink to={`/edit/${kind}/${r.name}`} size="compact-xs" variant="default">
-          Edit
-        </EditLink>
+        <Group gap={6} justify="flex-end" wrap="nowrap">
+          {drainable && <DrainOrLift target={`${kind}/${r.name}`} />}
+          <EditLink to={`/edit/${kind}/${r.name}`} size="compact-xs" variant="default">
+            Edit
+          </EditLink>
+        </Group>
       ),
     },
   ]
@@ -144,11 +150,7 @@ function useHealth(by: 'pool' | 'region'): Column<Named> {
         <StatusBadge
           state={s.state}
           word={
-            s.unchecked === s.all
-              ? 'not monitored'
-              : ['up', 'degraded'].includes(s.state)
-                ? `${s.up}/${s.all} up`
-                : undefined
+            s.unchecked === s.all ? 'not monitored' : ['up', 'degraded'].includes(s.state) ? ratioText(s) : undefined
           }
         />
       )

@@ -67,7 +67,7 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
         </Text>
       )}
       {showEffects && (moving.length > 0 || first.length === 0) && (
-        <Effects list={moving} edits={edits.length ? [] : changes} rows={6} />
+        <Effects list={moving} ttls={result.ttls} edits={edits.length ? [] : changes} rows={6} />
       )}
       {rechecked && (
         <p className="edit-note">

@@ -4,8 +4,8 @@ import { typedPlace } from './fields/Location'
 import { type FieldSpec, codecs, writeField } from './fields/spec'
 import { asRemovals, asWrites, nameIssues, zoneFor } from './model/changes'
 import { cloudRegions, placeText } from './model/cities'
-import { rebase, withValue } from './model/json'
-import { dropOrphans } from './model/objects'
+import { type Json, rebase, valueAt, withValue } from './model/json'
+import { dropOrphans, followHostname, newMonitor } from './model/objects'
 import { locate, readText, writeText } from './model/text'
 import { withKind } from './model/tree'
 
@@ -143,4 +143,18 @@ test('only a removed endpoint that another tool owns needs a deletion of its own
   expect(asRemovals({ pools: [{ name: 'p', endpoints: endpoints.slice(3) }] }, base).map((p) => p.change)).toEqual([
     { deleteEndpoint: { pool: 'p', name: 'theirs' } },
   ])
+})
+
+test('a new monitor asks for the literal hostname, until the user enters another host', () => {
+  const type = (doc: Json, name: string) => followHostname(doc, withValue(doc, '/services/0/name', name), {})
+  const host = (doc: Json) => valueAt(doc, '/monitors/0/https/host')
+  const empty = { services: [{ name: '' }], monitors: [newMonitor('health')] }
+  const shop = type(type(empty, 'sh'), 'shop.example.com.')
+  expect(host(shop)).toBe('shop.example.com')
+  expect(host(type(shop, '*.example.com'))).toBe('any.example.com')
+  expect(host(type(shop, 'bücher.example'))).toBe('xn--bcher-kva.example')
+  expect(host(type(shop, ''))).toBeUndefined()
+  expect(host(type(withValue(shop, '/monitors/0/https/host', 'origin.example.com'), 'www.example.com'))).toBe(
+    'origin.example.com',
+  )
 })

@@ -6,10 +6,10 @@ import { type ReactNode, useMemo } from 'react'
 import { write } from '../../api/client'
 import { serviceName } from '../../api/names'
 import { get, useWrite } from '../../api/queries'
-import { poolsOf, roleText } from '../../api/standing'
+import { poolsOf, reason, roleText, sinceOf } from '../../api/standing'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
-import { DrainAction, LiftAction } from '../../shared/Drain'
+import { DrainOrLift } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
 import { useOwnedEndpoints } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
@@ -42,15 +42,16 @@ export default function Endpoint() {
   if (!e) return <Page title={id}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
   const resumable = waits ? undefined : 'There is nothing to resume. This endpoint is not waiting for an operator to put it back in service.'
+  const advice = e.unreliable ? 'unreliable' : e.measured === 'down' ? 'down' : e.state === 'unknown' && e.checks.length > 0 ? 'unknown' : undefined
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
-    <Page title={id} status={<StatusBadge state={e.state} word={endpointWord(e)} />} lead={e.why}
+    <Page title={id} manual={advice} status={<StatusBadge state={e.state} word={endpointWord(e)} />} lead={reason(e) && <span className="cause">{reason(e)}</span>}
       actions={(
         <>
           <ConfirmAction label="Resume" title={`Resume ${target}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>
             <Text size="sm">When the health checks show that this endpoint is up, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
           </ConfirmAction>
-          {e.controls?.[0] ? <Lift id={e.controls[0]} /> : <DrainAction target={target} services={used} />}
+          <DrainOrLift target={target} covering={e.controls} button={{}} />
           <EditLink variant="default" to={`/edit/pool/${pool}?endpoint=${encodeURIComponent(name)}`}>Edit endpoint</EditLink>
           <CopyAs curl={{ path: `/health/${id}` }} cli={`get health ${shell(id)}`} json={e} />
         </>
@@ -58,16 +59,17 @@ export default function Endpoint() {
       {e.warning && <Alert color="yellow" variant="light" title="The health check may be reaching the wrong server">{e.warning}</Alert>}
       {waits && <Alert color="yellow" variant="light" title="Waiting for an operator">Monitor <b className="mono">{waits.monitor}</b> has <span className="mono">resume: manual</span>, so this endpoint stays down until you resume it, even if its probes succeed.</Alert>}
       <Facts rows={[
-        ['Effective status', <StatusBadge key="s" state={e.effective} />],
+        ['Address', <span key="a" className="mono">{e.addresses?.join(', ') || 'none'}</span>],
+        ['Effective status', e.state === 'degraded' ? <StatusBadge key="s" state="degraded" word={endpointWord(e)} /> : <StatusBadge key="s" state={e.effective} />],
         ['Measured status', <StatusBadge key="m" state={e.measured} />],
         ...(owner ? [['Managed by', owner] as [string, ReactNode]] : []),
         ...(roleText(e) ? [['Role', roleText(e)] as [string, ReactNode]] : []),
-        ...(e.failureRate === undefined ? [] : [['Failed probes', `${e.failureRate}%, and ${e.poolFailureRate}% in its pool`] as [string, ReactNode]]),
-        ['Since', e.since ? <Time at={e.since} /> : 'no verdict yet'],
+        ...(!e.failureRate && !e.poolFailureRate ? [] : [['Failed probes now', `${e.failureRate ?? '–'} %, pool ${e.poolFailureRate ?? '–'} %`] as [string, ReactNode]]),
+        ['Since', sinceOf(e) ? <Time at={sinceOf(e)} /> : 'no verdict yet'],
         ['Region', <Go key="r" to="/health" search={{ q: e.region }} className="mono">{e.region || 'none'}</Go>],
         ['Pool', <Go key="p" to="/health" search={{ q: e.pool }} className="mono">{e.pool}</Go>],
         ['Controls', e.controls?.length ? e.controls.map((c) => <Go key={c} to="/controls/$id" params={{ id: c }} className="mono">{c}</Go>) : 'none'],
-        ['Used by', used.length === 0 ? 'no service' : <Text span key="u" size="xs" fw={550} className="usedby">{used.slice(0, 3).map((s) => <div key={s}><Go size="xs" to="/services/$name" params={{ name: s }}>{s}</Go></div>)}{used.length > 3 && ` and ${count(used.length - 3)} more`}</Text>],
+        ['Used by', used.length === 0 ? 'no service' : <Text span key="u" size="xs" fw={550} className="usedby spaced">{used.slice(0, 3).map((s) => <div key={s}><Go size="xs" to="/services/$name" params={{ name: s }}>{s}</Go></div>)}{used.length > 3 && ` and ${count(used.length - 3)} more`}</Text>],
       ]} />
       {e.checks.length === 0 && <Panel title="No monitor"><Text size="sm" c="dimmed">This endpoint is not probed, so it counts as {e.measured}. Add a monitor to its pool to check it.</Text></Panel>}
       {e.checks.length > 0 && (
@@ -80,12 +82,6 @@ export default function Endpoint() {
       {health.isFetching && !e && <Skeleton height={20} />}
     </Page>
   )
-}
-
-/** Names the control's own target, which may be the endpoint's whole pool or region. */
-function Lift({ id }: { id: string }) {
-  const control = useQuery({ ...get('/controls/{id}', { params: { path: { id } } }), retry: false }).data?.body
-  return control ? <LiftAction id={id} what={control.target} /> : null
 }
 
 function Facts({ rows }: { rows: [string, ReactNode][] }) {

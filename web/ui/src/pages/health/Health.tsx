@@ -8,11 +8,12 @@ import { useMemo } from 'react'
 import type { Schemas } from '../../api/client'
 import { bare } from '../../api/names'
 import { get } from '../../api/queries'
-import { reason, roleText, total } from '../../api/standing'
+import { reason, roleText, sinceOf, total } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
+import { DrainOrLift } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
-import { Go } from '../../shared/Go'
+import { EndpointLink } from '../../shared/EndpointLink'
 import { Hints } from '../../shared/Hints'
 import { Loaded, Page } from '../../shared/Page'
 import { type State, StateIcon, StatusBadge, stateWord, states } from '../../shared/Status'
@@ -43,16 +44,19 @@ export default function Health() {
   const items = useMemo(() => failuresFirst(...(paged ? [down, degraded] : []), health.data?.body.items), [paged, down, degraded, health.data])
   const query = new URLSearchParams(Object.entries(asked).map(([k, v]) => [k, String(v)]))
   return (
-    <Page title="Health" lead="Endpoints that are down come first. Each Meridian node that runs health checks has a column with its latest result. These nodes vote on whether an endpoint is up, and the State column shows the outcome."
+    <Page title="Health" lead="Each node that probes an endpoint has a column with its latest result. The nodes’ vote decides the state."
       actions={<>{!!health.data?.body.items.length && <EditLink to="/new/endpoint" variant="default">New endpoint</EditLink>}<CopyAs curl={{ path: `/health?${query}` }} cli={`get health${asked.state ? ` --state ${asked.state}` : ''}`} json={health.data?.body} /></>}>
       <Loaded of={health} lines={8}>
         {({ body }) => body.items.length === 0 && total(body.counts) === 0 && !q && !search.monitor
           ? <EmptyState title="No endpoints yet" command="meridian apply -f meridian.yaml" action={<EditLink to="/new/pool">New pool</EditLink>}>Create a pool with endpoints and a monitor. The nodes probe each endpoint and vote on its health. DNS answers then leave out the endpoints that are down.</EmptyState>
-          : <Matrix list={{ ...body, items }} waits={health.isPlaceholderData} />}
+          : <Matrix list={{ ...body, items }} waits={health.isPlaceholderData || q !== search.q} />}
       </Loaded>
     </Page>
   )
 }
+
+/** What the filter looks at until the node has answered, which also knows other spellings of an address. */
+const searched = ({ e }: Row) => [e.endpoint, e.region, e.state, reason(e), ...(e.addresses ?? [])].join(' ')
 
 function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }) {
   const { items, counts, next } = list
@@ -70,23 +74,23 @@ function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }
   const matching = search.state === 'wrong' ? wrong : states.find((s) => s === search.state) ? counts[search.state as State] : total(counts)
   const whole = !next && !search.after // what is sorted by the browser is on one page
   const columns = useMemo(() => ([
-    { key: 'endpoint', title: 'Endpoint', width: 'minmax(170px, 1.6fr)', sort: (r) => r.id, text: (r) => `${r.id} ${r.e.region}`,
-      cell: (r) => { const [pool, name] = r.id.split('/'); return <Go to="/health/$pool/$name" params={{ pool: pool!, name: name! }} fw={600} className="mono">{r.id}</Go> } },
-    { key: 'state', title: 'State', width: '144px', sort: (r) => endpointUrgency(r.e), text: (r) => r.e.state, cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} /> },
+    { key: 'endpoint', title: 'Endpoint', width: 'minmax(160px, 1.2fr)', wrap: true, sort: (r) => r.id, text: waits ? searched : undefined, cell: (r) => <EndpointLink id={r.e.endpoint} addresses={r.e.addresses} fw={600} /> },
+    { key: 'state', title: 'State', width: '128px', sort: (r) => endpointUrgency(r.e), cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} /> },
+    { key: 'why', title: 'Reason', wrap: true, width: 'minmax(160px, 2fr)', cell: (r) => { const why = reason(r.e); return why && <Text span size="xs" c="dimmed">{why}</Text> } },
     ...(roles ? [{ key: 'role', title: 'Role', width: 'minmax(120px, 0.8fr)', sort: (r) => roleText(r.e), cell: (r) => <Text span size="xs" title={roleText(r.e)}>{roleText(r.e)}</Text> } satisfies Column<Row>] : []),
     { key: 'region', title: 'Region', width: 'minmax(100px, 0.8fr)', sort: (r) => r.e.region, cell: (r) => <span className="mono">{r.e.region}</span> },
-    { key: 'since', title: 'Since', width: '132px', sort: (r) => r.e.since ?? '', cell: (r) => r.e.since && <Time at={r.e.since} /> },
+    { key: 'since', title: 'Since', width: '132px', sort: (r) => sinceOf(r.e) ?? '', cell: (r) => sinceOf(r.e) && <Time at={sinceOf(r.e)} /> },
     ...names.split('\n').filter(Boolean).map((v): Column<Row> => ({
-      key: `v ${v}`, title: v, width: 'minmax(92px, 0.6fr)', sort: (r) => r.cells.get(v)?.ms ?? -1, cell: (r) => <View cell={r.cells.get(v)} vantage={v} endpoint={r.id} />,
+      key: `v ${v}`, title: v, width: 'minmax(104px, 0.5fr)', sort: (r) => r.cells.get(v)?.ms ?? -1, cell: (r) => <View cell={r.cells.get(v)} vantage={v} endpoint={r.id} />,
     })),
-    { key: 'why', title: 'Reason', long: true, width: 'minmax(120px, 1.2fr)', text: (r) => reason(r.e), cell: (r) => { const why = reason(r.e); return why && <Text span size="xs" c="dimmed" title={why}>{why}</Text> } },
-  ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles])
+    { key: 'act', title: '', width: '70px', align: 'right', cell: (r) => <DrainOrLift target={r.e.endpoint} covering={r.e.controls} /> },
+  ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles, waits])
   return (
     <>
       {all.length > most && <Text size="sm" c="dimmed">Showing {most} of {all.length} probing nodes. Open an endpoint to see the results from all of them.</Text>}
       <Hints><DataTable label="Endpoints by vantage" rows={rows} total={matching} columns={columns} id={(r) => r.id} sortBy={whole ? { key: 'state' } : undefined} height={whole ? undefined : 'calc(100dvh - 300px)'}
         open={(r) => { const [pool, name] = r.id.split('/'); void navigate({ to: '/health/$pool/$name', params: { pool: pool!, name: name! } }) }}
-        filter={{ value: search.q ?? '', set: (q) => set({ q: q || undefined }), placeholder: 'Endpoint, pool, region, reason' }}
+        filter={{ value: search.q ?? '', set: (q) => set({ q: q || undefined }), placeholder: 'Endpoint, address, region, reason' }}
         none={waits ? 'Loading…' : search.state === 'wrong' && !search.q ? 'All endpoints are up.' : 'No endpoints match these filters.'}
         tools={(
           <Group gap="xs">

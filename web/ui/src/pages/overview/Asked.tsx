@@ -7,19 +7,13 @@ import { DrainAction, LiftAction } from '../../shared/Drain'
 const route = getRouteApi('/app/')
 
 /** The drain or lift dialog that Ctrl-K asked for through the URL. */
-export function Asked({
-  controls,
-  servicesOf,
-}: {
-  controls: readonly Control[]
-  servicesOf: (target: string) => string[]
-}) {
+export function Asked({ controls }: { controls: readonly Control[] }) {
   const { drain, lift } = route.useSearch()
   const navigate = route.useNavigate()
   const control = controls.find((c) => c.id === lift)
   return (
     <OpenAtOnce value={() => void navigate({ search: {}, replace: true })}>
-      {drain && <DrainAction key={drain} target={drain} services={servicesOf(drain)} />}
+      {drain && <DrainAction key={drain} target={drain} />}
       {!drain && control && <LiftAction key={control.id} id={control.id} what={control.target} />}
     </OpenAtOnce>
   )

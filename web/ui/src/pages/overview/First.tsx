@@ -9,7 +9,7 @@ const document = `regions:
   - {name: us-east,    place: {iata: IAD}}
   - {name: eu-central, place: {iata: FRA}}
 monitors:
-  - {name: web, https: {path: /healthz, host: '{service}'}, interval: 10s, confirm: 1s, maxFailureRate: 20%}
+  - {name: web, https: {path: /healthz, host: www.example.com}, interval: 10s, confirm: 1s, maxFailureRate: 20%}
 pools:
   - {name: web-us-east,    region: us-east,    monitor: web, endpoints: [{name: a, address: 192.0.2.10}]}
   - {name: web-eu-central, region: eu-central, monitor: web, endpoints: [{name: a, address: 198.51.100.10}]}

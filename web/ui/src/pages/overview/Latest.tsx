@@ -28,7 +28,7 @@ export function alike(list: readonly Revision[]): { first: Revision; oldest: num
 
 /** The notes after a change: " (practice run, 3 times)". */
 function aside(r: Revision, times: number): string {
-  const objects = !r.object && times === 1 && (r.objects ?? 0) > 1 && `${count(r.objects!)} objects`
+  const objects = !r.object && !r.summary && times === 1 && (r.objects ?? 0) > 1 && `${count(r.objects!)} objects`
   const notes = [r.practice && 'practice run', times > 1 && `${times} times`, objects].filter(Boolean)
   return notes.length > 0 ? ` (${notes.join(', ')})` : ''
 }

@@ -7,13 +7,13 @@ import type { Schemas } from '../../api/client'
 import { useControls } from '../../api/controls'
 import { statsQuery } from '../../api/failing'
 import { useCluster } from '../../api/guard'
-import { bare, serviceName } from '../../api/names'
 import { get } from '../../api/queries'
-import { groupBy, poolsOf, standing } from '../../api/standing'
+import { groupBy, standing } from '../../api/standing'
 import { Sparkline } from '../../shared/chart'
 import { CopyAs } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { later } from '../../shared/later'
+import { useRegionLoads } from '../../shared/loads'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { weightedBy } from '../../shared/sources'
@@ -24,11 +24,10 @@ import { type State, StateIcon, stateWord } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { total } from '../../shared/traffic'
 import WorldMap from '../../shared/map/WorldMap'
-import { sidePools } from '../services/sides'
+import { statusQuery } from './ask'
 import { Asked } from './Asked'
 import { Changes, Happenings } from './Latest'
 import { Planned } from './Planned'
-import { Problems } from './Problems'
 import { type RegionRow, Regions } from './Regions'
 import { Users } from './Users'
 import { markers, movingRegions, useAnswers, useArcs, useRegionColors, useShade, worldShares } from './world'
@@ -42,7 +41,6 @@ export default function Overview() {
   const regions = useQuery(get('/regions'))
   const services = useQuery(get('/services'))
   const pools = useQuery(get('/pools'))
-  const templates = useQuery(get('/templates'))
   const points = useQuery(get('/geo/points')).data?.body.items ?? nowhere
   const health = useQuery(get('/pool-health'))
   const controls = useControls()
@@ -57,28 +55,17 @@ export default function Overview() {
   const partly = useMemo(() => movingRegions(controls.data?.body.items ?? []), [controls.data])
   const shade = useShade(answers.data?.body, color, groups)
   const arcs = useArcs(answers.data?.body, points, regionOf)
-  const uses = useMemo(() => {
-    const trees = new Map<string, unknown>(templates.data?.body.items.map((t) => [t.name, t.steer]))
-    const regionsOfPool = new Map(pools.data?.body.items.map((p) => [p.name, new Set([p.region, ...p.endpoints.map((e) => e.region)].filter(Boolean))]))
-    return (services.data?.body.items ?? []).map((s) => {
-      const pools = [...poolsOf(s, trees)]
-      return { name: serviceName(s), pools, usual: sidePools(s, trees), regions: new Set(pools.flatMap((p) => [...(regionsOfPool.get(p) ?? [])])) }
-    })
-  }, [services.data, pools.data, templates.data])
-  const specs = useMemo(() => new Map(services.data?.body.items.map((s) => [serviceName(s), s])), [services.data])
-  const unmeasured = useMemo(() => {
-    const measured = new Set(groups?.filter((g) => g.counts.up + g.counts.degraded > 0).map((g) => g.pool))
-    return uses.filter((u) => u.usual.some((side) => !side.pools.some((p) => measured.has(p)))).length
-  }, [uses, groups])
-  const servicesOf = (target: string) => uses.filter((u) => (target.startsWith('pool/') ? u.pools.includes(bare(target)) : u.regions.has(bare(target)))).map((u) => u.name)
+  const loads = useRegionLoads()
   const rows = useMemo<RegionRow[]>(() => {
+    const loadOf = new Map(loads?.map((l) => [l.region, l]))
     return (regions.data?.body.items ?? []).map((region) => ({
-      region, standing: standings.get(region.name), share: shares.get(region.name) ?? 0, color: color(region.name),
-      shareText: texts.get(region.name) ?? '0 %', moving: partly.get(region.name),
+      region, standing: standings.get(region.name), color: color(region.name), moving: partly.get(region.name),
+      ...(loads
+        ? { share: loadOf.get(region.name)?.share ?? 0, shareText: loadOf.get(region.name)?.text ?? '' }
+        : { share: shares.get(region.name) ?? 0, shareText: texts.get(region.name) ?? '0 %' }),
       control: controls.data?.body.items.find((c) => c.target === `region/${region.name}`),
-      services: uses.filter((u) => u.regions.has(region.name)).map((u) => u.name),
     }))
-  }, [regions.data, uses, standings, shares, texts, color, controls.data, partly])
+  }, [regions.data, loads, standings, shares, texts, color, controls.data, partly])
   const marks = useMemo(() => markers(points, standings, shares, color, partly), [points, standings, shares, color, partly])
   const navigate = useNavigate()
   const open = useCallback((region: string) => void navigate({ to: '/health', search: { q: region } }), [navigate])
@@ -87,39 +74,38 @@ export default function Overview() {
     if (client) await navigate({ to: '/what-if', search: { client } })
   }, [navigate])
   const failed = [regions, services, pools, health, controls].find((q) => q.error && !q.data)
-  if (failed) return <Page title="Overview"><ErrorBox error={failed.error} retry={() => void failed.refetch()} /></Page>
+  if (failed) return <Page title="Overview"><Users /><ErrorBox error={failed.error} retry={() => void failed.refetch()} /></Page>
   if (regions.data && services.data && regions.data.body.items.length === 0 && services.data.body.items.length === 0) return <Page title="Overview"><First /></Page>
   if (!regions.data || !services.data || !pools.data || !health.data || !controls.data) return <Page title="Overview"><Skeleton height={64} role="status" aria-busy="true" aria-label="Loading" /><Skeleton height={420} /></Page>
-  const top = [...shares].sort((a, b) => b[1] - a[1])
+  const top = loads ?? [...shares].sort((a, b) => b[1] - a[1]).map(([region, share]) => ({ region, share, text: texts.get(region) }))
+  const parts = top.flatMap(({ region, share }) => (share === undefined ? [] : [{ name: region || 'no region', share, color: color(region) }]))
   const many = top.length > 2 * colors // a bar of that many says nothing, nor do colours that many have
   const body = answers.data?.body
   return (
-    <Page title="Overview" lead={arcs.length > 0 ? 'Traffic is moving between regions. The map shows each move as a curved line, which disappears once cached DNS answers expire.' : 'See whether your services are up, where their traffic goes, and what needs attention.'}
-      actions={<CopyAs curl={{ path: '/answers' }} cli="get health" json={body} />}>
-      <Users services={specs} unmeasured={unmeasured} />
-      <Asked controls={controls.data.body.items} servicesOf={servicesOf} />
+    <Page title="Overview" actions={<CopyStatus />}>
+      <Users />
+      <Asked controls={controls.data.body.items} />
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">
         <Counters groups={groups} services={services.data?.body.items.length} />
         <div>
-          <Panel title="Traffic by region" note={body && mapNote(body)}>
+          <Panel title="Traffic by region" note={body && mapNote(body, !!loads, arcs.length > 0)}>
             {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
             <WorldMap label="World map. Each country has the colour of the region that serves it. The Regions table lists the shares."
               shade={shade} markers={marks} arcs={arcs} open={open} pick={pick} />
-            {body && !many && <ShareBar label="Share of clients" parts={top.map(([name, share]) => ({ name: name || 'no region', share, color: color(name) }))} />}
+            {parts.length > 0 && !many && <ShareBar label={loads ? 'Share of load' : 'Share of clients'} parts={parts} />}
             <div className="legend">
               {many && <span>Largest of {count(top.length)} regions:</span>}
-              {top.slice(0, many ? 8 : 12).map(([name]) => <span key={name}>{!many && <i className="swatch" style={{ background: color(name) }} />}<b className="mono">{name || 'no region'}</b><span className="num">{texts.get(name)}</span></span>)}
+              {top.slice(0, many ? 8 : 12).map(({ region: name, text }) => <span key={name}>{!many && <i className="swatch" style={{ background: color(name) }} />}<b className="mono">{name || 'no region'}</b><span className="num">{text}</span></span>)}
               {top.length > 12 && !many && <span>and {top.length - 12} more</span>}
               {body && body.services === 0 && (services.data?.body.items.length ?? 0) > 0 && <span>This node is still applying the latest configuration.</span>}
-              {body && body.services > 0 && body.nothing > 0 && <span><i className="swatch" style={{ background: 'var(--m-down)' }} />no answer {texts.get(null)}</span>}
+              {body && body.services > 0 && body.nothing > 0 && <span><i className="swatch" style={{ background: 'var(--m-down)' }} />no answer for {texts.get(null)} of clients</span>}
             </div>
           </Panel>
-          <Regions rows={rows} />
+          <Regions rows={rows} loads={!!loads} />
           <Panel title="Live events"><Happenings /></Panel>
         </div>
         <div>
-          <Problems planned={controls.data.body.items.length > 0} />
           <Planned controls={controls.data.body.items} />
           <Panel title="Recent changes"><Changes /></Panel>
         </div>
@@ -128,9 +114,16 @@ export default function Overview() {
   )
 }
 
-function mapNote({ services, leftOut, sources }: Schemas['Answers']): string {
-  const covered = leftOut ? `${count(services)} of ${count(services + leftOut)} services` : `${count(services)} service${services === 1 ? '' : 's'}`
-  return `The map covers ${covered}. Client percentages are ${weightedBy(sources)}. Click a place to see the DNS answer that clients there get.`
+function CopyStatus() {
+  return <CopyAs curl={{ path: '/status' }} cli="status" json={useQuery(statusQuery).data?.body} />
+}
+
+function mapNote({ services, leftOut, sources }: Schemas['Answers'], loads: boolean, moving: boolean): string {
+  return [
+    loads ? 'The figures are reported loads.' : `Client percentages are ${weightedBy(sources)}.`,
+    leftOut > 0 && `The map covers ${count(services)} of ${count(services + leftOut)} services.`,
+    moving ? 'Curved lines show moves until cached answers expire.' : 'Click a place to see its DNS answer.',
+  ].filter(Boolean).join(' ')
 }
 
 const Counters = memo(function Counters({ groups, services }: { groups?: Parameters<typeof standing>[0]; services?: number }) {

@@ -11,7 +11,7 @@ import { Time } from '../../shared/Time'
 
 const most = 12
 
-export function ControlLink({ control }: { control: Control }) {
+function ControlLink({ control }: { control: Control }) {
   return (
     <Go to="/controls/$id" params={{ id: control.id }}>
       {controlName(control)}

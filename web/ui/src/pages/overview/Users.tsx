@@ -1,64 +1,70 @@
-import { Text } from '@mantine/core'
-import { useQuery } from '@tanstack/react-query'
+import { Skeleton, Text } from '@mantine/core'
 
 import type { Schemas } from '../../api/client'
-import { type Failing, failingState, statsQuery } from '../../api/failing'
-import { useStale } from '../../api/guard'
+import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
 import { count } from '../../shared/number'
 import { StateIcon } from '../../shared/Status'
-import { servesText, usersVerdict } from './verdict'
+import { Problems } from './Problems'
+import { Remedy } from './Remedy'
+import { useTroubles } from './troubles'
 
-const most = 5
+const serviceStates = [
+  ['down', 'down'],
+  ['degraded', 'with errors'],
+  ['onFallback', 'on a fallback'],
+  ['unknown', 'of unknown health'],
+  ['unmonitored', 'not monitored'],
+  ['up', 'up'],
+] as const
 
-interface Props {
-  services: ReadonlyMap<string, Schemas['Service']>
-  unmeasured: number // the services that have no endpoint that is known to be up
+/** "1 down, 2 up", or nothing if all are up. */
+function servicesText(services: Schemas['StatusServices']): string {
+  if (services.up === services.all) return ''
+  return serviceStates
+    .flatMap(([key, words]) => (services[key] > 0 ? `${count(services[key])} ${words}` : []))
+    .join(', ')
 }
 
-/** The answer to "are my users all right?", with the services that are down or on their last resort. */
-export function Users({ services, unmeasured }: Props) {
-  const stats = useQuery(statsQuery)
-  const stale = useStale() !== undefined || stats.isError
-  const counts = stats.data?.body.services
-  const { state, headline, detail } = usersVerdict(counts, unmeasured, stale)
-  const shown = counts?.failing?.slice(0, most) ?? []
-  const more = (counts?.down ?? 0) + (counts?.drained ?? 0) - shown.length
+/** The answer to "are my users all right?", with the worst problem in full and one line for each of the others. */
+export function Users() {
+  const { status, troubles } = useTroubles()
+  if (!troubles)
+    return status.error ? (
+      <ErrorBox error={status.error} retry={() => void status.refetch()} />
+    ) : (
+      <Skeleton height={74} />
+    )
+  const { report, tone, stale, lead, others } = troubles
+  const services = servicesText(report.services)
   return (
-    <section className="users" data-state={state} aria-label="Your users">
-      <h2 aria-live="polite">
-        <StateIcon state={state} size={18} />
-        {headline}
-      </h2>
-      {detail && <Text size="sm">{detail}</Text>}
-      {shown.length > 0 && (
-        <ul className="plainlist">
-          {shown.map((f) => (
-            <Service key={f.service} failing={f} spec={services.get(f.service)} />
-          ))}
-          {more > 0 && (
-            <li>
-              <Go to="/services" search={{ only: 'trouble' }}>
-                Show the other {count(more)} on the Services page
+    <>
+      <section className="users" data-state={tone} aria-label="Your users">
+        <h2 aria-live="polite">
+          <StateIcon state={tone} size={18} />
+          {stale && 'At the last update: '}
+          {report.headline}
+        </h2>
+        {lead && <Remedy trouble={lead} />}
+        <Text size="sm">
+          {!stale && !lead && others.length === 0 && 'No problems. '}
+          {services && (
+            <>
+              <Go to="/services" search={{}} className="underlined">
+                Services
               </Go>
-            </li>
+              : {services}.{' '}
+            </>
           )}
-        </ul>
+          <Go to="/cluster" className="underlined">
+            Cluster
+          </Go>
+          : {report.cluster.summary}.
+        </Text>
+      </section>
+      {others.length > 0 && (
+        <Problems title={lead ? 'Other problems' : 'Problems'} list={others} unlisted={report.moreProblems} />
       )}
-    </section>
-  )
-}
-
-function Service({ failing, spec }: { failing: Failing; spec?: Schemas['Service'] }) {
-  return (
-    <li>
-      <StateIcon state={failingState(failing)} size={13} />
-      <Text size="sm">
-        <Go to="/services/$name" params={{ name: failing.service }} fw={600} className="mono underlined">
-          {failing.service}
-        </Go>{' '}
-        {servesText(failing, spec)}
-      </Text>
-    </li>
+    </>
   )
 }

@@ -4,7 +4,7 @@ import { clusterQuery } from '../../api/guard'
 import { get } from '../../api/queries'
 import { ready } from '../../app/ready'
 import { appRoute } from '../../app/routes'
-import { answersQuery, latestQuery, wrongQuery } from './ask'
+import { answersQuery, latestQuery } from './ask'
 import { paths } from './reads'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
@@ -13,7 +13,7 @@ const index = createRoute({
   getParentRoute: () => appRoute,
   path: '/',
   validateSearch: (s: Record<string, unknown>): { q?: string; drain?: string; lift?: string } => ({ q: text(s.q), drain: text(s.drain), lift: text(s.lift) }),
-  loader: ready(clusterQuery, ...paths.map((p) => get(p)), answersQuery(), latestQuery, wrongQuery),
+  loader: ready(clusterQuery, ...paths.map((p) => get(p)), answersQuery(), latestQuery),
   component: lazyRouteComponent(() => import('./Overview')),
 })
 

@@ -18,7 +18,7 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
   const own = (items ?? []).filter((c) => ids.has(c.id) || c.target === `service/${service}`)
   const regions = [...new Set(endpoints.map((e) => e.region).filter(Boolean))].sort()
   return (
-    <Panel title="Controls" note={own.length ? String(own.length) : undefined}>
+    <Panel title="Drains" note={own.length ? String(own.length) : undefined}>
       {items && own.length === 0 && (
         <Text size="sm" c="dimmed">
           No drains or overrides affect this service.
@@ -61,7 +61,7 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
                 {r}
               </Text>
               <RowName value={r}>
-                <DrainAction target={`region/${r}`} services={[service]} />
+                <DrainAction target={`region/${r}`} service={service} />
               </RowName>
             </Group>
           ))}

@@ -2,14 +2,16 @@ import { Group, Text } from '@mantine/core'
 import { useMemo, useState } from 'react'
 
 import { bare } from '../../api/names'
-import { type EndpointHealth, reason } from '../../api/standing'
+import { type EndpointHealth, reason, sinceOf } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
-import { DrainAction, LiftAction } from '../../shared/Drain'
+import { DrainOrLift } from '../../shared/Drain'
+import { EndpointLink } from '../../shared/EndpointLink'
 import { useOwnedEndpoints, withOwners } from '../../shared/ManagedBy'
 import { percentsBy } from '../../shared/shares'
 import { StatusBadge, urgency } from '../../shared/Status'
 import { Time, parseDuration } from '../../shared/Time'
 import { Go } from '../../shared/Go'
+import { endpointWord } from '../health/matrix'
 
 /** The fastest and the slowest that vantages find an endpoint now. */
 export function latency(e: EndpointHealth): string {
@@ -19,8 +21,6 @@ export function latency(e: EndpointHealth): string {
   const [lo, hi] = [Math.min(...ms), Math.max(...ms)]
   return f(lo) === f(hi) ? `${f(lo)} ms` : `${f(lo)} to ${f(hi)} ms`
 }
-
-const small = { size: 'compact-xs' } as const
 
 interface Row { e: EndpointHealth; share: number; percent: string }
 
@@ -35,23 +35,21 @@ export function Endpoints({ endpoints, shares, service }: { endpoints: readonly 
   const owned = useOwnedEndpoints()
   const [q, setQ] = useState('')
   const columns = useMemo<Column<Row>[]>(() => [
-    { key: 'endpoint', title: 'Endpoint', width: 'minmax(150px, 1.5fr)', sort: (r) => r.e.endpoint, text: (r) => `${r.e.endpoint} ${r.e.region}`, cell: (r) => <Go to="/health" search={{ q: bare(r.e.endpoint) }} size="sm" fw={600} className="mono">{bare(r.e.endpoint)}</Go> },
-    { key: 'region', title: 'Region', width: 'minmax(100px, 1fr)', sort: (r) => r.e.region, cell: (r) => <span className="mono">{r.e.region}</span> },
-    { key: 'state', title: 'State', width: '112px', sort: (r) => urgency[r.e.state], cell: (r) => <StatusBadge state={r.e.state} /> },
-    { key: 'since', title: 'Since', width: '128px', sort: (r) => r.e.since ?? '', cell: (r) => r.e.since ? <Time at={r.e.since} /> : '' },
-    { key: 'share', title: 'Traffic', width: '104px', align: 'right', sort: (r) => -r.share, cell: (r) => <span className="num">{r.percent}</span> },
+    { key: 'endpoint', title: 'Endpoint', width: 'minmax(160px, 1.3fr)', wrap: true, sort: (r) => r.e.endpoint, text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`, cell: (r) => <EndpointLink id={r.e.endpoint} addresses={r.e.addresses} fw={600} /> },
+    { key: 'region', title: 'Region', width: 'minmax(120px, 1fr)', sort: (r) => r.e.region, cell: (r) => <span className="mono">{r.e.region}</span> },
+    { key: 'state', title: 'State', width: '128px', sort: (r) => urgency[r.e.state], cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} /> },
+    { key: 'since', title: 'Since', width: '128px', sort: (r) => sinceOf(r.e) ?? '', cell: (r) => sinceOf(r.e) && <Time at={sinceOf(r.e)} /> },
+    { key: 'share', title: 'Clients', width: '96px', align: 'right', sort: (r) => -r.share, cell: (r) => <span className="num">{r.percent}</span> },
     { key: 'latency', title: 'Round trip', width: '128px', align: 'right', cell: (r) => { const l = latency(r.e); return l && <span className="num">{l}</span> } },
-    { key: 'why', title: 'Reason', long: true, width: 'minmax(120px, 1.6fr)', cell: (r) => { const w = reason(r.e); return w && <Text span size="xs" c="dimmed" title={w}>{w}</Text> } },
+    { key: 'why', title: 'Reason', wrap: true, width: 'minmax(140px, 2fr)', cell: (r) => { const w = reason(r.e); return w && <Text span size="xs" c="dimmed">{w}</Text> } },
     { key: 'act', title: '', width: '120px', align: 'right', cell: (r) => (
       <Group gap="xs" justify="flex-end" wrap="nowrap">
         <Go to="/edit/$kind/$name" params={{ kind: 'pool', name: r.e.pool }} search={{ endpoint: bare(bare(r.e.endpoint)), service }} size="xs"
           aria-label={`Edit ${bare(r.e.endpoint)}`}>Edit</Go>
-        {r.e.controls?.[0]
-          ? <LiftAction id={r.e.controls[0]} what={r.e.endpoint} button={small} />
-          : <DrainAction target={r.e.endpoint} services={[service]} button={small} />}
+        <DrainOrLift target={r.e.endpoint} covering={r.e.controls} service={service} />
       </Group>
     ) },
   ], [service])
-  return <DataTable label="Endpoints" rows={rows} columns={withOwners(columns, rows, (r) => owned.get(r.e.endpoint))} id={(r) => r.e.endpoint} none="No endpoints to show." height="460px"
-    {...(endpoints.length > 12 ? { sortBy: { key: 'state' }, filter: { value: q, set: setQ, placeholder: 'Endpoint, region' } } : {})} />
+  return <DataTable label="Endpoints" rows={rows} columns={withOwners(columns, rows, (r) => owned.get(r.e.endpoint))} id={(r) => r.e.endpoint} none="No endpoints to show." height="460px" sortBy={{ key: 'state' }}
+    {...(endpoints.length > 12 ? { filter: { value: q, set: setQ, placeholder: 'Endpoint, address, region' } } : {})} />
 }

@@ -1,8 +1,7 @@
 import { SegmentedControl, Text } from '@mantine/core'
 
-import { bare } from '../../api/names'
 import type { EndpointHealth } from '../../api/standing'
-import { Go } from '../../shared/Go'
+import { EndpointLink } from '../../shared/EndpointLink'
 import { HealthStrip } from '../../shared/HealthStrip'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
@@ -17,7 +16,7 @@ export function History({ endpoints, all, over, set }: { endpoints: readonly End
   return (
     <Panel title="Health over time" note="uptime per endpoint" actions={<SegmentedControl size="xs" value={over} onChange={(v) => set(v as Span)} data={Object.keys(spans).map((s) => ({ value: s, label: s.replace(/\d+/, '$& ') }))} aria-label="Time range" />}>
       <div className="strips">
-        {shown.map((e) => <div key={e.endpoint} className="stripline"><Go to="/health" search={{ q: bare(e.endpoint) }} className="mono">{bare(e.endpoint)}</Go><HealthStrip endpoint={e.endpoint} over={over} /></div>)}
+        {shown.map((e) => <div key={e.endpoint} className="stripline"><EndpointLink id={e.endpoint} /><HealthStrip endpoint={e.endpoint} over={over} /></div>)}
       </div>
       {all > most && <Text size="xs" c="dimmed" mt={6}>Showing {shown.length} of {count(all)} endpoints, beginning with those that are not up. The Health page lists all of them.</Text>}
     </Panel>

@@ -8,7 +8,7 @@ import type { Explained } from '../../api/explain'
 import { useFailingStates } from '../../api/failing'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
-import { type Standing, groupBy, poolsOf } from '../../api/standing'
+import { type Standing, poolsOf, ratioText } from '../../api/standing'
 import { ClientSelect, clientText } from '../../shared/ClientSelect'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { countryName } from '../../shared/Effect'
@@ -16,22 +16,20 @@ import { ErrorBox } from '../../shared/ErrorBox'
 import { ownerOf } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
-import { weightedBy } from '../../shared/sources'
 import { Pipeline } from '../../shared/Pipeline'
 import { count } from '../../shared/number'
 import { told } from '../../shared/reasons'
-import { ShareBar } from '../../shared/Share'
-import { percents } from '../../shared/shares'
+import { topPercents } from '../../shared/shares'
 import { StatusBadge } from '../../shared/Status'
-import { WorldMap } from '../../shared/map'
-import { insideOnly, readTree } from '../../shared/steering'
+import { byLocation, insideOnly, readTree } from '../../shared/steering'
 import { EditLink } from '../edit/EditLink'
 import { Saved } from '../edit/Saved'
-import { markers, mostly, useAnswers, useRegionColors, useShade } from '../overview/world'
+import { useAnswers } from '../overview/world'
 import { Controls } from './Controls'
 import { Endpoints } from './Endpoints'
 import { History } from './History'
 import { Inside } from './Inside'
+import { Traffic } from './Traffic'
 import { WeightsButton, weighable } from './Weights'
 import { serviceStanding } from './sides'
 import { ttlText, useEndpoints, usePoolHealth, useTemplates } from './uses'
@@ -66,13 +64,18 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const explain = useQuery({ ...get('/explain', { params: { query: { name: asked, client } } }), placeholderData: (old) => old })
   const x = explain.data?.body as Explained | undefined
   return (
-    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.word ?? (failing ? `${failing}, on its last resort` : s.count.unknown < s.all ? `${count(s.up)}/${count(s.all)} up` : 'not checked yet')} />}
+    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.word ?? (failing ? `${failing}, on its last resort` : s.count.unknown < s.all ? ratioText(s) : 'not checked yet')} />}
       lead={service.names && service.names.length > 0 ? `Also serves ${service.names.filter((n) => n !== name).slice(0, 8).join(', ')}` : undefined}
       actions={<>
         <EditLink to={`/edit/service/${encodeURIComponent(name)}`}>Edit</EditLink>
         <CopyAs curl={{ path: `/services/${encodeURIComponent(name)}` }} cli={`get service ${shell(name)} -o yaml`} json={service} />
       </>}>
       <Saved />
+      {groups && (s.all === 0 || list.length > 0)
+        ? <Endpoints endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
+        : <Skeleton height={180} aria-busy="true" aria-label="Loading" />}
+      {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}
+      {list.length > 0 && <Controls endpoints={list} service={name} />}
       <Facts service={service} ttl={x?.ttl} s={groups && s} />
       <Panel title="Steering" actions={<ClientSelect value={client} set={(c) => void navigate({ search: { ...search, client: c }, replace: true })} label="" />}>
         {explain.error && !x ? <ErrorBox error={explain.error} /> : null}
@@ -85,20 +88,10 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
         </div>
       </Panel>
       {service.inside && <Inside inside={service.inside} explained={x?.side === 'inside' ? x : undefined} endpoints={byPool} />}
-      <Live name={name} answers={answers} />
+      <Traffic name={name} answers={answers} pools={pools} located={byLocation(insideOnly(service) ? service.inside : { ...service, inside: undefined }, templates)} />
       {list.length > 0 && <History endpoints={list} all={s.all} over={search.over ?? '24h'} set={(over) => void navigate({ search: { ...search, over }, replace: true })} />}
-      {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}
-      {groups && (s.all === 0 || list.length > 0) ? <>
-        <Endpoints endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
-        <Controls endpoints={list} service={name} />
-      </> : <Skeleton height={180} aria-busy="true" aria-label="Loading" />}
     </Page>
   )
-}
-
-/** Percentages for the first rows of a list, followed by one for all the rest. */
-function topPercents(shares: number[], rows: number): string[] {
-  return percents([...shares.slice(0, rows), shares.slice(rows).reduce((sum, share) => sum + share, 0)])
 }
 
 function Outcome({ x, client, name }: { x: Explained; client: string; name: string }) {
@@ -132,43 +125,4 @@ function Facts({ service, ttl, s }: { service: Schemas['Service']; ttl?: number;
   ]
   if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])
   return <dl className="facts">{facts.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>
-}
-
-function Live({ name, answers }: { name: string; answers: ReturnType<typeof useAnswers> }) {
-  const points = useQuery(get('/geo/points')).data?.body.items ?? []
-  const regions = useQuery(get('/regions')).data?.body.items ?? []
-  const groups = usePoolHealth()
-  const body = answers.data?.body
-  const color = useRegionColors(regions.map((r) => r.name), body?.regions.map((r) => r.region))
-  const shade = useShade(body, color, groups)
-  const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
-  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
-  const navigate = route.useNavigate()
-  const [unanswered, ...regionTexts] = topPercents([body?.nothing ?? 0, ...shares.values()], 11)
-  const countryTexts = topPercents(body?.countries.map((c) => c.weight) ?? [], 8)
-  return (
-    <Panel title="Traffic by region" note={body && `Answers to ${body.type} queries. Client percentages are ${weightedBy(body.sources)}. Click a country to see the DNS answer that clients there get.`}>
-      {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
-      {!body && !answers.error && <Skeleton height={200} />}
-      {body && (
-        <div className="live">
-          <WorldMap label={`World map: the region that answers ${name} in each country. The table beside it has the same data.`} shade={shade}
-            markers={markers(points.filter((p) => shares.has(p.region)), standings, shares, color)} pick={(c) => { if (c) void navigate({ search: (old) => ({ ...old, client: `country/${c}` }), replace: true }) }} />
-          <div>
-            <ShareBar label="Share of traffic" parts={body.regions.map((r) => ({ name: r.region || 'no region', share: r.probability, color: color(r.region) }))} />
-            <table className="shares"><tbody>
-              {body.regions.slice(0, 10).map((r, i) => <tr key={r.region}><td><i className="swatch" style={{ background: color(r.region) }} /></td><th scope="row" className="mono">{r.region || 'no region'}</th><td className="num">{regionTexts[i]}</td></tr>)}
-              {body.regions.length > 10 && <tr><td /><th scope="row">Other regions</th><td className="num">{regionTexts.at(-1)}</td></tr>}
-              {body.nothing > 0 && <tr><td><i className="swatch" style={{ background: 'var(--m-down)' }} /></td><th scope="row">no answer</th><td className="num">{unanswered}</td></tr>}
-            </tbody></table>
-            <Text size="xs" c="dimmed" mt="sm" mb={4}>Top countries</Text>
-            <table className="shares"><tbody>
-              {body.countries.slice(0, 8).map((c, i) => <tr key={c.country}><th scope="row">{countryName(c.country)}</th><td className="mono">{mostly(c.distribution)}</td><td className="num">{countryTexts[i]}</td></tr>)}
-              {body.countries.length > 8 && <tr><th scope="row" colSpan={2}>Other countries</th><td className="num">{countryTexts.at(-1)}</td></tr>}
-            </tbody></table>
-          </div>
-        </div>
-      )}
-    </Panel>
-  )
 }

@@ -72,7 +72,7 @@ export function Standings({ x }: { x: Explained }) {
   return (
     <div className={css.standings}>
       {list.slice(0, most).map(({ e, state }) => {
-        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span><span>{[e.status, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span></div>
+        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span>{e.addresses && <span className="mono">{e.addresses.join(', ')}</span>}<span>{[e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span></div>
       })}
       {list.length > most && <Text size="xs" c="dimmed">and {count(list.length - most)} more</Text>}
     </div>

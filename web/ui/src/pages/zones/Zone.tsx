@@ -21,9 +21,8 @@ import { EditRRset } from './EditRRset'
 import { PutZone } from './PutZone'
 import { Secondaries, Source } from './Transfers'
 import { saveZone, zoneText } from './files'
-import { type RRset, absolute, page, pageSize, relative, types } from './records'
+import { type RRset, absolute, page, pageSize, relative, types, serialOf, withSerial } from './records'
 import type { Browse } from './route'
-import { serialOf, useServedSoa } from './useServedSoa'
 
 const route = getRouteApi('/app/zones/$zone')
 
@@ -32,7 +31,7 @@ export default function Zone() {
   const search = route.useSearch()
   const navigate = route.useNavigate()
   const router = useRouter()
-  const zones = useQuery(get('/zones'))
+  const zones = useQuery({ ...get('/zones'), refetchInterval: 10_000 }) // failovers and new signatures raise the serial too
   const services = useQuery(get('/services')).data?.body.items
   const summary = zones.data?.body.items.find((z) => z.name.replace(/\.$/, '').toLowerCase() === zone.toLowerCase())
   const records = useQuery({ queryKey: ['/zones/{zone}/rrsets', zone, search], queryFn: ({ signal }) => page(zone, search, signal), placeholderData: keepPreviousData, retry: false })
@@ -43,8 +42,8 @@ export default function Zone() {
   const etag = records.data?.etag
   const steered = useMemo(() => (services ?? []).flatMap((s) => s.names ?? [serviceName(s)]).filter((n) => n.toLowerCase() === zone.toLowerCase() || n.toLowerCase().endsWith(`.${zone.toLowerCase()}`)), [services, zone])
   const remove = useWrite((reason: string) => write('delete', '/zones/{zone}', { params: { path: { zone } } } as never, { etag, reason }), ['/zones', '/revisions'])
-  const servedSoa = useServedSoa(zone)
   const writtenSoa = records.data?.items.find((r) => r.type === 'SOA')?.records[0]
+  const servedSoa = writtenSoa && summary?.serial !== undefined ? withSerial(writtenSoa, summary.serial) : undefined
   const go = (b: Browse, replace = false) => void navigate({ search: b, replace })
   const columns = useMemo<Column<RRset>[]>(() => [
     { key: 'name', title: 'Name', width: 'minmax(160px, 1.1fr)', cell: (r) => <span className="mono" title={r.name}>{relative(r.name, zone)}</span> },

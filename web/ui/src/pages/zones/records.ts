@@ -89,3 +89,8 @@ export function skeleton(zone: string, server: string, mail: string): string {
   const box = dot(mail.includes('@') ? mail.replace('@', '.') : mail)
   return `$ORIGIN ${dot(zone)}\n$TTL 300\n@ IN SOA ${dot(server)} ${box} 1 7200 900 1209600 300\n@ IN NS ${dot(server)}\n`
 }
+
+export const serialOf = (soa: string) => soa.split(/\s+/)[2]
+
+/** An SOA record's data with another serial. */
+export const withSerial = (soa: string, serial: number) => soa.split(/\s+/).with(2, String(serial)).join(' ')

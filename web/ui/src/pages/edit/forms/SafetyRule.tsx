@@ -1,6 +1,6 @@
 import { useMemo } from 'react'
 
-import { targetsOf } from '../../controls/targets'
+import { targetsOf } from '../../../shared/targets'
 import { useForm } from '../fields/context'
 import { Add, Errors, Grid, More, RemoveButton, Section } from '../fields/layout'
 import { type FieldSpec, type Spec, has, lacks, under } from '../fields/spec'

@@ -15,7 +15,7 @@ const port = (standard?: number): FieldSpec => ({
   hint: standard?.toString(),
   required: !standard,
 })
-const serviceHelp = '{service} is the service’s hostname'
+const serviceHelp = '{service} stands for the first service, by name, that uses the pool'
 const sni: FieldSpec = {
   key: 'sni',
   label: 'Server name (SNI)',
@@ -56,7 +56,12 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
   main: [
     { key: 'path', label: 'Path', hint: '/', when: lacks('roles') },
     port(standard),
-    { key: 'host', label: 'Host header', hint: 'The endpoint’s address', help: serviceHelp },
+    {
+      key: 'host',
+      label: 'Host header',
+      hint: 'The endpoint’s address',
+      help: 'The name that clients use, such as www.example.com',
+    },
   ],
   more: {
     Request: [

@@ -1,3 +1,5 @@
+import { toASCII } from 'punycode/punycode.es6.js'
+
 import { kinds } from '../../../api/kinds.gen'
 import { type Json, listOf, objectOf, textOf, valueAt, withItem, withValue } from './json'
 
@@ -84,9 +86,18 @@ export function dropOrphans(before: Json, after: Json, subject?: string): Json {
 const stemOf = (doc: Json) =>
   /[a-z0-9][a-z0-9-]{0,40}/.exec(nameOf(valueAt(doc, '/services/0')).toLowerCase())?.[0] ?? 'pool'
 
-export const newMonitor = (name: string): Json => ({
+/** The host that probes of the first service in a document ask for. A wildcard is asked for by a name that it covers. */
+export function hostOf(doc: Json): string | undefined {
+  return toASCII(nameOf(valueAt(doc, '/services/0')).replace(/^\*/, 'any').replace(/\.$/, '')) || undefined
+}
+
+/** The host for a monitor that is made without a service: that of the only service, if there is just one. */
+export const soleHost = (config: Json) => (listOf(config.services).length === 1 ? hostOf(config) : undefined)
+
+/** The host is literal, because `{service}` changes its meaning when a second service uses the pool. */
+export const newMonitor = (name: string, host?: string): Json => ({
   name,
-  https: { path: '/', host: '{service}' },
+  https: { path: '/', ...(host && { host }) },
   confirm: '1s',
   maxFailureRate: '20%',
 })
@@ -100,13 +111,27 @@ export function withRelated(doc: Json, config: Json, list: Related, at: string, 
   const object = {
     pools: { name, ...(monitor ? { monitor } : {}), endpoints: [{ name: 'endpoint-1' }] },
     regions: { ...given, name },
-    monitors: newMonitor(name),
+    monitors: newMonitor(name, doc.services ? hostOf(doc) : soleHost(config)),
   }[list]
   return withItem(withValue(doc, at, name), `/${list}`, object)
 }
 
-/** Keeps suggested pool names (www-1, www-2) in step with the hostname until the user changes them. */
+/** Keeps the hosts of new monitors and the suggested pool names in step with the hostname until the user changes them. */
 export function followHostname(before: Json, after: Json, config: Json): Json {
+  const hosts = listOf(after.monitors)
+    .flatMap((monitor, i) =>
+      ['http', 'https'].filter((kind) => kind in objectOf(monitor)).map((kind) => `/monitors/${i}/${kind}/host`),
+    )
+    .filter((at) => valueAt(after, at) === hostOf(before))
+  return renamePools(
+    before,
+    hosts.reduce((doc, at) => withValue(doc, at, hostOf(after)), after),
+    config,
+  )
+}
+
+/** Renames the suggested pools (www-1, www-2) after the hostname. */
+function renamePools(before: Json, after: Json, config: Json): Json {
   if (stemOf(before) === stemOf(after)) return after
   return namesIn(after, 'pools').reduce((doc, old, i) => {
     if (!new RegExp(`^${stemOf(before)}-\\d+$`).test(old)) return doc

@@ -1,6 +1,6 @@
-import type { Schemas } from '../../api/client'
-import { serviceName } from '../../api/names'
-import { poolsOf } from '../../api/standing'
+import type { Schemas } from '../api/client'
+import { serviceName } from '../api/names'
+import { poolsOf } from '../api/standing'
 
 type Config = Schemas['Config']
 

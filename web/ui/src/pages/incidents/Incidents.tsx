@@ -1,0 +1,106 @@
+import { Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { getRouteApi } from '@tanstack/react-router'
+import { useMemo } from 'react'
+
+import { get } from '../../api/queries'
+import { CopyAs } from '../../shared/CopyAs'
+import { type Column, DataTable } from '../../shared/DataTable'
+import { Go } from '../../shared/Go'
+import { Loaded, Page } from '../../shared/Page'
+import { Panel } from '../../shared/Panel'
+import { Time } from '../../shared/Time'
+import { Recovery, Result, recoveryOf } from '../drills/Result'
+import type { Report } from '../drills/words'
+import { Users } from '../overview/Users'
+
+const route = getRouteApi('/app/incidents')
+
+const beganAt = (r: Report) => r.at.decided ?? r.at.ended
+
+const columns: Column<Report>[] = [
+  {
+    key: 'id',
+    title: 'Report',
+    width: '92px',
+    text: (r) => r.id,
+    cell: (r) => (
+      <Go to="/incidents/$id" params={{ id: r.id }} fw={600} className="mono">
+        {r.id}
+      </Go>
+    ),
+  },
+  {
+    key: 'title',
+    title: 'What happened',
+    width: 'minmax(180px, 2fr)',
+    wrap: true,
+    text: (r) => `${r.title} ${r.targets.join(' ')}`,
+    cell: (r) => r.title,
+  },
+  {
+    key: 'result',
+    title: 'Result',
+    width: '150px',
+    sort: (r) => r.result,
+    text: (r) => r.result,
+    cell: (r) => <Result phase={r.result} met={r.met} />,
+  },
+  {
+    key: 'recovery',
+    title: 'Recovery',
+    width: 'minmax(120px, 1fr)',
+    wrap: true,
+    cell: (r) => <Recovery {...recoveryOf(r)} />,
+  },
+  {
+    key: 'at',
+    title: 'When',
+    width: '140px',
+    align: 'right',
+    sort: (r) => -Date.parse(beganAt(r) ?? ''),
+    cell: (r) => beganAt(r) && <Time at={beganAt(r)} />,
+  },
+]
+
+/** What is wrong now, and the reports of real failovers and promotions. */
+export default function Incidents() {
+  const { q = '' } = route.useSearch()
+  const navigate = route.useNavigate()
+  const reports = useQuery(get('/reports'))
+  const rows = useMemo(() => reports.data?.body.items.filter((r) => r.kind !== 'drill') ?? [], [reports.data])
+  return (
+    <Page
+      title="Incidents"
+      lead="What is wrong now, and how past failovers went."
+      actions={<CopyAs curl={{ path: '/reports' }} json={rows} />}
+    >
+      <Users />
+      <Panel title="Past failovers">
+        <Loaded of={reports}>
+          {() =>
+            rows.length === 0 ? (
+              <Text size="sm" c="dimmed">
+                There are no reports yet. Meridian writes one when a failover is over.
+              </Text>
+            ) : (
+              <DataTable
+                label="Past failovers"
+                rows={rows}
+                columns={columns}
+                id={(r) => r.id}
+                sortBy={{ key: 'at' }}
+                open={({ id }) => void navigate({ to: '/incidents/$id', params: { id } })}
+                filter={{
+                  value: q,
+                  placeholder: 'Target, result',
+                  set: (v) => void navigate({ search: { q: v || undefined }, replace: true }),
+                }}
+              />
+            )
+          }
+        </Loaded>
+      </Panel>
+    </Page>
+  )
+}

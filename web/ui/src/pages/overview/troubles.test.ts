@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+
+import type { Schemas } from '../../api/client'
+import { type Trouble, arrange } from './troubles'
+
+const problem = (summary: string, more?: Partial<Trouble>): Trouble => ({
+  kind: 'down',
+  tone: 'down',
+  summary,
+  next: '',
+  manual: '',
+  ...more,
+})
+const report = (tone: string, headline: string, ...problems: Trouble[]) =>
+  ({ tone, headline, problems }) as Schemas['StatusReport']
+
+test('the headline takes its problem out of the list, and advice stays last', () => {
+  const status = report(
+    'degraded',
+    'us is down',
+    problem('alarm', { urgent: true }),
+    problem('us is down', { urgent: true }),
+    problem('advice', { advice: true }),
+  )
+  const { lead, others } = arrange(status, [problem('two primaries')], false)
+  expect(lead?.summary).toBe('us is down')
+  expect(others.map((p) => p.summary)).toEqual(['alarm', 'two primaries', 'advice'])
+})
+
+test('a control is listed once', () => {
+  const status = report('degraded', 'us is drained', problem('us is drained', { urgent: true, control: 'c1' }))
+  const { others } = arrange(status, [problem('first', { control: 'c1' }), problem('second', { control: 'c2' })], false)
+  expect(others.map((p) => p.summary)).toEqual(['second'])
+})
+
+test('an old report is not green, but still shows an outage', () => {
+  expect(arrange(report('up', 'Your service is up'), [], false).tone).toBe('up')
+  expect(arrange(report('up', 'Your service is up'), [], true).tone).toBe('unknown')
+  expect(arrange(report('down', 'www is down'), [], true).tone).toBe('down')
+})

@@ -1,0 +1,37 @@
+/** A region that fails half of its requests, and the report of a real failover. */
+export default {
+  title: 'an unreliable region is named with its rate, and a failover is reported under Incidents',
+  variants: true,
+  fresh: true,
+  async run(s) {
+    const page = await s.login()
+    const users = page.getByRole('region', { name: 'Your users' })
+
+    await s.step('a failover that is over is listed under Incidents, and its old address leads there', async () => {
+      await s.go(page, '/incidents', 'Incidents')
+      await s.world.faults('break', 'ap-southeast')
+      await s.sees(users.getByRole('heading', { name: /^ap-southeast is down/ }), 60_000)
+      await s.world.faults('heal', 'ap-southeast')
+      const link = page.getByRole('table', { name: 'Past failovers' }).getByRole('link')
+      await s.sees(link, 120_000)
+      await s.look(page, 'incidents')
+      const id = await link.first().innerText()
+      await page.goto(`/drills/reports/${id}`)
+      await page.waitForURL(`/incidents/${id}`)
+      await s.sees(page.getByText('Failover report'))
+    })
+    await s.step('the overview, Health and the endpoint call a half-broken region unreliable', async () => {
+      await s.world.faults('degrade', 'us-east')
+      await s.go(page, '/', 'Overview')
+      await s.sees(users.getByRole('heading', { name: /^us-east is unreliable/ }), 120_000)
+      await s.sees(users.getByText(/\d+% of probes failed/))
+      await s.look(page, 'overview')
+      await s.go(page, '/health', 'Health')
+      await s.sees(page.getByRole('row', { name: /web-us-east/ }).getByText(/unreliable/), 60_000)
+      await s.look(page, 'health')
+      await page.getByRole('link', { name: 'web-us-east/a' }).click()
+      await s.sees(page.getByText('Failed probes'))
+      await s.look(page, 'endpoint')
+    })
+  },
+}
