@@ -168,7 +168,7 @@ func validateBody(schema *openapi3.Schema, body string) error {
 	if err := dec.Decode(&v); err != nil {
 		return err
 	}
-	return schema.VisitJSON(dropEmptyFields(v), openapi3.EnableJSONSchema2020())
+	return schema.VisitJSON(dropEmptyFields(v), openapi3.EnableJSONSchema2020(), cachedSchemas)
 }
 
 // dropEmptyFields deletes the keys whose values count as absent, null and "", and returns v.

@@ -55,6 +55,9 @@ func addOtherContent(doc *openapi3.T) {
 	}
 }
 
+// cachedSchemas keeps the validator from compiling a schema again for every value.
+var cachedSchemas = openapi3.WithJSONSchema2020Cache(new(openapi3.JSONSchema2020Cache))
+
 // contractRouter finds the operation in openapi.yaml for a request.
 var contractRouter = sync.OnceValues(func() (routers.Router, error) {
 	doc, err := loadContract()
@@ -111,7 +114,10 @@ func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Re
 
 	in := &openapi3filter.RequestValidationInput{
 		Request: find, PathParams: params, Route: route,
-		Options: &openapi3filter.Options{IncludeResponseStatus: true, MultiError: true, AuthenticationFunc: openapi3filter.NoopAuthenticationFunc},
+		Options: &openapi3filter.Options{
+			IncludeResponseStatus: true, MultiError: true, AuthenticationFunc: openapi3filter.NoopAuthenticationFunc,
+			SchemaValidationOptions: []openapi3.SchemaValidationOption{cachedSchemas},
+		},
 	}
 	if res.StatusCode < 400 {
 		if err := openapi3filter.ValidateRequest(context.Background(), in); err != nil {

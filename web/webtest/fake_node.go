@@ -240,6 +240,15 @@ func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 // next compilation reuses it: computing the client classes again would take most of a test's time.
 var snapshotCache sync.Map
 
+// emptySnapshot is what a new configuration is compiled from, so that all share one estimate of the population.
+var emptySnapshot = sync.OnceValues(func() (*snapshot.Snapshot, error) {
+	table, err := geo.Embedded()
+	if err != nil {
+		return nil, err
+	}
+	return snapshot.Compile(nil, policy.NewState(), snapshot.Local{Geo: table})
+})
+
 // Draft compiles a state with the embedded geolocation data.
 func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 	table, err := geo.Embedded()
@@ -247,9 +256,15 @@ func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 		return nil, err
 	}
 
+	before, err := emptySnapshot()
+	if err != nil {
+		return nil, err
+	}
+
 	config := [...]uint64{state.Regions.Sum(), state.Places.Sum(), state.Pools.Sum(), state.Templates.Sum(), state.Services.Sum(), state.SafetyRules.Sum(), state.Monitors.Sum(), state.Latencies.Sum()}
-	prev, _ := snapshotCache.Load(config)
-	before, _ := prev.(*snapshot.Snapshot)
+	if prev, ok := snapshotCache.Load(config); ok {
+		before = prev.(*snapshot.Snapshot)
+	}
 
 	next, err := snapshot.Compile(before, state, snapshot.Local{Geo: table})
 	if err == nil {
