@@ -23,7 +23,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build ui run test test-all test-unprivileged fuzz sim sim-clients check ui-stories bench e2e faults traffic roles current dnssec geo packages packages-test clean peers
+.PHONY: build ui run test test-all test-pure test-unprivileged fuzz sim sim-clients check ui-stories bench e2e faults traffic roles current dnssec geo packages packages-test clean peers
 
 build: ## build bin/meridian
 	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
@@ -43,6 +43,10 @@ run: build ## the three-region demo on loopback
 TEST_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
 TEST_FLAGS = $(LAZY_GC) -vet off $(TEST_JOBS)
 
+# Property tests draw the same cases in every run, so that a failure belongs to the change under test. `make sim` draws
+# new ones.
+export RAPID_SEED ?= 1
+
 # The quick suite does not compile the packages whose tests all need real nodes or other servers, nor the Terraform
 # provider, whose libraries take a minute.
 ONLY_SLOW = $(addprefix %/test/,bench conformance dnssec faults kubernetes packaging terraform ttlwindow) %/terraform-provider-meridian
@@ -54,18 +58,29 @@ test: ## the quick suite
 	@echo 'the Terraform provider, and the tests with real nodes or other servers, except one failover and one drain.'
 	@echo 'To run them all: make test-all'
 
-# These tests run without the race detector. They start the built program, so it would only watch the tests themselves,
-# or they call pure code that other tests cover.
-BLACK_BOX = answers bench compat dnssec docs e2e faults house kubernetes packaging terraform ttlwindow
-IN_PROCESS = $(filter-out $(addprefix %/test/,$(BLACK_BOX)),$(WITH_TESTS))
+# These tests start the built program, so the race detector would only watch the tests themselves.
+BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow bench compat house kubernetes)
+# These only compute. The race detector makes that ten times slower, so it watches their short forms.
+PURE = ./policy/... ./cmd/meridian/test/answers
+IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(PURE)),$(WITH_TESTS))
+GO_TEST_RACE = $(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 45m
 
-# While the black-box tests wait, the idle cores compile the others: go list -export compiles without linking.
+# The black-box tests mostly wait, so the pure ones run meanwhile, at the lowest priority.
 test-all: peers ## every test, with the race detector where Meridian's code runs inside the test
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	@nice -n 19 env $(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null & \
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX:%=./cmd/meridian/test/%); status=$$?; wait; \
-	$(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 45m $(IN_PROCESS) || exit; \
-	[ $$status = 0 ] || { echo 'A test in cmd/meridian/test failed; see the start of the output.'; exit $$status; }
+	@mkdir -p bin; failed=; \
+	nice -n 19 $(MAKE) -s test-pure >bin/test-pure.log 2>&1 & \
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX) || failed="$$failed black-box"; \
+	wait $$! || failed="$$failed pure"; \
+	cat bin/test-pure.log; \
+	$(GO_TEST_RACE) $(IN_PROCESS) || failed="$$failed in-process"; \
+	[ -z "$$failed" ] || { echo "These groups of tests failed:$$failed"; exit 1; }
+
+# The last line compiles the remaining tests without linking them, to use the idle cores.
+test-pure:
+	$(GO) test $(LAZY_GC) -vet off -timeout 45m $(PURE)
+	$(GO_TEST_RACE) -short $(PURE)
+	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir
@@ -87,6 +102,7 @@ sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 60m ./cmd/meridian/node
 	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
 	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
+	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
 sim-clients: ## only the 1,000 schedules against what clients get
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 30m ./cmd/meridian/node

@@ -484,8 +484,9 @@ func FuzzApply(f *testing.F) {
 
 // ReadState rejects truncated input and flipped bits, unless the flip leaves the state the same.
 func TestReadStateDamage(t *testing.T) {
+	stride := 1
 	if testing.Short() {
-		t.Skip("slow; run make test-all")
+		stride = 29
 	}
 
 	var b bytes.Buffer
@@ -495,13 +496,13 @@ func TestReadStateDamage(t *testing.T) {
 	}
 
 	whole := bytes.Clone(b.Bytes())
-	for n := 0; n < len(whole); n += 7 {
+	for n := 0; n < len(whole); n += 7 * stride {
 		if _, err := ReadState(bytes.NewReader(whole[:n])); err == nil {
 			t.Fatalf("%d of %d bytes pass for a state", n, len(whole))
 		}
 	}
 
-	for i := 0; i < len(whole); i += 5 {
+	for i := 0; i < len(whole); i += 5 * stride {
 		bad := bytes.Clone(whole)
 		bad[i] ^= 0x01
 		if got, err := ReadState(bytes.NewReader(bad)); err == nil {

@@ -18,12 +18,13 @@ import (
 
 // Random changes to pools and services have the same outcome and state hash with the validation cache as without.
 func TestIncrementalValidationMatchesFull(t *testing.T) {
+	seeds := 24
 	if testing.Short() {
-		t.Skip("slow; run make test-all")
+		seeds = 4
 	}
 
 	short, refused := 0, 0
-	for seed := range uint64(24) {
+	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		s := interdependentState(t, seed)
 		for step := range 120 {
@@ -54,7 +55,7 @@ func TestIncrementalValidationMatchesFull(t *testing.T) {
 		}
 	}
 
-	if short < 700 || refused < 700 {
+	if short < 25*seeds || refused < 25*seeds {
 		t.Errorf("only %d changes took the short way, and %d were refused", short, refused)
 	}
 }

@@ -14,8 +14,9 @@ import (
 // Adding and deleting services and pools, among other changes, gives the same result as a full compilation, and rarely
 // needs one.
 func TestAddAndDeleteMatchFullCompile(t *testing.T) {
+	steps := 240
 	if testing.Short() {
-		t.Skip("slow; run make test-all")
+		steps = 30
 	}
 
 	compile := func(prev *Snapshot, state *policy.State) *Snapshot {
@@ -31,7 +32,6 @@ func TestAddAndDeleteMatchFullCompile(t *testing.T) {
 	state := manyServices(770, nearestOf) // so that the last chunk is added and removed
 	state.Zones.Set(apex.Key(), dnszone.New(apex))
 	s, quick := compile(nil, state), 0
-	const steps = 240
 	for step := range steps {
 		state = state.Clone()
 		state.Index++

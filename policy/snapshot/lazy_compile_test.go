@@ -13,12 +13,13 @@ import (
 // TestLazyMatchesFullCompile checks that lazily evaluated services equal those of a full compilation, regardless of the
 // changes and queries in between.
 func TestLazyMatchesFullCompile(t *testing.T) {
+	seeds := uint64(6)
 	if testing.Short() {
-		t.Skip("slow; run make test-all")
+		seeds = 1
 	}
 
 	local := Local{Geo: embedded(t)}
-	for seed := range uint64(6) {
+	for seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 1))
 		state := manyServices(600, nearestOf) // more than two chunks
 		state.Index = 10
