@@ -1,6 +1,7 @@
 package change
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // sourcesState returns a state with a log, an expired load and a retraction.
@@ -70,4 +72,36 @@ func TestDrainAnAddress(t *testing.T) {
 	if cl.s.ActiveControls("").EffectOn(&us.Spec, &us.Spec.Endpoints[0]).Drained == "" {
 		t.Errorf("%s is not drained", target)
 	}
+}
+
+func TestRepeatedDrainContinues(t *testing.T) {
+	drain := func(reason string, b PutControl) Change {
+		b.Target, b.Action = "region/us", policy.Drain
+		return Change{Reason: reason, Body: b}
+	}
+
+	cl := startCluster(t).withLevel(feature.Evidence - 1)
+	cl.rejectChange(apierr.Conflict, "needs feature level 13", drain("disk", PutControl{UntilBelow: "1%"}))
+	cl.withLevel(feature.Evidence)
+	cl.rejectChange(apierr.Invalid, "must be a percentage", drain("disk", PutControl{UntilBelow: "1"}))
+	cl.rejectChange(apierr.Invalid, "only together", drain("disk", PutControl{Floor: 1}))
+
+	cl.acceptChange(drain("disk", PutControl{UntilBelow: "1%", ExpiresIn: units.Duration(2 * time.Hour)}))
+	id := keys(cl.s.Controls)[0]
+	want, _ := cl.s.Controls.Get(id)
+	want.UntilBelow, want.Floor = "2%", 0.5
+
+	cl.acceptChange(drain("disk", PutControl{UntilBelow: "2%", Floor: 0.5, ExpiresIn: units.Duration(time.Hour)}))
+	mustList(t, "the controls", keys(cl.s.Controls), id)
+	if got, _ := roundTrip(t, cl.s).Controls.Get(id); !reflect.DeepEqual(got, want) {
+		t.Errorf("the drain is %+v, want %+v", got, want)
+	}
+
+	cl.acceptChange(drain("fan", PutControl{UntilBelow: "2%"}))
+	cl.acceptChange(drain("disk", PutControl{}))
+	mustEqual(t, "the controls with another reason, and without a threshold", cl.s.Controls.Len(), 3)
+
+	cl.acceptChange(Change{Reason: "test", Body: PutControl{Target: "region/us", Action: policy.ForceUp}})
+	cl.acceptChange(drain("disk", PutControl{UntilBelow: "2%"}))
+	mustEqual(t, "the controls after a force-up", cl.s.Controls.Len(), 5)
 }
