@@ -1,6 +1,7 @@
 package safety
 
 import (
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -15,7 +16,8 @@ type measure struct {
 	key       string       // identifies the measured quantity across states
 	shortfall float64      // by how much the clause is missed; 0 if it is met
 	headroom  float64      // how much more can be drained
-	text      message.Text // describes the requirement and the actual value
+	text      message.Text // describes the requirement and the value after a change
+	finding   string       // the same for the present state; it is never stored
 	service   *policy.Service
 }
 
@@ -121,7 +123,8 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			return nil
 		})
 		list = append(list, measure{"drained", float64(max(0, len(out)-a.Drained)), float64(max(0, a.Drained-len(out))),
-			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), summarize(out)), svc})
+			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), summarize(out)),
+			fmt.Sprintf("allows at most %d %s(s) to be drained at once%s; drained now: %s", a.Drained, a.OfOrRegion(), ofService(svc), summarize(out)), svc})
 	}
 
 	if len(rule.NeverTogether) > 0 {
@@ -135,7 +138,8 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 		})
 
 		list = append(list, measure{"together", float64(max(0, len(out)-1)), float64(max(0, 1-len(out))),
-			message.Sprintf("does not allow %s%s to be drained together; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
+			message.Sprintf("does not allow %s%s to be drained together; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")),
+			fmt.Sprintf("does not allow %s%s to be drained together; drained now: %s", strings.Join(rule.NeverTogether, " and "), ofService(svc), summarize(out)), svc})
 	}
 
 	return list
@@ -183,7 +187,13 @@ func atLeastMeasures(a *policy.AtLeast, r steer.Coverage, subject string, svc *p
 			if c.want == 1 {
 				text = message.Sprintf("requires 1 undrained %s for %s; %d would be left (%s)", c.what, subject, n, summarize(c.have))
 			}
-			list = append(list, measure{c.what + " " + subject, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, svc})
+
+			what := c.what
+			if c.want > 1 {
+				what += "s"
+			}
+			finding := fmt.Sprintf("requires %d undrained %s for %s, and has %s", c.want, what, subject, countAndList(c.have))
+			list = append(list, measure{c.what + " " + subject, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, finding, svc})
 		}
 	}
 
@@ -199,10 +209,19 @@ func atLeastMeasures(a *policy.AtLeast, r steer.Coverage, subject string, svc *p
 		}
 
 		list = append(list, measure{"capacity " + subject, short, max(0, r.Capacity-want),
-			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, subject, r.Capacity, by), svc})
+			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, subject, r.Capacity, by),
+			fmt.Sprintf("requires %v of the capacity of %s to stay undrained, and has %.4g%%, %s", a.Capacity, subject, r.Capacity, by), svc})
 	}
 
 	return list
+}
+
+// countAndList formats a list as "2 (a, b)", or as "none".
+func countAndList(list []string) string {
+	if len(list) == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("%d (%s)", len(list), summarize(list))
 }
 
 // domainOf returns the ID of the pool, region, provider or availability zone that an endpoint is in, according to kind,

@@ -51,19 +51,27 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 			return f.Drained == "" && f.Down == "" && (f.Up != "" || (h.Status != policy.Down && !pending))
 		})
 
-		var texts []string // in the order of atLeastMeasures
+		var texts, findings []string // in the order of atLeastMeasures
+		count := func(wants string, have []string) {
+			texts = append(texts, fmt.Sprintf("%s; %d would be left (%s)", wants, len(have), summarize(have)))
+			findings = append(findings, wants+", and has "+countAndList(have))
+		}
+
 		if n := rule.AtLeast.Regions; n > 0 {
-			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint in %d of the regions of %s; %d would be left (%s)", n, subject, len(r.Regions), summarize(r.Regions)))
+			count(fmt.Sprintf("requires a healthy, undrained endpoint in %d of the regions of %s", n, subject), r.Regions)
 		}
 		if n := rule.AtLeast.Providers; n > 0 {
-			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint at %d of the providers of %s; %d would be left (%s)", n, subject, len(r.Providers), summarize(r.Providers)))
+			count(fmt.Sprintf("requires a healthy, undrained endpoint at %d of the providers of %s", n, subject), r.Providers)
 		}
 		if share := rule.AtLeast.Capacity; share > 0 {
-			texts = append(texts, fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained; %.4g%% would be left", share, subject, r.Capacity))
+			wants := fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained", share, subject)
+			texts = append(texts, fmt.Sprintf("%s; %.4g%% would be left", wants, r.Capacity))
+			findings = append(findings, fmt.Sprintf("%s, and has %.4g%%", wants, r.Capacity))
 		}
 
 		for i, m := range atLeastMeasures(rule.AtLeast, r, subject, svc) {
 			m.key, m.text = healthyPrefix+m.key, message.Raw(texts[i])
+			m.finding = findings[i]
 			list = append(list, m)
 		}
 	}

@@ -48,11 +48,11 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 		for _, m := range measures {
 			switch {
 			case m.shortfall > 0 && rule.CountsHealth() && strings.HasPrefix(m.key, healthyPrefix):
-				report(Unhealthy, "it %s", m.text)
+				report(Unhealthy, "it %s", m.finding)
 			case m.shortfall > 0:
-				report(Broken, "it %s", m.text)
+				report(Broken, "it %s", m.finding)
 			case m.headroom < 1 && (m.key != "together" || m.headroom == 0):
-				report(AtLimit, "%s; nothing more can be drained", m.text)
+				report(AtLimit, "it %s; nothing more can be drained", m.finding)
 			}
 		}
 
@@ -84,7 +84,7 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 	note := func(pools []string, subject string, svc *policy.Service) {
 		for _, m := range atLeastMeasures(rule.AtLeast, steer.CoverageOf(s.State, pools, in), subject, svc) {
 			if m.shortfall > 0 {
-				texts = append(texts, "counting endpoints that are down, it "+m.text.String())
+				texts = append(texts, "with endpoints that are down counted as drained, it "+m.finding)
 			}
 		}
 	}
