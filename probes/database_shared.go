@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -111,4 +112,4 @@ func (t *Target) databaseTLSConfig(mode, sni string) *tls.Config {
 	return t.tlsConfig(t.serverName(sni, ""), mode == monitor.TLSVerify)
 }
 
-var errNoTLS = fail(monitor.CauseTLS, 0, "the server does not support TLS; set tls: disable in the monitor if the network is trusted")
+var errNoTLS = fail(monitor.CauseTLS, health.TLSNotSpoken, "the server does not support TLS; set tls: disable in the monitor if the network is trusted")

@@ -31,14 +31,19 @@ func fail(cause monitor.Cause, detail uint16, format string, args ...any) error 
 	return &failure{cause, detail, fmt.Sprintf(format, args...)}
 }
 
+// maxErrorText limits a sample's error, in bytes. It has room for a hostname of any length, and the remedy after it.
+const maxErrorText = 400
+
 // explainError returns the cause of a failed probe and a short message. The message never quotes the target's response
 // or a credential.
 func explainError(err error, t *Target) failure {
 	f := classifyError(err, t)
 	if f.cause == monitor.CauseTLS {
-		f.text = t.adviseTLS(f.text)
+		f = t.adviseTLS(f)
 	}
-	f.text = health.TruncateError(f.text)
+	if len(f.text) > maxErrorText {
+		f.text = strings.ToValidUTF8(f.text[:maxErrorText-len("...")], "") + "..."
+	}
 	return f
 }
 
@@ -74,6 +79,9 @@ func sanitizeError(err error, cause monitor.Cause, fallback string) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fail(monitor.CauseReset, 0, "connection closed before the end of the response")
 	}
+	if reason := tlsLibraryError(err); reason != nil {
+		return reason
+	}
 	return fail(cause, 0, "%s", fallback)
 }
 
@@ -96,6 +104,9 @@ func recognizeError(err error, t *Target) (failure, bool) {
 	)
 
 	result := func(cause monitor.Cause, text string) (failure, bool) { return failure{cause: cause, text: text}, true }
+	certificate := func(reason uint16, text string) (failure, bool) {
+		return failure{monitor.CauseCertificate, reason, text}, true
+	}
 	switch {
 	case errors.As(err, &refused):
 		return result(monitor.CauseNotSent, refused.reason)
@@ -111,23 +122,23 @@ func recognizeError(err error, t *Target) (failure, bool) {
 		return errnoFailure(errno), true
 	case errors.As(err, &authority):
 		if t.caSecret != "" {
-			return result(monitor.CauseCertificate, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret))
+			return certificate(health.TLSUntrusted, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret))
 		}
-		return result(monitor.CauseCertificate, unknownAuthorityText)
+		return certificate(health.TLSUntrusted, unknownAuthorityText)
 	case errors.As(err, &hostname):
-		return result(monitor.CauseCertificate, t.describeHostnameError(hostname))
+		return certificate(health.TLSWrongName, t.describeHostnameError(hostname))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		if from := invalid.Cert.NotBefore; time.Now().Before(from) {
-			return result(monitor.CauseCertificate, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
+			return certificate(health.TLSNotYetValid, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
 		}
-		return result(monitor.CauseCertificate, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
+		return certificate(health.TLSExpired, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
 	case errors.As(err, &invalid):
-		return result(monitor.CauseCertificate, "certificate is not valid")
+		return certificate(health.TLSUntrusted, "certificate is not valid: "+invalidReason(invalid.Reason))
 	case errors.As(err, &record):
-		return result(monitor.CauseTLS, "not a TLS response")
+		return failure{monitor.CauseTLS, health.TLSNotSpoken, "not a TLS response"}, true
 	case errors.As(err, &op) && op.Err != nil:
 		if text := op.Err.Error(); strings.HasPrefix(text, "tls: ") { // a TLS alert
-			return result(monitor.CauseTLS, text)
+			return failure{monitor.CauseTLS, health.TLSAlert, text}, true
 		}
 		return result(monitor.CauseOther, op.Err.Error())
 	}

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
+	"io"
 	"net"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -28,10 +31,10 @@ func probeTLS(ctx context.Context, t *Target) error {
 		return err
 	}
 	if chosen := secure.ConnectionState().NegotiatedProtocol; len(c.ALPN) > 0 && !slices.Contains(c.ALPN, chosen) {
-		return fail(monitor.CauseTLS, 0, "the server chose none of the protocols %s, which the monitor offers through ALPN", strings.Join(c.ALPN, ", "))
+		return fail(monitor.CauseTLS, health.TLSProtocol, "the server chose none of the protocols %s, which the monitor offers through ALPN", strings.Join(c.ALPN, ", "))
 	}
 	if left := time.Until(t.Trace.TLSExpiry); c.MinDaysLeft > 0 && left < time.Duration(c.MinDaysLeft)*24*time.Hour {
-		return fail(monitor.CauseCertificate, 0, "certificate expires in %.1f days, expected %d or more", left.Hours()/24, c.MinDaysLeft)
+		return fail(monitor.CauseCertificate, health.TLSExpiresSoon, "certificate expires in %.1f days, expected %d or more", left.Hours()/24, c.MinDaysLeft)
 	}
 
 	return nil
@@ -90,11 +93,40 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 
 // handshakeError sanitizes a handshake error, which may quote a malformed certificate.
 func handshakeError(err error) error {
-	text := err.Error()
-	if !strings.HasPrefix(text, "tls: ") || strings.ContainsAny(text, `"`) || strings.Contains(text, "x509") {
-		text = "the TLS handshake failed"
+	if _, known := recognizeError(err, &Target{}); !known && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)) {
+		return fail(monitor.CauseReset, 0, "the server closed the connection during the TLS handshake; check the port and sni")
 	}
-	return sanitizeError(err, monitor.CauseTLS, text)
+	return sanitizeError(err, monitor.CauseTLS, "tls: the server's handshake cannot be understood")
+}
+
+// tlsLibraryError returns the failure for an error of crypto/tls or crypto/x509 in err's tree, or nil if there is none.
+// Those have no types. Their texts put what the server sent in quotes, so the result ends before the first.
+func tlsLibraryError(err error) error {
+	text, _, _ := strings.Cut(err.Error(), `"`)
+	text = strings.TrimRight(text, ": ")
+	switch {
+	case strings.HasPrefix(text, "x509: "):
+		return fail(monitor.CauseCertificate, health.TLSUntrusted, "%s", text)
+	case strings.HasPrefix(text, "tls: failed to parse certificate"):
+		return fail(monitor.CauseTLS, health.TLSMalformed, "%s", text)
+	case strings.HasPrefix(text, "tls: "):
+		return fail(monitor.CauseTLS, 0, "%s", text)
+	}
+
+	inner := []error{errors.Unwrap(err)}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		inner = joined.Unwrap()
+	}
+
+	for _, e := range inner {
+		if e == nil {
+			continue
+		}
+		if found := tlsLibraryError(e); found != nil {
+			return found
+		}
+	}
+	return nil
 }
 
 // serverName returns the name for SNI and verification: sni, else host, else the check's host. It removes any port.

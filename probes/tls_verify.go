@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -18,7 +19,7 @@ func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 		if t.isPinned(leaf.PublicKey) {
 			return nil
 		}
-		return fail(monitor.CauseCertificate, 0, "the server's certificate is not pinned; add it to secret %q if the monitor should trust it", t.Check.Monitor.Pin().Secret)
+		return fail(monitor.CauseCertificate, health.TLSUntrusted, "the server's certificate is not pinned; add it to secret %q if the monitor should trust it", t.Check.Monitor.Pin().Secret)
 	}
 
 	if commonNameOnly(leaf) && t.Check.Monitor.LegacyTLS() {
@@ -77,27 +78,46 @@ const (
 )
 
 // adviseTLS adds the likely cause to an error of crypto/tls, which has no types for them.
-func (t *Target) adviseTLS(text string) string {
+func (t *Target) adviseTLS(f failure) failure {
+	text := f.text
 	legacy := t.Check.Monitor.LegacyTLS()
 	refused := text == "tls: handshake failure" || text == "tls: insufficient security level"
 	version := text == "tls: protocol version not supported" || strings.HasPrefix(text, "tls: server selected unsupported protocol version")
 	switch {
 	case t.stage == noHandshake:
 	case text == "tls: no renegotiation" && !legacy:
-		return "tls: the server asks for renegotiation, usually to get a client certificate; set legacyTLS: true"
+		return failure{f.cause, health.TLSRenegotiation, "tls: the server asks for renegotiation, usually to get a client certificate; set legacyTLS: true"}
 	case version && !legacy:
-		return "tls: the server supports neither TLS 1.2 nor 1.3; upgrade it, or set legacyTLS: true"
+		return failure{f.cause, health.TLSVersion, "tls: the server supports neither TLS 1.2 nor 1.3; upgrade it, or set legacyTLS: true"}
 	case version && t.clientCert != nil:
-		return "tls: no version in common; legacyTLS with a clientCertificate offers only TLS 1.0 to 1.2"
+		return failure{f.cause, health.TLSVersion, "tls: no version in common; legacyTLS with a clientCertificate offers only TLS 1.0 to 1.2"}
 	case refused && t.stage == helloSent && !legacy:
-		return "tls: the server refuses our cipher suites or sni; if it needs RSA key exchange, set legacyTLS: true"
+		return failure{f.cause, health.TLSCiphers, "tls: the server refuses our cipher suites or sni; if it needs RSA key exchange, set legacyTLS: true"}
 	case refused && t.stage == helloSent:
-		return "tls: the server refuses our cipher suites or sni; enable ECDHE at the server, or check sni"
+		return failure{f.cause, health.TLSCiphers, "tls: the server refuses our cipher suites or sni; enable ECDHE at the server, or check sni"}
 	case t.stage == certificateRequested && t.clientCert == nil && (refused || text == "tls: certificate required" || text == "tls: bad certificate"):
-		return "tls: the server requires a client certificate; set clientCertificate"
+		return failure{f.cause, health.TLSClientCertificate, "tls: the server requires a client certificate; set clientCertificate"}
 	}
 
-	return text
+	return f
+}
+
+// invalidReason says why a chain of certificates is not valid. The library's own texts may quote the certificate.
+func invalidReason(reason x509.InvalidReason) string {
+	switch reason {
+	case x509.NotAuthorizedToSign, x509.CANotAuthorizedForExtKeyUsage:
+		return "its issuer may not sign it"
+	case x509.IncompatibleUsage:
+		return "its key usage does not allow a server"
+	case x509.TooManyIntermediates:
+		return "its chain is longer than an issuer allows"
+	case x509.NameMismatch:
+		return "its issuer's name does not match the next certificate"
+	case x509.CANotAuthorizedForThisName, x509.TooManyConstraints, x509.UnconstrainedName, x509.NameConstraintsWithoutSANs:
+		return "its issuer's name constraints do not allow it"
+	}
+
+	return "no chain to a trusted authority meets its policies"
 }
 
 // describeHostnameError returns the message for a certificate that is not valid for the requested name.

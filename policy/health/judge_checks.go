@@ -181,7 +181,7 @@ func (b *ballotBox) voters(check int) []int32 { return b.electorate(check).voter
 func (b *ballotBox) addErrors(check int, ballots []policy.Ballot) {
 	for k, i := range b.voters(check) {
 		if list := b.reports[i]; check < len(list) && k < len(ballots) {
-			ballots[k].Error = list[check].Cause.Text(list[check].Detail)
+			ballots[k].Error = CauseText(list[check].Cause, list[check].Detail)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// MaxError is the maximum length, in bytes, of the error text in a sample or ballot.
+// MaxError is the maximum length, in bytes, of the error text in a ballot or a failed lookup.
 const MaxError = 120
 
 // Track derives one vantage's opinion of one check by applying rise and fall to the vantage's own samples. It is a

@@ -154,7 +154,7 @@ func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpin
 
 		opinion := policy.VantageOpinion{
 			Vantage: v.Node, Status: o.Status, Fresh: v.Age <= health.DefaultFreshFor, Abstaining: v.Abstaining, Against: o.Against,
-			Cause: o.Cause, Error: o.Cause.Text(o.Detail), Latency: o.Took(), Age: v.Age, Role: o.Standing.Role, Term: o.Standing.Term,
+			Cause: o.Cause, Error: health.CauseText(o.Cause, o.Detail), Latency: o.Took(), Age: v.Age, Role: o.Standing.Role, Term: o.Standing.Term,
 		}
 		if o.Standing.Role == monitor.RoleReplica && o.Lag >= 0 {
 			opinion.Lag = &o.Lag

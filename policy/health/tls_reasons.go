@@ -1,0 +1,45 @@
+package health
+
+import "github.com/meridian-gtm/meridian/policy/monitor"
+
+// The details of monitor.CauseTLS and monitor.CauseCertificate, which let a report say why a handshake failed. They are
+// sent between nodes, so add new ones at the end.
+const (
+	TLSExpired uint16 = iota + 1
+	TLSNotYetValid
+	TLSExpiresSoon
+	TLSUntrusted
+	TLSWrongName
+	TLSMalformed
+	TLSNotSpoken
+	TLSVersion
+	TLSCiphers
+	TLSClientCertificate
+	TLSRenegotiation
+	TLSProtocol
+	TLSAlert
+)
+
+var tlsReasons = [...]string{
+	TLSExpired:           "certificate has expired",
+	TLSNotYetValid:       "certificate is not valid yet",
+	TLSExpiresSoon:       "certificate expires too soon",
+	TLSUntrusted:         "certificate is not trusted",
+	TLSWrongName:         "certificate is for another name",
+	TLSMalformed:         "certificate is malformed",
+	TLSNotSpoken:         "the server does not speak TLS",
+	TLSVersion:           "no TLS version in common",
+	TLSCiphers:           "TLS cipher suites or sni refused",
+	TLSClientCertificate: "TLS client certificate required",
+	TLSRenegotiation:     "TLS renegotiation required",
+	TLSProtocol:          "no ALPN protocol in common",
+	TLSAlert:             "the server refused the TLS handshake",
+}
+
+// CauseText is like [monitor.Cause.Text], but gives the reason of a failed handshake if the vantage sent it.
+func CauseText(c monitor.Cause, detail uint16) string {
+	if (c == monitor.CauseTLS || c == monitor.CauseCertificate) && detail > 0 && int(detail) < len(tlsReasons) {
+		return tlsReasons[detail]
+	}
+	return c.Text(detail)
+}
