@@ -2545,8 +2545,10 @@ paths:
       description: |
         Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
         It needs no leader, and waits up to about 1 second for other nodes.
-        Its size does not grow with the number of services.
+        Without `byService`, its size does not grow with the number of services.
         The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
+      parameters:
+        - {name: byService, in: query, description: Add the state of every service., schema: {type: boolean}}
       responses:
         '200':
           description: The status. A node that is cut off, or has no state yet, says so here.
@@ -7137,6 +7139,7 @@ components:
         at: {type: string, format: date-time, description: 'When the report was made, by this node''s clock.'}
         index: {type: integer, format: uint64, description: The Raft index that this node has applied.}
         services: {$ref: '#/components/schemas/StatusServices'}
+        byService: {type: object, description: 'If requested, the state of each service by name: `up`, `down`, `degraded`, `fallback`, `unknown` or `unmonitored`, as in `services`.', additionalProperties: {type: string}}
         problems: {type: array, description: 'Up to 50 problems, sorted by their effect on users. Set-up advice comes last.', items: {$ref: '#/components/schemas/StatusProblem'}}
         moreProblems: {type: integer, description: The number of problems that are not listed.}
         work: {type: array, description: 'Up to 50 running drills, and drains and other controls, oldest first.', items: {$ref: '#/components/schemas/StatusWork'}}

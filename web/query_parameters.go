@@ -80,6 +80,7 @@ var queryParameters = map[string][]string{
 	"GET /answers":                  {"service", "type", "inside", "assume", "draft"},
 	"GET /health":                   {"state", "pool", "region", "monitor", "q", "after", "limit"},
 	"GET /certificates":             {"limit"},
+	"GET /status":                   {"byService"},
 	"GET /health/:endpoint/history": {"from", "to", "step"},
 
 	"GET /zones/:zone/delegation": {"resolver"},

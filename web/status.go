@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
@@ -19,7 +20,7 @@ type briefClusterer interface {
 }
 
 // GetStatus responds with whether users are all right, what is wrong and what to do. It needs no leader.
-func (s *server) GetStatus(c *gin.Context) {
+func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	ctx, node := c.Request.Context(), s.cfg.Node
 	cluster := node.Cluster
 	if brief, ok := node.(briefClusterer); ok {
@@ -38,7 +39,7 @@ func (s *server) GetStatus(c *gin.Context) {
 		from.Snapshot = snap
 	}
 
-	report := s.reporter.Report(from)
+	report := s.reporter.Report(from, params.ByService)
 	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
 	s.writeJSON(c, http.StatusOK, report)
 }

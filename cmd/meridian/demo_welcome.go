@@ -27,8 +27,9 @@ Connect to the backend in the answer:
 See why a client gets its answer:
   {meridian} explain www.example.com A --client 91.10.0.1
 
-Break a region (it leaves the answers within seconds), then heal it:
+Break a region (it leaves the answers within seconds), see what happened, then heal it:
   curl -X POST http://{faults}/break/us-east
+  {meridian} status
   curl -X POST http://{faults}/heal/us-east
 
 Make a region fail half of its requests (it leaves too, until a minute after you heal it):

@@ -7877,6 +7877,9 @@ type StatusReport struct {
 	// At When the report was made, by this node's clock.
 	At time.Time `json:"at"`
 
+	// ByService If requested, the state of each service by name: `up`, `down`, `degraded`, `fallback`, `unknown` or `unmonitored`, as in `services`.
+	ByService map[string]string `json:"byService,omitempty,omitzero"`
+
 	// Cluster Whether the cluster itself is sound.
 	//
 	// Examples: {"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"}
@@ -10793,6 +10796,12 @@ type ForgetSourceParams struct {
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
+// GetStatusParams defines parameters for GetStatus.
+type GetStatusParams struct {
+	// ByService Add the state of every service.
+	ByService bool `form:"byService,omitempty" json:"byService,omitempty,omitzero"`
+}
+
 // DeleteSwitchParams defines parameters for DeleteSwitch.
 type DeleteSwitchParams struct {
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
@@ -13168,11 +13177,11 @@ type ClientInterface interface {
 	//
 	// Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
 	// It needs no leader, and waits up to about 1 second for other nodes.
-	// Its size does not grow with the number of services.
+	// Without `byService`, its size does not grow with the number of services.
 	// The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
-	GetStatus(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSwitches List switches
 	//
@@ -17374,12 +17383,12 @@ func (c *Client) GetStats(ctx context.Context, reqEditors ...RequestEditorFn) (*
 //
 // Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
 // It needs no leader, and waits up to about 1 second for other nodes.
-// Its size does not grow with the number of services.
+// Without `byService`, its size does not grow with the number of services.
 // The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 //
 // Corresponds with GET /status (the `GetStatus` operationId).
-func (c *Client) GetStatus(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetStatusRequest(c.Server)
+func (c *Client) GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetStatusRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -27865,7 +27874,7 @@ func NewGetStatsRequest(server string) (*http.Request, error) {
 }
 
 // NewGetStatusRequest constructs an http.Request for the GetStatus method
-func NewGetStatusRequest(server string) (*http.Request, error) {
+func NewGetStatusRequest(server string, params *GetStatusParams) (*http.Request, error) {
 	var err error
 
 	serverURL, err := url.Parse(server)
@@ -27881,6 +27890,29 @@ func NewGetStatusRequest(server string) (*http.Request, error) {
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "byService", params.ByService, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)

@@ -3087,13 +3087,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
 	// It needs no leader, and waits up to about 1 second for other nodes.
-	// Its size does not grow with the number of services.
+	// Without `byService`, its size does not grow with the number of services.
 	// The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
-	GetStatusWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStatusResponse, error)
+	GetStatusWithResponse(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*GetStatusResponse, error)
 
 	// ListSwitchesWithResponse List switches
 	//
@@ -17923,14 +17923,14 @@ func (c *ClientWithResponses) GetStatsWithResponse(ctx context.Context, reqEdito
 //
 // Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
 // It needs no leader, and waits up to about 1 second for other nodes.
-// Its size does not grow with the number of services.
+// Without `byService`, its size does not grow with the number of services.
 // The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 //
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /status (the `GetStatus` operationId).
-func (c *ClientWithResponses) GetStatusWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStatusResponse, error) {
-	rsp, err := c.GetStatus(ctx, reqEditors...)
+func (c *ClientWithResponses) GetStatusWithResponse(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*GetStatusResponse, error) {
+	rsp, err := c.GetStatus(ctx, params, reqEditors...)
 	if err != nil {
 		return nil, err
 	}

@@ -343,7 +343,7 @@ type ServerInterface interface {
 	GetStats(c *gin.Context)
 	// GetStatus Read whether users are all right, and what to do if not
 	// (GET /status)
-	GetStatus(c *gin.Context)
+	GetStatus(c *gin.Context, params GetStatusParams)
 	// ListSwitches List switches
 	// (GET /switches)
 	ListSwitches(c *gin.Context)
@@ -4700,6 +4700,20 @@ func (siw *ServerInterfaceWrapper) GetStats(c *gin.Context) {
 // GetStatus operation middleware
 func (siw *ServerInterfaceWrapper) GetStatus(c *gin.Context) {
 
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetStatusParams
+
+	// ------------- Optional query parameter "byService" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "byService", c.Request.URL.Query(), &params.ByService, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter byService: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	for _, middleware := range siw.HandlerMiddlewares {
 		middleware(c)
 		if c.IsAborted() {
@@ -4707,7 +4721,7 @@ func (siw *ServerInterfaceWrapper) GetStatus(c *gin.Context) {
 		}
 	}
 
-	siw.Handler.GetStatus(c)
+	siw.Handler.GetStatus(c, params)
 }
 
 // ListSwitches operation middleware

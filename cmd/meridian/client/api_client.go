@@ -30,6 +30,7 @@ type globalFlags struct {
 	socket   string   // a node's Unix socket, tried before addr
 	reason   string   // --reason, for the audit log
 	override []string // safety rules that the change may break
+	verbose  bool     // --verbose
 	dryRun   bool     // --dry-run, in the commands that have it
 
 	requestID string    // --request-id

@@ -170,9 +170,9 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 		return nil
 	}
 
-	printChanges(out, plan.Changes)
+	printChangesAndEffects(out, plan)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	revision := strconv.FormatUint(result.Revision, 10)
 
 	if i := slices.IndexFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }); i >= 0 {

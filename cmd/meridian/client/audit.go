@@ -157,7 +157,7 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 
 	const maxEdits = 10
 	var b strings.Builder
-	printChanges(&b, e.Edits[:min(len(e.Edits), maxEdits)])
+	printChanges(&b, lineWidth(out), e.Edits[:min(len(e.Edits), maxEdits)])
 	for edit := range strings.Lines(b.String()) {
 		fmt.Fprint(out, "    ", edit)
 	}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -34,6 +35,9 @@ primary, missing members, full disks and other faults that members report, diver
 clock skew, expiring certificates and mixed versions. Also shows how many more members the
 cluster can lose before changes or health verdicts stop.
 
+A region that is down while others serve its clients is no problem of the cluster. It gets
+a note, and meridian status has the details.
+
 Exit codes follow the monitoring plugin convention: 0 OK, 1 warning, 2 critical, 3 the
 cluster could not be queried.`,
 		Example: "  meridian cluster check\n  meridian cluster check --addr http://192.0.2.2:8080,http://192.0.2.3:8080 -o json",
@@ -49,6 +53,7 @@ cluster could not be queried.`,
 				return unknown(err)
 			}
 
+			status.Notes = append(statusNotes(cmd.Context(), conn), status.Notes...)
 			critical, warnings := splitAlarms(status)
 			none := []string{}
 			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{
@@ -82,6 +87,23 @@ cluster could not be queried.`,
 
 	c.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return unknown(err) })
 	return c
+}
+
+// statusNotes returns a note that points to meridian status if a region is down, or if endpoints that are down or
+// drained affect clients. The check does not depend on it, so an error gives no note; older nodes lack the route.
+func statusNotes(ctx context.Context, conn *apiClient) []string {
+	report, _, err := decode[api.StatusReport](readResponse(conn.GetStatus(ctx, nil)))
+	if err != nil {
+		return nil
+	}
+
+	for _, p := range report.Problems {
+		regionDown := p.Kind == "down" && p.Target == "region/"+p.Region
+		if regionDown || (p.Urgent && (p.Kind == "down" || p.Kind == "control")) {
+			return []string{p.Summary + " (see meridian status)"}
+		}
+	}
+	return nil
 }
 
 // splitAlarms divides the alarms in a cluster status into critical ones and warnings. Older nodes do not mark alarms as

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -146,7 +147,11 @@ func targetNames(ctx context.Context, c *apiClient) []string {
 	if err != nil {
 		return nil
 	}
+	return targetsOf(&cfg)
+}
 
+// targetsOf returns the sorted targets that a configuration has.
+func targetsOf(cfg *policy.Config) []string {
 	found := map[string]bool{}
 	for _, r := range cfg.Regions {
 		found["region/"+r.Name] = true

@@ -57,12 +57,6 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 		return fmt.Errorf("a %s needs a reason: add --reason TEXT for the next person on call", body.Action)
 	}
 
-	target = addressTarget(target)
-	if _, err := policy.ParseTarget(target); err != nil {
-		return err
-	}
-
-	body.Target = target
 	var err error
 	for _, d := range []struct {
 		flag, value string
@@ -86,6 +80,9 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	}
 	if err == nil && wait != nil && (f.delay != "" || f.breakGlass.enabled || body.Ramp != nil) {
 		err = errors.New("--wait cannot be used with --in, --over, --steps or --break-glass; watch the drain with meridian get control ID -w")
+	}
+	if err == nil {
+		body.Target, err = resolveTarget(cmd.Context(), g, target)
 	}
 	if err != nil {
 		return err
@@ -178,7 +175,7 @@ func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, 
 		return err
 	}
 
-	printCreatedControl(out, created)
+	printCreatedControl(out, g, created)
 	if created.Local {
 		return nil
 	}
@@ -220,7 +217,7 @@ func previewControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, body ap
 }
 
 // printCreatedControl prints what a new control does and how to undo it.
-func printCreatedControl(out io.Writer, created api.ControlCreated) {
+func printCreatedControl(out io.Writer, g *globalFlags, created api.ControlCreated) {
 	until := "until lifted"
 	if !created.ExpiresAt.IsZero() {
 		until = "until " + formatTimeMillis(created.ExpiresAt)
@@ -249,7 +246,7 @@ func printCreatedControl(out io.Writer, created api.ControlCreated) {
 		fmt.Fprintf(out, "%s %s (%s), %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
 	}
 
-	printWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
+	g.printWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
 	printUndo(out, undoArgs...)
 }
 

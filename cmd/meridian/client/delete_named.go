@@ -109,9 +109,9 @@ func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api
 		return err
 	}
 
-	printChanges(out, plan.Changes)
+	printChangesInFull(out, plan.Changes)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
-	printWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))
 	printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }

@@ -58,7 +58,7 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 			return err
 		}
 
-		printTable(w, k.heading, rows)
+		printTableWithin(w, max(k.minWidth, lineWidth(w)), k.heading, rows)
 		if d.singleEndpoint {
 			if err := printEndpointHealth(w, items[0]); err != nil {
 				return err

@@ -379,7 +379,7 @@ Endpoints that the draft adds are not probed until it is published.`,
 				return
 			}
 			fmt.Fprintf(out, "Draft %s is live on %s for %s. Follow it: meridian draft show %s\n", id, strings.Join(body.Nodes, ", "), body.For, id)
-			printWriteStatus(out, nil, w.Unpublished, w.Warnings)
+			g.printWriteStatus(out, nil, w.Unpublished, w.Warnings)
 			printUndo(out, "draft", "canary", id, "--end")
 		})
 }
@@ -398,7 +398,7 @@ func draftPublishCommand(g *globalFlags) *cobra.Command {
 		func(cmd *cobra.Command, id string, w api.WriteResult) {
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Published draft %s as revision %d.\n", id, w.Revision)
-			printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
+			g.printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			if keys {
 				printNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
 				return

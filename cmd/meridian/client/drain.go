@@ -25,7 +25,8 @@ drained endpoints is rejected. To end a drain, run meridian undrain.
 
 TARGET is one of
 ` + targetFormsHelp + `,
-or an IP address, which covers every endpoint that has it.
+or an IP address, which covers every endpoint that has it. A name alone, such as us-east, will
+do if only one target has it.
 
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
 still serve cached answers for one TTL, called the TTL window. Use --wait before you power
@@ -46,7 +47,7 @@ whenever nothing else works for them; do not power it off then.
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:
 ` + conditionFormsHelp + `.`,
-		Example: `  meridian drain region/us-east --reason "power maintenance" --for 2h
+		Example: `  meridian drain us-east --reason "power maintenance" --for 2h
   meridian drain endpoint/web-us-east/a --reason "disk is failing" --wait --until-below 1%
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,

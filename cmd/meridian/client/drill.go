@@ -362,7 +362,7 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 			}
 
 			fmt.Fprintf(out, "%s drill %s.\n", done, args[0])
-			printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
+			g.printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			printNoUndo(out, undoHint)
 			return nil
 		},

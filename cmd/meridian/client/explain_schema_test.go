@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 )
@@ -20,7 +19,7 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 			t.Fatalf("%s: %v %v", path, ok, err)
 		}
 
-		var b bytes.Buffer
+		b := pageBuffer{width: maxLineWidth} // as on a terminal
 		if err := printFieldDoc(&globalFlags{output: "table"}, &b, path, s, isRequired); err != nil {
 			t.Error(err)
 		}

@@ -79,7 +79,7 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 	}
 
 	fmt.Fprintln(out, done)
-	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	for _, words := range undoLines {
 		printUndo(out, words...)
 	}

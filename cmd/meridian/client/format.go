@@ -40,10 +40,10 @@ func shortListOf(list []string, total int) string {
 	return strings.Join(list, ", ")
 }
 
-// truncateLine shortens a line to maxLineWidth characters.
-func truncateLine(line string) string {
-	if long := []rune(strings.TrimRight(line, " ")); len(long) > maxLineWidth {
-		return string(long[:maxLineWidth-1]) + "…"
+// truncateLine shortens a line to width characters.
+func truncateLine(line string, width int) string {
+	if long := []rune(strings.TrimRight(line, " ")); len(long) > width {
+		return string(long[:width-1]) + "…"
 	}
 	return line
 }

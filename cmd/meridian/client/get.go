@@ -30,6 +30,8 @@ type resourceKind struct {
 	rows            func(items []json.RawMessage) ([][]string, error)
 	detail          func(w io.Writer, body []byte) error             // prints more about a single object, after its row
 	footer          func(w io.Writer, items []json.RawMessage) error // prints notes after the table of a list
+	health          healthColumn                                     // adds the column HEALTH; may be nil
+	minWidth        int                                              // the table is not cut to less
 }
 
 func getCommand(g *globalFlags) *cobra.Command {
@@ -63,6 +65,8 @@ func getCommand(g *globalFlags) *cobra.Command {
 
 In get health, MEASURED is the verdict of the health checks. EFFECTIVE is the state DNS
 uses after controls such as drains. AGREE counts the vantages that match the verdict.
+In get services, HEALTH is what the clients get; fallback means that some are away from
+their first choice. meridian status says why.
 
 -w watches until Ctrl-C. It refreshes on every cluster event and at least every 2 seconds
 (-w 10s sets the interval). In a pipe, it prints only when something changes. If the node
@@ -97,6 +101,7 @@ goes down, it reports that once and tries the next address or waits.`,
 	c.Flags().StringVar(&health.State, "state", "", "filter health by state, such as down,degraded")
 	c.Flags().StringVar(&health.Pool, "pool", "", "filter health by pool, such as web-us-east,web-eu")
 	c.Flags().StringVar(&health.Region, "region", "", "filter health by region")
+	c.Flags().StringVar(&health.Q, "search", "", "filter health by words or an address, such as 192.0.2.10")
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
 	c.Flags().Var((*durationFlag)(&period), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
 	return c
@@ -127,7 +132,7 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 	k, ok := findKind(args[0])
 	if health != (api.ListHealthParams{}) {
 		if k.name != "health" || len(args) > 1 {
-			return fmt.Errorf("--state, --pool and --region only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
+			return fmt.Errorf("--state, --pool, --region and --search only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
 		}
 		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
 	}
@@ -211,7 +216,12 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		}
 	}
 
-	printTable(out, addOwnerColumn(k.heading, rows, ownersOf(items)), rows)
+	heading, err := k.addHealthColumn(cmd.Context(), conn, addOwnerColumn(k.heading, rows, ownersOf(items)), rows, items)
+	if err != nil {
+		return err
+	}
+
+	printTableWithin(out, max(k.minWidth, lineWidth(out)), heading, rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
 		return k.detail(out, r.displayBody())

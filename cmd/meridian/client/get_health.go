@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -48,6 +47,9 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	if h.Why != "" {
 		fmt.Fprintf(w, "\n%s: %s\n", colourStatus(w, string(h.Effective)), h.Why)
 	}
+	if h.DrainReason != "" {
+		fmt.Fprintf(w, "\nDrained since %s: %s\n", formatTime(h.DrainedSince), h.DrainReason)
+	}
 	if h.FailureRate != nil && h.PoolFailureRate != nil && *h.FailureRate+*h.PoolFailureRate > 0 {
 		fmt.Fprintf(w, "\n%d%% of its recent probes failed, and %d%% of its pool's\n", *h.FailureRate, *h.PoolFailureRate)
 	}
@@ -82,6 +84,7 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 		fmt.Fprintln(w)
 		printHoldReason(w, h.Endpoint, v)
 		printVantageReports(w, c)
+		printLatestError(w, c)
 		printSamples(w, c)
 		printVerdictChanges(w, "Changes seen by this node", c.History)
 	}
@@ -89,29 +92,52 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	return nil
 }
 
-// printHealthWarnings prints the distinct hostname resolution errors and warnings of a list of endpoints.
+// printHealthWarnings prints what the table of endpoints has no room for: why they fail or are drained, the unreliable
+// pools and endpoints, hostname resolution errors and warnings. It says each thing once.
 func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
-	var reported []string
+	var causes, notes []string
+	endpoints := map[string][]string{} // by cause
+	noted := map[string]bool{}
+	note := func(key, text string) {
+		if key != "" && !noted[key] {
+			noted[key] = true
+			notes = append(notes, text)
+		}
+	}
+
 	for _, item := range items {
 		var h api.EndpointHealth
 		if err := json.Unmarshal(item, &h); err != nil {
 			return err
 		}
-		if r := h.Resolved; r.Problem != "" && !slices.Contains(reported, r.Problem) {
-			reported = append(reported, r.Problem)
-			fmt.Fprintln(w, r.Problem)
+
+		for _, cause := range []string{h.Cause, drainText(h)} {
+			if cause != "" && endpoints[cause] == nil {
+				causes = append(causes, cause)
+			}
+			endpoints[cause] = append(endpoints[cause], strings.TrimPrefix(h.Endpoint, "endpoint/"))
 		}
-		if text := unreliableText(h); text != "" && !slices.Contains(reported, text) {
-			reported = append(reported, text)
-			fmt.Fprintln(w, text)
-		}
-		if h.Warning != "" && !slices.Contains(reported, h.Warning) {
-			reported = append(reported, h.Warning)
-			fmt.Fprintf(w, "Warning: %s\n", h.Warning)
-		}
+
+		note(h.Resolved.Problem, h.Resolved.Problem)
+		note(unreliableText(h))
+		note(h.Warning, "Warning: "+h.Warning)
 	}
 
+	for _, cause := range causes {
+		fmt.Fprintf(w, "%s: %s\n", shortList(endpoints[cause]), cause)
+	}
+	for _, text := range notes {
+		fmt.Fprintln(w, text)
+	}
 	return nil
+}
+
+// drainText returns the reason for an endpoint's drain, or "" if it is not drained.
+func drainText(h api.EndpointHealth) string {
+	if h.DrainReason == "" {
+		return ""
+	}
+	return "drained (" + h.DrainReason + ")"
 }
 
 // voteText returns a ballot's status, or the reason why the vantage did not vote.
@@ -169,7 +195,7 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 	}
 
 	if len(rows) > 0 {
-		printTableWithin(w, 3*maxLineWidth, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows) // wide, because an error ends with its remedy
+		printTable(w, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
 	}
 }
 
@@ -183,6 +209,23 @@ func printSignal(w io.Writer, v api.HealthVoice) {
 		status += " (stale)"
 	}
 	printTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVantagePrefix), status, given, orDash(v.Error)}})
+}
+
+// printLatestError prints the error of a check's newest failed probe in full, because it may end with its remedy.
+func printLatestError(w io.Writer, c api.CheckHealth) {
+	var latest api.Evidence
+	vantage := ""
+	for _, v := range c.Samples {
+		for _, s := range v.Samples {
+			if !s.Ok && s.Error != "" && (vantage == "" || s.At.After(latest.At)) {
+				latest, vantage = s, v.Vantage
+			}
+		}
+	}
+
+	if vantage != "" {
+		fmt.Fprintf(w, "\nLatest error, from %s at %s: %s\n", vantage, formatTimeOfDay(latest.At), latest.Error)
+	}
 }
 
 // printSamples prints the timings of each vantage's latest probes.
@@ -238,9 +281,9 @@ func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 	}
 }
 
-// unreliableText describes an unreliable endpoint, or its pool if that is unreliable as a whole. It returns "" for other
-// endpoints.
-func unreliableText(h api.EndpointHealth) string {
+// unreliableText describes an unreliable endpoint, or its pool if that is unreliable as a whole. Both results are "" for
+// other endpoints. A pool's rate can differ between its endpoints, so only the subject identifies it.
+func unreliableText(h api.EndpointHealth) (subject, text string) {
 	subject, rate := "Endpoint "+strings.TrimPrefix(h.Endpoint, "endpoint/"), h.FailureRate
 	if h.Unreliable == "pool" {
 		subject, rate = "Pool "+h.Pool, h.PoolFailureRate
@@ -248,9 +291,9 @@ func unreliableText(h api.EndpointHealth) string {
 
 	switch {
 	case h.Unreliable == "":
-		return ""
+		return "", ""
 	case rate == nil:
-		return subject + " is unreliable."
+		return subject, subject + " is unreliable."
 	}
-	return fmt.Sprintf("%s is unreliable: %d%% of its recent probes failed.", subject, *rate)
+	return subject, fmt.Sprintf("%s is unreliable: %d%% of its recent probes failed.", subject, *rate)
 }

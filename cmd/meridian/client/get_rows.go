@@ -47,6 +47,7 @@ var objectColumns = map[string]resourceKind{
 		rows: rowPerItem(func(r policy.Region) []string {
 			return []string{r.Name, orDash(placeText(r.Place)), orDash(r.Provider), orDash(strings.Join(r.AZs, ","))}
 		}),
+		health: endpointCounts(func(h api.PoolHealth) string { return h.Region }),
 	},
 	"monitors": {
 		heading: []string{"NAME", "CHECK", "INTERVAL", "TIMEOUT", "FALL", "RISE"},
@@ -64,6 +65,7 @@ var objectColumns = map[string]resourceKind{
 			return []string{p.Name, orDash(p.Region), orDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
 		}),
 		detail: printPoolEndpoints,
+		health: endpointCounts(func(h api.PoolHealth) string { return h.Pool }),
 	},
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},
@@ -74,6 +76,7 @@ var objectColumns = map[string]resourceKind{
 			}
 			return []string{name, ttlText(s.TTLRange()), serviceSteeringText(&s)}
 		}),
+		health: serviceHealth,
 	},
 	"providers": {
 		heading: []string{"NAME", "DOWN WHEN"},
@@ -104,8 +107,7 @@ var objectColumns = map[string]resourceKind{
 	},
 }
 
-// genericRows returns a resourceKind.rows function that shows each object's name and the start of its other fields as
-// JSON.
+// genericRows returns a resourceKind.rows function that shows each object's name and its other fields as JSON.
 func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
 	return func(items []json.RawMessage) ([][]string, error) {
 		var rows [][]string
@@ -125,11 +127,6 @@ func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error
 			text, err := json.Marshal(fields)
 			if err != nil {
 				return nil, err
-			}
-
-			const maxRunes = 100
-			if runes := []rune(string(text)); len(runes) > maxRunes {
-				text = []byte(string(runes[:maxRunes]) + "…")
 			}
 			rows = append(rows, []string{o.NameOf(v), string(text)})
 		}
@@ -183,13 +180,14 @@ var statusKinds = []resourceKind{
 		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
 		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetHealth(ctx, n) },
 
-		heading: []string{"ENDPOINT", "REGION", "MEASURED", "EFFECTIVE", "CIRCUIT", "AGREE", "SINCE", "CONTROLS"},
+		heading:  []string{"ENDPOINT", "REGION", "MEASURED", "EFFECTIVE", "CIRCUIT", "AGREE", "SINCE", "CONTROLS", "ADDRESS"},
+		minWidth: 130, // a cut name or address is useless in an incident
 		rows: rowPerItem(func(h api.EndpointHealth) []string {
 			since := "-"
-			if !h.Since.IsZero() {
-				since = h.Since.UTC().Format("Jan 2 15:04:05Z")
+			if at := cmp.Or(h.DrainedSince, h.Since); !at.IsZero() {
+				since = at.UTC().Format("Jan 2 15:04:05Z")
 			}
-			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), orDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, orDash(strings.Join(h.Controls, ","))}
+			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), orDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, orDash(strings.Join(h.Controls, ",")), orDash(strings.Join(h.Addresses, ","))}
 		}),
 		detail: printEndpointHealth,
 		footer: printHealthWarnings,
@@ -328,7 +326,7 @@ func steeringText(s *policy.Steering) string {
 	return name + "(" + strings.Join(parts, ", ") + ")"
 }
 
-// matchText formats the first three client selectors of a geo branch.
+// matchText formats the client selectors of a geo branch.
 func matchText(m *policy.Match) string {
 	if m == nil {
 		return "default"
@@ -342,11 +340,7 @@ func matchText(m *policy.Match) string {
 		parts = append(parts, fmt.Sprintf("AS%d", n))
 	}
 
-	parts = slices.Concat(parts, m.Subdivisions, m.Countries, m.Continents)
-	if len(parts) > 3 {
-		parts = append(parts[:3], "…")
-	}
-	return strings.Join(parts, "/")
+	return strings.Join(slices.Concat(parts, m.Subdivisions, m.Countries, m.Continents), "/")
 }
 
 // ttlText formats a TTL in seconds, or its bounds if it varies.

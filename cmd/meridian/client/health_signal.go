@@ -182,7 +182,7 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 	}
 
 	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, formatTime(result.StaleAt))
-	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	printUndo(out, undoArgs...)
 	return nil
 }

@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -62,10 +64,15 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 			return err
 		}
 
+		target, err := controlTarget(args[0], action, list.Items)
+		if err != nil {
+			return err
+		}
+
 		var found []api.Control
 		var others []string
 		for _, v := range list.Items {
-			if v.Id == args[0] || (v.Target == addressTarget(args[0]) && (action == "" || v.Action == action)) {
+			if v.Id == args[0] || (v.Target == target && (action == "" || v.Action == action)) {
 				found = append(found, v)
 			} else {
 				others = append(others, fmt.Sprintf("%s (%s)", v.Id, v.Target))
@@ -86,6 +93,26 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
 	return c
+}
+
+// controlTarget returns the target that text names, in full or by its name alone, among the controls that have an
+// action, or among all if action is "". It returns "" for a control's ID.
+func controlTarget(text, action string, controls []api.Control) (string, error) {
+	text = addressTarget(text)
+	if _, err := policy.ParseTarget(text); err == nil {
+		return text, nil
+	}
+
+	var targets []string
+	for _, v := range controls {
+		if v.Id == text {
+			return "", nil
+		}
+		if (action == "" || v.Action == action) && !slices.Contains(targets, v.Target) {
+			targets = append(targets, v.Target)
+		}
+	}
+	return onlyTargetNamed(text, targets)
 }
 
 // durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.
@@ -132,7 +159,7 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 		}
 
 		if i == len(found)-1 {
-			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+			g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 		}
 	}
 

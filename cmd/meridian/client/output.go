@@ -2,10 +2,12 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"os"
 	"slices"
@@ -20,15 +22,29 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxLineWidth is the width limit of tables and other text output, in characters.
+// maxLineWidth is the width, in characters, at which text is wrapped. Tables are never cut to less.
 const maxLineWidth = 100
 
-// truncateLast holds the headings of columns that are truncated last, because a partial time or ID is useless.
-var truncateLast = map[string]bool{"ID": true, "SINCE": true, "UNTIL": true, "AT": true, "PUBLISHED": true, "ON DISK": true, "CREATED": true, "EXPIRES": true}
+// lineWidth returns the width to which lines for w are cut. Only output to a terminal has a limit.
+func lineWidth(w io.Writer) int {
+	switch v := unescapedWriter(w).(type) {
+	case *pageBuffer:
+		return cmp.Or(v.width, math.MaxInt)
+	case *os.File:
+		if isTerminal(v) {
+			columns, _, _ := term.GetSize(int(v.Fd())) // 0 if it is not known
+			return max(columns, maxLineWidth)
+		}
+	}
+	return math.MaxInt
+}
 
-// printTable prints rows under a heading. It truncates the widest columns until the table fits maxLineWidth.
+// truncateLast holds the headings of columns that are truncated last, because a partial time or ID is useless.
+var truncateLast = map[string]bool{"ID": true, "SINCE": true, "UNTIL": true, "AT": true, "PUBLISHED": true, "ON DISK": true, "CREATED": true, "EXPIRES": true, "ADDRESS": true, "HEALTH": true}
+
+// printTable prints rows under a heading. It truncates the widest columns until the table fits the terminal.
 func printTable(w io.Writer, heading []string, rows [][]string) {
-	printTableWithin(w, maxLineWidth, heading, rows)
+	printTableWithin(w, lineWidth(w), heading, rows)
 }
 
 // printTableWithin is like printTable, with the given width limit.
@@ -147,7 +163,7 @@ func printPublications(w io.Writer, nodes []api.Publication) {
 		switch {
 		case !n.Reachable:
 			state = "cannot be reached: " + n.Error
-		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
+		case lags(n):
 			state = "pending: " + n.Error
 		}
 		rows = append(rows, []string{n.Node, formatTimeMillis(n.PublishedAt), formatTimeMillis(n.JournalledAt), state})
@@ -158,10 +174,17 @@ func printPublications(w io.Writer, nodes []api.Publication) {
 	}
 }
 
-// printWriteStatus prints the outcome of a write: each node's publication, the nodes that have not applied it, and any
-// warnings.
-func printWriteStatus(w io.Writer, nodes []api.Publication, unpublished, warnings []string) {
-	printPublications(w, nodes)
+// lags reports whether a node is not known to serve a change and to have it on disk.
+func lags(n api.Publication) bool {
+	return !n.Reachable || n.PublishedAt.IsZero() || n.JournalledAt.IsZero()
+}
+
+// printWriteStatus prints the nodes that have not applied a write, and any warnings. If a node lags, or with --verbose,
+// it first prints each node's publication.
+func (g *globalFlags) printWriteStatus(w io.Writer, nodes []api.Publication, unpublished, warnings []string) {
+	if g.verbose || slices.ContainsFunc(nodes, lags) {
+		printPublications(w, nodes)
+	}
 	if len(unpublished) > 0 {
 		fmt.Fprintf(w, "The change is committed. %s will apply it once reachable (meridian cluster status).\n", strings.Join(unpublished, ", "))
 	}
@@ -206,23 +229,24 @@ func supportsColour(w io.Writer) bool {
 	return false
 }
 
-// pageBuffer collects one screen of output. colour records whether its destination supports colour.
+// pageBuffer collects one screen of output. colour and width are those of its destination.
 type pageBuffer struct {
 	bytes.Buffer
 	colour bool
+	width  int // 0 for no limit
 }
 
 // statusColours maps status words to SGR colour parameters. No other output is coloured.
 var statusColours = map[string]string{
 	"up": "32", "closed": "32", "yes": "32", "ok": "32", "published": "32",
 	"down": "31", "open": "31", "no": "31", "refused": "31", "incomplete": "31",
-	"unknown": "33", "half-open": "33", "drained": "33", "planned": "33", "near": "33", "publishing": "33", "draining": "33", "abstains": "33", "silent": "33", "stale": "33",
+	"unknown": "33", "degraded": "33", "fallback": "33", "half-open": "33", "drained": "33", "planned": "33", "near": "33", "publishing": "33", "draining": "33", "abstains": "33", "silent": "33", "stale": "33",
 }
 
 // statusColumns holds the headings of columns whose cells start with a status word.
 var statusColumns = map[string]bool{
 	"MEASURED": true, "EFFECTIVE": true, "CIRCUIT": true, "STATUS": true, "SEES": true, "SAYS": true, "VOTED": true,
-	"WAS": true, "IS": true, "STATE": true, "REACHED": true,
+	"WAS": true, "IS": true, "STATE": true, "REACHED": true, "HEALTH": true,
 }
 
 // colourStatus colours the status word at the start of text, if w supports colour.

@@ -7,15 +7,22 @@ import (
 	"unicode/utf8"
 )
 
-func TestTablesFitLineWidth(t *testing.T) {
-	var b bytes.Buffer
+func TestTablesAreCutOnlyForTerminals(t *testing.T) {
 	long := strings.Repeat("ü", 90)
-	printTable(&b, []string{"A", "B", "C"}, [][]string{{"1", long, long}, {"2", "short", long}})
+	heading, rows := []string{"A", "B", "C"}, [][]string{{"1", long, long}, {"2", "short", long}}
+	screen := &pageBuffer{width: maxLineWidth}
+	printTable(screen, heading, rows)
 
-	for l := range strings.Lines(b.String()) {
+	for l := range strings.Lines(screen.String()) {
 		if n := utf8.RuneCountInString(strings.TrimSuffix(l, "\n")); n > maxLineWidth {
 			t.Errorf("a line of %d columns: %s", n, l)
 		}
+	}
+
+	var b bytes.Buffer
+	printTable(&b, heading, rows)
+	if strings.Count(b.String(), long) != 3 {
+		t.Errorf("a pipe got\n%s", &b)
 	}
 
 	b.Reset()

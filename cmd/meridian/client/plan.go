@@ -114,15 +114,20 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(w, "No changes: the configuration already matches the document (revision %d).\n", plan.Revision)
 	} else {
-		printChangesInFull(w, plan.Changes)
-		printEffects(w, plan.Effects, plan.Records, plan.Ttls)
-		if plan.Capacity != nil {
-			printForecast(w, "Capacity", plan.Capacity, false)
-			fmt.Fprintln(w)
-		}
+		printChangesAndEffects(w, plan)
 		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCountText(plan), plan.Revision)
 	}
 	printWarnings(w, plan.Warnings)
+}
+
+// printChangesAndEffects prints a plan's changes in full, and their effect on answers and loads.
+func printChangesAndEffects(w io.Writer, plan api.ConfigResult) {
+	printChangesInFull(w, plan.Changes)
+	printEffects(w, plan.Effects, plan.Records, plan.Ttls)
+	if plan.Capacity != nil {
+		printForecast(w, "Capacity", plan.Capacity, false)
+		fmt.Fprintln(w)
+	}
 }
 
 // peakMoved returns the share of clients that an effect moves, at first or later, whichever is larger.
@@ -212,12 +217,12 @@ func printEffect(w io.Writer, e api.Effect) {
 	describe(e.AtFirst.Moved, e.AtFirst.Moves, e.AtFirst.More, "")
 }
 
-// printChanges prints one line per edit, shortened to fit. It is for changes that have been made.
-func printChanges(w io.Writer, changes []api.Edit) {
+// printChanges prints one line per edit, shortened to width. It is for long lists of changes that have been made.
+func printChanges(w io.Writer, width int, changes []api.Edit) {
 	for _, e := range changes {
 		line := editLine(e)
 		if !startsDNSSECSteps(e) {
-			line = truncateLine(line)
+			line = truncateLine(line, width)
 		}
 		fmt.Fprintln(w, line)
 	}

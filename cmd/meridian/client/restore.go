@@ -194,13 +194,13 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 	}
 
 	const maxChanges = 20
-	printChanges(out, plan.Changes[:min(len(plan.Changes), maxChanges)])
+	printChanges(out, lineWidth(out), plan.Changes[:min(len(plan.Changes), maxChanges)])
 	if more := len(plan.Changes) + plan.More - maxChanges; more > 0 {
 		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", countText(more, "more change"))
 	}
 
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	switch {
 	case empty:
 		printNoUndo(out, "the cluster was empty before")

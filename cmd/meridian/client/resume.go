@@ -59,7 +59,7 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 
 			name := strings.TrimPrefix(args[0], "endpoint/")
 			fmt.Fprintf(out, "Resumed %s. It returns to service once the vantages agree it is up. Reason: %s\n", name, reason)
-			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+			g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 			fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", ShellQuote(name))
 			printNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
 			return nil

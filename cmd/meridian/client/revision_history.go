@@ -49,11 +49,12 @@ creates a revision; health verdicts do not.
 	return c
 }
 
-var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY"} // times are UTC, by the cluster's clock
+var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY", "CHANGE"} // times are UTC, by the cluster's clock
 
 func revisionRow(v api.Revision) []string {
 	return []string{
 		strconv.FormatUint(v.Revision, 10), formatTime(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), countText(v.Objects, "object")), orDash(v.Reason),
+		orDash(v.Summary),
 	}
 }
 

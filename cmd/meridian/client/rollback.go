@@ -145,13 +145,13 @@ func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error
 		return nil
 	}
 
-	printChanges(out, plan.Changes)
+	printChangesInFull(out, plan.Changes)
 	if plan.More > 0 {
 		fmt.Fprintf(out, "and %s\n", countText(plan.More, "more change"))
 	}
 
 	fmt.Fprintf(out, a.done, rev, result.Revision)
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if len(warningsWithCode(message.NoRollback, result)) > 0 {
 		printNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
 		return nil

@@ -72,13 +72,13 @@ List several addresses, separated by commas, to fail over when a node is down. A
 write is never applied twice.
 
 Commands that change the cluster take --dry-run and print how to undo the change. Tables
-fit 100 columns; -o json and -o yaml show everything. Status words are coloured on a
-terminal unless NO_COLOR=1 or TERM=dumb is set.
+are cut to fit a terminal, but not in a pipe; -o json and -o yaml show everything. Status
+words are coloured on a terminal unless NO_COLOR=1 or TERM=dumb is set.
 
 Exit codes: 0 success, 1 error, 2 a plan has changes or a check found problems.
 meridian cluster check uses monitoring plugin codes instead.`,
 		Example: `  meridian demo                                          # a cluster on this machine
-  meridian cluster status
+  meridian status                                        # are users all right?
   meridian zone import example.com.zone
   meridian plan -f meridian.yaml
   meridian apply -f meridian.yaml
@@ -105,6 +105,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	f.StringVar(&g.ca, "ca", "", "CA certificate file for an HTTPS API (MERIDIAN_CA; default: system roots)")
 	f.StringVar(&g.context, "context", "", "saved context to use (MERIDIAN_CONTEXT; see meridian context)")
 	f.StringVarP(&g.output, "output", "o", "table", "output format: table, json or yaml")
+	f.BoolVar(&g.verbose, "verbose", false, "show when each node applied a change, and every problem in status")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return completeContexts(cmd, nil, prefix)
@@ -118,7 +119,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	}
 
 	add(groupRun, "Run:", append(own, externalDNSCommand(g), observeCommand(g))...)
-	add("see", "Inspect:", getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g), debugCommand(g))
+	add("see", "Inspect:", statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g), debugCommand(g))
 	add("change", "Change:", planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), sourceCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
 	add("rehearse", "Review and rehearse:", draftCommand(g), drillCommand(g))
 	add("history", "History and backups:", historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g), backupCommand(g), restoreCommand(g))

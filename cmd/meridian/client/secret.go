@@ -87,7 +87,7 @@ its binding.`,
 			}
 
 			fmt.Fprintf(out, "Saved secret %s.\n", args[0])
-			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+			g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 			if existed {
 				printNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
 			} else {

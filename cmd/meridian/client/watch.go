@@ -22,7 +22,10 @@ import (
 
 // watcher implements --watch (-w). It repeats a command's output after each cluster event, and otherwise at the
 // interval every.
-type watcher struct{ every string }
+type watcher struct {
+	every    string
+	volatile *regexp.Regexp // matches more values to treat like volatileValues; may be nil
+}
 
 const (
 	defaultWatchInterval = "2s"                   // default interval of -w
@@ -75,12 +78,12 @@ func (w *watcher) run(cmd *cobra.Command, g *globalFlags, draw func() error) err
 	defer stop()
 
 	cmd.SetContext(ctx)
-	s := &watchScreen{out: unescapedWriter(cmd.OutOrStdout()), errs: cmd.ErrOrStderr(), format: g.output, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
+	s := &watchScreen{out: unescapedWriter(cmd.OutOrStdout()), errs: cmd.ErrOrStderr(), format: g.output, volatile: w.volatile, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
 	defer cmd.SetOut(cmd.OutOrStdout())
 
 	events := conn.subscribeEvents(ctx, time.Duration(every))
 	for {
-		p := &pageBuffer{colour: supportsColour(s.out)}
+		p := &pageBuffer{colour: supportsColour(s.out), width: lineWidth(s.out)}
 		cmd.SetOut(escapingWriter{p})
 		err := draw()
 		switch {
@@ -146,8 +149,9 @@ func (c *apiClient) subscribeEvents(ctx context.Context, retryDelay time.Duratio
 type watchScreen struct {
 	out, errs     io.Writer
 	title, format string
-	lastPage      string // the last page printed
-	lastError     string // the last error reported
+	volatile      *regexp.Regexp // as in watcher
+	lastPage      string         // the last page printed
+	lastError     string         // the last error reported
 }
 
 // volatileValues matches values that change while nothing happens: ages, probe latencies, clock offsets, and the Raft
@@ -162,6 +166,14 @@ func stripVolatile(text string) string {
 	return spaceRuns.ReplaceAllString(volatileValues.ReplaceAllString(text, ""), " ")
 }
 
+// essence returns a page without the values that change while nothing happens.
+func (s *watchScreen) essence(text string) string {
+	if s.volatile != nil {
+		text = s.volatile.ReplaceAllString(text, "")
+	}
+	return stripVolatile(text)
+}
+
 // show displays a new page. In a pipe, it skips a page that differs from the last only in volatile values.
 func (s *watchScreen) show(text string) {
 	if isTerminal(s.out) {
@@ -171,7 +183,7 @@ func (s *watchScreen) show(text string) {
 	}
 
 	s.lastError = ""
-	if s.lastPage != "" && stripVolatile(text) == stripVolatile(s.lastPage) {
+	if s.lastPage != "" && s.essence(text) == s.essence(s.lastPage) {
 		return
 	}
 

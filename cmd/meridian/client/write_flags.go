@@ -87,7 +87,7 @@ func sendWrite(cmd *cobra.Command, g *globalFlags, call func() (*http.Response, 
 	}
 
 	fmt.Fprintln(out, done)
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	printUndoHint(out)
 	return nil
 }

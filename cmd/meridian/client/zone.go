@@ -186,7 +186,7 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 		fmt.Fprintln(out, "Its DNSSEC keys are destroyed. Importing the zone again does not bring them back.")
 	}
 
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if saved != "" {
 		printUndo(out, "zone", "import", saved)
 	}

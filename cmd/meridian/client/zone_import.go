@@ -113,7 +113,7 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, unquoteETag(before.revision()))
 	}
 
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
 		printUndo(out, "zone", "delete", zone)
 	} else if saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body); saved != "" {
@@ -169,7 +169,7 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 		lines []string
 	}{{"-", d.Removes}, {"+", d.Adds}} {
 		for _, l := range part.lines[:min(maxLines, len(part.lines))] {
-			fmt.Fprintln(out, truncateLine(part.sign+" "+l))
+			fmt.Fprintln(out, truncateLine(part.sign+" "+l, lineWidth(out)))
 		}
 		if n := len(part.lines) - maxLines; n > 0 {
 			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, countText(n, "more record"))

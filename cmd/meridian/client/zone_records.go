@@ -202,7 +202,7 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 		}
 	}
 
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if !existed {
 		printUndo(out, "zone", "unset", zone, update.Name, update.Type)
 		return nil

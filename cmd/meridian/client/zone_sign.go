@@ -154,7 +154,7 @@ func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.C
 
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
-	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	w.g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", ShellQuote(status.Zone))
 	return nil
 }

@@ -71,7 +71,7 @@ func (p *problem) addCause(cause monitor.Cause, text string) {
 	switch {
 	case text == "":
 	case p.Kind == faultUnreliable:
-		p.Cause += " (" + text + ")"
+		p.Cause += ": " + text
 	default:
 		p.Cause = text
 	}

@@ -74,6 +74,9 @@ func (v *survey) describe(f *finding) problem {
 	case faultDown:
 		p.Tone = toneDown
 		p.Next, p.Manual = "Repair it; clients return by themselves. To see the probes", manualDown
+		if p.Target == "region/"+p.Region {
+			p.Manual = manualRegion
+		}
 		if sample.Measured != policy.Down {
 			p.Cause = sample.Why
 		}
@@ -102,7 +105,7 @@ func describeUnreliable(f *finding, sample *steer.Member, p *problem) {
 	p.Next = "Repair it; clients return by themselves. To see the probes"
 	switch {
 	case sample.Failures.Regained > 0:
-		p.Cause += fmt.Sprintf(", and it is recovering (%d%%)", sample.Failures.Regained)
+		p.Cause += fmt.Sprintf(", and it has regained %d%% of its clients", sample.Failures.Regained)
 	case f.effect != servesErrors:
 	case sample.Failures.Avoided:
 		p.Next = "Repair it; no other place is clearly better. To see the probes"

@@ -77,8 +77,9 @@ type Reporter struct {
 	impacts  map[*atomic.Value]*impact // by snapshot.Service.Common
 }
 
-// Report returns the status as one node sees it. It needs no leader.
-func (r *Reporter) Report(from Sources) api.StatusReport {
+// Report returns the status as one node sees it. It needs no leader. If byService is set, it includes the state of every
+// service.
+func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	pending := make(chan policy.ClusterStatus, 1)
 	go func() { pending <- from.Cluster() }()
 
@@ -86,7 +87,11 @@ func (r *Reporter) Report(from Sources) api.StatusReport {
 	var problems []problem
 	if from.Snapshot != nil {
 		from.State = from.Snapshot.State // what is served, with this node's own drains
-		v := r.survey(from.Snapshot, from.Now)
+		if byService {
+			report.ByService = make(map[string]string, from.Snapshot.Services.Len())
+		}
+
+		v := r.survey(from.Snapshot, from.Now, report.ByService)
 		report.Services = v.counts
 		problems = slices.Concat(v.serviceProblems(), v.endpointProblems())
 		sortProblems(problems)
@@ -100,6 +105,11 @@ func (r *Reporter) Report(from Sources) api.StatusReport {
 	if !report.Current {
 		report.Services.Unknown += report.Services.Up
 		report.Services.Up = 0
+		for id, state := range report.ByService {
+			if state == "up" {
+				report.ByService[id] = "unknown"
+			}
+		}
 	}
 
 	problems = slices.Concat(problems, clusterProblems(cluster, from.Snapshot != nil), controlProblems(from.State), certificateProblems(from))
@@ -120,10 +130,11 @@ func (r *Reporter) Report(from Sources) api.StatusReport {
 	return report
 }
 
-// sortProblems sorts by the effect on users, and then by the number of services affected.
+// sortProblems sorts by the effect on users, then failures before controls, and then by the number of services affected.
 func sortProblems(list []problem) {
+	deliberate := func(p problem) int { return min(len(p.Control), 1) }
 	slices.SortStableFunc(list, func(a, b problem) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.ServiceCount, a.ServiceCount))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(deliberate(a), deliberate(b)), cmp.Compare(b.ServiceCount, a.ServiceCount))
 	})
 }
 

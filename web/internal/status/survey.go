@@ -86,8 +86,8 @@ type survey struct {
 	unmonitored nameList
 }
 
-// survey examines every pool and service of a snapshot.
-func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time) *survey {
+// survey examines every pool and service of a snapshot. It adds each service's state to states, unless that is nil.
+func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, states map[string]string) *survey {
 	v := &survey{snap: snap, now: now, findings: map[fault]*finding{}, merged: map[fault]bool{}, inRegion: map[string]int{}, outages: map[string]*safety.Outage{}}
 	v.addPools()
 
@@ -123,7 +123,11 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time) *survey {
 			added[im] = true
 			v.addImpact(im)
 		}
-		v.addService(svc.ID, tiers, im)
+
+		state := v.addService(svc.ID, tiers, im)
+		if states != nil {
+			states[svc.ID] = state
+		}
 	}
 
 	return v
@@ -305,8 +309,8 @@ func (v *survey) addImpact(im *impact) {
 	}
 }
 
-// addService counts a service, and names it in the findings that concern it.
-func (v *survey) addService(id string, tiers snapshot.Tiers, im *impact) {
+// addService counts a service, names it in the findings that concern it, and returns its state.
+func (v *survey) addService(id string, tiers snapshot.Tiers, im *impact) string {
 	for e := servesErrors; e >= noEffect; e-- { // a finding lists a service once, under its worst effect
 		for _, c := range im.consequences {
 			if c.effect != e {
@@ -328,16 +332,22 @@ func (v *survey) addService(id string, tiers snapshot.Tiers, im *impact) {
 	switch {
 	case failed && serviceFailures[failure].rank == rankOutage:
 		v.counts.Down++
+		return "down"
 	case im.worst == servesErrors:
 		v.counts.Degraded++
+		return "degraded"
 	case failed || im.worst == diverts:
 		v.counts.OnFallback++
+		return "fallback"
 	case im.worst == servesUnknown:
 		v.counts.Unknown++
+		return "unknown"
 	case !im.monitored:
 		v.counts.Unmonitored++
 		v.unmonitored.add(id)
-	default:
-		v.counts.Up++
+		return "unmonitored"
 	}
+
+	v.counts.Up++
+	return "up"
 }

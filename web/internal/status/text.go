@@ -14,6 +14,7 @@ const maxNames = 5
 // The sections of the manual that problems point to.
 const (
 	manualService     = "/docs/troubleshooting#a-service-is-down"
+	manualRegion      = "/docs/troubleshooting#a-region-is-down"
 	manualDown        = "/docs/troubleshooting#an-endpoint-is-down"
 	manualUnreliable  = "/docs/troubleshooting#a-pool-is-unreliable"
 	manualUnknown     = "/docs/troubleshooting#endpoints-stay-unknown"
@@ -22,7 +23,7 @@ const (
 	manualCutOff      = "/docs/troubleshooting#a-node-is-cut-off"
 	manualCapacity    = "/docs/capacity"
 	manualMonitors    = "/docs/monitors"
-	manualReference   = "/docs/node-config"
+	manualReference   = "/docs/health#reference-targets"
 	manualOther       = "/docs/troubleshooting"
 )
 

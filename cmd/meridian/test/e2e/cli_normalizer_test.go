@@ -50,6 +50,7 @@ func newNormalizer(c *harness.Cluster) *normalizer {
 		{`of cluster [0-9a-f]{16}`, "of cluster 5c0a1e2f3b4d5c6e"},
 		{`; \d+ (KiB|bytes)`, "; 12 KiB"},
 		{`by [23]/3 vantages`, "by 3/3 vantages"},
+		{`(vantages  at \S+): .*`, "$1: connection reset"}, // or a timeout, on a busy machine
 		{`previously \d+`, "previously 11"},
 		{`\b(Revision|entry|ends at) \d+`, "$1 12"},
 		{`\bmer_[A-Za-z0-9_-]{20,}`, "mer_k3JbXxV2m0qT7cWl9eRz5uYpA1sDfGhK"},

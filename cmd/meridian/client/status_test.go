@@ -1,0 +1,105 @@
+package client
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// wantOutput runs a command line, and checks its exit code and that its output has each of the parts.
+func wantOutput(t *testing.T, addr, line string, code int, parts ...string) {
+	t.Helper()
+	out, got := runArgs(t, addr, strings.Fields(line)...)
+	if got != code {
+		t.Errorf("%s: exit code %d, want %d\n%s", line, got, code, out)
+	}
+	for _, part := range parts {
+		if !strings.Contains(out, part) {
+			t.Errorf("%s: %q is missing from\n%s", line, part, out)
+		}
+	}
+}
+
+func TestStatusThroughAnIncident(t *testing.T) {
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	setUSEast := func(status policy.Status) {
+		node.SetVerdict("web-us-east/a@web", status)
+		node.SetVerdict("web-us-east/b@web", status)
+	}
+
+	wantOutput(t, addr, "status", 2, "Services  1 unknown")
+	node.SetVerdict("web-eu/a@web", policy.Up)
+	setUSEast(policy.Up)
+	wantOutput(t, addr, "status", 0, "Your service is up.", "no drains or drills")
+
+	setUSEast(policy.Down)
+	wantOutput(t, addr, "status", 2, "us-east is down; its clients are in eu-central.\n", "Affects www.example.com.",
+		"meridian get health web-us-east/a\n", addr+"/docs/troubleshooting#a-region-is-down")
+	wantOutput(t, addr, "status -o json", 2, `"ok": false`)
+	wantOutput(t, addr, "cluster check", 0, "note: us-east is down; its clients are in eu-central (see meridian status)")
+	wantOutput(t, addr, "get services", 0, "  HEALTH\n", "  fallback\n")
+	wantOutput(t, addr, "get regions", 0, "  up\n", "  down\n")
+	wantOutput(t, addr, "get health --search 192.0.2.12", 0, "ADDRESS\nweb-us-east/b", "  192.0.2.12\n")
+	wantOutput(t, addr, "get health web-us-east/a", 0, "Latest error, from ns1")
+
+	setUSEast(policy.Up)
+	wantOutput(t, addr, "drain us-east --reason kernel", 0, "Drained region/us-east")
+	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are in eu-central", "with no end: kernel", "meridian undrain region/us-east")
+	wantOutput(t, addr, "undrain us-east --verbose", 0, "Lifted drain of region/us-east", "ON DISK")
+	wantOutput(t, addr, "status", 0)
+}
+
+func TestTargetsByNameAlone(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	for name, target := range map[string]string{
+		"web-eu": "pool/web-eu", "web-us-east/a": "endpoint/web-us-east/a", "b": "endpoint/web-us-east/b", "aws": "provider/aws",
+	} {
+		wantOutput(t, addr, "drain "+name+" --reason r", 0, "Drained "+target)
+		wantOutput(t, addr, "lift "+name, 0, "Lifted drain of "+target)
+	}
+
+	wantOutput(t, addr, "drain a --reason r", 1, `"a" is ambiguous; write one of endpoint/web-eu/a, endpoint/web-us-east/a`)
+	wantOutput(t, addr, "drain mars --reason r", 1, "is not a target")
+}
+
+func TestStatusWithoutAnAnswer(t *testing.T) {
+	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusNotFound)
+		fmt.Fprintf(w, `{"kind": "not-found", "code": %q, "detail": "there is nothing at /api/v1/status"}`, message.NoRoute)
+	}))
+	wantOutput(t, older.URL, "status", 1, "runs an older version", "meridian get health")
+
+	older.Close()
+	wantOutput(t, older.URL, "status", 1, "Error: ")
+}
+
+func TestStatusFitsOneScreen(t *testing.T) {
+	report := api.StatusReport{Problems: make([]api.StatusProblem, 50), MoreProblems: 7, Work: make([]api.StatusWork, 50)}
+	var b bytes.Buffer
+	printStatus(&b, report, "http://ns1", false)
+	if strings.Count(b.String(), "\n") > 24 || !strings.Contains(b.String(), "and 53 more problems") {
+		t.Errorf("got\n%s", &b)
+	}
+}
+
+func TestUnreliablePoolIsNamedOnce(t *testing.T) {
+	var items []json.RawMessage
+	for rate := 40; rate < 43; rate++ {
+		items = append(items, fmt.Appendf(nil, `{"endpoint": "endpoint/web/e%d", "pool": "web", "unreliable": "pool", "poolFailureRate": %d}`, rate, rate))
+	}
+
+	var b bytes.Buffer
+	if err := printHealthWarnings(&b, items); err != nil || strings.Count(b.String(), "Pool web is unreliable") != 1 {
+		t.Errorf("got %v\n%s", err, &b)
+	}
+}
