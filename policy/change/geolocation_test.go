@@ -1,6 +1,7 @@
 package change
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -18,6 +19,10 @@ func TestOnlyADocumentSwitchesGeolocation(t *testing.T) {
 	mustEqual(t, "the data after an upgrade", cl.s.Geolocation(), policy.GeolocationCountries)
 	cl.reject(apierr.Invalid, "is not built-in geolocation data", choose("cities"))
 	cl.accept(choose(policy.GeolocationSubdivisions))
+	if _, err := Inverse(cl.s, cl.s.Revision, false); err == nil || !strings.Contains(err.Error(), `"geolocation: countries"`) {
+		t.Errorf("undoing the switch: %v", err)
+	}
+
 	finer := restoreOf(t, cl.s, Backup{})
 	for _, b := range []Body{PutConfig{Config: config("us")}, old, Rollback{Revision: revision}} {
 		cl.accept(b)

@@ -143,6 +143,11 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, l
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: it was too large to keep in the history; restore a backup instead", revision)
 	}
 
+	if len(entry.Edits) == 1 && entry.Edits[0].Object == GeolocationObject {
+		return nil, nil, apierr.Errorf(apierr.Conflict, `cannot undo revision %d: it switched the built-in geolocation data, which only a document can do; to switch back, plan and apply one with the line "geolocation: %s"`,
+			revision, bytes.Trim(entry.Edits[0].Before, `"`))
+	}
+
 	edits = slices.DeleteFunc(entry.Edits, func(e auditlog.Edit) bool { return !Undoable(e) })
 	if len(edits) == 0 {
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): that revision changed neither the configuration nor a zone, and undo covers only the configuration and zones", revision, entry.Kind)

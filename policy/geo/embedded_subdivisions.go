@@ -27,7 +27,7 @@ func HasBuiltinSubdivisions(country string) bool {
 
 // embeddedSubdivisions returns the built-in table with subdivisions, decoding it on the first call.
 var embeddedSubdivisions = sync.OnceValues(func() (*Table, error) {
-	countries, err := embedded()
+	countries, err := decodeCountries(countryData, countryDataSum) // not embedded, which would keep them in memory
 	if err != nil {
 		return nil, err
 	}
@@ -39,14 +39,36 @@ var embeddedSubdivisions = sync.OnceValues(func() (*Table, error) {
 	return t, nil
 })
 
+// Deferred returns a table that stands for the built-in data until [Table.WithCountries] or [Table.WithSubdivisions]
+// selects a form of it, so that the other form takes no memory. Until then no address has a place.
+func Deferred() *Table {
+	t := EmptyTable()
+	t.deferred = true
+	return t
+}
+
+// WithCountries returns the built-in country data, with the AS numbers of t, if t is deferred. Any other table is
+// returned unchanged. An error means that the binary is damaged.
+func (t *Table) WithCountries() (*Table, error) {
+	if !t.deferred {
+		return t, nil
+	}
+
+	countries, err := embedded()
+	if err != nil {
+		return nil, err
+	}
+	return countries.WithASNs(t.asns), nil
+}
+
 // CanSubdivide reports whether the table is the built-in country data, to which [Table.WithSubdivisions] can add.
 func (t *Table) CanSubdivide() bool { return t.source.builtin && !t.source.Subdivisions }
 
 // WithSubdivisions returns the built-in country data with the states and provinces of the largest countries, from DB-IP
-// City Lite. Every address keeps its country and its AS number. Any other table is returned unchanged. t must have no
-// overrides. An error means that the binary is damaged.
+// City Lite. Every address keeps its country and its AS number. A table that is neither that data nor deferred is
+// returned unchanged. t must have no overrides. An error means that the binary is damaged.
 func (t *Table) WithSubdivisions() (*Table, error) {
-	if !t.CanSubdivide() {
+	if !t.CanSubdivide() && !t.deferred {
 		return t, nil
 	}
 
@@ -58,8 +80,8 @@ func (t *Table) WithSubdivisions() (*Table, error) {
 }
 
 // subdivisionMagic starts the embedded subdivision data, inside the gzip stream. These fields follow:
-//   - the number of subdivisions, and for each the length of its code, the code ("US-CA"), and its latitude and
-//     longitude as signed varints in hundredths of a degree;
+//   - the number of subdivisions, and for each the length of its code, the code ("US-CA"), its latitude and
+//     longitude as signed varints in hundredths of a degree, and its population;
 //   - the IPv4 and IPv6 runs as in the country data, with one subdivision byte per run (0 for none).
 const subdivisionMagic = "MERIDIAN-SUBDIVISION-1\n"
 
@@ -76,10 +98,16 @@ const (
 	denseBits6 = 40
 )
 
+// A Center is the center of population of a subdivision, with the number of people in its towns.
+type Center struct {
+	Point
+	Population uint64
+}
+
 // EncodeSubdivisions encodes the subdivisions of two City tables, one for each address family, in the format that
 // [Table.WithSubdivisions] reads. centers locates the subdivisions to keep, and codeOf returns a place's key in it. Each
 // network gets the subdivision of its first address. policy/geo/gen uses it to produce the embedded data.
-func EncodeSubdivisions(ipv4, ipv6 *Table, centers map[string]Point, codeOf func(Place) string) ([]byte, error) {
+func EncodeSubdivisions(ipv4, ipv6 *Table, centers map[string]Center, codeOf func(Place) string) ([]byte, error) {
 	codes := slices.Sorted(maps.Keys(centers))
 	if len(codes) > math.MaxUint8 {
 		return nil, fmt.Errorf("geo: cannot encode %d subdivisions; the limit is %d", len(codes), math.MaxUint8)
@@ -90,6 +118,7 @@ func EncodeSubdivisions(ipv4, ipv6 *Table, centers map[string]Point, codeOf func
 		b = append(binary.AppendUvarint(b, uint64(len(code))), code...)
 		b = binary.AppendVarint(b, int64(math.Round(centers[code].Lat*100)))
 		b = binary.AppendVarint(b, int64(math.Round(centers[code].Lon*100)))
+		b = binary.AppendUvarint(b, centers[code].Population)
 	}
 
 	// numbers returns the byte of each of a table's places.
@@ -161,12 +190,14 @@ func (t *Table) subdivide(data []byte) (*Table, error) {
 	}
 
 	places, n := slices.Clone(t.places), d.count()
+	people := make([]float64, len(places)) // by place
 	for range n {
 		country, subdivision, _ := strings.Cut(string(d.take(d.count())), "-")
 		p, _ := CountryPlace(country)
 		p.Subdivision = subdivision
 		p.Point = Point{Lat: d.degrees(), Lon: d.degrees()}
 		places = append(places, p)
+		people = append(people, float64(d.uvarint()))
 	}
 
 	finer4, finer6 := d.runs4(n+1), d.runs6(n+1)
@@ -192,8 +223,50 @@ func (t *Table) subdivide(data []byte) (*Table, error) {
 
 	source := t.source
 	source.Name = "DB-IP Country and City Lite"
-	source.Subdivisions = true
-	return newTable(source, places, v4, v6), nil
+	source.Subdivisions, source.builtin = true, true
+
+	v4.finish()
+	v6.finish() // it has the embeddings of t
+	finer := &Table{source: source, places: places, areas: areasOf(places), addrMap: addrMap[uint32]{v4: v4, v6: v6}}
+	finer.density = finer.densities(people)
+	return finer, nil
+}
+
+// maxDensity limits [Table.Density]. Where a subdivision has very few addresses, its people use those of its neighbours.
+const maxDensity = 5
+
+// densities returns the Density of each place, given the populations of those that are subdivisions.
+func (t *Table) densities(people []float64) []float64 {
+	addresses := make([]float64, len(t.places))
+	for i, place := range t.v4.values[:len(t.v4.values)-1] { // the last run is reserved space
+		addresses[place] += float64(t.v4.starts[i+1] - t.v4.starts[i])
+	}
+
+	allPeople, allAddresses := map[string]float64{}, map[string]float64{} // of each country's subdivisions
+	for i, p := range t.places {
+		if people[i] > 0 {
+			allPeople[p.Country] += people[i]
+			allAddresses[p.Country] += addresses[i]
+		}
+	}
+
+	density := make([]float64, len(t.places))
+	for i, p := range t.places {
+		density[i] = 1
+		if people[i] > 0 && addresses[i] > 0 {
+			density[i] = min(maxDensity, people[i]/addresses[i]*allAddresses[p.Country]/allPeople[p.Country])
+		}
+	}
+	return density
+}
+
+// Density returns how many people there are for each IPv4 address of a place, relative to its whole country. It is 1
+// except in the built-in subdivisions. Data centers and governments hold many addresses where few people live.
+func (t *Table) Density(place uint32) float64 {
+	if density := t.withoutOverrides().density; int(place) < len(density) {
+		return density[place]
+	}
+	return 1
 }
 
 // degrees consumes an angle, stored as a signed varint in hundredths of a degree.

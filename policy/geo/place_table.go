@@ -53,6 +53,9 @@ type Table struct {
 	addrMap[uint32]
 	asns *ASNs // nil without an ASN database
 
+	density  []float64 // by place; nil except with the built-in subdivisions
+	deferred bool      // see Deferred
+
 	base       *Table // the table without the overrides; nil if there are none
 	overrides  []Override
 	overrideAt addrMap[uint32] // index + 1 of the override that applies, or 0

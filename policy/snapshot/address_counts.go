@@ -9,7 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// countryBlock counts the IPv4 addresses of one country in one client class. Only addresses with a place count.
+// countryBlock counts the IPv4 addresses of one country in one client class. Only addresses with a place count,
+// each by the density of that place.
 type countryBlock struct {
 	country   string
 	class     uint16
@@ -17,7 +18,7 @@ type countryBlock struct {
 }
 
 // countryBlocksOf sums parts into blocks, sorted by class and then country.
-func countryBlocksOf(indexes []geo.Place, parts []geo.Part) (list []countryBlock) {
+func countryBlocksOf(t *geo.Table, parts []geo.Part) (list []countryBlock) {
 	type key struct {
 		country string
 		class   uint16
@@ -26,7 +27,7 @@ func countryBlocksOf(indexes []geo.Place, parts []geo.Part) (list []countryBlock
 	sum := map[key]float64{}
 	for _, p := range parts {
 		if p.Place != 0 && p.Addresses > 0 {
-			sum[key{indexes[p.Place].Country, p.Class}] += p.Addresses
+			sum[key{t.Places()[p.Place].Country, p.Class}] += p.Addresses * t.Density(p.Place)
 		}
 	}
 
@@ -54,7 +55,7 @@ type census struct {
 func (c *census) load(t *geo.Table) *census {
 	c.once.Do(func() {
 		_, c.parts = t.Divide(nil, nil, func(uint32, uint32, int) uint16 { return 0 })
-		c.countries = countryBlocksOf(t.Places(), c.parts)
+		c.countries = countryBlocksOf(t, c.parts)
 		if len(c.countries) == 0 {
 			c.countries = []countryBlock{{addresses: 1}} // without data, all clients form one block
 		}

@@ -244,7 +244,7 @@ func (cf *classifier) build(parts []geo.Part) {
 		total += p.Addresses
 	}
 
-	cf.countryBlocks = countryBlocksOf(indexes, parts)
+	cf.countryBlocks = countryBlocksOf(cf.table, parts)
 	for class := range cf.weight {
 		if total > 0 {
 			cf.weight[class] /= total

@@ -227,14 +227,8 @@ func (s *Snapshot) poolIndex(name string) (i int32, ok bool) {
 func (s *Snapshot) loadClientData(prev *Snapshot) (err error) {
 	s.geo, s.census = prev.geo, prev.census
 	if s.geo == nil || prev.local.Geo != s.local.Geo || !sameGeography(prev.State, s.State) {
-		s.geo = s.local.Geo
-		if s.geo == nil {
-			s.geo = geo.EmptyTable()
-		}
-		if s.State.Geolocation() == policy.GeolocationSubdivisions {
-			if s.geo, err = s.geo.WithSubdivisions(); err != nil {
-				return err
-			}
+		if s.geo, err = geoTable(s.local.Geo, s.State); err != nil {
+			return err
 		}
 		if list := placeOverrides(s.State); len(list) > 0 {
 			s.geo = s.geo.Override(list)
@@ -249,9 +243,22 @@ func (s *Snapshot) loadClientData(prev *Snapshot) (err error) {
 	return nil
 }
 
+// geoTable returns the form of a node's geolocation data that a state selects. t may be nil.
+func geoTable(t *geo.Table, s *policy.State) (*geo.Table, error) {
+	switch {
+	case t == nil:
+		return geo.EmptyTable(), nil
+	case s.Geolocation() == policy.GeolocationSubdivisions:
+		return t.WithSubdivisions()
+	case s.Cluster.ID == "":
+		return t, nil // the node has yet to learn which form its cluster uses
+	}
+	return t.WithCountries()
+}
+
 // sameGeography reports whether two states put every client in the same place.
 func sameGeography(a, b *policy.State) bool {
-	return a.Places.Sum() == b.Places.Sum() && a.Geolocation() == b.Geolocation()
+	return a.Places.Sum() == b.Places.Sum() && a.Geolocation() == b.Geolocation() && a.Cluster.ID == b.Cluster.ID
 }
 
 // placeOverrides converts the configured places to geolocation overrides.

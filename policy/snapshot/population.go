@@ -19,11 +19,11 @@ func (s *Snapshot) sampleAddresses(yield func(addr netip.Addr, place int) bool) 
 	}
 }
 
-// A population estimates where the world's internet users are. It spreads each country's users evenly over its IPv4
-// addresses. It is computed on first use, once for each geolocation table.
+// A population estimates where the world's internet users are. It spreads each country's users over its IPv4
+// addresses, by [geo.Table.Density]. It is computed on first use, once for each geolocation table.
 type population struct {
 	once       sync.Once
-	perAddress map[string]float64 // by country: share of all users behind one address
+	perAddress map[string]float64 // by country: share of all users behind one address of density 1
 	places     []sample           // one sample for each place
 }
 
@@ -68,7 +68,7 @@ func (s *Snapshot) population() *population {
 				i, index[place] = len(p.places), len(p.places)
 				p.places = append(p.places, sample{addr: addr, bits: 32, place: uint32(place)})
 			}
-			p.places[i].share += p.perAddress[s.geo.Places()[place].Country]
+			p.places[i].share += p.perAddress[s.geo.Places()[place].Country] * s.geo.Density(uint32(place))
 		}
 
 		if len(p.places) == 0 { // without data, one address stands for all clients
@@ -91,6 +91,6 @@ func (s *Snapshot) populationSamples(byPlace bool, yield func(sample)) {
 
 	places := s.geo.Places()
 	for addr, place := range s.sampleAddresses {
-		yield(sample{addr, 32, uint32(place), p.perAddress[places[place].Country]})
+		yield(sample{addr, 32, uint32(place), p.perAddress[places[place].Country] * s.geo.Density(uint32(place))})
 	}
 }

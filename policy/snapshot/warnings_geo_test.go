@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/location"
 )
 
@@ -53,7 +54,47 @@ func TestPreviewOfSwitchingGeolocation(t *testing.T) {
 
 	moves := p.Effects[0].AllMoves()
 	i := slices.IndexFunc(moves, func(m Move) bool { return m.Country == "US" && m.From == "us" })
-	if i < 0 || moves[i].OfCountry < 0.15 || moves[i].OfCountry > 0.4 { // about a quarter of Americans live in the west
+	if i < 0 || moves[i].OfCountry < 0.2 || moves[i].OfCountry > 0.32 { // about a quarter of Americans live in the west
 		t.Errorf("the moves are %+v", moves)
+	}
+}
+
+// By the census of 2020, California has 11.9% of the people, Texas 8.8%, Ohio 3.6% and Virginia 2.6%.
+func TestPopulationFollowsPeople(t *testing.T) {
+	s := compile(t, nil, twoPlaces(policy.GeolocationSubdivisions, "IAD", "PDX"))
+	for _, byPlace := range []bool{true, false} {
+		shares, all := map[string]float64{}, 0.0
+		s.populationSamples(byPlace, func(v sample) {
+			if p := s.geo.Places()[v.place]; p.Country == "US" {
+				shares[p.Subdivision] += v.share
+				all += v.share
+			}
+		})
+
+		for state, want := range map[string]float64{"CA": 0.119, "TX": 0.088, "OH": 0.036, "VA": 0.026} {
+			if got := shares[state] / all; got < want/1.5 || got > want*1.5 {
+				t.Errorf("%s has %.3f of the clients in the US, want about %v", state, got, want)
+			}
+		}
+	}
+}
+
+func TestDeferredGeolocationFollowsTheCluster(t *testing.T) {
+	local := Local{Geo: geo.Deferred()}
+	joining, err := Compile(nil, policy.NewState(), local)
+	if err != nil || len(joining.geo.Places()) > 1 {
+		t.Fatalf("a node without a cluster has loaded data: %v", err)
+	}
+
+	for _, data := range []string{"", policy.GeolocationSubdivisions} {
+		state := twoPlaces(data, "IAD", "PDX")
+		state.Cluster.ID = "c"
+		s, err := Compile(joining, state, local)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(s.geo.Places()) < 200 || s.geo.HasSubdivision("US-CA") != (data != "") {
+			t.Errorf("%q: the data is %+v", data, s.geo.Source())
+		}
 	}
 }

@@ -92,6 +92,8 @@ func TestSamplesUnderFailure(t *testing.T) {
 		{"route53", "www.shop.example", american, [][]string{{"192.0.2.1", "192.0.2.2"}, {"198.51.100.1"}}, false},
 		{"route53", "net.shop.example", office, [][]string{{"192.0.2.14"}, {"198.51.100.14"}}, false},
 		{"octodns", "www.shop.example", office, [][]string{{"203.0.113.1"}, {"192.0.2.1", "192.0.2.2"}}, false},
+		{"pdns-lua", "www.shop.example", german, [][]string{{"192.0.2.1", "192.0.2.2"}}, false},
+		{"pdns-lua", "api.shop.example", german, [][]string{{"192.0.2.3", "192.0.2.4"}, {"198.51.100.3"}}, true},
 		{"gdnsd", "www.shop.example", german, [][]string{{"198.51.100.1", "198.51.100.2"}, {"192.0.2.1", "192.0.2.2"}}, true},
 	} {
 		r := importSample(t, c.format)
@@ -115,6 +117,43 @@ func TestSamplesUnderFailure(t *testing.T) {
 					t.Errorf("%s: with %v down, %s gets %q for %s, want %q", c.format, down, c.client, got, c.name, want)
 				}
 				break
+			}
+		}
+	}
+}
+
+// PowerDNS's reference for ifportup and ifurlup: the first list with a working address is used. If there is none,
+// backupSelector picks among all addresses, or gives an empty answer. A branch of an if never tries another.
+func TestPowerDNSUnderFailure(t *testing.T) {
+	const a, b, c = "192.0.2.1", "192.0.2.2", "192.0.2.3"
+	for _, tc := range []struct {
+		code    string
+		tiers   [][]string
+		allDown string
+	}{
+		{`ifportup(443, {'A', 'B', 'C'})`, [][]string{{a, b, c}}, a + "|" + b + "|" + c},
+		{`ifportup(443, {{'A'}, {'B', 'C'}}, {backupSelector='empty'})`, [][]string{{a}, {b, c}}, ""},
+		{`ifurlup('http://www.example.com/', {{'A', 'B'}, {'C'}}, {backupSelector='empty'})`, [][]string{{a, b}, {c}}, ""},
+		{`;if country('DE') then return ifportup(443, {'A', 'B'}) else return ifportup(443, {'C'}) end`, [][]string{{a, b}}, a + "|" + b},
+	} {
+		code := strings.NewReplacer("'A'", "'"+a+"'", "'B'", "'"+b+"'", "'C'", "'"+c+"'").Replace(tc.code)
+		zone := "$ORIGIN example.com.\n$TTL 60\n@ SOA ns1.example.net. h 1 7200 1800 1209600 300\n@ NS ns1.example.net.\nwww IN LUA A \"" + code + "\"\n"
+		r, err := PowerDNS([]byte(zone), "example.com.zone", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		s := compileSnapshot(t, r)
+		for _, down := range subsets([]string{a, b, c}) {
+			want := tc.allDown
+			for _, tier := range slices.Backward(tc.tiers) {
+				if working := slices.DeleteFunc(slices.Clone(tier), func(addr string) bool { return slices.Contains(down, addr) }); len(working) > 0 {
+					want = strings.Join(working, "|")
+				}
+			}
+
+			if got := answersWithout(t, r, s, "www.example.com", "91.10.0.1", down); got != want {
+				t.Errorf("%s: with %v down, the answers are %q, want %q", tc.code, down, got, want)
 			}
 		}
 	}

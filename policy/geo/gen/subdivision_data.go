@@ -123,7 +123,7 @@ const sameCityKm = 25
 
 // subdivisionCenters returns the center of population of each subdivision that the places are in. GeoNames has its own
 // codes for subdivisions, so each is matched with the GeoNames division that most of its cities are in.
-func subdivisionCenters(places []geo.Place, cities []city) (map[string]geo.Point, error) {
+func subdivisionCenters(places []geo.Place, cities []city) (map[string]geo.Center, error) {
 	named, divisions := map[[2]string][]city{}, map[[2]string]*centroid{}
 	for _, c := range cities {
 		name, division := [2]string{c.country, c.name}, [2]string{c.country, c.admin}
@@ -149,7 +149,7 @@ func subdivisionCenters(places []geo.Place, cities []city) (map[string]geo.Point
 		}
 	}
 
-	centers := map[string]geo.Point{}
+	centers := map[string]geo.Center{}
 	var unknown []string
 	for _, code := range sortedKeys(votes) {
 		if len(votes[code]) == 0 || len(code) > len("RU-MOW") || code != strings.ToUpper(code) {
@@ -158,8 +158,9 @@ func subdivisionCenters(places []geo.Place, cities []city) (map[string]geo.Point
 		}
 
 		admin := slices.MaxFunc(sortedKeys(votes[code]), func(a, b string) int { return votes[code][a] - votes[code][b] })
-		lat, lon := divisions[[2]string{code[:2], admin}].point()
-		centers[code] = geo.Point{Lat: lat, Lon: lon}
+		division := divisions[[2]string{code[:2], admin}]
+		lat, lon := division.point()
+		centers[code] = geo.Center{Point: geo.Point{Lat: lat, Lon: lon}, Population: uint64(division.weight)}
 	}
 
 	if unknown != nil {

@@ -34,7 +34,7 @@ func (g *geoDatabases) use(table *geo.Table, asns *geo.ASNs) {
 	g.set(g.table.WithASNs(g.asns))
 }
 
-// OpenGeo loads the configured location database, or the embedded country data, and the ASN database if there is one.
+// OpenGeo loads the configured location database, if there is one, and likewise the ASN database.
 // It passes the result to set, and returns watchers that do so again when a file changes.
 func OpenGeo(cfg nodeconfig.Geo, set func(*geo.Table), log *slog.Logger) (list []*Watcher, err error) {
 	g := &geoDatabases{set: set}
@@ -55,11 +55,7 @@ func OpenGeo(cfg nodeconfig.Geo, set func(*geo.Table), log *slog.Logger) (list [
 	}}
 
 	if cfg.Database == "" {
-		t, err := geo.Embedded()
-		if err != nil {
-			return nil, fmt.Errorf("cannot load the embedded country data (the built-in geolocation database): %w", err)
-		}
-		g.use(t, nil)
+		g.use(geo.Deferred(), nil)
 	} else {
 		w := &Watcher{description: "the geographic database", files: []string{cfg.Database}, load: database.load, log: log}
 		if err := w.loadFirst(); err != nil {

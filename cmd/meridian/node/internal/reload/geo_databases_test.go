@@ -177,7 +177,11 @@ func TestGeodataRun(t *testing.T) {
 		}
 	})
 
-	if w, err := watchGeo(nodeconfig.Geo{}); err != nil || w.watched != nil || w.now.Source().Kind != geo.KindCountry {
+	w, err := watchGeo(nodeconfig.Geo{})
+	if err != nil || w.watched != nil {
+		t.Fatalf("embedded: %v", err)
+	}
+	if table, err := w.now.WithCountries(); err != nil || table.Source().Kind != geo.KindCountry {
 		t.Errorf("embedded: %v", err)
 	}
 }
