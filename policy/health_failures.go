@@ -31,6 +31,7 @@ type FailureVote struct {
 	Sampled        bool // the rates rest on at least one probe
 	Recurring      bool // the endpoint has failed, recovered and failed again, and not made up for that since
 	Settled        bool // the rates rest on enough probes to be compared with those of another unreliable target
+	Widespread     bool // the pools that could take its clients have just failed some probes too
 }
 
 // Byte packs the vote into one byte.
@@ -45,6 +46,9 @@ func (v FailureVote) Byte() byte {
 	if v.Recurring {
 		b |= 1 << 6
 	}
+	if v.Widespread {
+		b |= 1 << 7
+	}
 	return b
 }
 
@@ -52,7 +56,7 @@ func (v FailureVote) Byte() byte {
 func failureVoteOf(b byte) FailureVote {
 	return FailureVote{
 		Endpoint: Reliability(b & 3), Pool: Reliability(b >> 2 & 3),
-		Sampled: b&(1<<4) != 0, Settled: b&(1<<5) != 0, Recurring: b&(1<<6) != 0,
+		Sampled: b&(1<<4) != 0, Settled: b&(1<<5) != 0, Recurring: b&(1<<6) != 0, Widespread: b&(1<<7) != 0,
 	}
 }
 
@@ -70,6 +74,9 @@ type FailureVerdict struct {
 	Pool    bool   `json:"pool,omitempty"`    // the whole pool is or was unreliable
 	Rate    int    `json:"rate"`              // in percent; as last measured while it failed, until it has all its clients back
 	Settled bool   `json:"settled,omitempty"` // as in FailureVote
+	// Flaky is true while an avoided target is marked down but still passes some probes. It then counts as up for
+	// downWhen and panicThreshold.
+	Flaky bool `json:"flaky,omitempty"`
 
 	Began int64          `json:"began,omitempty"` // state clock when the incident began; relapses keep it
 	Calm  int64          `json:"calm,omitempty"`  // state clock since which an unreliable target has been well below the limit
@@ -105,6 +112,18 @@ type Incident struct {
 	Check   string
 	Monitor string
 	Avoided bool // the monitor makes clients leave
+	Writers bool // the monitor selects the one server that takes writes, so no setting would make them leave
+}
+
+// Effect describes what the incident does to clients, or what would make them leave.
+func (i Incident) Effect() string {
+	switch {
+	case i.Avoided:
+		return "its clients leave if they have a clearly better destination"
+	case i.Writers:
+		return "its clients stay, because monitor " + i.Monitor + " selects the one server that takes writes"
+	}
+	return "to move its clients, set maxFailureRate on monitor " + i.Monitor
 }
 
 // IncidentOf returns the gravest incident among an endpoint's checks. Its FailureVerdict is nil if there is none.
@@ -116,8 +135,10 @@ func (s *State) IncidentOf(pool *Pool, e *Endpoint) (worst Incident) {
 			continue
 		}
 
-		m := s.Monitors.Ref(name)
-		found := Incident{v.Failures, v.Check, name, m != nil && m.Spec.AvoidsUnreliable()}
+		found := Incident{FailureVerdict: v.Failures, Check: v.Check, Monitor: name}
+		if m := s.Monitors.Ref(name); m != nil {
+			found.Avoided, found.Writers = m.Spec.AvoidsUnreliable(), m.Spec.SelectsWriter()
+		}
 		if found.graverThan(worst) {
 			worst = found
 		}

@@ -144,6 +144,7 @@ type Health struct {
 	Down   []string // the checks that are down
 	Own    bool     // down only by this node's local (island) verdicts
 	Rated  bool     // some check has a verdict on its failure rate
+	Flaky  bool     // down only by checks that are flaky; see FailureVerdict
 
 	Provisional bool // unknown, but it would be up if its provisional verdicts were
 }
@@ -176,7 +177,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 	}
 
 	var ramps []int
-	var up, unknown, provisional, measured int
+	var up, unknown, provisional, measured, flaky int
 	for _, m := range names {
 		id := CheckID(pool, e, m)
 		h.Checks = append(h.Checks, id)
@@ -194,6 +195,9 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		switch {
 		case v.Status == Down || down[id]:
 			h.Down = append(h.Down, id)
+			if v.Failures != nil && v.Failures.Flaky && !down[id] {
+				flaky++
+			}
 		case v.Status == Up:
 			up++
 			ramps = append(ramps, v.Ramp)
@@ -216,6 +220,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 	default:
 		h.Status = Down
 		h.Own = measured+unknown >= need
+		h.Flaky = up+unknown+flaky >= need
 	}
 
 	return h

@@ -199,6 +199,18 @@ func (b *brownout) poolIncident() policy.Incident {
 	return b.state.PoolIncident(&b.state.Pools.Ref("a").Spec)
 }
 
+// verdicts describes the verdicts on the first server of each pool.
+func (b *brownout) verdicts() (text string) {
+	for _, pool := range []string{"a", "b", "c"} {
+		v := b.state.Verdicts.Ref(pool + "/s0@m")
+		text += fmt.Sprintf("%s is %v; ", pool, v.Status)
+		if f := v.Failures; f != nil {
+			text += fmt.Sprintf("%s at %d%%, settled %v; ", f.State, f.Rate, f.Settled)
+		}
+	}
+	return text
+}
+
 // brownoutTrials returns how often to repeat a random test.
 func brownoutTrials(usual int) int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_TRIALS")); err == nil {
@@ -233,6 +245,7 @@ func TestClientsLeaveABrownoutInTime(t *testing.T) {
 						if !back {
 							break
 						}
+						t.Logf("back after %v: %s", took+out, b.verdicts())
 						in, _ := b.until(5*time.Minute, b.left)
 						took += out + in
 						returns++
@@ -252,25 +265,44 @@ func TestClientsLeaveABrownoutInTime(t *testing.T) {
 }
 
 func TestNobodyMovesWhenAllRegionsFailAlike(t *testing.T) {
-	for _, servers := range []int{1, 5} {
-		moved, trials := 0, brownoutTrials(5)
-		for seed := range trials {
-			runBrownout(t, seed, servers, nil, func(b *brownout) {
-				b.fail(map[string]float64{"a": 0.3, "b": 0.3, "c": 0.3})
-				avoided := func() bool {
-					v := b.state.Verdicts.Ref("a/s0@m")
-					return v.Status == policy.Up && b.left()
-				}
-				if _, ok := b.until(3*time.Minute, avoided); ok {
-					moved++
-				}
-			})
-		}
+	for _, c := range []struct {
+		servers int
+		rate    float64
+	}{{1, 0.3}, {1, 0.5}, {5, 0.3}, {5, 0.5}} {
+		t.Run(fmt.Sprintf("%d servers at %v", c.servers, c.rate), func(t *testing.T) {
+			moved, trials := 0, brownoutTrials(5)
+			for seed := range trials {
+				runBrownout(t, seed, c.servers, nil, func(b *brownout) {
+					b.fail(map[string]float64{"a": c.rate, "b": c.rate, "c": c.rate})
+					if took, ok := b.until(2*time.Minute, func() bool { return b.share("a") < 0.999 }); ok {
+						moved++
+						t.Logf("after %v: %s", took, b.verdicts())
+					}
+				})
+			}
 
-		t.Logf("%d servers: clients moved in %d of %d trials", servers, moved, trials)
-		if moved > 2+trials/50 {
-			t.Errorf("%d servers: clients moved in %d of %d trials", servers, moved, trials)
-		}
+			t.Logf("clients moved in %d of %d trials", moved, trials)
+			if moved > 2+trials/20 {
+				t.Errorf("clients moved in %d of %d trials", moved, trials)
+			}
+		})
+	}
+}
+
+func TestDeadPoolLeavesAmongUnreliableOnes(t *testing.T) {
+	for _, servers := range []int{1, 5} {
+		runBrownout(t, 0, servers, nil, func(b *brownout) {
+			b.fail(map[string]float64{"a": 0.5, "b": 0.5, "c": 0.5})
+			b.until(time.Minute, nil)
+			b.fail(map[string]float64{"a": 1, "b": 0.5, "c": 0.5})
+			dead := func() bool {
+				v := b.state.Verdicts.Ref("a/s0@m")
+				return v.Status == policy.Down && (v.Failures == nil || !v.Failures.Flaky) && b.left()
+			}
+			if _, ok := b.until(30*time.Second, dead); !ok {
+				t.Errorf("%d servers: %s", servers, b.verdicts())
+			}
+		})
 	}
 }
 

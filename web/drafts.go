@@ -198,6 +198,7 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	resp.More = p.diff.more
 	resp.Records = p.diff.records
 	resp.Ttls = p.TTLs
+	resp.Rechecked = p.Rechecked
 	resp.Effects = append(resp.Effects, p.Effects...)
 	resp.Warnings = append(resp.Warnings, slices.Concat(p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
 	resp.Health = compareHealth(p.before, p.after)

@@ -134,7 +134,7 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 		ConfigResult: api.ConfigResult{
 			DryRun: true, Revision: rev, Index: state.Index,
 			Warnings: append([]string{}, slices.Concat(out.Warnings, p.after.Warnings(), p.warnings)...), WarningCodes: warningCodes(out),
-			More: p.diff.more, Records: p.diff.records, Ttls: p.TTLs, Deletes: &p.diff.deletes,
+			More: p.diff.more, Records: p.diff.records, Ttls: p.TTLs, Rechecked: p.Rechecked, Deletes: &p.diff.deletes,
 		},
 		Changes: p.diff.edits, Effects: append([]snapshot.Effect{}, p.Effects...), Capacity: p.capacity,
 	}, nil

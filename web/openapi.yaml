@@ -3895,6 +3895,7 @@ components:
         effects: {type: array, description: 'Dry run only: the effect on answers for up to 100 services, largest first.', items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: 'Dry run only: the number of static records that would change. These affect all clients.'}
         ttls: {type: integer, description: 'Dry run only: the number of services whose clients would get the same records with another TTL.'}
+        rechecked: {type: integer, description: 'Dry run only: the number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.'}
       examples: [{"dryRun": true, "revision": 17, "index": 42, "warnings": [], "changes": [{"op": "change", "object": "pool/web-eu", "field": "endpoints[a].weight", "old": "1", "new": "2"}]}]
     Deletions:
       type: object
@@ -5379,6 +5380,7 @@ components:
         effects: {type: array, description: The effect on clients' answers., items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: The number of static records that would change. These affect all clients.}
         ttls: {type: integer, description: The number of services whose clients would get the same records with another TTL.}
+        rechecked: {type: integer, description: 'The number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.'}
         health: {type: array, description: 'Endpoint health for up to 100 affected services, now and with the draft.', items: {$ref: '#/components/schemas/DraftHealth'}}
         conditions: {type: array, description: 'The status of the canary''s abort conditions, if there is a canary.', items: {$ref: '#/components/schemas/ConditionState'}}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
@@ -5962,7 +5964,7 @@ components:
       required: [target, result, affected, gain, atLeast]
       properties:
         target: {type: string, description: The region or pool., examples: [region/eu-central]}
-        result: {type: string, description: '`ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`. A target that takes no clients is `down` or `drained`.', examples: [overloaded]}
+        result: {type: string, description: '`ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`. A target that takes no clients is `down` or `drained`, and one that clients avoid is `unreliable`.', examples: [overloaded]}
         affected: {type: boolean, description: 'It gains clients, or its capacity falls below its load.'}
         gain: {type: number, format: double, description: 'The share of all clients that it gains; negative for a loss.'}
         limit: {type: number, format: double, description: 'Its capacity. Absent if it has none.'}
@@ -6945,6 +6947,7 @@ components:
         pool: {type: boolean, description: The whole pool is or was unreliable.}
         rate: {type: integer, minimum: 0, maximum: 100, description: 'The percentage of failed probes that steering compares. For an unreliable check, it is the one measured while it failed.'}
         settled: {type: boolean, description: The rate rests on enough probes to be compared with that of another unreliable check.}
+        flaky: {type: boolean, description: 'The check is down but still passes some probes, so it counts as up for `downWhen` and `panicThreshold`.'}
         began: {type: integer, format: int64, description: 'When the incident began, in nanoseconds. Relapses keep it.'}
         calm: {type: integer, format: int64, description: 'Since when an unreliable check has been well below the limit, in nanoseconds.'}
         wait: {$ref: '#/components/schemas/Duration', description: How long that must last.}

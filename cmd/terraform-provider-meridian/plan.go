@@ -229,6 +229,9 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 			}
 			diags.AddWarning(fmt.Sprintf("Clients move with the change to %s %s", r.Text, w.id), text)
 		}
+		if text := otherEffectsText(result); text != "" {
+			diags.AddWarning(fmt.Sprintf("Answers are affected by the change to %s %s", r.Text, w.id), text)
+		}
 	case w.deletes() && !refusedAs(err, "unsafe"): // its users usually go in the same plan
 	case refusedAs(err, "forbidden"), refusedAs(err, "stale"), refusedAs(err, "not-found"): // a token that only plans, or a race
 	case refused || errors.Is(err, errExists) || errors.Is(err, errForeign):
@@ -286,6 +289,25 @@ func effectsText(effects []api.Effect) string {
 		fmt.Fprintf(&out, "and %d more\n", len(effects)-mostServices)
 	}
 	return out.String() + "\nThis is the effect of this resource alone, without the plan's other changes."
+}
+
+// otherEffectsText describes how a change affects the answers of services apart from moving clients, or returns "".
+func otherEffectsText(r api.ConfigResult) string {
+	services := func(n int) string {
+		if n == 1 {
+			return "1 service"
+		}
+		return fmt.Sprintf("%d services", n)
+	}
+
+	var list []string
+	if r.Ttls > 0 {
+		list = append(list, "The TTL of "+services(r.Ttls)+" changes.")
+	}
+	if r.Rechecked > 0 {
+		list = append(list, "The answers of "+services(r.Rechecked)+" may change, depending on the results of the changed health checks.")
+	}
+	return strings.Join(list, " ")
 }
 
 func percent(share float64) string {

@@ -183,7 +183,8 @@ func (m *Model) addOrigin(t *TargetLoad, l *limit, loads siteLoads) {
 	}
 }
 
-// outOfService returns Down or Drained if no endpoint of a region or pool can serve after the change, and "" otherwise.
+// outOfService returns Down or Drained if no endpoint of a region or pool can serve after the change, Unreliable
+// if clients avoid all those that can, and "" otherwise.
 func (m *Model) outOfService(l *limit) (result string) {
 	for _, i := range l.sites {
 		p := m.after.pool(poolKey{pool: m.sites[i].pool})
@@ -199,7 +200,11 @@ func (m *Model) outOfService(l *limit) (result string) {
 					result = Drained
 				}
 			case member.Status == policy.Down:
-				result = Down
+				if result != Unreliable {
+					result = Down
+				}
+			case member.Failures.Avoided && member.Failures.Regained == 0:
+				result = Unreliable
 			default:
 				return ""
 			}

@@ -23,6 +23,9 @@ const (
 	// These are only the results of targets that take no clients.
 	Down    = "down"
 	Drained = "drained"
+
+	// Unreliable is the result of a target whose clients leave if they can, unless it is tight or overloaded.
+	Unreliable = "unreliable"
 )
 
 // severity orders results, the worst last.
@@ -184,7 +187,10 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 		t.compareWith(l.capacity.WithDefaults())
 	}
 	if !t.Affected {
-		t.Result = cmp.Or(m.outOfService(l), t.Result)
+		loaded := t.Result == Tight || t.Result == Overloaded
+		if out := m.outOfService(l); out != "" && (out != Unreliable || !loaded) {
+			t.Result = out
+		}
 	}
 
 	m.addOrigin(&t, l, loads)

@@ -15,7 +15,7 @@ import (
 // the checks that only this node considers down (island mode). The result is nil if no domain has a rule.
 //
 // A domain counts as down when at least its downWhen share of endpoints is down, by their verdicts or because a smaller
-// domain is. Only endpoints with a weight and a monitor count.
+// domain is. Only endpoints with a weight and a monitor count, and flaky ones count as up.
 func DownDomains(s *policy.State, down map[string]bool) map[string]string {
 	return DownDomainsAssuming(s, down, nil)
 }
@@ -80,13 +80,13 @@ func (sites siteCounts) add(n int, s *policy.State, pool string, down map[string
 			continue
 		}
 		if status, ok := assumed[policy.EndpointID(pool, e.Name)]; ok {
-			h.Status = status
+			h.Status, h.Flaky = status, false
 		}
 
 		at := site{e.RegionOr(&o.Spec), e.AZ}
 		c := sites[at]
 		c.all += n
-		if h.Status == policy.Down {
+		if h.Status == policy.Down && !h.Flaky {
 			c.down += n
 		}
 

@@ -37,13 +37,14 @@ type meteredPool struct {
 	reliability policy.Reliability
 	suspect     bool // several of its servers have just failed
 	alarming    bool // its clients may soon need somewhere else to go
+	stumbling   bool // a quarter of its servers have just failed and passed again
 	changed     bool
 }
 
 // A neighbourhood holds the pools that can take one another's clients.
 type neighbourhood struct {
-	pools    []*meteredPool
-	alarming int
+	pools               []*meteredPool
+	alarming, stumbling int
 }
 
 // SetChecks replaces the checks. One with an unchanged key keeps its evidence.
@@ -116,6 +117,33 @@ func (p *meteredPool) setAlarming(alarming bool) (first bool) {
 	return p.near.alarming == 1
 }
 
+// setStumbling sets p.stumbling, and keeps the count of its neighbourhood.
+func (p *meteredPool) setStumbling(stumbling bool) {
+	if p.near == nil || stumbling == p.stumbling {
+		return
+	}
+
+	p.stumbling = stumbling
+	if stumbling {
+		p.near.stumbling++
+	} else {
+		p.near.stumbling--
+	}
+}
+
+// neighboursStumble reports whether at least half of the other pools of the neighbourhood are stumbling.
+func (p *meteredPool) neighboursStumble() bool {
+	if p.near == nil {
+		return false
+	}
+
+	others := p.near.stumbling
+	if p.stumbling {
+		others--
+	}
+	return others > 0 && 2*others >= len(p.near.pools)-1
+}
+
 func (m *FailureMeter) markChanged(p *meteredPool) {
 	if !p.changed {
 		p.changed = true
@@ -170,7 +198,12 @@ func (m *FailureMeter) distrust(n *neighbourhood) {
 }
 
 // Opinion returns the opinion of the check at index i, as of the last call of Assess.
-func (m *FailureMeter) Opinion(i int) policy.FailureOpinion { return m.checks[i].opinion }
+func (m *FailureMeter) Opinion(i int) policy.FailureOpinion {
+	c := m.checks[i]
+	o := c.opinion
+	o.Widespread = (c.score > 0 || c.recurred) && c.pool.neighboursStumble()
+	return o
+}
 
 // Wanted iterates over the indexes of the checks that extra probes would tell more about, as of the last call of
 // Assess. Pools come in random order.
@@ -217,13 +250,13 @@ func (p *meteredPool) inDoubt() bool {
 
 // poolEvidence sums up the tracks of a pool's servers, apart from those that are down.
 type poolEvidence struct {
-	servers          int
-	failing, lasting int // servers in an episode, and those whose episode is longer than a restart
-	recurring        int
-	score, worst     float64
-	trust            float64
-	percentSum       int // of the servers' current rates
-	current, overall decayingRate
+	servers             int
+	failing, lasting    int // servers in an episode, and those whose episode is longer than a restart
+	recurring, stumbled int
+	score, worst        float64
+	trust               float64
+	percentSum          int // of the servers' current rates
+	current, overall    decayingRate
 }
 
 func (e *poolEvidence) add(t *failureTrack) {
@@ -237,6 +270,9 @@ func (e *poolEvidence) add(t *failureTrack) {
 	}
 	if t.lasting() {
 		e.lasting++
+	}
+	if t.stumbled() {
+		e.stumbled++
 	}
 	if t.recurs() {
 		e.recurring++
@@ -282,6 +318,7 @@ func (p *meteredPool) assess() (changed bool) {
 
 	p.reliability = e.reliability(p.limit)
 	p.suspect = e.recurring > 0 && e.failing > 1 && 4*e.failing >= e.servers
+	p.setStumbling(e.stumbled > 0 && 4*e.stumbled >= e.servers)
 
 	for _, c := range p.checks {
 		o := c.assess(&e)
@@ -294,7 +331,7 @@ func (p *meteredPool) assess() (changed bool) {
 // assess returns the opinion of the check, given the evidence of its pool.
 func (c *meteredCheck) assess(e *poolEvidence) (o policy.FailureOpinion) {
 	o.Endpoint, o.Pool = c.reliability(), c.pool.reliability
-	if o.Endpoint == policy.Unmeasured && o.Pool == policy.Reliable && c.score == 0 && c.overall.all > 0 {
+	if o.Endpoint == policy.Unmeasured && o.Pool == policy.Reliable && c.score == 0 && !c.recurred && c.overall.all > 0 {
 		o.Endpoint = policy.Reliable
 	}
 
@@ -306,7 +343,7 @@ func (c *meteredCheck) assess(e *poolEvidence) (o policy.FailureOpinion) {
 		pool = e.current
 	}
 
-	o.Sampled, o.Recurring = own.all > 0, c.recurs()
+	o.Sampled, o.Recurring = own.all > 0, c.recurred
 	o.Settled = max(o.Endpoint, o.Pool) >= policy.Doubtful && c.episode.all >= settledSamples
 	o.Rate, o.PoolRate = own.percent(), pool.percent()
 	return o

@@ -18,6 +18,7 @@ const (
 
 	// Trust is the same sum with the opposite sign. It is evidence that the rate is low.
 	reliableTrust = 2
+	restoredTrust = 3 // needed instead after failures have recurred
 	maxTrust      = 3.5
 	minTrust      = -1
 
@@ -37,7 +38,8 @@ const (
 // that the rates have no bias.
 type failureTrack struct {
 	score, trust float64
-	run          int // consecutive failures
+	run          int  // consecutive failures
+	recurred     bool // failures have recurred since the target was last trusted
 
 	// An episode lasts while the score is above 0.
 	runs        int
@@ -101,6 +103,7 @@ func (t *failureTrack) add(failed bool, started int64, limit units.Percent) {
 	if t.score == 0 {
 		t.runs = 0
 	}
+	t.recurred = t.recurs() || (t.recurred && t.trust < restoredTrust)
 }
 
 // noteFailure adds a counted failure to the episode, or begins one.
@@ -120,11 +123,16 @@ func (t *failureTrack) down() bool { return t.run > countedRun }
 // recurs reports whether the target has failed, recovered and failed again.
 func (t *failureTrack) recurs() bool { return t.runs > 1 }
 
+// stumbled reports whether the target has failed recently, and also passed probes.
+func (t *failureTrack) stumbled() bool { return t.recurred || (t.score > 0 && t.run == 0) }
+
 // lasting reports whether the failures have recurred for longer than a restart takes.
 func (t *failureTrack) lasting() bool { return t.recurs() && t.last-t.first >= minSpan }
 
 // shaken reports whether the target has yet to regain the trust that its recent failures cost it.
-func (t *failureTrack) shaken() bool { return t.trust < reliableTrust && t.overall.failed > 1 }
+func (t *failureTrack) shaken() bool {
+	return t.recurred || (t.trust < reliableTrust && t.overall.failed > 1)
+}
 
 // current returns the rate of the episode, or outside one the overall rate with the weight of a few samples.
 func (t *failureTrack) current() decayingRate {
@@ -144,7 +152,7 @@ func (t *failureTrack) reliability() policy.Reliability {
 		return policy.Unreliable
 	case t.score >= doubtfulScore:
 		return policy.Doubtful
-	case t.trust >= reliableTrust && t.run <= 1:
+	case t.trust >= reliableTrust && t.run <= 1 && !t.recurred:
 		return policy.Reliable
 	}
 	return policy.Unmeasured

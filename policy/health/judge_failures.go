@@ -15,7 +15,8 @@ const (
 	firstWait = units.Duration(time.Minute)
 	maxWait   = units.Duration(30 * time.Minute)
 
-	// probation is how long after regaining its clients a target's next failure counts as a relapse.
+	// probation is how long after regaining its clients, or last going down or up, a target's
+	// next failure counts as a relapse.
 	probation = units.Duration(5 * time.Minute)
 
 	// neighbourWait is how long an endpoint that is down stays down once it is found unreliable. That is time enough to
@@ -38,6 +39,22 @@ func neighbourhoodsInNeed(s *policy.State, checks []policy.Check) map[string]boo
 	return found
 }
 
+// Destinations returns the IDs of the checks whose failure rates the leader stores, because clients avoid a neighbour.
+func Destinations(s *policy.State) map[string]bool {
+	if len(s.PoolsInIncident()) == 0 {
+		return nil
+	}
+
+	checks := s.Checks()
+	inNeed, found := neighbourhoodsInNeed(s, checks), map[string]bool{}
+	for i := range checks {
+		if c := &checks[i]; inNeed[c.Neighbourhood] && c.Monitor.Signal == nil {
+			found[c.ID] = true
+		}
+	}
+	return found
+}
+
 // failureOpinion returns a vantage's opinion of the failure rate of a check.
 func (b *ballotBox) failureOpinion(vantage int32, check int) (o policy.FailureOpinion) {
 	if list := b.reports[vantage]; check < len(list) {
@@ -52,14 +69,16 @@ func (b *ballotBox) anyHolds(check int, holds func(policy.FailureOpinion) bool) 
 }
 
 // Tests of a vantage's opinion, for polls.
-func suspects(o policy.FailureOpinion) bool       { return o.Recurring || doubts(o) }
-func doubts(o policy.FailureOpinion) bool         { return max(o.Endpoint, o.Pool) >= policy.Doubtful }
-func doubtsEndpoint(o policy.FailureOpinion) bool { return o.Endpoint >= policy.Doubtful }
-func doubtsPool(o policy.FailureOpinion) bool     { return o.Pool >= policy.Doubtful }
-func condemns(o policy.FailureOpinion) bool       { return max(o.Endpoint, o.Pool) == policy.Unreliable }
-func condemnsPool(o policy.FailureOpinion) bool   { return o.Pool == policy.Unreliable }
-func hasSteadyRate(o policy.FailureOpinion) bool  { return o.Sampled && !doubts(o) }
-func trusts(o policy.FailureOpinion) bool         { return o.Endpoint == policy.Reliable && !doubtsPool(o) }
+func suspects(o policy.FailureOpinion) bool        { return o.Recurring || doubts(o) }
+func mayFailByChance(o policy.FailureOpinion) bool { return suspects(o) || o.Widespread }
+func stillPasses(o policy.FailureOpinion) bool     { return o.Sampled && suspects(o) }
+func doubts(o policy.FailureOpinion) bool          { return max(o.Endpoint, o.Pool) >= policy.Doubtful }
+func doubtsEndpoint(o policy.FailureOpinion) bool  { return o.Endpoint >= policy.Doubtful }
+func doubtsPool(o policy.FailureOpinion) bool      { return o.Pool >= policy.Doubtful }
+func condemns(o policy.FailureOpinion) bool        { return max(o.Endpoint, o.Pool) == policy.Unreliable }
+func condemnsPool(o policy.FailureOpinion) bool    { return o.Pool == policy.Unreliable }
+func hasSteadyRate(o policy.FailureOpinion) bool   { return o.Sampled && !doubts(o) }
+func trusts(o policy.FailureOpinion) bool          { return o.Endpoint == policy.Reliable && !doubtsPool(o) }
 
 // poll counts the vantages for which against is true as voting down, and the others as voting up, and returns the
 // result under a quorum.
@@ -124,24 +143,57 @@ func (b *ballotBox) medianRate(check int, ofPool bool, holds func(policy.Failure
 	return rates[(len(rates)-1)/2], 2*unsettled < len(rates)
 }
 
+// passesSometimes reports whether some vantage has seen a check pass a probe while others failed.
+func (b *ballotBox) passesSometimes(check int) bool {
+	return slices.ContainsFunc(b.voters(check), func(i int32) bool {
+		list := b.reports[i]
+		if check >= len(list) {
+			return false
+		}
+
+		o := &list[check]
+		passedLast := (o.Status == policy.Up && o.Against == 0) || (o.Status == policy.Down && o.Against > 0)
+		return passedLast || o.Failures.Recurring
+	})
+}
+
+// inDoubt reports whether a check that is down may be unreliable: a quorum suspects that, or one vantage does while
+// another is still in its first run of failures.
+func (b *ballotBox) inDoubt(check int) bool {
+	undecided := slices.ContainsFunc(b.voters(check), func(i int32) bool {
+		o := b.failureOpinion(i, check)
+		return o.Sampled && !suspects(o) && b.reports[i][check].Status == policy.Down
+	})
+	return b.agree(check, suspects) || (undecided && b.anyHolds(check, suspects))
+}
+
 // judgeSteadily is like Judge, but keeps an endpoint that fails intermittently from going down and up by chance, if its
-// monitor avoids unreliable endpoints. One that is down stays down while it is in doubt. Once it is known to be
-// unreliable it is up, and steering decides whether there is a better place for its clients.
+// monitor avoids unreliable endpoints:
+//   - One that is down stays down while it is in doubt.
+//   - Once it is known to be unreliable it is up, and steering decides whether there is a better place for its clients.
+//   - While its neighbours fail too, it stays up until that is known.
 //
-// Database servers with roles are exempt, because their status decides where the writers go.
+// A vantage that sees it fail steadily always counts. Database servers with roles are exempt, because their status
+// decides where the writers go.
 func (b *ballotBox) judgeSteadily(prev policy.Verdict, check int, rule Rule, now int64) (v policy.Verdict, differs bool) {
-	c := &b.checks[check]
-	if !c.Monitor.AvoidsUnreliable() || c.Monitor.ObservesRoles() || !b.anyHolds(check, suspects) {
+	c, f := &b.checks[check], prev.Failures
+	if !c.Monitor.AvoidsUnreliable() || c.Monitor.ObservesRoles() || !b.anyHolds(check, mayFailByChance) {
 		return Judge(prev, *c, b.ballotsFor(check), rule, now)
 	}
 
-	f := prev.Failures
 	known := f.Unreliable() && (prev.Status != policy.Down || elapsed(f.Since, now) >= neighbourWait)
-	held := !known && prev.Status == policy.Down && b.agree(check, suspects)
+	held := !known && prev.Status == policy.Down && b.inDoubt(check)
+	passes := b.passesSometimes(check)
+	byChance := func(o policy.FailureOpinion) bool {
+		if prev.Status != policy.Up {
+			return known && doubtsEndpoint(o)
+		}
+		return o.Sampled && ((known && suspects(o)) || (passes && o.Widespread))
+	}
 
 	ballots := b.ballotsFor(check)
 	for k, i := range b.voters(check) {
-		if known && ballots[k].Status == policy.Down && doubtsEndpoint(b.failureOpinion(i, check)) {
+		if ballots[k].Status == policy.Down && byChance(b.failureOpinion(i, check)) {
 			ballots[k].Status = policy.Up
 		}
 	}
@@ -176,6 +228,9 @@ func (b *ballotBox) judgeFailures(v *policy.Verdict, check int, needed bool, now
 	switch {
 	case b.agree(check, condemns):
 		b.condemn(&f, check, now)
+	case f.State == policy.StateProbation && v.Status == policy.Down && b.inDoubt(check):
+		// An overloaded target recovers as soon as it is down, before there is good evidence of its relapse.
+		b.condemn(&f, check, now)
 	case f.Unreliable() && v.Status == policy.Down && !m.AvoidsUnreliable() && b.poll(check, m.Quorum, doubts) == policy.Up:
 		return nil // it is simply down
 	case f.Unreliable():
@@ -190,7 +245,7 @@ func (b *ballotBox) judgeFailures(v *policy.Verdict, check int, needed bool, now
 		f = policy.FailureVerdict{State: policy.StateReliable, Since: now, Ramp: 100}
 	}
 
-	if f.State == policy.StateProbation && (!m.AvoidsUnreliable() || elapsed(f.Since, now) >= m.Ramp+probation) {
+	if f.State == policy.StateProbation && (!m.AvoidsUnreliable() || elapsed(max(f.Since, v.Since), now) >= m.Ramp+probation) {
 		if !needed {
 			return nil
 		}
@@ -203,6 +258,7 @@ func (b *ballotBox) judgeFailures(v *policy.Verdict, check int, needed bool, now
 		f.Rate = steadyRate(f.Rate, rate, m.FailureLimit())
 	}
 
+	f.Flaky = f.Unreliable() && v.Status == policy.Down && m.AvoidsUnreliable() && !m.ObservesRoles() && b.agree(check, stillPasses)
 	if prev != nil && f == *prev {
 		return prev
 	}

@@ -48,3 +48,49 @@ func TestFailureRateDoesNotDelayDatabaseFailover(t *testing.T) {
 		}
 	}
 }
+
+func TestDownByChance(t *testing.T) {
+	recurring := policy.FailureVote{Sampled: true, Recurring: true}
+	widespread := policy.FailureVote{Sampled: true, Recurring: true, Widespread: true}
+	unreliable := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50}
+	for name, c := range map[string]struct {
+		known *policy.FailureVerdict
+		vote  policy.FailureVote
+		want  policy.Status
+	}{
+		"the neighbours are well":        {nil, recurring, policy.Down},
+		"the neighbours fail too":        {nil, widespread, policy.Up},
+		"a clean outage among them":      {nil, policy.FailureVote{Sampled: true, Widespread: true}, policy.Down},
+		"a server of an unreliable pool": {unreliable, policy.FailureVote{Sampled: true, Pool: policy.Unreliable}, policy.Up},
+		"that server fails steadily":     {unreliable, policy.FailureVote{Pool: policy.Unreliable}, policy.Down},
+	} {
+		_, checks, reports, rule := uniformCluster(1, policy.Down)
+		checks[0].Monitor.MaxFailureRate = new(units.Percent(20))
+		for _, r := range reports {
+			r.Opinions[0].Failures.FailureVote = c.vote
+		}
+
+		prev := policy.Verdict{Check: checks[0].ID, Status: policy.Up, Revision: 1, Ramp: 100, Failures: c.known}
+		if v, _ := newBallotBox(rule, checks, reports).judgeSteadily(prev, 0, rule, 1); v.Status != c.want {
+			t.Errorf("%s: the server is %v, want %v", name, v.Status, c.want)
+		}
+	}
+}
+
+func TestOnlyDeadEndpointsCountForDownWhen(t *testing.T) {
+	for _, passes := range []bool{true, false} {
+		_, checks, reports, rule := uniformCluster(1, policy.Down)
+		checks[0].Monitor.MaxFailureRate = new(units.Percent(20))
+		for _, r := range reports {
+			r.Opinions[0].Failures.FailureVote = policy.FailureVote{Sampled: passes, Pool: policy.Unreliable}
+		}
+
+		v := policy.Verdict{Check: "p0/e@m", Status: policy.Down}
+		v.Failures = newBallotBox(rule, checks, reports).judgeFailures(&v, 0, true, 1)
+		s := domainState(1)
+		s.Verdicts.Set(v.Check, v)
+		if down := DownDomains(s, nil); (len(down) == 0) != passes {
+			t.Errorf("passes some probes: %v; the domains that are down: %v", passes, down)
+		}
+	}
+}

@@ -20,8 +20,11 @@ func (m *Monitor) FailureLimit() units.Percent {
 // AvoidsUnreliable reports whether clients leave the targets that the monitor finds unreliable. They never do under a
 // monitor that selects the one server that takes writes.
 func (m *Monitor) AvoidsUnreliable() bool {
-	return m.MaxFailureRate != nil && !m.Exclusive && !m.RequiresPrimary()
+	return m.MaxFailureRate != nil && !m.SelectsWriter()
 }
+
+// SelectsWriter reports whether the monitor keeps only the one server up that takes writes.
+func (m *Monitor) SelectsWriter() bool { return m.Exclusive || m.RequiresPrimary() }
 
 func (m *Monitor) validateFailureRate(at string, p *apierr.Problems) {
 	switch rate := m.MaxFailureRate; {

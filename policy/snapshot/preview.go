@@ -18,6 +18,9 @@ type Preview struct {
 	More    int
 	// TTLs is the number of services that have no effect listed, but whose TTL changes.
 	TTLs int
+	// Rechecked is the number of services with endpoints that are checked in a new way. Their answers change if the
+	// verdicts do, which no preview can know.
+	Rechecked int
 	// Settled compares the two sides once those endpoints are up.
 	Settled *Comparison
 }
@@ -25,7 +28,11 @@ type Preview struct {
 // Preview compares s with the snapshot before a change. Both must have the same verdicts and local inputs, apart from
 // what the change did; see [Snapshot.WithInputsOf]. demand may be nil.
 func (s *Snapshot) Preview(before *Snapshot, demand *capacity.Demand) (*Preview, error) {
-	first := s.Compare(before, demand)
+	measured, err := s.measured(before.State)
+	if err != nil {
+		return nil, err
+	}
+
 	was, err := before.settled(before.State)
 	if err != nil {
 		return nil, err
@@ -36,8 +43,12 @@ func (s *Snapshot) Preview(before *Snapshot, demand *capacity.Demand) (*Preview,
 		return nil, err
 	}
 
-	p := &Preview{Settled: first}
+	first := measured.Compare(before, demand)
+	p := &Preview{Settled: first, Rechecked: recheckedServices(before.State, s.State)}
 	if was != before || is != s {
+		if is, err = is.measured(before.State); err != nil {
+			return nil, err
+		}
 		p.Settled = is.Compare(was, demand)
 	}
 
@@ -127,6 +138,29 @@ func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 		return nil, fmt.Errorf("previewing the answers after the first probes: %w", err)
 	}
 	return settled, nil
+}
+
+// measured returns the snapshot once the destinations that a change gives to the clients of unreliable endpoints have
+// proved reliable, or s if there are none. Those that the state known has already are left as they are.
+func (s *Snapshot) measured(known *policy.State) (*Snapshot, error) {
+	wanted := health.Destinations(s.State)
+	if len(wanted) == 0 {
+		return s, nil
+	}
+
+	next, already := s.State.Clone(), health.Destinations(known)
+	for id := range wanted {
+		if v, _ := next.Verdicts.Get(id); v.Status == policy.Up && v.Failures == nil && !already[id] {
+			v.Failures = &policy.FailureVerdict{State: policy.StateReliable, Since: next.Clock, Ramp: 100}
+			next.Verdicts.Set(id, v)
+		}
+	}
+
+	measured, err := Compile(s, next, s.local)
+	if err != nil {
+		return nil, fmt.Errorf("previewing the answers once failure rates are measured: %w", err)
+	}
+	return measured, nil
 }
 
 // failingProbes returns the probes that fail in a state. It leaves out those that depend on the name of a service.

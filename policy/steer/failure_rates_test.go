@@ -78,3 +78,19 @@ func TestClientsLeaveOnlyForClearlyBetterPools(t *testing.T) {
 		}
 	}
 }
+
+func TestFlakyMembersCauseNoPanic(t *testing.T) {
+	for _, flaky := range []bool{true, false} {
+		w := newWorld().pool("web", "us", 0, "a up", "b down fails=50", "c down fails=50")
+		w.s.Pools.Ref("web").Spec.PanicThreshold = 50
+		for _, v := range w.s.Verdicts.Refs {
+			if v.Failures != nil {
+				v.Failures.Flaky = flaky
+			}
+		}
+
+		if panics := w.tree(t, pool("web").Steering).Pools[0].Panic != ""; panics == flaky {
+			t.Errorf("flaky: %v; panic mode: %v", flaky, panics)
+		}
+	}
+}

@@ -42,6 +42,7 @@ type Member struct {
 	Unfit    bool     // a replica whose monitor requires the primary
 
 	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
+	flaky       bool // it is down only by chance; see policy.FailureVerdict
 }
 
 // Remarks holds a member's descriptive strings. Most members have the same ones, so they are shared.
@@ -78,6 +79,7 @@ func (m *Member) Assume(status policy.Status) {
 	m.Why = "assumed"
 	m.Fallback = NoFallback
 	m.Failures = Failures{}
+	m.flaky = false
 }
 
 // sameMember reports whether a and b are equal, comparing their remarks by value.
@@ -234,6 +236,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].kinds(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
 			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "", Provisional: h.Provisional,
+			flaky: h.Flaky,
 		}
 
 		names, need := spec.MonitorsOf(e).Names()
@@ -299,12 +302,13 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 
 // applyDomainOutage marks a member as down if one of its failure domains counts as down.
 func (m *Member) applyDomainOutage(r *Remarks, s *policy.State, spec *policy.Pool, e *policy.Endpoint, domains map[string]string) {
-	if len(domains) == 0 || m.Status == policy.Down {
+	if len(domains) == 0 || (m.Status == policy.Down && !m.flaky) {
 		return
 	}
 	for _, id := range s.Domains(spec, e) {
 		if why := domains[id]; why != "" {
 			m.Status, r.Why = policy.Down, why
+			m.flaky = false
 			return
 		}
 	}
@@ -333,6 +337,7 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 		m.Pending = false
 		r.Forced = f.Down
 		m.Fell = f.DownSince
+		m.flaky = false
 		m.Fallback = NoFallback
 		r.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
 	}

@@ -1524,6 +1524,9 @@ type ConfigResult struct {
 	// Nodes The progress of each node. Absent for a dry run.
 	Nodes []Publication `json:"nodes,omitempty,omitzero"`
 
+	// Rechecked Dry run only: the number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.
+	Rechecked int `json:"rechecked,omitempty,omitzero"`
+
 	// Records Dry run only: the number of static records that would change. These affect all clients.
 	Records int `json:"records,omitempty,omitzero"`
 
@@ -2530,6 +2533,9 @@ type DraftShown struct {
 
 	// Problem Why the draft cannot be published.
 	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Rechecked The number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.
+	Rechecked int `json:"rechecked,omitempty,omitzero"`
 
 	// Records The number of static records that would change. These affect all clients.
 	Records int `json:"records,omitempty,omitzero"`
@@ -3641,6 +3647,9 @@ type FailureVerdict struct {
 	// Calm Since when an unreliable check has been well below the limit, in nanoseconds.
 	Calm int64 `json:"calm,omitempty,omitzero"`
 
+	// Flaky The check is down but still passes some probes, so it counts as up for `downWhen` and `panicThreshold`.
+	Flaky bool `json:"flaky,omitempty,omitzero"`
+
 	// Pool The whole pool is or was unreliable.
 	Pool bool `json:"pool,omitempty,omitzero"`
 
@@ -3779,7 +3788,7 @@ type ForecastLoad struct {
 	// ReportedAt The time of the oldest report in `now`. Absent for a peak.
 	ReportedAt time.Time `json:"reportedAt,omitempty,omitzero"`
 
-	// Result `ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`. A target that takes no clients is `down` or `drained`.
+	// Result `ok` up to the low watermark, `tight` above it, `overloaded` above the high one, or `unknown`. A target that takes no clients is `down` or `drained`, and one that clients avoid is `unreliable`.
 	//
 	// Examples: overloaded
 	Result string `json:"result"`

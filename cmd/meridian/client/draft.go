@@ -146,7 +146,7 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 				fmt.Fprintln(out)
 				printChangesInFull(out, v.Changes)
 				if v.Effects != nil && (len(v.Effects)+v.Records+v.Ttls > 0 || !slices.ContainsFunc(v.Changes, startsDNSSECSteps)) {
-					printEffects(out, v.Effects, v.Records, v.Ttls)
+					printEffects(out, v.Effects, otherEffects{v.Records, v.Ttls, v.Rechecked})
 				}
 
 				printDraftHealth(out, v)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -105,10 +106,15 @@ func deletionSummary(plan api.ConfigResult) string {
 	}
 
 	if len(moved) == 0 {
-		return text + ". " + recordChangesText(plan.Records, plan.Ttls)
+		return text + ". " + otherEffects{plan.Records, plan.Ttls, plan.Rechecked}.text()
 	}
 	return text + ". Answers change for " + shortList(moved)
 }
+
+// geolocationSwitchText explains the shares in the plan of a switch, which are larger than most operators expect.
+const geolocationSwitchText = `The switch relocates clients in Australia, Brazil, Canada, China, India, Russia and the US. The totals
+count clients worldwide, including distant ones for whom two regions are almost equally far.
+`
 
 func printPlan(w io.Writer, plan api.ConfigResult) {
 	if len(plan.Changes) == 0 {
@@ -123,7 +129,10 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 // printChangesAndEffects prints a plan's changes in full, and their effect on answers and loads.
 func printChangesAndEffects(w io.Writer, plan api.ConfigResult) {
 	printChangesInFull(w, plan.Changes)
-	printEffects(w, plan.Effects, plan.Records, plan.Ttls)
+	printEffects(w, plan.Effects, otherEffects{plan.Records, plan.Ttls, plan.Rechecked})
+	if len(plan.Effects) > 0 && slices.ContainsFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }) {
+		fmt.Fprintln(w, geolocationSwitchText)
+	}
 	if plan.Capacity != nil {
 		printForecast(w, "Capacity", plan.Capacity, false)
 		fmt.Fprintln(w)
@@ -138,31 +147,47 @@ func peakMoved(e api.Effect) float64 {
 	return e.Moved
 }
 
-// recordChangesText describes the effect of a change that moves no client of a service, given the number of DNS records
-// that it changes and of services whose TTL it changes.
-func recordChangesText(records, ttls int) string {
+// otherEffects counts what a change does apart from moving clients.
+type otherEffects struct {
+	records   int // DNS records that change
+	ttls      int // services whose TTL changes
+	rechecked int // services with endpoints that are checked in a new way
+}
+
+// text describes the effect of a change that moves no client of a service.
+func (o otherEffects) text() string {
 	text := "No steered answer changes"
 	switch {
-	case ttls > 0:
-		text = "No clients move; the TTL of " + countText(ttls, "service") + " changes"
-	case records == 0:
+	case o.rechecked > 0:
+		text = o.recheckedText()
+	case o.ttls > 0:
+		text = "No clients move"
+	case o.records == 0:
 		return "No DNS answers change"
 	}
 
-	switch records {
+	if o.ttls > 0 {
+		text += "; the TTL of " + countText(o.ttls, "service") + " changes"
+	}
+
+	switch o.records {
 	case 0:
 		return text
 	case 1:
 		return text + "; 1 DNS record changes"
 	}
-	return fmt.Sprintf("%s; %d DNS records change", text, records)
+	return fmt.Sprintf("%s; %d DNS records change", text, o.records)
+}
+
+func (o otherEffects) recheckedText() string {
+	return "The answers of " + countText(o.rechecked, "service") + " may change, depending on the results of the changed health checks"
 }
 
 // printEffects prints the share of each service's clients that would get a different answer. Changed zone
 // records affect all clients.
-func printEffects(w io.Writer, effects []api.Effect, records, ttls int) {
+func printEffects(w io.Writer, effects []api.Effect, other otherEffects) {
 	if len(effects) == 0 {
-		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records, ttls))
+		fmt.Fprintf(w, "\n%s.\n", other.text())
 		return
 	}
 
@@ -175,11 +200,14 @@ func printEffects(w io.Writer, effects []api.Effect, records, ttls int) {
 		printEffect(w, e)
 	}
 
-	if records > 0 {
-		fmt.Fprintf(w, "  %s changed for all clients\n", countText(records, "DNS record"))
+	if other.records > 0 {
+		fmt.Fprintf(w, "  %s changed for all clients\n", countText(other.records, "DNS record"))
 	}
-	if ttls > 0 {
-		fmt.Fprintf(w, "  %s changed only in TTL\n", countText(ttls, "service"))
+	if other.ttls > 0 {
+		fmt.Fprintf(w, "  %s changed only in TTL\n", countText(other.ttls, "service"))
+	}
+	if other.rechecked > 0 {
+		fmt.Fprintf(w, "  %s.\n", other.recheckedText())
 	}
 	fmt.Fprintln(w)
 }

@@ -29,14 +29,9 @@ func (c *condition) markUnreliable(event, name string, i policy.Incident) {
 		return
 	}
 
-	effect := "clients stay; to move them, set maxFailureRate on monitor " + i.Monitor
-	if i.Avoided {
-		effect = "clients leave if they have a clearly better destination"
-	}
-
 	c.down, c.unreliable = true, true
 	c.since, c.event = i.Began, event
-	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, i.Text(), effect)
+	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, i.Text(), i.Effect())
 	c.upText = fmt.Sprintf("%s %s is reliable again", event, name)
 	if !i.Impaired() {
 		c.downText = fmt.Sprintf("%s %s was unreliable, and is being watched for a relapse", event, name)

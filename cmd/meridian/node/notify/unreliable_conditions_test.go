@@ -21,7 +21,7 @@ func TestFlappingPoolIsOneIncident(t *testing.T) {
 	s := newScenario(t)
 	s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down")
 	text := s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
-	if !strings.Contains(text, "pool us is unreliable: 48% of its probes fail; clients stay; to move them, set maxFailureRate on monitor m") {
+	if !strings.Contains(text, "pool us is unreliable: 48% of its probes fail; to move its clients, set maxFailureRate on monitor m") {
 		t.Error(text)
 	}
 

@@ -21,6 +21,7 @@ const states: Record<string, State> = {
   stranded: 'down',
   down: 'down',
   drained: 'drained',
+  unreliable: 'degraded',
 }
 
 /** Shows the result of a forecast, or of one of its targets. */

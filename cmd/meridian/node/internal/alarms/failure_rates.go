@@ -12,11 +12,12 @@ func AddUnreliable(s *policy.State, a *policy.Alarms) (notes []string) {
 	const most = 10
 	var warnings []string
 	add := func(subject string, i policy.Incident) {
+		text := fmt.Sprintf("%s is %s; %s", subject, i.Text(), i.Effect())
 		if i.Avoided {
-			warnings = append(warnings, fmt.Sprintf("%s is %s; its clients leave if they have a clearly better destination", subject, i.Text()))
-			return
+			warnings = append(warnings, text)
+		} else {
+			notes = append(notes, text)
 		}
-		notes = append(notes, fmt.Sprintf("%s is %s; to move its clients, set maxFailureRate on monitor %s", subject, i.Text(), i.Monitor))
 	}
 
 	for _, pool := range s.PoolsInIncident() {
