@@ -93,10 +93,10 @@ type Config struct {
 	PromoteStable    time.Duration // how long a nonvoter must keep up before promotion; default 2 s
 
 	// Raft snapshots. A lagging node is sent one when the log no longer has the entries that it needs.
-	SnapshotInterval  time.Duration // between checks whether one is due; default 2 min
-	SnapshotThreshold uint64        // entries since the last one; default 65536, because most are small
+	SnapshotInterval  time.Duration // between checks whether one is due; default 1 min
+	SnapshotThreshold uint64        // entries since the last one; default 8192
 	SnapshotBytes     int64         // or bytes in those entries; default 64 MiB
-	TrailingLogs      uint64        // entries kept before a snapshot's index; default 20480
+	TrailingLogs      uint64        // the most entries kept before a snapshot's index; default 10240
 
 	hooks testHooks
 }
@@ -132,17 +132,17 @@ func (c Config) withDefaults() Config {
 	def(&c.WriteTimeout, scale(4500*time.Millisecond))
 	def(&c.LeaderWait, scale(3*time.Second))
 	def(&c.PromoteStable, 2*time.Second)
-	def(&c.SnapshotInterval, 2*time.Minute)
+	def(&c.SnapshotInterval, time.Minute)
 	def(&c.hooks.backoff, 250*time.Millisecond)
 	c.HeartbeatTimeout = scale(c.HeartbeatTimeout)
 	c.ElectionTimeout = scale(c.ElectionTimeout)
 	c.LeaseTimeout = scale(c.LeaseTimeout)
 
 	if c.SnapshotThreshold == 0 {
-		c.SnapshotThreshold = 65536
+		c.SnapshotThreshold = 8192
 	}
 	if c.TrailingLogs == 0 {
-		c.TrailingLogs = 20480
+		c.TrailingLogs = 10240
 	}
 	if c.SnapshotBytes == 0 {
 		c.SnapshotBytes = 64 << 20

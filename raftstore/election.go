@@ -43,6 +43,9 @@ func (s *Store) watchLeaderSilence(ctx context.Context, inst *instance) {
 
 // checkHeartbeat makes a follower check its last contact now. The library does so whenever the timeout is lowered.
 func (i *instance) checkHeartbeat() {
+	i.reloading.Lock()
+	defer i.reloading.Unlock()
+
 	usual := i.raft.ReloadableConfig()
 	longer := usual
 	longer.HeartbeatTimeout++

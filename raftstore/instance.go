@@ -177,6 +177,7 @@ func (s *Store) runSnapshots(ctx context.Context, inst *instance) {
 	defer tick.Stop()
 	defer retry.Stop()
 
+	previous := inst.raft.AppliedIndex()
 	for {
 		due := false
 		select {
@@ -193,12 +194,28 @@ func (s *Store) runSnapshots(ctx context.Context, inst *instance) {
 		}
 
 		s.unsaved.Store(false)
+		index := inst.raft.AppliedIndex()
+		inst.setTrailingLogs(min(s.cfg.TrailingLogs, index-previous)) // the usual number of large entries would be gigabytes
 		err := awaitFuture(ctx, inst, func() raft.Future { return inst.raft.Snapshot() })
-		if err != nil && ctx.Err() == nil {
+		inst.setTrailingLogs(s.cfg.TrailingLogs)
+
+		if err == nil {
+			previous = index
+		} else if ctx.Err() == nil {
 			s.unsaved.Store(true)
 			s.log.Warn("could not create a raft snapshot; retrying", "in", snapshotRetry, "error", err)
 		}
 	}
+}
+
+// setTrailingLogs sets how many entries the log keeps before a raft snapshot's index.
+func (i *instance) setTrailingLogs(n uint64) {
+	i.reloading.Lock()
+	defer i.reloading.Unlock()
+
+	c := i.raft.ReloadableConfig()
+	c.TrailingLogs = n
+	_ = i.raft.ReloadConfig(c) // every number is valid
 }
 
 // watchLeaderChanges wakes waiting proposals when the known leader changes.

@@ -133,6 +133,7 @@ type instance struct {
 	ended           chan struct{} // closed when the instance stops, to release waiting calls
 	barrierWanted   chan struct{} // requests a barrier after commits
 	inFlight        atomic.Int64
+	reloading       sync.Mutex     // held from reading Raft's reloadable configuration to writing it
 	group           sync.WaitGroup // the goroutines started by runInstance and its tasks
 }
 

@@ -142,6 +142,20 @@ func TestInstallSnapshot(t *testing.T) {
 	})
 }
 
+// Large entries leave the log long before there are TrailingLogs of them.
+func TestLogIsTrimmedBySize(t *testing.T) {
+	nd := newCluster(t, 1, func(_ int, cfg *Config) {
+		cfg.SnapshotInterval, cfg.SnapshotBytes = 20*time.Millisecond, 1000
+	}).nodes[0]
+	first := nd.write("first").Index
+
+	eventually(t, "the first entry to leave the log", func() bool {
+		nd.write("later")
+		oldest, err := nd.store.running.Load().guard.FirstIndex()
+		return err == nil && oldest > first
+	})
+}
+
 func testInstallSnapshot(t *testing.T, when func(*Config)) {
 	restored := make(chan *policy.State, 16)
 	c := newCluster(t, 3, func(i int, cfg *Config) {

@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -27,9 +28,15 @@ import (
 
 const (
 	keepGenerations = 3
-	maxLogBytes     = 64 << 20 // a longer log starts a new generation
 	maxQueueBytes   = 64 << 20 // a longer queue is dropped in favour of a new generation
 	retryAfter      = time.Second
+)
+
+// A new generation starts when the log has half the size of its base, within these limits. The journal's size and the
+// time to replay it at a restart are then in proportion to the state.
+const (
+	minLogBytes = 1 << 20
+	maxLogBytes = 64 << 20
 )
 
 // Journal persists committed changes in the background. Only Run writes to the disk, so callers of Append never wait
@@ -54,7 +61,8 @@ type Journal struct {
 	logLost      bool   // the newest log was lost, with an unknown number of changes
 
 	file    *os.File
-	written int64
+	written int64 // bytes in file
+	limit   int64 // of written
 }
 
 // Open reads the journal in dir, creating the directory if needed. The state is nil if none is stored or readable; see
@@ -217,7 +225,7 @@ func (j *Journal) flush() error {
 	if err == nil && !rebase && j.file != nil {
 		err = j.appendToLog(queue)
 	}
-	if err == nil && state != nil && (rebase || j.file == nil || j.written > maxLogBytes) {
+	if err == nil && state != nil && (rebase || j.file == nil || j.written > j.limit) {
 		err = j.startGeneration(state)
 	}
 
@@ -262,8 +270,13 @@ func (j *Journal) startGeneration(s *policy.State) error {
 
 	var log *os.File
 	var n int
+	var baseSize int64
 	err := atomicfile.Write(j.path("base", s.Index), atomicfile.Options{}, func(base *os.File) (err error) {
 		if err := errors.Join(change.WriteState(base, s), base.Sync()); err != nil {
+			return err
+		}
+
+		if baseSize, err = base.Seek(0, io.SeekCurrent); err != nil {
 			return err
 		}
 
@@ -288,6 +301,7 @@ func (j *Journal) startGeneration(s *policy.State) error {
 	}
 
 	j.file, j.written = log, int64(n)
+	j.limit = min(max(baseSize/2, minLogBytes), maxLogBytes)
 	return j.prune(keepGenerations)
 }
 

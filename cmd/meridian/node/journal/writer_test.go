@@ -100,6 +100,46 @@ func TestReopenGivesTheLastCommitted(t *testing.T) {
 	}
 }
 
+// A small state that changes often keeps a small journal.
+func TestJournalStaysInProportionToTheState(t *testing.T) {
+	dir := t.TempDir()
+	j, _ := mustOpen(t, dir)
+	s := policy.NewState()
+	c := change.Change{Body: change.PutSecret{Secret: secrets.Secret{Name: "s", Sealed: make([]byte, 60_000)}}}
+	data, err := change.Encode(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	withRunning(t, j, func(ctx context.Context) {
+		for written := 0; written < 8*minLogBytes; written += len(data) {
+			if s, _, err = change.Apply(s, s.Index+1, c); err != nil {
+				t.Fatal(err)
+			}
+			j.Append(s.Index, data, s)
+			if _, err := j.Wait(ctx, s.Index); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+
+	var size int64
+	logs, _ := filepath.Glob(filepath.Join(dir, "log-*"))
+	for _, name := range logs {
+		info, err := os.Stat(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		size += info.Size()
+	}
+	if size > (keepGenerations+1)*minLogBytes {
+		t.Errorf("the logs hold %d bytes", size)
+	}
+
+	_, got := mustOpen(t, dir)
+	wantState(t, got, s)
+}
+
 // A crash may tear the last entry; everything before it counts.
 func TestTornTail(t *testing.T) {
 	dir := t.TempDir()
