@@ -44,8 +44,8 @@ func TestBenchEverything(t *testing.T) {
 			m.measureReads()
 
 			t.Logf("| memory | %d MiB | %d MiB at the peak |", residentBytes(m.pid())>>20, procStatusBytes(m.pid(), "VmHWM")>>20)
-			if m.badAnswers.Load() > 0 || m.notices.Load() == 0 {
-				t.Errorf("%d queries failed, and %d notifications arrived", m.badAnswers.Load(), m.notices.Load())
+			if m.badAnswers.Load() > 0 || m.notices.Load() == 0 || m.observed.Load() == 0 {
+				t.Errorf("%d queries failed, %d notifications arrived, and %d batches of observations were accepted", m.badAnswers.Load(), m.notices.Load(), m.observed.Load())
 			}
 			m.measureRestart()
 		})
@@ -79,7 +79,6 @@ func (m *meter) awaitRest() {
 
 // measureRest logs the node's use of the CPU while only queries, probes and load reports arrive.
 func (m *meter) measureRest() {
-	defer m.profile("rest", 20)()
 	var seconds []time.Duration
 	var total time.Duration
 	for range 20 {
@@ -90,13 +89,14 @@ func (m *meter) measureRest() {
 
 	m.rest = median(seconds).Seconds()
 	m.T.Logf("| at rest | %.0f%% of a core in the median second | %.0f%% in the mean |", 100*m.rest, 100*total.Seconds()/float64(len(seconds)))
+	m.profile("rest", 10)()
 }
 
 // measure runs an operation, which returns how long its user waited. It logs that, and the CPU time that the node used
 // beyond that at rest until it had finished all the work that follows.
 func (m *meter) measure(name string, operation func() time.Duration) {
 	m.awaitRest()
-	defer m.profile(name, 8)()
+	defer m.profile(name, 12)()
 
 	began, before := time.Now(), cpuTime(m.T, m.pid())
 	waited := operation()
@@ -124,7 +124,7 @@ func (m *meter) profile(name string, seconds int) (wait func()) {
 				m.T.Error(err, out)
 			}
 		})
-		time.Sleep(time.Second) // until the profile has begun
+		m.awaitRest() // takes at least a second, in which the profile begins
 	}
 	return running.Wait
 }
@@ -175,7 +175,7 @@ func (m *meter) measureFailovers() {
 
 // measureDrain measures the time until a drain shows in the answers. Its response comes later, with a forecast.
 func (m *meter) measureDrain() {
-	var lift func()
+	var drain string
 	m.measure("drain", func() time.Duration {
 		began, published := time.Now(), make(chan time.Duration, 1)
 		go func() {
@@ -190,14 +190,15 @@ func (m *meter) measureDrain() {
 		}()
 
 		var err error
-		lift, err = m.drain()
+		drain, err = m.drain()
 		m.Must(err)
 		m.T.Logf("| response to the drain | %.2f s | |", time.Since(began).Seconds())
 		return <-published
 	})
 
 	m.awaitAnswers(m.sample(), away)
-	lift()
+	m.measure("verdict on the drain", timed(func() { m.Must(m.get(drain + "/verdict")) }))
+	m.lift(drain)
 	m.awaitAnswers(m.sample(), home)
 }
 

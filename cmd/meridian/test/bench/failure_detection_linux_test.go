@@ -50,6 +50,9 @@ type detector struct {
 	failedOver func(trial string) (bool, error)
 }
 
+// startProbes is how many probes of each server show that a product has settled into its schedule.
+const startProbes = 9
+
 // TestBenchDetection measures the time from a failure until the failed servers get no more clients. All products watch the same
 // servers, and the trials overlap, each on servers of its own.
 func TestBenchDetection(t *testing.T) {
@@ -96,8 +99,18 @@ func TestBenchDetection(t *testing.T) {
 		}
 	}
 
+	harness.Eventually(t, time.Minute, "the probes of the start are over", func() error {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, d := range detectors {
+			if n := probes["/"+d.id]; n < startProbes*servers {
+				return fmt.Errorf("%s has sent %d", d.name, n)
+			}
+		}
+		return nil
+	})
+
 	const rest = 30 * time.Second
-	time.Sleep(10 * time.Second) // start-up probes do not count
 	mu.Lock()
 	clear(probes)
 	mu.Unlock()
@@ -130,8 +143,10 @@ func TestBenchDetection(t *testing.T) {
 		failed := time.Now()
 		for _, d := range detectors {
 			watching.Go(func() {
+				poll := time.NewTicker(50 * time.Millisecond)
+				defer poll.Stop()
 				for checkFailover(d, trial, true) != nil {
-					time.Sleep(50 * time.Millisecond)
+					<-poll.C
 					if time.Since(failed) > 90*time.Second {
 						t.Errorf("%s did not fail %s over", d.name, trial.name)
 						break
@@ -222,10 +237,7 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 
 	doc := fmt.Sprintf("regions:\n%smonitors:\n%spools:\n%sservices:\n%s", &regions, &monitors, &pools, &services)
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(doc), nil))
-	harness.Eventually(t, time.Minute, "every endpoint is up", func() error {
-		time.Sleep(time.Second) // the list is large
-		return c.CheckEndpointsUp(len(list) * servers)
-	})
+	awaitSlowly(t, time.Minute, "every endpoint is up", func() error { return c.CheckEndpointsUp(len(list) * servers) })
 	return list
 }
 

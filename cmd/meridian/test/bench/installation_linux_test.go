@@ -25,7 +25,7 @@ import (
 )
 
 // An installation is a cluster with every feature switched on, and the world around it: servers, clients, a secondary,
-// a load reporter and an open UI. A new feature belongs in document, or among the tasks of startTraffic.
+// a load reporter, log shippers and an open UI. A new feature belongs in document, or among the tasks of startTraffic.
 type installation struct {
 	*harness.Cluster
 	services  int
@@ -34,6 +34,7 @@ type installation struct {
 	secondary *peertest.Nameserver
 
 	notices     atomic.Int64 // messages to the webhook
+	observed    atomic.Int64 // accepted batches of observations
 	badAnswers  atomic.Int64 // of the clients' queries
 	loadsPaused atomic.Bool
 }
@@ -112,6 +113,9 @@ func (in *installation) send(method, path string, body, into any) error {
 		data, _ = json.Marshal(body) // objects always encode
 	}
 
+	retry := time.NewTicker(time.Second)
+	defer retry.Stop()
+
 	key := fmt.Sprint(rand.Uint64())
 	for attempt := 1; ; attempt++ {
 		status, reply, err := in.exchange(method, path, key, data)
@@ -119,7 +123,7 @@ func (in *installation) send(method, path string, body, into any) error {
 		case err != nil:
 			return err
 		case status == http.StatusServiceUnavailable && attempt < 20:
-			time.Sleep(time.Second)
+			<-retry.C
 		case status >= 300:
 			return &harness.HTTPError{Status: status, Body: string(reply)}
 		case into == nil:
@@ -178,11 +182,12 @@ func (in *installation) document(webhook string) object {
 	}
 
 	return object{
-		"regions":   regions,
-		"pools":     pools,
-		"services":  services,
-		"templates": []object{{"name": "common", "steer": nearest(func(region int) string { return poolName(5, region) })}},
-		"monitors":  []object{{"name": "web", "http": object{"port": in.backends.port, "path": "/healthz"}, "interval": "5s", "confirm": "1s"}},
+		"geolocation": "subdivisions",
+		"regions":     regions,
+		"pools":       pools,
+		"services":    services,
+		"templates":   []object{{"name": "common", "steer": nearest(func(region int) string { return poolName(5, region) })}},
+		"monitors":    []object{{"name": "web", "http": object{"port": in.backends.port, "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}},
 		"safetyRules": []object{
 			{"name": "two-regions", "atLeast": object{"regions": 2}},
 			{"name": "room", "maxLoad": "90%"},
@@ -243,6 +248,20 @@ func (in *installation) reportLoads() error {
 	return in.send(http.MethodPut, "/load", object{"loads": loads}, nil)
 }
 
+// sendObservations sends what the log shippers of the shared load balancers have seen in the last five seconds.
+func (in *installation) sendObservations() error {
+	var list []object
+	for region, r := range harness.TestRegions {
+		for host := 1; host <= balancersPerRegion; host++ {
+			address := fmt.Sprintf("%s0.%d", regionPrefix(region), host)
+			list = append(list,
+				object{"endpoint": address, "source": "balancer", "client": r.Client, "count": 100},
+				object{"endpoint": address, "source": "balancer", "heartbeat": "6s"})
+		}
+	}
+	return in.send(http.MethodPut, "/observations", object{"observations": list}, nil)
+}
+
 // query asks a server for the signed address of a service, on behalf of a client near a region.
 func query(server string, service, region int) (string, error) {
 	q := harness.WWWQuery(harness.TestRegions[region].Client)
@@ -289,34 +308,48 @@ func (in *installation) sample() (services []int) {
 // awaitAllUp waits until no endpoint is down or awaits its first verdict.
 func (in *installation) awaitAllUp() {
 	in.T.Helper()
-	harness.Eventually(in.T, 15*time.Minute, "every endpoint is up", func() error {
+	awaitSlowly(in.T, 15*time.Minute, "every endpoint is up", func() error {
 		var page struct{ Counts map[string]int }
 		err := in.send(http.MethodGet, "/health?limit=1", nil, &page)
 		if unmonitored := len(harness.TestRegions); err == nil && page.Counts["down"]+page.Counts["unknown"] > unmonitored {
 			err = fmt.Errorf("the counts are %v", page.Counts)
 		}
+		return err
+	})
+}
+
+// awaitSlowly is like harness.Eventually, but checks only once a second, because checking is dear.
+func awaitSlowly(t *testing.T, limit time.Duration, what string, check func() error) {
+	t.Helper()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+
+	harness.Eventually(t, limit, what, func() error {
+		err := check()
 		if err != nil {
-			time.Sleep(time.Second) // asking is dear
+			<-tick.C
 		}
 		return err
 	})
 }
 
-// drain drains the region home, and returns a function that lifts the drain.
-func (in *installation) drain() (lift func(), err error) {
+// drainRequest drains the region home.
+var drainRequest = object{"target": "region/" + harness.TestRegions[home].Name, "action": "drain", "reason": "to measure"}
+
+// drain drains the region home, and returns the path of the control.
+func (in *installation) drain() (path string, err error) {
 	var control struct{ ID string }
-	err = in.send(http.MethodPost, "/controls", object{"target": "region/" + harness.TestRegions[home].Name, "action": "drain", "reason": "to measure"}, &control)
-	return func() { in.Must(in.send(http.MethodDelete, "/controls/"+control.ID, nil, nil)) }, err
+	err = in.send(http.MethodPost, "/controls", drainRequest, &control)
+	return "/controls/" + control.ID, err
 }
+
+// lift lifts the control at a path.
+func (in *installation) lift(path string) { in.Must(in.send(http.MethodDelete, path, nil, nil)) }
 
 // awaitDrainAllowed waits until the safety rules have what they need to allow a drain.
 func (in *installation) awaitDrainAllowed() {
-	harness.Eventually(in.T, 5*time.Minute, "the safety rules allow a drain", func() error {
-		err := in.send(http.MethodPost, "/controls?dryRun=true", object{"target": "region/" + harness.TestRegions[home].Name, "action": "drain", "reason": "to measure"}, nil)
-		if err != nil {
-			time.Sleep(5 * time.Second) // asking is dear
-		}
-		return err
+	awaitSlowly(in.T, 5*time.Minute, "the safety rules allow a drain", func() error {
+		return in.send(http.MethodPost, "/controls?dryRun=true", drainRequest, nil)
 	})
 }
 
@@ -328,7 +361,8 @@ var overviewPaths = append([]string{
 // livePaths are what the page reads again after a verdict or a control (web/ui/src/api/events.ts).
 var livePaths = []string{"/pool-health", "/windows", "/safety", "/stats", "/answers", "/health?state=degraded%2Cdown%2Cunknown&limit=100"}
 
-// startTraffic starts the clients, the load reporter and the UI. They run until the test ends, and outlast a restart.
+// startTraffic starts the clients, the load reporter, the log shippers and the UI. They run until the test ends,
+// and outlast a restart.
 func (in *installation) startTraffic() {
 	var tasks sync.WaitGroup
 	ctx, stop := context.WithCancel(context.Background())
@@ -360,6 +394,11 @@ func (in *installation) startTraffic() {
 	every(5*time.Second, func() {
 		if !in.loadsPaused.Load() {
 			_ = in.reportLoads() // the next report makes up for it
+		}
+	})
+	every(5*time.Second, func() {
+		if in.sendObservations() == nil {
+			in.observed.Add(1)
 		}
 	})
 	every(5*time.Second, func() { _ = in.get("/cluster") })

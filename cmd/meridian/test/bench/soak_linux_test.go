@@ -8,9 +8,10 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
@@ -28,7 +29,7 @@ func TestSoak(t *testing.T) {
 
 	in := startInstallation(t, 3, benchSetting(t, "SERVICES", 30), false)
 	in.awaitDrainAllowed()
-	in.fillLogs(uint64(benchSetting(t, "ENTRIES", fullLog)))
+	in.fillLogs()
 
 	var samples [][]usage // by time, then by node
 	tick := time.NewTicker(min(time.Second*5, length/100))
@@ -64,34 +65,42 @@ func TestSoak(t *testing.T) {
 	}
 }
 
-// fullLog is the Raft index by which the log has been as long as it gets: that of the second raft snapshot.
-const fullLog = 2 * 65536
-
-// fillLogs writes until the Raft log has reached an index. The log, the audit log and the outcomes of requests grow up to
-// limits that a cluster reaches only after weeks, and until then their growth would hide a leak.
-func (in *installation) fillLogs(index uint64) {
+// fillLogs brings the logs to their limits, because their growth until then would hide a leak. Each round writes enough to
+// fill the audit log and to make a raft snapshot due, and a node keeps three of those.
+func (in *installation) fillLogs() {
 	in.Must(in.PutZone(harness.ZoneText{Name: "example.org", Text: strings.ReplaceAll(scaleZone, "example.com", "example.org")}))
 
-	var writers sync.WaitGroup
-	for writer := range 16 {
-		writers.Go(func() {
-			var result struct{ Index uint64 }
-			for n := 0; result.Index < index; n++ {
-				err := harness.Poll(time.Minute, func() error {
-					return in.send(http.MethodPut, fmt.Sprintf("/zones/example.org/rrsets/w%d.example.org/A", writer), object{"ttl": 60 + n%2, "records": []string{"192.0.2.9"}}, &result)
-				})
-				if err != nil {
-					in.T.Error(err)
-					return
+	for round := 1; round <= 3; round++ {
+		in.writeRecords(10_000)
+		for _, p := range in.Nodes {
+			awaitSlowly(in.T, 10*time.Minute, "a raft snapshot of "+p.Name, func() error {
+				snapshots, _ := filepath.Glob(filepath.Join(p.DataDir, "raft", "snapshots", "*[0-9]"))
+				if len(snapshots) < round {
+					return fmt.Errorf("it has %d", len(snapshots))
 				}
+				return nil
+			})
+		}
+		in.T.Logf("after %d raft snapshots: %v", round, in.usage())
+	}
+}
+
+// writeRecords changes records n times, with so many writers that they share the syncs of the disk.
+func (in *installation) writeRecords(n int) {
+	const writers = 50
+	var group errgroup.Group
+	for writer := range writers {
+		group.Go(func() (err error) {
+			path := fmt.Sprintf("/zones/example.org/rrsets/w%d.example.org/A", writer)
+			for i := 0; i < n/writers && err == nil; i++ {
+				err = harness.Poll(time.Minute, func() error {
+					return in.send(http.MethodPut, path, object{"ttl": 60 + i%2, "records": []string{"192.0.2.9"}}, nil)
+				})
 			}
+			return err
 		})
 	}
-	writers.Wait()
-
-	if in.T.Failed() {
-		in.T.FailNow()
-	}
+	in.Must(group.Wait())
 }
 
 // soakRound changes the configuration, drains a region, and fails one. It calls pause between the steps.
@@ -105,14 +114,15 @@ func (in *installation) soakRound(round int, pause func(ticks int)) {
 	in.Must(in.send(http.MethodPut, "/zones/example.com/rrsets/x.example.com/A", object{"ttl": 60 + round%2, "records": []string{"192.0.2.9"}}, nil))
 	pause(2)
 
-	var lift func()
-	harness.Eventually(in.T, time.Minute, "a drain", func() (err error) {
-		lift, err = in.drain()
+	var drain string
+	awaitSlowly(in.T, time.Minute, "a drain", func() (err error) {
+		drain, err = in.drain()
 		return err
 	})
 	in.awaitAnswers(in.sample(), away)
 	pause(2)
-	lift()
+	in.Must(in.get(drain + "/verdict"))
+	in.lift(drain)
 	in.awaitAnswers(in.sample(), home)
 
 	lost := round % len(harness.TestRegions)
