@@ -1,6 +1,9 @@
 package geo
 
-import "math/bits"
+import (
+	"iter"
+	"math/bits"
+)
 
 // classTable4 is the IPv4 lookup table that queries use to find a class. Compared with runs4 it takes a few more bytes
 // per run, and needs two or three memory reads instead of six. Each /16 is split into about as many cells as it has
@@ -25,46 +28,69 @@ const multiRun = 1 << 31
 func packResult(class uint16, length int) uint32 { return uint32(class)<<8 | uint32(length) }
 
 func newClassTable4(r *runs4[uint16]) *classTable4 {
-	t := new(classTable4)
-	run := 0 // index of the run that contains the current address
-	advanceTo := func(address uint32) int {
-		for run+1 < len(r.starts) && r.starts[run+1] <= address {
-			run++
-		}
-		return run
-	}
-
-	for net := range uint32(1 << 16) {
-		from, end := advanceTo(net<<16), 0
-		for end = from; end+1 < len(r.starts) && r.starts[end+1] <= net<<16|0xffff; end++ {
-		}
-
-		width := bits.Len(uint(end - from)) // 0 if the /16 is one run
-		t.nets[net] = uint32(len(t.cells))<<5 | uint32(width)
-		for cell := range uint32(1) << width {
-			first := net<<16 | cell<<(16-width)
-			last := first | (1<<(16-width) - 1)
-			i := advanceTo(first)
-			if i+1 == len(r.starts) || r.starts[i+1] > last {
-				t.cells = append(t.cells, packResult(r.values[i], r.prefixLen(i, first)))
-				continue
-			}
-
-			t.cells = append(t.cells, multiRun|uint32(len(t.runs)))
-			for ; i < len(r.starts) && r.starts[i] <= last; i++ {
-				t.runs = append(t.runs, cellRun{start: r.starts[i], class: r.values[i]})
-			}
-
-			next := cellRun{sentinel: true} // a start of 0 stands for the end of the address space
-			if i < len(r.starts) {
-				next.start = r.starts[i]
-			}
-			t.runs = append(t.runs, next)
+	cells, runs := 0, 0 // counted first, because growing the slices would leave five times their size in garbage
+	for c := range cellsOf(r) {
+		cells++
+		if c.end-c.run > 1 {
+			runs += c.end - c.run + 1
 		}
 	}
 
-	t.cells, t.runs = append([]uint32(nil), t.cells...), append([]cellRun(nil), t.runs...)
+	t := &classTable4{cells: make([]uint32, 0, cells), runs: make([]cellRun, 0, runs)}
+	for c := range cellsOf(r) {
+		if c.first&0xffff == 0 {
+			t.nets[c.first>>16] = uint32(len(t.cells))<<5 | uint32(c.width)
+		}
+		if c.end-c.run == 1 {
+			t.cells = append(t.cells, packResult(r.values[c.run], r.prefixLen(c.run, c.first)))
+			continue
+		}
+
+		t.cells = append(t.cells, multiRun|uint32(len(t.runs)))
+		for i := c.run; i < c.end; i++ {
+			t.runs = append(t.runs, cellRun{start: r.starts[i], class: r.values[i]})
+		}
+
+		next := cellRun{sentinel: true} // a start of 0 stands for the end of the address space
+		if c.end < len(r.starts) {
+			next.start = r.starts[c.end]
+		}
+		t.runs = append(t.runs, next)
+	}
+
 	return t
+}
+
+// cellExtent describes one cell of a classTable4.
+type cellExtent struct {
+	first    uint32 // its first address
+	width    int    // the number of address bits that select it within its /16
+	run, end int    // the indexes of its first run, and of the one after its last
+}
+
+// cellsOf iterates over the cells for some runs, in order of address.
+func cellsOf(r *runs4[uint16]) iter.Seq[cellExtent] {
+	runAt := func(address uint32, from int) int {
+		for from+1 < len(r.starts) && r.starts[from+1] <= address {
+			from++
+		}
+		return from
+	}
+
+	return func(yield func(cellExtent) bool) {
+		run := 0
+		for net := range uint32(1 << 16) {
+			run = runAt(net<<16, run)
+			width := bits.Len(uint(runAt(net<<16|0xffff, run) - run)) // 0 if the /16 is one run
+			for cell := range uint32(1) << width {
+				first := net<<16 | cell<<(16-width)
+				run = runAt(first, run)
+				if !yield(cellExtent{first, width, run, runAt(first|(1<<(16-width)-1), run) + 1}) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // cell returns the cell that contains x.
