@@ -42,6 +42,11 @@ func (e *unknownOutcomeError) Unwrap() error { return e.cause }
 // 256 KiB are sent in chunks, each with its own WriteTimeout.
 func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
 	c.Syntax = change.CheckSyntax(c.Body)
+	c.Loads = s.checkLoads(c)
+	if c.Loads != nil && !errors.Is(ctx.Err(), context.Canceled) {
+		ctx = context.WithoutCancel(ctx) // a long forecast must not use up the time for the write, which WriteTimeout bounds
+	}
+
 	e, err := newEntry(c)
 	if err != nil {
 		return policy.Outcome{}, err
@@ -60,6 +65,17 @@ func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, e
 		err = o.Refused
 	}
 	return o, err
+}
+
+// checkLoads makes the forecasts that maxLoad rules need for a change. It returns nil after a panic, which on the
+// goroutine of a leader's duty would end the process.
+func (s *Store) checkLoads(c change.Change) *change.LoadCheck {
+	defer func() {
+		if r := recover(); r != nil {
+			s.log.Error("a load forecast panicked; this is a bug", "panic", r)
+		}
+	}()
+	return s.cfg.Validated.CheckLoads(s.State(), c, s.Clock())
 }
 
 // newEntry encodes a change once, for all attempts and all nodes on its way.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -45,6 +46,10 @@ func WeightsNeeded(s *policy.State) bool {
 // lists the services whose clients may move, but have no committed weights. The forecast leaves them out.
 func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 	was, then := WorldOf(before), WorldOf(after)
+	if before.Feature >= feature.EarlyLoadChecks {
+		then.sharePools(was)
+	}
+
 	compared := compareServices(was, then)
 	loads := CurrentLoads(after, after.Clock)
 	type unitKey struct {
@@ -53,8 +58,8 @@ func Committed(before, after *policy.State) (f *Forecast, missing []string) {
 	}
 
 	byKey := map[string]Clients{}
-	volumes := map[string]float64{}
-	clients := map[string]Clients{}
+	volumes := make(map[string]float64, len(compared))
+	clients := make(map[string]Clients, len(compared))
 	for id, o := range before.Services.Refs {
 		key := steeringOf(&o.Spec)
 		l := compared[id]
@@ -112,8 +117,8 @@ type layouts struct {
 	trees         [2]*steer.Tree
 }
 
-// compareServices returns the layouts of each service of was, and keeps the trees in the worlds for the model. Every node
-// does this for a drain while it applies the log, so it uses all processors, and compares equal trees only once.
+// compareServices returns the layouts of each service of was, and keeps the trees in the worlds for the model. A drain
+// waits for this, so it uses all processors, and compares equal trees only once.
 func compareServices(was, then *World) map[string]*layouts {
 	var ids []string // of the services that stand for the others
 	compared := make(map[string]*layouts, was.state.Services.Len())

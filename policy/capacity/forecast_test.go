@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -312,6 +313,22 @@ func BenchmarkLosses(b *testing.B) {
 	for b.Loop() {
 		if _, err := snap.Compare(snap, demand).Losses(snapshot.LossQuery{}); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// From feature.EarlyLoadChecks, the worlds before and after a drain share the pools that it leaves alone.
+func TestSharedPoolsGiveTheSameForecast(t *testing.T) {
+	config := strings.Replace(threeRegions, "nearest", "failover", 1) + "  - {name: api.example.com, steer: {weighted: [{pool: eu}, {pool: ap}]}}\n"
+	for _, target := range []string{"region/us", "endpoint/us/a", "pool/ap", "provider/one"} {
+		s := stateOf(t, config, "region/us=400 region/eu=300 region/ap=200")
+		shared, _ := capacity.Committed(s, drained(s, target))
+
+		other := drained(s, target).Clone()
+		other.Primaries.Set("unused", policy.Primary{}) // the worlds now differ in more than their controls
+		separate, _ := capacity.Committed(s, other)
+		if shared.Moved == 0 || !reflect.DeepEqual(shared, separate) {
+			t.Errorf("draining %s gives %+v, want %+v", target, shared, separate)
 		}
 	}
 }

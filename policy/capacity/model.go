@@ -75,6 +75,8 @@ type siteShare struct {
 func New(before, after *World, clients func(service string) Clients) *Model {
 	m := &Model{before: before, after: after, siteIndex: make(map[siteKey]int, before.state.Pools.Len())}
 	m.lastFall = map[string]int64{}
+	m.sites = make([]site, 0, before.state.Pools.Len())
+	m.pools = make([]siteSet, 0, before.state.Pools.Len())
 	m.addSites()
 	m.addLimits()
 	m.addUnits(clients)
@@ -253,7 +255,12 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 
 		if kind >= 0 {
 			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
-			for _, part := range shedParts(w.state, sheds, tree, orders, k, together) {
+			parts := []steer.Overflow{{Part: 1, Class: steer.Class{Orders: orders}}}
+			if sheds {
+				parts = shedParts(w.state, tree, orders, k, together)
+			}
+
+			for _, part := range parts {
 				result := tree.Evaluate(k, part.Class, together, nil)
 				lastResort := result.Tier == steer.LastResort || result.Tier == steer.DrainedDown
 				for _, p := range spread(result.Picks, spec.Spec.Answers) {
@@ -276,13 +283,9 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 }
 
 // shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the
-// model must place them where they are. sheds is the result of [steer.Tree.Sheds].
-func shedParts(s *policy.State, sheds bool, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
+// model must place them where they are.
+func shedParts(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together bool) []steer.Overflow {
 	rest := steer.Overflow{Part: 1, Class: steer.Class{Orders: orders}}
-	if !sheds {
-		return []steer.Overflow{rest}
-	}
-
 	var class [1]steer.WeightedClass
 	class[0].Orders = orders
 	tree.AddOverflows(s, class[:], k, together)
@@ -355,14 +358,17 @@ type transfer struct {
 
 // transfers returns who moves if the world becomes w, in which the endpoints in lost are unreachable.
 func (m *Model) transfers(w *World, lost map[string]policy.Status) []transfer {
-	list := make([]transfer, 0, len(m.units))
-	for _, u := range m.units {
-		tree := m.treeIn(w, u)
-		if tree == nil || (tree == u.tree && u.former == nil && !hasEndpoint(tree, lost)) {
-			continue
+	shares := make([][][]siteShare, len(m.units)) // by unit and class
+	inChunks(len(m.units), func(i int) {
+		u := m.units[i]
+		if tree := m.treeIn(w, u); tree != nil && (tree != u.tree || u.former != nil || hasEndpoint(tree, lost)) {
+			shares[i] = m.evaluate(u, w, tree, true, lost)
 		}
+	})
 
-		for class, then := range m.evaluate(u, w, tree, true, lost) {
+	list := make([]transfer, 0, len(m.units))
+	for i, u := range m.units {
+		for class, then := range shares[i] {
 			list = m.appendTransfers(list, u, class, u.now[class], then, false)
 			if u.former != nil {
 				list = m.appendTransfers(list, u, class, u.former[class], then, true)

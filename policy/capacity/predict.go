@@ -19,6 +19,7 @@ func (m *Model) Predict(loads Loads) *Forecast {
 // loads, among the candidates, that leave the least headroom.
 func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 	type loss struct {
+		world     *World
 		transfers []transfer
 		endpoints map[string]policy.Status
 		worst     siteLoads
@@ -30,8 +31,14 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 	inParallel(len(targets), func(i int) {
 		l := &losses[i]
 		l.endpoints = m.after.endpointsOf(targets[i])
-		l.transfers, l.use = m.transfers(m.after.Assuming(l.endpoints), l.endpoints), -1
+		l.world = m.after.Assuming(l.endpoints)
 	})
+
+	for i := range losses {
+		l := &losses[i]
+		l.transfers, l.use = m.transfers(l.world, l.endpoints), -1
+		l.world = nil // frees its pools
+	}
 
 	for at, c := range candidates {
 		divide := m.siteLoads

@@ -73,6 +73,32 @@ func WorldOf(s *policy.State) *World {
 	return NewWorld(s, steer.PoolInputs{Domains: health.DownDomains(s, nil)}, nil)
 }
 
+// sharePools makes w use the pools of was on which the controls of both have the same effect. It does nothing if the
+// worlds differ in more than their controls.
+func (w *World) sharePools(was *World) {
+	others := func(s *policy.State) [5]uint64 {
+		return [5]uint64{s.Verdicts.Sum(), s.Primaries.Sum(), s.Monitors.Sum(), s.Providers.Sum(), s.SafetyRules.Sum()}
+	}
+	if !sameTrees(was.state, w.state) || others(was.state) != others(w.state) {
+		return
+	}
+
+	resolve, old, next := w.resolve, was.state.ActiveControls(""), w.state.ActiveControls("")
+	w.resolve = func(key poolKey) *steer.Pool {
+		o := w.state.Pools.Ref(key.pool)
+		if o == nil || key.service != "" {
+			return resolve(key)
+		}
+
+		for i := range o.Spec.Endpoints {
+			if e := &o.Spec.Endpoints[i]; old.EffectOn(&o.Spec, e) != next.EffectOn(&o.Spec, e) {
+				return resolve(key)
+			}
+		}
+		return was.pool(key)
+	}
+}
+
 // withoutShedding returns a copy of s without what only shedding needs of a pool: its region's capacity, and what is shed.
 func withoutShedding(s *policy.State) *policy.State {
 	c := *s

@@ -45,6 +45,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	outcome := policy.Outcome{Request: c.Request, Index: index}
 	body := c.Body
 	tx := &txn{State: next, base: s, change: &c, outcome: &outcome, effectiveBody: &body, usedOverrides: map[string]bool{}, validated: cache}
+	tx.forecasts.Known = tx.proposerLoads()
 	err := tx.applyChecked(c.Body)
 	if err == nil && !tx.skipReview {
 		err = tx.checkReviewed()

@@ -20,6 +20,7 @@ type Change struct {
 	Override []string      // from feature.Drill
 	Scopes   policy.Scopes // what the actor may change, checked on apply; empty means everything
 	Syntax   Syntax        // set by the proposing node
+	Loads    *LoadCheck    // set by the proposing node; may be nil
 	Body     Body
 }
 

@@ -13,18 +13,21 @@ func Preview(s *policy.State, c Change) (*policy.State, policy.Outcome, error) {
 
 // Preview is like the function [Preview], but uses and updates the cache.
 func (cache *ValidationCache) Preview(s *policy.State, c Change) (*policy.State, policy.Outcome, error) {
-	var out policy.Outcome
-	body := c.Body
-	tx := &txn{State: stamp(s, s.Index+1, c.Clock), base: s, change: &c, outcome: &out, effectiveBody: &body, usedOverrides: map[string]bool{}, validated: cache}
+	tx := cache.newTrial(s, c)
 	if err := tx.applyChecked(c.Body); err != nil {
-		return nil, out, err
+		return nil, *tx.outcome, err
 	}
 	if err := tx.checkReviewed(); err != nil {
-		out.Warn(message.Coded(message.NeedsReview, "%v", err))
+		tx.outcome.Warn(message.Coded(message.NeedsReview, "%v", err))
 	}
 	if err := tx.updateSerials(s); err != nil {
-		return nil, out, err
+		return nil, *tx.outcome, err
 	}
 
-	return tx.State, out, nil
+	return tx.State, *tx.outcome, nil
+}
+
+// newTrial returns a txn that tries a change as the next entry of the log.
+func (cache *ValidationCache) newTrial(s *policy.State, c Change) *txn {
+	return &txn{State: stamp(s, s.Index+1, c.Clock), base: s, change: &c, outcome: new(policy.Outcome), effectiveBody: new(c.Body), usedOverrides: map[string]bool{}, validated: cache}
 }

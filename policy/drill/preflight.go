@@ -206,11 +206,11 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 // Preflight runs the checks that need only the state, for a run of the plan at the time now. id is the run's ID, or ""
 // if the run does not exist yet.
 func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
-	return preflight(s, p, id, now, func(t message.Text) (string, *policy.Reason) { return t.OneLine(), t.Reason() })
+	return preflight(s, p, id, now, nil, func(t message.Text) (string, *policy.Reason) { return t.OneLine(), t.Reason() })
 }
 
-// preflight is like [Preflight], but renders the messages with explain.
-func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
+// preflight is like [Preflight], but renders the messages with explain. forecasts may be nil.
+func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forecasts *safety.ForecastCache, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
 	add := func(name, result string, t message.Text) {
 		text, why := explain(t)
 		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: truncate(text), Why: why})
@@ -235,7 +235,7 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 	}
 
 	var unsafe message.Text
-	if err := safety.Check(s, Evacuated(s, p), safety.Options{}); err != nil {
+	if err := safety.Check(s, Evacuated(s, p), safety.Options{Forecasts: forecasts}); err != nil {
 		unsafe = message.Of(err)
 	}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -53,6 +54,8 @@ type Result struct {
 	Nodes   []string            // window: the unreachable nodes
 	Code    int                 // webhook: the HTTP status
 	Problem string              // empty on success
+
+	Forecasts *safety.ForecastCache // preflight: the cache of the change that records the result; may be nil
 }
 
 // RecordResult returns the transition that records a step's result, or false if the step no longer waits for one.
@@ -97,7 +100,7 @@ func (rn *runner) finishPreflight(step int, res Result) {
 		return
 	}
 
-	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, rn.s.Explain), res.Checks...)
+	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, res.Forecasts, rn.s.Explain), res.Checks...)
 	for _, c := range r.Checks {
 		if c.Result == policy.CheckFail {
 			r.Steps[step].State = policy.StepFailed

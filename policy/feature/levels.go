@@ -38,10 +38,11 @@ const (
 	Tail = 12
 
 	// Level 13 has a name for each of its subjects.
-	FailureRates = 13 // verdicts on the share of failed probes, and the monitor setting maxFailureRate
-	NewAddresses = 13 // an endpoint's new address does not inherit the verdicts on the old one
-	IPv6Answers  = 13 // secondaries get no IPv6 last resort beside working IPv4 endpoints
-	Subdivisions = 13 // the cluster can select the built-in geolocation data with states and provinces
+	FailureRates    = 13 // verdicts on the share of failed probes, and the monitor setting maxFailureRate
+	NewAddresses    = 13 // an endpoint's new address does not inherit the verdicts on the old one
+	IPv6Answers     = 13 // secondaries get no IPv6 last resort beside working IPv4 endpoints
+	EarlyLoadChecks = 13 // a log entry can carry the results of maxLoad rules
+	Subdivisions    = 13 // the cluster can select the built-in geolocation data with states and provinces
 
 	// The cluster remembers the sources of traffic data and retracted loads, forecasts conserve load, reports keep the
 	// rows of their verdict, a control can target an address, drains and drill steps keep their threshold, and tokens can

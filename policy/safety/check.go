@@ -74,7 +74,8 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 		return f
 	}
 
-	if after.Controls.Len() > 0 && !by.Served {
+	loadsOnly := by.Forecasts.Found != nil
+	if after.Controls.Len() > 0 && !by.Served && !loadsOnly {
 		f.empty = ck.emptiedServices()
 		for _, t := range f.empty {
 			f.Empty = append(f.Empty, t.String())
@@ -85,7 +86,7 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 	for name, o := range after.SafetyRules.All {
 		rule := &o.Spec
 		var texts []message.Text
-		if slices.ContainsFunc(actors, rule.AppliesToActor) {
+		if !loadsOnly && slices.ContainsFunc(actors, rule.AppliesToActor) {
 			texts = ck.limitBreaches(rule)
 		}
 		if !by.Alone {

@@ -1,6 +1,8 @@
 package safety
 
 import (
+	"fmt"
+	"hash/fnv"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -11,9 +13,36 @@ import (
 // A ForecastCache keeps the load forecast for a change, which all rules and all checks of that change share. The zero value
 // is ready to use. It must not be used for another change.
 type ForecastCache struct {
+	// Known holds the results of an earlier check of the change. Those that still apply need no forecast.
+	Known LoadResults
+	// Found, if not nil, receives the results. The other checks that visit every service are then skipped.
+	Found LoadResults
+
 	of         [2][14]uint64 // forecastKey of the states before and after
 	forecast   *capacity.Forecast
 	unweighted []string // services without committed weights
+}
+
+// LoadResults holds the descriptions of what changes of controls break in maxLoad rules, by rule and change.
+type LoadResults map[string][]string
+
+// resultKey identifies a rule's result for a change of controls. It covers the other controls, the rules and the regions,
+// but not the IDs and times of controls, which differ until the change is in the log.
+func resultKey(rule string, before, after *policy.State) string {
+	h := fnv.New64a()
+	for _, s := range []*policy.State{before, after} {
+		var controls []string
+		for _, c := range s.Controls.Refs {
+			if c.Active() {
+				controls = append(controls, fmt.Sprintln(c.Target, c.Action, c.KeptPercent(), c.GiveWay))
+			}
+		}
+
+		slices.Sort(controls)
+		fmt.Fprintln(h, controls, s.SafetyRules.Sum(), s.Regions.Sum())
+	}
+
+	return fmt.Sprintf("%s %x", rule, h.Sum64())
 }
 
 // get returns the results of [capacity.Committed].
@@ -41,6 +70,27 @@ func (ck checker) loadBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 		return nil
 	}
 
+	cache, key := ck.by.Forecasts, resultKey(rule.Name, ck.before.State, ck.after.State)
+	if known, ok := cache.Known[key]; ok {
+		for _, text := range known {
+			texts = append(texts, message.Raw(text))
+		}
+		return texts
+	}
+
+	texts = ck.forecastBreaches(rule)
+	if cache.Found != nil {
+		found := []string{}
+		for _, text := range texts {
+			found = append(found, text.String())
+		}
+		cache.Found[key] = found
+	}
+	return texts
+}
+
+// forecastBreaches is like loadBreaches, but always consults the forecast.
+func (ck checker) forecastBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	f, unweighted := ck.by.Forecasts.get(ck.before.State, ck.after.State)
 	svc := ck.after.guardedService(rule)
 	if len(unweighted) > 0 && (svc == nil || slices.Contains(unweighted, svc.ID())) {
