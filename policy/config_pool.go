@@ -133,19 +133,14 @@ func (e *Endpoint) AddressSet(k AnswerKind) dnszone.RRset {
 
 // MonitorsOf returns the monitors of an endpoint, which are its own or else the pool's. It returns nil if there are none.
 func (o *Pool) MonitorsOf(e *Endpoint) *monitor.Set {
-	for _, own := range []struct {
-		one  string
-		many *monitor.Set
-	}{{e.Monitor, e.Monitors}, {o.Monitor, o.Monitors}} {
-		switch {
-		case own.many != nil:
-			return own.many
-		case own.one != "":
-			return &monitor.Set{All: []string{own.one}}
-		}
+	one, many := e.Monitor, e.Monitors
+	if one == "" && many == nil {
+		one, many = o.Monitor, o.Monitors
 	}
-
-	return nil
+	if one == "" || many != nil {
+		return many
+	}
+	return &monitor.Set{All: []string{one}} // outside a loop, so that it can stay on the caller's stack
 }
 
 // EndpointID returns the object ID of an endpoint: "endpoint/POOL/NAME".

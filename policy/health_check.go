@@ -95,14 +95,19 @@ func (s *State) Checks() []Check {
 		}
 	}
 
-	var list []Check
+	monitors := map[string]monitor.Monitor{} // their checks share the settings that these point to
+	for name, o := range s.Monitors.Refs {
+		monitors[name] = o.Spec.WithDefaults()
+	}
+
+	list := slices.Grow([]Check(nil), len(pools))
 	for _, pool := range pools {
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
 			names, _ := pool.MonitorsOf(e).Names()
 			for _, name := range names {
-				if m, ok := s.Monitors.Get(name); ok {
-					list = append(list, newCheck(pool, e, m.Spec.WithDefaults(), service[pool.Name]))
+				if m, ok := monitors[name]; ok {
+					list = append(list, newCheck(pool, e, m, service[pool.Name]))
 				}
 			}
 		}

@@ -146,7 +146,8 @@ type Health struct {
 	Rated  bool     // some check has a verdict on its failure rate
 	Flaky  bool     // down only by checks that are flaky; see FailureVerdict
 
-	Provisional bool // unknown, but it would be up if its provisional verdicts were
+	Provisional bool               // unknown, but it would be up if its provisional verdicts were
+	Standing    *ReplicationStatus // as from [State.ReplicationStatusOf]
 }
 
 // DecisiveVerdict returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
@@ -176,7 +177,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 		return h
 	}
 
-	var ramps []int
+	ramps := make([]int, 0, 4)
 	var up, unknown, provisional, measured, flaky int
 	for _, m := range names {
 		id := CheckID(pool, e, m)
@@ -188,6 +189,9 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 
 		h.Since = max(h.Since, v.Since)
 		h.Rated = h.Rated || v.Failures != nil
+		if h.Standing == nil {
+			h.Standing = v.Standing
+		}
 		if v.Status == Up {
 			measured++
 		}

@@ -72,12 +72,12 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	fresh := func() { judge(policy.Verdict{Check: checks[at].ID, Ramp: 100}) }
 
 	// Both lists are sorted by check ID, so one merge pass is enough.
-	for id, prev := range s.Verdicts.All {
+	for id, prev := range s.Verdicts.Refs {
 		for at < len(checks) && checks[at].ID < id {
 			fresh()
 		}
 		if at < len(checks) && checks[at].ID == id {
-			judge(prev)
+			judge(*prev)
 		}
 	}
 

@@ -246,7 +246,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 
 		remarks.Failures = failuresOf(s, &h, names, need)
 		for _, name := range names {
-			if o, ok := s.Monitors.Get(name); ok {
+			if o := s.Monitors.Ref(name); o != nil {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
 				m.Unfit = m.Unfit || o.Spec.RequiresPrimary()
 			}
@@ -254,7 +254,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		}
 
 		m.Need = sooner(m.Need, m.Doubt)
-		if st := s.ReplicationStatusOf(spec, e); st != nil {
+		if st := h.Standing; st != nil {
 			remarks.Role = st.Role
 			m.Lagging = st.Lagging
 			m.Hidden = st.Hidden
