@@ -24,6 +24,7 @@ const maxPlans = 2
 // acquirePlanSlot waits up to budgetWait for a slot in s.planSlots and reports whether it got one. If it did, the
 // caller must release the slot; if not, it has responded with 429.
 func (s *server) acquirePlanSlot(c *gin.Context) bool {
+	s.yield(c)
 	acquired := budgetOf(c).await(func(ctx context.Context) error {
 		select {
 		case s.planSlots <- struct{}{}:

@@ -44,6 +44,7 @@ type Config struct {
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
 
 	Validated *change.ValidationCache // speeds up dry runs if the Raft store shares it; may be nil
+	Yield     func(context.Context)   // waits until more urgent work is done; may be nil
 }
 
 // server implements routes.ServerInterface and the routes of configuration objects.
@@ -119,7 +120,7 @@ func (s *server) newRouter() *gin.Engine {
 		if err := cross.Check(c.Request); err != nil {
 			s.writeError(c, apierr.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
-	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.limitMemory)
+	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.yieldToVerdicts, s.limitMemory)
 
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
 		BaseURL:      basePath,

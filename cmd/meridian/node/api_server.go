@@ -38,7 +38,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	handler := web.New(web.Config{
 		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
-		Validated: &n.validated, Manual: n.opts.Manual,
+		Validated: &n.validated, Manual: n.opts.Manual, Yield: n.yield,
 	})
 
 	server := web.NewServer(handler)

@@ -27,8 +27,8 @@ func (n *Node) newNotifier() *notify.Notifier {
 	n.registry.MustRegister(failures)
 
 	return notify.New(notify.Config{
-		Failed: failures.Inc,
-		Node:   n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
+		Failed: failures.Inc, Yield: n.yield,
+		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
 		Note: func(ctx context.Context, delivered map[string]uint64) error {
 			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: delivered}})
 			return err

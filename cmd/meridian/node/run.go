@@ -149,6 +149,9 @@ func (n *Node) applyState(s *policy.State) {
 	n.vantage.References.SetTargets(others)
 }
 
+// yield lets a burst of verdicts go first. Components that are created before the publisher can take it as a function.
+func (n *Node) yield(ctx context.Context) { n.publisher.Yield(ctx) }
+
 // publishedIndex returns the index of the state that this node serves, or 0.
 func (n *Node) publishedIndex() uint64 {
 	if s := n.publisher.Snapshot(); s != nil {
@@ -210,7 +213,7 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 
 	duties.Go(func() { n.incoming.RunRefresh(ctx, term) })
 	duties.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
-	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime) })
+	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime, n.yield) })
 	duties.Go(func() { n.signing.RunRollovers(ctx, term) })
 	duties.Go(func() { leader.RunShedding(ctx, term, n.publisher.Snapshot) })
 	duties.Go(func() {

@@ -120,7 +120,7 @@ func (n *Node) openTelemetry() {
 	}, func() float64 { return 1 }))
 
 	t.demand = &traffic.Demand{
-		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log,
+		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log, Yield: n.yield,
 		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
 		Commit: func(ctx context.Context, b change.Body) error {
 			_, err := n.Propose(ctx, change.Change{Actor: n.actor(), Body: b})

@@ -29,7 +29,8 @@ type Config struct {
 	Incidents func(ctx context.Context, receiver string, keys []string) error
 	Allow     []netip.Prefix // hosts to which plain HTTP may go
 	Log       *slog.Logger
-	Failed    func() // called for each failed request; may be nil
+	Failed    func()                // called for each failed request; may be nil
+	Yield     func(context.Context) // waits until more urgent work is done; may be nil
 }
 
 // Notifier derives notices on every node, and delivers them on the leader.
@@ -71,6 +72,10 @@ func (n *Notifier) Follow(ctx context.Context, initial *policy.State, changed fu
 	}
 
 	for {
+		if n.cfg.Yield != nil {
+			n.cfg.Yield(ctx)
+		}
+
 		next := changed()
 		if s := n.cfg.State(); old.Position().Before(s.Position()) {
 			began := time.Now()

@@ -52,6 +52,7 @@ type Publisher struct {
 	published   []timedPosition    // the latest publications, in order
 	advanced    chan struct{}      // closed when published grows
 	err         error              // from the last compilation
+	burstEnds   time.Time          // see Yield
 	newState    chan struct{}      // closed when state changes; nil while there is no waiter
 
 	processed  <-chan struct{} // closed when all swaps so far are processed; owned by completeSwaps
@@ -95,6 +96,7 @@ func (p *Publisher) SetState(s *policy.State) {
 	p.mu.Lock()
 	later := p.state == nil || p.state.Position().Before(s.Position())
 	if later {
+		p.noteBurstLocked(s)
 		p.state, p.dirty = s, true
 		p.received = appendBounded(p.received, timedPosition{s.Position(), time.Now()})
 		if p.newState != nil {

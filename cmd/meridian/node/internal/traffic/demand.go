@@ -39,6 +39,7 @@ type Demand struct {
 	Compile  func(*policy.State) (*snapshot.Snapshot, error)
 	Leading  func() bool // reports whether this node is the leader
 	Commit   func(context.Context, change.Body) error
+	Yield    func(context.Context) // waits until more urgent work is done; may be nil
 	Peers    *rpc.Client
 	DNS      *dnsserver.Server
 	Dir      *datadir.Dir

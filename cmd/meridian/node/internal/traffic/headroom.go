@@ -64,6 +64,11 @@ func (svc *Demand) watchHeadroom(ctx context.Context) {
 			return true
 		}
 
+		if svc.Yield != nil {
+			svc.Yield(ctx)
+			s = svc.State()
+		}
+
 		snap, err := svc.Compile(s)
 		if err != nil { // it has a metric of its own
 			return true
