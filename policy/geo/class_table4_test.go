@@ -1,6 +1,7 @@
 package geo
 
 import (
+	"runtime"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -40,4 +41,21 @@ func TestClassTable4MatchesRuns(t *testing.T) {
 			check(rapid.Uint32().Draw(t, "address"))
 		}
 	})
+}
+
+// The garbage of a new class table counts towards a node's memory until the next collection.
+func TestClassTableLeavesLittleGarbage(t *testing.T) {
+	var r runs4[uint16]
+	for i := range uint32(200_000) {
+		r.append(i*21_001, uint16(i%7))
+	}
+
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	table := newClassTable4(&r)
+	runtime.ReadMemStats(&after)
+
+	if allocated := int(after.TotalAlloc - before.TotalAlloc); allocated > 2*table.bytes() {
+		t.Errorf("a table of %d bytes allocates %d", table.bytes(), allocated)
+	}
 }

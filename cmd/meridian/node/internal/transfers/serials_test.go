@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,8 +48,9 @@ func TestMassFailureReachesSecondariesInBoundedEntries(t *testing.T) {
 		defer cancel()
 		RaiseSerials(ctx, term, time.Now, func(context.Context) {})
 
-		if got, want := fmt.Sprint(sizes), fmt.Sprint([]int{maxStaleListed, maxStaleListed, maxStaleListed, 1}); got != want {
-			t.Errorf("the entries name %s services, want %s", got, want)
+		want := []int{maxStaleListed, maxStaleListed, maxStaleListed, 1}
+		if !slices.Equal(sizes, want) {
+			t.Errorf("the entries name %v services, want %v", sizes, want)
 		}
 		if stale := edition.StaleServices(nil, s); len(stale) > 0 {
 			t.Errorf("%d services are still stale", len(stale))
