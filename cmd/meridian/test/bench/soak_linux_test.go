@@ -23,16 +23,19 @@ func TestSoak(t *testing.T) {
 		t.Skip("set MERIDIAN_SOAK=1h, or run make soak")
 	}
 	length, err := time.ParseDuration(os.Getenv("MERIDIAN_SOAK"))
-	if err != nil || length < time.Minute {
-		t.Fatalf("MERIDIAN_SOAK must be a duration of at least 1m, not %q", os.Getenv("MERIDIAN_SOAK"))
+	if err != nil || length < time.Hour {
+		t.Fatalf("MERIDIAN_SOAK must be a duration of at least 1h, because the logs grow for the first 20 minutes, not %q", os.Getenv("MERIDIAN_SOAK"))
 	}
 
 	in := startInstallation(t, 3, benchSetting(t, "SERVICES", 30), false)
 	in.awaitDrainAllowed()
-	in.fillLogs()
+	in.Must(in.PutZone(harness.ZoneText{Name: "example.org", Text: strings.ReplaceAll(scaleZone, "example.com", "example.org")}))
+
+	var filling errgroup.Group
+	filling.Go(in.fillLogs)
 
 	var samples [][]usage // by time, then by node
-	tick := time.NewTicker(min(time.Second*5, length/100))
+	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
 	pause := func(ticks int) {
 		for range ticks {
@@ -46,6 +49,7 @@ func TestSoak(t *testing.T) {
 		t.Logf("%v: %v", time.Since(began).Round(time.Second), samples[len(samples)-1])
 	}
 
+	in.Must(filling.Wait())
 	if n := in.badAnswers.Load(); n > 0 {
 		t.Errorf("%d queries got no address", n)
 	}
@@ -65,42 +69,30 @@ func TestSoak(t *testing.T) {
 	}
 }
 
-// fillLogs brings the logs to their limits, because their growth until then would hide a leak. Each round writes enough to
-// fill the audit log and to make a raft snapshot due, and a node keeps three of those.
-func (in *installation) fillLogs() {
-	in.Must(in.PutZone(harness.ZoneText{Name: "example.org", Text: strings.ReplaceAll(scaleZone, "example.com", "example.org")}))
+// fillLogs brings the logs to their limits in about a quarter of an hour, because their growth until then would hide a
+// leak. It writes enough for three raft snapshots, which is as many as a node keeps, and that also fills the audit log.
+func (in *installation) fillLogs() error {
+	const writes, perBatch = 30_000, 60
+	tick := time.NewTicker(2 * time.Second)
+	defer tick.Stop()
 
-	for round := 1; round <= 3; round++ {
-		in.writeRecords(10_000)
-		for _, p := range in.Nodes {
-			awaitSlowly(in.T, 10*time.Minute, "a raft snapshot of "+p.Name, func() error {
-				snapshots, _ := filepath.Glob(filepath.Join(p.DataDir, "raft", "snapshots", "*[0-9]"))
-				if len(snapshots) < round {
-					return fmt.Errorf("it has %d", len(snapshots))
-				}
-				return nil
+	for batch := range writes / perBatch {
+		var writers errgroup.Group // concurrent writes share the syncs of the disk
+		for writer := range perBatch {
+			path := fmt.Sprintf("/zones/example.org/rrsets/w%d.example.org/A", writer)
+			writers.Go(func() error {
+				return harness.Poll(time.Minute, func() error {
+					return in.send(http.MethodPut, path, object{"ttl": 60 + batch%2, "records": []string{"192.0.2.9"}}, nil)
+				})
 			})
 		}
-		in.T.Logf("after %d raft snapshots: %v", round, in.usage())
-	}
-}
 
-// writeRecords changes records n times, with so many writers that they share the syncs of the disk.
-func (in *installation) writeRecords(n int) {
-	const writers = 50
-	var group errgroup.Group
-	for writer := range writers {
-		group.Go(func() (err error) {
-			path := fmt.Sprintf("/zones/example.org/rrsets/w%d.example.org/A", writer)
-			for i := 0; i < n/writers && err == nil; i++ {
-				err = harness.Poll(time.Minute, func() error {
-					return in.send(http.MethodPut, path, object{"ttl": 60 + i%2, "records": []string{"192.0.2.9"}}, nil)
-				})
-			}
+		if err := writers.Wait(); err != nil {
 			return err
-		})
+		}
+		<-tick.C
 	}
-	in.Must(group.Wait())
+	return nil
 }
 
 // soakRound changes the configuration, drains a region, and fails one. It calls pause between the steps.
