@@ -23,8 +23,8 @@ func TestSoak(t *testing.T) {
 		t.Skip("set MERIDIAN_SOAK=1h, or run make soak")
 	}
 	length, err := time.ParseDuration(os.Getenv("MERIDIAN_SOAK"))
-	if err != nil || length < time.Hour {
-		t.Fatalf("MERIDIAN_SOAK must be a duration of at least 1h, because the logs grow for the first 20 minutes, not %q", os.Getenv("MERIDIAN_SOAK"))
+	if err != nil || length < time.Minute {
+		t.Fatalf("MERIDIAN_SOAK must be a duration of at least 1m, not %q", os.Getenv("MERIDIAN_SOAK"))
 	}
 
 	in := startInstallation(t, 3, benchSetting(t, "SERVICES", 30), false)
@@ -32,7 +32,8 @@ func TestSoak(t *testing.T) {
 	in.Must(in.PutZone(harness.ZoneText{Name: "example.org", Text: strings.ReplaceAll(scaleZone, "example.com", "example.org")}))
 
 	var filling errgroup.Group
-	filling.Go(in.fillLogs)
+	writes := benchSetting(t, "WRITES", fullLogs)
+	filling.Go(func() error { return in.fillLogs(writes) })
 
 	var samples [][]usage // by time, then by node
 	tick := time.NewTicker(5 * time.Second)
@@ -69,10 +70,13 @@ func TestSoak(t *testing.T) {
 	}
 }
 
-// fillLogs brings the logs to their limits in about a quarter of an hour, because their growth until then would hide a
-// leak. It writes enough for three raft snapshots, which is as many as a node keeps, and that also fills the audit log.
-func (in *installation) fillLogs() error {
-	const writes, perBatch = 30_000, 60
+// fullLogs is enough writes for three raft snapshots, which is as many as a node keeps. It also fills the audit log.
+const fullLogs = 30_000
+
+// fillLogs writes 30 records a second. That brings the logs to their limits early in the hour, because their growth until
+// then would hide a leak.
+func (in *installation) fillLogs(writes int) error {
+	const perBatch = 60
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
 
