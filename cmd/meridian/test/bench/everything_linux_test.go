@@ -202,7 +202,7 @@ func (m *meter) measureDrain() {
 	m.awaitAnswers(m.sample(), home)
 }
 
-// measureReads measures a plan, a capacity forecast and the overview page.
+// measureReads measures a plan, a capacity forecast, the status and the overview page.
 func (m *meter) measureReads() {
 	var edited []object
 	for service := range m.services / 4 {
@@ -213,6 +213,8 @@ func (m *meter) measureReads() {
 	}))
 
 	m.measure("capacity", timed(func() { m.Must(m.get("/capacity")) }))
+
+	m.measure("status", timed(func() { m.Must(m.get("/status")) }))
 
 	m.measure("overview", timed(func() {
 		var reads sync.WaitGroup

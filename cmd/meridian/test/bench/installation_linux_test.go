@@ -402,6 +402,7 @@ func (in *installation) startTraffic() {
 		}
 	})
 	every(5*time.Second, func() { _ = in.get("/cluster") })
+	every(5*time.Second, func() { _ = in.get("/status") })
 
 	var changes atomic.Int64
 	events := in.Events(0)
