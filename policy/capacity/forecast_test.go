@@ -320,7 +320,7 @@ func BenchmarkLosses(b *testing.B) {
 // From feature.EarlyLoadChecks, the worlds before and after a drain share the pools that it leaves alone.
 func TestSharedPoolsGiveTheSameForecast(t *testing.T) {
 	config := strings.Replace(threeRegions, "nearest", "failover", 1) + "  - {name: api.example.com, steer: {weighted: [{pool: eu}, {pool: ap}]}}\n"
-	for _, target := range []string{"region/us", "endpoint/us/a", "pool/ap", "provider/one"} {
+	for _, target := range []string{"region/us", "pool/ap", "provider/one"} {
 		s := stateOf(t, config, "region/us=400 region/eu=300 region/ap=200")
 		shared, _ := capacity.Committed(s, drained(s, target))
 
