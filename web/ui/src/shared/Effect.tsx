@@ -63,18 +63,19 @@ const alone: Record<string, string> = {
 }
 
 /** Whose answers a change gives to others, the largest services first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
-export function Effects({ list, records = 0, ttls = 0, edits, most = 3, rows = 4 }: { list?: readonly Schemas['Effect'][]; records?: number; ttls?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number }) {
+export function Effects({ list, records = 0, ttls = 0, rechecked = 0, edits, most = 3, rows = 4 }: { list?: readonly Schemas['Effect'][]; records?: number; ttls?: number; rechecked?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number }) {
   const others = records > 0 && `${count(records)} DNS record${records === 1 ? ' changes' : 's change'} for all clients.`
   const retimed = ttls > 0 && `The TTL of ${count(ttls)} service${ttls === 1 ? '' : 's'} changes.`
+  const unsure = rechecked > 0 && `The answers of ${count(rechecked)} service${rechecked === 1 ? '' : 's'} may change, depending on the results of the changed health checks.`
   if (list?.length) {
     return (
       <>
         {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} />)}
         {list.length > most && <Text size="xs" c="dimmed">and {list.length >= listed && 'at least '}{count(list.length - most)} more services</Text>}
-        {(others || retimed) && <Text size="sm">{retimed} {others}</Text>}
+        {(others || retimed || unsure) && <Text size="sm">{unsure} {retimed} {others}</Text>}
       </>
     )
   }
   const made = new Set(edits.filter((e) => e.op === 'add' && !e.field).map((e) => e.object.slice(0, e.object.indexOf('/'))))
-  return <Text size="sm">{others && !retimed ? 'The DNS answers of your services stay the same.' : 'No clients move.'} {retimed} {others} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
+  return <Text size="sm">{unsure || (others && !retimed ? 'The DNS answers of your services stay the same.' : 'No clients move.')} {retimed} {others} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
 }
