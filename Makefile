@@ -104,8 +104,9 @@ sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000
 	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
 	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
-sim-clients: ## only the 1,000 schedules against what clients get
+sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 30m ./cmd/meridian/node
+	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 30m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
 
