@@ -59,6 +59,7 @@ function Warnings({ c }: { c: Cluster }) {
     <>
       {c.critical?.length ? <Alert color="red" variant="light" title="Critical"><List size="sm">{c.critical.map((w) => <List.Item key={w}>{w}</List.Item>)}</List>{help}</Alert> : null}
       {rest?.length ? <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{rest.map((w) => <List.Item key={w}>{w}</List.Item>)}</List>{help}</Alert> : null}
+      {c.notes?.length ? <Alert color="gray" variant="light" title="Notes"><List size="sm">{c.notes.map((n) => <List.Item key={n}>{n}</List.Item>)}</List></Alert> : null}
     </>
   )
 }
