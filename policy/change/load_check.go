@@ -22,7 +22,7 @@ const (
 // while every node makes a forecast. Apply makes the forecast only if the results are too old, or if another control, a
 // rule or a region has changed in between. Other changes cannot break maxLoad, so they count as coming afterwards.
 type LoadCheck struct {
-	Clock   int64              `json:"clock"`  // the state's clock at the proposer
+	Clock   int64              `json:"clock"`  // of the proposer's state, which may lag
 	Inputs  uint64             `json:"inputs"` // loadInputs of its state
 	Results safety.LoadResults `json:"results"`
 }
@@ -46,7 +46,7 @@ func (cache *ValidationCache) CheckLoads(s *policy.State, c Change, now int64) *
 	if len(tx.forecasts.Found) == 0 {
 		return nil
 	}
-	return &LoadCheck{Clock: tx.Clock, Inputs: loadInputs(s), Results: tx.forecasts.Found}
+	return &LoadCheck{Clock: s.Clock, Inputs: loadInputs(s), Results: tx.forecasts.Found}
 }
 
 // movesClients reports whether a body may create or advance a control.

@@ -136,3 +136,15 @@ func TestLoadCheckNeedsItsLevel(t *testing.T) {
 	cl.rejectChange(apierr.Unsafe, "region/eu would carry 950", c)
 	cl.withLevel(feature.EarlyLoadChecks).acceptChange(c)
 }
+
+// The age of a proposer's results is that of its state, whatever the time of the proposal.
+func TestLaggingProposerDoesNotHideAnOverload(t *testing.T) {
+	cl := loadedCluster(t, feature.Latest)
+	c := Change{Actor: "t", Reason: "test", Clock: cl.s.Clock + int64(time.Minute), Body: drainOfUS}
+	c.Loads = cl.validated.CheckLoads(cl.s, c, c.Clock)
+	cl.reportLoad(1e6)
+
+	if o := cl.apply(c); o.Refused == nil {
+		t.Error("the drain was accepted on the loads of a minute ago")
+	}
+}
