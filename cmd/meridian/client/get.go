@@ -216,11 +216,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		}
 	}
 
-	heading, err := k.addHealthColumn(cmd.Context(), conn, addOwnerColumn(k.heading, rows, ownersOf(items)), rows, items)
-	if err != nil {
-		return err
-	}
-
+	heading := k.addHealthColumn(cmd.Context(), conn, addOwnerColumn(k.heading, rows, ownersOf(items)), rows, items)
 	printTableWithin(out, max(k.minWidth, lineWidth(out)), heading, rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:

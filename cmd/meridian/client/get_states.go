@@ -14,23 +14,24 @@ import (
 type healthColumn func(context.Context, *apiClient) (cell func(item json.RawMessage) string, err error)
 
 // addHealthColumn appends each item's health to its row, and returns the table's heading. It leaves the column out for
-// a node that is too old to tell.
-func (k resourceKind) addHealthColumn(ctx context.Context, conn *apiClient, heading []string, rows [][]string, items []json.RawMessage) ([]string, error) {
+// a node that is too old to tell, and shows "unknown" if the request fails.
+func (k resourceKind) addHealthColumn(ctx context.Context, conn *apiClient, heading []string, rows [][]string, items []json.RawMessage) []string {
 	if k.health == nil {
-		return heading, nil
+		return heading
 	}
 
 	cell, err := k.health(ctx, conn)
 	if isErrorKind(err, "not-found") {
-		return heading, nil
-	} else if err != nil {
-		return nil, err
+		return heading
+	}
+	if err != nil {
+		cell = func(json.RawMessage) string { return "unknown" }
 	}
 
 	for i := range rows {
 		rows[i] = append(rows[i], cell(items[i]))
 	}
-	return append(heading[:len(heading):len(heading)], "HEALTH"), nil
+	return append(heading[:len(heading):len(heading)], "HEALTH")
 }
 
 // serviceHealth is the healthColumn of services. It shows what their clients get.
@@ -89,6 +90,8 @@ func endpointCountsText(h api.PoolHealth) string {
 		return "unmonitored"
 	case n.Unknown:
 		return "unknown"
+	case n.Up + h.Unchecked:
+		return fmt.Sprintf("up (%d unmonitored)", h.Unchecked)
 	case n.Down + n.Drained:
 		return fmt.Sprintf("down (%d drained)", n.Drained)
 	default:
