@@ -19,6 +19,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
+// statusTimeout is how long a member whose reports still arrive may take to give its status. It allows for a few lost
+// packets between continents.
+const statusTimeout = 3 * time.Second
+
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus { return n.clusterStatus(ctx, false) }
 
@@ -65,7 +69,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 		return reply, nil
 	}
 
-	for _, r := range rpc.Broadcast(ctx, n.peers, find.Vantages(s), time.Second, "status", req, localStatus) {
+	for _, r := range rpc.Broadcast(ctx, n.peers, find.Vantages(s), statusTimeout, "status", req, localStatus) {
 		st := r.Value.MemberStatus
 		if !r.Value.At.IsZero() {
 			st.Clock = rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At)

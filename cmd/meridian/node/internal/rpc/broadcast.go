@@ -25,6 +25,9 @@ type Client struct {
 // a second.
 const SilentAfter = 3 * time.Second
 
+// silentTimeout limits a "status" call to a silent member.
+const silentTimeout = time.Second
+
 // Reply is one member's response to a broadcast, or the reason that there is none.
 type Reply[T any] struct {
 	policy.Member
@@ -53,6 +56,10 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 				r.Value, r.Err = local(ctx)
 			case silence > 0 && name != "status":
 				r.Err = apierr.Errorf(apierr.Unavailable, "this node has had no contact for %s with that cluster member, so it did not send the request there", units.Duration(silence).Brief())
+			case silence > 0:
+				brief, cancel := context.WithTimeout(ctx, silentTimeout)
+				defer cancel()
+				r.Err = c.Call(brief, m.Cluster, name, in, &r.Value)
 			default:
 				r.Err = c.Call(ctx, m.Cluster, name, in, &r.Value)
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
@@ -137,4 +138,27 @@ func TestBroadcastTimesOutHungMember(t *testing.T) {
 	if r := replies[1]; apierr.KindOf(r.Err) != apierr.Unavailable || !strings.Contains(r.Err.Error(), "deadline") {
 		t.Errorf("who hangs: %+v", r)
 	}
+}
+
+// A slow link does not make a member unreachable, and a silent member does not use up the whole timeout.
+func TestStatusWaitsLessForSilentMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Client{
+			Self:    func() string { return "m1" },
+			Silence: func(id string) time.Duration { return map[string]time.Duration{"silent": time.Minute}[id] },
+			Call: func(ctx context.Context, _, _ string, _, _ any) error {
+				select {
+				case <-time.After(2 * time.Second):
+					return nil
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			},
+		}
+
+		replies := Broadcast[StatusReply](t.Context(), c, []policy.Member{{ID: "slow"}, {ID: "silent"}}, 3*time.Second, "status", nil, nil)
+		if replies[0].Err != nil || replies[1].Err == nil {
+			t.Errorf("the slow member's error is %v, and the silent one's %v; want only the latter", replies[0].Err, replies[1].Err)
+		}
+	})
 }
