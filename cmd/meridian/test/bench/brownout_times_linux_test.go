@@ -24,13 +24,13 @@ const (
 	brownoutWatch   = 100 * time.Second       // how long each trial lasts
 )
 
-// A brownoutTrial is a service whose first pool fails a share of its requests, while its standby works. It shares no
+// A brownoutTrial is a service whose first pool fails a share of its requests, while a standby of its size works. It shares no
 // pool, region or address with another.
 type brownoutTrial struct {
 	name    string
 	rate    float64
 	failing atomic.Bool
-	standby string
+	standby []string
 
 	left    time.Duration // since when no node has returned the first pool
 	returns int
@@ -68,7 +68,7 @@ func TestBenchBrownoutTimes(t *testing.T) {
 			trial := &brownoutTrial{name: fmt.Sprintf("r%d-%d", i, n), rate: row.rate}
 			c.Must(c.CallAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", trial.start(t, row.servers), nil))
 			row.trials = append(row.trials, trial)
-			endpoints += row.servers + 1
+			endpoints += 2 * row.servers
 		}
 	}
 	harness.Eventually(t, time.Minute, "every endpoint is up", func() error { return c.CheckEndpointsUp(endpoints) })
@@ -101,21 +101,23 @@ func TestBenchBrownoutTimes(t *testing.T) {
 
 // start starts the trial's servers, and returns its configuration.
 func (b *brownoutTrial) start(t *testing.T, servers int) []byte {
-	var first []string
+	var first, second []string
 	for i := range servers {
 		host, port := serveBrownout(t, func() bool { return b.failing.Load() && rand.Float64() < b.rate })
 		first = append(first, fmt.Sprintf("{name: s%d, address: %s, probe: {port: %s}}", i, host, port))
+
+		host, port = serveBrownout(t, func() bool { return false })
+		second = append(second, fmt.Sprintf("{name: s%d, address: %s, probe: {port: %s}}", i, host, port))
+		b.standby = append(b.standby, host)
 	}
 
-	host, port := serveBrownout(t, func() bool { return false })
-	b.standby = host
 	return fmt.Appendf(nil, `regions: [{name: %[1]s-a}, {name: %[1]s-b}]
 monitors: [{name: web, http: {path: /}, interval: 5s, confirm: 1s, maxFailureRate: 20%%}]
 pools:
   - {name: %[1]s-a, region: %[1]s-a, monitor: web, endpoints: [%[2]s]}
-  - {name: %[1]s-b, region: %[1]s-b, monitor: web, endpoints: [{name: a, address: %[3]s, probe: {port: %[4]s}}]}
+  - {name: %[1]s-b, region: %[1]s-b, monitor: web, endpoints: [%[3]s]}
 services: [{name: %[1]s.example.com, ttl: 5, steer: {failover: [{pool: %[1]s-a}, {pool: %[1]s-b}]}}]
-`, b.name, strings.Join(first, ", "), host, port)
+`, b.name, strings.Join(first, ", "), strings.Join(second, ", "))
 }
 
 // brownoutHosts counts the addresses that serveBrownout has used.
@@ -154,7 +156,8 @@ func (b *brownoutTrial) run(t *testing.T, c *harness.Cluster, length time.Durati
 				t.Error(err)
 				return !gone
 			}
-			return !slices.Equal(harness.AnswerAddresses(m), []string{b.standby})
+			addrs := harness.AnswerAddresses(m)
+			return len(addrs) == 0 || !slices.Contains(b.standby, addrs[0])
 		})
 
 		switch {
