@@ -76,8 +76,8 @@ func WorldOf(s *policy.State) *World {
 // sharePools makes w use the pools of was on which the controls of both have the same effect. It does nothing if the
 // worlds differ in more than their controls.
 func (w *World) sharePools(was *World) {
-	others := func(s *policy.State) [5]uint64 {
-		return [5]uint64{s.Verdicts.Sum(), s.Primaries.Sum(), s.Monitors.Sum(), s.Providers.Sum(), s.SafetyRules.Sum()}
+	others := func(s *policy.State) [6]uint64 {
+		return [6]uint64{s.Verdicts.Sum(), s.Primaries.Sum(), s.Monitors.Sum(), s.Providers.Sum(), s.SafetyRules.Sum(), s.Sheds.Sum()}
 	}
 	if !sameTrees(was.state, w.state) || others(was.state) != others(w.state) {
 		return
