@@ -131,7 +131,7 @@ func printChangesAndEffects(w io.Writer, plan api.ConfigResult) {
 	printChangesInFull(w, plan.Changes)
 	printEffects(w, plan.Effects, otherEffects{plan.Records, plan.Ttls, plan.Rechecked})
 	if len(plan.Effects) > 0 && slices.ContainsFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }) {
-		fmt.Fprintln(w, geolocationSwitchText)
+		fmt.Fprint(w, geolocationSwitchText+"\n")
 	}
 	if plan.Capacity != nil {
 		printForecast(w, "Capacity", plan.Capacity, false)
