@@ -13,15 +13,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/async"
 )
 
 // GetCluster responds with this node's view of the members and their progress.
 func (s *server) GetCluster(c *gin.Context) {
-	ctx, notes := c.Request.Context(), make(chan []string, 1)
-	go func() { notes <- sourceNotes(s.sources(ctx)) }()
+	ctx := c.Request.Context()
+	notes := async.Go(func() []string { return sourceNotes(s.sources(ctx)) })
 
 	status := s.cfg.Node.Cluster(ctx)
-	status.Notes = slices.Concat(status.Notes, <-notes)
+	status.Notes = slices.Concat(status.Notes, notes())
 	if status.Members == nil {
 		status.Members = []policy.MemberStatus{}
 	}

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/async"
 )
 
 const (
@@ -38,8 +38,7 @@ func addCauses(problems []problem, from Sources) {
 	}
 
 	health := from.Health(endpoints)
-	var wg sync.WaitGroup
-	inquiries := 0
+	var inquiries []func()
 	for i := range problems {
 		p := &problems[i]
 		at := slices.IndexFunc(health, func(h policy.EndpointHealth) bool { return h.Endpoint == p.sample })
@@ -49,21 +48,32 @@ func addCauses(problems []problem, from Sources) {
 
 		cause, text := Cause(&health[at])
 		plain := slices.Contains(plainCauses, cause) || (text == "" && p.Kind != faultUnreliable)
-		if plain || inquiries == maxInquiries {
+		if plain || len(inquiries) == maxInquiries {
 			p.addCause(cause, text)
 			continue
 		}
 
-		inquiries++
-		wg.Go(func() {
-			if h, err := from.Evidence(p.sample); err == nil && LatestFailure(&h) != nil {
-				cause, text = LatestFailure(&h).Cause, LatestFailure(&h).Error
+		awaitSample := async.Go(func() *policy.SampleView { return failedSample(from, p.sample) })
+		inquiries = append(inquiries, func() {
+			if s := awaitSample(); s != nil {
+				cause, text = s.Cause, s.Error
 			}
 			p.addCause(cause, text)
 		})
 	}
 
-	wg.Wait()
+	for _, finish := range inquiries {
+		finish()
+	}
+}
+
+// failedSample asks the vantages for an endpoint's latest failed probe. It returns nil if they have none, or do not reply.
+func failedSample(from Sources, endpoint string) *policy.SampleView {
+	h, err := from.Evidence(endpoint)
+	if err != nil {
+		return nil
+	}
+	return LatestFailure(&h)
 }
 
 // addCause adds a probe's error to a problem, with the next step if the cause has its own.

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -111,7 +112,7 @@ func describeUnreliable(f *finding, sample *steer.Member, p *problem) {
 		p.Next = "Repair it; no other place is clearly better. To see the probes"
 	case p.Target != "":
 		p.Next = "Set maxFailureRate on its monitor, or move its clients now"
-		p.Command = "meridian drain " + shellWord(p.Target) + " --reason unreliable"
+		p.Command = "meridian drain " + wording.ShellQuote(p.Target) + " --reason unreliable"
 	default:
 		p.Next = "Set maxFailureRate on the monitors to move clients. To see the probes"
 	}

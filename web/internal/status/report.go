@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/async"
 )
 
 // maxListed limits the problems of a report, and its drains and drills.
@@ -80,8 +81,7 @@ type Reporter struct {
 // Report returns the status as one node sees it. It needs no leader. If byService is set, it includes the state of every
 // service.
 func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
-	pending := make(chan policy.ClusterStatus, 1)
-	go func() { pending <- from.Cluster() }()
+	awaitCluster := async.Go(from.Cluster)
 
 	report := api.StatusReport{Index: from.State.Index, At: from.Now.UTC().Truncate(time.Second), Problems: []api.StatusProblem{}}
 	var problems []problem
@@ -98,7 +98,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		addCauses(problems[:min(len(problems), maxListed)], from)
 	}
 
-	cluster := <-pending
+	cluster := awaitCluster()
 	report.Node = cluster.Node
 	report.Cluster = clusterSummary(cluster)
 	report.Current = from.Snapshot != nil && judgesHealth(cluster)

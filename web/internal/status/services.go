@@ -4,6 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -56,7 +57,7 @@ func (v *survey) serviceProblems() (list []problem) {
 		p := problem{rank: about.rank, StatusProblem: api.StatusProblem{
 			Kind: about.kind, Tone: toneDegraded, Summary: v.describeServices(names) + " " + about.state, Cause: about.cause,
 			Services: names.first, ServiceCount: names.count,
-			Next: "Bring an endpoint back. To see why each is left out", Command: "meridian explain " + shellWord(first), Manual: manualService,
+			Next: "Bring an endpoint back. To see why each is left out", Command: "meridian explain " + wording.ShellQuote(first), Manual: manualService,
 		}}
 		if about.rank == rankOutage {
 			p.Tone = toneDown

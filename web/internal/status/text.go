@@ -2,7 +2,6 @@ package status
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -89,14 +88,3 @@ func roughly(d time.Duration) string {
 
 // countOf formats a part of a whole, such as "2 of 5 services".
 func countOf(n, all int, noun string) string { return fmt.Sprintf("%d of %s", n, count(all, noun)) }
-
-// plainWord matches text that a shell leaves alone.
-var plainWord = regexp.MustCompile(`^[\w./:=@-]+$`)
-
-// shellWord quotes text for a command, if it needs that.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}

@@ -92,7 +92,7 @@ func liftCommand(c *policy.Control) string {
 	case c.Local():
 		return "meridian undrain " + c.ID
 	case c.Action == policy.Drain:
-		return "meridian undrain " + shellWord(c.Target)
+		return "meridian undrain " + wording.ShellQuote(c.Target)
 	}
 	return "meridian lift " + c.ID
 }
