@@ -118,7 +118,9 @@ func (sequentialT) Parallel() {}
 func (sequentialT) Verbose() bool { return testing.Verbose() }
 
 func (t sequentialT) Run(name string, f func(testscript.T)) {
-	t.T.Run(name, func(t *testing.T) { f(sequentialT{t}) })
+	if !t.T.Run(name, func(t *testing.T) { f(sequentialT{t}) }) {
+		t.Fatalf("the scripts after %s did not run, because it may have left the cluster changed", name)
+	}
 }
 
 // regionNamed returns the backend of a region.
