@@ -123,9 +123,11 @@ func condemnations(servers int, rate float64, span time.Duration, r *rand.Rand) 
 
 // MERIDIAN_TRIALS=100 simulates a day of 100 pools of each size.
 func TestNoiseMakesNoPoolUnreliable(t *testing.T) {
+	day := 24 * time.Hour
 	if testing.Short() {
-		t.Skip("simulates days")
+		day = time.Hour
 	}
+
 	pools, err := strconv.Atoi(os.Getenv("MERIDIAN_TRIALS"))
 	if err != nil {
 		pools = 5
@@ -134,11 +136,11 @@ func TestNoiseMakesNoPoolUnreliable(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, servers := range []int{1, 2, 5} {
 		for range pools {
-			if n := condemnations(servers, 0.02, 24*time.Hour, r); n > 0 {
-				t.Errorf("%d servers that fail 2%% of their probes were unreliable %d times in a day", servers, n)
+			if n := condemnations(servers, 0.02, day, r); n > 0 {
+				t.Errorf("%d servers that fail 2%% of their probes were unreliable %d times in %v", servers, n, day)
 			}
 		}
-		t.Logf("%d servers: %d times a day at 5%%, %d at 9%%", servers, condemnations(servers, 0.05, 24*time.Hour, r), condemnations(servers, 0.09, 24*time.Hour, r))
+		t.Logf("%d servers: %d times in %v at 5%%, %d at 9%%", servers, condemnations(servers, 0.05, day, r), day, condemnations(servers, 0.09, day, r))
 		if condemnations(servers, 0.25, time.Hour, r) == 0 {
 			t.Errorf("%d servers that fail 25%% of their probes were never unreliable", servers)
 		}
