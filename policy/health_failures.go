@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -151,12 +152,25 @@ func (i Incident) graverThan(other Incident) bool {
 	return other.FailureVerdict == nil || i.Ramp < other.Ramp || (i.Ramp == other.Ramp && i.Avoided && !other.Avoided)
 }
 
-// PoolIncident returns the gravest incident of a pool as a whole. Its FailureVerdict is nil if there is none.
+// PoolIncident returns the gravest incident of a pool as a whole, with the start of the earliest. Its FailureVerdict is nil
+// if there is none.
 func (s *State) PoolIncident(pool *Pool) (worst Incident) {
+	began := int64(math.MaxInt64)
 	for i := range pool.Endpoints {
-		if found := s.IncidentOf(pool, &pool.Endpoints[i]); found.FailureVerdict != nil && found.Pool && found.graverThan(worst) {
+		found := s.IncidentOf(pool, &pool.Endpoints[i])
+		if found.FailureVerdict == nil || !found.Pool {
+			continue
+		}
+
+		began = min(began, found.Began)
+		if found.graverThan(worst) {
 			worst = found
 		}
+	}
+
+	if worst.FailureVerdict != nil {
+		worst.FailureVerdict = new(*worst.FailureVerdict) // the state's own must not change
+		worst.Began = began
 	}
 	return worst
 }
