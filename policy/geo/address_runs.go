@@ -7,8 +7,8 @@ import (
 )
 
 // A runIndex narrows the search for a run by the top 64 bits of the address, called the key. It uses the first 16 bits,
-// and then as many more as that prefix needs to separate its runs, because most of the address space is empty and a few
-// 16-bit prefixes are dense.
+// and then as many more as leave four to eight runs for each entry, because most of the address space is empty and a few
+// 16-bit prefixes are dense. A finer index takes more memory and is no faster.
 type runIndex struct {
 	offset []uint32 // start in fine of each 16-bit prefix's entries, whose number is a power of 2
 	fine   []uint32 // the run that contains each entry's first address, followed by the last run
@@ -56,7 +56,7 @@ func buildIndex(n int, begins func(i int) uint64) runIndex {
 			last++
 		}
 
-		width := max(bits.Len(uint(last-run))-1, 0)
+		width := max(bits.Len(uint(last-run))-3, 0)
 		for q := range uint64(1) << width {
 			for more && key <= p<<48|q<<(48-width) {
 				run++

@@ -132,6 +132,15 @@ func compress(b []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
+// decompress returns the contents of a gzip stream.
+func decompress(data []byte) ([]byte, error) {
+	z, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(z)
+}
+
 // decodeCountries verifies data against a hex SHA-256 sum, and decodes the format of [Table.EncodeCountries].
 func decodeCountries(data []byte, sum string) (*Table, error) {
 	if got := sha256.Sum256(data); hex.EncodeToString(got[:]) != sum {
@@ -146,12 +155,7 @@ func decodeCountries(data []byte, sum string) (*Table, error) {
 
 // decodeRuns decodes the format of [Table.EncodeCountries] without verifying a checksum.
 func decodeRuns(data []byte) (*Table, error) {
-	z, err := gzip.NewReader(bytes.NewReader(data))
-	if err != nil {
-		return nil, err
-	}
-
-	b, err := io.ReadAll(z)
+	b, err := decompress(data)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +238,7 @@ func (d *decoder) runs4(places int) runs4[uint32] {
 		starts[i] = uint32(sum)
 	}
 
-	r := runs4[uint32]{starts: make([]uint32, 0, len(starts)), values: make([]uint32, 0, len(starts))}
+	r := runs4[uint32]{starts: starts[:0], values: make([]uint32, 0, len(starts))} // append never overtakes i
 	for i, v := range d.values(len(starts), places) {
 		r.append(starts[i], uint32(v))
 	}
@@ -253,7 +257,7 @@ func (d *decoder) runs6(places int) runs6[uint32] {
 		starts[i] = sum
 	}
 
-	r := runs6[uint32]{starts: make([]uint128, 0, len(starts)), values: make([]uint32, 0, len(starts))}
+	r := runs6[uint32]{starts: starts[:0], values: make([]uint32, 0, len(starts))} // append never overtakes i
 	for i, v := range d.values(len(starts), places) {
 		r.append(starts[i], uint32(v))
 	}

@@ -1,18 +1,17 @@
 package geo
 
 import (
-	"bytes"
-	"compress/gzip"
 	_ "embed"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
@@ -26,18 +25,30 @@ func HasBuiltinSubdivisions(country string) bool {
 }
 
 // embeddedSubdivisions returns the built-in table with subdivisions, decoding it on the first call.
-var embeddedSubdivisions = sync.OnceValues(func() (*Table, error) {
-	countries, err := decodeCountries(countryData, countryDataSum) // not embedded, which would keep them in memory
-	if err != nil {
+var embeddedSubdivisions = sync.OnceValues(loadSubdivisions)
+
+// loadSubdivisions decodes the built-in table with subdivisions. A node that starts answers nothing meanwhile, so the two
+// files are decoded concurrently.
+func loadSubdivisions() (*Table, error) {
+	var (
+		countries *Table
+		decoding  errgroup.Group
+	)
+	decoding.Go(func() (err error) {
+		countries, err = decodeCountries(countryData, countryDataSum) // not embedded, which would keep them in memory
+		return err
+	})
+
+	finer, finerErr := decodeSubdivisions(subdivisionRuns)
+	if err := decoding.Wait(); err != nil {
 		return nil, err
 	}
-
-	t, err := countries.subdivide(subdivisionRuns)
-	if err != nil {
-		return nil, apierr.Errorf(apierr.Invalid, "the embedded subdivision data cannot be read: %v; run policy/geo/gen/rebuild.sh and build again", err)
+	if finerErr != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "the embedded subdivision data cannot be read: %v; run policy/geo/gen/rebuild.sh and build again", finerErr)
 	}
-	return t, nil
-})
+
+	return countries.subdivide(finer), nil
+}
 
 // Deferred returns a table that stands for the built-in data until [Table.WithCountries] or [Table.WithSubdivisions]
 // selects a form of it, so that the other form takes no memory. Until then no address has a place.
@@ -171,15 +182,18 @@ func coarsen(from *runs6[uint32], convert func(uint32) uint32, bits func(uint128
 	return to
 }
 
-// subdivide returns the country table t with the subdivisions in data, which is in the format of [EncodeSubdivisions].
-// A network keeps the center of its country if its subdivision is unknown, or is in another country.
-func (t *Table) subdivide(data []byte) (*Table, error) {
-	z, err := gzip.NewReader(bytes.NewReader(data))
-	if err != nil {
-		return nil, err
-	}
+// subdivisionLayer is the decoded result of [EncodeSubdivisions].
+type subdivisionLayer struct {
+	places []Place
+	people []float64 // by place
+	// The values of the runs are indexes into places plus one, or 0 for no subdivision.
+	v4 runs4[uint32]
+	v6 runs6[uint32]
+}
 
-	b, err := io.ReadAll(z)
+// decodeSubdivisions decodes the format of [EncodeSubdivisions].
+func decodeSubdivisions(data []byte) (*subdivisionLayer, error) {
+	b, err := decompress(data)
 	if err != nil {
 		return nil, err
 	}
@@ -189,22 +203,28 @@ func (t *Table) subdivide(data []byte) (*Table, error) {
 		return nil, errors.New("it does not start with the expected format marker")
 	}
 
-	places, n := slices.Clone(t.places), d.count()
-	people := make([]float64, len(places)) // by place
-	for range n {
+	s := new(subdivisionLayer)
+	for range d.count() {
 		country, subdivision, _ := strings.Cut(string(d.take(d.count())), "-")
 		p, _ := CountryPlace(country)
 		p.Subdivision = subdivision
 		p.Point = Point{Lat: d.degrees(), Lon: d.degrees()}
-		places = append(places, p)
-		people = append(people, float64(d.uvarint()))
+		s.places = append(s.places, p)
+		s.people = append(s.people, float64(d.uvarint()))
 	}
 
-	finer4, finer6 := d.runs4(n+1), d.runs6(n+1)
+	s.v4 = d.runs4(len(s.places) + 1)
+	s.v6 = d.runs6(len(s.places) + 1)
 	if d.bad || len(d.b) > 0 {
 		return nil, errors.New("it is cut short, is malformed, or has extra bytes at its end")
 	}
+	return s, nil
+}
 
+// subdivide returns the country table t with the given subdivisions. A network keeps the center of its country if its
+// subdivision is unknown, or is in another country.
+func (t *Table) subdivide(s *subdivisionLayer) *Table {
+	places := slices.Concat(t.places, s.places)
 	placeOf := func(country, number uint32) uint32 {
 		at := uint32(len(t.places)) + number - 1
 		if number == 0 || country == inEmbedding || places[at].Country != places[country].Country {
@@ -213,23 +233,29 @@ func (t *Table) subdivide(data []byte) (*Table, error) {
 		return at
 	}
 
-	var v4 runs4[uint32]
-	v4.reserve(len(t.v4.starts) + len(finer4.starts))
-	zip4(&t.v4, &finer4, func(start, country, number uint32) { v4.append(start, placeOf(country, number)) })
+	var (
+		v4      runs4[uint32]
+		merging sync.WaitGroup
+	)
+	merging.Go(func() {
+		v4.reserve(len(t.v4.starts) + len(s.v4.starts))
+		zip4(&t.v4, &s.v4, func(start, country, number uint32) { v4.append(start, placeOf(country, number)) })
+		v4.finish()
+	})
 
 	var v6 runs6[uint32]
-	v6.reserve(len(t.v6.starts) + len(finer6.starts))
-	zip6(&t.v6, &finer6, func(start uint128, country, number uint32) { v6.append(start, placeOf(country, number)) })
+	v6.reserve(len(t.v6.starts) + len(s.v6.starts))
+	zip6(&t.v6, &s.v6, func(start uint128, country, number uint32) { v6.append(start, placeOf(country, number)) })
+	v6.finish() // it has the embeddings of t
+	merging.Wait()
 
 	source := t.source
 	source.Name = "DB-IP Country and City Lite"
 	source.Subdivisions, source.builtin = true, true
 
-	v4.finish()
-	v6.finish() // it has the embeddings of t
 	finer := &Table{source: source, places: places, areas: areasOf(places), addrMap: addrMap[uint32]{v4: v4, v6: v6}}
-	finer.density = finer.densities(people)
-	return finer, nil
+	finer.density = finer.densities(append(make([]float64, len(t.places)), s.people...))
+	return finer
 }
 
 // maxDensity limits [Table.Density]. Where a subdivision has very few addresses, its people use those of its neighbours.

@@ -124,10 +124,10 @@ func TestNearerCoast(t *testing.T) {
 	}
 }
 
-func BenchmarkSubdivide(b *testing.B) {
-	countries, finer := builtinTables(b)
+func BenchmarkLoadSubdivisions(b *testing.B) {
+	_, finer := builtinTables(b)
 	for b.Loop() {
-		if _, err := countries.subdivide(subdivisionRuns); err != nil {
+		if _, err := loadSubdivisions(); err != nil {
 			b.Fatal(err)
 		}
 	}
