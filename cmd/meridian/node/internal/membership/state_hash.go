@@ -2,8 +2,8 @@ package membership
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"os"
 	"slices"
@@ -155,7 +155,7 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 	})
 }
 
-// buildID is a digest of the running executable, or "" if it cannot be read.
+// buildID is a checksum of the running executable, or "" if it cannot be read.
 // A version string would not do: one version can be built with different libraries or Go releases.
 var buildID = sync.OnceValue(func() string {
 	f, err := os.Open("/proc/self/exe") // still the running program after an upgrade has replaced the file
@@ -167,9 +167,9 @@ var buildID = sync.OnceValue(func() string {
 	}
 	defer f.Close()
 
-	h := sha256.New()
+	h := crc32.NewIEEE() // it need not resist forgery, and SHA-256 would take a core while the node starts
 	if _, err := io.Copy(h, f); err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%.8x", h.Sum(nil))
+	return fmt.Sprintf("%x", h.Sum(nil))
 })
