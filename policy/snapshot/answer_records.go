@@ -206,11 +206,32 @@ type flows map[[2]string]float64
 
 // classFlows returns the moves of the clients that are in one class before a change and in one after it.
 func classFlows(before, after responder, k policy.AnswerKind, was, now uint16) flows {
-	least, total := minimalFlows(before.distribution(k, was), after.distribution(k, now))
+	least, total := flows{}, 0.0
+	if !sameRecords(before, after, k, was, now) {
+		least, total = minimalFlows(before.distribution(k, was), after.distribution(k, now))
+	}
+
 	if sticky, share := stickyFlows(before, after, k, was, now); share > total+stickyTolerance || (share > 0 && total == 0) {
 		return sticky
 	}
 	return least
+}
+
+// sameRecords reports whether services give two classes the same records, in the same order and with the same
+// probabilities. That is the usual case in a large change, and is much cheaper to find than the distributions.
+func sameRecords(before, after responder, k policy.AnswerKind, was, now uint16) bool {
+	from, to := before.outcome(k, was), after.outcome(k, now)
+	if from == nil || to == nil || !slices.Equal(from.probs, to.probs) {
+		return false
+	}
+
+	return slices.EqualFunc(from.sets, to.sets, func(i, j int32) bool {
+		if i < 0 || j < 0 {
+			return i == j
+		}
+		a, b := &before.svc.Sets[i], &after.svc.Sets[j]
+		return a.Type == b.Type && a.CNAME == b.CNAME && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
+	})
 }
 
 // minimalFlows returns the moves when one distribution replaces another, and their sum. It assumes that the share
