@@ -101,7 +101,9 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 
 	recordWarnings := make(chan []string, 1)
 	go func() {
-		recordWarnings <- slices.Concat(s.twinWarnings(state, control), staticWarnings(state, control), secondaryWarnings(state, control.ID))
+		recordWarnings <- slices.Concat(
+			s.unreliableWarnings(state, control.ID), s.twinWarnings(state, control), staticWarnings(state, control), secondaryWarnings(state, control.ID),
+		)
 	}()
 	var outages, overloads []string
 	var gaveWay bool

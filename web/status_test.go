@@ -38,15 +38,22 @@ func (r *rig) fail(endpoints ...string) {
 	r.node.RecordVerdicts(edges...)
 }
 
+// avoidUnreliable is the rig's monitor with maxFailureRate.
+const avoidUnreliable = "monitors: [{name: web, http: {port: 8080, path: /healthz}, interval: 1s, timeout: 500ms, maxFailureRate: 20%}]"
+
+// halfBroken is the verdict on the endpoints of a pool that fails half of its probes.
+var halfBroken = policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
+
+// recordFailures gives an endpoint that is up a new status and failure verdict.
+func (r *rig) recordFailures(endpoint string, status policy.Status, f policy.FailureVerdict) {
+	r.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: endpoint + "@web", Status: status, Ramp: 100, Failures: &f}})
+}
+
 // failPartly marks pool web-us-east as unreliable, and web-eu as reliable.
 func (r *rig) failPartly() {
-	verdict := func(check string, f policy.FailureVerdict) policy.VerdictChange {
-		return policy.VerdictChange{Was: policy.Up, Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100, Failures: &f}}
-	}
-
-	bad := policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
-	good := policy.FailureVerdict{State: policy.StateReliable, Settled: true, Ramp: 100}
-	r.node.RecordVerdicts(verdict("web-us-east/a@web", bad), verdict("web-us-east/b@web", bad), verdict("web-eu/a@web", good))
+	r.recordFailures("web-us-east/a", policy.Up, halfBroken)
+	r.recordFailures("web-us-east/b", policy.Up, halfBroken)
+	r.recordFailures("web-eu/a", policy.Up, policy.FailureVerdict{State: policy.StateReliable, Settled: true, Ramp: 100})
 }
 
 // merge merges a YAML document into the configuration.
@@ -126,10 +133,42 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 		},
 		"a half-broken region loses its clients": {
 			prepare: func(r *rig) {
-				r.merge("monitors: [{name: web, http: {port: 8080, path: /healthz}, interval: 1s, timeout: 500ms, maxFailureRate: 20%}]")
+				r.merge(avoidUnreliable)
 				r.failPartly()
 			},
 			tone: "degraded", headline: "us-east is unreliable; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+		},
+		"a server of a half-broken region is down by chance": {
+			prepare: func(r *rig) {
+				r.failPartly()
+				r.recordFailures("web-us-east/a", policy.Down, halfBroken)
+			},
+			tone: "degraded", headline: "us-east is unreliable; clients are still sent there", counts: api.StatusServices{Degraded: 1},
+		},
+		"a half-broken region dies": {
+			prepare: func(r *rig) {
+				r.recordFailures("web-us-east/a", policy.Down, halfBroken)
+				r.recordFailures("web-us-east/b", policy.Down, halfBroken)
+			},
+			tone: "degraded", headline: "us-east is down; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+		},
+		"a half-broken region is forced up": {
+			prepare: func(r *rig) {
+				r.drain(`{"target":"region/us-east","action":"force-up","reason":"r"}`).wantStatus(201)
+				r.failPartly()
+			},
+			tone: "degraded", headline: "us-east is forced up; clients are still sent there", counts: api.StatusServices{Degraded: 1},
+		},
+		"a half-broken region regains its clients": {
+			prepare: func(r *rig) {
+				r.merge(avoidUnreliable)
+				r.failPartly()
+
+				healed := policy.FailureVerdict{State: policy.StateProbation, Pool: true, Rate: 50, Settled: true, Ramp: 40}
+				r.recordFailures("web-us-east/a", policy.Up, healed)
+				r.recordFailures("web-us-east/b", policy.Up, healed)
+			},
+			tone: "degraded", headline: "us-east is recovering; some of its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
 		},
 		"a dead endpoint is forced up": {
 			prepare: func(r *rig) {
@@ -178,6 +217,31 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 				t.Errorf("the first problem is %+v", first)
 			}
 		})
+	}
+}
+
+func TestDrainWarnsOfUnreliableDestination(t *testing.T) {
+	const warning = "clients may move to pool web-us-east, which is unreliable: 50% of its probes fail"
+	for _, c := range []struct {
+		target, document string
+		warns            bool
+	}{
+		{"region/eu-central", "", true},
+		{"region/eu-central", avoidUnreliable, true},
+		{"region/us-east", "", false},
+		{"endpoint/web-us-east/a", "", true},
+		{"endpoint/web-us-east/a", avoidUnreliable, false},
+	} {
+		r := newStatusRig(t)
+		if c.document != "" {
+			r.merge(c.document)
+		}
+		r.failPartly()
+
+		got := r.drain(fmt.Sprintf(`{"target":%q,"action":"drain","reason":"r"}`, c.target)).wantStatus(201)
+		if strings.Contains(string(got.body), warning) != c.warns {
+			t.Errorf("%+v: %s", c, got.body)
+		}
 	}
 }
 

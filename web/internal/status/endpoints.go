@@ -45,7 +45,7 @@ func (v *survey) describe(f *finding) problem {
 
 	var sample *steer.Member
 	for _, m := range f.members {
-		if sample == nil || m.ID < sample.ID {
+		if sample == nil || compareSamples(m, sample) < 0 {
 			sample = m
 		}
 	}
@@ -60,7 +60,11 @@ func (v *survey) describe(f *finding) problem {
 	if several {
 		is = "are"
 	}
-	p.Summary = fmt.Sprintf("%s %s %s; %s", subject, is, cmp.Or(faultStates[f.kind], f.kind), f.outcome(several))
+	state := cmp.Or(faultStates[f.kind], f.kind)
+	if f.regainsClients() {
+		state = faultRecovering
+	}
+	p.Summary = fmt.Sprintf("%s %s %s; %s", subject, is, state, f.outcome(several))
 
 	if f.kind == faultOverloaded {
 		p.Cause = "its load is above its capacity"
@@ -90,23 +94,38 @@ func (v *survey) describe(f *finding) problem {
 		p.Cause = fmt.Sprintf("it has regained %d%% of its weight", sample.Ramp)
 		p.Next, p.Manual = "Wait for its ramp to end. To follow it", manualDown
 	case faultUnreliable:
-		describeUnreliable(f, sample, &p)
+		v.describeUnreliable(f, sample, &p)
 	}
 	return p
+}
+
+// compareSamples orders members by how well they stand for a finding: those with a failure rate first, and then by ID.
+func compareSamples(a, b *steer.Member) int {
+	switch {
+	case a.Failures.Impaired == b.Failures.Impaired:
+		return strings.Compare(a.ID, b.ID)
+	case a.Failures.Impaired:
+		return -1
+	}
+	return 1
 }
 
 // faultStates holds the words that follow "is" for the kinds of fault whose names do not.
 var faultStates = map[string]string{faultUnknown: "of unknown health"}
 
 // describeUnreliable adds the rate and the next step to the line of an unreliable pool or endpoint.
-func describeUnreliable(f *finding, sample *steer.Member, p *problem) {
+func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem) {
 	p.Since = clockTime(sample.Failures.Since)
 	p.Manual = manualUnreliable
 	p.Cause = fmt.Sprintf("%d%% of probes failed", sample.Failures.Rate)
 	p.Next = "Repair it; clients return by themselves. To see the probes"
-	switch {
-	case sample.Failures.Regained > 0:
-		p.Cause += fmt.Sprintf(", and it has regained %d%% of its clients", sample.Failures.Regained)
+	switch verdict := v.unreliable[sample.ID]; {
+	case f.regainsClients():
+		p.Cause += fmt.Sprintf(" earlier, and it has regained %d%% of its clients", sample.Failures.Regained)
+		p.Next = "Wait for its ramp to end. To follow it"
+	case verdict != nil && verdict.Calm != 0:
+		p.Cause += " earlier"
+		p.Next = fmt.Sprintf("Wait; it has improved, and must stay so for %v. To see the probes", verdict.Wait)
 	case f.effect != servesErrors:
 	case sample.Failures.Avoided:
 		p.Next = "Repair it; no other place is clearly better. To see the probes"
@@ -191,11 +210,21 @@ func (f *finding) outcome(several bool) string {
 		return "all clients still have their first choice of pool"
 	case len(to) == 0:
 		return its + " clients have nowhere to go"
-	case f.kind == faultOverloaded || f.kind == faultRecovering || f.keepsClients():
+	case f.kind == faultOverloaded || f.kind == faultRecovering || f.regainsClients() || f.keepsClients():
 		return "some of " + its + " clients are in " + joinNames(to)
 	default:
 		return its + " clients are in " + joinNames(to)
 	}
+}
+
+// regainsClients reports whether the finding is about endpoints that were unreliable, and all get their clients back.
+func (f *finding) regainsClients() bool {
+	for _, m := range f.members {
+		if m.Failures.Regained == 0 {
+			return false
+		}
+	}
+	return f.kind == faultUnreliable
 }
 
 // keepsClients reports whether the finding is about a control that leaves its endpoints a share.

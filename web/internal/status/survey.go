@@ -80,6 +80,8 @@ type survey struct {
 	merged   map[fault]bool // the kinds of fault and regions whose pools share a line
 	inRegion map[string]int // the number of endpoints in each region that are not drained
 
+	unreliable map[string]*policy.FailureVerdict // by endpoint
+
 	counts      api.StatusServices
 	failing     [len(serviceFailures)]nameList
 	outages     map[string]*safety.Outage // by service
@@ -88,7 +90,10 @@ type survey struct {
 
 // survey examines every pool and service of a snapshot. It adds each service's state to states, unless that is nil.
 func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, states map[string]string) *survey {
-	v := &survey{snap: snap, now: now, findings: map[fault]*finding{}, merged: map[fault]bool{}, inRegion: map[string]int{}, outages: map[string]*safety.Outage{}}
+	v := &survey{
+		snap: snap, now: now, findings: map[fault]*finding{}, merged: map[fault]bool{}, inRegion: map[string]int{},
+		unreliable: map[string]*policy.FailureVerdict{}, outages: map[string]*safety.Outage{},
+	}
 	v.addPools()
 
 	outages := safety.Outages(snap.State, snap.LocallyDown())
@@ -139,13 +144,13 @@ func (v *survey) faultOf(p *steer.Pool, m *steer.Member) fault {
 	switch {
 	case m.Drained != "":
 		f.kind, f.control = faultControl, m.Drained
-	case m.Forced != "" && m.Status == policy.Up && m.Measured != policy.Down: // it changes nothing
+	case m.Forced != "" && m.Status == policy.Up && m.Measured != policy.Down && v.unreliable[m.ID] == nil: // it changes nothing
 	case m.Forced != "":
 		f.kind, f.control = faultControl, m.Forced
 	case m.Status == policy.Down && v.isStandby(p, m):
-	case m.Status == policy.Down:
+	case m.Status == policy.Down && v.unreliable[m.ID] == nil:
 		f.kind = faultDown
-	case m.Failures.Impaired:
+	case m.Status == policy.Down || m.Failures.Impaired:
 		f.kind = faultUnreliable
 	case m.Pending:
 		f.kind = faultUnknown
@@ -174,10 +179,28 @@ func (v *survey) isStandby(p *steer.Pool, m *steer.Member) bool {
 	return o != nil && o.Spec.Exclusive && slices.ContainsFunc(p.Members, func(other steer.Member) bool { return other.Status == policy.Up })
 }
 
+// addUnreliable records the unreliable members of a pool. While any of them is up, those that are down are so by chance,
+// and count as unreliable too.
+func (v *survey) addUnreliable(p *steer.Pool) {
+	failsPartly := func(m steer.Member) bool { return m.Failures.Measured && m.Failures.Regained == 0 }
+	pool := v.snap.State.Pools.Ref(p.Name)
+	if pool == nil || !slices.ContainsFunc(p.Members, failsPartly) {
+		return
+	}
+
+	for i := range pool.Spec.Endpoints {
+		e := &pool.Spec.Endpoints[i]
+		if incident := v.snap.State.IncidentOf(&pool.Spec, e); incident.Unreliable() {
+			v.unreliable[policy.EndpointID(p.Name, e.Name)] = incident.FailureVerdict
+		}
+	}
+}
+
 // addPools finds the faults of every pool, whether or not a service uses it, and decides which share a line.
 func (v *survey) addPools() {
 	bySite := map[fault][]*steer.Member{}
 	for _, p := range v.snap.Pools() {
+		v.addUnreliable(p)
 		for i := range p.Members {
 			m := &p.Members[i]
 			if m.Drained == "" {
@@ -238,7 +261,7 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 			m := &p.Members[i]
 			im.monitored = im.monitored || (served[m.ID] && (m.Pending || m.Measured != policy.Unknown))
 			if f := v.faultOf(p, m); f.kind != "" {
-				im.addMember(f, m, served[m.ID])
+				im.addMember(f, m, served[m.ID], v.unreliable[m.ID] != nil)
 			}
 		}
 	}
@@ -253,7 +276,7 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 }
 
 // addMember records a member's fault, and its effect if the service answers with that member.
-func (im *impact) addMember(f fault, m *steer.Member, served bool) {
+func (im *impact) addMember(f fault, m *steer.Member, served, unreliable bool) {
 	at := slices.IndexFunc(im.consequences, func(c consequence) bool { return c.fault == f })
 	if at < 0 {
 		at = len(im.consequences)
@@ -267,7 +290,7 @@ func (im *impact) addMember(f fault, m *steer.Member, served bool) {
 	case m.Status == policy.Down || m.Measured == policy.Down:
 		c.effect = servesErrors
 		im.servesDown = true
-	case m.Failures.Impaired && m.Failures.Regained == 0: // one that is regaining its clients no longer fails
+	case unreliable:
 		c.effect = servesErrors
 	case m.Pending:
 		c.effect = max(c.effect, servesUnknown)

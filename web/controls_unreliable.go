@@ -1,0 +1,82 @@
+package web
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// unreliableWarnings warns of the unreliable pools that may get the clients whom the control id moves.
+func (s *server) unreliableWarnings(state *policy.State, id string) (warnings []string) {
+	c := state.Controls.Ref(id)
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil || c == nil || c.Action == policy.ForceUp || !hasUnreliable(snap) {
+		return nil
+	}
+	target, err := policy.ParseTarget(c.Target)
+	if err != nil {
+		return nil
+	}
+
+	covered := map[string]bool{}
+	for pool, e := range state.CoveredEndpoints(target) {
+		covered[policy.EndpointID(pool.Name, e.Name)] = true
+	}
+
+	rates := map[string]int{}
+	for _, svc := range snap.Services.All() {
+		if target.Kind != "service" || target.Name == svc.ID {
+			maps.Copy(rates, unreliableDestinations(svc, covered))
+		}
+	}
+
+	for _, pool := range slices.Sorted(maps.Keys(rates))[:min(len(rates), maxOutages)] {
+		warnings = append(warnings, fmt.Sprintf("clients may move to pool %s, which is unreliable: %d%% of its probes fail (see meridian status)", pool, rates[pool]))
+	}
+	return warnings
+}
+
+func isUnreliable(m steer.Member) bool { return m.Failures.Impaired && m.Failures.Regained == 0 }
+
+func hasUnreliable(snap *snapshot.Snapshot) bool {
+	for _, p := range snap.Pools() {
+		if slices.ContainsFunc(p.Members, isUnreliable) {
+			return true
+		}
+	}
+	return false
+}
+
+// unreliableDestinations returns the failure rates of the unreliable pools to which a service may send the clients of
+// the covered endpoints. Those whose monitor has maxFailureRate count only if nothing better is left.
+func unreliableDestinations(svc *snapshot.Service, covered map[string]bool) map[string]int {
+	used, avoided := map[string]int{}, map[string]int{}
+	moves, better := false, false
+	for _, p := range svc.Pools() {
+		for _, m := range p.Members {
+			switch {
+			case covered[m.ID]:
+				moves = true
+			case m.Status != policy.Up || m.Drained != "":
+			case !isUnreliable(m):
+				better = better || m.Measured == policy.Up
+			case m.Failures.Avoided:
+				avoided[p.Name] = m.Failures.Rate
+			default:
+				used[p.Name] = m.Failures.Rate
+			}
+		}
+	}
+
+	if !moves {
+		return nil
+	}
+	if !better {
+		maps.Copy(used, avoided)
+	}
+	return used
+}
