@@ -261,7 +261,7 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		}
 
 		endpoints[dep.Endpoint] = true
-		region, since, ok := endpointRecovery(s, dep.Endpoint)
+		region, since, ok := endpointRecovery(s, dep.Endpoint, now)
 		regions[cmp.Or(region, dep.Endpoint)] = true
 		up = up && ok
 		since = max(since, noted.unreliable[dep.Endpoint].back)
@@ -402,13 +402,15 @@ func summarizeNames(set map[string]bool) string {
 
 // endpointRecovery returns an endpoint's region, whether it is up and reliable, and since when. An endpoint that is no longer
 // declared counts as up.
-func endpointRecovery(s *policy.State, id string) (region string, since int64, up bool) {
+func endpointRecovery(s *policy.State, id string, now int64) (region string, since int64, up bool) {
 	pool, e := endpointByID(s, id)
 	if e == nil {
 		return "", 0, true
 	}
+
 	v, known := s.DecisiveVerdict(pool, e, nil)
-	return e.RegionOr(pool), v.Since, (!known || v.Status == policy.Up) && s.IncidentOf(pool, e).FailureVerdict == nil
+	reliable := s.IncidentOf(pool, e).FailureVerdict == nil && !flaps(s, &v, now)
+	return e.RegionOr(pool), v.Since, reliable && (!known || v.Status == policy.Up)
 }
 
 func endpointByID(s *policy.State, id string) (*policy.Pool, *policy.Endpoint) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // upSince returns a state in which endpoint us/a has been up since the given second of the test's clock.
@@ -88,6 +89,34 @@ func TestFlakyNeighbourLeavesAReportAlone(t *testing.T) {
 	blamed := slices.ContainsFunc(due[0].Checks, func(c policy.DrillCheck) bool { return c.Name == CheckFailureRate })
 	if blamed || due[0].At.Restored != at(200) {
 		t.Errorf("got %+v", due[0])
+	}
+}
+
+func TestFlappingHasOneReport(t *testing.T) {
+	s := upSince(200)
+	s.Monitors.Set("web", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "web", TCP: &monitor.TCPCheck{Port: 80}, MaxFailureRate: new(units.Percent(20))}})
+	s.Verdicts.Set("us/a@web", policy.Verdict{Check: "us/a@web", Status: policy.Up, Since: at(200), Penalty: units.Duration(10 * time.Second)})
+
+	var d policy.Departures
+	for _, second := range []int{40, 100, 160} {
+		d.Items = append(d.Items, departure("endpoint/us/a", policy.DepartureVerdict, "check/us/a@web", uint64(second), second))
+	}
+
+	var noted FailureNotes
+	noted.NoteUnreliable(s, at(210))
+	if due, pending := Failovers(s, d, noted, at(210)); len(due) != 0 || !pending {
+		t.Fatalf("reported while it still flaps: %+v", due)
+	}
+
+	due, _ := Failovers(s, d, noted, at(400))
+	if len(due) != 1 || due[0].At.Restored != at(200) {
+		t.Fatalf("got %+v", due)
+	}
+	checkMarkdown(t, &due[0], "failed again soon after they had recovered")
+
+	s.Reports.Set(due[0].ID, due[0])
+	if again, _ := Failovers(s, d, FailureNotes{}, at(401)); len(again) != 0 {
+		t.Errorf("a relapse is reported again: %+v", again)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // CheckFailureRate is the name of the check that marks the report of an unreliable pool or endpoint.
@@ -13,14 +14,14 @@ const CheckFailureRate = "failure-rate"
 
 // An unreliableEndpoint is what the leader saw of an endpoint while it was unreliable.
 type unreliableEndpoint struct {
-	rate int   // the highest, in percent
+	rate int   // the highest, in percent; 0 if it only flapped
 	back int64 // when it stopped being unreliable
 }
 
-// NoteUnreliable records the unreliable endpoints. The state forgets them before their report is due.
+// NoteUnreliable records the endpoints that are unreliable or flap. The state forgets them before their report is due.
 func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
 	for check, v := range s.Verdicts.Refs {
-		if !v.Failures.InIncident() {
+		if !v.Failures.InIncident() && !flaps(s, v, now) {
 			continue
 		}
 		if n.unreliable == nil {
@@ -30,14 +31,27 @@ func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
 		name, _, _ := strings.Cut(check, "@")
 		id := "endpoint/" + name
 		e := n.unreliable[id]
-		e.rate = max(e.rate, v.Failures.Rate)
+		if v.Failures.InIncident() {
+			e.rate = max(e.rate, v.Failures.Rate)
+			e.back = max(e.back, v.Failures.Since)
+		}
 		if v.Failures.Unreliable() {
 			e.back = now
-		} else {
-			e.back = max(e.back, v.Failures.Since)
 		}
 		n.unreliable[id] = e
 	}
+}
+
+// flaps reports whether a check whose monitor has maxFailureRate failed again soon after it had recovered, and has not
+// been stable since. An overloaded server does that before it can be found unreliable: it recovers as its clients leave.
+func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
+	if health.RemainingPenalty(*v, now) == 0 {
+		return false
+	}
+
+	_, name, _ := strings.Cut(v.Check, "@")
+	m := s.Monitors.Ref(name)
+	return m != nil && m.Spec.AvoidsUnreliable()
 }
 
 // poolOf returns the pool in the ID of an endpoint.
@@ -98,14 +112,20 @@ func (i *incident) absorb(later incident) {
 // addUnreliable adds to the report of an incident that its endpoints were unreliable, if they were.
 func (n *FailureNotes) addUnreliable(v *policy.EvacuationReport, one incident) {
 	rate := 0
+	noted := false
 	for _, dep := range one.departures {
-		rate = max(rate, n.unreliable[dep.Endpoint].rate)
+		e, ok := n.unreliable[dep.Endpoint]
+		rate = max(rate, e.rate)
+		noted = noted || ok
 	}
-	if rate == 0 {
+	if !noted {
 		return
 	}
 
-	text := fmt.Sprintf("the endpoints were unreliable: up to %d%% of their probes failed", rate)
+	text := "the endpoints were unreliable: they failed again soon after they had recovered"
+	if rate > 0 {
+		text = fmt.Sprintf("the endpoints were unreliable: up to %d%% of their probes failed", rate)
+	}
 	if len(one.relapses) > 0 {
 		text += "; they returned to the answers and left again, and the times are those of their first departure"
 	}

@@ -102,7 +102,7 @@ var allowedImports = map[string][]string{
 	"policy/steer":              {"policy", "policy/geo"},
 	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/steer"},
 	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/steer"},
-	"policy/drill":              {"policy/capacity", "policy", "policy/safety"},
+	"policy/drill":              {"policy/capacity", "policy", "policy/health", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/zonefile"},
 	"policy/zonefile":           {"policy"},
