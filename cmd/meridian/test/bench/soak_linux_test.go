@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -160,11 +161,14 @@ func (in *installation) usage() (list []usage) {
 	return list
 }
 
-// directorySize returns the total size of the files below dir. It skips those that vanish meanwhile.
+// directorySize returns the disk space that the files below dir occupy. It skips those that vanish meanwhile.
+//
+// Their lengths would mislead, because bbolt extends its file by holes of 16 MiB.
 func directorySize(dir string) (size int64) {
+	const blockSize = 512
 	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
 		if err == nil {
-			size += info.Size()
+			size += info.Sys().(*syscall.Stat_t).Blocks * blockSize
 		}
 		return nil
 	})
