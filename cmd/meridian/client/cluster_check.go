@@ -32,8 +32,8 @@ func clusterCheckCommand(g *globalFlags) *cobra.Command {
 		Short: "Check the cluster for problems (works as a monitoring plugin)",
 		Long: `List the cluster's problems, critical ones first: services with no working endpoint or
 primary, missing members, full disks and other faults that members report, diverged state,
-clock skew, expiring certificates and mixed versions. Also shows how many more members the
-cluster can lose before changes or health verdicts stop.
+clock skew, the members' expiring certificates and mixed versions. Also shows how many more
+members the cluster can lose before changes or health verdicts stop.
 
 A region that is down while others serve its clients is no problem of the cluster. It gets
 a note, and meridian status has the details.
@@ -97,13 +97,19 @@ func statusNotes(ctx context.Context, conn *apiClient) []string {
 		return nil
 	}
 
-	for _, p := range report.Problems {
+	problems := slices.DeleteFunc(report.Problems, func(p api.StatusProblem) bool {
 		regionDown := p.Kind == "down" && p.Target == "region/"+p.Region
-		if regionDown || (p.Urgent && (p.Kind == "down" || p.Kind == "control")) {
-			return []string{p.Summary + " (see meridian status)"}
-		}
+		affectsClients := p.Urgent && (p.Kind == "down" || p.Kind == "control")
+		return !regionDown && !affectsClients
+	})
+
+	switch len(problems) {
+	case 0:
+		return nil
+	case 1:
+		return []string{problems[0].Summary + " (see meridian status)"}
 	}
-	return nil
+	return []string{fmt.Sprintf("%s (for this and %d more, see meridian status)", problems[0].Summary, len(problems)-1)}
 }
 
 // splitAlarms divides the alarms in a cluster status into critical ones and warnings. Older nodes do not mark alarms as
@@ -135,10 +141,16 @@ func printAlarms(w io.Writer, critical, warnings []string) {
 	printWarnings(w, warnings)
 }
 
-// printFailureTolerance prints how many more voters and vantages the cluster can lose.
+// printFailureTolerance prints how many more voters and vantages the cluster can lose, unless a warning has said so.
 func printFailureTolerance(w io.Writer, s api.ClusterStatus) {
-	if s.Spare != nil {
-		spare := policy.FailureTolerance{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}
-		fmt.Fprintf(w, "%s\n%s\n", spare.DescribeChanges(), spare.DescribeVerdicts())
+	if s.Spare == nil {
+		return
+	}
+
+	spare := policy.FailureTolerance{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}
+	for _, line := range []string{spare.DescribeChanges(), spare.DescribeVerdicts()} {
+		if !slices.Contains(s.Warnings, line) {
+			fmt.Fprintln(w, line)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package publish
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -49,13 +50,21 @@ func (c *Confirmer) ConfirmLocal(ctx context.Context, index uint64) policy.Publi
 
 	var err error
 	if p.PublishedAt, err = c.Publisher.Wait(ctx, index); err != nil {
-		p.Error = fmt.Sprintf("not published yet: %v", err)
+		p.Error = withCause("not published yet", err)
 		return p
 	}
 	if p.JournalledAt, err = c.Journal.Wait(ctx, index); err != nil {
-		p.Error = fmt.Sprintf("published, but not on its disk yet: %v", err)
+		p.Error = withCause("published, but not on its disk yet", err)
 	}
 	return p
+}
+
+// withCause appends err to text, unless it only says that the wait is over.
+func withCause(text string, err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return text
+	}
+	return fmt.Sprintf("%s: %v", text, err)
 }
 
 // HandleConfirm serves another node's request to confirm a change.
