@@ -104,9 +104,11 @@ func (p *PEMCache) parse(text string) parsedPEM {
 
 // parsePEM extracts the certificates and keys from a secret, and skips invalid blocks.
 func parsePEM(secret string) (found parsedPEM) {
+	// Pasted or concatenated files may have indentation and byte-order marks. The files that MySQL generates end in a
+	// zero byte, which would hide the first line of the next.
 	var text []byte
-	for line := range strings.Lines(secret) { // pasted or concatenated files may have indentation and byte-order marks
-		text = append(append(text, strings.Trim(line, "\ufeff \t\r\n")...), '\n')
+	for line := range strings.Lines(secret) {
+		text = append(append(text, strings.Trim(line, "\ufeff\x00 \t\r\n")...), '\n')
 	}
 
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM(text) {

@@ -88,7 +88,13 @@ func TestPEMFormatVariants(t *testing.T) {
 	_, text := newIdentity(t)
 	cert, key, _ := strings.Cut(text, "-----BEGIN PRIVATE KEY-----")
 	key = "-----BEGIN PRIVATE KEY-----" + key
-	for _, text := range []string{"\ufeff" + cert + "\ufeff" + key, key + cert, strings.ReplaceAll(text, "\n", "\r\n"), "  " + strings.ReplaceAll(text, "\n", "\n  ")} {
+	for _, text := range []string{
+		"\ufeff" + cert + "\ufeff" + key,
+		cert + "\x00" + key + "\x00", // as MySQL writes them
+		key + cert,
+		strings.ReplaceAll(text, "\n", "\r\n"),
+		"  " + strings.ReplaceAll(text, "\n", "\n  "),
+	} {
 		if found := parsePEM(text); found.roots == nil || found.identity == nil {
 			t.Errorf("nothing found in %q", text)
 		}
