@@ -33,14 +33,30 @@ func Main(m *testing.M) {
 // Binary returns the path of the meridian binary under test, which it builds on the first call. The variable
 // MERIDIAN_TEST_BINARY names one to test instead.
 func Binary() (string, error) {
-	if file := os.Getenv("MERIDIAN_TEST_BINARY"); file != "" {
-		return filepath.Abs(file)
-	}
-	return buildOnce()
+	return binaryOnce()
 }
 
-// buildOnce builds the binary on the first call, and returns the same result afterwards.
-var buildOnce = sync.OnceValues(build)
+var binaryOnce = sync.OnceValues(func() (string, error) {
+	if file := os.Getenv("MERIDIAN_TEST_BINARY"); file != "" {
+		return namedMeridian(file)
+	}
+	return build()
+})
+
+// namedMeridian returns an absolute path to file that ends in "meridian", because the manual's commands find the
+// binary through PATH.
+func namedMeridian(file string) (string, error) {
+	file, err := filepath.Abs(file)
+	if err != nil || filepath.Base(file) == "meridian" {
+		return file, err
+	}
+
+	if privateDir, err = os.MkdirTemp("", "meridian-"); err != nil {
+		return "", err
+	}
+	link := filepath.Join(privateDir, "meridian")
+	return link, errors.Join(os.Chmod(privateDir, 0o755), os.Symlink(file, link))
+}
 
 // build updates bin/test/meridian, which all test processes share, and returns a hard link to it.
 //
