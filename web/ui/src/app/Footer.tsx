@@ -11,7 +11,7 @@ export const geoSourcesQuery = { ...get('/geo/lookup', asked), staleTime: 600_00
 export function Footer() {
   const geo = useQuery(geoSourcesQuery).data?.body
   return (
-    <Group component="footer" className="footer" gap="md">
+    <Group component="footer" className="footer" gap="2px 16px">
       {[geo?.database, geo?.asnDatabase].map((d) => d && (
         <Text key={d.name} size="xs" c="dimmed">
           Geographic data: {d.name} ({d.built.slice(0, 10)}). <Anchor href={d.link} target="_blank" rel="noreferrer" size="xs" underline="always" c="inherit">{d.attribution}</Anchor>

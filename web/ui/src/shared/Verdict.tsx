@@ -26,7 +26,7 @@ const columns: Column<Row>[] = [
   {
     key: 'endpoint',
     title: 'Endpoint',
-    width: 'minmax(150px, 1.5fr)',
+    width: 'minmax(170px, 2fr)',
     wrap: true,
     cell: (r) =>
       r.endpoint.startsWith('endpoint/') ? (
@@ -41,14 +41,14 @@ const columns: Column<Row>[] = [
     width: '110px',
     cell: (r) => <StatusBadge state={states[r.state] ?? 'unknown'} word={r.silent ? 'silent' : r.state} />,
   },
-  { key: 'source', title: 'Source', width: 'minmax(130px, 1.5fr)', wrap: true, cell: source },
-  { key: 'before', title: 'Before', width: '90px', cell: (r) => traffic(r, r.before) },
-  { key: 'now', title: 'Now', width: '90px', cell: (r) => traffic(r, r.rate) },
+  { key: 'source', title: 'Source', width: 'minmax(130px, 2fr)', wrap: true, cell: source },
+  { key: 'before', title: 'Before', width: '80px', cell: (r) => traffic(r, r.before) },
+  { key: 'now', title: 'Now', width: '80px', cell: (r) => traffic(r, r.rate) },
   { key: 'age', title: 'Data age', width: '90px', cell: (r) => (r.age === undefined ? '–' : span(r.age * 1000)) },
   {
     key: 'complete',
     title: 'Complete',
-    width: 'minmax(100px, 1.5fr)',
+    width: 'minmax(90px, 1.2fr)',
     wrap: true,
     cell: (r) => (r.complete ? 'yes' : ['no', r.problem].filter(Boolean).join(': ')),
   },

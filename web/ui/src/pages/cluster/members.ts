@@ -35,7 +35,7 @@ export function quorum(c: Cluster): { voters: number; up: number; needs: number;
 export function clockText(m: Member): string | undefined {
   if (!m.clock) return undefined
   const ms = signed(m.clock.difference)
-  return `${ms < 0 ? '−' : '+'}${short(Math.abs(ms))} ± ${short(signed(m.clock.uncertainty))}`
+  return `${ms <= -0.05 ? '−' : '+'}${short(Math.abs(ms))} ± ${short(signed(m.clock.uncertainty))}`
 }
 
 const signed = (d: string | number) => (String(d).startsWith('-') ? -1 : 1) * parseDuration(d)

@@ -72,7 +72,7 @@ function Shown({ got }: { got: Got<Plan> }) {
         {plan.allowed?.length ? <div><dt>Starts only during</dt><dd>{plan.allowed.map(windowText).join(', ')} UTC</dd></div> : null}
         {plan.blocked?.length ? <div><dt>Never starts during</dt><dd>{plan.blocked.map(windowText).join(', ')} UTC</dd></div> : null}
       </dl>
-      <div className={css.two}>
+      <div className={css.two} data-even>
         <div>
           <Panel title="Steps" note={check ? String(check.steps.length) : undefined}>{check ? <Steps steps={check.steps} planned /> : preflight.error ? null : <Waiting height={120} />}</Panel>
         </div>

@@ -79,7 +79,7 @@ export function Notes({ notes, newest }: { notes: readonly Schemas['DrillNote'][
   const list = newest ? [...notes].reverse() : notes
   if (list.length === 0) return <Text size="sm" c="dimmed">No events yet.</Text>
   return (
-    <ol className={css.notes} tabIndex={0} aria-label="Timeline">
+    <ol className={css.notes} aria-label="Timeline">
       {list.map((n, i) => {
         const whole = fullTime(new Date(n.at), zone)
         const text = noteText(n)

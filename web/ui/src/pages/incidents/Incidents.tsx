@@ -67,7 +67,7 @@ const columns: Column<Report>[] = [
 export default function Incidents() {
   const { q = '' } = route.useSearch()
   const navigate = route.useNavigate()
-  const reports = useQuery(get('/reports'))
+  const reports = useQuery({ ...get('/reports'), refetchInterval: 10_000 }) // no event announces a failover's report
   const rows = useMemo(() => reports.data?.body.items.filter((r) => r.kind !== 'drill') ?? [], [reports.data])
   return (
     <Page

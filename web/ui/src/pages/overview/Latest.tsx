@@ -70,7 +70,7 @@ export const Happenings = memo(function Happenings() {
       {events.slice(0, 8).map((e: LiveEvent) => (
         <li key={`${e.node}:${e.seq}`} className="change">
           <Text span size="xs" c="dimmed">{e.type}</Text>
-          <Text size="sm" lh={1.35} lineClamp={2}>{spoken(e.text.replace(moment, (at) => fullTime(new Date(at), zone)))}</Text>
+          <Text size="sm" lh={1.35} lineClamp={5}>{spoken(e.text.replace(moment, (at) => fullTime(new Date(at), zone)))}</Text>
           <Text size="xs" c="dimmed"><Time at={e.at} /></Text>
         </li>
       ))}

@@ -70,7 +70,7 @@ export function Traffic({ name, answers, pools, located }: Props) {
   return (
     <Panel title="Traffic by region" note={source + (located ? ' Click a country to see its answer.' : '')}>
       <div className={located ? 'live' : 'narrow'}>
-        {located && <ServiceMap name={name} body={body} color={color} />}
+        {located && <ServiceMap name={name} pools={pools} body={body} color={color} />}
         <div>
           {parts.length > 0 && <ShareBar label="Share of traffic" parts={parts} />}
           <table className="shares">
@@ -106,19 +106,27 @@ function Row({ color, name, text }: { color: string; name: string; text?: string
   )
 }
 
-function ServiceMap({ name, body, color }: { name: string; body: Answers; color: (region: string) => string }) {
+interface MapProps {
+  name: string
+  pools: string[]
+  body: Answers
+  color: (region: string) => string
+}
+
+/** The map marks every region of the service, including those that are down or drained and so have no clients. */
+function ServiceMap({ name, pools, body, color }: MapProps) {
   const navigate = route.useNavigate()
   const points = useQuery(get('/geo/points')).data?.body.items ?? []
   const groups = usePoolHealth()
   const shade = useShade(body, color, groups)
   const shares = useMemo(() => new Map(body.regions.map((r) => [r.region, r.probability])), [body])
-  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
+  const standings = groupBy(groups?.filter((g) => pools.includes(g.pool)) ?? [], (g) => g.region)
   return (
     <WorldMap
       label={`World map: the region that answers ${name} in each country. The table beside it has the same data.`}
       shade={shade}
       markers={markers(
-        points.filter((p) => shares.has(p.region)),
+        points.filter((p) => shares.has(p.region) || standings.has(p.region)),
         standings,
         shares,
         color,

@@ -1,6 +1,7 @@
 import { Group, Text } from '@mantine/core'
 
 import { type Explained, usedState } from '../../api/explain'
+import type { EndpointHealth } from '../../api/standing'
 import { countryName } from '../../shared/Effect'
 import { count } from '../../shared/number'
 import { told } from '../../shared/reasons'
@@ -64,15 +65,16 @@ export function Reasons({ x, other }: { x: Explained; other?: Explained }) {
 const most = 16
 
 /** Endpoints as they entered the decision; of many, those that are not well first. */
-export function Standings({ x }: { x: Explained }) {
+export function Standings({ x, health }: { x: Explained; health: readonly EndpointHealth[] }) {
   const all = x.endpoints ?? []
   if (all.length === 0) return null
-  const list = all.map((e) => ({ e, state: usedState(e) }))
+  const degraded = new Set(health.filter((e) => e.state === 'degraded').map((e) => e.endpoint)) // the explanation calls these up
+  const list = all.map((e) => ({ e, state: usedState(e) === 'up' && degraded.has(e.endpoint) ? 'degraded' as const : usedState(e) }))
   if (list.length > most) list.sort((a, b) => urgency[a.state] - urgency[b.state])
   return (
     <div className={css.standings}>
       {list.slice(0, most).map(({ e, state }) => {
-        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span>{e.addresses && <span className="mono">{e.addresses.join(', ')}</span>}<span>{[e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span></div>
+        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span>{e.addresses && <span className="mono">{e.addresses.join(', ')}</span>}<span>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span></div>
       })}
       {list.length > most && <Text size="xs" c="dimmed">and {count(list.length - most)} more</Text>}
     </div>

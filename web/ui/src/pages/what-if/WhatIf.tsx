@@ -103,7 +103,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
             {tree && <Pipeline tree={tree} explained={shown} endpoints={byPool} />}
             <div className={css.told}>
               <Reasons x={shown} other={y && x} />
-              <Standings x={shown} />
+              <Standings x={shown} health={[...byPool.values()].flat()} />
             </div>
           </div>
         </Panel>
@@ -150,7 +150,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
       {body && (
         <div className={css.map}>
           <WorldMap label={`World map: the region that serves ${name} in each country. The table lists the shares.`} shade={shade}
-            markers={markers(points.filter((p) => shares.has(p.region) || before.has(p.region)), standings, shares, color)} pick={pick} pin={explained?.place?.located ? explained.place : undefined} />
+            markers={markers(points.filter((p) => shares.has(p.region) || before.has(p.region) || explained?.endpoints?.some((e) => e.region === p.region)), standings, shares, color)} pick={pick} pin={explained?.place?.located ? explained.place : undefined} />
           <div>
             <ShareBar label="Share of clients" parts={names.map((r) => ({ name: r || 'no region', share: shares.get(r) ?? 0, color: color(r) }))} />
             <table className="shares"><tbody>
