@@ -28,12 +28,18 @@ var mariadbHosts = []string{"127.69.9.1", "127.69.9.2", "127.69.9.3"}
 func StartMariaDB(t testing.TB) []*MariaDB {
 	t.Helper()
 	Program(t, "mariadbd")
+	return StartMariaDBAt(t, mariadbHosts, CommonPort(t, mariadbHosts))
+}
+
+// StartMariaDBAt is like StartMariaDB, but starts one server on each of hosts. The first is the primary.
+func StartMariaDBAt(t testing.TB, hosts []string, port int) []*MariaDB {
+	t.Helper()
 	first := Dir(t, "mysql")
 	Run(t, Command(t, "mysql", first, Program(t, "mariadb-install-db"), "--no-defaults", "--datadir="+first+"/data",
 		"--auth-root-authentication-method=normal", "--skip-test-db", "--innodb-log-file-size=8M"))
-	port := CommonPort(t, mariadbHosts)
+
 	var group []*MariaDB
-	for i, host := range mariadbHosts {
+	for i, host := range hosts {
 		m := &MariaDB{Name: "sql" + strconv.Itoa(i+1), Host: host, Port: port, dir: first, id: i + 1}
 		if i > 0 { // faster than another installation
 			m.dir = Dir(t, "mysql")

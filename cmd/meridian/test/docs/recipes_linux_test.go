@@ -182,6 +182,12 @@ func (r *recipe) await(name, client string, want ...string) {
 	})
 }
 
+// resolveThroughNode makes the node the system's resolver. Mounts are private to the recipe's namespace.
+func (r *recipe) resolveThroughNode() {
+	r.t.Helper()
+	r.run("mount --bind " + peertest.PrivateFile(r.t, "postgres", "nameserver 127.0.0.1\n") + " /etc/resolv.conf")
+}
+
 // serveHealth serves HTTP at addr. Every request fails while the result is set.
 func (r *recipe) serveHealth(addr string) (failing *atomic.Bool) {
 	l, err := net.Listen("tcp", addr)
@@ -213,7 +219,7 @@ func TestRecipePoolers(t *testing.T) {
 		db := r.startPostgres("127.0.0.2", 5432)
 		db.Query(t, "CREATE DATABASE orders")
 		r.run("meridian zone set example.com orders-rw.example.com 300 A 127.0.0.2")
-		r.run("mount --bind " + peertest.PrivateFile(t, "postgres", "nameserver 127.0.0.1\n") + " /etc/resolv.conf") // mounts are private here
+		r.resolveThroughNode()
 
 		users := peertest.PrivateFile(t, "postgres", fmt.Sprintf("\"meridian\" %q\n", peertest.Password))
 		startPooler := func(host string) (stop func()) {
@@ -291,6 +297,34 @@ func skipUnlessCurrent(t *testing.T) {
 	if os.Getenv(peertest.CurrentEnv) == "" {
 		t.Skip("run make current")
 	}
+}
+
+func TestRecipeHAProxy(t *testing.T) {
+	skipUnlessCurrent(t)
+	runRecipe(t, "poolers.md", []string{"initdb", "haproxy"}, func(r *recipe) {
+		r.startPostgres("127.0.0.2", 5432)
+		client := *r.startPostgres("127.0.0.3", 5432)
+		client.Host = "127.0.0.1" // HAProxy's address
+		awaitServer := func(want string) {
+			retryCommand(t, 2*time.Minute, "HAProxy leads to "+want, func() error {
+				got, err := client.Try(t, "SELECT inet_server_addr()")
+				if err == nil && got != want {
+					err = fmt.Errorf("got %s", got)
+				}
+				return err
+			})
+		}
+
+		r.run("meridian zone set example.com orders-rw.example.com 300 A 127.0.0.2")
+		r.resolveThroughNode()
+		config := r.write("haproxy.cfg", r.quote("(?s)```haproxy\n(.*?)```"))
+		peertest.Start(t, exec.Command(peertest.Program(t, "haproxy"), "-db", "-f", config), syscall.SIGKILL)
+		awaitServer("127.0.0.2")
+
+		// HAProxy follows the name, although the old server still runs and the record's TTL has not passed.
+		r.run("meridian zone set example.com orders-rw.example.com 300 A 127.0.0.3")
+		awaitServer("127.0.0.3")
+	})
 }
 
 func TestRecipePatroni(t *testing.T) {
