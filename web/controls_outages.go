@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // maxOutages limits the services listed in a control's outages.
@@ -28,6 +29,15 @@ func (s *server) addOutages(a *api.Control, state *policy.State) {
 // outageWarnings describes the services that a control leaves with no working endpoint once it has taken full effect.
 func (s *server) outageWarnings(state *policy.State, id string) (warnings []string, gaveWay bool) {
 	return describeOutages(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id), id)
+}
+
+// unreliableWarnings warns of the unreliable pools that may get the clients whom the control id moves.
+func (s *server) unreliableWarnings(state *policy.State, id string) []string {
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil || !state.Controls.Has(id) {
+		return nil
+	}
+	return status.UnreliableWarnings(snap, state.Controls.Ref(id))
 }
 
 // describeOutages describes the outages that involve the control id, and reports whether the control gave way to avoid

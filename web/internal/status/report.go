@@ -2,7 +2,7 @@
 // why, where the clients went, and what to do next. It builds the response of GET /status.
 //
 // Start at report.go. survey.go finds the effect of each fault on each service. endpoints.go, services.go, work.go and
-// cluster.go put the findings into words.
+// cluster.go put the findings into words. destinations.go warns of drains that lead to an unreliable pool.
 package status
 
 import (

@@ -1,4 +1,4 @@
-package web
+package status
 
 import (
 	"fmt"
@@ -10,11 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// unreliableWarnings warns of the unreliable pools that may get the clients whom the control id moves.
-func (s *server) unreliableWarnings(state *policy.State, id string) (warnings []string) {
-	c := state.Controls.Ref(id)
-	snap, err := s.cfg.Node.Snapshot()
-	if err != nil || c == nil || c.Action == policy.ForceUp || !hasUnreliable(snap) {
+// UnreliableWarnings warns of the unreliable pools that may get the clients whom a control moves.
+func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
+	if c.Action == policy.ForceUp || !hasUnreliable(snap) {
 		return nil
 	}
 	target, err := policy.ParseTarget(c.Target)
@@ -23,7 +21,7 @@ func (s *server) unreliableWarnings(state *policy.State, id string) (warnings []
 	}
 
 	covered := map[string]bool{}
-	for pool, e := range state.CoveredEndpoints(target) {
+	for pool, e := range snap.State.CoveredEndpoints(target) {
 		covered[policy.EndpointID(pool.Name, e.Name)] = true
 	}
 
@@ -34,7 +32,7 @@ func (s *server) unreliableWarnings(state *policy.State, id string) (warnings []
 		}
 	}
 
-	for _, pool := range slices.Sorted(maps.Keys(rates))[:min(len(rates), maxOutages)] {
+	for _, pool := range slices.Sorted(maps.Keys(rates))[:min(len(rates), maxNames)] {
 		warnings = append(warnings, fmt.Sprintf("clients may move to pool %s, which is unreliable: %d%% of its probes fail (see meridian status)", pool, rates[pool]))
 	}
 	return warnings
