@@ -73,7 +73,9 @@ func testDiskFailure(t *testing.T, op, role string) {
 		nd.port.Streams().Mend()
 	}
 
-	c.leader(rest...)
+	if op != "GetLog" { // else it may be elected again, and lead for as long as the log's cache serves it
+		c.leader(rest...)
+	}
 	rest[0].write("meanwhile")
 	if _, err := faulty.store.Propose(t.Context(), putMember("sick", "sick")); err != nil && apierr.KindOf(err) != apierr.Unavailable {
 		t.Errorf("a write at the sick node: %v", err) // it may follow briefly, until it must store something
