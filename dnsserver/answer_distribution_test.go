@@ -65,6 +65,10 @@ func weightedState(t *testing.T) *policy.State {
 // with the distribution that explain reports. The choice of clients is seeded but the server's choice of answers is
 // not, so the test fails by chance once in a million runs.
 func TestAnswersMatchExplainedDistribution(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	table, err := geo.Embedded()
 	if err != nil {
 		t.Fatal(err)

@@ -92,6 +92,10 @@ func TestSessionLifecycle(t *testing.T) {
 
 // TestSessionEnds checks each event that must end a session at once.
 func TestSessionEnds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	for name, end := range map[string]func(t *testing.T, s *server, b *browser){
 		"idle": func(t *testing.T, s *server, b *browser) {
 			s.cfg.Now = func() time.Time { return time.Unix(0, s.cfg.Node.State().Clock).Add(time.Hour + time.Second) }
@@ -300,6 +304,10 @@ func TestPasswordHasher(t *testing.T) {
 }
 
 func TestChangeOwnPassword(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; run make test-all")
+	}
+
 	s := newServerWithUser(t)
 	b, elsewhere := newBrowser(t, s), newBrowser(t, s)
 	b.logIn("anna", annaPassword)

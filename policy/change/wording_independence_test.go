@@ -73,7 +73,8 @@ func TestWordingDoesNotAffectHash(t *testing.T) {
 			t.Fatalf("line %d: %v", i+1, err)
 		}
 
-		if r.State == nil && before.Feature == feature.Codes {
+		sampled := !testing.Short() || i%10 == 0
+		if sampled && r.State == nil && before.Feature == feature.Codes {
 			other, n := reworded(t, before)
 			differed += n
 			other, _, _ = r.apply(nil, other)

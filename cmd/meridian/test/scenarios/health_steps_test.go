@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -294,7 +295,7 @@ func (s *scenario) flap(args []string) {
 func variants(group string) (list []string) {
 	for _, by := range []string{"explain", "udp"} {
 		list = append(list, by)
-		if group == "health" {
+		if group == "health" && !testing.Short() {
 			list = append(list, fmt.Sprint(by, "/leaders"))
 		}
 	}
