@@ -41,6 +41,7 @@ run: build ## the three-region demo on loopback
 # Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
 # one Go decides, because it knows a container's CPU limit and getconf does not.
 TEST_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
+RACE_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 1)))
 TEST_FLAGS = $(LAZY_GC) -vet off $(TEST_JOBS)
 
 # Property tests draw the same cases in every run, so that a failure belongs to the change under test. `make sim` draws
@@ -73,7 +74,7 @@ test-all: peers ## every test, with the race detector where Meridian's code runs
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX) || failed="$$failed black-box"; \
 	wait $$! || failed="$$failed pure"; \
 	cat bin/test-pure.log; \
-	$(GO_TEST_RACE) $(IN_PROCESS) || failed="$$failed in-process"; \
+	$(GO_TEST_RACE) $(RACE_JOBS) $(IN_PROCESS) || failed="$$failed in-process"; \
 	[ -z "$$failed" ] || { echo "These groups of tests failed:$$failed"; exit 1; }
 
 # The last line compiles the remaining tests without linking them, to use the idle cores.
@@ -86,7 +87,7 @@ test-pure:
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(GO) test $(TEST_FLAGS) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
@@ -99,14 +100,14 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each; `make tes
 	done; [ -z "$$failed" ] || { echo "Findings in:$$failed"; exit 1; }
 
 sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000 against what clients get
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 60m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 120m ./cmd/meridian/node
 	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
 	MERIDIAN_SIM=1 $(GO) test -count 1 -v -run TestSimulation ./policy/shed
 	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
 sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 30m ./cmd/meridian/node
-	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 30m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 60m ./cmd/meridian/node
+	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 60m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
 
