@@ -51,7 +51,10 @@ export default {
       const timer = page.getByRole('timer', { name: 'Time left' })
       await s.sees(timer)
       const first = Number.parseFloat(await timer.innerText())
-      await s.until('its clock goes down, or the phase is over', async () => { if (await timer.count() && !(Number.parseFloat(await timer.innerText()) < first)) throw new Error(`${first}, then ${await timer.innerText()}`) })
+      await s.until('its clock goes down, or the phase is over', async () => {
+        const [left] = await timer.allInnerTexts()
+        if (left !== undefined && !(Number.parseFloat(left) < first)) throw new Error(`${first}, then ${left}`)
+      })
       await s.look(page, 'a run')
       await s.sees(page.getByText('Drill complete'), 120_000)
       await s.look(page, 'a run that is over')

@@ -58,7 +58,7 @@ export default {
           .locator('[data-kept=true]')
           .getByText('web-ap-southeast'),
       )
-      await s.sees(page.getByText('Top countries'))
+      await s.sees(page.getByText('Traffic by region'))
       await s.look(page, 'inside tree')
     })
     await s.step('a cloud region is found by its name, and a city keeps its name', async () => {

@@ -63,7 +63,7 @@ export default {
       const phone = await s.login({ token: s.token }, { width: 375, height: 812 })
       await s.go(phone, '/', 'Overview')
       await phone.getByRole('button', { name: 'Open the menu' }).click()
-      await phone.getByRole('link', { name: 'Cluster' }).click()
+      await phone.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Cluster' }).click()
       await s.sees(phone.getByRole('heading', { level: 1, name: 'Cluster' }))
       await s.sees(phone.getByRole('button', { name: 'Open the menu' }))
     })

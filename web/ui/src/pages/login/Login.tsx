@@ -43,7 +43,7 @@ export default function Login() {
     <Center mih="100dvh" p="md" component="main">
       <Paper withBorder p="xl" w={400} maw="100%" className="panel">
         <Stack gap="md">
-          <Group gap="sm"><img src={mark} width={30} height={30} alt="" /><Title order={1} size="h3">Meridian</Title><ManualLink href="/docs/" /></Group>
+          <Group gap="sm"><img src={mark} width={30} height={30} alt="" /><Title order={1} size="h3">Meridian</Title><ManualLink href="/docs" /></Group>
           <Tabs defaultValue={noUsers ? 'token' : 'password'} keepMounted={false} onChange={() => setError(undefined)}>
             <Tabs.List grow mb="md"><Tabs.Tab value="password">Password</Tabs.Tab><Tabs.Tab value="token">Token</Tabs.Tab></Tabs.List>
             <Tabs.Panel value="password">
