@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"errors"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -45,6 +46,15 @@ func (p *pipeline) forwardResponses() {
 			return
 		}
 	}
+}
+
+// AppendEntries sends a request without waiting for its response. It refuses one that must be split, which Raft then
+// sends outside the pipeline.
+func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if fittingEntries(req.Entries) < len(req.Entries) {
+		return nil, errors.New("the follower is too far behind for a pipeline")
+	}
+	return p.AppendPipeline.AppendEntries(req, resp)
 }
 
 // Consumer returns the channel of responses.

@@ -55,7 +55,7 @@ type tcpAddress string
 func (tcpAddress) Network() string  { return "tcp" }
 func (a tcpAddress) String() string { return string(a) }
 
-// transport wraps raft.NetworkTransport, and changes it in three ways.
+// transport wraps raft.NetworkTransport, and changes it in four ways.
 //
 // It names the expected server when it dials, and resolves the current address of a server that has moved.
 //
@@ -66,6 +66,8 @@ func (a tcpAddress) String() string { return string(a) }
 // It resumes replication as soon as a follower returns. Raft doubles its backoff after each failure, up to 10 s, during
 // which a returned node would stay out of date. Heartbeats are sent continuously, so the transport reports a failure to
 // send entries only once a heartbeat has succeeded.
+//
+// It splits a request whose entries exceed maxAppendBytes.
 type transport struct {
 	*raft.NetworkTransport
 	resolve      func(id, addr string) string // see Config.Where
@@ -93,7 +95,10 @@ func (t *transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, r
 // AppendEntries sends a follower entries or a heartbeat. If sending entries fails, it returns the error only once the
 // follower is reachable again.
 func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	err := t.NetworkTransport.AppendEntries(id, t.dialAddress(id, addr), req, resp)
+	err := appendInParts(req, resp, func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+		return t.NetworkTransport.AppendEntries(id, t.dialAddress(id, addr), part, resp)
+	})
+
 	heartbeat := req.PrevLogEntry == 0 && req.LeaderCommitIndex == 0 && len(req.Entries) == 0
 	switch {
 	case heartbeat && err == nil:
