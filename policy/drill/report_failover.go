@@ -409,7 +409,12 @@ func endpointRecovery(s *policy.State, id string, now int64) (region string, sin
 	}
 
 	v, known := s.DecisiveVerdict(pool, e, nil)
-	reliable := s.IncidentOf(pool, e).FailureVerdict == nil && !flaps(s, &v, now)
+	flapping := slices.ContainsFunc(s.Health(pool, e, nil).Checks, func(check string) bool {
+		verdict := s.Verdicts.Ref(check)
+		return verdict != nil && flaps(s, verdict, now)
+	})
+
+	reliable := !flapping && s.IncidentOf(pool, e).FailureVerdict == nil
 	return e.RegionOr(pool), v.Since, reliable && (!known || v.Status == policy.Up)
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // UnreliableWarnings warns of the unreliable pools that may get the clients whom a control moves.
@@ -16,7 +15,7 @@ func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []
 		return nil
 	}
 	target, err := policy.ParseTarget(c.Target)
-	if err != nil {
+	if err != nil || target.Kind == "service" { // a service's clients have no other pool to go to
 		return nil
 	}
 
@@ -27,9 +26,7 @@ func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []
 
 	rates := map[string]int{}
 	for _, svc := range snap.Services.All() {
-		if target.Kind != "service" || target.Name == svc.ID {
-			maps.Copy(rates, unreliableDestinations(svc, covered))
-		}
+		maps.Copy(rates, unreliableDestinations(svc, covered))
 	}
 
 	for _, pool := range slices.Sorted(maps.Keys(rates))[:min(len(rates), maxNames)] {
@@ -38,11 +35,9 @@ func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []
 	return warnings
 }
 
-func isUnreliable(m steer.Member) bool { return m.Failures.Impaired && m.Failures.Regained == 0 }
-
 func hasUnreliable(snap *snapshot.Snapshot) bool {
 	for _, p := range snap.Pools() {
-		if slices.ContainsFunc(p.Members, isUnreliable) {
+		if slices.ContainsFunc(p.Members, failsPartly) {
 			return true
 		}
 	}
@@ -60,7 +55,7 @@ func unreliableDestinations(svc *snapshot.Service, covered map[string]bool) map[
 			case covered[m.ID]:
 				moves = true
 			case m.Status != policy.Up || m.Drained != "":
-			case !isUnreliable(m):
+			case !failsPartly(m):
 				better = better || m.Measured == policy.Up
 			case m.Failures.Avoided:
 				avoided[p.Name] = m.Failures.Rate

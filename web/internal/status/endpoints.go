@@ -115,11 +115,17 @@ var faultStates = map[string]string{faultUnknown: "of unknown health"}
 
 // describeUnreliable adds the rate and the next step to the line of an unreliable pool or endpoint.
 func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem) {
-	p.Since = clockTime(sample.Failures.Since)
+	rate, since := sample.Failures.Rate, sample.Failures.Since
+	verdict := v.unreliable[sample.ID]
+	if verdict != nil { // a member that is down has no rate of its own
+		rate, since = verdict.Rate, verdict.Began
+	}
+
+	p.Since = clockTime(since)
 	p.Manual = manualUnreliable
-	p.Cause = fmt.Sprintf("%d%% of probes failed", sample.Failures.Rate)
+	p.Cause = fmt.Sprintf("%d%% of probes failed", rate)
 	p.Next = "Repair it; clients return by themselves. To see the probes"
-	switch verdict := v.unreliable[sample.ID]; {
+	switch {
 	case f.regainsClients():
 		p.Cause += fmt.Sprintf(" earlier, and it has regained %d%% of its clients", sample.Failures.Regained)
 		p.Next = "Wait for its ramp to end. To follow it"

@@ -179,18 +179,28 @@ func (v *survey) isStandby(p *steer.Pool, m *steer.Member) bool {
 	return o != nil && o.Spec.Exclusive && slices.ContainsFunc(p.Members, func(other steer.Member) bool { return other.Status == policy.Up })
 }
 
-// addUnreliable records the unreliable members of a pool. While any of them is up, those that are down are so by chance,
-// and count as unreliable too.
+// failsPartly reports whether a member is up but unreliable, even if it is forced up.
+func failsPartly(m steer.Member) bool { return m.Failures.Measured && m.Failures.Regained == 0 }
+
+// addUnreliable records the unreliable members of a pool. While any of them is up, that includes those that are down by
+// chance.
 func (v *survey) addUnreliable(p *steer.Pool) {
-	failsPartly := func(m steer.Member) bool { return m.Failures.Measured && m.Failures.Regained == 0 }
-	pool := v.snap.State.Pools.Ref(p.Name)
+	state := v.snap.State
+	pool := state.Pools.Ref(p.Name)
 	if pool == nil || !slices.ContainsFunc(p.Members, failsPartly) {
 		return
 	}
 
 	for i := range pool.Spec.Endpoints {
 		e := &pool.Spec.Endpoints[i]
-		if incident := v.snap.State.IncidentOf(&pool.Spec, e); incident.Unreliable() {
+		incident := state.IncidentOf(&pool.Spec, e)
+		if !incident.Unreliable() {
+			continue
+		}
+
+		verdict, _ := state.DecisiveVerdict(&pool.Spec, e, nil)
+		byChance := verdict.Check == incident.Check && (incident.Flaky || !incident.Avoided)
+		if verdict.Status != policy.Down || byChance {
 			v.unreliable[policy.EndpointID(p.Name, e.Name)] = incident.FailureVerdict
 		}
 	}
