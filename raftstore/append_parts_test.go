@@ -48,11 +48,12 @@ func TestFollowerCatchesUpOnLargeEntries(t *testing.T) {
 	}
 
 	c := newCluster(t, 3)
+	leader := c.leader()
 	away := c.followers()[0]
 	away.stop()
 
 	z := zoneOfSize("big.example.", maxAppendBytes+1<<20)
-	if err := proposeWithRetry(t, c.leader().store, change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}}); err != nil {
+	if err := proposeWithRetry(t, leader.store, change.Change{Request: "big", Actor: "test", Body: &change.PutZone{Zone: z}}); err != nil {
 		t.Fatal(err)
 	}
 
