@@ -192,7 +192,8 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 		},
 		"another node is lost": {
 			prepare: func(r *rig) { r.node.SetUnreachable("ns3", true) },
-			ok:      true, tone: "up", headline: "Your service is up", first: "Node ns3 cannot be reached from ns1", counts: api.StatusServices{Up: 1},
+			ok:      true, tone: "degraded", headline: "Your service is up, but node ns3 cannot be reached from ns1",
+			first: "Node ns3 cannot be reached from ns1", command: "meridian dig www.example.com", counts: api.StatusServices{Up: 1},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

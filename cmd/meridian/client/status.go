@@ -175,7 +175,7 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 	}
 	fmt.Fprintf(w, "%s%s\n%s", indent, next, indent)
 
-	const maxServices = 2
+	const maxServices = 3
 	if names := p.Services[:min(len(p.Services), maxServices)]; len(names) > 0 && !strings.HasPrefix(p.Summary, names[0]+" ") {
 		fmt.Fprintf(w, "Affects %s. ", shortListOf(names, p.ServiceCount))
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -78,9 +79,9 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 	return s
 }
 
-// clusterProblems returns the lines about the cluster itself. serving is false if this node has no answers yet.
-func clusterProblems(c policy.ClusterStatus, serving bool) []problem {
-	list := memberProblems(c, serving)
+// clusterProblems returns the lines about the cluster itself.
+func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
+	list := memberProblems(c, from)
 	for _, text := range c.Warnings {
 		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 			Kind: "cluster", Tone: toneDegraded, Summary: text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
@@ -102,7 +103,7 @@ func clusterProblems(c policy.ClusterStatus, serving bool) []problem {
 }
 
 // memberProblems returns the lines about a missing leader, and missing nodes and agents.
-func memberProblems(c policy.ClusterStatus, serving bool) (list []problem) {
+func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	add := func(r rank, tone api.EndpointState, summary, cause, next string) {
 		list = append(list, problem{rank: r, StatusProblem: api.StatusProblem{
 			Kind: "cluster", Tone: tone, Summary: summary, Cause: cause, Next: next, Command: "meridian cluster status", Manual: manualCutOff,
@@ -113,7 +114,7 @@ func memberProblems(c policy.ClusterStatus, serving bool) (list []problem) {
 	n := membershipOf(c)
 	needed := n.voters/2 + 1
 	switch {
-	case !serving:
+	case from.Snapshot == nil:
 		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node with --addr, and read this node's log")
 	case c.Leader == "" && n.votersReached < needed && len(n.lostNodes) > 0:
 		add(rankBlind, toneUnknown, c.Node+" is cut off from the cluster, so what it knows may be out of date",
@@ -128,14 +129,30 @@ func memberProblems(c policy.ClusterStatus, serving bool) (list []problem) {
 	}
 
 	if k := len(n.lostNodes); k > 0 {
-		cause := "if it runs, it still answers DNS, but misses changes"
+		cause := "a node that is down slows lookups, and one that is cut off misses changes"
 		if c.Leader != "" && c.Spare != nil {
 			cause += "; " + c.Spare.DescribeChanges()
 		}
 		add(rankMember, toneDegraded, fmt.Sprintf("%s %s cannot be reached from %s", verb(k, "Node", "Nodes"), joinNames(n.lostNodes), c.Node), cause, "Check the machine and the network to its cluster port")
+
+		if name := anyServiceName(from.State); name != "" {
+			p := &list[len(list)-1]
+			p.Next += ". To see which nodes answer DNS"
+			p.Command = "meridian dig " + wording.ShellQuote(name)
+		}
 	}
 	if k := len(n.lostAgents); k > 0 {
 		add(rankMember, toneDegraded, fmt.Sprintf("%s %s %s no probe results", verb(k, "Agent", "Agents"), joinNames(n.lostAgents), verb(k, "sends", "send")), "", "Check the machine and its network")
 	}
 	return list
+}
+
+// anyServiceName returns the name of a service that is not a wildcard, or "" if there is none.
+func anyServiceName(s *policy.State) string {
+	for name := range s.Services.Refs {
+		if !strings.HasPrefix(name, "*") {
+			return name
+		}
+	}
+	return ""
 }

@@ -8,6 +8,7 @@ package status
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -112,7 +113,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		}
 	}
 
-	problems = slices.Concat(problems, clusterProblems(cluster, from.Snapshot != nil), controlProblems(from.State), certificateProblems(from))
+	problems = slices.Concat(problems, clusterProblems(cluster, from), controlProblems(from.State), certificateProblems(from))
 	sortProblems(problems)
 	report.Ok = len(problems) == 0 || problems[0].rank >= rankMember
 	report.Tone, report.Headline = headline(problems, report.Services)
@@ -154,6 +155,12 @@ func headline(problems []problem, n api.StatusServices) (api.EndpointState, stri
 		}
 	}
 
+	up := "All " + count(n.All, "service") + " are up"
+	if n.All == 1 {
+		up = "Your service is up"
+	}
+
+	missing := slices.IndexFunc(problems, func(p problem) bool { return p.rank == rankMember })
 	switch {
 	case critical:
 		return toneDegraded, "No service is known to be down, but the cluster has a critical problem"
@@ -161,8 +168,9 @@ func headline(problems []problem, n api.StatusServices) (api.EndpointState, stri
 		return toneUnknown, "There are no services yet"
 	case n.Unmonitored > 0:
 		return toneUnknown, "No service is known to be down, but " + count(n.Unmonitored, "service") + " " + verb(n.Unmonitored, "is", "are") + " not monitored"
-	case n.All == 1:
-		return toneUp, "Your service is up"
+	case missing >= 0:
+		summary := problems[missing].Summary
+		return toneDegraded, up + ", but " + strings.ToLower(summary[:1]) + summary[1:]
 	}
-	return toneUp, "All " + count(n.All, "service") + " are up"
+	return toneUp, up
 }
