@@ -291,7 +291,7 @@ func (s *scenario) flap(args []string) {
 }
 
 // variants returns the ways to run the scenarios of a group: by Explain and over UDP, and for the health group also
-// with a leader change in each step.
+// with a leader change in each step, except in the quick suite.
 func variants(group string) (list []string) {
 	for _, by := range []string{"explain", "udp"} {
 		list = append(list, by)
