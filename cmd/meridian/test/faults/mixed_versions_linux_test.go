@@ -66,7 +66,12 @@ func testMixedVersions(t *testing.T, old string) {
 		p := f.Nodes[n]
 		_ = p.Cmd.Process.Signal(syscall.SIGTERM)
 		<-p.Exited
-		f.Must(f.CallAPI(i, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/u%d.example.com/A", n), "application/json", []byte(`{"ttl":60,"records":["192.0.2.9"]}`), nil))
+
+		// Across oceans, the earlier versions can need several rounds to elect a leader.
+		harness.Eventually(t, 60*time.Second, "a change is made while the node is away", func() error {
+			return f.CallAPI(i, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/u%d.example.com/A", n), "application/json", []byte(`{"ttl":60,"records":["192.0.2.9"]}`), nil)
+		})
+
 		w := f.watchBank(n)
 		p.Binary = ""
 		f.Start(n)
@@ -78,7 +83,8 @@ func testMixedVersions(t *testing.T, old string) {
 	k := f.addMachine(join)
 	f.Nodes[k].Binary = old
 	f.Start(k)
-	harness.Eventually(t, 60*time.Second, "a node of the earlier version joins, and all have the same state", func() error {
+	const download = 10 * time.Minute // the snapshot may have to cross an ocean that loses packets
+	harness.Eventually(t, download, "a node of the earlier version joins, and all have the same state", func() error {
 		return errors.Join(f.CheckVoters(5), f.checkSameState(k))
 	})
 	f.assertGotSnapshot(k)
