@@ -277,6 +277,31 @@ func TestRecipeYugabyte(t *testing.T) {
 	})
 }
 
+func TestRecipeCockroach(t *testing.T) {
+	cockroach := peertest.CurrentProgram(t, "cockroach")
+	runRecipe(t, "distributed-sql.md", nil, func(r *recipe) {
+		const us, eu = "192.0.2.81", "198.51.100.81"
+		for _, args := range []string{"create-ca", "create-node " + us + " " + eu, "create-client root"} {
+			r.run(cockroach + " cert " + args + " --certs-dir=certs --ca-key=ca.key")
+		}
+
+		for _, host := range []string{us, eu} {
+			line := fmt.Sprintf("COCKROACH_SKIP_ENABLING_DIAGNOSTIC_REPORTING=true exec %s start-single-node --certs-dir=certs --store=%s --listen-addr=%[2]s", cockroach, host)
+			peertest.Start(t, r.command(line), syscall.SIGKILL)
+		}
+
+		r.run(r.quote("`(meridian secret set .*?)`"))
+		r.apply()
+		r.awaitUp("roach-us/a", "roach-eu/a")
+		r.await("sql.example.com", american, us)
+
+		// The node's ID is left out, because conda-forge's version drains only the node that it connects to.
+		r.run(cockroach + " node drain " + r.quote("cockroach node drain 1 (.*)"))
+		r.await("sql.example.com", american, eu)
+		r.rehearse("meridian drain")
+	})
+}
+
 func TestRecipeCircuitBreaker(t *testing.T) {
 	runRecipe(t, "circuit-breaker.md", nil, func(r *recipe) {
 		a, b := r.serveHealth("192.0.2.111:8080"), r.serveHealth("192.0.2.112:8080")
