@@ -41,7 +41,6 @@ run: build ## the three-region demo on loopback
 # Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
 # one Go decides, because it knows a container's CPU limit and getconf does not.
 TEST_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
-RACE_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 1)))
 TEST_FLAGS = $(LAZY_GC) -vet off $(TEST_JOBS)
 
 # Property tests draw the same cases in every run, so that a failure belongs to the change under test. `make sim` draws
@@ -74,7 +73,7 @@ test-all: peers ## every test, with the race detector where Meridian's code runs
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX) || failed="$$failed black-box"; \
 	wait $$! || failed="$$failed pure"; \
 	cat bin/test-pure.log; \
-	$(GO_TEST_RACE) $(RACE_JOBS) $(IN_PROCESS) || failed="$$failed in-process"; \
+	$(GO_TEST_RACE) $(IN_PROCESS) || failed="$$failed in-process"; \
 	[ -z "$$failed" ] || { echo "These groups of tests failed:$$failed"; exit 1; }
 
 # The last line compiles the remaining tests without linking them, to use the idle cores.
@@ -87,7 +86,7 @@ test-pure:
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test $(TEST_FLAGS) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(GO) test $(LAZY_GC) -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
@@ -115,11 +114,16 @@ peers:
 	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
 	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
 
-check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
+.PHONY: check-go check-ui
+check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
+
+check-go:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
+
+check-ui: $(if $(NPM),web/ui/node_modules/.installed)
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
 bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
