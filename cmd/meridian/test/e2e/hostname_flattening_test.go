@@ -111,7 +111,10 @@ func TestE2EFlattenedHostname(t *testing.T) {
 		}
 	}
 	doc := strings.Replace(c.DefaultConfig(harness.FastMonitor, 5), "\nservices:\n", "\n  - {name: db, monitor: web, endpoints: [{name: main, hostname: db.example.net, resolve: flatten}]}\nservices:\n  - {name: example.com, ttl: 300, steer: {pool: db}}\n", 1)
-	put := func() error { return c.CallAPI(1, http.MethodPut, "/config", "application/yaml", []byte(doc), nil) }
+	var applied struct{ Unpublished []string }
+	put := func() error {
+		return c.CallAPI(1, http.MethodPut, "/config", "application/yaml", []byte(doc), &applied)
+	}
 	if err := put(); err == nil || !strings.Contains(err.Error(), "db.example.net cannot be resolved: 3 of 3 vantages get no answer; ") || !strings.Contains(err.Error(), "NXDOMAIN") {
 		t.Errorf("a name that there is not: %v", err)
 	}
@@ -127,9 +130,12 @@ func TestE2EFlattenedHostname(t *testing.T) {
 		}
 		return put()
 	})
-	if err := everywhere(7, first, "::1")(); err != nil {
-		t.Errorf("from the first moment: %v", err)
+	for i, p := range c.Nodes {
+		if err := answers(i, 7, first, "::1"); err != nil && !slices.Contains(applied.Unpublished, p.Name) {
+			t.Errorf("from the first moment: %v", err)
+		}
 	}
+	harness.Eventually(t, 30*time.Second, "every node has published it", everywhere(7, first, "::1"))
 	harness.Eventually(t, 30*time.Second, "the endpoint is up", func() error { return c.CheckEndpointsUp(4) }) // probes go to the host name
 
 	external.set("back.example.net.", "www.example.com. 7 A "+first)
