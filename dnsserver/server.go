@@ -148,8 +148,10 @@ func (s *Server) TLSAddrs() []net.Addr { return s.sockets.TLSAddrs() }
 // the first view is published, queries wait in the kernel; those that become stale there are dropped.
 func (s *Server) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	stop := context.AfterFunc(ctx, s.beginShutdown)
-	defer stop()
+	wg.Go(func() { // Run waits for this too, because a listener holds its port until Close has returned
+		<-ctx.Done()
+		s.beginShutdown()
+	})
 
 	select {
 	case <-s.views.ready:
