@@ -189,7 +189,7 @@ func (c Config) raftConfig(logger *raftLogger) *raft.Config {
 	r.SnapshotInterval = c.SnapshotInterval
 	r.SnapshotThreshold = c.SnapshotThreshold
 	r.TrailingLogs = c.TrailingLogs
-	r.MaxAppendEntries = 256   // a node that is behind gets this many in each round trip; see also maxAppendBytes
+	r.MaxAppendEntries = 256   // per round trip to a follower that is catching up; maxAppendBytes limits their size
 	r.ShutdownOnRemove = false // a removed node keeps answering DNS, without a leader
 	r.NoLegacyTelemetry = true // keeps node IDs out of metric names
 	r.Logger = logger

@@ -73,7 +73,7 @@ func testDiskFailure(t *testing.T, op, role string) {
 		nd.port.Streams().Mend()
 	}
 
-	if op != "GetLog" { // else it may be elected again, and lead for as long as the log's cache serves it
+	if op != "GetLog" { // a node that cannot read its log may be elected again, and lead from the log's cache
 		c.leader(rest...)
 	}
 	rest[0].write("meanwhile")

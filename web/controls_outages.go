@@ -31,7 +31,7 @@ func (s *server) outageWarnings(state *policy.State, id string) (warnings []stri
 	return describeOutages(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id), id)
 }
 
-// unreliableWarnings warns of the unreliable pools that may get the clients whom the control id moves.
+// unreliableWarnings warns of the unreliable pools to which the control id may move clients.
 func (s *server) unreliableWarnings(state *policy.State, id string) []string {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil || !state.Controls.Has(id) {

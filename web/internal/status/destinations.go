@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// UnreliableWarnings warns of the unreliable pools that may get the clients whom a control moves.
+// UnreliableWarnings returns a warning for each unreliable pool, up to maxNames, to which a control may move clients.
 func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
 	if c.Action == policy.ForceUp || !hasUnreliable(snap) {
 		return nil
