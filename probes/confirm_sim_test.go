@@ -2,6 +2,7 @@ package probes
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -39,6 +40,7 @@ type simulation struct {
 	reports   []policy.Report
 	reporting []bool
 	probes    int
+	downVotes int // opinions that changed to down
 	downs     int // verdicts that changed to down
 }
 
@@ -154,6 +156,12 @@ func (s *simulation) report(v int) {
 	r := s.probers[v].Report()
 	keys := health.Suspicions(&s.reports[v], &r)
 	changed := !slices.EqualFunc(s.reports[v].Opinions, r.Opinions, func(a, b policy.Opinion) bool { return a.Status == b.Status })
+	for i, before := range s.reports[v].Opinions {
+		if before.Status != policy.Down && r.Opinions[i].Status == policy.Down {
+			s.downVotes++
+		}
+	}
+
 	s.reports[v], s.reporting[v] = r, false
 	var reports []health.VantageReport
 	for other, p := range s.probers {
@@ -289,17 +297,22 @@ func TestConfirmToleratesShortRestart(t *testing.T) {
 	})
 }
 
-// The test covers a whole day if MERIDIAN_SIM is set.
+// A vantage votes down when it happens to lose three probes in a row, and an endpoint fails over when two vantages do so
+// at about the same time. At this loss that happens once in eight days, so the test allows what chance explains and does
+// not depend on its seed. It covers a whole day if MERIDIAN_SIM is set.
 func TestConfirmSurvivesPacketLoss(t *testing.T) {
-	length := 15 * time.Minute
+	const packetLoss = 0.02 // in each direction, without retransmission
+	const probeLoss = 1 - (1-packetLoss)*(1-packetLoss)
+
+	length, maxFailovers := 15*time.Minute, 0
 	if os.Getenv("MERIDIAN_SIM") != "" {
-		length = 24 * time.Hour
+		length, maxFailovers = 24*time.Hour, 2
 	}
 
 	synctest.Test(t, func(t *testing.T) {
 		s, random := newSimulation(t, 4, 25, 250*time.Millisecond), rand.New(rand.NewPCG(2, 100))
 		s.outcome = func(int, *policy.Check) simOutcome {
-			if request, reply := random.Float64(), random.Float64(); min(request, reply) < 0.02 { // no retransmission
+			if request, reply := random.Float64(), random.Float64(); min(request, reply) < packetLoss {
 				return simHang
 			}
 			return simPass
@@ -307,8 +320,14 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 
 		s.run(length)
 		t.Logf("%d probes in %v, %.2f times as many as at rest", s.probes, length, float64(s.probes)/(30*length.Seconds()))
-		if s.downs > 0 {
-			t.Errorf("%d false failovers", s.downs)
+		t.Logf("%d false votes, %d false failovers", s.downVotes, s.downs)
+
+		expected := float64(s.probes) * math.Pow(probeLoss, 3)
+		if limit := expected + 4*math.Sqrt(expected); float64(s.downVotes) > limit {
+			t.Errorf("%d false votes, want at most %.0f", s.downVotes, limit)
+		}
+		if s.downs > maxFailovers {
+			t.Errorf("%d false failovers, want at most %d", s.downs, maxFailovers)
 		}
 	})
 }
