@@ -246,6 +246,46 @@ func TestDrainWarnsOfUnreliableDestination(t *testing.T) {
 	}
 }
 
+// Outside clients cannot go to an inside pool, however good it is.
+func TestDrainWarningIgnoresTheOtherSide(t *testing.T) {
+	r := newStatusRig(t)
+	r.merge(avoidUnreliable + `
+pools: [{name: private, monitor: web, endpoints: [{name: a, address: 198.51.100.9}]}]
+services:
+  - name: www.example.com
+    steer: {failover: [{pool: web-eu}, {pool: web-us-east}]}
+    inside: {sources: [10.0.0.0/8], steer: {pool: private}}
+`)
+	r.node.SetVerdict("private/a@web", policy.Up)
+	r.failPartly()
+
+	got := r.drain(`{"target":"region/eu-central","action":"drain","reason":"r"}`).wantStatus(201)
+	if !strings.Contains(string(got.body), "clients may move to pool web-us-east, which is unreliable") {
+		t.Errorf("no warning in %s", got.body)
+	}
+}
+
+func TestDrainWarningCountsFurtherPools(t *testing.T) {
+	const n = 7
+	var pools, choices string
+	for i := range n {
+		pools += fmt.Sprintf("{name: p%d, monitor: web, endpoints: [{name: a, address: 192.0.2.%d}]},", i, 100+i)
+		choices += fmt.Sprintf(", {pool: p%d}", i)
+	}
+
+	r := newStatusRig(t)
+	r.merge(fmt.Sprintf("pools: [%s]\nservices: [{name: www.example.com, steer: {failover: [{pool: web-eu}%s]}}]", pools, choices))
+	for i := range n {
+		r.node.SetVerdict(fmt.Sprintf("p%d/a@web", i), policy.Up)
+		r.recordFailures(fmt.Sprintf("p%d/a", i), policy.Up, halfBroken)
+	}
+
+	got := string(r.drain(`{"target":"pool/web-eu","action":"drain","reason":"r"}`).wantStatus(201).body)
+	if strings.Count(got, "which is unreliable") != 5 || !strings.Contains(got, "may also move to 2 more unreliable pools") {
+		t.Errorf("want five pools named and two counted in %s", got)
+	}
+}
+
 // alteredNode is a fake node whose cluster status, snapshot and probes a test can change.
 type alteredNode struct {
 	*webtest.Node

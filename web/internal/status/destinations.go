@@ -7,9 +7,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// UnreliableWarnings returns a warning for each unreliable pool, up to maxNames, to which a control may move clients.
+// UnreliableWarnings returns a warning for each unreliable pool to which a control may move clients. Pools beyond
+// maxNames are only counted.
 func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
 	if c.Action == policy.ForceUp || !hasUnreliable(snap) {
 		return nil
@@ -26,11 +28,16 @@ func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []
 
 	rates := map[string]int{}
 	for _, svc := range snap.Services.All() {
-		maps.Copy(rates, unreliableDestinations(svc, covered))
+		for pools := range svc.PoolsBySide {
+			maps.Copy(rates, unreliableDestinations(pools, covered))
+		}
 	}
 
 	for _, pool := range slices.Sorted(maps.Keys(rates))[:min(len(rates), maxNames)] {
 		warnings = append(warnings, fmt.Sprintf("clients may move to pool %s, which is unreliable: %d%% of its probes fail (see meridian status)", pool, rates[pool]))
+	}
+	if more := len(rates) - maxNames; more > 0 {
+		warnings = append(warnings, "clients may also move to "+count(more, "more unreliable pool"))
 	}
 	return warnings
 }
@@ -44,12 +51,12 @@ func hasUnreliable(snap *snapshot.Snapshot) bool {
 	return false
 }
 
-// unreliableDestinations returns the failure rates of the unreliable pools to which a service may send the clients of
+// unreliableDestinations returns the failure rates of the unreliable ones among pools, which may get the clients of
 // the covered endpoints. Those whose monitor has maxFailureRate count only if nothing better is left.
-func unreliableDestinations(svc *snapshot.Service, covered map[string]bool) map[string]int {
+func unreliableDestinations(pools []*steer.Pool, covered map[string]bool) map[string]int {
 	used, avoided := map[string]int{}, map[string]int{}
 	moves, better := false, false
-	for _, p := range svc.Pools() {
+	for _, p := range pools {
 		for _, m := range p.Members {
 			switch {
 			case covered[m.ID]:
