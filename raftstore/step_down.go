@@ -25,13 +25,15 @@ const (
 
 	stepAsidePause = 5 * time.Minute  // between two such handovers in the cluster
 	maxReportAge   = 10 * time.Second // of a successor's linkReport; few replies cross a bad link
+	lateHandover   = 10 * time.Second // for which a handover that timed out may still take effect
 	importPause    = 10 * time.Second // after a chunk of a large change, which may have filled the links
 )
 
 // successor is a voter that has caught up, and so could take over.
 type successor struct {
 	Server
-	late int // late calls on the worst link that it needs for a majority
+	late     int // late calls on the worst link that it needs for a majority
+	progress progress
 }
 
 // majorityLate returns the late calls on the worst link that a voter needs for a majority. late holds its links to all
@@ -58,7 +60,7 @@ func (s *Store) successors() (list []successor) {
 
 		late := maps.Clone(r.Late)
 		late[s.cfg.ServerID] = max(late[s.cfg.ServerID], own[v.ID]) // one link cannot be better from its other end
-		list = append(list, successor{v, majorityLate(late)})
+		list = append(list, successor{v, majorityLate(late), r.progress})
 	}
 
 	slices.SortStableFunc(list, func(a, b successor) int {
@@ -88,7 +90,10 @@ func importing(state *policy.State, now int64) bool {
 }
 
 // betterLeader returns the voter that this leader should hand over to because of its links, if there is one.
-func (s *Store) betterLeader() (successor, bool) {
+//
+// failed holds the end of the log at each failed handover, by server ID. Such a voter must first show that it follows
+// this leader and has those entries. Raft refuses all changes for as long as a handover waits for a stalled connection.
+func (s *Store) betterLeader(failed map[string]uint64) (successor, bool) {
 	if majorityLate(s.links.lateCalls()) < badLink {
 		return successor{}, false
 	}
@@ -99,7 +104,10 @@ func (s *Store) betterLeader() (successor, bool) {
 		return successor{}, false
 	}
 
-	list := s.successors()
+	list := slices.DeleteFunc(s.successors(), func(v successor) bool {
+		last, ok := failed[v.ID]
+		return ok && (v.progress.Leader != s.cfg.ServerID || v.progress.Last < last)
+	})
 	if len(list) == 0 || list[0].late > goodLink {
 		return successor{}, false
 	}
@@ -108,8 +116,9 @@ func (s *Store) betterLeader() (successor, bool) {
 
 // stepAsideOnBadLinks hands over whenever this node leads and another voter has much better links, until ctx is done.
 func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
-	tried := false         // a handover that timed out may still succeed
+	var failedAt time.Time // a handover that timed out may still succeed
 	followed := time.Now() // when this node was last not the leader
+	failed := map[string]uint64{}
 	for {
 		select {
 		case <-time.After(2 * linkInterval):
@@ -118,30 +127,32 @@ func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
 		}
 
 		if inst.raft.State() != raft.Leader {
-			if tried {
+			if time.Since(failedAt) < lateHandover {
 				s.links.noteStepAside()
 			}
-			tried = false
+			failedAt = time.Time{}
 			followed = time.Now()
+			clear(failed)
 			continue
 		}
 		if time.Since(followed) < linkWindow*linkInterval { // the calls may date from an outage that the election ended
 			continue
 		}
 
-		var next successor
-		if next, tried = s.betterLeader(); !tried {
+		next, ok := s.betterLeader(failed)
+		if !ok {
 			continue
 		}
 
 		s.log.Warn("this leader's links to the other nodes are slow or lose packets; handing over", "to", s.label(next.ID))
 		if err := s.handOver(ctx, inst, next.Server); err != nil {
 			s.log.Warn("could not hand over; retrying", "error", err)
+			failed[next.ID] = inst.raft.LastIndex()
+			failedAt = time.Now()
 			continue
 		}
 
 		s.links.noteStepAside()
-		tried = false
 	}
 }
 

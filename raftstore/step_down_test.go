@@ -68,6 +68,27 @@ func TestLeaderOnBadLinksStepsAside(t *testing.T) {
 	})
 }
 
+func TestFailedHandoverIsNotRepeatedToAStalledVoter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, lossy := newLossyCluster(t)
+		leader := stores[0]
+		lossy.Store("node0")
+
+		var first successor
+		eventually(t, "a better leader", func() (ok bool) {
+			first, ok = leader.betterLeader(nil)
+			return ok
+		})
+
+		if next, ok := leader.betterLeader(map[string]uint64{first.ID: first.progress.Last + 1}); !ok || next.ID == first.ID {
+			t.Errorf("while %s lacks an entry, the choice is %q", first.ID, next.ID)
+		}
+		if next, _ := leader.betterLeader(map[string]uint64{first.ID: first.progress.Last}); next.ID != first.ID {
+			t.Errorf("once %s has caught up, the choice is %q", first.ID, next.ID)
+		}
+	})
+}
+
 func TestSwitchoversAndImportsKeepTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stores, lossy := newLossyCluster(t)
