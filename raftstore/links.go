@@ -117,15 +117,17 @@ func (t *linkTable) lateCalls() map[string]int {
 	return late
 }
 
-// reports returns the replies that are no older than maxAge, by server ID.
+// reports returns the replies that are no older than maxAge, by server ID. Their Contact counts until now.
 func (t *linkTable) reports(maxAge time.Duration) map[string]linkReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	reports := map[string]linkReport{}
 	for id, l := range t.links {
-		if time.Since(l.reportAt) <= maxAge {
-			reports[id] = l.report
+		if age := time.Since(l.reportAt); age <= maxAge {
+			r := l.report
+			r.Contact += age
+			reports[id] = r
 		}
 	}
 	return reports

@@ -113,6 +113,12 @@ func (s *Store) replicate(ctx context.Context, e change.Entry, extra time.Durati
 	for {
 		changed := s.changed.wait()
 		o, err = s.tryPropose(ctx, e, repeatable)
+		if repeatable && apierr.KindOf(err) == apierr.NotLeader {
+			if via, ok := s.findRelay(); ok {
+				o, err = s.sendEntry(ctx, via.Addr, callRelay, e)
+			}
+		}
+
 		switch {
 		case err == nil:
 			return o, unknown != nil, nil
@@ -145,6 +151,9 @@ func (s *Store) replicate(ctx context.Context, e change.Entry, extra time.Durati
 // notProposedError returns the error for an entry that no leader accepted in time. cause is that of the last attempt.
 func (s *Store) notProposedError(cause error) error {
 	st := s.Status()
+	if via, ok := s.findRelay(); ok {
+		st.Leader = via.leader
+	}
 	if st.Leader == "" || st.Problem != "" {
 		return s.noLeaderError()
 	}
@@ -274,8 +283,12 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 	if repeatable {
 		go s.cancelOnLeaderChange(ctx, inst, addr, cancel)
 	}
+	return s.sendEntry(ctx, addr, callPropose, e)
+}
 
-	answer, err := s.cfg.Calls.Call(ctx, addr, callPropose, e.Bytes())
+// sendEntry passes an entry to another node in the named call, and classifies errors as tryPropose does.
+func (s *Store) sendEntry(ctx context.Context, addr, call string, e change.Entry) (policy.Outcome, error) {
+	answer, err := s.cfg.Calls.Call(ctx, addr, call, e.Bytes())
 	var o policy.Outcome
 	switch {
 	case err == nil:
@@ -287,7 +300,7 @@ func (s *Store) forward(ctx context.Context, inst *instance, addr string, e chan
 		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	case apierr.KindOf(err) == apierr.Unavailable:
 		return o, &unknownOutcomeError{err}
-	case apierr.KindOf(err) == apierr.NotFound: // the other node's store is not running
+	case apierr.KindOf(err) == apierr.NotFound: // the other node's store is not running, or is too old for the call
 		return o, apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
 

@@ -69,12 +69,13 @@ func Open(cfg Config) (*Store, error) {
 func (s *Store) Run(ctx context.Context) error {
 	s.raftLogger.stop.run.Store(&ctx)
 	s.cfg.Calls.Handle(callPropose, s.handlePropose)
+	s.cfg.Calls.Handle(callRelay, s.handleRelay)
 	s.cfg.Calls.Handle(callMember, s.handleMembership)
 	s.cfg.Calls.Handle(callStatus, s.handleStatus)
 	s.cfg.Calls.Handle(callLinks, s.handleLinks)
 	s.cfg.Calls.Handle(callStepDown, s.handleStepDown)
 	defer func() {
-		for _, name := range []string{callPropose, callMember, callStatus, callLinks, callStepDown} {
+		for _, name := range []string{callPropose, callRelay, callMember, callStatus, callLinks, callStepDown} {
 			s.cfg.Calls.Handle(name, nil)
 		}
 	}()

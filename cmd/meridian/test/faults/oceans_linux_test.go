@@ -228,6 +228,36 @@ func TestOceansShort(t *testing.T) {
 	o.checkDrains(0, 1)
 }
 
+// A node that has just lost its link to the leader sends a drain through the third node.
+func TestFaultDrainIsRelayed(t *testing.T) {
+	requireEnv(t, "MERIDIAN_FAULTS", "make faults")
+	o := newOceanCluster(t, "", 1, quickMonitor)
+	o.wan.SetPaths(func(from, to string) harness.Path {
+		path := usualOceans(from, to)
+		if (from == "ns1" && to == "ns3") || (from == "ns3" && to == "ns1") {
+			path.Loss = 1
+		}
+		return path
+	})
+
+	harness.Eventually(t, time.Minute, "ns3 has no leader", func() error {
+		st, err := o.Status(2)
+		if err == nil && st.Leader != "" {
+			err = fmt.Errorf("the leader is %q", st.Leader)
+		}
+		return err
+	})
+
+	out, err := o.RunCLI(2, "drain", "region/r0", "--reason", "test")
+	if err != nil || !strings.Contains(out, "ns3") {
+		t.Errorf("want a drain that names the node which lacks it, got %v: %s", err, out)
+	}
+	t.Log(out)
+
+	o.awaitServing(0, false, 0, 1)
+	o.checkDrains(0, 1)
+}
+
 // A node that was paused during a drain stops giving the old answer as soon as a peer has replied. The others serve
 // throughout.
 func TestFaultNodeWakes(t *testing.T) {

@@ -1,0 +1,62 @@
+package raftstore
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+// cutRaftLink stops Raft's own messages between two stores of a memory cluster. Their calls still get through.
+func cutRaftLink(a, b *Store) {
+	a.cfg.hooks.transport().(*raft.InmemTransport).Disconnect(raft.ServerAddress(b.cfg.LocalAddr))
+	b.cfg.hooks.transport().(*raft.InmemTransport).Disconnect(raft.ServerAddress(a.cfg.LocalAddr))
+}
+
+func wantNoLeader(t *testing.T, err error) {
+	t.Helper()
+	if apierr.KindOf(err) != apierr.Unavailable || !strings.HasPrefix(err.Error(), "no leader") {
+		t.Errorf("got %v, want a refusal for lack of a leader", err)
+	}
+}
+
+func TestChangeIsRelayedAfterLosingTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, _ := newLossyCluster(t)
+		leader, far := stores[0], stores[2]
+		cutRaftLink(leader, far)
+		eventually(t, "the loss of the leader", func() bool { return far.Status().Leader == "" })
+
+		if _, err := far.Propose(t.Context(), putMember("soon", "soon")); err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(maxRelaySilence)
+		_, err := far.Propose(t.Context(), putMember("late", "late"))
+		wantNoLeader(t, err)
+
+		if members := leader.State().Members; !members.Has("soon") || members.Has("late") {
+			t.Errorf("soon applied: %v; late applied: %v", members.Has("soon"), members.Has("late"))
+		}
+	})
+}
+
+// What the other voters said before a node was cut off must not make the outcome of its changes uncertain.
+func TestCutOffNodeUsesNoRelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, _ := newLossyCluster(t)
+		far := stores[2]
+		for _, other := range stores[:2] {
+			cutRaftLink(other, far)
+			other.cfg.Calls.Handle(callLinks, nil)
+		}
+		eventually(t, "the loss of the leader", func() bool { return far.Status().Leader == "" })
+
+		_, err := far.Propose(t.Context(), putMember("none", "none"))
+		wantNoLeader(t, err)
+	})
+}
