@@ -40,8 +40,11 @@ run: build ## the three-region demo on loopback
 
 # Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
 # one Go decides, because it knows a container's CPU limit and getconf does not.
-TEST_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
-TEST_FLAGS = $(LAZY_GC) -vet off $(TEST_JOBS)
+EXTRA_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + $(1))))
+TEST_FLAGS = $(LAZY_GC) -vet off $(call EXTRA_JOBS,2)
+
+# Packages start in the order given. These take longest, and would otherwise end the run alone.
+LONGEST = ./raftstore ./web ./cmd/meridian/node ./probes
 
 # Property tests draw the same cases in every run, so that a failure belongs to the change under test. `make sim` draws
 # new ones.
@@ -53,7 +56,7 @@ ONLY_SLOW = $(addprefix %/test/,bench conformance dnssec faults kubernetes packa
 WITH_TESTS = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 
 test: ## the quick suite
-	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(filter-out $(ONLY_SLOW),$(WITH_TESTS))
+	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(LONGEST) $(filter-out $(ONLY_SLOW),$(WITH_TESTS))
 	@echo 'This was the quick suite. It left out the race detector, the slowest unit tests, most seeds of the simulations,'
 	@echo 'the Terraform provider, and the tests with real nodes or other servers, except one failover and one drain.'
 	@echo 'To run them all: make test-all'
@@ -61,32 +64,30 @@ test: ## the quick suite
 # These tests start the built program, so the race detector would only watch the tests themselves.
 BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow bench compat house kubernetes)
 # These only compute. The race detector makes that ten times slower, so it watches their short forms.
-PURE = ./policy/... ./cmd/meridian/test/answers
+PURE = ./policy/change ./policy/snapshot ./cmd/meridian/test/answers ./policy/...
 IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(PURE)),$(WITH_TESTS))
-GO_TEST_RACE = $(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 45m
+GO_TEST_RACE = $(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 60m
 
-# The black-box tests mostly wait, so the pure ones run meanwhile, at the lowest priority.
+# The pure tests run at the lowest priority, whenever the others wait.
 test-all: peers ## every test, with the race detector where Meridian's code runs inside the test
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	@mkdir -p bin; failed=; \
 	nice -n 19 $(MAKE) -s test-pure >bin/test-pure.log 2>&1 & \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX) || failed="$$failed black-box"; \
+	$(GO_TEST_RACE) $(call EXTRA_JOBS,1) $(LONGEST) $(IN_PROCESS) || failed="$$failed in-process"; \
 	wait $$! || failed="$$failed pure"; \
 	cat bin/test-pure.log; \
-	$(GO_TEST_RACE) $(IN_PROCESS) || failed="$$failed in-process"; \
 	[ -z "$$failed" ] || { echo "These groups of tests failed:$$failed"; exit 1; }
 
-# The last line compiles the remaining tests without linking them, to use the idle cores.
 test-pure:
-	$(GO) test $(LAZY_GC) -vet off -timeout 45m $(PURE)
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(PURE)
 	$(GO_TEST_RACE) -short $(PURE)
-	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
-PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/datadir
+PRIVILEGED = ./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test $(LAZY_GC) -vet off -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(GO) test $(LAZY_GC) -vet off $(call EXTRA_JOBS,1) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
