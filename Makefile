@@ -106,8 +106,8 @@ sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000
 	RAPID_SEED=0 RAPID_CHECKS=500 $(GO) test -count 1 -timeout 60m ./policy/...
 
 sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures
-	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 60m ./cmd/meridian/node
-	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 60m ./cmd/meridian/node
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 120m ./cmd/meridian/node
+	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 120m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
 

@@ -172,6 +172,14 @@ func (s *Store) otherVoters() []Server {
 	return slices.Delete(voters, self, self+1)
 }
 
+// currentAddr returns the address of a server, which may have moved since it joined.
+func (s *Store) currentAddr(v Server) string {
+	if s.cfg.Where == nil {
+		return v.Addr
+	}
+	return s.cfg.Where(v.ID, v.Addr)
+}
+
 // measureLinks calls the other voters regularly, until ctx is done.
 func (s *Store) measureLinks(ctx context.Context, inst *instance) {
 	tick := time.NewTicker(linkInterval)
@@ -195,13 +203,8 @@ func (s *Store) measureLink(ctx context.Context, v Server) {
 	ctx, cancel := context.WithTimeout(ctx, linkTimeout)
 	defer cancel()
 
-	addr := v.Addr
-	if s.cfg.Where != nil {
-		addr = s.cfg.Where(v.ID, addr)
-	}
-
 	began := time.Now()
-	answer, err := s.cfg.Calls.Call(ctx, addr, callLinks, nil)
+	answer, err := s.cfg.Calls.Call(ctx, s.currentAddr(v), callLinks, nil)
 	took := time.Since(began)
 
 	var report linkReport

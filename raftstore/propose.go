@@ -114,8 +114,8 @@ func (s *Store) replicate(ctx context.Context, e change.Entry, extra time.Durati
 		changed := s.changed.wait()
 		o, err = s.tryPropose(ctx, e, repeatable)
 		if repeatable && apierr.KindOf(err) == apierr.NotLeader {
-			if via, ok := s.findRelay(); ok {
-				o, err = s.sendEntry(ctx, via.Addr, callRelay, e)
+			if via, ok := s.findRelay(); ok { // not canceled by a heartbeat, because the direct link is still bad
+				o, err = s.sendEntry(ctx, s.currentAddr(via.Server), callRelay, e)
 			}
 		}
 
@@ -128,7 +128,10 @@ func (s *Store) replicate(ctx context.Context, e change.Entry, extra time.Durati
 				return o, false, outcomeUnknown(e, unknown)
 			}
 			leaderless.Reset(s.cfg.LeaderWait)
-		case apierr.KindOf(err) != apierr.NotLeader:
+		case apierr.KindOf(err) == apierr.NotLeader:
+		case unknown != nil: // this refusal says nothing about the earlier attempt
+			return o, false, outcomeUnknown(e, unknown)
+		default:
 			return o, false, err
 		}
 
@@ -150,15 +153,12 @@ func (s *Store) replicate(ctx context.Context, e change.Entry, extra time.Durati
 
 // notProposedError returns the error for an entry that no leader accepted in time. cause is that of the last attempt.
 func (s *Store) notProposedError(cause error) error {
-	st := s.Status()
-	if via, ok := s.findRelay(); ok {
-		st.Leader = via.leader
-	}
-	if st.Leader == "" || st.Problem != "" {
+	leader := s.reachableLeader()
+	if leader == "" {
 		return s.noLeaderError()
 	}
 
-	err := apierr.Errorf(apierr.Unavailable, "nothing was changed: the leader, %s, did not accept the change in time (%v); try again, or move the lead with meridian cluster step-down", s.label(st.Leader), cause)
+	err := apierr.Errorf(apierr.Unavailable, "nothing was changed: the leader, %s, did not accept the change in time (%v); try again, or move the lead with meridian cluster step-down", s.label(leader), cause)
 	err.Code = message.SlowLeader
 	return err
 }

@@ -3,8 +3,10 @@ package raftstore
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -25,14 +27,19 @@ type relay struct {
 }
 
 // findRelay returns a voter that has heard from a leader since this node gave up on its own, preferring the one with
-// the best link. After a leader's death there is none, so no change is sent, and its outcome stays certain.
+// the best link. A node that is cut off from all others finds none, so it sends nothing and its refusal is certain.
 func (s *Store) findRelay() (best relay, found bool) {
-	st := s.Status()
-	if st.Leader != "" || st.Problem != "" || st.LastContact > maxRelaySilence {
+	inst, st := s.running.Load(), s.Status()
+	if inst == nil || st.Leader != "" || st.Problem != "" {
 		return relay{}, false
 	}
 
-	gaveUp := st.LastContact - s.cfg.HeartbeatTimeout // how long ago
+	silence := time.Since(inst.raft.LastContact()) // very long if there was none since the start
+	if silence > maxRelaySilence {
+		return relay{}, false
+	}
+
+	gaveUp := silence - s.cfg.HeartbeatTimeout // how long ago
 	reports := s.links.reports(linkInterval + linkTimeout)
 	late := s.links.lateCalls()
 
@@ -51,6 +58,17 @@ func (s *Store) findRelay() (best relay, found bool) {
 	return best, found
 }
 
+// reachableLeader returns the ID of the leader that this node can send changes to, directly or through a relay, or "".
+func (s *Store) reachableLeader() string {
+	if via, ok := s.findRelay(); ok {
+		return via.leader
+	}
+	if st := s.Status(); st.Problem == "" {
+		return st.Leader
+	}
+	return ""
+}
+
 // handleRelay passes another node's entry on to the leader. It never uses a further relay.
 func (s *Store) handleRelay(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	e, err := change.ParseEntry(body)
@@ -59,8 +77,11 @@ func (s *Store) handleRelay(ctx context.Context, _ string, body []byte) ([]byte,
 	}
 
 	o, err := s.tryPropose(ctx, e, true)
-	if err != nil {
+	switch {
+	case errors.As(err, new(*unknownOutcomeError)):
 		return nil, err
+	case err != nil: // the leader may only have rejected this node, so the sender should go on trying
+		return nil, apierr.Errorf(apierr.NotLeader, "%v", err)
 	}
 	return json.Marshal(o)
 }

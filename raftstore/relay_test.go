@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -29,10 +30,26 @@ func TestChangeIsRelayedAfterLosingTheLeader(t *testing.T) {
 		stores, _ := newLossyCluster(t)
 		leader, far := stores[0], stores[2]
 		cutRaftLink(leader, far)
+		leader.cfg.Calls.Handle(callRelay, nil)
+		leader.cfg.Calls.Handle(callLinks, nil)
 		eventually(t, "the loss of the leader", func() bool { return far.Status().Leader == "" })
 
 		if _, err := far.Propose(t.Context(), putMember("soon", "soon")); err != nil {
 			t.Fatal(err)
+		}
+
+		// The first reply is lost.
+		middle, calls := stores[1], 0
+		middle.cfg.Calls.Handle(callRelay, func(ctx context.Context, from string, body []byte) ([]byte, error) {
+			answer, err := middle.handleRelay(ctx, from, body)
+			calls++
+			if calls == 1 {
+				return nil, apierr.Errorf(apierr.Unavailable, "no answer")
+			}
+			return answer, err
+		})
+		if o, err := far.Propose(t.Context(), putMember("twice", "twice")); err != nil || !o.Replayed {
+			t.Errorf("the second attempt: %+v, %v", o, err)
 		}
 
 		time.Sleep(maxRelaySilence)
@@ -58,5 +75,22 @@ func TestCutOffNodeUsesNoRelay(t *testing.T) {
 
 		_, err := far.Propose(t.Context(), putMember("none", "none"))
 		wantNoLeader(t, err)
+	})
+}
+
+func TestRefusalDoesNotSettleAnEarlierAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stores, _ := newLossyCluster(t)
+		kind := apierr.Unavailable
+		stores[0].cfg.Calls.Handle(callPropose, func(context.Context, string, []byte) ([]byte, error) {
+			err := apierr.Errorf(kind, "no")
+			kind = apierr.Conflict
+			return nil, err
+		})
+
+		_, err := stores[1].Propose(t.Context(), putMember("once", "once"))
+		if err == nil || !strings.HasPrefix(err.Error(), "outcome unknown") {
+			t.Errorf("got %v, want an unknown outcome", err)
+		}
 	})
 }

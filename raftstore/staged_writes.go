@@ -69,13 +69,13 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 // without the final entry.
 func (s *Store) stagingError(size, chunks int) error {
 	var why string
-	switch st := s.Status(); {
-	case st.Leader == "" || st.Problem != "":
+	switch leader := s.reachableLeader(); leader {
+	case "":
 		why = s.noLeaderError().Error()
-	case st.Leader == s.cfg.ServerID:
+	case s.cfg.ServerID:
 		why = "this leader cannot commit; check its links to the other nodes, and their disks"
 	default:
-		why = fmt.Sprintf("the link to the leader, %s, is too slow, or the leader cannot commit; send the change to that node", s.label(st.Leader))
+		why = fmt.Sprintf("the link to the leader, %s, is too slow, or the leader cannot commit; send the change to that node", s.label(leader))
 	}
 	return apierr.Errorf(apierr.Unavailable, "nothing was changed: a change of %d bytes stalled after %d of them: %s", size, chunks*stageChunkSize, why)
 }

@@ -89,11 +89,21 @@ func importing(state *policy.State, now int64) bool {
 	return false
 }
 
-// betterLeader returns the voter that this leader should hand over to because of its links, if there is one.
-//
-// failed holds the end of the log at each failed handover, by server ID. Such a voter must first show that it follows
-// this leader and has those entries. Raft refuses all changes for as long as a handover waits for a stalled connection.
-func (s *Store) betterLeader(failed map[string]uint64) (successor, bool) {
+// A failedHandover records an attempt to hand over to a voter. Raft refuses all changes for as long as a handover waits
+// for a stalled connection, so the voter is tried again only once its connections have recovered.
+type failedHandover struct {
+	at   time.Time
+	last uint64 // the end of the log then
+}
+
+// recovered reports whether the voter has heard from the leader since the failure, and has the entries of that time.
+func (f failedHandover) recovered(p progress) bool {
+	return p.Contact < time.Since(f.at) && p.Last >= f.last
+}
+
+// betterLeader returns the voter that this leader should hand over to because of its links, if there is one. failed is
+// keyed by server ID.
+func (s *Store) betterLeader(failed map[string]failedHandover) (successor, bool) {
 	if majorityLate(s.links.lateCalls()) < badLink {
 		return successor{}, false
 	}
@@ -104,10 +114,7 @@ func (s *Store) betterLeader(failed map[string]uint64) (successor, bool) {
 		return successor{}, false
 	}
 
-	list := slices.DeleteFunc(s.successors(), func(v successor) bool {
-		last, ok := failed[v.ID]
-		return ok && (v.progress.Leader != s.cfg.ServerID || v.progress.Last < last)
-	})
+	list := slices.DeleteFunc(s.successors(), func(v successor) bool { return !failed[v.ID].recovered(v.progress) })
 	if len(list) == 0 || list[0].late > goodLink {
 		return successor{}, false
 	}
@@ -118,7 +125,7 @@ func (s *Store) betterLeader(failed map[string]uint64) (successor, bool) {
 func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
 	var failedAt time.Time // a handover that timed out may still succeed
 	followed := time.Now() // when this node was last not the leader
-	failed := map[string]uint64{}
+	failed := map[string]failedHandover{}
 	for {
 		select {
 		case <-time.After(2 * linkInterval):
@@ -147,8 +154,10 @@ func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
 		s.log.Warn("this leader's links to the other nodes are slow or lose packets; handing over", "to", s.label(next.ID))
 		if err := s.handOver(ctx, inst, next.Server); err != nil {
 			s.log.Warn("could not hand over; retrying", "error", err)
-			failed[next.ID] = inst.raft.LastIndex()
 			failedAt = time.Now()
+			if !errors.Is(err, raft.ErrLeadershipTransferInProgress) { // an earlier attempt is to blame for that
+				failed[next.ID] = failedHandover{failedAt, inst.raft.LastIndex()}
+			}
 			continue
 		}
 

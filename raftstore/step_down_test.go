@@ -80,11 +80,20 @@ func TestFailedHandoverIsNotRepeatedToAStalledVoter(t *testing.T) {
 			return ok
 		})
 
-		if next, ok := leader.betterLeader(map[string]uint64{first.ID: first.progress.Last + 1}); !ok || next.ID == first.ID {
-			t.Errorf("while %s lacks an entry, the choice is %q", first.ID, next.ID)
-		}
-		if next, _ := leader.betterLeader(map[string]uint64{first.ID: first.progress.Last}); next.ID != first.ID {
-			t.Errorf("once %s has caught up, the choice is %q", first.ID, next.ID)
+		earlier := time.Now().Add(-time.Minute)
+		for _, c := range []struct {
+			what   string
+			failed failedHandover
+			again  bool
+		}{
+			{"it lacks an entry", failedHandover{earlier, first.progress.Last + 1}, false},
+			{"it has not reported since", failedHandover{time.Now(), first.progress.Last}, false},
+			{"it has recovered", failedHandover{earlier, first.progress.Last}, true},
+		} {
+			next, ok := leader.betterLeader(map[string]failedHandover{first.ID: c.failed})
+			if !ok || (next.ID == first.ID) != c.again {
+				t.Errorf("%s: after a failure with %s, the choice is %q", c.what, first.ID, next.ID)
+			}
 		}
 	})
 }
