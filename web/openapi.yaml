@@ -6673,7 +6673,7 @@ components:
         since: {type: string, format: date-time, description: When the measured status last changed.}
         controls: {type: array, description: The IDs of the controls on the endpoint., items: {type: string}}
         checks: {type: array, description: One check per monitor. Empty if the endpoint has no monitor., items: {$ref: '#/components/schemas/CheckHealth'}}
-        failureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The percentage of the endpoint''s recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured.'}
+        failureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The percentage of the endpoint''s recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured, or if the endpoint is down and not unreliable.'}
         poolFailureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The same for its pool, apart from endpoints that are steadily down.'}
         unreliable: {type: string, description: '`endpoint` or `pool` while the cluster finds that unreliable, and until it has all its clients back.', examples: [pool]}
         role: {$ref: '#/components/schemas/DatabaseRole', description: The database role seen by most vantages.}

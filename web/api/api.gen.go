@@ -3329,7 +3329,7 @@ type EndpointHealth struct {
 	// Examples: endpoint/web-us-east/a
 	Endpoint string `json:"endpoint"`
 
-	// FailureRate The percentage of the endpoint's recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured.
+	// FailureRate The percentage of the endpoint's recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured, or if the endpoint is down and not unreliable.
 	FailureRate *int `json:"failureRate,omitempty"`
 
 	// Lag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.

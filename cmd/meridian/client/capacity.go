@@ -162,6 +162,9 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 	if f.More > 0 && details {
 		fmt.Fprintf(w, "  and %d more regions and pools\n", f.More)
 	}
+	if f.Lost != "" && f.Moved == 0 && f.Result == capacity.OK {
+		fmt.Fprintln(w, "  It has no clients to lose. This does not show whether the others can carry their present load.")
+	}
 	if len(f.Inside) > 0 {
 		fmt.Fprintf(w, "  Inside clients would leave %s. The load that they move is not predicted.\n", shortList(f.Inside))
 	}

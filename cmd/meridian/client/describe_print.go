@@ -103,7 +103,11 @@ func ballotText(ballots []api.Ballot) string {
 	var votes []string
 	for _, b := range ballots {
 		vote := b.Vantage + " " + voteText(b)
-		if b.Error != "" && b.Absent == "" {
+		switch {
+		case b.Error == "" || b.Absent != "":
+		case b.Status == "up": // too few probes had failed to change its vote
+			vote += " (but last probe: " + b.Error + ")"
+		default:
 			vote += " (" + b.Error + ")"
 		}
 		votes = append(votes, vote)

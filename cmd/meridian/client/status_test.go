@@ -103,3 +103,20 @@ func TestUnreliablePoolIsNamedOnce(t *testing.T) {
 		t.Errorf("got %v\n%s", err, &b)
 	}
 }
+
+func TestBallotExplainsAnErrorBesideUp(t *testing.T) {
+	got := ballotText([]api.Ballot{{Vantage: "ns1", Status: "down", Error: "timeout"}, {Vantage: "ns2", Status: "up", Error: "timeout"}})
+	if want := "ns1 down (timeout), ns2 up (but last probe: timeout)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLossOfAnIdleRegionPromisesNothing(t *testing.T) {
+	for moved, want := range map[float64]bool{0: true, 0.3: false} {
+		var out bytes.Buffer
+		printCapacity(&out, api.CapacityReport{Losses: []api.Forecast{{Lost: "region/eu", Result: "ok", Moved: moved}}})
+		if strings.Contains(out.String(), "no clients to lose") != want {
+			t.Errorf("with %v of the clients moving:\n%s", moved, &out)
+		}
+	}
+}

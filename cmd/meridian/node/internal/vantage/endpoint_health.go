@@ -102,6 +102,12 @@ func (v *healthView) addReports(h *policy.EndpointHealth) {
 		h.Checks[i].Reports = append(h.Checks[i].Reports, opinionsOn(v.opinions(), at)...)
 	}
 	h.Lag = medianLag(h.Checks)
+
+	// The rates of a dead endpoint would make it look only partly broken, and its dead pool healthy.
+	if h.Measured == policy.Down && h.Unreliable == "" {
+		return
+	}
+
 	h.FailureRate = medianRate(h.Checks, func(o *policy.VantageOpinion) *int { return o.FailureRate })
 	h.PoolFailureRate = medianRate(h.Checks, func(o *policy.VantageOpinion) *int { return o.PoolFailureRate })
 }

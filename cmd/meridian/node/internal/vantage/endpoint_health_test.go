@@ -57,6 +57,23 @@ func TestHealthUsesLocalDataOnly(t *testing.T) {
 	}
 }
 
+func TestDeadEndpointHasNoFailureRate(t *testing.T) {
+	s := nodetest.WithVerdicts(nodetest.State(3), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Down})
+	report := nodetest.Report(s, "m2", 1, policy.Up, policy.Down, policy.Unknown)
+	for i := range report.Opinions {
+		report.Opinions[i].Failures.Sampled = true
+		report.Opinions[i].Failures.Rate = 10
+	}
+
+	n := newTestInspector(t, s)
+	n.Vantage.Reports.Add(report)
+	list := n.Health(func(*policy.EndpointHealth) bool { return true })
+
+	if up, down := list[0], list[1]; up.FailureRate == nil || down.FailureRate != nil || down.PoolFailureRate != nil {
+		t.Errorf("want rates for the first only: %+v and %+v", up, down)
+	}
+}
+
 // A standby is down for answers if a monitor requires the primary, but its state is up unless another check fails.
 func TestHealthyStandbyIsUp(t *testing.T) {
 	s := nodetest.State(1)
