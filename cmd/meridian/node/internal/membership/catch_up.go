@@ -18,12 +18,13 @@ import (
 // delivers those in order, and serving each intermediate state would send clients to addresses that were retired long
 // ago. So the node asks the others for their position, and publishes nothing new until it has reached it.
 //
-// It serves the state on its disk if no other node responds, and also if catching up takes too long. If that state was
-// current a moment ago it does so early, so that a rolling restart with a leaderless gap does not silence every node. A
-// node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
+// It serves the state on its disk if no other node responds, and also if catching up stalls or takes too long. If
+// that state was current a moment ago it does so early, so that a rolling restart with a leaderless gap does not silence
+// every node. A node that was cut off catches up in the same way once it has a leader again, and keeps serving meanwhile.
 const (
 	serveStoredAfter = time.Second            // until the stored state is served, unless a peer shows it to be stale
-	serveStaleAfter  = 10 * time.Second       // until it is served in any case; also how long a state must lag to be stale
+	serveStaleAfter  = 10 * time.Second       // until it is served, unless the node advances; also how long a state must lag to be stale
+	serveAnywayAfter = time.Minute            // until it is served in any case
 	maxCaughtUpLag   = time.Second            // a node that lags by no more than this has caught up
 	stuckAfter       = 5 * time.Second        // without progress; the peer that was ahead may be gone, so ask again
 	CutOffAfter      = 5 * time.Second        // without a leader, after which the node must catch up again; times raftMultiplier
@@ -51,17 +52,25 @@ type Progress struct {
 
 // catchUpAttempt is the state of one call of CatchUp.Run.
 type catchUpAttempt struct {
-	outdated atomic.Bool   // a peer has shown the stored state to be stale
-	lastWait time.Duration // how long it last took to reach a peer's position while the gap was shrinking
-	askAgain bool          // the peers must be asked once more before the node may finish
+	outdated atomic.Bool               // a peer has shown the stored state to be stale
+	advanced atomic.Pointer[time.Time] // when the node last moved towards a peer's position
+	lastWait time.Duration             // how long it last took to reach a peer's position while the gap was shrinking
+	askAgain bool                      // the peers must be asked once more before the node may finish
+}
+
+// advancing reports whether entries are arriving. There is then a leader, so other nodes can answer for this one.
+func (a *catchUpAttempt) advancing() bool {
+	at := a.advanced.Load()
+	return at != nil && time.Since(*at) < stuckAfter
 }
 
 // Run returns when the node has caught up, or ctx is done.
 func (c *CatchUp) Run(ctx context.Context) {
 	attempt := catchUpAttempt{lastWait: math.MaxInt64}
 	if c.HasStoredState {
-		stop := c.serveStoredLater(&attempt.outdated)
-		defer stop()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		go c.serveStoredLater(ctx, &attempt)
 	}
 
 	lastReply := time.Now()
@@ -93,19 +102,28 @@ func (c *CatchUp) Run(ctx context.Context) {
 	}
 }
 
-// serveStoredLater starts serving the stored state after serveStoredAfter, or after serveStaleAfter if it is known to be
-// outdated by then. Calling stop cancels that.
-func (c *CatchUp) serveStoredLater(outdated *atomic.Bool) (stop func()) {
-	early := time.AfterFunc(serveStoredAfter, func() {
-		if !outdated.Load() {
-			c.StartServing()
-		}
-	})
-	late := time.AfterFunc(serveStaleAfter, c.StartServing)
+// serveStoredLater starts serving the stored state once waiting longer would do more harm, unless ctx is done first.
+func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt) {
+	began := time.Now()
+	tick := time.NewTicker(serveStoredAfter)
+	defer tick.Stop()
 
-	return func() {
-		late.Stop()
-		early.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+
+		limit := serveStaleAfter
+		if attempt.advancing() {
+			limit = serveAnywayAfter
+		}
+
+		if !attempt.outdated.Load() || time.Since(began) >= limit {
+			c.StartServing()
+			return
+		}
 	}
 }
 
@@ -116,7 +134,7 @@ func (c *CatchUp) followPeer(ctx context.Context, attempt *catchUpAttempt, newes
 		attempt.outdated.Store(true)
 	}
 
-	took, reached := c.waitFor(ctx, newest.At)
+	took, reached := c.waitFor(ctx, attempt, newest.At)
 	if !reached {
 		return false
 	}
@@ -190,7 +208,7 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 
 // waitFor waits until this node has reached a position, and returns how long that took. It gives up if the node stops
 // advancing.
-func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took time.Duration, reached bool) {
+func (c *CatchUp) waitFor(ctx context.Context, attempt *catchUpAttempt, newest policy.Position) (took time.Duration, reached bool) {
 	began := time.Now()
 	at, moved := c.Position(), began
 	tick := time.NewTicker(progressPoll)
@@ -205,6 +223,7 @@ func (c *CatchUp) waitFor(ctx context.Context, newest policy.Position) (took tim
 
 		if now := c.Position(); now != at {
 			at, moved = now, time.Now()
+			attempt.advanced.Store(new(moved))
 		} else if c.Finished() || time.Since(moved) > stuckAfter {
 			return 0, false
 		}

@@ -18,6 +18,8 @@ func TestCatchUp(t *testing.T) {
 	const never, silent = time.Duration(-1), ^uint64(0)
 	at := func(index uint64) func(time.Duration) uint64 { return func(time.Duration) uint64 { return index } }
 
+	eachSecond := func(since time.Duration) uint64 { return 5 + uint64(since/time.Second) }
+
 	until := func(end time.Duration, index, after uint64) func(time.Duration) uint64 {
 		return func(since time.Duration) uint64 {
 			if since < end {
@@ -46,6 +48,8 @@ func TestCatchUp(t *testing.T) {
 		{"three of four are silent", true, true, others{"a": at(silent), "b": at(5), "c": at(silent), "d": at(silent)}, at(5), 0, serveStoredAfter, serveStoredAfter},
 		{"a little behind", true, true, others{"a": at(9), "b": at(9)}, until(300*time.Millisecond, 5, 9), time.Hour, 300 * time.Millisecond, 300 * time.Millisecond},
 		{"far behind", true, true, others{"a": at(9), "b": at(9)}, until(25*time.Second, 5, 9), time.Hour, serveStaleAfter, 25 * time.Second},
+		{"far behind, and advancing", true, true, others{"a": at(25), "b": at(25)}, eachSecond, time.Hour, 20 * time.Second, 20 * time.Second},
+		{"very far behind, and advancing", true, true, others{"a": at(305), "b": at(305)}, eachSecond, time.Hour, serveAnywayAfter, 300 * time.Second},
 		{"behind since a moment ago, and there is no leader", true, false, others{"a": at(9), "b": at(9)}, until(8*time.Second, 5, 9), time.Second, serveStoredAfter, 8 * time.Second},
 		{"who was ahead is gone", true, true, others{"a": until(time.Second, 100, 9)}, at(9), time.Hour, stuckAfter, stuckAfter},
 		{"new", false, true, others{"a": at(9000)}, func(d time.Duration) uint64 { return uint64(d / time.Millisecond) }, 0, 9 * time.Second, 9 * time.Second},
