@@ -1,7 +1,6 @@
 package web
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -68,13 +67,22 @@ func (f *endpointFinder) details(h policy.EndpointHealth) endpointDetails {
 		d.Cause = sample.Error
 	}
 
-	at := slices.IndexFunc(h.Controls, func(id string) bool {
-		c := f.state.Controls.Ref(id)
-		return c != nil && (c.Action == policy.Drain || c.Action == policy.Share)
-	})
-	if at >= 0 && h.State == "drained" {
-		c := f.state.Controls.Ref(h.Controls[at])
+	if c := drainOf(f.state, &h); c != nil {
 		d.DrainedSince, d.DrainReason = clockTime(c.Since()), c.Reason
 	}
 	return d
+}
+
+// drainOf returns the control that has drained an endpoint, or nil if it is not drained.
+func drainOf(state *policy.State, h *policy.EndpointHealth) *policy.Control {
+	if h.State != "drained" {
+		return nil
+	}
+
+	for _, id := range h.Controls {
+		if c := state.Controls.Ref(id); c != nil && (c.Action == policy.Drain || c.Action == policy.Share) {
+			return c
+		}
+	}
+	return nil
 }

@@ -151,6 +151,7 @@ func counterFor(n *api.HealthCounts, state string) *int {
 
 // ListPoolHealth responds with the number of endpoints in each state, by pool and region.
 func (s *server) ListPoolHealth(c *gin.Context) {
+	state := s.cfg.Node.State()
 	list := []api.PoolHealth{}
 	first := 0 // index in list of the current pool's first item
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
@@ -169,8 +170,13 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 		if h.State == "unknown" && len(h.Checks) == 0 {
 			p.Unchecked++
 		}
-		if h.State != "up" && h.Since.After(p.Since) {
-			p.Since = h.Since
+
+		since := h.Since
+		if drain := drainOf(state, h); drain != nil {
+			since = clockTime(drain.Since())
+		}
+		if h.State != "up" && since.After(p.Since) {
+			p.Since = since
 		}
 		return false
 	})

@@ -423,6 +423,11 @@ func TestHealthHasAddressesCausesAndDrains(t *testing.T) {
 		t.Errorf("got %+v", b)
 	}
 
+	pools := decode[api.PoolHealthList](r.call("GET", "/pool-health", "").wantStatus(200)).Items
+	if got, want := pools[1].Since, list.Items[1].DrainedSince; !got.Equal(want) {
+		t.Errorf("pool %s last changed at %v, want the drain's %v", pools[1].Pool, got, want)
+	}
+
 	text := r.call("GET", "/explain?name=www.example.com&client=192.0.2.200", "", "Accept", "text/plain").wantStatus(200).body
 	if !strings.Contains(string(text), "at 192.0.2.11: connection refused") {
 		t.Errorf("explain lacks the address and cause:\n%s", text)
