@@ -118,6 +118,9 @@ func randomUpdate(t *testing.T, random *rand.Rand, serial uint32) *dns.Msg {
 		[]func([]dns.RR){m.NameUsed, m.NameNotUsed, m.RRsetUsed, m.RRsetNotUsed, m.Used}[random.IntN(5)](record())
 	}
 
+	// BIND fails a prerequisite that is given twice. Meridian compares sets, as RFC 2136 section 3.2.3 says.
+	m.Answer = dns.Dedup(m.Answer, nil)
+
 	for range random.IntN(5) {
 		[]func([]dns.RR){m.Insert, m.Insert, m.Insert, m.Insert, m.Remove, m.Remove, m.RemoveRRset, m.RemoveName}[random.IntN(8)](record())
 	}
