@@ -55,7 +55,7 @@ func newWindowEnv(t *testing.T) *windowEnv {
 	t.Cleanup(w.KillAll)
 
 	for i, r := range resolverPrograms {
-		host := fmt.Sprintf("8.8.8.%d", 11+i) // places it in the United States
+		host := fmt.Sprintf("128.59.1.%d", 11+i) // in New York, so that us-east is nearest
 		w.resolvers = append(w.resolvers, newResolverClients(w, r, net.AddHost(r.program, host), host))
 	}
 
@@ -88,7 +88,7 @@ func (w *windowEnv) addNode(net *harness.LAN, i int) {
 		how = fmt.Sprintf("join: [%q]", w.Nodes[0].ClusterAddr)
 	}
 
-	harness.WriteFile(w.T, p.ConfigFile, fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q], rateLimit: {exempt: [8.8.8.0/24]}}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
+	harness.WriteFile(w.T, p.ConfigFile, fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q], rateLimit: {exempt: [128.59.1.0/24]}}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
 		p.Name, w.sites[i%4].Name, p.DataDir, p.DNSAddr, p.APIAddr, p.ClusterAddr, how))
 	w.Nodes = append(w.Nodes, p)
 }
