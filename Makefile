@@ -83,6 +83,11 @@ test-pure:
 	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(PURE)
 	$(GO_TEST_RACE) -short $(PURE)
 
+# CI calls this while its cores would otherwise be idle. It links and runs nothing.
+.PHONY: compile-race
+compile-race:
+	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
+
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
 PRIVILEGED = ./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir
 
