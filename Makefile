@@ -74,7 +74,7 @@ test-all: peers ## every test, with the race detector where Meridian's code runs
 	@mkdir -p bin; failed=; \
 	nice -n 19 $(MAKE) -s test-pure >bin/test-pure.log 2>&1 & \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX) || failed="$$failed black-box"; \
-	$(GO_TEST_RACE) $(call EXTRA_JOBS,1) $(LONGEST) $(IN_PROCESS) || failed="$$failed in-process"; \
+	$(GO_TEST_RACE) $(LONGEST) $(IN_PROCESS) || failed="$$failed in-process"; \
 	wait $$! || failed="$$failed pure"; \
 	cat bin/test-pure.log; \
 	[ -z "$$failed" ] || { echo "These groups of tests failed:$$failed"; exit 1; }
