@@ -97,11 +97,6 @@ func newStack(t *testing.T, c *harness.Cluster) *stack {
 
 	s.env = append(os.Environ(), "TF_CLI_CONFIG_FILE="+settings, "TF_CLI_ARGS=-no-color", "TF_INPUT=0", "TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1",
 		"MERIDIAN_ADDR="+strings.Join(addresses, ","), "MERIDIAN_TOKEN="+harness.AdminToken, "MERIDIAN_CA=")
-	if !long {
-		// These save about a quarter of each command's time.
-		s.env = append(s.env, "GOGC=400", "TF_DISABLE_PLUGIN_TLS=1")
-	}
-
 	s.write("")
 	s.must("init")
 	return s

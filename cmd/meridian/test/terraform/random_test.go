@@ -42,7 +42,7 @@ func (s slot) hcl() string {
 func TestRandomEdits(t *testing.T) {
 	t.Parallel()
 	const seed = 1
-	rounds := 18
+	rounds := 36
 	if long {
 		rounds = 120
 	}

@@ -54,16 +54,11 @@ func watch(t *testing.T, c *harness.Cluster) (stop func() (gaps []string)) {
 		return outcomes
 	}
 
-	pause := 20 * time.Millisecond
-	if long {
-		pause = 5 * time.Millisecond
-	}
-
 	before := askAll()
 	worst := slices.Clone(before)
 	done := make(chan struct{})
 	go func() {
-		for tick := time.Tick(pause); ; {
+		for tick := time.Tick(5 * time.Millisecond); ; {
 			select {
 			case done <- struct{}{}:
 				return
