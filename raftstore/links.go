@@ -117,7 +117,7 @@ func (t *linkTable) lateCalls() map[string]int {
 	return late
 }
 
-// reports returns the replies that are no older than maxAge, by server ID. Their Contact counts until now.
+// reports returns the replies that are no older than maxAge, by server ID. Each Contact includes the reply's age.
 func (t *linkTable) reports(maxAge time.Duration) map[string]linkReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()

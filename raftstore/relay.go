@@ -15,7 +15,7 @@ import (
 const (
 	callRelay = "raft.relay"
 
-	// maxRelaySilence is for how long after its last contact with a leader a node sends changes that way. It checks
+	// maxRelaySilence limits how long a node may do so after its last contact with a leader. The node checks
 	// callers' tokens against its own state, so that must be recent.
 	maxRelaySilence = 30 * time.Second
 )

@@ -28,7 +28,7 @@ func (svc *Service) Pools() []*steer.Pool {
 	return pools
 }
 
-// PoolsBySide is like Pools, but yields the pools of each side apart. Clients never move from one side to the other.
+// PoolsBySide is like Pools, but yields the pools of each side separately. Clients never move from one side to the other.
 func (svc *Service) PoolsBySide(yield func([]*steer.Pool) bool) {
 	if yield(svc.tree.Pools) && svc.inside != nil {
 		yield(svc.inside.tree.Pools)

@@ -103,7 +103,7 @@ func (v *healthView) addReports(h *policy.EndpointHealth) {
 	}
 	h.Lag = medianLag(h.Checks)
 
-	// The rates of a dead endpoint would make it look only partly broken, and its dead pool healthy.
+	// These rates would make a dead endpoint look only partly broken, and a dead pool look healthy.
 	if h.Measured == policy.Down && h.Unreliable == "" {
 		return
 	}
