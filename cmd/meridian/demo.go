@@ -33,12 +33,12 @@ var demoDocument []byte
 
 // demoRegions lists the regions of the demo, with one node and one backend each.
 var demoRegions = []struct {
-	name, client, city string
-	backend            string
-	dns, api, cluster  string
+	name, client, country string
+	backend               string
+	dns, api, cluster     string
 }{
-	{"us-east", "8.8.8.8", "Virginia", "127.0.1.1", "127.0.0.1:5301", "127.0.0.1:8080", "127.0.0.1:7301"},
-	{"eu-central", "91.10.0.1", "Frankfurt", "127.0.2.1", "127.0.0.1:5302", "127.0.0.1:8081", "127.0.0.1:7302"},
+	{"us-east", "8.8.8.8", "the United States", "127.0.1.1", "127.0.0.1:5301", "127.0.0.1:8080", "127.0.0.1:7301"},
+	{"eu-central", "91.10.0.1", "Germany", "127.0.2.1", "127.0.0.1:5302", "127.0.0.1:8081", "127.0.0.1:7302"},
 	{"ap-southeast", "165.21.0.1", "Singapore", "127.0.3.1", "127.0.0.1:5303", "127.0.0.1:8082", "127.0.0.1:7303"},
 }
 
@@ -270,7 +270,7 @@ func (d *demo) checkReady(ctx context.Context, token string) error {
 				return err
 			}
 			if address != r.backend {
-				return fmt.Errorf("demo node %s does not yet return the expected address %s to clients in %s", server.name, r.backend, r.city)
+				return fmt.Errorf("demo node %s does not yet return the expected address %s to clients in %s", server.name, r.backend, r.country)
 			}
 		}
 	}

@@ -60,7 +60,7 @@ func (d *demo) printWelcome(token string) {
 
 	var queries strings.Builder
 	for i, r := range demoRegions {
-		fmt.Fprintf(&queries, "  %-70s  # %s\n", demoQuery(i), r.city)
+		fmt.Fprintf(&queries, "  %-70s  # from %s\n", demoQuery(i), r.country)
 	}
 
 	fmt.Fprint(d.out, strings.NewReplacer(
