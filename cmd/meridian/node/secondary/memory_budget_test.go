@@ -66,7 +66,7 @@ func TestEndlessTransfersDoNotStarveAValidOne(t *testing.T) {
 	go server.ActivateAndServe()
 	t.Cleanup(func() { listener.Close() })
 
-	r := newFixture(t, func(f *Fetcher) { f.Memory = 256 << 20 })
+	r := newFixture(t, func(f *Fetcher) { f.Memory = 128 << 20 })
 	var config policy.Config
 	for i := range maxLaneTransfers + 2 {
 		name := dnszone.MustName(fmt.Sprintf("endless%d.example", i))
@@ -78,7 +78,7 @@ func TestEndlessTransfersDoNotStarveAValidOne(t *testing.T) {
 	r.configure(policy.SecondaryZone{Primaries: []string{listener.Addr().String()}}, "")
 	peertest.Await(t, "every endless transfer fails", func() error {
 		for _, z := range config.SecondaryZones {
-			if f, _ := r.State().Fetched.Get(z.Name.Key()); !strings.Contains(f.Problem, "can spare of its 256 MiB") {
+			if f, _ := r.State().Fetched.Get(z.Name.Key()); !strings.Contains(f.Problem, "can spare of its 128 MiB") {
 				return fmt.Errorf("%s has the problem %q", z.Name, f.Problem)
 			}
 		}
