@@ -25,7 +25,7 @@ type RuleStatus struct {
 	Rule  string
 	State string
 	Wants []string // the rule's requirements
-	Says  []string // the reasons for State
+	Says  []string // the reasons for State, and then those for any milder state
 }
 
 // RuleStatuses returns the status of all rules, in order of names, at the time now on the state's clock. up reports
@@ -35,12 +35,9 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 	at := newStateView(s)
 	for name, o := range s.SafetyRules.All {
 		rule := &o.Spec
-		v := RuleStatus{Rule: name, State: Satisfied, Wants: rule.Requirements(), Says: []string{}}
+		reasons := map[string][]string{} // by state
 		report := func(state, format string, args ...any) {
-			if v.State == Satisfied || (v.State == AtLimit && state != AtLimit) || state == Broken || (state == Acting && v.State != Broken) {
-				v.State = state
-			}
-			v.Says = append(v.Says, fmt.Sprintf(format, args...))
+			reasons[state] = append(reasons[state], fmt.Sprintf(format, args...))
 		}
 
 		measures := at.measures(rule, s.Services.Refs)
@@ -71,6 +68,14 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 		}
 
 		reportTimingLimits(rule, s, now, report)
+
+		v := RuleStatus{Rule: name, State: Satisfied, Wants: rule.Requirements(), Says: []string{}}
+		for _, state := range []string{Broken, Acting, Unhealthy, AtLimit} { // worst first
+			if len(v.Says) == 0 && len(reasons[state]) > 0 {
+				v.State = state
+			}
+			v.Says = append(v.Says, reasons[state]...)
+		}
 		list = append(list, v)
 	}
 

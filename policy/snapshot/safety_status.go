@@ -18,6 +18,7 @@ func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
 				name += " (inside)"
 			}
 
+			var seen []steer.RuleStatus // the kinds of answer often fare alike
 			for k := range policy.AnswerKinds {
 				for _, kept := range side.tree.Kept[k] {
 					if kept.Text == "" {
@@ -25,7 +26,8 @@ func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
 					}
 					kept.Acts = kept.Acts && slices.ContainsFunc(side.outcomes[k], func(o outcome) bool { return o.tier == steer.LastResort })
 					kept.Text = "service " + name + ": " + kept.Text
-					if !slices.Contains(all[kept.Rule], kept) {
+					if !slices.Contains(seen, kept) {
+						seen = append(seen, kept)
 						all[kept.Rule] = append(all[kept.Rule], kept)
 					}
 				}
