@@ -2544,7 +2544,7 @@ paths:
       summary: Read whether users are all right, and what to do if not
       description: |
         Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
-        It needs no leader, and waits up to about 1 second for other nodes.
+        It needs no leader, and waits for other nodes for a few seconds at most.
         Without `byService`, its size does not grow with the number of services.
         The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
       parameters:
@@ -7135,7 +7135,7 @@ components:
       required: [ok, tone, headline, node, current, at, index, services, problems, work, cluster]
       properties:
         ok: {type: boolean, description: 'False if any problem is `urgent`. `meridian status` then exits with 2.'}
-        tone: {$ref: '#/components/schemas/EndpointState', description: 'The tone of the headline. `up`: green. `degraded`: amber; clients get errors or are away from their first choice. `down`: red; a service is down. `unknown`: not known or not monitored.'}
+        tone: {$ref: '#/components/schemas/EndpointState', description: 'The tone of the headline. `up`: green. `degraded`: amber; clients get errors or are away from their first choice, or a database has competing primaries. `down`: red; a service is down. `unknown`: not known or not monitored.'}
         headline: {type: string, description: 'One sentence: the summary of the worst problem that affects users, or else that all is well.'}
         node: {type: string, description: The node that made the report.}
         current: {type: boolean, description: 'False if this node has no state or no leader, or too few vantages vote. Health may then be out of date, and no service counts as up.'}
@@ -7167,7 +7167,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `primary`, `rule`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}

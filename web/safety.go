@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // maxDrainPreviewCost limits services times targets. Above it, GetSafety does not preview the drain of each target.
@@ -86,12 +86,8 @@ func (s *server) GetSafety(c *gin.Context) {
 
 	state := s.cfg.Node.State()
 	now := max(state.Clock, s.cfg.Now().UnixNano())
-	up := func(pool, endpoint string) bool {
-		status, _, ok := snap.Effective(pool, endpoint)
-		return ok && status != policy.Down
-	}
 	r := api.SafetyReport{Items: []api.SafetyStanding{}, Targets: []api.DrainOutlook{}, Index: state.Index}
-	for _, v := range safety.RuleStatuses(state, now, up, snap.AutomationRuleStatus()) {
+	for _, v := range status.RuleStatuses(state, snap, s.cfg.Now()) {
 		r.Items = append(r.Items, api.SafetyStanding{Rule: v.Rule, State: api.SafetyStandingState(v.State), Wants: s.displayAll(v.Wants), Says: s.displayAll(v.Says)})
 	}
 

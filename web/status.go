@@ -5,13 +5,19 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 )
+
+// notificationsTimeout is how long the status waits for the receivers' status from the leader. It allows for a few
+// lost packets between continents.
+const notificationsTimeout = 3 * time.Second
 
 // briefClusterer is implemented by a [Node] that can leave out the alarms which GetStatus derives by itself.
 type briefClusterer interface {
@@ -33,6 +39,11 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 		Evidence: func(endpoint string) (policy.EndpointHealth, error) { return node.Evidence(ctx, endpoint) },
 		Health: func(endpoints []string) []policy.EndpointHealth {
 			return node.Health(func(h *policy.EndpointHealth) bool { return slices.Contains(endpoints, h.Endpoint) })
+		},
+		Notifications: func() (notification.Notifications, error) {
+			ctx, cancel := context.WithTimeout(ctx, notificationsTimeout)
+			defer cancel()
+			return node.Notifications(ctx)
 		},
 	}
 	if snap, err := node.Snapshot(); err == nil { // otherwise the report says that the node serves nothing

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -286,12 +287,21 @@ func TestDrainWarningCountsFurtherPools(t *testing.T) {
 	}
 }
 
-// alteredNode is a fake node whose cluster status, snapshot and probes a test can change.
+// alteredNode is a fake node whose cluster status, snapshot, probes and deliveries a test can change.
 type alteredNode struct {
 	*webtest.Node
 	cluster func(*policy.ClusterStatus)
 	empty   bool
 	sample  *policy.SampleView
+
+	notifications func() (notification.Notifications, error)
+}
+
+func (n alteredNode) Notifications(ctx context.Context) (notification.Notifications, error) {
+	if n.notifications != nil {
+		return n.notifications()
+	}
+	return n.Node.Notifications(ctx)
 }
 
 func (n alteredNode) Cluster(ctx context.Context) policy.ClusterStatus {
@@ -368,6 +378,108 @@ func TestStatusOrderAndCause(t *testing.T) {
 	}
 	if p := got.Problems[0]; p.Cause != expired || !strings.Contains(p.Manual, "certificate") || !slices.Equal(p.Services, []string{"www.example.com"}) {
 		t.Errorf("the first problem is %+v", p)
+	}
+}
+
+// problemsOfKind returns the problems of one kind as "summary (cause)".
+func problemsOfKind(report api.StatusReport, kind string) (list []string) {
+	for _, p := range report.Problems {
+		if p.Kind == kind {
+			list = append(list, p.Summary+" ("+p.Cause+")")
+		}
+	}
+	return list
+}
+
+func TestStatusListsFaultsOfPrimaries(t *testing.T) {
+	const twoPrimaries = "Pool web-us-east has 2 primaries (a and b claim to be the primary; writes go to a)"
+	at := webtest.Start.UnixNano()
+
+	for name, c := range map[string]struct {
+		primary  policy.Primary
+		handover policy.Handover
+		want     string
+		urgent   bool
+	}{
+		"one primary": {primary: policy.Primary{Endpoint: "a"}},
+		"none yet":    {primary: policy.Primary{Lost: at}},
+		"a promotion": {primary: policy.Primary{Endpoint: "a", Rivals: []string{"b"}, Contested: at}, want: twoPrimaries},
+		"a split brain": {
+			primary: policy.Primary{Endpoint: "a", Rivals: []string{"b"}, Contested: at, Alarmed: true},
+			want:    twoPrimaries, urgent: true,
+		},
+		"a replaced primary returns": {
+			primary: policy.Primary{Endpoint: "a", Lost: at, Rivals: []string{"b"}, Contested: at, Alarmed: true},
+			want:    "Pool web-us-east has a disputed primary (b claims to be the primary; writes go to a)", urgent: true,
+		},
+		"a lost primary": {
+			primary: policy.Primary{Endpoint: "a", Lost: at},
+			want:    "Pool web-us-east has no primary (writes still go to a until another server is promoted)",
+		},
+		"a switchover": {
+			primary:  policy.Primary{Endpoint: "a", Lost: at},
+			handover: policy.Handover{From: "a", Phase: policy.HandoverSwitching},
+		},
+		"a drained primary": {
+			primary:  policy.Primary{Endpoint: "a"},
+			handover: policy.Handover{From: "a", Phase: policy.HandoverWaiting},
+			want:     "Writes to pool web-us-east still go to its drained primary a (no other server has been promoted)",
+		},
+		"a failed switchover": {
+			primary:  policy.Primary{Endpoint: "a"},
+			handover: policy.Handover{From: "a", Phase: policy.HandoverWaiting, Problem: "Patroni refused"},
+			want:     "Writes to pool web-us-east still go to its drained primary a (Patroni refused)",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newStatusRig(t)
+			s := r.node.State().Clone()
+			s.Primaries.Set("web-us-east", c.primary)
+			if c.handover.Phase != "" {
+				s.Handovers.Set("web-us-east", c.handover)
+			}
+			r.node.Canary = s
+
+			got := r.status()
+			if line := strings.Join(problemsOfKind(got, "primary"), "; "); line != c.want || got.Ok == c.urgent {
+				t.Errorf("got %q and ok=%v", line, got.Ok)
+			}
+			if c.urgent && !strings.HasPrefix(c.want, got.Headline) {
+				t.Errorf("the headline is %q", got.Headline)
+			}
+		})
+	}
+}
+
+func TestStatusListsUnmetSafetyRules(t *testing.T) {
+	r := newStatusRig(t)
+	r.merge("safetyRules: [{name: keep-two, atLeast: {regions: 2}}]")
+	if got := problemsOfKind(r.status(), "rule"); len(got) != 0 {
+		t.Errorf("a rule that is only at its limit is listed: %q", got)
+	}
+
+	r.fail("web-eu/a")
+	got := problemsOfKind(r.status(), "rule")
+	if len(got) != 1 || !strings.HasPrefix(got[0], "Safety rule keep-two is not met, because endpoints are down (with endpoints that are down") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestStatusListsFailingReceivers(t *testing.T) {
+	receivers := notification.Notifications{Receivers: []notification.ReceiverStatus{{Name: "chat"}, {Name: "pager", Failing: "HTTP 403"}}}
+
+	for want, err := range map[string]error{
+		"Notifications to pager are failing (HTTP 403)":                                   nil,
+		"It is not known whether notifications are delivered (the leader did not answer)": errors.New("timeout"),
+	} {
+		r := newStatusRig(t)
+		r.merge("notifications: [{name: pager, webhook: {url: 'https://pager.example.net/'}}]")
+		r.serveAltered(alteredNode{notifications: func() (notification.Notifications, error) { return receivers, err }})
+
+		got := r.status()
+		if lines := problemsOfKind(got, "notification"); !slices.Equal(lines, []string{want}) || !got.Ok {
+			t.Errorf("want %q, got %q and ok=%v", want, lines, got.Ok)
+		}
 	}
 }
 

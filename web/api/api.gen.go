@@ -7834,7 +7834,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `primary`, `rule`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -13185,7 +13185,7 @@ type ClientInterface interface {
 	// GetStatus Read whether users are all right, and what to do if not
 	//
 	// Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
-	// It needs no leader, and waits up to about 1 second for other nodes.
+	// It needs no leader, and waits for other nodes for a few seconds at most.
 	// Without `byService`, its size does not grow with the number of services.
 	// The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 	//
@@ -17391,7 +17391,7 @@ func (c *Client) GetStats(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // GetStatus Read whether users are all right, and what to do if not
 //
 // Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
-// It needs no leader, and waits up to about 1 second for other nodes.
+// It needs no leader, and waits for other nodes for a few seconds at most.
 // Without `byService`, its size does not grow with the number of services.
 // The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 //

@@ -3086,7 +3086,7 @@ type ClientWithResponsesInterface interface {
 	// GetStatusWithResponse Read whether users are all right, and what to do if not
 	//
 	// Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
-	// It needs no leader, and waits up to about 1 second for other nodes.
+	// It needs no leader, and waits for other nodes for a few seconds at most.
 	// Without `byService`, its size does not grow with the number of services.
 	// The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 	//
@@ -17922,7 +17922,7 @@ func (c *ClientWithResponses) GetStatsWithResponse(ctx context.Context, reqEdito
 // GetStatusWithResponse Read whether users are all right, and what to do if not
 //
 // Sums up this node's view: a headline, the problems by their effect on users, the running drains and drills, and the cluster.
-// It needs no leader, and waits up to about 1 second for other nodes.
+// It needs no leader, and waits for other nodes for a few seconds at most.
 // Without `byService`, its size does not grow with the number of services.
 // The texts are for people and may be reworded; programs should read `ok`, `tone`, `kind` and the counts.
 //

@@ -89,8 +89,9 @@ cluster could not be queried.`,
 	return c
 }
 
-// statusNotes returns a note that points to meridian status if a region is down, or if endpoints that are down or
-// drained affect clients. The check does not depend on it, so an error gives no note; older nodes lack the route.
+// statusNotes returns a note that points to meridian status if a region is down, or if clients are affected by
+// endpoints that are down or drained, or by competing primaries. The check does not depend on it, so an error gives no
+// note; older nodes lack the route.
 func statusNotes(ctx context.Context, conn *apiClient) []string {
 	report, _, err := decode[api.StatusReport](readResponse(conn.GetStatus(ctx, nil)))
 	if err != nil {
@@ -99,7 +100,7 @@ func statusNotes(ctx context.Context, conn *apiClient) []string {
 
 	problems := slices.DeleteFunc(report.Problems, func(p api.StatusProblem) bool {
 		regionDown := p.Kind == "down" && p.Target == "region/"+p.Region
-		affectsClients := p.Urgent && (p.Kind == "down" || p.Kind == "control")
+		affectsClients := p.Urgent && (p.Kind == "down" || p.Kind == "control" || p.Kind == "primary")
 		return !regionDown && !affectsClients
 	})
 

@@ -38,7 +38,8 @@ Exit codes:
   0  no client is affected; there may be problems that others make up for
   1  no node answers
   2  clients get errors or are away from their first choice (also because of a drain),
-     the health of a monitored service is unknown, or the cluster has a critical problem`,
+     the health of a monitored service is unknown, a database has competing primaries,
+     or the cluster has a critical problem`,
 		Example: `  meridian status
   meridian status -w
   meridian status --verbose      # every problem, not only those that fit a screen

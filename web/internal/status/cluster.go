@@ -54,6 +54,11 @@ func judgesHealth(c policy.ClusterStatus) bool {
 	return c.Leader != "" && c.Problem == "" && (c.Spare == nil || c.Spare.Vantages >= 0)
 }
 
+// reachesLeader reports whether there is a leader, and it has answered this node.
+func reachesLeader(c policy.ClusterStatus) bool {
+	return slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.Node == c.Leader && m.Reachable })
+}
+
 // clusterSummary says in one line whether the cluster itself is sound.
 func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 	n := membershipOf(c)

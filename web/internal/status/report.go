@@ -1,8 +1,8 @@
 // Package status sums up an installation for somebody in an incident: whether users are all right, what is wrong and
 // why, where the clients went, and what to do next. It builds the response of GET /status.
 //
-// Start at report.go. survey.go finds the effect of each fault on each service. endpoints.go, services.go, work.go and
-// cluster.go put the findings into words. destinations.go warns of drains that lead to an unreliable pool.
+// Start at report.go. survey.go finds the effect of each fault on each service. destinations.go warns of drains that
+// lead to an unreliable pool. Each of the other files puts the problems of one subject into words.
 package status
 
 import (
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/async"
@@ -37,13 +38,13 @@ type rank int
 const (
 	rankOutage   rank = iota // services have nothing that works
 	rankBlind                // nothing can be known, or fail over
-	rankErrors               // clients get endpoints that fail
+	rankErrors               // clients get endpoints that fail, or write to competing primaries
 	rankResort               // clients get a last resort
 	rankCritical             // a critical alarm of the cluster
 	rankDiverted             // clients are away from their first choice
 	rankUnknown              // clients get endpoints whose health is unknown
 	rankMember               // a member is missing; from here on, users are all right
-	rankSpare                // an endpoint fails, and others stand in for it
+	rankSpare                // an endpoint fails, and others stand in for it or soon will
 	rankWarning
 	rankAdvice
 )
@@ -67,7 +68,10 @@ type Sources struct {
 	// Health returns the health of some endpoints, by ID, with the vantages' reports.
 	Health func(endpoints []string) []policy.EndpointHealth
 	// Evidence returns an endpoint's health with its samples. It may wait for other nodes.
-	Evidence     func(endpoint string) (policy.EndpointHealth, error)
+	Evidence func(endpoint string) (policy.EndpointHealth, error)
+	// Notifications returns the status of the receivers. It waits for the leader.
+	Notifications func() (notification.Notifications, error)
+
 	Certificates []policy.SeenCertificate
 }
 
@@ -83,6 +87,7 @@ type Reporter struct {
 // service.
 func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	awaitCluster := async.Go(from.Cluster)
+	awaitReceivers := async.Go(from.receiverProblems)
 
 	report := api.StatusReport{Index: from.State.Index, At: from.Now.UTC().Truncate(time.Second), Problems: []api.StatusProblem{}}
 	var problems []problem
@@ -92,9 +97,10 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 			report.ByService = make(map[string]string, from.Snapshot.Services.Len())
 		}
 
+		awaitRules := async.Go(func() []problem { return ruleProblems(from.Snapshot, from.Now) })
 		v := r.survey(from.Snapshot, from.Now, report.ByService)
 		report.Services = v.counts
-		problems = slices.Concat(v.serviceProblems(), v.endpointProblems())
+		problems = slices.Concat(v.serviceProblems(), v.endpointProblems(), primaryProblems(from.State), awaitRules())
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)
 	}
@@ -114,6 +120,10 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	}
 
 	problems = slices.Concat(problems, clusterProblems(cluster, from), controlProblems(from.State), certificateProblems(from))
+	if reachesLeader(cluster) { // otherwise there is a line about the leader
+		problems = append(problems, awaitReceivers()...)
+	}
+
 	sortProblems(problems)
 	report.Ok = len(problems) == 0 || problems[0].rank >= rankMember
 	report.Tone, report.Headline = headline(problems, report.Services)

@@ -355,7 +355,7 @@ func (in *installation) awaitDrainAllowed() {
 
 // overviewPaths are what the UI's overview page reads when it opens (web/ui/src/pages/overview/reads.ts).
 var overviewPaths = append([]string{
-	"/regions", "/services", "/pools", "/templates", "/controls", "/drills", "/geo/points", "/primaries", "/revisions?limit=40", "/cluster",
+	"/regions", "/services", "/pools", "/templates", "/controls", "/drills", "/geo/points", "/revisions?limit=40", "/cluster",
 }, livePaths...)
 
 // livePaths are what the page reads again after a verdict or a control (web/ui/src/api/events.ts).

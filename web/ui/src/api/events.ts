@@ -13,9 +13,9 @@ const seen = ['/status', '/health', '/pool-health', '/explain', '/answers', '/sa
 /** What an event of each type makes stale. */
 export const touched: Record<string, readonly string[]> = {
   verdict: [...seen, '/reports', '/controls'],
-  primary: [...seen, '/primaries', '/controls', '/drills'],
+  primary: [...seen, '/controls', '/drills'],
   signal: ['/signals', '/health', '/pool-health'],
-  control: [...seen, '/controls', '/primaries', '/audit', '/revisions', '/residual'],
+  control: [...seen, '/controls', '/audit', '/revisions', '/residual'],
   window: ['/windows', '/controls', '/drills', '/residual'],
   config: [...config, ...seen, '/controls', '/revisions', '/audit', '/drafts'],
   hostname: seen,

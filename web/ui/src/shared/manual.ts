@@ -6,9 +6,6 @@ export const topics = {
   unreliable: 'troubleshooting#a-pool-is-unreliable',
   leaderless: 'troubleshooting#writes-fail',
   evidence: 'drain#measure-traffic',
-  databases: 'databases',
-  safety: 'safety',
-  drain: 'drain',
 } as const
 
 export type Topic = keyof typeof topics

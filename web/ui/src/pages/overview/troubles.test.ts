@@ -14,7 +14,7 @@ const problem = (summary: string, more?: Partial<Trouble>): Trouble => ({
 const report = (tone: string, headline: string, ...problems: Trouble[]) =>
   ({ tone, headline, problems }) as Schemas['StatusReport']
 
-test('the headline takes its problem out of the list, and advice stays last', () => {
+test('the headline takes its problem out of the list', () => {
   const status = report(
     'degraded',
     'us is down',
@@ -22,19 +22,13 @@ test('the headline takes its problem out of the list, and advice stays last', ()
     problem('us is down', { urgent: true }),
     problem('advice', { advice: true }),
   )
-  const { lead, others } = arrange(status, [problem('two primaries')], false)
+  const { lead, others } = arrange(status, false)
   expect(lead?.summary).toBe('us is down')
-  expect(others.map((p) => p.summary)).toEqual(['alarm', 'two primaries', 'advice'])
-})
-
-test('a control is listed once', () => {
-  const status = report('degraded', 'us is drained', problem('us is drained', { urgent: true, control: 'c1' }))
-  const { others } = arrange(status, [problem('first', { control: 'c1' }), problem('second', { control: 'c2' })], false)
-  expect(others.map((p) => p.summary)).toEqual(['second'])
+  expect(others.map((p) => p.summary)).toEqual(['alarm', 'advice'])
 })
 
 test('an old report is not green, but still shows an outage', () => {
-  expect(arrange(report('up', 'Your service is up'), [], false).tone).toBe('up')
-  expect(arrange(report('up', 'Your service is up'), [], true).tone).toBe('unknown')
-  expect(arrange(report('down', 'www is down'), [], true).tone).toBe('down')
+  expect(arrange(report('up', 'Your service is up'), false).tone).toBe('up')
+  expect(arrange(report('up', 'Your service is up'), true).tone).toBe('unknown')
+  expect(arrange(report('down', 'www is down'), true).tone).toBe('down')
 })
