@@ -1,3 +1,4 @@
+import { useAddresses } from '../api/addresses'
 import { bare } from '../api/names'
 import { Go } from './Go'
 
@@ -20,3 +21,6 @@ export function EndpointLink({ id, addresses = [], fw }: { id: string; addresses
     </>
   )
 }
+
+/** Like `EndpointLink`, but it looks the addresses up. */
+export const AddressedLink = ({ id }: { id: string }) => <EndpointLink id={id} addresses={useAddresses().get(id)} />

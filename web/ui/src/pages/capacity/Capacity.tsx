@@ -5,6 +5,7 @@ import { useRef } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
+import { DrainOrLift } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
 import { LoadBars, ResultBadge, barKey } from '../../shared/LoadBars'
 import { Loaded, Page } from '../../shared/Page'
@@ -29,6 +30,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
       actions={
         <Group gap="xs">
           {button}
+          {forecast.lost && <DrainOrLift target={forecast.lost} />}
           <ResultBadge result={forecast.result} />
         </Group>
       }

@@ -1,7 +1,6 @@
 import { Alert, Text } from '@mantine/core'
 import { getRouteApi } from '@tanstack/react-router'
 
-import { useAddresses } from '../../api/addresses'
 import type { Schemas } from '../../api/client'
 import { type Control, controlName, drains, useControls } from '../../api/controls'
 import { Actor } from '../../shared/Actor'
@@ -10,7 +9,7 @@ import { Countdown } from '../../shared/Countdown'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { LiftAction } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
-import { EndpointLink } from '../../shared/EndpointLink'
+import { AddressedLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
 import { targetText } from '../../shared/kinds'
 import { Loaded, Page } from '../../shared/Page'
@@ -37,14 +36,12 @@ const nodeColumns: Column<Schemas['NodeWindow']>[] = [
   { key: 'closes', title: 'Expiry of cached answers', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
 ]
 
-const Covered = ({ id }: { id: string }) => <EndpointLink id={id} addresses={useAddresses().get(id)} />
-
 const endpointColumns: Column<Schemas['CoveredEndpoint']>[] = [
   {
     key: 'endpoint',
     title: 'Endpoint',
     wrap: true,
-    cell: (e) => <Covered id={e.endpoint} />,
+    cell: (e) => <AddressedLink id={e.endpoint} />,
   },
   { key: 'health', title: 'Health checks', cell: (e) => <StatusBadge state={e.measured} /> },
   {

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { bare } from '../../api/names'
 import { get } from '../../api/queries'
 import { DrainOrLift, LiftAction } from '../../shared/Drain'
-import { EndpointLink } from '../../shared/EndpointLink'
+import { AddressedLink, EndpointLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
 import { ManualLink } from '../../shared/ManualLink'
 import { count } from '../../shared/number'
@@ -126,7 +126,7 @@ function Actions({ trouble: { kind, target, control: id } }: { trouble: Trouble 
     case 'unreliable':
       return target && <DrainOrLift target={target} button={{}} />
     case 'certificate':
-      return target && <EndpointLink id={target} />
+      return target && <AddressedLink id={target} />
     case 'primary':
       return (
         <Go to="/health" search={{ q: target && bare(target) }}>
@@ -137,6 +137,8 @@ function Actions({ trouble: { kind, target, control: id } }: { trouble: Trouble 
       return <Go to="/capacity">Capacity</Go>
     case 'rule':
       return <Go to="/safety-rules">Safety rules</Go>
+    case 'notification':
+      return <Go to="/notifications">Notifications</Go>
     case 'cluster':
       return <Go to="/cluster">Cluster</Go>
     default:
