@@ -53,6 +53,7 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 	var all sync.WaitGroup
 	defer all.Wait()
 
+	n.forgetDeliveries()
 	workers := map[string]running{}
 	defer func() {
 		for _, w := range workers {
@@ -68,6 +69,7 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 			if o, ok := s.Receivers.Get(name); !ok || !reflect.DeepEqual(o.Spec, w.of) {
 				w.stop()
 				delete(workers, name)
+				n.forgetStatus(name)
 			}
 		}
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -24,6 +26,33 @@ func TestOversizedReplyFailsOneAttempt(t *testing.T) {
 	if _, err := n.CallOnce(t.Context(), notification.WebhookCall{URL: receiver.URL}); err == nil || !strings.Contains(err.Error(), "exceeded") || failures != 1 {
 		t.Errorf("%v, with %d failures counted", err, failures)
 	}
+}
+
+func TestOutdatedFailuresAreForgotten(t *testing.T) {
+	broken := newFakeReceiver(t, http.StatusForbidden, http.StatusForbidden)
+	receiver := notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: broken.URL}}
+	w := newTestCluster(t, 2, receiver)
+	n := w.addNotifier()
+
+	fail := func() {
+		t.Helper()
+		if _, err := n.Test(t.Context(), "ops"); err != nil || n.Status().Receivers[0].Failing == "" {
+			t.Fatalf("no failure is recorded: %v", err)
+		}
+	}
+	forgotten := func() bool { return n.Status().Receivers[0].Failing == "" }
+
+	stop := w.lead(n)
+	fail()
+	stop()
+	w.lead(n)
+	eventually(t, "a new term forgets the failure", forgotten)
+
+	fail()
+	receiver.Webhook = &notification.WebhookReceiver{URL: broken.URL + "/other"}
+	receiver.Route = &notification.Route{Severities: []string{notification.Critical}} // so that the edit is not delivered
+	w.apply(change.PutConfig{Config: policy.Config{Notifications: []notification.Receiver{receiver}}})
+	eventually(t, "an edit forgets the failure", forgotten)
 }
 
 func TestRetryAfter(t *testing.T) {

@@ -274,6 +274,22 @@ func (n *Notifier) recordDelivery(d notification.Delivery) {
 	}
 }
 
+// forgetDeliveries empties the delivery log and the receivers' status. Other leaders have made later deliveries.
+func (n *Notifier) forgetDeliveries() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	n.deliveries = nil
+	clear(n.receivers)
+}
+
+// forgetStatus removes the status of a receiver that has been edited or deleted.
+func (n *Notifier) forgetStatus(receiver string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.receivers, receiver)
+}
+
 // Status returns the status of each receiver, and this node's deliveries, newest first.
 func (n *Notifier) Status() notification.Notifications {
 	s := n.cfg.State()
