@@ -7135,7 +7135,7 @@ components:
       required: [ok, tone, headline, node, current, at, index, services, problems, work, cluster]
       properties:
         ok: {type: boolean, description: 'False if any problem is `urgent`. `meridian status` then exits with 2.'}
-        tone: {$ref: '#/components/schemas/EndpointState', description: 'The tone of the headline. `up`: green. `degraded`: amber; clients get errors or are away from their first choice, or a database has competing primaries. `down`: red; a service is down. `unknown`: not known or not monitored.'}
+        tone: {$ref: '#/components/schemas/EndpointState', description: 'The tone of the headline. `up`: green. `degraded`: amber; clients get errors or are away from their first choice. `down`: red; a service is down, or a database has competing primaries. `unknown`: not known or not monitored.'}
         headline: {type: string, description: 'One sentence: the summary of the worst problem that affects users, or else that all is well.'}
         node: {type: string, description: The node that made the report.}
         current: {type: boolean, description: 'False if this node has no state or no leader, or too few vantages vote. Health may then be out of date, and no service counts as up.'}

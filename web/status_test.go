@@ -391,63 +391,108 @@ func problemsOfKind(report api.StatusReport, kind string) (list []string) {
 	return list
 }
 
+// databaseWriters makes web-us-east a database, and www.example.com the service for its writers.
+const databaseWriters = `
+monitors: [{name: db, redis: {port: 6379, role: observe}}]
+pools:
+  - {name: web-us-east, region: us-east, monitor: db, endpoints: [{name: a, address: 192.0.2.11}, {name: b, address: 192.0.2.12}]}
+services: [{name: www.example.com, steer: {pool: web-us-east, role: primary}}]
+`
+
+// newDatabaseRig returns a rig that serves a database with the given primary and handover. Its endpoints are up, unless
+// they are listed as down.
+func newDatabaseRig(t *testing.T, primary policy.Primary, handover policy.Handover, down ...string) *rig {
+	r := newStatusRig(t)
+	r.merge(databaseWriters)
+	for _, name := range []string{"a", "b"} {
+		status := policy.Up
+		if slices.Contains(down, name) {
+			status = policy.Down
+		}
+		r.node.SetVerdict("web-us-east/"+name+"@db", status)
+	}
+
+	s := r.node.State().Clone()
+	s.Primaries.Set("web-us-east", primary)
+	if handover.Phase != "" {
+		s.Handovers.Set("web-us-east", handover)
+	}
+
+	r.node.Canary = s
+	return r
+}
+
 func TestStatusListsFaultsOfPrimaries(t *testing.T) {
-	const twoPrimaries = "Pool web-us-east has 2 primaries (a and b claim to be the primary; writes go to a)"
-	at := webtest.Start.UnixNano()
+	const (
+		allUp        = "Your service is up"
+		twoPrimaries = "Pool web-us-east has 2 primaries (a (192.0.2.11) and b (192.0.2.12) claim to be the primary; writers are sent to a)"
+		drained      = "Writes to pool web-us-east still go to its drained primary a (192.0.2.11)"
+	)
+	now := time.Now().Add(time.Hour).UnixNano() // within the grace period by any clock
+	waiting := policy.Handover{From: "a", Phase: policy.HandoverWaiting}
 
 	for name, c := range map[string]struct {
-		primary  policy.Primary
-		handover policy.Handover
-		want     string
-		urgent   bool
+		primary              policy.Primary
+		handover             policy.Handover
+		down                 []string
+		line, tone, headline string
 	}{
-		"one primary": {primary: policy.Primary{Endpoint: "a"}},
-		"none yet":    {primary: policy.Primary{Lost: at}},
-		"a promotion": {primary: policy.Primary{Endpoint: "a", Rivals: []string{"b"}, Contested: at}, want: twoPrimaries},
+		"one primary": {primary: policy.Primary{Endpoint: "a"}, tone: "up", headline: allUp},
+		"a promotion": {
+			primary: policy.Primary{Endpoint: "a", Rivals: []string{"b"}, Contested: now},
+			line:    twoPrimaries, tone: "up", headline: allUp,
+		},
 		"a split brain": {
-			primary: policy.Primary{Endpoint: "a", Rivals: []string{"b"}, Contested: at, Alarmed: true},
-			want:    twoPrimaries, urgent: true,
+			primary: policy.Primary{Endpoint: "a", Rivals: []string{"b"}, Contested: now, Alarmed: true},
+			line:    twoPrimaries, tone: "down", headline: "Pool web-us-east has 2 primaries",
 		},
-		"a replaced primary returns": {
-			primary: policy.Primary{Endpoint: "a", Lost: at, Rivals: []string{"b"}, Contested: at, Alarmed: true},
-			want:    "Pool web-us-east has a disputed primary (b claims to be the primary; writes go to a)", urgent: true,
+		"only a replaced primary is left": {
+			primary: policy.Primary{Endpoint: "a", Lost: now, Rivals: []string{"b"}, Contested: now, Alarmed: true}, down: []string{"a"},
+			line: "Pool web-us-east has a disputed primary (b (192.0.2.12) claims to be the primary; writers are sent to a)",
+			tone: "down", headline: "Pool web-us-east has a disputed primary",
 		},
-		"a lost primary": {
-			primary: policy.Primary{Endpoint: "a", Lost: at},
-			want:    "Pool web-us-east has no primary (writes still go to a until another server is promoted)",
+		"a drained primary was stopped": {
+			primary: policy.Primary{Endpoint: "a", Lost: now}, handover: waiting, down: []string{"a"},
+			line: "Pool web-us-east has no primary (writers are still sent to a (192.0.2.11))",
+			tone: "degraded", headline: "Pool web-us-east has no primary",
+		},
+		"no primary for long": {
+			primary: policy.Primary{Endpoint: "a", Lost: 1}, down: []string{"a"},
+			tone: "down", headline: "www.example.com is down for writers",
 		},
 		"a switchover": {
-			primary:  policy.Primary{Endpoint: "a", Lost: at},
-			handover: policy.Handover{From: "a", Phase: policy.HandoverSwitching},
+			primary: policy.Primary{Endpoint: "a", Lost: now}, handover: policy.Handover{From: "a", Phase: policy.HandoverSwitching},
+			tone: "up", headline: allUp,
 		},
 		"a drained primary": {
-			primary:  policy.Primary{Endpoint: "a"},
-			handover: policy.Handover{From: "a", Phase: policy.HandoverWaiting},
-			want:     "Writes to pool web-us-east still go to its drained primary a (no other server has been promoted)",
+			primary: policy.Primary{Endpoint: "a"}, handover: waiting,
+			line: drained + " (no other server has been promoted)", tone: "up", headline: allUp,
 		},
 		"a failed switchover": {
-			primary:  policy.Primary{Endpoint: "a"},
-			handover: policy.Handover{From: "a", Phase: policy.HandoverWaiting, Problem: "Patroni refused"},
-			want:     "Writes to pool web-us-east still go to its drained primary a (Patroni refused)",
+			primary: policy.Primary{Endpoint: "a"}, handover: policy.Handover{From: "a", Phase: policy.HandoverWaiting, Problem: "Patroni refused"},
+			line: drained + " (Patroni refused)", tone: "up", headline: allUp,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newStatusRig(t)
-			s := r.node.State().Clone()
-			s.Primaries.Set("web-us-east", c.primary)
-			if c.handover.Phase != "" {
-				s.Handovers.Set("web-us-east", c.handover)
+			got := newDatabaseRig(t, c.primary, c.handover, c.down...).status()
+			line := strings.Join(problemsOfKind(got, "primary"), "; ")
+			if line != c.line || string(got.Tone) != c.tone || got.Headline != c.headline {
+				t.Fatalf("got %+v", got)
 			}
-			r.node.Canary = s
 
-			got := r.status()
-			if line := strings.Join(problemsOfKind(got, "primary"), "; "); line != c.want || got.Ok == c.urgent {
-				t.Errorf("got %q and ok=%v", line, got.Ok)
-			}
-			if c.urgent && !strings.HasPrefix(c.want, got.Headline) {
-				t.Errorf("the headline is %q", got.Headline)
+			affected := !got.Ok && got.Services.Up == 0 && slices.Equal(got.Problems[0].Services, []string{"www.example.com"})
+			if affected != (c.headline != allUp) {
+				t.Errorf("the service is counted wrongly in %+v", got)
 			}
 		})
+	}
+}
+
+// Restarting a former primary as it is would make two.
+func TestStatusAdvisesToRebuildAFormerPrimary(t *testing.T) {
+	got := newDatabaseRig(t, policy.Primary{Endpoint: "b", Before: "a"}, policy.Handover{}, "a").status()
+	if len(got.Problems) != 1 || !strings.HasPrefix(got.Problems[0].Next, "Bring it back as a replica of b") {
+		t.Errorf("got %+v", got.Problems)
 	}
 }
 

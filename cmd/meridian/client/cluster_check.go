@@ -89,9 +89,9 @@ cluster could not be queried.`,
 	return c
 }
 
-// statusNotes returns a note that points to meridian status if a region is down, or if clients are affected by
-// endpoints that are down or drained, or by competing primaries. The check does not depend on it, so an error gives no
-// note; older nodes lack the route.
+// statusNotes returns a note that points to meridian status if a region is down, if notifications fail, or if
+// clients are affected by a database's primaries or by endpoints that are down or drained. The check does not depend on
+// it, so an error gives no note; older nodes lack the route.
 func statusNotes(ctx context.Context, conn *apiClient) []string {
 	report, _, err := decode[api.StatusReport](readResponse(conn.GetStatus(ctx, nil)))
 	if err != nil {
@@ -101,7 +101,7 @@ func statusNotes(ctx context.Context, conn *apiClient) []string {
 	problems := slices.DeleteFunc(report.Problems, func(p api.StatusProblem) bool {
 		regionDown := p.Kind == "down" && p.Target == "region/"+p.Region
 		affectsClients := p.Urgent && (p.Kind == "down" || p.Kind == "control" || p.Kind == "primary")
-		return !regionDown && !affectsClients
+		return !regionDown && !affectsClients && p.Kind != "notification"
 	})
 
 	switch len(problems) {

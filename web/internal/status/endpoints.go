@@ -82,6 +82,9 @@ func (v *survey) describe(f *finding) problem {
 		if p.Target == "region/"+p.Region {
 			p.Manual = manualRegion
 		}
+		if primary := v.otherPrimary(sample.ID); primary != "" && len(f.pools) == 1 {
+			p.Next = "Bring it back as a replica of " + primary + ", and not as a second primary. To see the probes"
+		}
 		if sample.Measured != policy.Down {
 			p.Cause = sample.Why
 		}
@@ -170,14 +173,27 @@ func (v *survey) subject(f *finding, sample *steer.Member, p *problem) (text str
 	}
 
 	p.Target = sample.ID
-	text = "Endpoint " + strings.TrimPrefix(sample.ID, "endpoint/")
-	for i := range pool.Endpoints {
-		e := &pool.Endpoints[i]
-		if addresses := snapshot.EndpointAddresses(e); len(addresses) > 0 && policy.EndpointID(pool.Name, e.Name) == sample.ID {
-			text += " (" + addresses[0] + ")"
+	path := strings.TrimPrefix(sample.ID, "endpoint/")
+	return "Endpoint " + path + v.addressOf(pool.Name, strings.TrimPrefix(path, pool.Name+"/")) + in, false
+}
+
+// addressOf returns an endpoint's first address in brackets after a space, or "" if it has none.
+func (v *survey) addressOf(pool, name string) string {
+	o := v.snap.State.Pools.Ref(pool)
+	if o == nil {
+		return ""
+	}
+
+	for i := range o.Spec.Endpoints {
+		e := &o.Spec.Endpoints[i]
+		if e.Name != name {
+			continue
+		}
+		if addresses := snapshot.EndpointAddresses(e); len(addresses) > 0 {
+			return " (" + addresses[0] + ")"
 		}
 	}
-	return text + in, false
+	return ""
 }
 
 // destinations names the places where the clients went: regions, or pools within the region that they left.

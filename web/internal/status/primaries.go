@@ -3,28 +3,61 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// primaryProblems returns a line for each database pool that has no primary, has several, or whose drained
-// primary waits to be replaced.
-func primaryProblems(s *policy.State) (list []problem) {
+// restorePrimary is the next step for a database without a primary.
+const restorePrimary = "Bring the primary back, or promote a replica. To follow it"
+
+// addConflicts finds the pools whose competing primaries have raised the alarm. A promotion also makes two primaries, but
+// only for a moment.
+func (v *survey) addConflicts() {
+	for pool, primary := range v.snap.State.Primaries.Refs {
+		if primary.Alarmed && len(primary.Rivals) > 0 {
+			v.conflicts[pool] = &nameList{}
+		}
+	}
+}
+
+// addToConflicts names a service in the conflicts of its pools, and reports whether there are any.
+func (v *survey) addToConflicts(svc *snapshot.Service) bool {
+	if len(v.conflicts) == 0 {
+		return false
+	}
+
+	var found []string // both sides of a service may use the same pool
+	for _, p := range svc.Pools() {
+		if services := v.conflicts[p.Name]; services != nil && !slices.Contains(found, p.Name) {
+			services.add(svc.ID)
+			found = append(found, p.Name)
+		}
+	}
+	return len(found) > 0
+}
+
+// primaryProblems returns a line for each database pool that has no primary, has several, or whose drained primary waits
+// to be replaced.
+func (v *survey) primaryProblems() (list []problem) {
+	s := v.snap.State
 	for pool, primary := range s.Primaries.Refs {
 		handover, _ := s.Handovers.Get(pool)
-		hadPrimary := primary.Endpoint != "" || primary.Before != ""
+		lost := primary.Lost != 0 && (primary.Endpoint != "" || primary.Before != "")
+		writers := v.stranded[pool]
 
 		switch {
 		case len(primary.Rivals) > 0:
-			list = append(list, describeConflict(pool, primary))
-		case primary.Lost != 0 && hadPrimary && handover.Phase != policy.HandoverSwitching:
-			list = append(list, describeVacancy(pool, primary))
-		}
-
-		if handover.Problem != "" || handover.Phase == policy.HandoverWaiting {
-			list = append(list, describeHandover(s, pool, handover))
+			list = append(list, v.describeConflict(pool, primary))
+		case lost && writers.count > 0 && v.outages[writers.first[0]] != nil: // the outage has a line
+		case lost && handover.Phase != policy.HandoverSwitching:
+			list = append(list, v.describeVacancy(pool, primary, writers))
+		case handover.Problem != "" || handover.Phase == policy.HandoverWaiting:
+			list = append(list, v.describeHandover(pool, handover))
 		}
 	}
 
@@ -39,47 +72,70 @@ func newPrimaryProblem(pool string, since int64) problem {
 	}}
 }
 
-// describeConflict describes competing primaries. They are urgent once the alarm is raised, because a promotion also
-// makes two for a moment.
-func describeConflict(pool string, primary *policy.Primary) problem {
+// describeConflict describes competing primaries.
+func (v *survey) describeConflict(pool string, primary *policy.Primary) problem {
 	p := newPrimaryProblem(pool, primary.Contested)
-	p.Cause = primary.DescribeConflict()
 	p.Manual = manualConflict
 
-	p.Summary = "Pool " + pool + " has a disputed primary"
-	if n := len(primary.Claims()); n > 1 {
-		p.Summary = fmt.Sprintf("Pool %s has %d primaries", pool, n)
+	var claims []string
+	for _, name := range primary.Claims() {
+		claims = append(claims, name+v.addressOf(pool, name))
 	}
 
+	p.Summary = "Pool " + pool + " has a disputed primary"
+	if len(claims) > 1 {
+		p.Summary = fmt.Sprintf("Pool %s has %d primaries", pool, len(claims))
+	}
+	p.Cause = fmt.Sprintf("%s %s to be the primary; writers are sent to %s",
+		strings.Join(claims, " and "), verb(len(claims), "claims", "claim"), cmp.Or(primary.Endpoint, "one of them"))
+
 	p.Next = "A promotion may be under way. To follow it"
-	if primary.Alarmed {
-		p.rank = rankErrors
+	if services := v.conflicts[pool]; services != nil {
 		p.Tone = toneDown
-		p.Next = primary.Advice() + ". To see the servers"
+		p.Services, p.ServiceCount = services.first, services.count
+		p.Next = primary.Advice() + ". To follow it"
+	}
+	if p.ServiceCount > 0 {
+		p.rank = rankOutage
 	}
 	return p
 }
 
-// describeVacancy describes a pool without a primary. The services that this takes down have a line of their own.
-func describeVacancy(pool string, primary *policy.Primary) problem {
+// describeVacancy describes a pool without a primary, before that counts as an outage of its services for writers.
+func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers nameList) problem {
 	p := newPrimaryProblem(pool, primary.Lost)
 	p.Tone = toneDown
 	p.Summary = "Pool " + pool + " has no primary"
-	p.Next = "Promote a replica, or repair the cluster manager. To follow it"
+	p.Next = restorePrimary
 
 	p.Cause = "the last one is no longer in the pool"
 	if primary.Endpoint != "" {
-		p.Cause = "writes still go to " + primary.Endpoint + " until another server is promoted"
+		p.Cause = "writers are still sent to " + primary.Endpoint + v.addressOf(pool, primary.Endpoint)
+	}
+
+	if writers.count > 0 {
+		p.rank = rankNoPrimary
+		p.Services, p.ServiceCount = writers.first, writers.count
 	}
 	return p
 }
 
 // describeHandover describes a drained primary that no other server has replaced.
-func describeHandover(s *policy.State, pool string, h policy.Handover) problem {
+func (v *survey) describeHandover(pool string, h policy.Handover) problem {
 	p := newPrimaryProblem(pool, h.At)
-	p.Summary = fmt.Sprintf("Writes to pool %s still go to its drained primary %s", pool, h.From)
-	p.Cause = cmp.Or(wording.WithTokenNames(s, h.Problem), "no other server has been promoted")
+	p.Summary = fmt.Sprintf("Writes to pool %s still go to its drained primary %s%s", pool, h.From, v.addressOf(pool, h.From))
+	p.Cause = cmp.Or(wording.WithTokenNames(v.snap.State, h.Problem), "no other server has been promoted")
 	p.Next = "Switch the primary over by hand, or lift the drain. To follow it"
 	p.Manual = manualHandover
 	return p
+}
+
+// otherPrimary returns the primary of an endpoint's pool, or "" if the pool has none or the endpoint is the primary.
+func (v *survey) otherPrimary(endpoint string) string {
+	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
+	primary, _ := v.snap.State.Primaries.Get(pool)
+	if primary.Endpoint == name || primary.Lost != 0 {
+		return ""
+	}
+	return primary.Endpoint
 }

@@ -36,15 +36,16 @@ const (
 type rank int
 
 const (
-	rankOutage   rank = iota // services have nothing that works
-	rankBlind                // nothing can be known, or fail over
-	rankErrors               // clients get endpoints that fail, or write to competing primaries
-	rankResort               // clients get a last resort
-	rankCritical             // a critical alarm of the cluster
-	rankDiverted             // clients are away from their first choice
-	rankUnknown              // clients get endpoints whose health is unknown
-	rankMember               // a member is missing; from here on, users are all right
-	rankSpare                // an endpoint fails, and others stand in for it or soon will
+	rankOutage    rank = iota // services have nothing that works, or competing primaries
+	rankBlind                 // nothing can be known, or fail over
+	rankNoPrimary             // writes fail, but a promotion may be under way
+	rankErrors                // clients get endpoints that fail
+	rankResort                // clients get a last resort
+	rankCritical              // a critical alarm of the cluster
+	rankDiverted              // clients are away from their first choice
+	rankUnknown               // clients get endpoints whose health is unknown
+	rankMember                // a member is missing; from here on, users are all right
+	rankSpare                 // an endpoint fails, and others stand in for it
 	rankWarning
 	rankAdvice
 )
@@ -100,7 +101,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		awaitRules := async.Go(func() []problem { return ruleProblems(from.Snapshot, from.Now) })
 		v := r.survey(from.Snapshot, from.Now, report.ByService)
 		report.Services = v.counts
-		problems = slices.Concat(v.serviceProblems(), v.endpointProblems(), primaryProblems(from.State), awaitRules())
+		problems = slices.Concat(v.serviceProblems(), v.primaryProblems(), v.endpointProblems(), awaitRules())
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)
 	}

@@ -23,7 +23,7 @@ var serviceFailures = [...]struct {
 	kind, state, cause string
 }{
 	noAnswer:          {rankOutage, "outage", "down", "no endpoint is available for some or all clients, so they get no address"},
-	noPrimary:         {rankOutage, "outage", "down for writers", "the database has no primary"},
+	noPrimary:         {rankOutage, "outage", "down for writers", "their databases have no primary"},
 	noWorkingEndpoint: {rankOutage, "outage", "down", "nothing works for some or all clients, so they get endpoints that are down"},
 	onLastResort:      {rankResort, "last-resort", "on the last resort", "none of the usual endpoints is available for some or all clients"},
 	onDrained:         {rankResort, "last-resort", "running on drained endpoints", "nothing else is available for some or all clients"},
@@ -68,7 +68,11 @@ func (v *survey) serviceProblems() (list []problem) {
 
 		switch o := v.outages[first]; {
 		case failure == noPrimary:
-			p.Next, p.Command = "Promote a replica, or repair the cluster manager", "meridian get primaries"
+			p.Next, p.Command, p.Manual = restorePrimary, "meridian get primaries", manualDatabases
+			if v.stranded[o.Pool].count == names.count {
+				p.Cause = "pool " + o.Pool + " has no primary"
+				p.Since = clockTime(o.Since)
+			}
 		case o != nil && len(o.Holding) > 0:
 			p.Next, p.Command = o.Holding[0].Target+" works, but is held back. To use it", liftCommand(o.Holding[0])
 		}

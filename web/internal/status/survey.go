@@ -86,6 +86,9 @@ type survey struct {
 	failing     [len(serviceFailures)]nameList
 	outages     map[string]*safety.Outage // by service
 	unmonitored nameList
+
+	conflicts map[string]*nameList // by pool with competing primaries: its services
+	stranded  map[string]nameList  // by pool without a primary: its services for writers
 }
 
 // survey examines every pool and service of a snapshot. It adds each service's state to states, unless that is nil.
@@ -93,15 +96,11 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, states map[str
 	v := &survey{
 		snap: snap, now: now, findings: map[fault]*finding{}, merged: map[fault]bool{}, inRegion: map[string]int{},
 		unreliable: map[string]*policy.FailureVerdict{}, outages: map[string]*safety.Outage{},
+		conflicts: map[string]*nameList{}, stranded: map[string]nameList{},
 	}
 	v.addPools()
-
-	outages := safety.Outages(snap.State, snap.LocallyDown())
-	for i := range outages {
-		if outages[i].Due(max(snap.State.Clock, now.UnixNano())) {
-			v.outages[outages[i].Service] = &outages[i]
-		}
-	}
+	v.addOutages()
+	v.addConflicts()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,13 +128,30 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, states map[str
 			v.addImpact(im)
 		}
 
-		state := v.addService(svc.ID, tiers, im)
+		state := v.addService(svc, tiers, im)
 		if states != nil {
 			states[svc.ID] = state
 		}
 	}
 
 	return v
+}
+
+// addOutages records the outages that are due, and the services for writers that have no primary.
+func (v *survey) addOutages() {
+	outages := safety.Outages(v.snap.State, v.snap.LocallyDown())
+	for i := range outages {
+		o := &outages[i]
+		if o.Due(max(v.snap.State.Clock, v.now.UnixNano())) {
+			v.outages[o.Service] = o
+		}
+
+		if o.Pool != "" {
+			writers := v.stranded[o.Pool]
+			writers.add(o.Service)
+			v.stranded[o.Pool] = writers
+		}
+	}
 }
 
 // faultOf returns the fault of a member. Its kind is "" if there is none.
@@ -343,7 +359,8 @@ func (v *survey) addImpact(im *impact) {
 }
 
 // addService counts a service, names it in the findings that concern it, and returns its state.
-func (v *survey) addService(id string, tiers snapshot.Tiers, im *impact) string {
+func (v *survey) addService(svc *snapshot.Service, tiers snapshot.Tiers, im *impact) string {
+	id := svc.ID
 	for e := servesErrors; e >= noEffect; e-- { // a finding lists a service once, under its worst effect
 		for _, c := range im.consequences {
 			if c.effect != e {
@@ -362,11 +379,12 @@ func (v *survey) addService(id string, tiers snapshot.Tiers, im *impact) string 
 		v.failing[failure].add(id)
 	}
 
+	contested := v.addToConflicts(svc)
 	switch {
 	case failed && serviceFailures[failure].rank == rankOutage:
 		v.counts.Down++
 		return "down"
-	case im.worst == servesErrors:
+	case im.worst == servesErrors || contested:
 		v.counts.Degraded++
 		return "degraded"
 	case failed || im.worst == diverts:
