@@ -49,11 +49,12 @@ func TestPackages(t *testing.T) {
 	base := os.Getenv("MERIDIAN_DEBIAN_ROOT")
 	if base == "" {
 		base = t.TempDir()
-		hostShell(t, base, "debootstrap --variant=minbase --include=systemd,dbus,curl,sudo,knot-dnsutils bookworm .")
+		hostShell(t, base, "debootstrap --variant=minbase --include=systemd,dbus,curl,sudo,knot-dnsutils,bind9-dnsutils,iproute2 bookworm .")
 	}
 
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
 	t.Run("oldest", func(t *testing.T) { debFromOldest(bootDebian(t, base, dir)) })
+	t.Run("anycast", func(t *testing.T) { anycastGrace(bootDebian(t, base, dir)) })
 	t.Run("rpm", func(t *testing.T) { rpmLifeCycle(t, base, dir) })
 	t.Run("image", func(t *testing.T) { testImageServes(t, filepath.Join(dir, "1.0.0")) })
 }
@@ -80,7 +81,7 @@ func bootDebian(t *testing.T, base, packages string) *debian {
 	hostShell(t, dir, `cp -a $BASE/. .; chmod 755 .; echo localhost > etc/hostname
 		echo 'APT::Install-Recommends "false";' > etc/apt/apt.conf.d/offline`, "BASE="+base)
 	cmd := exec.Command("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--link-journal=no", "--console=passive",
-		"--directory="+dir, "--bind-ro="+packages+":/mnt",
+		"--directory="+dir, "--bind-ro="+packages+":/mnt", "--capability=CAP_NET_ADMIN",
 		"--network-namespace-path="+filepath.Join(harness.NamespaceDir, d.net.Name), "--boot")
 	cmd.Stderr = t.Output()
 
@@ -89,7 +90,7 @@ func bootDebian(t *testing.T, base, packages string) *debian {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			log, _ := d.shell("journalctl -u meridian -n 60").CombinedOutput()
+			log, _ := d.shell("journalctl -u 'meridian*' -n 60").CombinedOutput()
 			t.Logf("%s", log)
 		}
 		_ = cmd.Process.Signal(syscall.SIGTERM)
@@ -204,6 +205,45 @@ func debFromOldest(d *debian) {
 	d.upgradeWithoutLoss()
 	d.expect(asAdmin+"meridian zone set example.com new.example.com. 60 A 192.0.2.1", "")
 	d.expect("kill -9 $(systemctl show -P MainPID meridian); "+askMail, mailAddress) // systemd still supervises it
+}
+
+// startAnycast adds an anycast address to the packaged node, and starts the checker with a grace period that no test
+// outlasts.
+const startAnycast = `
+ip address add 203.0.113.53/32 dev lo
+sed -i 's/"127.0.0.1:53"/&, "203.0.113.53:53"/' /etc/meridian/node.yaml
+systemctl restart meridian
+` + awaitReady + asAdmin + `meridian zone set example.com anycast-check.example.com. 300 TXT ok
+cd /usr/share/meridian/anycast
+install -m 0755 meridian-anycast /usr/local/sbin/
+install -m 0644 meridian-anycast.service /etc/systemd/system/
+install -m 0644 anycast.env /etc/meridian/
+printf 'ANYCAST_ADDRESSES=203.0.113.53/24\nANYCAST_GRACE=3600\n' >>/etc/meridian/anycast.env
+systemctl enable --now meridian-anycast
+`
+
+// anycastGrace checks that the anycast checker's grace period delays a planned stop of the node, but not its restart
+// after a crash.
+func anycastGrace(d *debian) {
+	await := func(what, script string) {
+		harness.Eventually(d.t, time.Minute, what, func() error { return d.shell(script).Run() })
+	}
+	const announced = "ip address show dev anycast0 | grep 203.0.113.53"
+
+	blocks := shellBlocks(d.t, "docs/cluster.md", "Packages")
+	d.expect("cd /mnt/1.0.0\n"+blocks[0]+"\n"+blocks[1], mailAddress)
+	d.expect(startAnycast, "")
+	await("the route is announced", announced)
+
+	d.expect("kill -9 $(systemctl show -P MainPID meridian)", "")
+	await("the checker lets the node restart", "journalctl -u meridian-anycast | grep 'Withdrawn. Not waiting'")
+	d.expect(askMail, mailAddress)
+	await("the route is announced again", announced)
+
+	d.expect("systemctl stop --no-block meridian", "")
+	await("the checker waits", "journalctl -u meridian-anycast | grep 'Withdrawn. Waiting 3600 s'")
+	d.expect("kdig @203.0.113.53 +short mail.example.com", mailAddress)
+	d.expect("systemctl kill --signal=KILL meridian-anycast", "")
 }
 
 // rpmLifeCycle runs the scripts with rpm's arguments, in a tree where systemd is not running.
