@@ -23,12 +23,27 @@ func (s *server) locallyDownChecks() map[string]bool {
 
 // addOutages adds to a the services that the control currently leaves with no working endpoint.
 func (s *server) addOutages(a *api.Control, state *policy.State) {
-	a.Outages, a.GaveWay = describeOutages(safety.Outages(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks()), a.Id)
+	a.Outages, a.GaveWay = describeOutages(safety.Outages(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks()), a.Id, (*safety.Outage).String)
 }
 
 // outageWarnings describes the services that a control leaves with no working endpoint once it has taken full effect.
 func (s *server) outageWarnings(state *policy.State, id string) (warnings []string, gaveWay bool) {
-	return describeOutages(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id), id)
+	return describeOutages(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id), id, (*safety.Outage).String)
+}
+
+// predictOutages is like outageWarnings for the dry run of a control, which nobody can lift.
+func (s *server) predictOutages(state *policy.State, id string) []string {
+	outages := safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id)
+	warnings, _ := describeOutages(outages, id, func(o *safety.Outage) string {
+		if o.GaveWay || len(o.Holding) == 0 {
+			return o.String()
+		}
+		if other := slices.IndexFunc(o.Holding, func(c *policy.Control) bool { return c.ID != id }); other >= 0 {
+			return o.Summary() + "; " + safety.Remedy(o.Holding[other])
+		}
+		return fmt.Sprintf("%s; %s has healthy endpoints, which this %s would take out", o.Summary(), o.Holding[0].Target, o.Holding[0].Action)
+	})
+	return warnings
 }
 
 // unreliableWarnings warns of the unreliable pools to which the control id may move clients.
@@ -42,7 +57,7 @@ func (s *server) unreliableWarnings(state *policy.State, id string) []string {
 
 // describeOutages describes the outages that involve the control id, and reports whether the control gave way to avoid
 // one.
-func describeOutages(all []safety.Outage, id string) (texts []string, gaveWay bool) {
+func describeOutages(all []safety.Outage, id string, describe func(*safety.Outage) string) (texts []string, gaveWay bool) {
 	more := 0
 	for i := range all {
 		o := &all[i]
@@ -53,7 +68,7 @@ func describeOutages(all []safety.Outage, id string) (texts []string, gaveWay bo
 
 		gaveWay = gaveWay || o.GaveWay
 		if len(texts) < maxOutages {
-			texts = append(texts, o.String())
+			texts = append(texts, describe(o))
 		} else {
 			more++
 		}

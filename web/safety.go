@@ -70,7 +70,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
-	outages, _ := s.outageWarnings(next, out.Made)
+	outages := s.predictOutages(next, out.Made)
 	forecast := s.controlForecast(next, out.Made, s.demand(c.Request.Context(), false))
 	out.Warnings = slices.Concat(outages, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
 	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})

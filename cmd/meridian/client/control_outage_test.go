@@ -18,7 +18,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 		}
 	}
 	const warning = "warning: service www.example.com has no working endpoint in service; region/us-east has healthy endpoints"
-	run("drain region/us-east --reason x --dry-run", "", 0, warning)
+	run("drain region/us-east --reason x --dry-run", "", 0, warning+", which this drain would take out")
 	run("drain region/us-east --reason x --in 1h --dry-run", "", 0, warning)
 	run("drain region/us-east --reason x --over 10m", "", 0, warning)
 	run("undrain region/us-east", "", 0, "")
