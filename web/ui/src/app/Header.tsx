@@ -52,9 +52,9 @@ function ClusterState() {
   return (
     <Link to="/cluster" className="clusterstate" title={`This is node ${c.node} (${c.role}). ${c.leader ? `The leader is ${c.leader}.` : 'There is no leader.'} ${there} of ${voters.length} voting nodes are reachable${quorum ? '' : ', which is not a majority'}. This node last heard from a leader ${age} ago.`}>
       <StateIcon state={state} size={11} />
-      <b className="mono">{c.node}</b>
+      <b className="mono from-sm">{c.node}</b>
       <span className="from-sm">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>
-      <span className="num">{there}/{voters.length}<span className="from-sm"> nodes</span></span>
+      <span className="num">{there}/{voters.length} nodes</span>
       <span className="num from-lg">synced {age} ago</span>
     </Link>
   )

@@ -1,4 +1,5 @@
 import { Alert, Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
@@ -18,6 +19,8 @@ import { StatusBadge } from '../../shared/Status'
 import { TailPanel } from '../../shared/Tail'
 import { Time, parseDuration, span } from '../../shared/Time'
 import { VerdictPanel } from '../../shared/Verdict'
+import { statusQuery } from './ask'
+import { failureBeside } from './troubles'
 
 const route = getRouteApi('/app/controls/$id')
 
@@ -59,6 +62,21 @@ const endpointColumns: Column<Schemas['CoveredEndpoint']>[] = [
   },
 ]
 
+/** A warning that the services which a drain has moved may need its endpoints again. */
+function FailureElsewhere({ control }: { control: string }) {
+  const failure = failureBeside(useQuery(statusQuery).data?.body.problems ?? [], control)
+  if (!failure) return null
+  return (
+    <Alert color="yellow" variant="light" title="You may need these endpoints again">
+      {failure.summary}. Check the{' '}
+      <Go to="/" className="underlined">
+        overview
+      </Go>{' '}
+      before you power them off.
+    </Alert>
+  )
+}
+
 /** One control: its countdown, who set it, each node's progress and the endpoints it covers. */
 export default function ControlPage() {
   const { id } = route.useParams()
@@ -92,6 +110,7 @@ export default function ControlPage() {
           </Text>
         )}
       </Panel>
+      {drains(c) && <FailureElsewhere control={id} />}
       {c.problem && (
         <Alert color="yellow" variant="light">
           {c.problem}

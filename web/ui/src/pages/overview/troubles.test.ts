@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 
 import type { Schemas } from '../../api/client'
-import { type Trouble, arrange } from './troubles'
+import { type Trouble, arrange, failureBeside } from './troubles'
 
 const problem = (summary: string, more?: Partial<Trouble>): Trouble => ({
   kind: 'down',
@@ -31,4 +31,12 @@ test('an old report is not green, but still shows an outage', () => {
   expect(arrange(report('up', 'Your service is up'), false).tone).toBe('up')
   expect(arrange(report('up', 'Your service is up'), true).tone).toBe('unknown')
   expect(arrange(report('down', 'www is down'), true).tone).toBe('down')
+})
+
+test('only a failure of its own services concerns a drain', () => {
+  const drain = problem('ap is drained', { kind: 'control', control: 'c1', services: ['www'] })
+  const unrelated = problem('db is down', { services: ['db'] })
+  const related = problem('eu is unreliable', { kind: 'unreliable', services: ['api', 'www'] })
+  expect(failureBeside([unrelated, drain], 'c1')).toBeUndefined()
+  expect(failureBeside([unrelated, related, drain], 'c1')).toBe(related)
 })

@@ -35,3 +35,11 @@ export function arrange(report: Schemas['StatusReport'], stale: boolean): Troubl
     others: report.problems.filter((p) => p !== lead),
   }
 }
+
+/** The worst failure that affects a service whose clients a control has moved. */
+export function failureBeside(problems: Trouble[], control: string): Trouble | undefined {
+  const moved = problems.find((p) => p.control === control)?.services ?? []
+  return problems.find(
+    (p) => ['down', 'unreliable', 'overloaded'].includes(p.kind) && p.services?.some((name) => moved.includes(name)),
+  )
+}
