@@ -382,9 +382,9 @@ func (p *Primary) Advice() string {
 	case len(p.Rivals) == 0:
 		return ""
 	case len(p.Claims()) == 1:
-		return fmt.Sprintf("Keep %s running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes, so restart %[2]s instead if you can", rivals, p.Endpoint)
+		return fmt.Sprintf("Keep %s running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes of %[2]s", rivals, p.Endpoint)
 	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm):
-		return fmt.Sprintf("Stop %s: DNS cannot fence a server, and clients may still be connected. Then rebuild %s from %s", rivals, rivals, p.Endpoint)
+		return fmt.Sprintf("Stop %s: DNS cannot fence a server, and clients may still be connected. Save any writes that %s lacks, and rebuild %[1]s as a replica", rivals, p.Endpoint)
 	}
 	return "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"
 }

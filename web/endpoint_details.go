@@ -73,6 +73,20 @@ func (f *endpointFinder) details(h policy.EndpointHealth) endpointDetails {
 	return d
 }
 
+// stateSince returns when an endpoint entered its state. An unreliable one may have gone down and up many times since.
+func stateSince(state *policy.State, h *policy.EndpointHealth) time.Time {
+	if drain := drainOf(state, h); drain != nil {
+		return clockTime(drain.Since())
+	}
+
+	for i := range h.Checks {
+		if failures := h.Checks[i].Verdict.Failures; h.State == "degraded" && failures.Unreliable() {
+			return clockTime(failures.Since)
+		}
+	}
+	return h.Since
+}
+
 // drainOf returns the control that has drained an endpoint, or nil if it is not drained.
 func drainOf(state *policy.State, h *policy.EndpointHealth) *policy.Control {
 	if h.State != "drained" {

@@ -171,11 +171,7 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 			p.Unchecked++
 		}
 
-		since := h.Since
-		if drain := drainOf(state, h); drain != nil {
-			since = clockTime(drain.Since())
-		}
-		if h.State != "up" && since.After(p.Since) {
+		if since := stateSince(state, h); h.State != "up" && since.After(p.Since) {
 			p.Since = since
 		}
 		return false

@@ -139,6 +139,14 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 			},
 			tone: "degraded", headline: "us-east is unreliable; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
 		},
+		"the reliable region is drained": {
+			prepare: func(r *rig) {
+				r.drain(`{"target":"region/eu-central","action":"drain","reason":"r"}`).wantStatus(201)
+				r.failPartly()
+			},
+			tone: "degraded", headline: "us-east is unreliable; clients are still sent there",
+			command: "meridian undrain region/eu-central", counts: api.StatusServices{Degraded: 1},
+		},
 		"a server of a half-broken region is down by chance": {
 			prepare: func(r *rig) {
 				r.failPartly()
@@ -451,6 +459,11 @@ func TestStatusListsFaultsOfPrimaries(t *testing.T) {
 			line: "Pool web-us-east has a disputed primary (b (192.0.2.12) claims to be the primary; writers are sent to a)",
 			tone: "down", headline: "Pool web-us-east has a disputed primary",
 		},
+		"a rival is not believed yet": {
+			primary: policy.Primary{Endpoint: "a", Lost: now, Rivals: []string{"b"}, Contested: now}, down: []string{"a"},
+			line: "Pool web-us-east has a disputed primary (b (192.0.2.12) claims to be the primary; writers are sent to a)",
+			tone: "degraded", headline: "Pool web-us-east has a disputed primary",
+		},
 		"a drained primary was stopped": {
 			primary: policy.Primary{Endpoint: "a", Lost: now}, handover: waiting, down: []string{"a"},
 			line: "Pool web-us-east has no primary (writers are still sent to a (192.0.2.11))",
@@ -485,6 +498,30 @@ func TestStatusListsFaultsOfPrimaries(t *testing.T) {
 				t.Errorf("the service is counted wrongly in %+v", got)
 			}
 		})
+	}
+}
+
+func TestStatusNeverAdvisesAThirdPrimary(t *testing.T) {
+	undecided := policy.Primary{Lost: 1, Rivals: []string{"a", "b"}, Contested: 1, Alarmed: true}
+	got := newDatabaseRig(t, undecided, policy.Handover{}).status()
+	promotes := func(p api.StatusProblem) bool { return strings.Contains(p.Next, "promote a replica") }
+	if got.Headline != "Pool web-us-east has 2 primaries" || slices.ContainsFunc(got.Problems, promotes) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestUnreliablePoolIsDatedFromItsIncident(t *testing.T) {
+	began := time.Now().Add(time.Hour)
+	failures := halfBroken
+	failures.Since = began.UnixNano()
+
+	r := newStatusRig(t)
+	r.recordFailures("web-eu/a", policy.Up, failures)
+	verdict, _ := r.node.State().Verdicts.Get("web-eu/a@web")
+
+	pool := decode[api.PoolHealthList](r.call("GET", "/pool-health", "").wantStatus(200)).Items[0]
+	if want := time.Unix(0, verdict.Failures.Since); !pool.Since.Equal(want) || verdict.Since == verdict.Failures.Since {
+		t.Errorf("pool %s last changed at %v, want %v", pool.Pool, pool.Since, want)
 	}
 }
 

@@ -82,7 +82,7 @@ func (v *survey) describe(f *finding) problem {
 		if p.Target == "region/"+p.Region {
 			p.Manual = manualRegion
 		}
-		if primary := v.otherPrimary(sample.ID); primary != "" && len(f.pools) == 1 {
+		if primary := v.otherPrimary(sample.ID); primary != "" && len(f.members) == 1 {
 			p.Next = "Bring it back as a replica of " + primary + ", and not as a second primary. To see the probes"
 		}
 		if sample.Measured != policy.Down {
@@ -136,6 +136,9 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 		p.Cause += " earlier"
 		p.Next = fmt.Sprintf("Wait; it has improved, and must stay so for %v. To see the probes", verdict.Wait)
 	case f.effect != servesErrors:
+	case f.holding != "":
+		c := v.snap.State.Controls.Ref(f.holding)
+		p.Next, p.Command = "Repair it. "+c.Target+" works, but is held back. To use it", liftCommand(c)
 	case sample.Failures.Avoided:
 		p.Next = "Repair it; no other place is clearly better. To see the probes"
 	case p.Target != "":

@@ -49,11 +49,12 @@ func (v *survey) primaryProblems() (list []problem) {
 		handover, _ := s.Handovers.Get(pool)
 		lost := primary.Lost != 0 && (primary.Endpoint != "" || primary.Before != "")
 		writers := v.stranded[pool]
+		isOutage := writers.count > 0 && v.outages[writers.first[0]] != nil
 
 		switch {
 		case len(primary.Rivals) > 0:
-			list = append(list, v.describeConflict(pool, primary))
-		case lost && writers.count > 0 && v.outages[writers.first[0]] != nil: // the outage has a line
+			list = append(list, v.describeConflict(pool, primary, writers))
+		case isOutage: // serviceProblems has a line for it
 		case lost && handover.Phase != policy.HandoverSwitching:
 			list = append(list, v.describeVacancy(pool, primary, writers))
 		case handover.Problem != "" || handover.Phase == policy.HandoverWaiting:
@@ -72,8 +73,8 @@ func newPrimaryProblem(pool string, since int64) problem {
 	}}
 }
 
-// describeConflict describes competing primaries.
-func (v *survey) describeConflict(pool string, primary *policy.Primary) problem {
+// describeConflict describes competing primaries. writers holds the services that have no primary meanwhile.
+func (v *survey) describeConflict(pool string, primary *policy.Primary, writers nameList) problem {
 	p := newPrimaryProblem(pool, primary.Contested)
 	p.Manual = manualConflict
 
@@ -90,13 +91,19 @@ func (v *survey) describeConflict(pool string, primary *policy.Primary) problem 
 		strings.Join(claims, " and "), verb(len(claims), "claims", "claim"), cmp.Or(primary.Endpoint, "one of them"))
 
 	p.Next = "A promotion may be under way. To follow it"
-	if services := v.conflicts[pool]; services != nil {
+	services := v.conflicts[pool]
+	if services != nil {
 		p.Tone = toneDown
-		p.Services, p.ServiceCount = services.first, services.count
 		p.Next = primary.Advice() + ". To follow it"
 	}
-	if p.ServiceCount > 0 {
+
+	switch {
+	case services != nil && services.count > 0:
 		p.rank = rankOutage
+		p.Services, p.ServiceCount = services.first, services.count
+	case writers.count > 0:
+		p.rank = rankNoPrimary
+		p.Services, p.ServiceCount = writers.first, writers.count
 	}
 	return p
 }

@@ -82,6 +82,8 @@ type Reporter struct {
 	mu       sync.Mutex
 	monitors uint64                    // checksum of the monitors that impacts were found under
 	impacts  map[*atomic.Value]*impact // by snapshot.Service.Common
+
+	rules ruleCache
 }
 
 // Report returns the status as one node sees it. It needs no leader. If byService is set, it includes the state of every
@@ -98,10 +100,10 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 			report.ByService = make(map[string]string, from.Snapshot.Services.Len())
 		}
 
-		awaitRules := async.Go(func() []problem { return ruleProblems(from.Snapshot, from.Now) })
+		awaitRules := async.Go(func() []problem { return r.rules.get(from.Snapshot, from.Now) })
 		v := r.survey(from.Snapshot, from.Now, report.ByService)
 		report.Services = v.counts
-		problems = slices.Concat(v.serviceProblems(), v.primaryProblems(), v.endpointProblems(), awaitRules())
+		problems = slices.Concat(v.primaryProblems(), v.serviceProblems(), v.endpointProblems(), awaitRules())
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)
 	}

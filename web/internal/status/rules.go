@@ -1,7 +1,9 @@
 package status
 
 import (
-	"fmt"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -11,11 +13,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ruleStates holds the words for the states of a safety rule that are a problem.
-var ruleStates = map[string]string{
-	safety.Broken:    "is violated",
-	safety.Unhealthy: "is not met, because endpoints are down",
-	safety.Acting:    "keeps endpoints in the answers although they are down",
+// ruleStates holds the words and the next step for the states of a safety rule that are a problem.
+var ruleStates = map[string]struct{ text, next string }{
+	safety.Broken:    {"is violated", "Lift a drain, or change the rule"},
+	safety.Unhealthy: {"is not met, because endpoints are down", "Bring them back"},
+	safety.Acting:    {"keeps endpoints in the answers although they are down", "Bring them back, or change the rule"},
 }
 
 // RuleStatuses returns the status of the safety rules of a state, by the health in a snapshot.
@@ -31,6 +33,45 @@ func RuleStatuses(s *policy.State, snap *snapshot.Snapshot, now time.Time) []saf
 	return safety.RuleStatuses(s, max(s.Clock, now.UnixNano()), up, snap.AutomationRuleStatus())
 }
 
+// servicesPerSecond is the number of services for which the lines about safety rules may lag by one second. In a large
+// outage, evaluating the rules after each verdict would take CPU time from the failover.
+const servicesPerSecond = 1000
+
+// A ruleCache holds the lines about safety rules. Each rule takes several passes over all services, and the UI asks every
+// few seconds.
+type ruleCache struct {
+	mu       sync.Mutex
+	sums     []uint64        // of the tables that the lines depend on
+	down     map[string]bool // the checks that only this node considered down
+	at       time.Time
+	problems []problem
+}
+
+// get is like ruleProblems, but reuses the last result while it holds or is recent. The caller must not modify it.
+func (c *ruleCache) get(snap *snapshot.Snapshot, now time.Time) []problem {
+	s := snap.State
+	sums := []uint64{
+		s.SafetyRules.Sum(), s.Controls.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Pools.Sum(), s.Regions.Sum(), s.Providers.Sum(),
+		s.Monitors.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Resolutions.Sum(),
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	age := now.Sub(c.at)
+	recent := age >= 0 && age < time.Duration(s.Services.Len()/servicesPerSecond)*time.Second
+	unchanged := slices.Equal(c.sums, sums) && maps.Equal(c.down, snap.LocallyDown())
+	if recent || unchanged {
+		return c.problems
+	}
+
+	c.problems = ruleProblems(snap, now)
+	c.sums = sums
+	c.down = maps.Clone(snap.LocallyDown())
+	c.at = now
+	return c.problems
+}
+
 // ruleProblems returns a line for each safety rule that is not met.
 func ruleProblems(snap *snapshot.Snapshot, now time.Time) (list []problem) {
 	for _, rule := range RuleStatuses(snap.State, snap, now) {
@@ -40,8 +81,8 @@ func ruleProblems(snap *snapshot.Snapshot, now time.Time) (list []problem) {
 		}
 
 		list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
-			Kind: "rule", Tone: toneDegraded, Summary: fmt.Sprintf("Safety rule %s %s", rule.Rule, state), Cause: wording.WithTokenNames(snap.State, rule.Says[0]),
-			Next: "Bring endpoints back, or change the rule. To see every finding", Command: "meridian safety", Manual: manualSafety,
+			Kind: "rule", Tone: toneDegraded, Summary: "Safety rule " + rule.Rule + " " + state.text, Cause: wording.WithTokenNames(snap.State, rule.Says[0]),
+			Next: state.next + ". To see every finding", Command: "meridian safety", Manual: manualSafety,
 		}})
 	}
 	return list

@@ -69,6 +69,9 @@ func (v *survey) serviceProblems() (list []problem) {
 		switch o := v.outages[first]; {
 		case failure == noPrimary:
 			p.Next, p.Command, p.Manual = restorePrimary, "meridian get primaries", manualDatabases
+			if primary, _ := v.snap.State.Primaries.Get(o.Pool); len(primary.Rivals) > 0 {
+				p.Next, p.Manual = "Promote nothing: settle which server is the primary. To see those that claim it", manualConflict
+			}
 			if v.stranded[o.Pool].count == names.count {
 				p.Cause = "pool " + o.Pool + " has no primary"
 				p.Since = clockTime(o.Since)

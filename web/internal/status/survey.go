@@ -55,8 +55,9 @@ type consequence struct {
 type impact struct {
 	consequences []consequence
 	worst        effect
-	servesDown   bool // it answers with endpoints that are down
-	monitored    bool // it answers with an endpoint that has a monitor
+	servesDown   bool   // it answers with endpoints that are down
+	monitored    bool   // it answers with an endpoint that has a monitor
+	holding      string // the ID of a drain that keeps a reliable endpoint out of it, if there is one
 }
 
 // A finding gathers the faults that share a line of the report.
@@ -66,6 +67,7 @@ type finding struct {
 	pools   map[string]bool
 	effect  effect // the worst on any service
 	to      map[snapshot.Site]bool
+	holding string // as in impact, for a service that gets errors from these endpoints
 
 	services    [servesErrors + 1]nameList // by effect
 	lastService string
@@ -286,6 +288,9 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 		for i := range p.Members {
 			m := &p.Members[i]
 			im.monitored = im.monitored || (served[m.ID] && (m.Pending || m.Measured != policy.Unknown))
+			if m.Drained != "" && m.Measured == policy.Up && v.unreliable[m.ID] == nil {
+				im.holding = m.Drained
+			}
 			if f := v.faultOf(p, m); f.kind != "" {
 				im.addMember(f, m, served[m.ID], v.unreliable[m.ID] != nil)
 			}
@@ -352,6 +357,10 @@ func (v *survey) addImpact(im *impact) {
 		f := v.findingOf(c.fault)
 		f.addMembers(c.site.Pool, c.members)
 		f.effect = max(f.effect, c.effect)
+		if c.effect == servesErrors && f.holding == "" {
+			f.holding = im.holding
+		}
+
 		for _, site := range c.to {
 			f.to[site] = true
 		}

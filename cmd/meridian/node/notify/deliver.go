@@ -218,6 +218,9 @@ func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list [
 	messages, err := n.buildMessages(r, list, open)
 	if err != nil {
 		n.recordDelivery(notification.Delivery{ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Status: notification.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
+		if n.cfg.Failed != nil {
+			n.cfg.Failed()
+		}
 		return true
 	}
 

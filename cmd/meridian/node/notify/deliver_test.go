@@ -44,15 +44,15 @@ func TestOutdatedFailuresAreForgotten(t *testing.T) {
 
 	stop := w.lead(n)
 	fail()
-	stop()
-	w.lead(n)
-	eventually(t, "a new term forgets the failure", forgotten)
-
-	fail()
 	receiver.Webhook = &notification.WebhookReceiver{URL: broken.URL + "/other"}
 	receiver.Route = &notification.Route{Severities: []string{notification.Critical}} // so that the edit is not delivered
 	w.apply(change.PutConfig{Config: policy.Config{Notifications: []notification.Receiver{receiver}}})
 	eventually(t, "an edit forgets the failure", forgotten)
+
+	fail()
+	stop()
+	w.lead(n)
+	eventually(t, "a new term forgets the failure", forgotten)
 }
 
 func TestRetryAfter(t *testing.T) {

@@ -245,9 +245,9 @@ func TestRecentVerdictChanges(t *testing.T) {
 
 func TestEventsOfPrimaries(t *testing.T) {
 	const (
-		stop = "Stop b: DNS cannot fence a server, and clients may still be connected. Then rebuild b from a"
+		stop = "Stop b: DNS cannot fence a server, and clients may still be connected. Save any writes that a lacks, and rebuild b as a replica"
 		find = "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"
-		keep = "Keep b running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove a from the pool. It may lack the latest writes, so restart a instead if you can"
+		keep = "Keep b running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove a from the pool. It may lack the latest writes of a"
 	)
 
 	both := []string{"a", "b"}
