@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -81,7 +82,7 @@ func stateSince(state *policy.State, h *policy.EndpointHealth) time.Time {
 
 	for i := range h.Checks {
 		if failures := h.Checks[i].Verdict.Failures; h.State == "degraded" && failures.Unreliable() {
-			return clockTime(failures.Since)
+			return clockTime(cmp.Or(failures.Began, failures.Since))
 		}
 	}
 	return h.Since

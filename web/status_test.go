@@ -510,17 +510,47 @@ func TestStatusNeverAdvisesAThirdPrimary(t *testing.T) {
 	}
 }
 
+// One line covers the writers of all pools without a primary. Here, the pool of its first service is not the disputed one.
+func TestStatusNamesTheDisputedPool(t *testing.T) {
+	r := newStatusRig(t)
+	r.merge(databaseWriters)
+	r.merge(`
+pools: [{name: vacant, monitor: db, endpoints: [{name: a, address: 192.0.2.31}]}]
+services: [{name: db.example.com, steer: {pool: vacant, role: primary}}]`)
+
+	s := r.node.State().Clone()
+	s.Primaries.Set("vacant", policy.Primary{Endpoint: "a", Lost: 1})
+	s.Primaries.Set("web-us-east", policy.Primary{Lost: 1, Rivals: []string{"a", "b"}, Contested: 1, Alarmed: true})
+	r.node.Canary = s
+
+	problems := r.status().Problems
+	at := slices.IndexFunc(problems, func(p api.StatusProblem) bool { return p.Kind == "outage" })
+	if at < 0 || problems[at].ServiceCount != 2 || !strings.HasPrefix(problems[at].Next, "Promote nothing in pool web-us-east:") {
+		t.Errorf("got %+v", problems)
+	}
+}
+
+// A cluster manager may be promoting a replica already.
+func TestStatusWaitsBeforeAdvisingAPromotion(t *testing.T) {
+	lost := policy.Primary{Endpoint: "a", Lost: time.Now().Add(time.Hour).UnixNano()} // within the grace period by any clock
+	got := newDatabaseRig(t, lost, policy.Handover{}, "a").status()
+	if !strings.HasPrefix(got.Problems[0].Next, "A promotion may be under way") {
+		t.Errorf("got %+v", got.Problems)
+	}
+}
+
 func TestUnreliablePoolIsDatedFromItsIncident(t *testing.T) {
 	began := time.Now().Add(time.Hour)
 	failures := halfBroken
-	failures.Since = began.UnixNano()
+	failures.Began = began.UnixNano()
+	failures.Since = began.Add(time.Minute).UnixNano() // a relapse
 
 	r := newStatusRig(t)
 	r.recordFailures("web-eu/a", policy.Up, failures)
 	verdict, _ := r.node.State().Verdicts.Get("web-eu/a@web")
 
 	pool := decode[api.PoolHealthList](r.call("GET", "/pool-health", "").wantStatus(200)).Items[0]
-	if want := time.Unix(0, verdict.Failures.Since); !pool.Since.Equal(want) || verdict.Since == verdict.Failures.Since {
+	if want := time.Unix(0, verdict.Failures.Began); !pool.Since.Equal(want) || verdict.Since == verdict.Failures.Began {
 		t.Errorf("pool %s last changed at %v, want %v", pool.Pool, pool.Since, want)
 	}
 }
@@ -530,6 +560,31 @@ func TestStatusAdvisesToRebuildAFormerPrimary(t *testing.T) {
 	got := newDatabaseRig(t, policy.Primary{Endpoint: "b", Before: "a"}, policy.Handover{}, "a").status()
 	if len(got.Problems) != 1 || !strings.HasPrefix(got.Problems[0].Next, "Bring it back as a replica of b") {
 		t.Errorf("got %+v", got.Problems)
+	}
+}
+
+func TestStatusAdvisesToRebuildTheDatabasesOfARegion(t *testing.T) {
+	r := newStatusRig(t)
+	r.merge(databaseWriters)
+	r.merge(`
+pools:
+  - name: web-us-east
+    monitor: db
+    endpoints:
+      - {name: a, address: 192.0.2.11, region: us-east}
+      - {name: b, address: 192.0.2.12, region: us-east}
+      - {name: c, address: 192.0.2.13, region: eu-central}`)
+	for name, status := range map[string]policy.Status{"a": policy.Down, "b": policy.Down, "c": policy.Up} {
+		r.node.SetVerdict("web-us-east/"+name+"@db", status)
+	}
+
+	s := r.node.State().Clone()
+	s.Primaries.Set("web-us-east", policy.Primary{Endpoint: "c", Before: "a"})
+	r.node.Canary = s
+
+	got := r.status().Problems
+	if len(got) != 1 || got[0].Target != "region/us-east" || !strings.Contains(got[0].Next, "back as replicas") {
+		t.Errorf("got %+v", got)
 	}
 }
 

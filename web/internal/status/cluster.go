@@ -96,10 +96,14 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 		case slices.Contains(c.Critical, text):
 			p.rank, p.Tone = rankCritical, toneDown
 		case isAdvice:
-			p.rank, p.Kind, p.Tone = rankAdvice, "set-up", toneUnknown
+			p.rank = rankAdvice
+			p.Kind = "set-up"
+			p.Tone = toneUnknown
 			p.Summary = "probing.reference is incomplete on " + strings.TrimSuffix(before, ": ")
 			p.Cause = "a node that is cut off could take other regions for dead"
-			p.Next, p.Command, p.Manual = "List two targets outside your regions in node.yaml", "", manualReference
+			p.Next = "List two targets outside your regions in node.yaml"
+			p.Command = ""
+			p.Manual = manualReference
 		}
 		list = append(list, p)
 	}

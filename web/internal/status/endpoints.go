@@ -68,7 +68,9 @@ func (v *survey) describe(f *finding) problem {
 
 	if f.kind == faultOverloaded {
 		p.Cause = "its load is above its capacity"
-		p.Next, p.Command, p.Manual = "Add capacity. To see the loads", "meridian capacity", manualCapacity
+		p.Next = "Add capacity. To see the loads"
+		p.Command = "meridian capacity"
+		p.Manual = manualCapacity
 		return p
 	}
 
@@ -82,8 +84,10 @@ func (v *survey) describe(f *finding) problem {
 		if p.Target == "region/"+p.Region {
 			p.Manual = manualRegion
 		}
-		if primary := v.otherPrimary(sample.ID); primary != "" && len(f.members) == 1 {
+		if primary := v.otherPrimary(f); primary != "" && len(f.members) == 1 {
 			p.Next = "Bring it back as a replica of " + primary + ", and not as a second primary. To see the probes"
+		} else if primary != "" {
+			p.Next = "Repair it, and bring its database servers back as replicas. To see the probes"
 		}
 		if sample.Measured != policy.Down {
 			p.Cause = sample.Why
@@ -138,7 +142,12 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	case f.effect != servesErrors:
 	case f.holding != "":
 		c := v.snap.State.Controls.Ref(f.holding)
-		p.Next, p.Command = "Repair it. "+c.Target+" works, but is held back. To use it", liftCommand(c)
+		step := "Before you drain this one, bring that back"
+		if sample.Failures.Avoided {
+			step = "To use it"
+		}
+		p.Next = "Repair it. " + c.Target + " works, but is held back. " + step
+		p.Command = liftCommand(c)
 	case sample.Failures.Avoided:
 		p.Next = "Repair it; no other place is clearly better. To see the probes"
 	case p.Target != "":

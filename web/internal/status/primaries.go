@@ -7,13 +7,17 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // restorePrimary is the next step for a database without a primary.
-const restorePrimary = "Bring the primary back, or promote a replica. To follow it"
+const restorePrimary = "Bring the primary back, or make sure that it is stopped and promote a replica. To follow it"
+
+// awaitPromotion is the next step while a database's primary may be changing.
+const awaitPromotion = "A promotion may be under way. To follow it"
 
 // addConflicts finds the pools whose competing primaries have raised the alarm. A promotion also makes two primaries, but
 // only for a moment.
@@ -90,7 +94,7 @@ func (v *survey) describeConflict(pool string, primary *policy.Primary, writers 
 	p.Cause = fmt.Sprintf("%s %s to be the primary; writers are sent to %s",
 		strings.Join(claims, " and "), verb(len(claims), "claims", "claim"), cmp.Or(primary.Endpoint, "one of them"))
 
-	p.Next = "A promotion may be under way. To follow it"
+	p.Next = awaitPromotion
 	services := v.conflicts[pool]
 	if services != nil {
 		p.Tone = toneDown
@@ -113,7 +117,11 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 	p := newPrimaryProblem(pool, primary.Lost)
 	p.Tone = toneDown
 	p.Summary = "Pool " + pool + " has no primary"
+
 	p.Next = restorePrimary
+	if v.now.Sub(p.Since) < safety.PrimaryGrace {
+		p.Next = awaitPromotion
+	}
 
 	p.Cause = "the last one is no longer in the pool"
 	if primary.Endpoint != "" {
@@ -137,12 +145,25 @@ func (v *survey) describeHandover(pool string, h policy.Handover) problem {
 	return p
 }
 
-// otherPrimary returns the primary of an endpoint's pool, or "" if the pool has none or the endpoint is the primary.
-func (v *survey) otherPrimary(endpoint string) string {
-	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
-	primary, _ := v.snap.State.Primaries.Get(pool)
-	if primary.Endpoint == name || primary.Lost != 0 {
-		return ""
+// disputedPools returns the pools whose writers have no primary although some servers claim to be it, sorted.
+func (v *survey) disputedPools() (list []string) {
+	for pool := range v.stranded {
+		if primary, _ := v.snap.State.Primaries.Get(pool); len(primary.Rivals) > 0 {
+			list = append(list, "pool "+pool)
+		}
 	}
-	return primary.Endpoint
+
+	slices.Sort(list)
+	return list
+}
+
+// otherPrimary returns the primary of one of a finding's pools that is not among its endpoints, or "" if there is none.
+func (v *survey) otherPrimary(f *finding) string {
+	for pool := range f.pools {
+		primary, _ := v.snap.State.Primaries.Get(pool)
+		if primary.Endpoint != "" && primary.Lost == 0 && f.members[policy.EndpointID(pool, primary.Endpoint)] == nil {
+			return primary.Endpoint
+		}
+	}
+	return ""
 }

@@ -68,9 +68,12 @@ func (v *survey) serviceProblems() (list []problem) {
 
 		switch o := v.outages[first]; {
 		case failure == noPrimary:
-			p.Next, p.Command, p.Manual = restorePrimary, "meridian get primaries", manualDatabases
-			if primary, _ := v.snap.State.Primaries.Get(o.Pool); len(primary.Rivals) > 0 {
-				p.Next, p.Manual = "Promote nothing: settle which server is the primary. To see those that claim it", manualConflict
+			p.Next = restorePrimary
+			p.Command = "meridian get primaries"
+			p.Manual = manualDatabases
+			if pools := v.disputedPools(); len(pools) > 0 {
+				p.Next = "Promote nothing in " + joinNames(pools) + ": settle which server is the primary. To see those that claim it"
+				p.Manual = manualConflict
 			}
 			if v.stranded[o.Pool].count == names.count {
 				p.Cause = "pool " + o.Pool + " has no primary"

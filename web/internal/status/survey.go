@@ -288,7 +288,8 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 		for i := range p.Members {
 			m := &p.Members[i]
 			im.monitored = im.monitored || (served[m.ID] && (m.Pending || m.Measured != policy.Unknown))
-			if m.Drained != "" && m.Measured == policy.Up && v.unreliable[m.ID] == nil {
+			reliable := m.Measured == policy.Up && v.unreliable[m.ID] == nil
+			if m.Drained != "" && reliable && m.Role == "" { // a replica cannot stand in for a primary
 				im.holding = m.Drained
 			}
 			if f := v.faultOf(p, m); f.kind != "" {
