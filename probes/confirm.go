@@ -151,7 +151,9 @@ func (p *Prober) enqueueExtra(j *job, now time.Time) {
 
 // dueExtras appends the extra probes that may start now to list, and returns the time until the next one.
 func (p *Prober) dueExtras(list []dueProbe, now time.Time) (_ []dueProbe, wait time.Duration) {
-	x, clock, cost := &p.confirms, now.Sub(p.base), time.Second/time.Duration(p.cfg.ExtraRate)
+	x := &p.confirms
+	clock := now.Sub(p.base)
+	cost := time.Second / time.Duration(p.cfg.ExtraRate)
 	for len(x.queue) > 0 {
 		if at := max(x.queue[0].at, x.refilledAt+cost-time.Second); at > clock {
 			return list, at - clock

@@ -43,7 +43,9 @@ func main() {
 	providers := flag.String("providers", "", "the platforms to build the Terraform provider for, such as linux_amd64")
 	flag.StringVar(&r.out, "out", "bin/packages", "the output directory")
 	flag.Parse()
-	r.arches, r.formats, r.date = strings.Fields(*arches), strings.Fields(*formats), sourceDate()
+	r.arches = strings.Fields(*arches)
+	r.formats = strings.Fields(*formats)
+	r.date = sourceDate()
 	r.providers = strings.Fields(*providers)
 	r.version = packageVersion(*version, r.date)
 
@@ -148,7 +150,9 @@ func (r *release) buildPackages(programs []program) error {
 
 	for _, p := range programs {
 		dir := filepath.Join(r.work, "package-"+p.arch)
-		files["meridian"], files["doc/sbom.cdx.json"], files["doc/copyright"] = p.binary, p.sbom, p.copyright
+		files["meridian"] = p.binary
+		files["doc/sbom.cdx.json"] = p.sbom
+		files["doc/copyright"] = p.copyright
 		if err := files.write(dir, r.date); err != nil {
 			return err
 		}

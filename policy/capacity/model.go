@@ -184,7 +184,8 @@ func (m *Model) addUnits(clients func(service string) Clients) {
 		for _, a := range c.Audiences {
 			i, ok := audiences[audienceKey{u, a.Audience}]
 			if !ok {
-				i, audiences[audienceKey{u, a.Audience}] = len(u.audiences), len(u.audiences)
+				i = len(u.audiences)
+				audiences[audienceKey{u, a.Audience}] = i
 				u.audiences = append(u.audiences, WeightedAudience{Audience: a.Audience})
 			}
 			u.audiences[i].Share += float64(c.Volume * a.Share)

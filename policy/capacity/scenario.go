@@ -83,7 +83,9 @@ func (w *World) sharePools(was *World) {
 		return
 	}
 
-	resolve, old, next := w.resolve, was.state.ActiveControls(""), w.state.ActiveControls("")
+	resolve := w.resolve
+	old := was.state.ActiveControls("")
+	next := w.state.ActiveControls("")
 	w.resolve = func(key poolKey) *steer.Pool {
 		o := w.state.Pools.Ref(key.pool)
 		if o == nil || key.service != "" {

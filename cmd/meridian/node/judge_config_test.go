@@ -178,7 +178,9 @@ func (d *simDraw) writeDocument() {
 
 // timing draws how a monitor probes.
 func (d *simDraw) timing() string {
-	interval, fall, rise := simPick(d.Rand, 1, 2, 2, 3), 1+d.IntN(3), 1+d.IntN(2)
+	interval := simPick(d.Rand, 1, 2, 2, 3)
+	fall := 1 + d.IntN(3)
+	rise := 1 + d.IntN(2)
 	d.probing = max(d.probing, time.Duration(max(fall, rise)*interval+1)*time.Second)
 	return fmt.Sprintf("interval: %ds, timeout: 900ms, fall: %d, rise: %d%s", interval, fall, rise, d.sometimes(4, "confirm: 200ms"))
 }
@@ -207,7 +209,9 @@ func (d *simDraw) monitor() {
 func (d *simDraw) endpoint(p *simPool, region int, form string) string {
 	e := &simEndpoint{index: len(d.endpoints), region: region, name: fmt.Sprint("e", len(d.endpoints)), pool: p, has: [2]bool{form != "6", form != "4"}, alias: form == "alias"}
 	d.endpoints, p.endpoints = append(d.endpoints, e), append(p.endpoints, e)
-	v4, v6, host := simAddress(e.index, 0), simAddress(e.index, 1), fmt.Sprintf("hostname: h%d.example.net", e.index)
+	v4 := simAddress(e.index, 0)
+	v6 := simAddress(e.index, 1)
+	host := fmt.Sprintf("hostname: h%d.example.net", e.index)
 	return fmt.Sprintf("{name: %s, region: r%d, %s%s}", e.name, region, map[string]string{
 		"4": fmt.Sprintf("address: %s", v4), "6": fmt.Sprintf("address: %q", v6), "46": fmt.Sprintf("addresses: [%s, %q]", v4, v6),
 		"alias": host, "flatten": host + ", resolve: flatten",
@@ -276,7 +280,8 @@ func (d *simDraw) service() {
 	svc := &simService{name: fmt.Sprintf("s%d.example.com", len(d.services)), tree: slices.Clone(d.pools), all: slices.Clone(d.pools)}
 	d.Shuffle(len(svc.tree), func(i, j int) { svc.tree[i], svc.tree[j] = svc.tree[j], svc.tree[i] })
 	options := d.sometimes(4, "families: independent")
-	if last := len(svc.tree) - 1; d.IntN(4) == 0 {
+	if d.IntN(4) == 0 {
+		last := len(svc.tree) - 1
 		svc.tree, svc.resort = svc.tree[:last], svc.tree[last]
 		options += ", lastResort: {pool: " + svc.resort.name + "}"
 	} else {
@@ -323,7 +328,9 @@ func (d *simDraw) databasePool() {
 	}
 
 	refuse := d.sometimes(2, "unconfirmed: refuse")
-	d.database, d.managed, d.refuses = p, d.IntN(4) > 0, refuse != ""
+	d.database = p
+	d.managed = d.IntN(4) > 0
+	d.refuses = refuse != ""
 	d.add("monitors", "name: db, redis: {role: observe}, %s", d.timing())
 	d.add("pools", "name: db, monitor: db%s, endpoints: [%s]", refuse, strings.Join(endpoints, ", "))
 	d.addService(&simService{name: "rw.example.com", tree: []*simPool{p}, all: []*simPool{p}, writers: true}, "pool: db, role: primary", "")

@@ -155,7 +155,9 @@ func TestResolverModel(t *testing.T) {
 			}
 
 			hosts := []string{"127.69.8.1", "127.69.8.2"}
-			port, listen, dir := fmt.Sprint(peertest.CommonPort(t, hosts)), fmt.Sprint(peertest.Port(t)), peertest.Dir(t, "")
+			port := fmt.Sprint(peertest.CommonPort(t, hosts))
+			listen := fmt.Sprint(peertest.Port(t))
+			dir := peertest.Dir(t, "")
 			source := netip.MustParseAddr("127.0.0.1") // so that every resolver is the same client
 			var upstreams []simUpstream
 			for i, host := range hosts {

@@ -37,18 +37,18 @@ func TestDutiesEndCanaries(t *testing.T) {
 				l.AllowRejections = true
 				defer l.start(t)()
 
-				insp := func() policy.Draft {
+				draft := func() policy.Draft {
 					v, _ := l.Latest().Drafts.Get(id)
 					return v
 				}
 				time.Sleep(c.at - 2*time.Second)
 
-				if v := insp(); !v.Running("ns1") {
+				if v := draft(); !v.Running("ns1") {
 					t.Fatalf("ended too early: %+v", v.Canary)
 				}
 
 				time.Sleep(4 * time.Second)
-				v := insp()
+				v := draft()
 				if v.Canary.State != c.state || (v.Closed == policy.DraftPublished) != c.published || l.Latest().Regions.Has("sa") != c.published {
 					t.Fatalf("%+v with the canary %+v", v, v.Canary)
 				}
