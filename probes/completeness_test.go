@@ -50,6 +50,20 @@ func TestEveryMonitorKindIsComplete(t *testing.T) {
 			t.Errorf("%s has no default port; see Monitor.WithDefaults, and its connection method", key)
 		}
 
+		settings := reflect.ValueOf(&m).Elem().FieldByIndex(field.Index).Elem()
+		if role := settings.FieldByName("Role"); role.IsValid() {
+			role.SetString(monitor.RoleObserve)
+			if !m.ObservesRoles() {
+				t.Errorf("%s is missing from Monitor.requiredRole in policy/monitor/database.go", key)
+			}
+		}
+		if pin := settings.FieldByName("Pin"); pin.IsValid() {
+			pin.Set(reflect.New(pin.Type().Elem()))
+			if m.Pin() == nil {
+				t.Errorf("%s is missing from Monitor.Pin in policy/monitor/tls_settings.go", key)
+			}
+		}
+
 		for _, file := range []string{"web/openapi.yaml", "web/ui/src/pages/edit/forms/checks.ts", "docs/monitors.md"} {
 			text, err := os.ReadFile("../" + file)
 			if err != nil {
