@@ -57,9 +57,9 @@ WITH_TESTS = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Impor
 
 test: ## the quick suite
 	@$(GO) test $(TEST_FLAGS) -short -timeout 10m $(LONGEST) $(filter-out $(ONLY_SLOW),$(WITH_TESTS))
-	@echo 'This was the quick suite. It left out the race detector, the slowest unit tests, most seeds of the simulations,'
-	@echo 'the Terraform provider, and the tests with real nodes or other servers, except one failover and one drain.'
-	@echo 'To run them all: make test-all'
+	@echo 'This was the quick suite. It left out the race detector, the slowest unit tests, most seeds of the simulations'
+	@echo 'and property tests, the Terraform provider, and the tests with real nodes or other servers, except one failover'
+	@echo 'and one drain. To run them all: make test-all'
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
 BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow bench compat house kubernetes)
