@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ import (
 type notice struct {
 	ID, Event, What, Key, Text string
 	Firing, Resolves           bool
+	Index                      uint64
 }
 
 // webhookReceiver receives signed webhooks and records their notices.
@@ -44,8 +46,25 @@ func startWebhookReceiver(t *testing.T) *webhookReceiver {
 	h := &webhookReceiver{notices: map[string]notice{}, bodies: map[string]string{}}
 	server := httptest.NewServer(http.HandlerFunc(h.handle))
 	t.Cleanup(server.Close)
+	t.Cleanup(func() {
+		if t.Failed() {
+			h.logNotices(t)
+		}
+	})
+
 	h.url = server.URL + "/hook"
 	return h
+}
+
+// logNotices logs the notices received so far, in the order of their changes.
+func (h *webhookReceiver) logNotices(t *testing.T) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	byIndex := func(a, b notice) int { return cmp.Compare(a.Index, b.Index) }
+	for _, v := range slices.SortedFunc(maps.Values(h.notices), byIndex) {
+		t.Logf("%+v", v)
+	}
 }
 
 // handle checks a message's signature and IDs, and records it.
@@ -117,7 +136,9 @@ func TestE2ENotifications(t *testing.T) {
 	t.Parallel()
 	h := startWebhookReceiver(t)
 	c := harness.NewCluster(t)
-	c.StartAndConfigure(harness.FastMonitor, 5)
+	// A failed region resets connections, so the timeout can be long. Probes that time out on a busy machine could make
+	// an endpoint unreliable, which keeps its incident open for minutes.
+	c.StartAndConfigure("interval: 1s, timeout: 1s, fall: 3, rise: 2", 5)
 	harness.Eventually(t, 30*time.Second, "the secret is put", func() error {
 		return c.CallAPI(0, http.MethodPut, "/secrets/hook", "application/json", fmt.Appendf(nil, `{"value":%q}`, hookSecret), nil)
 	})
@@ -192,11 +213,6 @@ func TestE2ENotifications(t *testing.T) {
 		}
 	}
 	t.Logf("%d messages with %d notices, %d came again", len(h.bodies), len(h.notices), h.duplicates)
-	if t.Failed() {
-		for _, id := range slices.Sorted(maps.Keys(h.notices)) {
-			t.Logf("%+v", h.notices[id])
-		}
-	}
 	for _, p := range c.Nodes {
 		if b, err := os.ReadFile(p.Log.Name()); err != nil || strings.Contains(string(b), hookSecret) {
 			t.Errorf("the log of %s has the secret in it, %v", p.Name, err)
