@@ -33,5 +33,10 @@ export default {
       await s.sees(page.getByText('Failed probes'))
       await s.look(page, 'endpoint')
     })
+    await s.step("the service's history shows that probes failed", async () => {
+      await s.go(page, '/services/www.example.com?over=1h', 'www.example.com')
+      await s.sees(page.getByRole('img', { name: /^web-us-east\/a .* failed many probes$/ }), 120_000)
+      await s.look(page, 'service')
+    })
   },
 }

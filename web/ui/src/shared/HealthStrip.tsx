@@ -1,22 +1,22 @@
 import { useQuery } from '@tanstack/react-query'
 
-import type { Schemas } from '../api/client'
 import { bare } from '../api/names'
 import { get } from '../api/queries'
 import { useZone } from './prefs'
 import { percent } from './Share'
 import { type Span, spans } from './spans'
 import { fullTime, useNow } from './Time'
+import { type Step, lossText, stepsOf } from './timeline'
 
 const bars = 96
 
-export interface Bar { from: number; to: number; status: 'up' | 'down' | 'unknown' | 'none'; down: number }
+export interface Bar { from: number; to: number; status: Step['status'] | 'none'; down: number; loss: number }
 
 /** A time line as bars of one length: at their worst, so that no short failure is lost. */
-export function barsOf(points: readonly Schemas['TimelinePoint'][], from: number, to: number, step: number, count = bars): Bar[] {
+export function barsOf(points: readonly Step[], from: number, to: number, step: number, count = bars): Bar[] {
   const width = (to - from) / count
-  const list = Array.from({ length: count }, (_, i): Bar => ({ from: from + i * width, to: from + (i + 1) * width, status: 'none', down: 0 }))
-  const rank = { none: 0, up: 1, unknown: 2, down: 3 }
+  const list = Array.from({ length: count }, (_, i): Bar => ({ from: from + i * width, to: from + (i + 1) * width, status: 'none', down: 0, loss: 0 }))
+  const rank = { none: 0, up: 1, unknown: 2, degraded: 3, down: 4 }
   for (const p of points) {
     const at = new Date(p.at).getTime()
     const first = Math.max(0, Math.floor((at - from) / width))
@@ -25,13 +25,14 @@ export function barsOf(points: readonly Schemas['TimelinePoint'][], from: number
       const b = list[i]!
       if (rank[p.status] > rank[b.status]) b.status = p.status
       b.down = Math.max(b.down, p.down)
+      b.loss = Math.max(b.loss, p.loss ?? 0)
     }
   }
   return list
 }
 
 /** The share of the time of which something is known that it was not down. */
-export function uptime(points: readonly Schemas['TimelinePoint'][]): number | undefined {
+export function uptime(points: readonly Step[]): number | undefined {
   const known = points.filter((p) => p.status !== 'unknown' || p.down > 0)
   return known.length ? 1 - known.reduce((sum, p) => sum + p.down, 0) / known.length : undefined
 }
@@ -51,14 +52,14 @@ export function HealthStrip({ endpoint, over }: { endpoint: string; over: Span }
   if (!h) return <div className="strip" aria-busy={!q.error}>{q.error ? <small>{q.error.message}</small> : null}</div>
   if (h.checks.length === 0) return <div className="striprow"><div className="strip"><small>not monitored</small></div></div>
   const begin = new Date(h.from).getTime(), end = new Date(h.to).getTime(), step = stepOf(String(h.step))
-  const points = h.checks.flatMap((c) => c.timeline)
+  const points = h.checks.flatMap(stepsOf)
   const up = uptime(points)
   const list = barsOf(points, begin, end, step)
   const failures = h.checks.flatMap((c) => c.changes).filter((c) => c.status === 'down').length
   return (
     <div className="striprow">
-      <div className="strip" role="img" aria-label={`${bare(endpoint)} over ${over}: ${up === undefined ? 'no data' : `up ${percent(up)} of the time`}, went down ${failures} time${failures === 1 ? '' : 's'}`}>
-        {list.map((b) => <i key={b.from} data-status={b.status} title={`${fullTime(new Date(b.from), zone)}: ${b.status === 'none' ? 'no data' : b.down > 0 ? `down for ${percent(b.down)} of this period` : b.status}`} />)}
+      <div className="strip" role="img" aria-label={`${bare(endpoint)} over ${over}: ${up === undefined ? 'no data' : `up ${percent(up)} of the time`}, went down ${failures} time${failures === 1 ? '' : 's'}${points.some((p) => p.loss) ? ', and at times failed many probes' : ''}`}>
+        {list.map((b) => <i key={b.from} data-status={b.status} title={`${fullTime(new Date(b.from), zone)}: ${b.status === 'none' ? 'no data' : b.down > 0 ? `down for ${percent(b.down)} of this period` : b.loss > 0 ? lossText(b.loss) : b.status}`} />)}
       </div>
       <span className="num stripsum">{up === undefined ? '–' : up === 1 ? '100 %' : `${(up * 100).toFixed(2)} %`}</span>
     </div>

@@ -8,6 +8,7 @@ import { ErrorBox } from '../../shared/ErrorBox'
 import { useZone } from '../../shared/prefs'
 import { stateColor, stateWord } from '../../shared/Status'
 import { fullTime, parseDuration, span } from '../../shared/Time'
+import { lossText, stepsOf } from '../../shared/timeline'
 import { Edges } from './Check'
 import css from './Health.module.css'
 import { msText } from './matrix'
@@ -49,9 +50,9 @@ function Of({ check, from, to, step, many }: { check: History['checks'][number];
     <div>
       <Text size="xs" c="dimmed" mb={4}>{many && <><span className="mono">{check.monitor}</span>: </>}{known > 0 ? `Up ${(100 * (1 - down / known)).toFixed(2)} % of the monitored time` : 'No data yet'} · resolution {span(step).replaceAll(' ', '\u00a0')}</Text>
       <div className={css.strip} role="img" aria-label={`Verdicts from ${from} to ${to}: ${check.changes.length} changes`}>
-        {check.timeline.map((p) => {
+        {stepsOf(check).map((p) => {
           const at = (new Date(p.at).getTime() - begin) / (end - begin)
-          return <i key={p.at} title={`${fullTime(new Date(p.at), zone)}: ${stateWord[p.status]}${p.down > 0 && p.down < 1 ? `, ${Math.round(p.down * 100)} % of this interval` : ''}`} style={{ left: `min(${Math.max(at, 0) * 100}%, 100% - 2px)`, width: `${(step / (end - begin)) * 100}%`, background: stateColor[p.status] }} />
+          return <i key={p.at} title={`${fullTime(new Date(p.at), zone)}: ${p.loss ? lossText(p.loss) : stateWord[p.status]}${p.down > 0 && p.down < 1 ? `, ${Math.round(p.down * 100)} % of this interval` : ''}`} style={{ left: `min(${Math.max(at, 0) * 100}%, 100% - 2px)`, width: `${(step / (end - begin)) * 100}%`, background: stateColor[p.status] }} />
         })}
       </div>
       <div className={css.stripends}><span>{fullTime(new Date(begin), zone)}</span><span>{fullTime(new Date(end), zone)}</span></div>

@@ -108,7 +108,7 @@ function Endpoints({ trouble: { kind, target = '', region } }: { trouble: Troubl
 }
 
 /** The button that deals with a problem, or a link to the page that does. */
-function Actions({ trouble: { kind, target, control: id } }: { trouble: Trouble }) {
+function Actions({ trouble: { kind, target, command, control: id } }: { trouble: Trouble }) {
   const control = useQuery(get('/controls')).data?.body.items.find((c) => c.id === id)
   if (control) {
     return (
@@ -120,6 +120,9 @@ function Actions({ trouble: { kind, target, control: id } }: { trouble: Trouble 
       </>
     )
   }
+
+  // The next step is to end another control, so a Drain button would contradict it.
+  if (/^meridian (undrain|lift|drill abort) /.test(command ?? '')) return <Go to="/controls">Drains</Go>
 
   switch (kind) {
     case 'down':

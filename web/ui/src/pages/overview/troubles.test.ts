@@ -40,3 +40,13 @@ test('only a failure of its own services concerns a drain', () => {
   expect(failureBeside([unrelated, drain], 'c1')).toBeUndefined()
   expect(failureBeside([unrelated, related, drain], 'c1')).toBe(related)
 })
+
+test('a failure concerns a drain unless their services are known to differ', () => {
+  const drain = problem('ap is drained', { kind: 'control', control: 'c1', services: ['www'], serviceCount: 1 })
+  const failure = problem('eu is down', { urgent: true, services: ['api'], serviceCount: 1 })
+  const wider = { ...failure, serviceCount: 9 }
+  expect(failureBeside([failure, drain], 'c1')).toBeUndefined()
+  expect(failureBeside([failure], 'c1')).toBe(failure)
+  expect(failureBeside([wider, drain], 'c1')).toBe(wider)
+  expect(failureBeside([failure, { ...drain, serviceCount: 9 }], 'c1')).toBe(failure)
+})

@@ -36,10 +36,18 @@ export function arrange(report: Schemas['StatusReport'], stale: boolean): Troubl
   }
 }
 
-/** The worst failure that affects a service whose clients a control has moved. */
+const listsAllServices = (p: Trouble) => (p.serviceCount ?? 0) <= (p.services?.length ?? 0)
+
+/**
+ * The worst failure that may affect a service of a control's endpoints. The report names only a few services, and none
+ * for a control that moves no client to another pool. Any failure that affects users counts then.
+ */
 export function failureBeside(problems: Trouble[], control: string): Trouble | undefined {
-  const moved = problems.find((p) => p.control === control)?.services ?? []
-  return problems.find(
-    (p) => ['down', 'unreliable', 'overloaded'].includes(p.kind) && p.services?.some((name) => moved.includes(name)),
-  )
+  const own = problems.find((p) => p.control === control)
+  const overlaps = (p: Trouble) => p.services?.some((name) => own?.services?.includes(name))
+  const mayOverlap = (p: Trouble) => !own || !listsAllServices(own) || !listsAllServices(p)
+
+  return problems
+    .filter((p) => ['down', 'unreliable', 'overloaded'].includes(p.kind))
+    .find((p) => overlaps(p) === true || (p.urgent && mayOverlap(p)))
 }

@@ -2,6 +2,7 @@ import { Group, Text } from '@mantine/core'
 
 import { type Explained, usedState } from '../../api/explain'
 import type { EndpointHealth } from '../../api/standing'
+import { DrainOrLift } from '../../shared/Drain'
 import { countryName } from '../../shared/Effect'
 import { count } from '../../shared/number'
 import { told } from '../../shared/reasons'
@@ -69,12 +70,13 @@ export function Standings({ x, health }: { x: Explained; health: readonly Endpoi
   const all = x.endpoints ?? []
   if (all.length === 0) return null
   const degraded = new Set(health.filter((e) => e.state === 'degraded').map((e) => e.endpoint)) // the explanation calls these up
+  const controls = new Map(health.map((e) => [e.endpoint, e.controls]))
   const list = all.map((e) => ({ e, state: usedState(e) === 'up' && degraded.has(e.endpoint) ? 'degraded' as const : usedState(e) }))
   if (list.length > most) list.sort((a, b) => urgency[a.state] - urgency[b.state])
   return (
     <div className={css.standings}>
       {list.slice(0, most).map(({ e, state }) => {
-        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span>{e.addresses && <span className="mono">{e.addresses.join(', ')}</span>}<span>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span></div>
+        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span>{e.addresses && <span className="mono">{e.addresses.join(', ')}</span>}<span className={css.state}>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span>{!x.assumed?.length && <DrainOrLift target={e.endpoint} covering={controls.get(e.endpoint)} />}</div>
       })}
       {list.length > most && <Text size="xs" c="dimmed">and {count(list.length - most)} more</Text>}
     </div>
