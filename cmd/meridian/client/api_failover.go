@@ -27,6 +27,7 @@ type failoverTransport struct {
 	override      string // safety rules to override, sent with every write
 	roots         *x509.CertPool
 	headerTimeout time.Duration // wait for response headers, per address
+	liveness      liveness
 
 	textOutput bool // responses are formatted as text, not printed as JSON or YAML
 
@@ -51,6 +52,7 @@ func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
 		_, _ = readResponse(c.GetCluster(ctx)) // the real call reports any error
 	}
 	c.transport.headerTimeout = timeout
+	c.transport.liveness = liveness{} // a large upload could hold up the check
 	c.transport.once = sync.Once{}
 }
 
@@ -76,12 +78,17 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 	return f.sendWithRetries(req)
 }
 
-// sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed.
+// sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed. A
+// node that seems frozen is tried again last, with the whole timeout, because it may only be busy.
 func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) (*http.Response, error) {
-	var failed []error
-	begin := int(f.last.Load())
+	var order []int
 	for i := range f.bases {
-		at := (begin + i) % len(f.bases)
+		order = append(order, (int(f.last.Load())+i)%len(f.bases))
+	}
+
+	var failed []error
+	for i := 0; i < len(order); i++ {
+		at := order[i]
 		base := f.bases[at]
 		attempt, err := f.requestTo(base, req)
 		if err != nil {
@@ -90,9 +97,22 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 
 		var sent atomic.Bool
 		trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
-		res, err := f.clients[at].Do(attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace)))
+		attempt = attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace))
+
+		var res *http.Response
+		if moreUntried := i < len(f.bases)-1; moreUntried && f.liveness.delay > 0 {
+			res, err = f.sendUnlessFrozen(at, attempt)
+		} else {
+			res, err = f.clients[at].Do(attempt)
+		}
+
 		if err != nil {
 			result.unknown = result.unknown || sent.Load() // the node may have acted on a request that it did not answer
+			if errors.Is(err, errFrozen) {
+				order = append(order, at)
+				continue
+			}
+
 			err = unreachableError(base, err)
 			if req.Context().Err() != nil {
 				return nil, err
@@ -111,7 +131,7 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		proxyFailed := !isProblem && res.StatusCode >= http.StatusBadGateway
 		result.unknown = result.unknown || proxyFailed
 
-		isLast := i == len(f.bases)-1
+		isLast := i == len(order)-1
 		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
 			return res, nil
