@@ -99,7 +99,13 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		qualifyTail(a.Tail, traffic.query, evidence, facts)
 	}
 
-	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
+	verdict := tail.Judge(traffic.query, evidence, limit, facts)
+	if verdict.Result == tail.Safe { // the search for unreliable pools visits every service, so it comes last
+		facts.Caveats = s.unreliableWarnings(state, v.ID)
+		verdict = tail.Judge(traffic.query, evidence, limit, facts)
+	}
+
+	a.Verdict = renderVerdict(verdict)
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 
 	answering := s.stillAnswering(state, v, twins.InUse)

@@ -5800,7 +5800,7 @@ components:
           examples: [unknown]
           description: >-
             safe: the TTL window has closed, and every row is complete and below the threshold.
-            quiet: the same, but the servers may have other uses, which `text` names.
+            quiet: the same, but the servers may still be needed, and `text` says why.
             unsafe: clients still come, or may be sent here.
             unknown: some evidence is missing.
         text: {type: string, description: The reasons in words.}

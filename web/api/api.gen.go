@@ -2660,7 +2660,7 @@ type DrainVerdict struct {
 	// More The number of rows not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the servers may have other uses, which `text` names. unsafe: clients still come, or may be sent here. unknown: some evidence is missing.
+	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the servers may still be needed, and `text` says why. unsafe: clients still come, or may be sent here. unknown: some evidence is missing.
 	//
 	// Examples: unknown
 	Result string `json:"result"`

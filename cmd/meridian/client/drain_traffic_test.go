@@ -49,6 +49,30 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 	}
 }
 
+// Servers whose clients have moved to an unreliable pool may be needed again.
+func TestDrainBesideUnreliablePoolIsNotSafe(t *testing.T) {
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	start := time.Unix(0, node.State().Clock).Add(time.Second)
+	node.SetTime(start.Add(200 * time.Second))
+	for _, id := range node.State().EndpointsOf(policy.Target{Kind: "region", Name: "us-east"}) {
+		logTraffic(node, id, start, 100, 0)
+	}
+
+	out, code := runLine(t, addr, "drain region/us-east --reason x --timeout 1ms --until-below 1%", "")
+	if code != 0 || !strings.Contains(out, "\nsafe to power off: ") {
+		t.Fatalf("%d: %s", code, out)
+	}
+
+	failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
+	node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures}})
+
+	verdict := controlsOf(t, addr)[0].Verdict
+	if verdict.Result != tail.Quiet || !strings.Contains(verdict.Text, "pool web-eu, which is unreliable") {
+		t.Errorf("%s: %s", verdict.Result, verdict.Text)
+	}
+}
+
 // logTraffic gives an endpoint a log from 70 s before start until 200 s after it.
 func logTraffic(node *webtest.Node, id string, start time.Time, before, after int) {
 	for second := -70; second < 200; second++ {
