@@ -59,6 +59,18 @@ export default {
       await s.sees(page.getByText('Nothing is drained'))
       await s.look(page, 'no controls')
     })
+    await s.step("a pool's form drains the pool and its stored endpoints", async () => {
+      await s.go(page, '/edit/pool/web-us-east')
+      await s.sees(page.getByRole('button', { name: 'Drain', exact: true }))
+      await page.getByRole('button', { name: 'Add endpoint' }).click()
+      const buttons = page.getByRole('listitem', { name: /^Endpoint/ }).getByRole('button', { name: /^Drain/ })
+      assert.equal(await buttons.count(), (await f.stored('/pools/web-us-east')).endpoints.length)
+      await s.look(page, 'pool form')
+      await page.getByRole('button', { name: 'Undo' }).click()
+      assert.equal((await finish(await s.open(page, buttons.first()))).target, 'endpoint/web-us-east/a')
+      await s.go(page, '/controls', 'Drains')
+      await lift()
+    })
     await s.step('a gradual drain that pauses', async () => {
       const box = await begin('region/eu-central')
       await f.select('Move clients', 'In steps', box)

@@ -41,6 +41,10 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
           {forecast.moved > 0 &&
             forecast.addedKm !== undefined &&
             ` For these clients, the new region is on average ${distanceText(forecast.addedKm)}.`}
+          {forecast.lost &&
+            forecast.moved === 0 &&
+            forecast.result === 'ok' &&
+            ' This does not show whether the other regions can carry their present load.'}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
           {forecast.at && (
             <>

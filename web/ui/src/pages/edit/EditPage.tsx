@@ -5,6 +5,7 @@ import type { ReactNode } from 'react'
 
 import { get } from '../../api/queries'
 import { Lost } from '../../app/Lost'
+import { DrainOrLift } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
 import { Page } from '../../shared/Page'
 import { Editor } from './Editor'
@@ -111,8 +112,9 @@ export default function EditPage() {
   const of = kindOfList(form.list)
   const list = form.home ?? of.path
   const next = (saved = name) => (kind === 'service' && saved ? `${list}/${encodeURIComponent(saved)}` : list)
+  const drain = name && (kind === 'pool' || kind === 'region') && <DrainOrLift target={`${kind}/${name}`} button={{}} />
   return (
-    <Page title={name ? `Edit ${nounOf(of)} ${name}` : `New ${nounOf(of)}`} lead={form.lead}>
+    <Page title={name ? `Edit ${nounOf(of)} ${name}` : `New ${nounOf(of)}`} lead={form.lead} actions={drain}>
       <Editor
         id={`${kind}/${name ?? ''}`}
         kind={of}
@@ -162,8 +164,9 @@ function EndpointPage({ pool, endpoint }: { pool: string; endpoint?: string }) {
       .
     </>
   )
+  const drain = endpoint && <DrainOrLift target={`endpoint/${pool}/${endpoint}`} button={{}} />
   return (
-    <Page title={endpoint ? `Edit endpoint ${pool}/${endpoint}` : 'New endpoint'} lead={lead}>
+    <Page title={endpoint ? `Edit endpoint ${pool}/${endpoint}` : 'New endpoint'} lead={lead} actions={drain}>
       <Editor
         id={`endpoint/${pool}/${endpoint ?? ''}`}
         kind={kindOfList('pools')}

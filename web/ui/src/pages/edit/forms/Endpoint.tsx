@@ -1,7 +1,9 @@
 import { Button, Group } from '@mantine/core'
 import { useState } from 'react'
 
+import { DrainOrLift } from '../../../shared/Drain'
 import { ManagedBy } from '../../../shared/ManagedBy'
+import { RowName } from '../../../shared/rowName'
 import { type FormState, useForm } from '../fields/context'
 import { Fields } from '../fields/Fields'
 import { Add, Errors, Grid, More, OptionsButton, RemoveButton, useDisclosure } from '../fields/layout'
@@ -115,6 +117,19 @@ export function EndpointFields({ pool, index }: { pool: string; index: number })
   )
 }
 
+/** The Drain button of the endpoint with this name, if the stored pool has one. */
+function DrainStored({ pool, name }: { pool: string; name: string }) {
+  const stored = valueAt(useForm().base?.doc, pool)
+  if (!listOf(objectOf(stored).endpoints).map(nameOf).includes(name)) return null
+  return (
+    <span className="edit-drain">
+      <RowName value={name}>
+        <DrainOrLift target={`endpoint/${nameOf(stored)}/${name}`} />
+      </RowName>
+    </span>
+  )
+}
+
 function Row({ pool, index }: { pool: string; index: number }) {
   const { at, main, options } = useSpecs(pool, index)
   const more = useDisclosure(at, [...options, ...records])
@@ -125,6 +140,7 @@ function Row({ pool, index }: { pool: string; index: number }) {
       <div className="edit-endpoint">
         <Fields at={at} specs={main} />
         <div className="edit-tools">
+          <DrainStored pool={pool} name={nameOf(endpoint)} />
           <OptionsButton name={name} of={more} />
           <RemoveButton name={name} at={at} />
         </div>
