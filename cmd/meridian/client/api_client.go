@@ -75,7 +75,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 		return nil, errors.New("--reason must be a single line")
 	}
 
-	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: defaultHeaderTimeout, liveness: defaultLiveness, textOutput: g.output == "table"}
+	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: defaultHeaderTimeout, textOutput: g.output == "table"}
 	transport.requestID = g.requestID
 	transport.notices = g.notices
 	if transport.token == "" {

@@ -27,7 +27,6 @@ type failoverTransport struct {
 	override      string // safety rules to override, sent with every write
 	roots         *x509.CertPool
 	headerTimeout time.Duration // wait for response headers, per address
-	liveness      liveness
 
 	textOutput bool // responses are formatted as text, not printed as JSON or YAML
 
@@ -39,6 +38,7 @@ type failoverTransport struct {
 	once    sync.Once
 	clients []*http.Client // one per address
 	last    atomic.Int32   // index of the address that served the last request
+	served  atomic.Bool    // that address has not failed since
 
 	dryRun        bool // the command has --dry-run, so nothing that writes may be sent
 	captureWrites bool // for --dry-run: record writes instead of sending them
@@ -52,7 +52,6 @@ func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
 		_, _ = readResponse(c.GetCluster(ctx)) // the real call reports any error
 	}
 	c.transport.headerTimeout = timeout
-	c.transport.liveness = liveness{} // a large upload could hold up the check
 	c.transport.once = sync.Once{}
 }
 
@@ -79,7 +78,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 }
 
 // sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed. A
-// node that seems frozen is tried again last, with the whole timeout, because it may only be busy.
+// node that seems frozen may only be busy, so it gets the request after all if no other node responds.
 func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) (*http.Response, error) {
 	var order []int
 	for i := range f.bases {
@@ -87,9 +86,19 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 	}
 
 	var failed []error
+	responded := false
 	for i := 0; i < len(order); i++ {
-		at := order[i]
+		at, postponed := order[i], i >= len(f.bases)
 		base := f.bases[at]
+		switch {
+		case !postponed && f.seemsFrozen(req.Context(), at):
+			order = append(order, at)
+			continue
+		case postponed && responded:
+			failed = append(failed, fmt.Errorf("%s does not respond", base))
+			continue
+		}
+
 		attempt, err := f.requestTo(base, req)
 		if err != nil {
 			return nil, err
@@ -97,22 +106,10 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 
 		var sent atomic.Bool
 		trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
-		attempt = attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace))
-
-		var res *http.Response
-		if moreUntried := i < len(f.bases)-1; moreUntried && f.liveness.delay > 0 {
-			res, err = f.sendUnlessFrozen(at, attempt)
-		} else {
-			res, err = f.clients[at].Do(attempt)
-		}
-
+		res, err := f.clients[at].Do(attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace)))
 		if err != nil {
+			f.served.Store(false)
 			result.unknown = result.unknown || sent.Load() // the node may have acted on a request that it did not answer
-			if errors.Is(err, errFrozen) {
-				order = append(order, at)
-				continue
-			}
-
 			err = unreachableError(base, err)
 			if req.Context().Err() != nil {
 				return nil, err
@@ -124,6 +121,7 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		isProblem := strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
 		unavailable := isProblem && res.StatusCode == http.StatusServiceUnavailable
 		if unavailable {
+			responded = true
 			result.noteProblem(res)
 		}
 
@@ -134,6 +132,7 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		isLast := i == len(order)-1
 		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
+			f.served.Store(true)
 			return res, nil
 		}
 

@@ -8,59 +8,19 @@ import (
 	"time"
 )
 
-// liveness times the check of a node that has not answered a request yet. The zero value turns the check off.
-type liveness struct {
-	delay   time.Duration // from the request to the check
-	timeout time.Duration // of the check
-}
+// livenessTimeout is how long a node has to answer /healthz. Tests change it.
+var livenessTimeout = 2 * time.Second
 
-// defaultLiveness is a variable so that tests can turn it off.
-var defaultLiveness = liveness{delay: time.Second, timeout: 2 * time.Second}
-
-// errFrozen means that a node answered neither a request nor the liveness check.
-var errFrozen = errors.New("the node does not respond")
-
-// sendUnlessFrozen sends a request to the address with index at. It returns errFrozen as soon as the node seems frozen,
-// which is long before the request would time out.
-func (f *failoverTransport) sendUnlessFrozen(at int, req *http.Request) (*http.Response, error) {
-	requestCtx, cancelRequest := context.WithCancel(req.Context())
-	checkCtx, cancelCheck := context.WithCancel(context.Background()) // without the request's trace
-	frozen := make(chan bool, 1)
-	go func() {
-		isFrozen := f.checkFrozen(checkCtx, at)
-		if isFrozen {
-			cancelRequest()
-		}
-		frozen <- isFrozen
-	}()
-
-	res, err := f.clients[at].Do(req.WithContext(requestCtx))
-	cancelCheck()
-	if <-frozen {
-		if err == nil { // the response came at the last moment, and its body can no longer be read
-			res.Body.Close()
-		}
-		return nil, errFrozen
-	}
-	if err != nil {
-		cancelRequest()
-		return nil, err
-	}
-
-	res.Body = cancelOnClose{res.Body, cancelRequest}
-	return res, nil
-}
-
-// checkFrozen waits for the liveness delay, and then reports whether a node fails to answer /healthz in time. It returns
-// false if ctx ends first.
-func (f *failoverTransport) checkFrozen(ctx context.Context, at int) bool {
-	select {
-	case <-ctx.Done():
+// seemsFrozen reports whether the node at f.bases[at] fails to answer /healthz in time. A request to a frozen node would
+// wait for its whole timeout, and a write would be applied whenever the node wakes up.
+//
+// It does not ask the only node, or the one that served the previous request.
+func (f *failoverTransport) seemsFrozen(ctx context.Context, at int) bool {
+	if len(f.bases) == 1 || (f.served.Load() && at == int(f.last.Load())) {
 		return false
-	case <-time.After(f.liveness.delay):
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, f.liveness.timeout)
+	ctx, cancel := context.WithTimeout(ctx, livenessTimeout)
 	defer cancel()
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/healthz", nil)
@@ -74,20 +34,10 @@ func (f *failoverTransport) checkFrozen(ctx context.Context, at int) bool {
 
 	res, err := f.clients[at].Do(req)
 	if err != nil {
-		return errors.Is(err, context.DeadlineExceeded)
+		return errors.Is(err, context.DeadlineExceeded) // the request itself reports any other error
 	}
+	defer res.Body.Close()
 
-	res.Body.Close()
+	_, _ = io.Copy(io.Discard, res.Body) // so that the request can reuse the connection
 	return false
-}
-
-// cancelOnClose is a response body that cancels its request's context when it is closed.
-type cancelOnClose struct {
-	io.ReadCloser
-	cancel context.CancelFunc
-}
-
-func (b cancelOnClose) Close() error {
-	defer b.cancel()
-	return b.ReadCloser.Close()
 }

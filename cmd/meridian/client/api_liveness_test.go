@@ -1,84 +1,106 @@
 package client
 
 import (
+	"context"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// connectWithLiveness returns a client that checks a silent node almost at once.
-func connectWithLiveness(t *testing.T, addrs string) *apiClient {
-	t.Helper()
-	c, err := (&globalFlags{addr: addrs, token: webtest.Token, output: "table"}).connect()
+const frozenAddr = "http://127.0.0.1:1"
+
+func setLivenessTimeout(t *testing.T, timeout time.Duration) {
+	usual := livenessTimeout
+	livenessTimeout = timeout
+	t.Cleanup(func() { livenessTimeout = usual })
+}
+
+// serveFunc returns the URL of a server with the given handler.
+func serveFunc(t *testing.T, handler http.HandlerFunc) string {
+	s := httptest.NewServer(handler)
+	t.Cleanup(s.Close)
+	return s.URL
+}
+
+// frozenNode is a transport whose requests time out at once. It fails the test if one is for the API, because a real
+// node would apply it later.
+type frozenNode struct{ t *testing.T }
+
+func (n frozenNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path != "/healthz" {
+		n.t.Errorf("%s %s was sent to a frozen node", r.Method, r.URL)
+	}
+	return nil, context.DeadlineExceeded
+}
+
+// connectPastFrozen returns a client whose first address is frozen, and whose second is live.
+func connectPastFrozen(t *testing.T, live string) *apiClient {
+	setLivenessTimeout(t, time.Hour)
+	c, err := (&globalFlags{addr: frozenAddr + "," + live, token: webtest.Token, output: "table"}).connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	c.transport.liveness = liveness{delay: time.Millisecond, timeout: 50 * time.Millisecond}
+	c.transport.once.Do(c.transport.makeClients)
+	c.transport.clients[0].Transport = frozenNode{t}
 	return c
 }
 
-func TestFrozenNodeIsLeftBeforeItsTimeout(t *testing.T) {
-	frozen := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		<-r.Context().Done()
+func TestFrozenNodeGetsNoRequest(t *testing.T) {
+	var checks atomic.Int32
+	inner := web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)})
+	c := connectPastFrozen(t, serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/healthz" {
+			checks.Add(1)
+		}
+		inner.ServeHTTP(w, r)
 	}))
-	t.Cleanup(frozen.Close)
 
-	c := connectWithLiveness(t, frozen.URL+","+apiServer(t, webtest.New()).URL)
-	c.transport.headerTimeout = 0 // none, so only the check can end the wait
-	if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
-		t.Error(err)
+	for range 3 {
+		if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := checks.Load(); n != 1 {
+		t.Errorf("the live node was checked %d times", n)
 	}
 }
 
-func TestSlowNodeKeepsItsRequest(t *testing.T) {
-	inner := web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)})
-	checked := make(chan struct{})
-	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/healthz" {
-			close(checked)
-			return
-		}
-
-		<-checked
-		inner.ServeHTTP(w, r)
+func TestWriteFailsCleanlyBesideFrozenNode(t *testing.T) {
+	c := connectPastFrozen(t, serveFunc(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		io.WriteString(w, `{"status": 503, "kind": "unavailable", "detail": "there is no leader"}`)
 	}))
-	t.Cleanup(slow.Close)
 
-	c := connectWithLiveness(t, slow.URL+","+apiServer(t, webtest.New()).URL)
-	c.transport.liveness.timeout = time.Hour
-	if _, err := readResponse(c.GetCluster(t.Context())); err != nil || c.transport.last.Load() != 0 {
-		t.Errorf("served by address %d: %v", c.transport.last.Load(), err)
+	_, err := readResponse(c.CreateControl(t.Context(), nil, api.ControlRequest{Target: "region/us-east", Action: "drain", Reason: "x"}))
+	if err == nil || !strings.Contains(err.Error(), "there is no leader") || !strings.Contains(err.Error(), frozenAddr+" does not respond") {
+		t.Errorf("got %v", err)
 	}
 }
 
 // A node that failed the check may only have been busy.
-func TestFrozenNodeIsTriedAgainLast(t *testing.T) {
+func TestStalledNodeIsTriedIfNoOtherResponds(t *testing.T) {
+	setLivenessTimeout(t, 50*time.Millisecond)
 	inner := web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)})
-	var thawed atomic.Bool
-	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !thawed.Load() {
+	busy := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/healthz" {
 			<-r.Context().Done()
 			return
 		}
 		inner.ServeHTTP(w, r)
-	}))
-	t.Cleanup(busy.Close)
+	})
 
-	broken := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		thawed.Store(true)
-		w.WriteHeader(http.StatusBadGateway)
-	}))
-	t.Cleanup(broken.Close)
-
-	c := connectWithLiveness(t, busy.URL+","+broken.URL)
-	if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
-		t.Error(err)
+	if out, code := runLine(t, busy+",http://127.0.0.1:1", "get pools", ""); code != 0 {
+		t.Errorf("exit code %d: %s", code, out)
 	}
 }

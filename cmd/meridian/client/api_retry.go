@@ -105,7 +105,7 @@ func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, 
 		}
 
 		if unknown { // not wrapped, or a command would act on the refusal
-			err = fmt.Errorf("the change may or may not have been applied. To find out, run the same command with --request-id %s, which is applied only once.\nThe last attempt failed: %v", id, err)
+			err = fmt.Errorf("the change may or may not have been applied, and a stalled node may still apply it. To find out, run the same command with --request-id %s, which is applied only once.\nThe last attempt failed: %v", id, err)
 		}
 		return nil, err
 	}

@@ -7,6 +7,5 @@ import (
 
 func TestMain(m *testing.M) {
 	defaultHeaderTimeout = 2 * time.Minute // a preview can take over ten seconds under the race detector
-	defaultLiveness = liveness{}
 	m.Run()
 }
