@@ -115,6 +115,16 @@ func TestRefusalAfterUnknownOutcome(t *testing.T) {
 	}
 }
 
+func TestRequestIDRepeatsAnApply(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	for _, want := range []string{"Applied ", "No changes: "} {
+		out, code := runLine(t, addr, "apply -f - --request-id first", "regions: [{name: lab}]")
+		if code != 0 || !strings.Contains(out, want) {
+			t.Errorf("exit code %d, want %q: %s", code, want, out)
+		}
+	}
+}
+
 func TestRequestIDRepeatsAWrite(t *testing.T) {
 	node, url := newUnsureNode(t, 2)
 	g := &globalFlags{addr: url, token: webtest.Token, output: "table", notices: io.Discard}

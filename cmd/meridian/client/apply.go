@@ -153,6 +153,11 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 		return err
 	}
 
+	// If an earlier attempt has applied the document, its request ID belongs to a write at an older revision.
+	if len(plan.Changes) == 0 {
+		conn.transport.requestID = ""
+	}
+
 	params := o.params()
 	params.IfMatch = planned.revision()
 	r, err := readResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
