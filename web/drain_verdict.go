@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // maxVerdictRows limits the rows in a response. Those that stand in the way come first.
@@ -96,16 +97,13 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	}
 
 	if a.Tail != nil && w.State == policy.WindowDrained && len(a.Outages) == 0 {
+		if snap, err := s.cfg.Node.Snapshot(); err == nil {
+			status.AddUnreliableFacts(&facts, snap, &v)
+		}
 		qualifyTail(a.Tail, traffic.query, evidence, facts)
 	}
 
-	verdict := tail.Judge(traffic.query, evidence, limit, facts)
-	if verdict.Result == tail.Safe { // the search for unreliable pools visits every service, so it comes last
-		facts.Caveats = s.unreliableWarnings(state, v.ID)
-		verdict = tail.Judge(traffic.query, evidence, limit, facts)
-	}
-
-	a.Verdict = renderVerdict(verdict)
+	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 
 	answering := s.stillAnswering(state, v, twins.InUse)

@@ -50,26 +50,47 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 }
 
 // Servers whose clients have moved to an unreliable pool may be needed again.
-func TestDrainBesideUnreliablePoolIsNotSafe(t *testing.T) {
-	node := loadedNode(t)
-	addr := apiServer(t, node).URL
-	start := time.Unix(0, node.State().Clock).Add(time.Second)
-	node.SetTime(start.Add(200 * time.Second))
-	for _, id := range node.State().EndpointsOf(policy.Target{Kind: "region", Name: "us-east"}) {
-		logTraffic(node, id, start, 100, 0)
+func TestDrainBesideUnreliablePool(t *testing.T) {
+	for name, c := range map[string]struct {
+		target string
+		status policy.Status // of the drained endpoints
+		code   int
+		result string
+	}{
+		"nothing better is served":      {"region/us-east", policy.Up, 1, tail.Unsafe},
+		"the drained servers are down":  {"region/us-east", policy.Down, 0, tail.Quiet},
+		"a reliable endpoint is served": {"endpoint/web-us-east/a", policy.Up, 0, tail.Quiet},
+	} {
+		node := loadedNode(t)
+		addr := apiServer(t, node).URL
+		node.SetVerdict("web-us-east/a@web", c.status)
+		node.SetVerdict("web-us-east/b@web", c.status)
+
+		failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
+		node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures}})
+
+		start := time.Unix(0, node.State().Clock).Add(time.Second)
+		node.SetTime(start.Add(200 * time.Second))
+		logTraffic(node, "endpoint/web-us-east/a", start, 100, 0)
+		logTraffic(node, "endpoint/web-us-east/b", start, 100, 0)
+
+		out, code := runLine(t, addr, "drain "+c.target+" --reason x --timeout 1ms --until-below 1%", "")
+		result := controlsOf(t, addr)[0].Verdict.Result
+		if code != c.code || result != c.result || !strings.Contains(out, "unreliable endpoints of pool web-eu") {
+			t.Errorf("%s: exit code %d, verdict %s: %s", name, code, result, out)
+		}
 	}
+}
 
-	out, code := runLine(t, addr, "drain region/us-east --reason x --timeout 1ms --until-below 1%", "")
-	if code != 0 || !strings.Contains(out, "\nsafe to power off: ") {
-		t.Fatalf("%d: %s", code, out)
-	}
+func TestUndrainNamesAnotherDrainOfTheTarget(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	runLine(t, addr, "drain region/us-east --reason first", "")
+	runLine(t, addr, "drain region/us-east --reason second", "")
 
-	failures := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}
-	node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: failures}})
-
-	verdict := controlsOf(t, addr)[0].Verdict
-	if verdict.Result != tail.Quiet || !strings.Contains(verdict.Text, "pool web-eu, which is unreliable") {
-		t.Errorf("%s: %s", verdict.Result, verdict.Text)
+	controls := controlsOf(t, addr)
+	out, code := runLine(t, addr, "undrain "+controls[0].Id, "")
+	if code != 0 || !strings.Contains(out, controls[1].Id+" is another drain of region/us-east") {
+		t.Errorf("exit code %d: %s", code, out)
 	}
 }
 

@@ -85,6 +85,12 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 			}
 			return fmt.Errorf("%s is not %s, so there is nothing to lift; current controls (drains and other traffic overrides): %s", args[0], word, strings.Join(others, ", "))
 		}
+
+		for _, v := range list.Items {
+			if found[0].Id == args[0] && v.Id != args[0] && v.Target == found[0].Target && v.Action == found[0].Action {
+				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is another %s of %s, and stays in place\n", v.Id, v.Action, v.Target)
+			}
+		}
 		return liftControls(cmd, g, conn, found, params, dryRun)
 	}
 
