@@ -532,10 +532,36 @@ services: [{name: db.example.com, steer: {pool: vacant, role: primary}}]`)
 
 // A cluster manager may be promoting a replica already.
 func TestStatusWaitsBeforeAdvisingAPromotion(t *testing.T) {
-	lost := policy.Primary{Endpoint: "a", Lost: time.Now().Add(time.Hour).UnixNano()} // within the grace period by any clock
-	got := newDatabaseRig(t, lost, policy.Handover{}, "a").status()
-	if !strings.HasPrefix(got.Problems[0].Next, "A promotion may be under way") {
-		t.Errorf("got %+v", got.Problems)
+	now := webtest.Start.Add(time.Hour) // ahead of the server's clock, so that the state's decides
+	for age, want := range map[time.Duration]string{10 * time.Second: "A promotion may be under way", 40 * time.Second: "Bring the primary back"} {
+		r := newDatabaseRig(t, policy.Primary{Endpoint: "a", Lost: now.Add(-age).UnixNano()}, policy.Handover{}, "a")
+		r.node.Canary.Clock = now.UnixNano()
+		if got := r.status().Problems; !strings.HasPrefix(got[0].Next, want) {
+			t.Errorf("after %v: %+v", age, got)
+		}
+	}
+}
+
+// A drained replica can relieve an unreliable replica, but not an unreliable primary.
+func TestStatusOffersADrainedReplicaOnlyToReaders(t *testing.T) {
+	for role, offered := range map[string]bool{monitor.RoleReplica: true, monitor.RolePrimary: false} {
+		r := newStatusRig(t)
+		r.merge(strings.Replace(databaseWriters, "role: primary", "role: "+role, 1))
+		r.drain(`{"target":"endpoint/web-us-east/b","action":"drain","reason":"r"}`).wantStatus(201)
+
+		failures := halfBroken
+		failures.Pool = false
+		a := policy.Verdict{Check: "web-us-east/a@db", Status: policy.Up, Ramp: 100, Failures: &failures}
+		b := policy.Verdict{Check: "web-us-east/b@db", Status: policy.Up, Ramp: 100}
+		a.Standing = &policy.ReplicationStatus{Role: role}
+		b.Standing = &policy.ReplicationStatus{Role: monitor.RoleReplica}
+		r.node.RecordVerdicts(policy.VerdictChange{Verdict: a}, policy.VerdictChange{Verdict: b})
+
+		problems := r.status().Problems
+		at := slices.IndexFunc(problems, func(p api.StatusProblem) bool { return p.Kind == "unreliable" })
+		if at < 0 || strings.HasPrefix(problems[at].Command, "meridian undrain") != offered {
+			t.Errorf("role %s: %+v", role, problems)
+		}
 	}
 }
 

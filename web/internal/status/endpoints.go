@@ -87,7 +87,7 @@ func (v *survey) describe(f *finding) problem {
 		if primary := v.otherPrimary(f); primary != "" && len(f.members) == 1 {
 			p.Next = "Bring it back as a replica of " + primary + ", and not as a second primary. To see the probes"
 		} else if primary != "" {
-			p.Next = "Repair it, and bring its database servers back as replicas. To see the probes"
+			p.Next = "Repair it. If a database has a primary elsewhere, bring its servers here back as replicas. To see the probes"
 		}
 		if sample.Measured != policy.Down {
 			p.Cause = sample.Why
@@ -142,11 +142,10 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	case f.effect != servesErrors:
 	case f.holding != "":
 		c := v.snap.State.Controls.Ref(f.holding)
-		step := "Before you drain this one, bring that back"
-		if sample.Failures.Avoided {
-			step = "To use it"
+		p.Next = "Repair it. " + c.Target + " works, but is held back. To use it"
+		if !sample.Failures.Avoided {
+			p.Next = "Repair it, or drain it. " + c.Target + " works, but is held back, so first restore that"
 		}
-		p.Next = "Repair it. " + c.Target + " works, but is held back. " + step
 		p.Command = liftCommand(c)
 	case sample.Failures.Avoided:
 		p.Next = "Repair it; no other place is clearly better. To see the probes"

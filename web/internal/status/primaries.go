@@ -119,7 +119,7 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 	p.Summary = "Pool " + pool + " has no primary"
 
 	p.Next = restorePrimary
-	if v.now.Sub(p.Since) < safety.PrimaryGrace {
+	if v.clock()-primary.Lost < int64(safety.PrimaryGrace) {
 		p.Next = awaitPromotion
 	}
 

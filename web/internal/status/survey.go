@@ -139,12 +139,15 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, states map[str
 	return v
 }
 
+// clock returns the present time on the state's clock, which only the leader advances.
+func (v *survey) clock() int64 { return max(v.snap.State.Clock, v.now.UnixNano()) }
+
 // addOutages records the outages that are due, and the services for writers that have no primary.
 func (v *survey) addOutages() {
 	outages := safety.Outages(v.snap.State, v.snap.LocallyDown())
 	for i := range outages {
 		o := &outages[i]
-		if o.Due(max(v.snap.State.Clock, v.now.UnixNano())) {
+		if o.Due(v.clock()) {
 			v.outages[o.Service] = o
 		}
 
@@ -285,11 +288,12 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 
 	im := &impact{}
 	for _, p := range svc.Pools() {
+		reads := servesReaders(svc, p, served)
 		for i := range p.Members {
 			m := &p.Members[i]
 			im.monitored = im.monitored || (served[m.ID] && (m.Pending || m.Measured != policy.Unknown))
 			reliable := m.Measured == policy.Up && v.unreliable[m.ID] == nil
-			if m.Drained != "" && reliable && m.Role == "" { // a replica cannot stand in for a primary
+			if m.Drained != "" && reliable && (m.Role == "" || reads) { // a replica cannot stand in for a primary
 				im.holding = m.Drained
 			}
 			if f := v.faultOf(p, m); f.kind != "" {
@@ -305,6 +309,12 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 		im.worst = max(im.worst, c.effect)
 	}
 	return im
+}
+
+// servesReaders reports whether a service asks for replicas, or answers with one from a pool.
+func servesReaders(svc *snapshot.Service, p *steer.Pool, served map[string]bool) bool {
+	isServedReplica := func(m steer.Member) bool { return served[m.ID] && m.Role == monitor.RoleReplica }
+	return svc.Spec().Steer.Role == monitor.RoleReplica || slices.ContainsFunc(p.Members, isServedReplica)
 }
 
 // addMember records a member's fault, and its effect if the service answers with that member.
