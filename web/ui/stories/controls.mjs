@@ -71,6 +71,17 @@ export default {
       await s.go(page, '/controls', 'Drains')
       await lift()
     })
+    await s.step("a drained region's pool and endpoints offer to lift that drain", async () => {
+      await s.go(page, '/edit/region/us-east')
+      const { id } = await finish(await s.open(page, 'Drain'))
+      await s.go(page, `/controls/${id}`)
+      await s.sees(page.getByText(/still answers DNS queries there, on node us-east/))
+      await s.go(page, '/edit/pool/web-us-east')
+      await s.sees(page.getByRole('button', { name: 'Lift', exact: true }))
+      await s.sees(page.getByRole('listitem', { name: 'Endpoint 1' }).getByRole('button', { name: /^Lift/ }))
+      await s.go(page, '/controls', 'Drains')
+      await lift()
+    })
     await s.step('a gradual drain that pauses', async () => {
       const box = await begin('region/eu-central')
       await f.select('Move clients', 'In steps', box)

@@ -44,7 +44,8 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
           {forecast.lost &&
             forecast.moved === 0 &&
             forecast.result === 'ok' &&
-            ' This does not show whether the other regions can carry their present load.'}
+            forecast.targets.some((t) => ['unknown', 'tight', 'overloaded'].includes(t.result)) &&
+            ' The result is ok for that reason alone, so check the loads below.'}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
           {forecast.at && (
             <>

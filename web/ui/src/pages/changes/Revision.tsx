@@ -45,7 +45,7 @@ export default function RevisionPage() {
             </dl>
             <Panel title={`Changes from revision ${body.from} to ${body.to}`} note={count(body.changes.length + (body.more ?? 0))}
               actions={<NumberInput size="xs" w={150} aria-label="Compare with revision" placeholder="Compare with" min={0} max={page?.current} allowDecimal={false} value={from ? Number(from) : ''} onChange={(v) => void navigate({ search: { from: v === '' ? undefined : String(v) }, replace: true })} />}>
-              <Diff edits={body.changes} more={body.more} none="The configuration and zones did not change. If something else changed, such as a drain or a token, the audit log shows it." />
+              <Diff edits={body.changes} more={body.more} none="The configuration and zones did not change. If something else changed, such as a drain or a token, the audit log shows it. A rollback does not undo that." />
             </Panel>
           </>
         )}

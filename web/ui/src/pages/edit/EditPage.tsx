@@ -8,10 +8,11 @@ import { Lost } from '../../app/Lost'
 import { DrainOrLift } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
 import { Page } from '../../shared/Page'
+import { DrainPool } from './DrainPool'
 import { Editor } from './Editor'
 import { useForm } from './fields/context'
 import { Section } from './fields/layout'
-import { EndpointFields, withEndpoint } from './forms/Endpoint'
+import { DrainEndpoint, EndpointFields, withEndpoint } from './forms/Endpoint'
 import { MonitorFields } from './forms/Monitor'
 import { PoolFields } from './forms/Pool'
 import { RegionFields } from './forms/Region'
@@ -112,7 +113,10 @@ export default function EditPage() {
   const of = kindOfList(form.list)
   const list = form.home ?? of.path
   const next = (saved = name) => (kind === 'service' && saved ? `${list}/${encodeURIComponent(saved)}` : list)
-  const drain = name && (kind === 'pool' || kind === 'region') && <DrainOrLift target={`${kind}/${name}`} button={{}} />
+  const drain =
+    name &&
+    ((kind === 'pool' && <DrainPool name={name} button={{}} />) ||
+      (kind === 'region' && <DrainOrLift target={`region/${name}`} button={{}} />))
   return (
     <Page title={name ? `Edit ${nounOf(of)} ${name}` : `New ${nounOf(of)}`} lead={form.lead} actions={drain}>
       <Editor
@@ -164,7 +168,7 @@ function EndpointPage({ pool, endpoint }: { pool: string; endpoint?: string }) {
       .
     </>
   )
-  const drain = endpoint && <DrainOrLift target={`endpoint/${pool}/${endpoint}`} button={{}} />
+  const drain = endpoint && <DrainEndpoint pool={pool} name={endpoint} button={{}} />
   return (
     <Page title={endpoint ? `Edit endpoint ${pool}/${endpoint}` : 'New endpoint'} lead={lead} actions={drain}>
       <Editor

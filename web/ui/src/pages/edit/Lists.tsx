@@ -16,6 +16,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { StatusBadge, urgency } from '../../shared/Status'
 import { summary } from '../../shared/steering'
 import { usePoolHealth, useServices } from '../services/uses'
+import { DrainPool } from './DrainPool'
 import { EditLink } from './EditLink'
 import { usePlaceText } from './fields/usePlaceText'
 import { checks } from './forms/checks'
@@ -59,7 +60,8 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
       align: 'right',
       cell: (r) => (
         <Group gap={6} justify="flex-end" wrap="nowrap">
-          {drainable && <DrainOrLift target={`${kind}/${r.name}`} />}
+          {kind === 'pool' && <DrainPool name={r.name} />}
+          {kind === 'region' && <DrainOrLift target={`region/${r.name}`} />}
           <EditLink to={`/edit/${kind}/${r.name}`} size="compact-xs" variant="default">
             Edit
           </EditLink>

@@ -4,6 +4,7 @@ import { getRouteApi } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
 import { type Control, controlName, drains, useControls } from '../../api/controls'
+import { useCluster } from '../../api/guard'
 import { Actor } from '../../shared/Actor'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { Countdown } from '../../shared/Countdown'
@@ -77,6 +78,18 @@ function FailureElsewhere({ control }: { control: string }) {
   )
 }
 
+/** A reminder that a region's drain says nothing about Meridian's own nodes there. */
+function NodesInRegion({ target }: { target: string }) {
+  const nodes = useCluster().data?.body.members.filter((m) => `region/${m.region}` === target) ?? []
+  if (nodes.length === 0) return null
+  return (
+    <Text size="xs" c="dimmed" mt="xs">
+      This applies to the region’s endpoints only. Meridian itself still answers DNS queries there, on{' '}
+      {nodes.map((m) => `node ${m.node}`).join(', ')}.
+    </Text>
+  )
+}
+
 /** One control: its countdown, who set it, each node's progress and the endpoints it covers. */
 export default function ControlPage() {
   const { id } = route.useParams()
@@ -109,6 +122,7 @@ export default function ControlPage() {
             address themselves, may keep using these endpoints for longer.
           </Text>
         )}
+        {drains(c) && <NodesInRegion target={c.target} />}
       </Panel>
       {drains(c) && <FailureElsewhere control={id} />}
       {c.problem && (

@@ -34,6 +34,7 @@ import { WeightsButton, weighable } from './Weights'
 import { serviceStanding } from './sides'
 import { ttlText, useEndpoints, usePoolHealth, useTemplates } from './uses'
 import { Go } from '../../shared/Go'
+import { useClientStates, withClients } from './clients'
 
 const route = getRouteApi('/app/services/$name')
 
@@ -56,7 +57,8 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const body = answers.data?.body
   const pools = useMemo(() => [...poolsOf(service, templates)], [service, templates])
   const failing = useFailingStates().get(serviceName(service))
-  const s = useMemo(() => serviceStanding(service, templates, Map.groupBy(groups ?? [], (g) => g.pool), failing), [service, templates, groups, failing])
+  const clients = useClientStates()?.[serviceName(service)]
+  const s = useMemo(() => withClients(serviceStanding(service, templates, Map.groupBy(groups ?? [], (g) => g.pool), failing), clients), [service, templates, groups, failing, clients])
   const { list, byPool } = useEndpoints(pools)
   const tree = useMemo(() => readTree(service.steer, templates), [service, templates])
   const client = search.client ?? `country/${body?.countries[0]?.country || 'US'}`

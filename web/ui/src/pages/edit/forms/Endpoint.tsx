@@ -1,6 +1,8 @@
-import { Button, Group } from '@mantine/core'
+import { Button, type ButtonProps, Group } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
+import { get } from '../../../api/queries'
 import { DrainOrLift } from '../../../shared/Drain'
 import { ManagedBy } from '../../../shared/ManagedBy'
 import { RowName } from '../../../shared/rowName'
@@ -117,14 +119,25 @@ export function EndpointFields({ pool, index }: { pool: string; index: number })
   )
 }
 
-/** The Drain button of the endpoint with this name, if the stored pool has one. */
-function DrainStored({ pool, name }: { pool: string; name: string }) {
-  const stored = valueAt(useForm().base?.doc, pool)
-  if (!listOf(objectOf(stored).endpoints).map(nameOf).includes(name)) return null
+/** The Drain button of a stored endpoint. It lifts instead if the endpoint's pool or region is drained. */
+export function DrainEndpoint({ pool, name, button }: { pool: string; name: string; button?: ButtonProps }) {
+  const target = `endpoint/${pool}/${name}`
+  const health = useQuery(get('/health', { params: { query: { pool, state: 'drained' } } })).data?.body.items
+  const covering = health?.find((e) => e.endpoint === target)?.controls
+
+  // The key closes an open dialog if its row comes to stand for another endpoint.
+  return <DrainOrLift key={target} target={target} covering={covering} button={button} />
+}
+
+/** A row's Drain button, if the row's name is that of a stored endpoint and of no other row. */
+function DrainRow({ pool, name }: { pool: string; name: string }) {
+  const { doc, base } = useForm()
+  const count = (of?: Json) => listOf(valueAt(of, `${pool}/endpoints`)).filter((e) => nameOf(e) === name).length
+  if (count(base?.doc) !== 1 || count(doc) !== 1) return null
   return (
     <span className="edit-drain">
       <RowName value={name}>
-        <DrainOrLift target={`endpoint/${nameOf(stored)}/${name}`} />
+        <DrainEndpoint pool={nameOf(valueAt(base?.doc, pool))} name={name} />
       </RowName>
     </span>
   )
@@ -140,7 +153,7 @@ function Row({ pool, index }: { pool: string; index: number }) {
       <div className="edit-endpoint">
         <Fields at={at} specs={main} />
         <div className="edit-tools">
-          <DrainStored pool={pool} name={nameOf(endpoint)} />
+          <DrainRow pool={pool} name={nameOf(endpoint)} />
           <OptionsButton name={name} of={more} />
           <RemoveButton name={name} at={at} />
         </div>
