@@ -41,6 +41,7 @@ func TestFailoverToNextAddress(t *testing.T) {
 // TestRetryAfterLostResponseWritesOnce drops the connection after a write has committed. The retry at the next node
 // must use the same idempotency key.
 func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
+	setLivenessTimeout(t, time.Hour)
 	node := loadedNode(t)
 	inner := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -78,7 +78,8 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 }
 
 // sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed. A
-// node that seems frozen may only be busy, so it gets the request after all if no other node responds.
+// node that seems frozen may only be busy or far away. It gets the request after all if no other node responds, or if it
+// passes a more patient check.
 func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) (*http.Response, error) {
 	var order []int
 	for i := range f.bases {
@@ -91,10 +92,10 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		at, postponed := order[i], i >= len(f.bases)
 		base := f.bases[at]
 		switch {
-		case !postponed && f.seemsFrozen(req.Context(), at):
+		case !postponed && f.seemsFrozen(req.Context(), at, livenessTimeout):
 			order = append(order, at)
 			continue
-		case postponed && responded:
+		case postponed && responded && f.seemsFrozen(req.Context(), at, 3*livenessTimeout):
 			failed = append(failed, fmt.Errorf("%s does not respond", base))
 			continue
 		}

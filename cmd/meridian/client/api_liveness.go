@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// livenessTimeout is how long a node has to answer /healthz. Tests change it.
+// livenessTimeout is how long a node has to answer /healthz before the others are tried. Tests change it.
 var livenessTimeout = 2 * time.Second
 
-// seemsFrozen reports whether the node at f.bases[at] fails to answer /healthz in time. A request to a frozen node would
-// wait for its whole timeout, and a write would be applied whenever the node wakes up.
+// seemsFrozen reports whether the node at f.bases[at] fails to answer /healthz within timeout. A request to a frozen node
+// would wait for its whole timeout, and a write would be applied whenever the node wakes up.
 //
 // It does not ask the only node, or the one that served the previous request.
-func (f *failoverTransport) seemsFrozen(ctx context.Context, at int) bool {
+func (f *failoverTransport) seemsFrozen(ctx context.Context, at int, timeout time.Duration) bool {
 	if len(f.bases) == 1 || (f.served.Load() && at == int(f.last.Load())) {
 		return false
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, livenessTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/healthz", nil)

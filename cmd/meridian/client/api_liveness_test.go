@@ -39,6 +39,9 @@ func (n frozenNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Path != "/healthz" {
 		n.t.Errorf("%s %s was sent to a frozen node", r.Method, r.URL)
 	}
+	if _, ok := r.Context().Deadline(); !ok {
+		n.t.Error("the check has no deadline")
+	}
 	return nil, context.DeadlineExceeded
 }
 
