@@ -80,6 +80,9 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		}
 
 		if len(found) == 0 {
+			if cluster, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context()))); err == nil && cluster.Leader == "" {
+				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
+			}
 			if len(others) == 0 {
 				return fmt.Errorf("%s is not %s; there are no controls (drains or other traffic overrides) to lift", args[0], word)
 			}
