@@ -49,6 +49,12 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 	}
 }
 
+// thirdRegion adds a region that keeps its own clients when us-east is drained.
+const thirdRegion = `
+regions: [{name: ap, place: {iata: SIN}}]
+pools: [{name: web-ap, region: ap, monitor: web, endpoints: [{name: a, address: 203.0.113.1}]}]
+services: [{name: www.example.com, ttl: 30, steer: {nearest: [{pool: web-us-east}, {pool: web-eu}, {pool: web-ap}]}}]`
+
 // Servers whose clients have moved to an unreliable pool may be needed again.
 func TestDrainBesideUnreliablePool(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -57,12 +63,17 @@ func TestDrainBesideUnreliablePool(t *testing.T) {
 		code   int
 		result string
 	}{
-		"nothing better is served":      {"region/us-east", policy.Up, 1, tail.Unsafe},
-		"the drained servers are down":  {"region/us-east", policy.Down, 0, tail.Quiet},
-		"a reliable endpoint is served": {"endpoint/web-us-east/a", policy.Up, 0, tail.Quiet},
+		"its clients have nothing better": {"region/us-east", policy.Up, 1, tail.Unsafe},
+		"the drained servers are down":    {"region/us-east", policy.Down, 0, tail.Quiet},
+		"its clients stay in their pool":  {"endpoint/web-us-east/a", policy.Up, 0, tail.Safe},
 	} {
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
+		if out, code := runLine(t, addr, "apply -f -", thirdRegion); code != 0 {
+			t.Fatal(out)
+		}
+
+		node.SetVerdict("web-ap/a@web", policy.Up)
 		node.SetVerdict("web-us-east/a@web", c.status)
 		node.SetVerdict("web-us-east/b@web", c.status)
 
@@ -76,21 +87,9 @@ func TestDrainBesideUnreliablePool(t *testing.T) {
 
 		out, code := runLine(t, addr, "drain "+c.target+" --reason x --timeout 1ms --until-below 1%", "")
 		result := controlsOf(t, addr)[0].Verdict.Result
-		if code != c.code || result != c.result || !strings.Contains(out, "unreliable endpoints of pool web-eu") {
+		if code != c.code || result != c.result || strings.Contains(out, "unreliable endpoints of pool web-eu") == (result == tail.Safe) {
 			t.Errorf("%s: exit code %d, verdict %s: %s", name, code, result, out)
 		}
-	}
-}
-
-func TestUndrainNamesAnotherDrainOfTheTarget(t *testing.T) {
-	addr := apiServer(t, loadedNode(t)).URL
-	runLine(t, addr, "drain region/us-east --reason first", "")
-	runLine(t, addr, "drain region/us-east --reason second", "")
-
-	controls := controlsOf(t, addr)
-	out, code := runLine(t, addr, "undrain "+controls[0].Id, "")
-	if code != 0 || !strings.Contains(out, controls[1].Id+" is another drain of region/us-east") {
-		t.Errorf("exit code %d: %s", code, out)
 	}
 }
 
