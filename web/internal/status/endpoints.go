@@ -144,7 +144,7 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 		c := v.snap.State.Controls.Ref(f.holding)
 		p.Next = "Repair it. " + c.Target + " works, but is held back. To use it"
 		if !sample.Failures.Avoided {
-			p.Next = "Repair it, or drain it. " + c.Target + " works, but is held back, so first restore that"
+			p.Next = "Repair it, or drain it. " + c.Target + " works, but is held back. Before you drain, bring " + c.Target + " back"
 		}
 		p.Command = liftCommand(c)
 	case sample.Failures.Avoided:

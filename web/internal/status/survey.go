@@ -293,7 +293,8 @@ func (v *survey) impactOn(svc *snapshot.Service) *impact {
 			m := &p.Members[i]
 			im.monitored = im.monitored || (served[m.ID] && (m.Pending || m.Measured != policy.Unknown))
 			reliable := m.Measured == policy.Up && v.unreliable[m.ID] == nil
-			if m.Drained != "" && reliable && (m.Role == "" || reads) { // a replica cannot stand in for a primary
+			fits := m.Role == "" || (reads && m.Role == monitor.RoleReplica && !m.Hidden) // only a replica can stand in, and only for readers
+			if m.Drained != "" && reliable && fits {
 				im.holding = m.Drained
 			}
 			if f := v.faultOf(p, m); f.kind != "" {

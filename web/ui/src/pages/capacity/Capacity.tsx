@@ -45,7 +45,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
             forecast.moved === 0 &&
             forecast.result === 'ok' &&
             forecast.targets.some((t) => ['unknown', 'tight', 'overloaded'].includes(t.result)) &&
-            ' The result is ok for that reason alone, so check the loads below.'}
+            ' The result is ok only because of that. Check the loads below.'}
           {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
           {forecast.at && (
             <>
