@@ -79,7 +79,7 @@ func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
 
 // sendToAny sends a request to each address in turn, until one serves it. It notes in result how the others failed. A
 // node that seems frozen may only be busy or far away. It gets the request after all if no other node responds, or if it
-// passes a more patient check.
+// passes a second, longer check.
 func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) (*http.Response, error) {
 	var order []int
 	for i := range f.bases {
