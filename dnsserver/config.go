@@ -18,6 +18,9 @@ type Config struct {
 	// Listen lists the addresses to serve UDP and TCP on. Each is ADDRESS:PORT with an IP address, or :PORT for all
 	// addresses of both families. Default [":53"].
 	Listen []string `json:"listen"`
+	// Advertise is the ADDRESS:PORT at which other machines reach this server. The server itself does not use it. A
+	// node derives the default from Listen and its cluster address.
+	Advertise string `json:"advertise,omitempty"`
 	// UDPSize is the largest UDP response in bytes, and the payload size advertised with EDNS: 512 to 1400 (RFC 9715),
 	// default 1232.
 	UDPSize int `json:"udpSize,omitempty"`
@@ -56,7 +59,7 @@ type RateLimit struct {
 	// for no limit, default 500; package limit explains the default.
 	ResponsesPerSecond *int `json:"responsesPerSecond,omitempty"`
 	// Slip makes the server send every Slip-th response over the limit truncated, so that a real resolver retries over
-	// TCP, and drop the others. 1 to 10, 0 to drop all, default 2. Errors are not truncated, because they are no larger
+	// TCP, and drop the others. 1 to 10, 0 to drop all, default 1. Errors are not truncated, because they are no larger
 	// than their queries.
 	Slip *int `json:"slip,omitempty"`
 	// Amplification is the ratio of response size to query size, including IP and UDP headers, at which responses are
@@ -95,7 +98,7 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.TCP.MaxConns, 5000)
 	setDefault(&c.TCP.MaxConnsPerClient, min(100, c.TCP.MaxConns))
 	setDefault(&c.RateLimit.ResponsesPerSecond, new(500))
-	setDefault(&c.RateLimit.Slip, new(2))
+	setDefault(&c.RateLimit.Slip, new(1))
 	setDefault(&c.RateLimit.Amplification, new(4))
 	setDefault(&c.RateLimit.SignedBytesPerSecond, new(250_000))
 	c.Signing.setDefaults()
@@ -119,6 +122,7 @@ func (c Config) Validate() error {
 	c = c.WithDefaults()
 	var problems apierr.Problems
 	validateListen(&problems, "/dns/listen", c.Listen, portDoT, "port 853 is for DNS over TLS only (RFC 7858 section 3.1); list it in dns.tls.listen")
+	validateAdvertise(&problems, c.Advertise)
 	c.validateTLS(&problems)
 	validateRange(&problems, "/dns/udpSize", c.UDPSize, 512, 1400)
 	validateRange(&problems, "/dns/readBuffer", c.ReadBuffer, 64<<10, 1<<30)
@@ -137,6 +141,18 @@ func (c Config) Validate() error {
 	validateTextLength(&problems, "/dns/chaos/version", c.Chaos.Version)
 	validateTextLength(&problems, "/dns/chaos/id", c.Chaos.ID)
 	return problems.Err("the dns settings are not valid")
+}
+
+// validateAdvertise validates the advertised address, which may be empty.
+func validateAdvertise(problems *apierr.Problems, text string) {
+	if text == "" {
+		return
+	}
+
+	addr, err := netip.ParseAddrPort(text)
+	if ip := addr.Addr(); err != nil || addr.Port() == 0 || ip.Zone() != "" || !(ip.IsGlobalUnicast() || ip.IsLoopback()) {
+		problems.Add("/dns/advertise", "other machines cannot query %q; write this node's own IP address and port (192.0.2.53:53, [2001:db8::53]:53)", text)
+	}
 }
 
 // validateListen validates a list of listen addresses. An address with the forbidden port is reported with the given

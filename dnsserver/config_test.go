@@ -24,7 +24,7 @@ func TestConfigDefaults(t *testing.T) {
 	if c.UDPSize != 1232 || c.TCP.IdleTimeout != units.Duration(10*time.Second) || c.TCP.MaxConns != 5000 || c.TCP.MaxConnsPerClient != 100 || c.Listen[0] != ":53" {
 		t.Errorf("defaults are %+v", c)
 	}
-	if r := c.RateLimit; *r.ResponsesPerSecond != 500 || *r.Slip != 2 || *r.Amplification != 4 || len(r.Exempt) != 2 {
+	if r := c.RateLimit; *r.ResponsesPerSecond != 500 || *r.Slip != 1 || *r.Amplification != 4 || len(r.Exempt) != 2 {
 		t.Errorf("defaults are %+v", r)
 	}
 
@@ -125,5 +125,16 @@ func TestMetricNames(t *testing.T) {
 
 	for _, p := range problems {
 		t.Errorf("%s: %s", p.Metric, p.Text)
+	}
+}
+
+func TestAdvertiseMustBeReachable(t *testing.T) {
+	for addr, valid := range map[string]bool{
+		"192.0.2.53:53": true, "[2001:db8::53]:53": true, "10.0.0.1:5353": true,
+		"192.0.2.53": false, ":53": false, "0.0.0.0:53": false, "192.0.2.53:0": false, "224.0.0.1:53": false, "[fe80::1]:53": false,
+	} {
+		if err := (Config{Advertise: addr}).Validate(); (err == nil) != valid {
+			t.Errorf("%s: got error %v, want valid = %v", addr, err, valid)
+		}
 	}
 }

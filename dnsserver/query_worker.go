@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver/answer"
 	"github.com/meridian-gtm/meridian/dnsserver/limit"
+	"github.com/meridian-gtm/meridian/dnsserver/wire"
 )
 
 // worker holds the state for answering one query at a time, on any transport.
@@ -21,6 +22,9 @@ type worker struct {
 
 	now       int64 // time of the last refresh, by Server.now
 	overLimit int   // responses over the rate limit so far, for slip
+
+	checks       int // reachability checks that went uncounted in checksSecond
+	checksSecond uint32
 
 	limiter *limit.TokenCache // nil if responses are not rate-limited
 	random  rand.PCG
@@ -112,6 +116,10 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 	if w.responder.Outcome.Amplified {
 		out = w.limitSignedBytes(dst, out)
 	}
+	if isReachabilityCheck(packet) && w.mayOmitCheck() {
+		w.tally.queries--
+		return out
+	}
 
 	w.tally.count(&w.responder)
 	w.observe(v, out[len(dst):])
@@ -119,6 +127,26 @@ func (w *worker) respond(v *View, dst, packet []byte, client netip.Addr) (out []
 		w.sample(packet, out[len(dst):], client)
 	}
 	return out
+}
+
+// isReachabilityCheck reports whether a query has the form with which nodes test each other's address: it has the AA
+// bit, which resolvers never set, and ends with the type SOA and the class IN.
+func isReachabilityCheck(packet []byte) bool {
+	return len(packet) > wire.HeaderLen && packet[2] == byte(wire.FlagAA>>8) && string(packet[len(packet)-4:]) == "\x00\x06\x00\x01"
+}
+
+// maxOmittedChecks is how many reachability checks a worker leaves out of its counts and samples in a second. Anyone can
+// send them, so without a limit a flood could hide.
+const maxOmittedChecks = 32
+
+// mayOmitCheck reports whether one more reachability check may go uncounted.
+func (w *worker) mayOmitCheck() bool {
+	if w.checksSecond != w.request.Now {
+		w.checksSecond, w.checks = w.request.Now, 0
+	}
+
+	w.checks++
+	return w.checks <= maxOmittedChecks
 }
 
 // isExempt reports whether an address is exempt from rate and size limits.

@@ -157,11 +157,18 @@ func TestSpoofedFloodIsRateLimited(t *testing.T) {
 		{"cookies only", func(int) *dns.Msg { return cookieQuery("", "0102030405060708") }},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			s := startRateLimited(t, func(*RateLimit) {})
+			s := startRateLimited(t, func(r *RateLimit) { r.Slip = new(2) })
 			const n = 300
 			in, out, responses := s.flood(t, "127.1.2.3", packQueries(t, n, c.ask))
 			if ratio := float64(out) / float64(in); ratio >= 1.2 || responses < n/2-10 || responses > n*3/4 {
 				t.Errorf("%d responses to %d queries; %d bytes for %d: %.2f", responses, n, out, in, float64(out)/float64(in))
+			}
+
+			// By default every query gets a response, which can outgrow it by the server's cookie.
+			const few = 200 // the client's socket holds that many responses
+			sent, received, all := startRateLimited(t, func(*RateLimit) {}).flood(t, "127.1.2.3", packQueries(t, few, c.ask))
+			if all != few || received > sent+20*few {
+				t.Errorf("with the default slip: %d responses to %d queries; %d bytes for %d", all, few, received, sent)
 			}
 
 			dropped := s.metric(t, "meridian_dns_dropped_total", "limit")
@@ -198,10 +205,13 @@ func TestRateLimitSettings(t *testing.T) {
 		{"exempt", func(r *RateLimit) { r.Exempt = []netip.Prefix{netip.MustParsePrefix("127.1.0.0/16")} }, 100, 100},
 		{"another is exempt", func(r *RateLimit) { r.Exempt = []netip.Prefix{netip.MustParsePrefix("127.2.0.0/16")} }, 40, 80},
 		{"no limit", func(r *RateLimit) { r.ResponsesPerSecond = new(0) }, 100, 100},
-		{"slip all", func(r *RateLimit) { r.Slip = new(1) }, 100, 100},
+		{"slip all by default", func(r *RateLimit) { r.Slip = nil }, 100, 100},
 		{"slip none", func(r *RateLimit) { r.Slip = new(0) }, 1, 60},
 	} {
-		s := startRateLimited(t, c.change)
+		s := startRateLimited(t, func(r *RateLimit) {
+			r.Slip = new(2) // so that limited responses are missing
+			c.change(r)
+		})
 		if _, _, responses := s.flood(t, "127.1.2.3", packets); responses < c.least || responses > c.most {
 			t.Errorf("%s: %d responses to 100 queries, want %d to %d", c.what, responses, c.least, c.most)
 		}

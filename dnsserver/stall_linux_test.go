@@ -38,7 +38,7 @@ func TestStaleQueries(t *testing.T) {
 		answers int    // responses to the first batch
 		dropped uint64
 	}{
-		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batchSize / 2}, // every second response over the limit slips
+		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batchSize}, // every response over the limit slips
 		"worker first":              {stood: 2 * staleAfter, first: "worker", dropped: queued},
 		"beat first":                {stood: 2 * staleAfter, first: "beat", dropped: queued},
 		"a worker, and never again": {stood: 2 * staleAfter, first: "workers", dropped: queued},

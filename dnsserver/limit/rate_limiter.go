@@ -11,11 +11,12 @@
 // The default is 500 responses per second per key, with a burst of one second's worth. For a /24 of resolvers without
 // cookies, that allows one cache miss every 2 ms. With a TTL of 30 s, it supports 15,000 combinations of steered name
 // and client subnet in steady use, more than public resolvers are known to query in one zone from one /24. A victim
-// receives at most 500 datagrams per second of each class, or about 1.2 Mbit/s with the default amplification limit.
+// receives at most 500 full responses per second of each class, or about 1.2 Mbit/s with the default amplification
+// limit. The others are about as small as their queries.
 //
-// A real resolver is never locked out. Every second response over the limit is sent truncated, so the resolver retries
-// over TCP, which proves its address and is not limited. A resolver that sends cookies is not limited after its first
-// query.
+// A real resolver is never locked out. Every response over the limit is sent truncated, so the resolver retries over
+// TCP, which proves its address and is not limited. Dropping some would make PowerDNS Recursor take the server for dead.
+// A resolver that sends cookies is not limited after its first query.
 //
 // # Algorithm
 //
