@@ -297,6 +297,7 @@ func (c *checker) checkOwner(name dnszone.Name, o *dnszone.Owner) {
 	}
 
 	for _, set := range o.RRsets {
+		c.checkFinalDots(name, set)
 		switch set.Type {
 		case dnszone.TypeNS, dnszone.TypeMX, dnszone.TypeSRV:
 			c.checkTargets(name, set)
@@ -389,7 +390,7 @@ func (c *checker) checkTargets(name dnszone.Name, set dnszone.RRset) {
 			// The target belongs to another zone.
 		case o != nil && o.Find(dnszone.TypeCNAME) != nil:
 			c.warnf(f, "%s %s points to %s, which is an alias (CNAME); it must be a name with addresses (RFC 2181 section 10.3)", name, typ, t)
-		case addresses || set.Type == dnszone.TypeSRV:
+		case addresses || set.Type == dnszone.TypeSRV || c.withoutOrigin(t) != "":
 		case hidden != 0:
 			c.warnf(f, "%s NS points to %s, which is below a delegation and has no glue: add its A or AAAA record", name, t)
 		default:
