@@ -3,6 +3,7 @@ package peertest
 import (
 	"math/rand/v2"
 	"net"
+	"os"
 	"runtime"
 	"strconv"
 	"sync"
@@ -63,9 +64,19 @@ func reserve(t testing.TB, port int) bool {
 	return true
 }
 
+// initPidfd makes package os check for pidfd support now. That check forks once without syscall.ForkLock, and would
+// otherwise happen when a parallel test starts its first process.
+var initPidfd = sync.OnceFunc(func() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release()
+	}
+})
+
 // tryPort binds port on each host and releases it again.
 func tryPort(hosts []string, port int) error {
 	if runtime.GOOS == "linux" { // elsewhere, package net takes this lock itself
+		initPidfd()
+
 		// A child that another test forks now would hold these sockets until it calls exec.
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
