@@ -51,6 +51,7 @@ type DrillSimulation struct {
 	Down       []string `json:"down,omitempty"`       // targets that count as down
 	Vantage    string   `json:"vantage,omitempty"`    // label of a node whose reports are ignored
 	Nameserver string   `json:"nameserver,omitempty"` // label of a node that stops answering DNS
+	Outage     []string `json:"outage,omitempty"`     // targets whose probes time out; from feature.Outages
 }
 
 // DrillStep is one step of a drill plan. It sets exactly one action, besides Name and the options Floor, Ramp, Over,
@@ -60,6 +61,7 @@ type DrillStep struct {
 	LowerTTL        []string       `json:"lowerTTL,omitempty"` // targets whose services switch to their minimum TTL
 	Drain           []string       `json:"drain,omitempty"`
 	ForceDown       []string       `json:"forceDown,omitempty"`
+	Outage          []string       `json:"outage,omitempty"` // from feature.Outages
 	IgnoreVantage   string         `json:"ignoreVantage,omitempty"`
 	SilenceNode     string         `json:"silenceNode,omitempty"`
 	Window          bool           `json:"window,omitempty"`     // wait until the TTL window has closed
@@ -85,7 +87,7 @@ type DrillWebhook struct {
 	Body   string       `json:"body,omitempty"`   // JSON; by default it identifies the drill and the step
 }
 
-// Targets returns the targets that the plan drains or forces down, in the order of its steps.
+// Targets returns the targets that the plan takes out of service, in the order of its steps.
 func (p *DrillPlan) Targets() (list []string) {
 	add := func(more []string) {
 		for _, t := range more {
@@ -98,12 +100,12 @@ func (p *DrillPlan) Targets() (list []string) {
 	add(p.Evacuate)
 	if p.Simulate != nil {
 		add(p.Simulate.Down)
+		add(p.Simulate.Outage)
 	}
 
 	for i := range p.Steps {
 		for _, st := range p.Steps[i].flatten() {
-			add(st.Drain)
-			add(st.ForceDown)
+			add(st.Targets())
 		}
 	}
 	return list
@@ -161,6 +163,8 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 		one(DrillStep{Name: "drain", Drain: p.Evacuate, Ramp: p.Ramp}, "")
 	} else if m := p.Simulate; m != nil {
 		switch {
+		case len(m.Outage) > 0:
+			one(DrillStep{Name: "outage", Outage: m.Outage}, "")
 		case len(m.Down) > 0:
 			one(DrillStep{Name: "force-down", ForceDown: m.Down}, "")
 		case m.Vantage != "":
@@ -170,7 +174,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 		}
 	}
 
-	answers := p.Simulate == nil || len(p.Simulate.Down) > 0 // whether the drill changes answers
+	answers := p.Simulate == nil || len(p.Targets()) > 0 // whether the drill changes answers
 	if answers {
 		one(DrillStep{Name: "window", Window: true}, "")
 	}
@@ -225,6 +229,9 @@ func (st *DrillStep) flatten() []DrillStep {
 	return []DrillStep{*st}
 }
 
+// Targets returns the targets that the step takes out of service.
+func (st *DrillStep) Targets() []string { return slices.Concat(st.Drain, st.ForceDown, st.Outage) }
+
 // MinDuration returns the minimum duration of the step according to the plan.
 func (st *DrillStep) MinDuration() units.Duration {
 	all := st.Wait + st.Over
@@ -243,7 +250,7 @@ func (st *DrillStep) kind() (kind string) {
 		StepApproval: st.ApprovalsNeeded != 0, StepPreflight: st.preflight, StepLowerTTL: len(st.LowerTTL) > 0, StepDrain: len(st.Drain) > 0,
 		StepForceDown: len(st.ForceDown) > 0, StepVantage: st.IgnoreVantage != "", StepSilence: st.SilenceNode != "", StepWindow: st.Window,
 		StepRestore: st.Restore != "", StepWebhook: st.Webhook != nil, StepWaitFor: st.WaitFor != "", StepWait: st.Wait != 0,
-		StepUntilBelow: st.UntilBelow != "",
+		StepUntilBelow: st.UntilBelow != "", StepOutage: len(st.Outage) > 0,
 	} {
 		switch {
 		case is && kind != "":
@@ -264,4 +271,5 @@ var phaseOfStep = map[string]string{
 	StepApproval: DrillApproval, StepPreflight: DrillPreflight, StepLowerTTL: DrillLowering, StepDrain: DrillDraining, StepForceDown: DrillDraining,
 	StepVantage: DrillDraining, StepSilence: DrillDraining, StepWindow: DrillWindow, StepRestore: DrillRestoring,
 	StepWebhook: DrillRunning, StepWaitFor: DrillRunning, StepWait: DrillHolding, StepUntilBelow: DrillWindow,
+	StepOutage: DrillDraining,
 }

@@ -26,7 +26,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		{steps(out, DrillStep{Name: "w", Window: true}, DrillStep{Name: "back", Restore: "out", Over: 10 * s}), "-", ""},
 		{DrillPlan{}, "", "exactly one of evacuate, simulate or steps"},
 		{DrillPlan{Evacuate: away, Simulate: &DrillSimulation{Vantage: "ns1"}}, "", "a drill plan needs exactly one of evacuate, simulate or steps; found 2"},
-		{DrillPlan{Simulate: &DrillSimulation{Vantage: "ns1", Nameserver: "ns2"}}, "/simulate", "exactly one of down, vantage or nameserver"},
+		{DrillPlan{Simulate: &DrillSimulation{Vantage: "ns1", Nameserver: "ns2"}}, "/simulate", "exactly one of outage, down, vantage or nameserver"},
 		{DrillPlan{Evacuate: []string{"region/mars"}}, "/evacuate/0", "no endpoint in region/mars"},
 		{DrillPlan{Evacuate: []string{"service/www.example.com"}}, "/evacuate/0", "target a part of it, such"},
 		{DrillPlan{Evacuate: []string{"region/us", "region/us"}}, "/evacuate/1", "more than once"},

@@ -53,6 +53,9 @@ type SafetyRule struct {
 	// MaxLoad is the share of its capacity up to which a control may raise the predicted load of a region or pool. It
 	// needs feature.Forecasts.
 	MaxLoad units.Percent `json:"maxLoad,omitempty"`
+	// MaxRemoved is the share of a zone's names that one change may take out of DNS, if they are more than ten. It also
+	// forbids deleting every service and replacing all of a zone's nameservers. It needs feature.KeepNames.
+	MaxRemoved units.Percent `json:"maxRemoved,omitempty"`
 }
 
 // AtLeast is the minimum that a service must keep undrained.
@@ -182,6 +185,9 @@ func (r *SafetyRule) Requirements() []string {
 	if r.MaxLoad != 0 {
 		add("a predicted load of at most %v of each region's or pool's capacity", r.MaxLoad)
 	}
+	if r.MaxRemoved != 0 {
+		add("at most %v of a zone's names removed at once", r.MaxRemoved)
+	}
 	if len(r.NeverTogether) > 0 {
 		add("never %s drained together", strings.Join(r.NeverTogether, " and "))
 	}
@@ -239,11 +245,13 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[dnszone.Name]stri
 	if r.Service != "" && owners[r.Service] == "" {
 		p.AddMissing("service/"+r.Service.String(), at+"/service", "there is no service %s", r.Service)
 	}
-	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 && r.MaxLoad == 0 {
-		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, maxLoad, neverTogether, gate, minBetween or freeze")
+	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 &&
+		r.MaxLoad == 0 && r.MaxRemoved == 0 {
+		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween or freeze")
 	}
 
 	r.validateAtLeast(at, p)
+	r.validateMaxRemoved(at, p)
 	if r.MaxLoad != 0 {
 		r.MaxLoad.Validate(at+"/maxLoad", "maxLoad", p)
 	}
@@ -311,6 +319,21 @@ func (r *SafetyRule) validateAtLeast(at string, p *apierr.Problems) {
 	}
 }
 
+// validateMaxRemoved checks the rule's maxRemoved, and the settings that would seem to limit it.
+func (r *SafetyRule) validateMaxRemoved(at string, p *apierr.Problems) {
+	if r.MaxRemoved == 0 {
+		return
+	}
+
+	r.MaxRemoved.Validate(at+"/maxRemoved", "maxRemoved", p)
+	if r.Service != "" {
+		p.Add(at+"/service", `maxRemoved protects every zone and cannot be limited to a service; remove "service", or give maxRemoved a rule of its own`)
+	}
+	if !r.AppliesToActor(ForOperator) {
+		p.Add(at+"/appliesTo", `only operators remove names, so maxRemoved would never apply; add operator to "appliesTo"`)
+	}
+}
+
 // validateAppliesTo checks the rule's appliesTo list. Only a rule with nothing but atLeast may apply to automation.
 func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 	for i, who := range r.AppliesTo {
@@ -325,7 +348,7 @@ func (r *SafetyRule) validateAppliesTo(at string, p *apierr.Problems) {
 			p.Add(pointer, `this safety rule has no "atLeast" key, the only kind of limit that automatic failover obeys, so it cannot apply to automation; add "atLeast", or list only operator and drill in "appliesTo"`)
 		case r.Overall:
 			p.Add(pointer, `a safety rule with "overall" (count across all services) cannot apply to automation (automatic failover), which handles each service separately; remove "overall", or list only operator and drill in "appliesTo"`)
-		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0:
+		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0 || r.MaxLoad != 0 || r.MaxRemoved != 0:
 			p.Add(pointer, `this safety rule applies to automatic failover, which obeys only "atLeast", but the rule has other settings too; split it into two rules, and list automation in "appliesTo" only in the one with "atLeast"`)
 		}
 	}

@@ -81,6 +81,9 @@ type Control struct {
 	// UntilBelow and Floor are the operator's threshold for the verdict on a drain. They need feature.Evidence.
 	UntilBelow string  `json:"untilBelow,omitempty"`
 	Floor      float64 `json:"floor,omitempty"`
+	// Outage is set on the force-down of a simulated outage. It is never modified, only replaced, and needs
+	// feature.Outages.
+	Outage *SimulatedOutage `json:"outage,omitempty"`
 }
 
 // Active reports whether the control currently has an effect.

@@ -103,7 +103,7 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, visit func(c *Control, 
 	forceUp, share := "", "" // IDs of the first force-up, and of the first share that has finished ramping
 	for i := range f.list {
 		c := f.list[i].Control
-		if t := f.list[i].target; t.Kind != "service" && !t.Covers(region, pool, e) {
+		if t := f.list[i].target; (t.Kind != "service" && !t.Covers(region, pool, e)) || c.Outage.Awaits(pool, e) {
 			continue
 		}
 		if !c.Active() {

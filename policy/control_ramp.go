@@ -274,15 +274,14 @@ func (s *State) downCondition(id string) (problem message.Text, err error) {
 		return problem, err
 	}
 
-	all, down := 0, 0
+	all, down, unreliable := 0, 0, 0
 	for pool, e := range s.CoveredEndpoints(t) {
 		all++
-		names, _ := pool.MonitorsOf(e).Names()
-		if slices.ContainsFunc(names, func(m string) bool {
-			v, _ := s.Verdicts.Get(CheckID(pool, e, m))
-			return v.Status == Down
-		}) {
+		switch h := s.Health(pool, e, nil); {
+		case s.Feature < feature.Findings && len(h.Down) > 0, h.Status == Down:
 			down++
+		case s.CountsAsUnreliable(pool, e):
+			unreliable++
 		}
 	}
 
@@ -291,8 +290,26 @@ func (s *State) downCondition(id string) (problem message.Text, err error) {
 		return problem, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s", id)
 	case down*2 > all:
 		return message.Coded("endpoints-down", "%d of %d endpoints of %s are down", down, all, id), nil
+	case (down+unreliable)*2 > all:
+		return message.Coded("endpoints-failing", "%d of %d endpoints of %s are down or unreliable", down+unreliable, all, id), nil
 	}
 	return problem, nil
+}
+
+// CountsAsUnreliable reports whether safety rules and conditions must not count an endpoint as healthy, because too few
+// of its checks are both up and reliable. It is false below feature.Findings.
+func (s *State) CountsAsUnreliable(pool *Pool, e *Endpoint) bool {
+	names, need := pool.MonitorsOf(e).Names()
+	sound, unreliable := 0, 0
+	for _, name := range names {
+		switch v, _ := s.Verdicts.Get(CheckID(pool, e, name)); {
+		case v.Failures.Unreliable() && v.Failures.Impaired():
+			unreliable++
+		case v.Status != Down:
+			sound++
+		}
+	}
+	return s.Feature >= feature.Findings && unreliable > 0 && sound < need
 }
 
 // loadCondition evaluates "load:ID>BOUND". text is the whole condition, for messages.

@@ -79,6 +79,8 @@ type DrillStepRun struct {
 	Restored  bool           `json:"restored,omitempty"`
 	Returning bool           `json:"returning,omitempty"` // it is being restored gradually
 	Kind      string         `json:"kind"`
+
+	DetectedAt int64 `json:"detectedAt,omitempty"` // when the first endpoint of a simulated outage was found down
 }
 
 // The states of a step. A step that has not started has the state "".
@@ -106,6 +108,7 @@ const (
 	StepWait      = "wait"
 
 	StepUntilBelow = "until-below" // from feature.Tail
+	StepOutage     = "outage"      // from feature.Outages
 )
 
 // StepApprover records one approval of a drill step.
@@ -217,11 +220,16 @@ type EvacuationReport struct {
 	// ServedThrough lists some of the other endpoints that services use and that have an address of the targets. It needs
 	// feature.Evidence.
 	ServedThrough []string `json:"servedThrough,omitempty"`
+
+	// Summary says in sentences what a real failure did to clients, and Incidents holds the IDs of the incidents that it
+	// comes from. Both need feature.Incidents.
+	Summary   []string `json:"summary,omitempty"`
+	Incidents []string `json:"incidents,omitempty"`
 }
 
 // EvacuationTimes holds the milestones of an evacuation by the state clock. Unknown times are 0.
 type EvacuationTimes struct {
-	First     int64 `json:"first,omitempty"`     // the first vantage reported it down
+	First     int64 `json:"first,omitempty"`     // the first vantage reported it down, or a simulated outage began
 	Decided   int64 `json:"decided,omitempty"`   // the verdict, or the step of the drill
 	Committed int64 `json:"committed,omitempty"` // the change was committed in Raft
 	Published int64 `json:"published,omitempty"` // the last reachable node published it

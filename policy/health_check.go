@@ -26,6 +26,10 @@ type Check struct {
 	Revision uint64 // changes whenever the probe's target or settings change
 	Key      uint64 // CheckKey of ID and Revision; identifies the check in reports
 
+	// OtherHost is the endpoint's first address of the other family, for vantages that lack the family of Host. It is ""
+	// if there is none, or if the address to probe is configured.
+	OtherHost string `json:",omitempty"`
+
 	// Neighbourhood names the pools that can take one another's clients. It is "" unless one of their monitors avoids
 	// unreliable endpoints.
 	Neighbourhood string `json:",omitempty"`
@@ -132,16 +136,30 @@ func (e *Endpoint) ProbeHost(m *monitor.Monitor) string {
 	return strings.TrimSuffix(e.Hostname.String(), ".")
 }
 
+// otherFamilyHost returns the first of the endpoint's addresses whose family differs from that of the first, or "".
+func (e *Endpoint) otherFamilyHost() string {
+	addrs := e.Addrs()
+	for _, a := range addrs {
+		if a.Is4() != addrs[0].Is4() {
+			return a.String()
+		}
+	}
+	return ""
+}
+
 // newCheck applies a monitor to an endpoint.
 func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check {
 	c := Check{
 		ID: CheckID(pool, e, m.Name), Endpoint: EndpointID(pool.Name, e.Name), Region: e.RegionOr(pool), Service: service,
-		Host: e.ProbeHost(&m), Monitor: m,
+		Host: e.ProbeHost(&m), OtherHost: e.otherFamilyHost(), Monitor: m,
 	}
 
 	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
 		if t != nil && t.Port != 0 {
 			c.Port = t.Port
+		}
+		if t != nil && t.Address.IsValid() {
+			c.OtherHost = ""
 		}
 	}
 

@@ -30,9 +30,9 @@ type FailureOpinion struct {
 type FailureVote struct {
 	Endpoint, Pool Reliability
 	Sampled        bool // the rates rest on at least one probe
-	Recurring      bool // the endpoint has failed, recovered and failed again, and not made up for that since
+	Recurring      bool // the endpoint has failed, recovered and failed again, and has just passed a probe
 	Settled        bool // the rates rest on enough probes to be compared with those of another unreliable target
-	Widespread     bool // the pools that could take its clients have just failed some probes too
+	Widespread     bool // set only by version 0.4.0, and ignored
 }
 
 // Byte packs the vote into one byte.
@@ -75,12 +75,12 @@ type FailureVerdict struct {
 	Pool    bool   `json:"pool,omitempty"`    // the whole pool is or was unreliable
 	Rate    int    `json:"rate"`              // in percent; as last measured while it failed, until it has all its clients back
 	Settled bool   `json:"settled,omitempty"` // as in FailureVote
-	// Flaky is true while an avoided target is marked down but still passes some probes. It then counts as up for
-	// downWhen and panicThreshold.
+	// Flaky is true while an avoided target is marked down but still passes some probes. It keeps its clients if
+	// all their destinations fail about as often.
 	Flaky bool `json:"flaky,omitempty"`
 
 	Began int64          `json:"began,omitempty"` // state clock when the incident began; relapses keep it
-	Calm  int64          `json:"calm,omitempty"`  // state clock since which an unreliable target has been well below the limit
+	Calm  int64          `json:"calm,omitempty"`  // state clock since which an unreliable target has passed most of its probes
 	Wait  units.Duration `json:"wait,omitempty"`  // how long that must last
 	Ramp  int            `json:"ramp"`            // percentage of its clients that it has regained
 }
@@ -91,20 +91,27 @@ func (f *FailureVerdict) Unreliable() bool { return f != nil && f.State == State
 // Impaired reports whether the target is unreliable or still regains its clients. f may be nil.
 func (f *FailureVerdict) Impaired() bool { return f != nil && f.Ramp < 100 }
 
+// Recovering reports whether the target is impaired only because of failures that have ended. f may be nil.
+func (f *FailureVerdict) Recovering() bool { return f.Impaired() && (f.Calm != 0 || !f.Unreliable()) }
+
+// Recovered reports whether the target stopped failing with all its clients, and waits before it takes others. f may be
+// nil.
+func (f *FailureVerdict) Recovered() bool { return f.Unreliable() && !f.Impaired() }
+
 // InIncident reports whether the target is unreliable or on probation. f may be nil.
 func (f *FailureVerdict) InIncident() bool { return f != nil && f.State != StateReliable }
 
 // Text describes the verdict on a target that is in an incident, to follow "is".
 func (f *FailureVerdict) Text() string {
 	switch {
+	case !f.Impaired():
+		return "reliable again"
 	case f.Unreliable() && f.Calm != 0:
-		return fmt.Sprintf("unreliable: %d%% of its probes failed, and it must now stay well below the limit for %v", f.Rate, f.Wait)
+		return fmt.Sprintf("unreliable: %d%% of its probes failed, and it must now go without a relapse for %v", f.Rate, f.Wait)
 	case f.Unreliable():
 		return fmt.Sprintf("unreliable: %d%% of its probes fail", f.Rate)
-	case f.Impaired():
-		return fmt.Sprintf("recovering after %d%% of its probes failed, and has regained %d%% of its clients", f.Rate, f.Ramp)
 	}
-	return "reliable again"
+	return fmt.Sprintf("recovering after %d%% of its probes failed, and has regained %d%% of its clients", f.Rate, f.Ramp)
 }
 
 // Incident is the failure verdict on one of an endpoint's checks, while it is unreliable or on probation.
@@ -152,12 +159,19 @@ func (i Incident) graverThan(other Incident) bool {
 	return other.FailureVerdict == nil || i.Ramp < other.Ramp || (i.Ramp == other.Ramp && i.Avoided && !other.Avoided)
 }
 
-// PoolIncident returns the gravest incident of a pool as a whole, with the start of the earliest. Its FailureVerdict is nil
-// if there is none.
+// PoolIncident returns the gravest incident of a pool as a whole, with the start of the earliest and the mean rate of
+// its live endpoints. Its FailureVerdict is nil if there is none.
 func (s *State) PoolIncident(pool *Pool) (worst Incident) {
 	began := int64(math.MaxInt64)
+	live, rates := 0, 0
 	for i := range pool.Endpoints {
 		found := s.IncidentOf(pool, &pool.Endpoints[i])
+		if found.Impaired() {
+			live++
+			rates += found.Rate
+		} else if s.Health(pool, &pool.Endpoints[i], nil).Status == Up {
+			live++
+		}
 		if found.FailureVerdict == nil || !found.Pool {
 			continue
 		}
@@ -171,6 +185,7 @@ func (s *State) PoolIncident(pool *Pool) (worst Incident) {
 	if worst.FailureVerdict != nil {
 		worst.FailureVerdict = new(*worst.FailureVerdict) // the state's own must not change
 		worst.Began = began
+		worst.Rate = rates / max(1, live)
 	}
 	return worst
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // SupportedFeatureLevel returns the highest feature level that this version and every member can apply, and the sorted labels of the
@@ -41,14 +40,17 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.MaxLoad != 0 }) {
 		level = max(level, feature.Forecasts)
 	}
+	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.MaxRemoved != 0 }) {
+		level = max(level, feature.KeepNames)
+	}
 
 	for i := range c.Monitors {
 		level = max(level, c.Monitors[i].Feature())
 	}
-
-	if slices.ContainsFunc(c.Notifications, notification.Receiver.RoutesDNSSEC) {
-		level = max(level, feature.Zones)
+	for i := range c.Notifications {
+		level = max(level, c.Notifications[i].Feature())
 	}
+
 	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.Unconfirmed != "" }) {
 		level = max(level, feature.Failover)
 	}
@@ -57,6 +59,9 @@ func (c *Config) Feature() int {
 	}
 	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return hasFloor(p.Steps) }) {
 		level = max(level, feature.Evidence)
+	}
+	if slices.ContainsFunc(c.DrillPlans, func(p DrillPlan) bool { return len(p.OutageTargets()) > 0 }) {
+		level = max(level, feature.Outages)
 	}
 	if c.Geolocation != "" {
 		level = max(level, feature.Subdivisions)

@@ -38,6 +38,8 @@ type Member struct {
 	// Absent marks an agent that has been silent for too long. It counts in no quorum until it reports again. From
 	// feature.Restore.
 	Absent bool `json:"absent,omitempty"`
+	// DNSAddress is the host and port at which other machines query the node. It is empty below feature.Islands.
+	DNSAddress string `json:"dnsAddress,omitempty"`
 }
 
 // Check validates the description that a member gives of itself.
@@ -52,7 +54,7 @@ func (m Member) Check() error {
 		}
 	}
 
-	for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
+	for _, addr := range append([]string{m.Cluster, m.API, m.DNSAddress}, m.DNS...) {
 		if len(addr) > 300 || strings.ContainsFunc(addr, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return apierr.Errorf(apierr.Invalid, "the member's address %.40q is not valid", addr)
 		}

@@ -72,7 +72,7 @@ type State struct {
 	Monitors    *cowtree.Tree[Object[monitor.Monitor]]
 	Pools       *cowtree.Tree[Object[Pool]]
 	Templates   *cowtree.Tree[Object[Template]]
-	Services    *cowtree.Tree[Object[Service]] // by Service.ID
+	Services    *cowtree.Tree[Object[Service]] // by Service.ID; indexed by the Name.Key of each steered name
 	SafetyRules *cowtree.Tree[Object[SafetyRule]]
 	Places      *cowtree.Tree[Object[location.Override]] // by Override.ID
 	Controls    *cowtree.Tree[Control]
@@ -135,6 +135,8 @@ type State struct {
 	// These are empty below feature.Evidence.
 	Sources     *cowtree.Tree[feed.Source]     // by ID: the access logs that have reported, and the loads that have expired
 	Retractions *cowtree.Tree[feed.Retraction] // by target and revision
+
+	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
@@ -159,6 +161,14 @@ func NewState() *State {
 
 	s.Services.InternWith(func(o *Object[Service]) { o.Spec.internBranches() })
 	s.Services.MarkWith(func(o *Object[Service]) bool { return len(o.Spec.Owners()) > 1 })
+	cowtree.IndexBy(s.Services, func(o *Object[Service]) (keys []string) {
+		for _, n := range o.Spec.Owners() {
+			if n.Valid() { // a change stores its objects before it validates them
+				keys = append(keys, n.Key())
+			}
+		}
+		return keys
+	})
 	s.Pools.MarkWith(func(o *Object[Pool]) bool {
 		return slices.ContainsFunc(o.Spec.Endpoints, func(e Endpoint) bool { return e.Flattens() })
 	})

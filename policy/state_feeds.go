@@ -25,6 +25,9 @@ type Shedding struct {
 
 	Stale      bool `json:"stale,omitempty"`      // its load has expired, so Share is being released
 	Overloaded bool `json:"overloaded,omitempty"` // it cannot shed enough to get below High
+
+	// Since is the state clock since which it has been Overloaded or its load above High, or 0. From feature.Findings.
+	Since int64 `json:"since,omitempty"`
 }
 
 // ShedLimit is the largest share of a shedding target's clients that another pool or region with a capacity accepts.

@@ -77,6 +77,7 @@ var Tables = func() (list []Table) {
 		table[ClientWeights]{'9', 59, func(s *State) **cowtree.Tree[ClientWeights] { return &s.Weights }},
 		table[feed.Source]{'5', 62, func(s *State) **cowtree.Tree[feed.Source] { return &s.Sources }},
 		table[feed.Retraction]{'6', 63, func(s *State) **cowtree.Tree[feed.Retraction] { return &s.Retractions }},
+		table[NameLoss]{'0', 64, func(s *State) **cowtree.Tree[NameLoss] { return &s.NameLosses }},
 	)
 }()
 

@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -21,11 +20,14 @@ type ClusterStatus struct {
 	Amiss                      // this node's alarms, and those about other members
 	Spare    *FailureTolerance `json:"spare,omitempty"` // nil from older versions
 	Notes    []string          `json:"notes,omitempty"` // risks that affect nothing yet
-	StateAge units.Duration    `json:"stateAge"`        // time since this node last heard from a leader
+	StateAge units.Duration    `json:"stateAge"`        // for how long this node has been behind, or without a leader
 	Members  []MemberStatus    `json:"members"`
 	// Authority describes the certificate of the cluster's CA, which signs the members' certificates.
 	Authority *NodeCertificate `json:"authority,omitempty"`
 	Feature   *FeatureStatus   `json:"feature,omitempty"` // nil if this node has no state yet
+
+	// Expiring lists servers' certificates that the other members' probes found about to expire.
+	Expiring []SeenCertificate `json:"-"`
 }
 
 // MemberStatus is a member as seen from the responding node.
@@ -62,24 +64,6 @@ type FeatureStatus struct {
 	Able     int             `json:"able"`               // the highest level that every member can apply
 	Behind   []string        `json:"behind,omitempty"`   // members that support less than the responding node
 	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // time until the leader raises Level to Able; nil if it will not, or if unknown
-}
-
-// Alarms lists the problems of a node or cluster that need an operator's attention, as messages.
-type Alarms struct {
-	Warnings []string `json:"warnings,omitempty"` // all messages, the critical ones first
-	Critical []string `json:"critical,omitempty"` // those that already affect answers, verdicts or changes
-}
-
-// AddWarning adds a problem that is not urgent.
-func (a *Alarms) AddWarning(format string, args ...any) {
-	a.Warnings = append(a.Warnings, fmt.Sprintf(format, args...))
-}
-
-// AddCritical adds a critical problem.
-func (a *Alarms) AddCritical(format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	a.Warnings = slices.Insert(a.Warnings, len(a.Critical), text)
-	a.Critical = append(a.Critical, text)
 }
 
 // FailureTolerance counts how many more members the cluster can lose before it lacks a quorum. A negative number is how many

@@ -70,6 +70,7 @@ type SeenCertificate struct {
 	Monitor  string    `json:"monitor"`
 	Expires  time.Time `json:"expires"`
 	Seen     time.Time `json:"seen"`
+	SeenBy   string    `json:"-"` // the label of the member, if that is not this node
 }
 
 // CheckHealth is the API's view of one check of an endpoint. Samples and History are set only in a request for a single

@@ -219,6 +219,9 @@ type Departures struct {
 	Leaderless []Period
 	// Running holds, for the nodes that answered, since when their processes have been following the cluster.
 	Running map[string]time.Time
+	// Forgotten is the log index up to which a node may have dropped, for lack of room, departures that a failure or a
+	// control caused. It is 0 if no node has.
+	Forgotten uint64
 }
 
 // Period is a span of time. To is zero while it lasts.

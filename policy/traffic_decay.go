@@ -198,7 +198,7 @@ func CheckFloor(untilBelow string, floor float64) error {
 
 // validateUntilBelow checks a step's untilBelow. It must see every step of the plan, in order.
 func (v *planValidator) validateUntilBelow(at string, st *DrillStep) {
-	if len(st.Drain)+len(st.ForceDown) > 0 {
+	if len(st.Targets()) > 0 {
 		v.out = append(v.out, st.Name)
 	}
 

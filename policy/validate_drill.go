@@ -153,16 +153,17 @@ func validateOptionalDuration(p *apierr.Problems, at, what string, v, least, mos
 
 func (v *planValidator) validateSimulation(at string, m *DrillSimulation) {
 	n := 0
-	for _, exists := range []bool{len(m.Down) > 0, m.Vantage != "", m.Nameserver != ""} {
+	for _, exists := range []bool{len(m.Outage) > 0, len(m.Down) > 0, m.Vantage != "", m.Nameserver != ""} {
 		if exists {
 			n++
 		}
 	}
 
 	if n != 1 {
-		v.p.Add(at, `the key "simulate" needs exactly one of down, vantage or nameserver, but has %d; use "down" to treat targets as down, "vantage" to ignore one node's probe results, or "nameserver" to stop one node answering DNS`, n)
+		v.p.Add(at, `the key "simulate" needs exactly one of outage, down, vantage or nameserver, but has %d; use "outage" to let the probes of targets time out, "down" to treat targets as down, "vantage" to ignore one node's probe results, or "nameserver" to stop one node answering DNS`, n)
 	}
 
+	v.validateTargets(at+"/outage", m.Outage)
 	v.validateTargets(at+"/down", m.Down)
 	v.validateNodeLabel(at+"/vantage", m.Vantage)
 	v.validateNodeLabel(at+"/nameserver", m.Nameserver)
@@ -260,12 +261,16 @@ func (v *planValidator) validateStep(at string, st *DrillStep) {
 	}
 
 	if st.kind() == "" {
-		p.Add(at, "a step needs exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, untilBelow, restore, webhook, approvals, waitFor, wait or parallel")
+		p.Add(at, "a step needs exactly one of lowerTTL, drain, outage, forceDown, ignoreVantage, silenceNode, window, untilBelow, restore, webhook, approvals, waitFor, wait or parallel")
 	}
 
 	v.validateTargets(at+"/lowerTTL", st.LowerTTL)
 	v.validateTargets(at+"/drain", st.Drain)
 	v.validateTargets(at+"/forceDown", st.ForceDown)
+	v.validateTargets(at+"/outage", st.Outage)
+	if len(st.Outage) > 0 && st.OnFailure == "continue" {
+		p.Add(at+"/onFailure", `a drill cannot continue after an outage that its clients did not leave; remove "onFailure" from this step`)
+	}
 	if st.Ramp != nil && len(st.Drain) == 0 {
 		p.Add(at+"/ramp", `the key "ramp" (move traffic gradually) applies only to drain steps; remove it from this step`)
 	}

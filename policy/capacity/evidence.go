@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // The origins of a target's load.
@@ -183,6 +184,11 @@ func (m *Model) addOrigin(t *TargetLoad, l *limit, loads siteLoads) {
 	}
 }
 
+// isFlaky reports whether a member that is marked down still passes some probes, and so may have clients.
+func (m *Model) isFlaky(member *steer.Member) bool {
+	return m.before.state.Feature >= feature.ServerRates && member.Failures.Measured && member.Forced == ""
+}
+
 // outOfService returns Down or Drained if no endpoint of a region or pool can serve after the change, Unreliable
 // if clients avoid all those that can, and "" otherwise.
 func (m *Model) outOfService(l *limit) (result string) {
@@ -199,6 +205,8 @@ func (m *Model) outOfService(l *limit) (result string) {
 				if result == "" {
 					result = Drained
 				}
+			case member.Status == policy.Down && m.isFlaky(&member):
+				result = Unreliable
 			case member.Status == policy.Down:
 				if result != Unreliable {
 					result = Down

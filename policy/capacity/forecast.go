@@ -105,7 +105,7 @@ func (m *Model) forecast(transfers []transfer, lost map[string]policy.Status, lo
 		if t.Affected && severity(t.Result) > severity(f.Result) {
 			f.Result = t.Result
 		}
-		if t.Limit > 0 && (t.Predicted != nil || t.Result == Overloaded) {
+		if t.Limit > 0 && t.Result != Down && (t.Predicted != nil || t.Result == Overloaded) {
 			headroom = min(headroom, 1-t.AtLeast/t.Limit)
 		}
 		unknown = unknown || (t.Affected && t.Result == Unknown)
@@ -140,10 +140,11 @@ func (t *TargetLoad) rank() int {
 func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLoads, changes []siteChange) (t TargetLoad, ok bool) {
 	t = TargetLoad{Target: l.target, Result: Unknown}
 	limited := l.capacity != nil
-	var survives, unlimited bool
+	var survives, unlimited, keepsClients bool
 	for _, i := range l.sites {
 		s := &m.sites[i]
 		survives = survives || s.survives(lost)
+		keepsClients = keepsClients || (s.flow > 0 && changes[i].stays > negligible)
 		t.Gain += changes[i].volume / m.volume
 
 		gains := changes[i].gained > negligible
@@ -188,7 +189,8 @@ func (m *Model) targetLoad(l *limit, lost map[string]policy.Status, loads siteLo
 	}
 	if !t.Affected {
 		loaded := t.Result == Tight || t.Result == Overloaded
-		if out := m.outOfService(l); out != "" && (out != Unreliable || !loaded) {
+		out := m.outOfService(l)
+		if inUse := keepsClients || out == Unreliable; out != "" && !(inUse && loaded) {
 			t.Result = out
 		}
 	}

@@ -175,6 +175,30 @@ func TestSourcesInOrderOfPreference(t *testing.T) {
 	}
 }
 
+func TestIdleServiceDoesNotColourTheMap(t *testing.T) {
+	s := compile(t, nil, stateOf(t, threeRegions+"  - {name: idle.example.com, steer: {pool: eu}}\n", ""))
+	busy := counts(germany+"=500", japan+"=500")
+	for name, demand := range map[string]*capacity.Demand{
+		"queries":                  {Queries: busy},
+		"requests, and a US query": {Requests: busy, Queries: counts(germany+"=500", japan+"=500", america+"=1")},
+	} {
+		regions, total := map[string]string{}, 0.0
+		for _, c := range s.Compare(s, demand).WorldReach().Countries {
+			regions[c.Country] = c.Distribution[0].Region
+			total += c.Weight
+		}
+
+		for country, want := range map[string]string{"DE": "eu", "JP": "ap", "AU": "ap", "SG": "ap", "US": "us"} {
+			if regions[country] != want {
+				t.Errorf("%s: most of %s goes to %q, want %q", name, country, regions[country], want)
+			}
+		}
+		if math.Abs(total-1) > 1e-6 {
+			t.Errorf("%s: the countries' weights add up to %v, want 1", name, total)
+		}
+	}
+}
+
 func TestLosses(t *testing.T) {
 	s := compile(t, nil, stateOf(t, threeRegions, "region/us=100 region/eu=200 region/ap=300"))
 	busy := time.Unix(7200, 0)

@@ -141,7 +141,8 @@ func (m *Model) addSites() {
 				if n == 0 {
 					s := &m.sites[i]
 					s.endpoints = append(s.endpoints, member.ID)
-					s.serving = append(s.serving, member.Drained == "" && member.Status != policy.Down && member.Weight > 0)
+					passes := member.Status != policy.Down || m.isFlaky(&member)
+					s.serving = append(s.serving, member.Drained == "" && passes && member.Weight > 0)
 					m.lastFall[key.region] = max(m.lastFall[key.region], member.Fell)
 				}
 			}

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // Predict returns the forecast for the model's change.
@@ -25,6 +27,7 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		worst     siteLoads
 		at        int
 		use       float64
+		total     bool // no client has a place, before or after
 	}
 
 	losses := make([]loss, len(targets))
@@ -37,6 +40,7 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 	for i := range losses {
 		l := &losses[i]
 		l.transfers, l.use = m.transfers(l.world, l.endpoints), -1
+		l.total = m.servesNobody(l.world, l.endpoints)
 		l.world = nil // frees its pools
 	}
 
@@ -62,8 +66,36 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		l := &losses[i]
 		list[i] = m.noteInside(m.forecast(l.transfers, l.endpoints, l.worst), inside, l.endpoints)
 		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
+		if l.total {
+			list[i].Result, list[i].Stranded, list[i].Headroom = Stranded, 1, nil
+		}
 	})
 	return list
+}
+
+// servesNobody reports whether no client has a working place now, and none finds one in w. No transfer shows that.
+func (m *Model) servesNobody(w *World, lost map[string]policy.Status) bool {
+	used := false
+	for i := range m.sites {
+		if m.sites[i].flow > 0 && m.works(m.before, i) {
+			return false
+		}
+		used = used || m.sites[i].flow+m.sites[i].former > 0
+	}
+
+	return used && !slices.ContainsFunc(m.units, func(u *unit) bool {
+		shares := slices.Concat(m.evaluate(u, w, m.treeIn(w, u), true, lost)...)
+		return slices.ContainsFunc(shares, func(s siteShare) bool { return s.site != nowhere && m.works(w, s.site) })
+	})
+}
+
+// works reports whether a site that gets clients in w may serve them. A dead primary gets them too.
+func (m *Model) works(w *World, site int) bool {
+	s := &m.sites[site]
+	return slices.ContainsFunc(w.pool(poolKey{pool: s.pool}).Members, func(member steer.Member) bool {
+		passes := member.Status != policy.Down || member.Fallback != steer.NoFallback || m.isFlaky(&member)
+		return passes && member.Region == s.region
+	})
 }
 
 // inParallel calls f for each index below n, with at most one call per processor at a time. If a call panics, so does

@@ -79,6 +79,7 @@ var scopeRules = map[string]scopeRule{
 	"signal.put":    typedScopeRule(func(s *policy.State, b *PutSignal) []string { return signalScopes(s, b.Name) }),
 	"signal.delete": typedScopeRule(func(s *policy.State, b *DeleteSignal) []string { return signalScopes(s, b.Name) }),
 	"batch":         checkedInside, "stage.commit": checkedInside, "stage.chunk": checkedInside,
+	"probe.trial": unscopedOnly, // proposed without scopes, once the change that is tried has passed them
 
 	"dnssec.sign": signingScopeRule, "dnssec.roll": signingScopeRule, "dnssec.unsign": signingScopeRule, "dnssec.export": unscopedOnly, "dnssec.foreign": unscopedOnly, "dnssec.override": unscopedOnly, "dnssec.step": unscopedOnly,
 
@@ -90,6 +91,7 @@ var scopeRules = map[string]scopeRule{
 	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
 	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
 	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,
+	"drill.outage": unscopedOnly, "drill.detect": unscopedOnly, "drill.judge": unscopedOnly,
 	"drill.schedule": unscopedOnly, "report.put": unscopedOnly, "weights.record": unscopedOnly,
 	"draft.put": unscopedOnly, "draft.review": unscopedOnly, "draft.publish": unscopedOnly, "draft.close": unscopedOnly, "canary.start": unscopedOnly, "canary.end": unscopedOnly,
 	"state.restore": unscopedOnly, "incidents.put": unscopedOnly, "resolutions.record": unscopedOnly, "primaries.step": unscopedOnly, "switchover.failed": unscopedOnly,

@@ -182,7 +182,11 @@ func (tx *txn) applyChecked(b Body) error {
 	}
 
 	tx.refreshAwaitingCatalogs(before)
-	tx.warnOfEmptyServices(before)
+	empty := tx.warnOfEmptyServices(before)
+	if err := tx.judgeNames(before, b, empty); err != nil {
+		return err
+	}
+
 	err := tx.checkSafety(before)
 	tx.recordPacedRules(before)
 	return err

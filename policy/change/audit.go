@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
@@ -19,11 +20,11 @@ var unaudited = map[string]bool{
 	"verdicts.record": true, "primaries.step": true, "switchover.failed": true, "latency.put": true, "load.put": true, "measured.expire": true, "signal.put": true, "zone.fetch": true, "serials.raise": true,
 	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
 	"notified.put": true, "drill.schedule": true, "report.put": true, "resolutions.record": true, "shedding.step": true, "beacons.record": true, "weights.record": true,
-	"logs.remember": true,
+	"logs.remember": true, "drill.detect": true,
 }
 
 // auditOnly lists the kinds of change that exist only for their entry in the audit log.
-var auditOnly = map[string]bool{"dnssec.export": true, "backup.create": true, "cluster.step-down": true}
+var auditOnly = map[string]bool{"dnssec.export": true, "backup.create": true, "cluster.step-down": true, "probe.trial": true}
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
 // returns their number.
@@ -134,6 +135,10 @@ func subject(b Body) string {
 		return id + "/" + name
 	case *StartDrill:
 		return "drill-plan/" + b.Plan
+	case *StartOutage:
+		return drill.Abridge(b.Targets)
+	case *JudgeDrill:
+		return "drill/" + b.ID
 	case *StepDrill:
 		return "drill/" + b.ID
 	case *SettleDrill:

@@ -141,14 +141,17 @@ func (tx *txn) checkEmptied(before *policy.State, force bool) error {
 	return nil
 }
 
-// warnOfEmptyServices warns of the services that the change creates or leaves without endpoints.
-func (tx *txn) warnOfEmptyServices(before *policy.State) {
+// warnOfEmptyServices warns of the services that the change creates or leaves without endpoints, and returns them.
+func (tx *txn) warnOfEmptyServices(before *policy.State) []safety.EmptyService {
 	if tx.Feature < feature.Owners {
-		return
+		return nil
 	}
-	for _, e := range safety.NewlyEmpty(before, tx.State) {
+
+	empty := safety.NewlyEmpty(before, tx.State)
+	for _, e := range empty {
 		tx.warnCoded(message.ServiceEmpty, "service %s has no endpoint%s, so its clients get empty answers until one is added", e.ID, inBranch(e))
 	}
+	return empty
 }
 
 // inBranch returns the words that name the empty part of a service, if it is not the whole.

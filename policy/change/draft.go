@@ -57,6 +57,12 @@ func decodeDraft(body []byte) (Body, error) {
 	return c.Body, nil
 }
 
+// undoneBy returns the revision that a draft's body undoes, or 0.
+func undoneBy(body []byte) uint64 {
+	e, _ := parseEnvelope(body) // decodeDraft reports the error
+	return e.head.Undoes
+}
+
 // openDraft returns the draft with the given ID, or an error if it does not exist or is closed.
 func (tx *txn) openDraft(id string) (policy.Draft, error) {
 	v, ok := tx.Drafts.Get(id)
@@ -118,6 +124,7 @@ func (b PutDraft) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Conflict, "there are %d drafts totaling %d bytes; the limits are %d drafts and %d bytes, so publish or withdraw some", open, size, policy.MaxDrafts, policy.MaxDraftsSize)
 	}
 
+	tx.change.Undoes = undoneBy(b.Body)
 	body, err := decodeDraft(b.Body)
 	if err == nil {
 		_, err = tx.dryRun(body)
@@ -236,6 +243,8 @@ func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *po
 	if body, err = decodeDraft(v.Body); err != nil {
 		return
 	}
+
+	tx.change.Undoes = undoneBy(v.Body)
 	if after, err = tx.dryRun(body); err != nil {
 		err = draftError(v, err)
 		return

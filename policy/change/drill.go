@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -37,6 +38,12 @@ type SettleDrill struct {
 	Nodes   []string            `json:"nodes,omitempty"`
 	Code    int                 `json:"code,omitempty"`
 	Problem string              `json:"problem,omitempty"`
+}
+
+// JudgeDrill records what the leader has found about the clients of a running drill. A failed check ends the run.
+type JudgeDrill struct {
+	ID     string              `json:"id"`
+	Checks []policy.DrillCheck `json:"checks"`
 }
 
 // ApproveDrill approves the steps of a drill run that wait for approval.
@@ -85,9 +92,14 @@ func (b StartDrill) apply(tx *txn) error {
 		return apierr.Errorf(apierr.NotFound, "there is no drill plan %q", b.Plan)
 	}
 
+	return b.start(tx, o.Spec)
+}
+
+// start creates a run of a plan.
+func (b StartDrill) start(tx *txn, plan policy.DrillPlan) error {
 	r := policy.Drill{
-		ID: fmt.Sprintf("d%d", tx.Index), Plan: o.Spec, Actor: tx.change.Actor, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || o.Spec.Practice,
-		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: o.Spec.Compile(),
+		ID: fmt.Sprintf("d%d", tx.Index), Plan: plan, Actor: tx.change.Actor, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || plan.Practice,
+		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: plan.Compile(),
 	}
 	if tx.Drills.Has(r.ID) {
 		return apierr.Errorf(apierr.Conflict, "a change can start only one drill; start each drill in a request of its own")
@@ -264,6 +276,20 @@ func (b SettleDrill) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Conflict, "a check result for step %d of drill %s was ignored, because the drill is no longer waiting for that step's result", b.Step, b.ID)
 	}
 	return tx.applyDrillTransition(r, m)
+}
+
+func (JudgeDrill) level() int { return feature.Outages }
+
+func (b JudgeDrill) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+
+	r, err := tx.activeDrill(b.ID)
+	if err != nil {
+		return err
+	}
+	return tx.applyDrillTransition(r, drill.RecordFindings(tx.State, r, tx.Clock, b.Checks))
 }
 
 func (b ApproveDrill) apply(tx *txn) error {

@@ -135,6 +135,10 @@ func sampleChanges(t testingT) []Change {
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
 		with(&NoteStepDown{"ns2"}),
+		with(&NoteTrial{}),
+		with(&StartOutage{[]string{"region/us"}, units.Duration(time.Minute), units.Duration(time.Second), true}),
+		with(&DetectOutage{"d17", []string{"endpoint/us/a"}}),
+		with(&JudgeDrill{"d17", []policy.DrillCheck{{Name: "overload", Result: policy.CheckFail, Text: "pool/eu is overloaded"}}}),
 		with(&AdmitMember{name("catalog.example"), name("shop.example.com")}),
 		with(&BindSecret{"token", &secrets.Binding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24"}}}),
 		with(&EditForeignKeys{name("example.com"), foreignKey(3), foreignKey(4)}),
@@ -390,6 +394,7 @@ func weightsState() *policy.State {
 func TestStateGolden(t *testing.T) {
 	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState(), "state-weights": weightsState()}
 	states["state-sources"] = sourcesState()
+	states["state-losses"] = lossesState()
 	seen := map[byte]bool{}
 	for _, table := range tables {
 		empty := true

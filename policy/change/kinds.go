@@ -21,6 +21,7 @@ type Change struct {
 	Scopes   policy.Scopes // what the actor may change, checked on apply; empty means everything
 	Syntax   Syntax        // set by the proposing node
 	Loads    *LoadCheck    // set by the proposing node; may be nil
+	Undoes   uint64        // the revision whose [Inverse] the body is, or 0; set by the proposing node
 	Body     Body
 }
 
@@ -125,6 +126,10 @@ var kinds = []kind{
 	{"cluster.step-down", 1, func() Body { return new(NoteStepDown) }},       // likewise
 	{"endpoint.put", 1, func() Body { return new(PutEndpoint) }},             // from feature.Owners
 	{"endpoint.delete", 1, func() Body { return new(DeleteEndpoint) }},       // likewise
+	{"probe.trial", 1, func() Body { return new(NoteTrial) }},                // from feature.KeepNames
+	{"drill.outage", 1, func() Body { return new(StartOutage) }},             // from feature.Outages
+	{"drill.detect", 1, func() Body { return new(DetectOutage) }},            // likewise
+	{"drill.judge", 1, func() Body { return new(JudgeDrill) }},               // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }

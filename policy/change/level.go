@@ -105,6 +105,9 @@ func CheckProposal(s *policy.State, b Body) error {
 
 // memberLevel returns the feature level that a member's settings need.
 func memberLevel(m policy.Member) int {
+	if m.DNSAddress != "" {
+		return feature.Islands
+	}
 	if m.Absent {
 		return feature.Restore
 	}

@@ -27,14 +27,16 @@ func (tx *txn) resetNewAddresses(before *policy.State) {
 			used = poolsInUse(before)
 		}
 
+		rate := tx.inheritedRate(before, &was.Spec)
 		for i := range is.Spec.Endpoints {
-			tx.resetEndpoint(&was.Spec, &is.Spec, &is.Spec.Endpoints[i], replaces && used[name])
+			tx.resetEndpoint(&was.Spec, &is.Spec, &is.Spec.Endpoints[i], replaces && used[name], rate)
 		}
 	}
 }
 
 // resetEndpoint resets the verdicts on those checks of an endpoint of the pool is that probe another host than in was.
-func (tx *txn) resetEndpoint(was, is *policy.Pool, e *policy.Endpoint, provisional bool) {
+// Provisional ones start with the given failure rate, which may be nil.
+func (tx *txn) resetEndpoint(was, is *policy.Pool, e *policy.Endpoint, provisional bool, rate *policy.FailureVerdict) {
 	old := endpointNamed(was, e.Name)
 	primary, _ := tx.Primaries.Get(is.Name)
 	if primary.Endpoint == e.Name || (old == nil && !provisional) { // writers keep their primary until another is promoted
@@ -65,8 +67,31 @@ func (tx *txn) resetEndpoint(was, is *policy.Pool, e *policy.Endpoint, provision
 		}
 
 		v.NewHost, v.Failures = host, nil
+		if v.Provisional {
+			v.Failures = rate
+		}
 		tx.Verdicts.Set(id, v)
 	}
+}
+
+// inheritedRate returns the failure verdict that the new addresses of a pool start with, so that the clients who have
+// left an unreliable pool for this one stay. It returns nil unless the pool is measured, and has no unreliable server.
+func (tx *txn) inheritedRate(before *policy.State, pool *policy.Pool) (rate *policy.FailureVerdict) {
+	if tx.Feature < feature.ServerRates {
+		return nil
+	}
+
+	for i := range pool.Endpoints {
+		for _, id := range before.Health(pool, &pool.Endpoints[i], nil).Checks {
+			switch v, _ := before.Verdicts.Get(id); {
+			case v.Failures.Unreliable() || v.Failures.Impaired():
+				return nil
+			case v.Failures != nil:
+				rate = &policy.FailureVerdict{State: policy.StateReliable, Since: tx.Clock, Rate: v.Failures.Rate, Ramp: 100}
+			}
+		}
+	}
+	return rate
 }
 
 // losesWorkingAddress reports whether an endpoint that worked in the pool was is gone from is, or is probed elsewhere.

@@ -334,7 +334,8 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones := zonesState(t)
 	zones.Sheds, zones.Weights = sheddingState().Sheds, weightsState().Weights
 	zones.Sources, zones.Retractions = sourcesState().Sources, sourcesState().Retractions
-	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sources Retractions Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
+	zones.NameLosses = lossesState().NameLosses
+	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {

@@ -34,6 +34,13 @@ func (tx *txn) checkSafety(before *policy.State) error {
 		}
 	}
 
+	if !tx.namesJudged && len(over) > 0 { // the last check decides whether these overrides were needed
+		by.Spent = maps.Clone(by.Spent)
+		for _, rule := range maxRemovedRules(before, tx.State) {
+			by.Spent[rule.Name] = true
+		}
+	}
+
 	if err := safety.Check(before, tx.State, by); err != nil {
 		return err
 	}

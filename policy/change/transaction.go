@@ -21,6 +21,7 @@ type txn struct {
 	checkPerControl bool // safety is checked per control, so one control is held or rejected, not the change
 	isRestore       bool // a restore cannot be a draft, so an admin may also override review rules
 	isTransfer      bool // the change records zone transfers, the only way to modify a fetched zone
+	namesJudged     bool // the maxRemoved rules have been checked
 	// auditBase is the state that the audit log continues from if the change brings its own history. If it is nil, the
 	// log continues from base.
 	auditBase *policy.State

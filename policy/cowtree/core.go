@@ -15,6 +15,7 @@ type core struct {
 	copyMu  *sync.Mutex // copying writes a mark into the source, which only set and Delete read
 	entries btree.Map[string, entry]
 	marked  btree.Map[string, entry]
+	index   index
 	sum     uint64
 	hash    func(key string, v any) uint64
 	last    *logEntry
@@ -52,6 +53,7 @@ func copyTo(c *core, dst *core) {
 		copyMu:  new(sync.Mutex),
 		entries: *c.entries.IsoCopy(),
 		marked:  *c.marked.IsoCopy(),
+		index:   c.index.copy(),
 		sum:     c.sum,
 		hash:    c.hash,
 		last:    c.last,
@@ -80,11 +82,13 @@ func set(c *core, key string, v any, hash uint64, marked bool) {
 	if old, ok := c.entries.Set(key, entry{v}); ok {
 		c.sum -= c.hash(key, old.v)
 		c.marked.Delete(key)
+		c.index.remove(key, old.v)
 	}
 	if marked {
 		c.marked.Set(key, entry{v})
 	}
 
+	c.index.add(key, v)
 	c.sum += hash
 	logChange(c, key)
 }
@@ -100,6 +104,7 @@ func (c *core) Delete(key string) bool {
 	if ok {
 		c.sum -= c.hash(key, old.v)
 		c.marked.Delete(key)
+		c.index.remove(key, old.v)
 		logChange(c, key)
 	}
 	return ok

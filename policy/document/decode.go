@@ -252,14 +252,17 @@ func (d *decoder) decodeFields(n *yaml.Node, at string, fields []field, depth in
 	d.forEachMember(n, at, func(key, value *yaml.Node) {
 		at := at + "/" + escapePointerToken(key.Value)
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value })
-		if i < 0 && depth == 1 && d.json.joins && value.Anchor != "" {
+		atRoot := depth == 1 && d.json.joins
+		switch {
+		case i >= 0:
+			d.decodeValue(value, key, at, dest(i), depth+1)
+		case atRoot && value.Anchor != "":
 			d.addProblem(key, at, "unknown key %q; if the key is only there to define a YAML anchor, start it with %s so that it is ignored", key.Value, extensionPrefix)
-			return
-		} else if i < 0 {
+		case atRoot && (key.Value == "name" || key.Value == "items"):
+			d.addProblem(key, at, "unknown key %q; a document lists objects under their kind, as in pools: [{name: us, ...}]; meridian get config prints that form", key.Value)
+		default:
 			d.addProblem(key, at, "unknown key %q; %s", key.Value, suggestKey(key.Value, fields))
-			return
 		}
-		d.decodeValue(value, key, at, dest(i), depth+1)
 	})
 }
 

@@ -3,6 +3,7 @@ package drill
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -21,7 +22,7 @@ type Outage struct {
 	Recovered bool // Total ends with the recovery of the targets, which came before the window closed
 }
 
-// OutageOf computes the outage from a failover report.
+// OutageOf computes the outage from a failover report. If some clients had nowhere to go, it has only the detection.
 func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	at, end := v.At, v.At.Closed
 	for _, n := range v.Nodes {
@@ -45,6 +46,9 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	o.Detection = between(at.First, at.Decided)
 	o.Publication = between(at.Decided, published)
 	o.Caches = between(published, end)
+	if hadOutage(v) {
+		return Outage{Detection: o.Detection}
+	}
 	return o
 }
 
@@ -68,6 +72,23 @@ func (o Outage) summaryRows() [][2]string {
 	return [][2]string{
 		{"First failure to closed window", total}, {"Detection", text(o.Detection)}, {"Publication", text(o.Publication)}, {"Caches", text(o.Caches)},
 	}
+}
+
+// gatherUnmeasured replaces the rows that have no data with one that names them.
+func gatherUnmeasured(rows [][2]string) (list [][2]string) {
+	var missing []string
+	for _, row := range rows {
+		if strings.HasPrefix(row[1], notMeasured) {
+			missing = append(missing, strings.ToLower(row[0][:1])+row[0][1:])
+		} else {
+			list = append(list, row)
+		}
+	}
+
+	if len(missing) > 0 {
+		list = append(list, [2]string{"Not measured", strings.Join(missing, "; ")})
+	}
+	return list
 }
 
 // ResidualOf returns the traffic after a report's TTL window, or nil if that was not measured.

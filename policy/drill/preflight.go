@@ -11,13 +11,14 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/schedule"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// Names of the preflight checks. This package computes the first group, and the leader the second.
+// Names of the preflight checks. The leader runs those that need the cluster or an assessment of the answers.
 const (
 	CheckTargets  = "targets"
 	CheckFailure  = CodeFailure
@@ -32,6 +33,19 @@ const (
 	CheckCapacity = "capacity"
 	CheckQuorum   = "quorum"
 	CheckServers  = "nameservers"
+
+	CheckMajority = "majority"
+	checkMonitors = "monitors"
+	CheckOverload = "overload"
+	CheckClients  = "clients"
+
+	// These say what a drill did not check.
+	CheckUnmonitored = "unmonitored"
+	CheckUnreported  = "unreported-load"
+	CheckUnseen      = "unseen-errors"
+
+	// CheckDestinations is added to a report if the clients' new place needed the evacuated servers.
+	CheckDestinations = "destinations"
 )
 
 // longTTL is the longest fixed TTL that preflight accepts without a warning.
@@ -69,12 +83,6 @@ func (v endpoint) countVerdicts(s *policy.State) (up, down, all int) {
 func (v endpoint) up(s *policy.State) bool {
 	up, _, all := v.countVerdicts(s)
 	return up == all
-}
-
-// down reports whether any of the endpoint's checks is down.
-func (v endpoint) down(s *policy.State) bool {
-	_, down, _ := v.countVerdicts(s)
-	return down > 0
 }
 
 // allEndpoints iterates over the endpoints of all pools, each with its region or nil.
@@ -140,48 +148,6 @@ func poolHasAny(s *policy.State, pool string, affected map[string]bool) bool {
 	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return affected[policy.EndpointID(pool, e.Name)] })
 }
 
-// FailureText describes real outages outside the plan's targets: regions and pools in which more than half of the
-// remaining endpoints are down. The result is empty if there are none.
-func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
-	affected := affectedEndpoints(s, p)
-	count := map[string][2]int{}
-	for v, region := range allEndpoints(s) {
-		if affected[v.id()] {
-			continue
-		}
-
-		groups := []string{"pool/" + v.pool.Name}
-		if region != nil {
-			groups = append(groups, "region/"+region.Name)
-		}
-
-		for _, g := range groups {
-			n := count[g]
-			n[0]++
-			if v.down(s) {
-				n[1]++
-			}
-			count[g] = n
-		}
-	}
-
-	var groups, down []string
-	for g, n := range count {
-		if 2*n[1] > n[0] {
-			groups = append(groups, g)
-			down = append(down, fmt.Sprintf("%s (%d of %d endpoints)", g, n[1], n[0]))
-		}
-	}
-
-	if len(down) == 0 {
-		return message.Text{}
-	}
-
-	slices.Sort(groups)
-	slices.Sort(down)
-	return message.Sprintf("there is a real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
-}
-
 // operatorConflict describes an operator's control on one of the plan's endpoints. The result is empty if there is
 // none.
 func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
@@ -227,7 +193,12 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill: its plan allows it to start at this time"))
 	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
 	check(CheckTargets, missingTargets(s, p), message.Sprintf("all targets exist"))
-	check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
+	if len(p.OutageTargets()) > 0 {
+		check(checkRoles, selectingMonitor(s, p), message.Sprintf("the outage reaches no database role or exclusive monitor"))
+	}
+	if s.Feature < feature.Outages {
+		check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
+	}
 	check(CheckControl, operatorConflict(s, p), message.Sprintf("no operator has a control (a manual override, such as a drain) on the drill's targets"))
 
 	for _, text := range p.AbortWhen {
@@ -240,7 +211,9 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 	}
 
 	check(CheckSafety, unsafe, message.Sprintf("no safety rule blocks the drill"))
-	check(CheckLast, strandedServices(s, p), message.Sprintf("each service keeps an endpoint that is up"))
+	if s.Feature < feature.Outages {
+		check(CheckLast, strandedServices(s, p), message.Sprintf("each service keeps an endpoint that is up"))
+	}
 	checkPrimaries(s, p, add)
 
 	if longest, of := longestFixedTTL(s, p); longest > longTTL {
@@ -249,9 +222,7 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds of a change in the DNS answers", max(longest, units.Seconds(ttlLeadTime(s, p)/units.Duration(time.Second)))))
 	}
 
-	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= feature.Failover {
-		add(CheckDetection, policy.CheckOK, message.Coded("detection", "recovery from a real failure would take up to %s longer than in this drill, because monitor %s must first detect the failure", longest.Brief(), monitor))
-	}
+	checkDetection(s, p, add)
 	if least := minRecoveryTime(s, p) + switchoverTime(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= feature.Restore { // State keeps the list, and earlier versions lack this check
 		add(CheckRTO, policy.CheckWarn, message.Coded("rto-too-short", "the drill will miss its recovery target of %s: clients can cache answers for %s", p.RTO, least))
 	}
@@ -321,61 +292,23 @@ func missingTargets(s *policy.State, p *policy.DrillPlan) message.Text {
 	return message.Text{}
 }
 
-// Evacuated returns a copy of s with all the plan's targets drained, as in the middle of a run.
+// Evacuated returns a copy of s with all the plan's targets out of service, as in the middle of a run.
 func Evacuated(s *policy.State, p *policy.DrillPlan) *policy.State {
-	after := s.Clone()
+	return health.AssumeOutages(Begun(s, p))
+}
+
+// Begun is like [Evacuated], but the plan's outages have not been detected yet.
+func Begun(s *policy.State, p *policy.DrillPlan) *policy.State {
+	after, outages := s.Clone(), p.OutageTargets()
 	for i, t := range p.Targets() {
-		id := fmt.Sprintf("preflight-%d", i)
-		after.Controls.Set(id, policy.Control{ID: id, Target: t, Action: policy.Drain, Source: policy.ByDrill})
+		c := policy.Control{ID: fmt.Sprintf("preflight-%d", i), Target: t, Action: policy.Drain, Source: policy.ByDrill}
+		if slices.Contains(outages, t) {
+			c.Action, c.Outage = policy.ForceDown, new(policy.SimulatedOutage)
+			c.CreatedAt = s.Clock
+		}
+		after.Controls.Set(c.ID, c)
 	}
 	return after
-}
-
-// strandedServices describes the services that the plan would leave without an endpoint that is up and not drained. The
-// result is empty if there are none.
-func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
-	affected := affectedEndpoints(s, p)
-	var bad []string
-	for id, o := range s.Services.All {
-		for side := range o.Spec.Sides {
-			before, after := countUsable(s, id, side, affected)
-			if before > 0 && after == 0 {
-				bad = append(bad, id)
-				break
-			}
-		}
-	}
-
-	if len(bad) == 0 {
-		return message.Text{}
-	}
-	return message.Coded(CheckLast, "the drill would remove the last healthy endpoints of %s", strings.Join(bad, ", "))
-}
-
-// countUsable counts the endpoints on one side of a service that are up and neither drained nor forced down, before and
-// after the affected ones are removed.
-func countUsable(s *policy.State, serviceID string, side *policy.Service, affected map[string]bool) (before, after int) {
-	controls := s.ActiveControls(serviceID)
-	for name := range s.PoolsOf(side) {
-		pool, ok := s.Pools.Get(name)
-		if !ok {
-			continue
-		}
-
-		for i := range pool.Spec.Endpoints {
-			v := endpoint{&pool.Spec, &pool.Spec.Endpoints[i]}
-			effect := controls.EffectOn(v.pool, v.e)
-			if !v.up(s) || effect.Drained != "" || effect.Down != "" {
-				continue
-			}
-
-			before++
-			if !affected[v.id()] {
-				after++
-			}
-		}
-	}
-	return before, after
 }
 
 // minRecoveryTime returns how long clients can cache answers from before the evacuation, allowing for a step that

@@ -76,10 +76,11 @@ func JUnit(v *policy.EvacuationReport) (string, error) {
 	return xml.Header + string(text) + "\n", err
 }
 
-// runCase returns the test case that fails if a drill ended early, or if the targets of a failover stayed down.
+// runCase returns the test case that fails if a drill ended early, if the targets of a failover stayed down, or if its
+// clients had nowhere to go.
 func runCase(v *policy.EvacuationReport) junitCase {
 	c := junitCase{Name: "run", Time: junitSeconds(0), Output: v.ID + ": " + v.Result}
-	if endedEarly(v) || v.Result == "ended" {
+	if endedEarly(v) || v.Result == "ended" || (v.Kind == "failover" && hadOutage(v)) {
 		c.Failure = newJUnitMessage(strings.TrimSuffix(c.Output+": "+v.Problem, ": "))
 	}
 	return c

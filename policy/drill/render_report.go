@@ -12,7 +12,7 @@ import (
 
 // summaryRows returns the rows of the table at the top of a report, as label and value.
 func summaryRows(v *policy.EvacuationReport) [][2]string {
-	list := [][2]string{{"Kind", v.Kind}, {"Plan", v.Plan}, {"Targets", strings.Join(v.Targets, ", ")}, {"Started by", v.Actor}, {"Reason", v.Reason}, {"Result", v.Result}}
+	list := [][2]string{{"Kind", v.Kind}, {"Plan", v.Plan}, {"Incident", strings.Join(v.Incidents, ", ")}, {"Targets", strings.Join(v.Targets, ", ")}, {"Started by", v.Actor}, {"Reason", v.Reason}, {"Result", v.Result}}
 	list = slices.DeleteFunc(list, func(fact [2]string) bool { return fact[1] == "" })
 	if missedRTO(v) {
 		list[len(list)-1][1] += ", but missed the recovery target"
@@ -20,7 +20,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	if v.Kind == "failover" {
 		list = slices.Concat(SplitOf(v).summaryRows(), OutageOf(v).summaryRows(), list)
 	}
-	if v.Result == "recovered" {
+	if v.Result == "recovered" && len(v.Nodes) > 0 {
 		list = append(list, [2]string{"Note", "If a target recovered within its TTL window, the last answers below may date from after its return."})
 	}
 
@@ -30,11 +30,16 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list = append(list, [2]string{"Why", v.Problem})
 	}
 
+	first := "First failed probe"
+	if v.Drill != "" {
+		first = "Outage began"
+	}
+
 	for _, t := range []struct {
 		name string
 		at   int64
 	}{
-		{"First failed probe", v.At.First}, {"Decided", v.At.Decided}, {"Committed", v.At.Committed}, {"Published everywhere", v.At.Published},
+		{first, v.At.First}, {"Decided", v.At.Decided}, {"Committed", v.At.Committed}, {"Published everywhere", v.At.Published},
 		{"TTL window closed", v.At.Closed}, {"Restored", v.At.Restored}, {"Recovered", v.At.Recovered}, {"Ended", v.At.Ended},
 	} {
 		if t.at != 0 {
@@ -68,6 +73,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list = append(list, [2]string{"Without a primary", v.WithoutPrimary.Brief()})
 	}
 
+	list = append(list, uncheckedRows(v)...)
 	list = append(list, forecastRows(v)...)
 	list = append(list, tailRows(v)...)
 	if r := ResidualOf(v); r != nil {
@@ -83,6 +89,9 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list = append(list, [2]string{"Traffic after the TTL window", notMeasured + ": no logs were sent that cover the targets in this period"})
 	}
 
+	if v.Kind == "failover" {
+		return gatherUnmeasured(list)
+	}
 	return list
 }
 
@@ -129,7 +138,12 @@ func escape(text string) string {
 func Markdown(v *policy.EvacuationReport) string {
 	v = displayCopy(v)
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s (%s)\n\n| | |\n|---|---|\n", escape(v.Title), escape(v.ID))
+	fmt.Fprintf(&b, "# %s (%s)\n\n", escape(v.Title), escape(v.ID))
+	for _, sentence := range v.Summary {
+		fmt.Fprintf(&b, "%s\n\n", escape(sentence))
+	}
+
+	b.WriteString("| | |\n|---|---|\n")
 	for _, f := range summaryRows(v) {
 		fmt.Fprintf(&b, "| %s | %s |\n", f[0], escape(f[1]))
 	}
@@ -259,7 +273,8 @@ th{font-weight:600;white-space:nowrap}.ok{color:#17663a}.warn{color:#8a5a00}.fai
 svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}rect{fill:#2b6cb0}rect.failed{fill:#a4161a}rect.skipped{fill:#9aa2ab}rect.would{fill:#90b4dc}
 </style></head><body>
 <h1>{{.V.Title}} <small>{{.V.ID}}</small></h1>
-{{if missed .V}}<p class="fail"><strong>Recovery target missed.</strong></p>
+{{range .V.Summary}}<p>{{.}}</p>
+{{end}}{{if missed .V}}<p class="fail"><strong>Recovery target missed.</strong></p>
 {{end}}<table>{{range .Facts}}<tr><th>{{index . 0}}</th><td>{{index . 1}}</td></tr>{{end}}</table>
 {{if .Bars}}<h2>Steps</h2>
 <svg viewBox="0 0 800 {{number .Height}}" role="img" aria-label="The steps over time">{{range .Bars}}

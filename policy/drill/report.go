@@ -34,6 +34,11 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 		}
 
 		switch st.Kind {
+		case policy.StepOutage:
+			if v.At.Decided == 0 {
+				v.At.First = st.StartedAt
+				v.At.Decided, v.At.Committed = st.DetectedAt, st.DetectedAt
+			}
 		case policy.StepDrain, policy.StepForceDown, policy.StepVantage, policy.StepSilence:
 			if v.At.Decided == 0 {
 				v.At.Decided, v.At.Committed = st.StartedAt, st.StartedAt // one change both decides and commits
@@ -70,8 +75,12 @@ func setRecoveryTime(v *policy.EvacuationReport) {
 		return
 	}
 	v.Reached = units.Duration(v.At.Closed - v.At.Decided)
-	if v.RTO > 0 {
-		met := v.Reached <= v.RTO
+	if v.Drill != "" && v.At.First != 0 { // a simulated outage includes its detection
+		v.Reached = units.Duration(v.At.Closed - v.At.First)
+	}
+
+	// Moving clients in time meets no target if they then suffer.
+	if met := v.Reached <= v.RTO; v.RTO > 0 && !(met && slices.ContainsFunc(v.Checks, failed)) {
 		v.Met = &met
 	}
 }

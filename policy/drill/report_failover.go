@@ -218,7 +218,19 @@ func (i *incident) reported(s *policy.State) bool {
 			return true
 		}
 	}
-	return false
+	return predatesReports(s, i.decided)
+}
+
+// predatesReports reports whether a decision is so old that its report has made room for newer ones. The nodes may
+// remember its departures for longer.
+func predatesReports(s *policy.State, decided int64) bool {
+	for _, v := range s.Reports.Refs {
+		if v.At.Ended < decided {
+			return false
+		}
+	}
+
+	return s.Reports.Len() >= policy.MaxReports
 }
 
 // Failovers returns the reports that are due for endpoints that left the answers because they were found down. A report
@@ -268,6 +280,10 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		if ok && since > one.decided {
 			back = max(back, since)
 		}
+	}
+
+	if isSample(one.departures, d) { // the failure may have begun earlier
+		v.At.First, v.Cut = 0, true
 	}
 
 	v.Targets = slices.Sorted(maps.Keys(endpoints))

@@ -50,12 +50,12 @@ func TestReportLeadsWithOutage(t *testing.T) {
 	}{
 		"complete": {up: 200, noted: known, want: []string{
 			"|---|---|\n| First failure to closed window | 1m36s |\n| Detection | 1m4s |\n| Publication | 1s |\n| Caches | 31s |", "waited for a quorum",
-			"| Traffic after the TTL window | not measured",
+			"traffic after the TTL window |",
 		}},
-		"first failure unknown": {up: 200, want: []string{"| at least 32s |\n| Detection | not measured |"}},
+		"first failure unknown": {up: 200, want: []string{"| at least 32s |\n| Publication |", "| Not measured | detection; "}},
 		"early recovery":        {up: 70, noted: known, want: []string{"| 1m10s (until the targets recovered", "| Caches | 5s |"}},
 		"cut-off node": {up: 200, noted: known, asked: []string{"ns1", "ns2", "ns3"}, want: []string{
-			"| at least 1m36s |", "| Publication | not measured |\n| Caches | not measured |", "not confirmed by ns3", "| ns3 | not confirmed | not measured |",
+			"| at least 1m36s |", "| Not measured | publication; caches |", "not confirmed by ns3", "| ns3 | not confirmed | not measured |",
 		}},
 		"cut-off node in island mode": {up: 200, noted: known, asked: []string{"ns1", "ns2", "ns3"}, more: []policy.Departure{islandRemoval("ns3", 84)},
 			want: []string{"| 1m55s |", "| Publication | 20s |"}},

@@ -22,7 +22,8 @@ type Split struct {
 	Until   int64 // when the last lost node removed the endpoints; 0 if one never confirmed that
 }
 
-// SplitOf returns the split in a failover report, or nil if all nodes or none followed the decision in time.
+// SplitOf returns the split in a failover report, or nil if all nodes or none followed the decision in time, or if
+// some clients had nowhere to go.
 func SplitOf(v *policy.EvacuationReport) *Split {
 	s := &Split{AtLeast: v.At.First == 0}
 	var first, closed int64
@@ -46,7 +47,7 @@ func SplitOf(v *policy.EvacuationReport) *Split {
 		}
 	}
 
-	if len(s.Prompt) == 0 || len(s.Lost) == 0 {
+	if len(s.Prompt) == 0 || len(s.Lost) == 0 || hadOutage(v) {
 		return nil
 	}
 	if len(v.Missing) > 0 {

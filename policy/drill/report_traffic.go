@@ -15,8 +15,8 @@ import (
 func OutNow(s *policy.State, r *policy.Drill) (endpoints []string, since int64) {
 	var out policy.DrillPlan
 	for i := range r.Steps {
-		if st := &r.Steps[i]; len(st.Drain)+len(st.ForceDown) > 0 && len(st.Controls) > 0 && !st.Restored {
-			out.Evacuate = slices.Concat(out.Evacuate, st.Drain, st.ForceDown)
+		if st := &r.Steps[i]; len(st.Targets()) > 0 && len(st.Controls) > 0 && !st.Restored {
+			out.Evacuate = slices.Concat(out.Evacuate, st.Targets())
 			if since == 0 {
 				since = st.StartedAt
 			}
@@ -65,6 +65,12 @@ func TrafficVerdict(v *policy.EvacuationReport) (verdict tail.Verdict, ok bool) 
 	}
 	if len(v.ServedThrough) > 0 {
 		facts.Obstacles = []string{policy.Twins{InUse: v.ServedThrough}.String()}
+	}
+
+	for _, c := range v.Checks {
+		if c.Name == CheckDestinations || failed(c) {
+			facts.Obstacles = append(facts.Obstacles, c.Text)
+		}
 	}
 	return tail.Judge(tail.Query{}, v.Tail, policy.LimitOfSteps(v.Steps), facts), true
 }

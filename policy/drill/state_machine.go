@@ -5,6 +5,7 @@
 // transition. The change that commits the transition computes it again on the current state, and compares the run's
 // sequence number (compare-and-set). Some steps need information from outside the state: preflight, webhooks and the
 // TTL window. The leader finds those with [PendingSteps], and commits each result as a change.
+// It also assesses where the clients are, and commits what it finds through [RecordFindings].
 package drill
 
 import (
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -192,8 +194,10 @@ func (rn *runner) stopReason() (code string, problem message.Text) {
 	if !r.Active() {
 		return "", problem
 	}
-	if problem := FailureText(rn.s, &r.Plan); !problem.Empty() {
-		return CodeFailure, problem
+	if rn.s.Feature < feature.Outages {
+		if problem := FailureText(rn.s, &r.Plan); !problem.Empty() {
+			return CodeFailure, problem
+		}
 	}
 	if problem := operatorConflict(rn.s, &r.Plan); !problem.Empty() {
 		return CodeControl, problem
@@ -247,7 +251,7 @@ func (rn *runner) end(code string, problem message.Text) {
 		phase = policy.DrillSkipped
 	case !r.Acted() && code != CodeOperator:
 		phase = policy.DrillFailed
-	case slices.Contains([]string{CodeOperator, CodeCondition, CodeFailure, CodeControl, CodeLifted}, code):
+	case slices.Contains([]string{CodeOperator, CodeCondition, CodeFailure, CodeControl, CodeLifted, CheckOverload, CheckLast}, code):
 		phase = policy.DrillAborted
 	default:
 		phase = policy.DrillFailed

@@ -19,7 +19,7 @@ import (
 // PendingStep identifies a running step that waits for a result from outside the state.
 type PendingStep struct {
 	Step int
-	Kind string // policy.StepPreflight, StepWindow, StepUntilBelow or StepWebhook
+	Kind string // policy.StepPreflight, StepOutage, StepWindow, StepUntilBelow or StepWebhook
 }
 
 // PendingSteps returns the steps of a run that wait for a result from outside the state.
@@ -35,7 +35,7 @@ func PendingSteps(r *policy.Drill) (list []PendingStep) {
 		}
 
 		switch st.Kind {
-		case policy.StepPreflight, policy.StepWebhook, policy.StepUntilBelow:
+		case policy.StepPreflight, policy.StepWebhook, policy.StepUntilBelow, policy.StepOutage:
 			list = append(list, PendingStep{i, st.Kind})
 		case policy.StepWindow:
 			if st.Until == 0 {
@@ -71,6 +71,14 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	switch {
 	case st.Kind == policy.StepPreflight:
 		m.finishPreflight(step, res)
+	case st.Kind == policy.StepOutage && res.Problem != "":
+		m.failStep(step, CheckClients, message.Coded("reported", "%s", res.Problem))
+	case st.Kind == policy.StepOutage:
+		for _, id := range st.Controls {
+			c, _ := s.Controls.Get(id)
+			st.Index = max(st.Index, c.Moved)
+		}
+		m.finishStep(step, message.Coded("left-answers", "%s left the answers", strings.Join(st.Outage, ", ")))
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 	case st.Kind == policy.StepUntilBelow && st.Floor > 0:
@@ -145,6 +153,9 @@ func (rn *runner) simulateSteps() {
 
 		takes := int64(st.MinDuration())
 		switch st.Kind {
+		case policy.StepOutage:
+			_, detection := detectionTime(rn.s, &r.Plan)
+			takes = int64(detection)
 		case policy.StepLowerTTL:
 			takes = int64(ttlLeadTime(rn.s, &r.Plan))
 		case policy.StepWindow, policy.StepUntilBelow:

@@ -48,6 +48,8 @@ func (rn *runner) startStep(i int) {
 	case policy.StepForceDown:
 		rn.addControls(i, st.ForceDown, policy.ForceDown, policy.InForce)
 		rn.finishStep(i, message.Coded("forced-down", "simulating an outage of %s", strings.Join(st.ForceDown, ", ")))
+	case policy.StepOutage:
+		rn.startOutage(i)
 	case policy.StepVantage:
 		rn.Run.Vantages = append(slices.Clone(rn.Run.Vantages), st.IgnoreVantage)
 		rn.finishStep(i, message.Coded("vantage-ignored", "ignoring reports from %s", st.IgnoreVantage))
@@ -199,6 +201,9 @@ func (rn *runner) addControls(i int, targets []string, action policy.Action, pha
 		}
 		if phase == policy.Imminent {
 			c.StartsAt = r.ExpiresAt // so that it never starts by itself
+		}
+		if r.Steps[i].Kind == policy.StepOutage {
+			c.Outage = new(policy.SimulatedOutage)
 		}
 		if ramp := r.Steps[i].Ramp; ramp != nil {
 			c.Ramp, _ = ramp.Ramp(0) // the plan has been validated

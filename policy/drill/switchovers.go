@@ -124,6 +124,10 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 		}
 
 		list := by[id]
+		if predatesReports(s, nanos(list[0].DecidedAt)) {
+			continue
+		}
+
 		pool, _ := endpointOf(list[0])
 		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
 		v.At.Decided = list[0].DecidedAt.UnixNano()

@@ -154,6 +154,7 @@ func (u *updater) updateFlats() {
 	if u.newState.Feature >= feature.Secondaries {
 		c.all = c.all || u.oldState.Feature < feature.Secondaries
 		c.all = c.all || (u.oldState.Feature < feature.IPv6Answers && u.newState.Feature >= feature.IPv6Answers)
+		c.all = c.all || (u.oldState.Feature < feature.ServerRates && u.newState.Feature >= feature.ServerRates)
 		for _, key := range u.newState.Signings.Touched(u.oldState.Signings) {
 			if u.oldState.Signings.Has(key) != u.newState.Signings.Has(key) {
 				c.zones[dnszone.NameOfKey(key)] = true

@@ -48,7 +48,16 @@ const (
 	// rows of their verdict, a control can target an address, drains and drill steps keep their threshold, and tokens can
 	// have the role observer.
 	Evidence = 13
+
+	// Level 14 has a name for each of its subjects.
+	ServerRates = 14 // each server keeps its own failure rate, and rates only add moves
+	Islands     = 14 // members record where they answer DNS, and the leader adopts the failures that an island saw
+	Receivers   = 14 // notifications by email, and to Teams and Discord
+	Findings    = 14 // safety rules and ramps do not count an unreliable endpoint as healthy
+	Outages     = 14 // drills simulate outages, and the leader judges every drill by where the clients are
+	KeepNames   = 14 // the safety rule maxRemoved, the record of large losses of names, and trials of checks
+	Incidents   = 14 // the reports of failovers begin with a summary of their incidents
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = FailureRates
+const Latest = ServerRates

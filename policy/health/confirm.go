@@ -92,6 +92,11 @@ func (c *Confirmation) Finish(started int64, s *policy.Sample) bool {
 	return true
 }
 
+// Discard records that a probe has ended without a result, so that another may take its place.
+func (c *Confirmation) Discard(started int64) {
+	c.pending = slices.DeleteFunc(c.pending, func(t int64) bool { return t == started })
+}
+
 // StartedFailing reports whether after is the first failure of a check that was up in before.
 func StartedFailing(before, after *policy.Opinion) bool {
 	return before.Status == policy.Up && before.Against == 0 && (after.Status == policy.Down || (after.Status == policy.Up && after.Against > 0))

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -15,7 +16,7 @@ import (
 // the checks that only this node considers down (island mode). The result is nil if no domain has a rule.
 //
 // A domain counts as down when at least its downWhen share of endpoints is down, by their verdicts or because a smaller
-// domain is. Only endpoints with a weight and a monitor count, and flaky ones count as up.
+// domain is. Only endpoints with a weight and a monitor count. Below feature.ServerRates, flaky ones count as up.
 func DownDomains(s *policy.State, down map[string]bool) map[string]string {
 	return DownDomainsAssuming(s, down, nil)
 }
@@ -86,7 +87,7 @@ func (sites siteCounts) add(n int, s *policy.State, pool string, down map[string
 		at := site{e.RegionOr(&o.Spec), e.AZ}
 		c := sites[at]
 		c.all += n
-		if h.Status == policy.Down && !h.Flaky {
+		if h.Status == policy.Down && (!h.Flaky || s.Feature >= feature.ServerRates) {
 			c.down += n
 		}
 
@@ -111,7 +112,7 @@ var lastCounted atomic.Pointer[countedState]
 // the state that was counted last, so that a verdict costs the same however many endpoints there are.
 func countSites(s *policy.State) siteCounts {
 	last := lastCounted.Load()
-	if last == nil || len(s.Pools.Touched(last.state.Pools)) > s.Pools.Len()/2 { // counting afresh is quicker
+	if last == nil || last.state.Feature != s.Feature || len(s.Pools.Touched(last.state.Pools)) > s.Pools.Len()/2 { // count afresh
 		last = &countedState{policy.NewState(), siteCounts{}}
 	}
 
@@ -130,7 +131,9 @@ func countSites(s *policy.State) siteCounts {
 		sites.add(1, s, pool, nil, nil)
 	}
 
-	lastCounted.Store(&countedState{&policy.State{Pools: s.Pools.Copy(), Verdicts: s.Verdicts.Copy()}, sites}) // copied, because s may still be modified
+	counted := &policy.State{Pools: s.Pools.Copy(), Verdicts: s.Verdicts.Copy()} // copied, because s may still be modified
+	counted.Feature = s.Feature
+	lastCounted.Store(&countedState{counted, sites})
 	return sites
 }
 

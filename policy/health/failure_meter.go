@@ -13,9 +13,9 @@ const perServerScore = 1
 // monitor makes of one pool. Checks are identified by their index in the latest call of SetChecks. The zero value has
 // no checks.
 type FailureMeter struct {
-	checks  []*meteredCheck
-	changed []*meteredPool // those with samples that Assess has not seen
-	curious map[*meteredPool]bool
+	checks     []*meteredCheck
+	changed    []*meteredPool        // those with samples that Assess has not seen
+	needProbes map[*meteredPool]bool // those that extra probes would tell more about
 }
 
 type meteredCheck struct {
@@ -34,17 +34,16 @@ type meteredPool struct {
 	avoided bool            // clients leave it if it is unreliable
 	limit   units.Percent
 
-	reliability policy.Reliability
-	suspect     bool // several of its servers have just failed
-	alarming    bool // its clients may soon need somewhere else to go
-	stumbling   bool // a quarter of its servers have just failed and passed again
-	changed     bool
+	reliability    policy.Reliability
+	severalFail    bool // several of its servers have just failed
+	mayLoseClients bool // it is avoided and in doubt
+	changed        bool
 }
 
 // A neighbourhood holds the pools that can take one another's clients.
 type neighbourhood struct {
-	pools               []*meteredPool
-	alarming, stumbling int
+	pools         []*meteredPool
+	losingClients int // the pools with mayLoseClients
 }
 
 // SetChecks replaces the checks. One with an unchanged key keeps its evidence.
@@ -63,7 +62,7 @@ func (m *FailureMeter) SetChecks(checks []policy.Check) {
 	probes := map[probeKey]bool{}
 	neighbourhoods := map[string]*neighbourhood{}
 
-	*m = FailureMeter{checks: make([]*meteredCheck, len(checks)), curious: map[*meteredPool]bool{}}
+	*m = FailureMeter{checks: make([]*meteredCheck, len(checks)), needProbes: map[*meteredPool]bool{}}
 	for i := range checks {
 		check := &checks[i]
 		key := poolKey{check.Pool(), check.Monitor.Name}
@@ -78,7 +77,7 @@ func (m *FailureMeter) SetChecks(checks []policy.Check) {
 		c := &meteredCheck{index: i, key: check.Key, pool: p}
 		if old := known[check.Key]; old != nil {
 			c.failureTrack, c.opinion = old.failureTrack, old.opinion
-			p.setAlarming(p.alarming || (old.pool.alarming && p.avoided))
+			p.setMayLoseClients(p.mayLoseClients || (old.pool.mayLoseClients && p.avoided))
 		}
 
 		m.checks[i] = c
@@ -102,46 +101,19 @@ func (p *meteredPool) join(all map[string]*neighbourhood, name string) {
 	p.near.pools = append(p.near.pools, p)
 }
 
-// setAlarming sets p.alarming, and reports whether that makes p the only such pool of its neighbourhood.
-func (p *meteredPool) setAlarming(alarming bool) (first bool) {
-	if p.near == nil || alarming == p.alarming {
+// setMayLoseClients sets p.mayLoseClients, and reports whether that makes p the only such pool of its neighbourhood.
+func (p *meteredPool) setMayLoseClients(may bool) (first bool) {
+	if p.near == nil || may == p.mayLoseClients {
 		return false
 	}
 
-	p.alarming = alarming
-	if !alarming {
-		p.near.alarming--
+	p.mayLoseClients = may
+	if !may {
+		p.near.losingClients--
 		return false
 	}
-	p.near.alarming++
-	return p.near.alarming == 1
-}
-
-// setStumbling sets p.stumbling, and keeps the count of its neighbourhood.
-func (p *meteredPool) setStumbling(stumbling bool) {
-	if p.near == nil || stumbling == p.stumbling {
-		return
-	}
-
-	p.stumbling = stumbling
-	if stumbling {
-		p.near.stumbling++
-	} else {
-		p.near.stumbling--
-	}
-}
-
-// neighboursStumble reports whether at least half of the other pools of the neighbourhood are stumbling.
-func (p *meteredPool) neighboursStumble() bool {
-	if p.near == nil {
-		return false
-	}
-
-	others := p.near.stumbling
-	if p.stumbling {
-		others--
-	}
-	return others > 0 && 2*others >= len(p.near.pools)-1
+	p.near.losingClients++
+	return p.near.losingClients == 1
 }
 
 func (m *FailureMeter) markChanged(p *meteredPool) {
@@ -172,23 +144,23 @@ func (m *FailureMeter) Assess() (changed bool) {
 		p.changed = false
 
 		changed = p.assess() || changed
-		m.curious[p] = true
-		if p.setAlarming(p.avoided && p.inDoubt()) {
-			m.distrust(p.near)
+		m.needProbes[p] = true
+		if p.setMayLoseClients(p.avoided && p.inDoubt()) {
+			m.resetTrust(p.near)
 		}
 	}
 
-	for p := range m.curious {
+	for p := range m.needProbes {
 		if !p.wantsProbes() {
-			delete(m.curious, p)
+			delete(m.needProbes, p)
 		}
 	}
 	return changed
 }
 
-// distrust makes the pools of a neighbourhood prove again that they are reliable. What has begun to fail one of them
+// resetTrust makes the pools of a neighbourhood prove again that they are reliable. What has begun to fail one of them
 // may be failing all, and their earlier successes would hide that.
-func (m *FailureMeter) distrust(n *neighbourhood) {
+func (m *FailureMeter) resetTrust(n *neighbourhood) {
 	for _, p := range n.pools {
 		for _, c := range p.checks {
 			c.trust = min(c.trust, 0)
@@ -199,16 +171,13 @@ func (m *FailureMeter) distrust(n *neighbourhood) {
 
 // Opinion returns the opinion of the check at index i, as of the last call of Assess.
 func (m *FailureMeter) Opinion(i int) policy.FailureOpinion {
-	c := m.checks[i]
-	o := c.opinion
-	o.Widespread = (c.score > 0 || c.recurred) && c.pool.neighboursStumble()
-	return o
+	return m.checks[i].opinion
 }
 
 // Wanted iterates over the indexes of the checks that extra probes would tell more about, as of the last call of
 // Assess. Pools come in random order.
 func (m *FailureMeter) Wanted(yield func(int) bool) {
-	for p := range m.curious {
+	for p := range m.needProbes {
 		for _, c := range p.servers {
 			if c.wantsProbes() && !yield(c.index) {
 				return
@@ -221,12 +190,12 @@ func (m *FailureMeter) Wanted(yield func(int) bool) {
 func (c *meteredCheck) wantsProbes() bool {
 	p := c.pool
 	switch {
-	case c.run >= steadyRun || (c.run > 0 && !c.recurs() && !p.suspect):
+	case c.run >= steadyRun*c.runScale() || (c.run > 0 && !c.recurs() && !p.severalFail):
 		return false
-	case c.score > 0 || p.suspect || c.shaken():
+	case c.score > 0 || p.severalFail || c.regainsTrust():
 		return true
 	}
-	return p.near != nil && p.near.alarming > 0 && p.reliability == policy.Unmeasured && c.opinion.Sampled
+	return p.near != nil && p.near.losingClients > 0 && c.opinion.Endpoint == policy.Unmeasured && c.opinion.Sampled
 }
 
 func (p *meteredPool) wantsProbes() bool {
@@ -250,13 +219,13 @@ func (p *meteredPool) inDoubt() bool {
 
 // poolEvidence sums up the tracks of a pool's servers, apart from those that are down.
 type poolEvidence struct {
-	servers             int
-	failing, lasting    int // servers in an episode, and those whose episode is longer than a restart
-	recurring, stumbled int
-	score, worst        float64
-	trust               float64
-	percentSum          int // of the servers' current rates
-	current, overall    decayingRate
+	servers          int
+	failing, lasting int // servers in an episode, and those whose episode is longer than a restart
+	recurring        int
+	score, worst     float64
+	trust            float64
+	percentSum       int // of the servers' current rates
+	current, overall decayingRate
 }
 
 func (e *poolEvidence) add(t *failureTrack) {
@@ -270,9 +239,6 @@ func (e *poolEvidence) add(t *failureTrack) {
 	}
 	if t.lasting() {
 		e.lasting++
-	}
-	if t.stumbled() {
-		e.stumbled++
 	}
 	if t.recurs() {
 		e.recurring++
@@ -317,8 +283,7 @@ func (p *meteredPool) assess() (changed bool) {
 	}
 
 	p.reliability = e.reliability(p.limit)
-	p.suspect = e.recurring > 0 && e.failing > 1 && 4*e.failing >= e.servers
-	p.setStumbling(e.stumbled > 0 && 4*e.stumbled >= e.servers)
+	p.severalFail = e.recurring > 0 && e.failing > 1 && 4*e.failing >= e.servers
 
 	for _, c := range p.checks {
 		o := c.assess(&e)
@@ -328,10 +293,14 @@ func (p *meteredPool) assess() (changed bool) {
 	return changed
 }
 
-// assess returns the opinion of the check, given the evidence of its pool.
+// assess returns the opinion of the check, given the evidence of its pool. That can complete the server's own evidence,
+// but never contradicts it.
 func (c *meteredCheck) assess(e *poolEvidence) (o policy.FailureOpinion) {
 	o.Endpoint, o.Pool = c.reliability(), c.pool.reliability
-	if o.Endpoint == policy.Unmeasured && o.Pool == policy.Reliable && c.score == 0 && !c.recurred && c.overall.all > 0 {
+	switch {
+	case o.Pool == policy.Unreliable && c.stillFails():
+		o.Endpoint = policy.Unreliable
+	case o.Pool == policy.Reliable && o.Endpoint == policy.Unmeasured && c.score == 0 && !c.recurred && c.overall.all > 0:
 		o.Endpoint = policy.Reliable
 	}
 
@@ -343,8 +312,8 @@ func (c *meteredCheck) assess(e *poolEvidence) (o policy.FailureOpinion) {
 		pool = e.current
 	}
 
-	o.Sampled, o.Recurring = own.all > 0, c.recurred
-	o.Settled = max(o.Endpoint, o.Pool) >= policy.Doubtful && c.episode.all >= settledSamples
+	o.Sampled, o.Recurring = own.all > 0, c.recurred && c.run < countedRun*c.runScale()
+	o.Settled = o.Endpoint >= policy.Doubtful && c.episode.all >= settledSamples
 	o.Rate, o.PoolRate = own.percent(), pool.percent()
 	return o
 }

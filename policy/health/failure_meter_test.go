@@ -47,7 +47,7 @@ func TestFailureMeter(t *testing.T) {
 		{"servers are proven together", 5, false, "...", policy.Reliable, policy.Reliable},
 		{"an outage", 5, false, "xxxxxxxx.", policy.Unmeasured, policy.Unmeasured},
 		{"intermittent", 1, false, "x.xx.xx.x", policy.Unreliable, policy.Unreliable},
-		{"servers give evidence together", 5, false, "x..x.xx", policy.Doubtful, policy.Unreliable},
+		{"servers give evidence together", 5, false, "x..x.xx", policy.Unreliable, policy.Unreliable},
 		{"a shared probe counts once", 5, true, "x..x.xx", policy.Doubtful, policy.Doubtful},
 		{"under five seconds", 50, false, "x.xxx", policy.Doubtful, policy.Doubtful},
 		{"dead after a brownout", 1, false, "x.xx.xx.xxxxxxxxxx", policy.Unmeasured, policy.Unmeasured},
@@ -82,9 +82,9 @@ func TestFewFlakyServersLeaveALargePoolReliable(t *testing.T) {
 	}
 }
 
-// condemnations returns how often two of three vantages came to find a pool, or any of its servers, unreliable at once.
+// timesUnreliable returns how often two of three vantages came to find a pool, or any of its servers, unreliable at once.
 // Each server is probed every second while it is in doubt, and otherwise every five.
-func condemnations(servers int, rate float64, span time.Duration, r *rand.Rand) (count int) {
+func timesUnreliable(servers int, rate float64, span time.Duration, r *rand.Rand) (count int) {
 	checks := meteredChecks(servers, false)
 	var meters [3]FailureMeter
 	for v := range meters {
@@ -107,7 +107,7 @@ func condemnations(servers int, rate float64, span time.Duration, r *rand.Rand) 
 		for i := range checks {
 			votes := 0
 			for v := range meters {
-				if condemns(meters[v].Opinion(i)) {
+				if isUnreliable(meters[v].Opinion(i)) {
 					votes++
 				}
 			}
@@ -136,17 +136,17 @@ func TestNoiseMakesNoPoolUnreliable(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, servers := range []int{1, 2, 5} {
 		for range pools {
-			if n := condemnations(servers, 0.02, day, r); n > 0 {
+			if n := timesUnreliable(servers, 0.02, day, r); n > 0 {
 				t.Errorf("%d servers that fail 2%% of their probes were unreliable %d times in %v", servers, n, day)
 			}
 		}
-		t.Logf("%d servers: %d times in %v at 5%%, %d at 9%%", servers, condemnations(servers, 0.05, day, r), day, condemnations(servers, 0.09, day, r))
-		if condemnations(servers, 0.25, time.Hour, r) == 0 {
+		t.Logf("%d servers: %d times in %v at 5%%, %d at 9%%", servers, timesUnreliable(servers, 0.05, day, r), day, timesUnreliable(servers, 0.09, day, r))
+		if timesUnreliable(servers, 0.25, time.Hour, r) == 0 {
 			t.Errorf("%d servers that fail 25%% of their probes were never unreliable", servers)
 		}
 	}
 
-	if n := condemnations(100, 0.05, 2*time.Hour, r); n > 0 {
+	if n := timesUnreliable(100, 0.05, 2*time.Hour, r); n > 0 {
 		t.Errorf("100 servers that fail 5%% of their probes were unreliable %d times", n)
 	}
 }

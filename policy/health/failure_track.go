@@ -22,6 +22,9 @@ const (
 	maxTrust      = 3.5
 	minTrust      = -1
 
+	// recoveryScore is how far the score must fall from its peak before the failures count as past.
+	recoveryScore = maxScore - unreliableScore
+
 	// minSpan is the least time between the first and last failures of good evidence. A restart is shorter.
 	minSpan = int64(5 * time.Second)
 
@@ -43,7 +46,8 @@ type failureTrack struct {
 
 	// An episode lasts while the score is above 0.
 	runs        int
-	first, last int64 // when its first and latest counted failures started
+	peak        float64 // its highest score
+	first, last int64   // when its first and latest counted failures started
 	episode     decayingRate
 
 	overall decayingRate
@@ -80,7 +84,7 @@ func (t *failureTrack) add(failed bool, started int64, limit units.Percent) {
 	switch {
 	case !failed:
 		t.run = 0
-	case t.run+1 >= steadyRun:
+	case t.run+1 >= steadyRun*t.runScale():
 		*t = failureTrack{run: steadyRun}
 	default:
 		t.run++
@@ -91,6 +95,9 @@ func (t *failureTrack) add(failed bool, started int64, limit units.Percent) {
 
 	even := breakEven * float64(limit) / 100
 	weight := -even / (1 - even)
+	if t.score > 0 { // the failure that begins an episode would overstate its rate
+		t.episode.add(failed, limit)
+	}
 	if failed {
 		weight = 1
 		t.noteFailure(started)
@@ -98,10 +105,10 @@ func (t *failureTrack) add(failed bool, started int64, limit units.Percent) {
 
 	t.score = min(max(t.score+weight, 0), maxScore)
 	t.trust = min(max(t.trust-weight, minTrust), maxTrust)
-	t.episode.add(failed, limit)
+	t.peak = max(t.peak, t.score)
 	t.overall.add(failed, limit)
 	if t.score == 0 {
-		t.runs = 0
+		t.runs, t.peak = 0, 0
 	}
 	t.recurred = t.recurs() || (t.recurred && t.trust < restoredTrust)
 }
@@ -117,26 +124,35 @@ func (t *failureTrack) noteFailure(started int64) {
 	t.last = started
 }
 
+// runScale returns the factor for the lengths of runs that show a target to be dead. One that is known to fail most of
+// its probes has long runs by chance.
+func (t *failureTrack) runScale() int {
+	if t.recurs() && t.episode.all >= settledSamples/2 && t.episode.percent() > 55 {
+		return 2
+	}
+	return 1
+}
+
 // down reports whether the target has failed too many probes in a row to say anything about its pool.
 func (t *failureTrack) down() bool { return t.run > countedRun }
 
 // recurs reports whether the target has failed, recovered and failed again.
 func (t *failureTrack) recurs() bool { return t.runs > 1 }
 
-// stumbled reports whether the target has failed recently, and also passed probes.
-func (t *failureTrack) stumbled() bool { return t.recurred || (t.score > 0 && t.run == 0) }
+// stillFails reports whether the failures have recurred, and few probes have passed since.
+func (t *failureTrack) stillFails() bool { return t.recurs() && t.score >= t.peak-recoveryScore }
 
 // lasting reports whether the failures have recurred for longer than a restart takes.
 func (t *failureTrack) lasting() bool { return t.recurs() && t.last-t.first >= minSpan }
 
-// shaken reports whether the target has yet to regain the trust that its recent failures cost it.
-func (t *failureTrack) shaken() bool {
+// regainsTrust reports whether the target has yet to regain the trust that its recent failures cost it.
+func (t *failureTrack) regainsTrust() bool {
 	return t.recurred || (t.trust < reliableTrust && t.overall.failed > 1)
 }
 
-// current returns the rate of the episode, or outside one the overall rate with the weight of a few samples.
+// current returns the rate of the episode if failures recur, and otherwise the overall rate with the weight of a few samples.
 func (t *failureTrack) current() decayingRate {
-	if t.score > 0 {
+	if t.recurs() {
 		return t.episode
 	}
 

@@ -33,6 +33,7 @@ type VantageReport struct {
 func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule Rule, now int64) []policy.VerdictChange {
 	rule.Roles = s.Feature >= feature.Roles
 	rule.legacyRoles = s.Feature < feature.Failover
+	rule.legacyRates = s.Feature < feature.ServerRates
 	box := newBallotBox(rule, checks, reports)
 	var edges []policy.VerdictChange
 	var claims []claim
@@ -50,7 +51,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		}
 
 		rule.reduced = box.electorate(at).reduced
-		v, changed := box.judgeSteadily(prev, at, rule, now)
+		v, changed := Judge(prev, checks[at], box.ballotsFor(at), rule, now)
 		if v.Provisional && !island && box.endsProvisional(at, v, now) {
 			v.Provisional, changed = false, true
 			v.Ballots = storedBallots(box.ballotsFor(at))

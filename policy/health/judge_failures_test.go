@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -35,62 +35,54 @@ func TestDoubtDoesNotImproveADestination(t *testing.T) {
 	}
 }
 
-func TestFailureRateDoesNotDelayDatabaseFailover(t *testing.T) {
-	for role, want := range map[string]policy.Status{"": policy.Up, monitor.RoleObserve: policy.Down} {
-		_, checks, reports, rule := uniformCluster(1, policy.Down)
-		checks[0].Monitor = monitor.Monitor{Postgres: &monitor.DatabaseCheck{Role: role}, MaxFailureRate: new(units.Percent(20))}
-		setFailureOpinions(reports, policy.Unreliable, 50)
+func TestFailureRatesNeverKeepAnEndpointUp(t *testing.T) {
+	s, checks, reports, rule := uniformCluster(1, policy.Down)
+	s.Feature = feature.Latest
+	checks[0].Monitor.MaxFailureRate = new(units.Percent(20))
+	setFailureOpinions(reports, policy.Unreliable, 50)
 
-		prev := policy.Verdict{Check: checks[0].ID, Status: policy.Up, Revision: 1, Ramp: 100}
-		prev.Failures = &policy.FailureVerdict{State: policy.StateUnreliable, Rate: 50}
-		if v, _ := newBallotBox(rule, checks, reports).judgeSteadily(prev, 0, rule, 1); v.Status != want {
-			t.Errorf("role %q: the server is %v, want %v", role, v.Status, want)
-		}
+	unreliable := &policy.FailureVerdict{State: policy.StateUnreliable, Rate: 50}
+	s.Verdicts.Set(checks[0].ID, policy.Verdict{Check: checks[0].ID, Status: policy.Up, Revision: 1, Ramp: 100, Failures: unreliable})
+	if edges := Step(s, checks, reports, rule, 1); len(edges) != 1 || edges[0].Status != policy.Down {
+		t.Errorf("all vantages vote down, and the changes are %+v", edges)
 	}
 }
 
-func TestDownByChance(t *testing.T) {
-	recurring := policy.FailureVote{Sampled: true, Recurring: true}
-	widespread := policy.FailureVote{Sampled: true, Recurring: true, Widespread: true}
-	unreliable := &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50}
+func TestFlakyOrDead(t *testing.T) {
+	passes := policy.FailureVote{Sampled: true, Recurring: true}
+	failedFour := policy.FailureVote{Sampled: true}
+	var failedTen policy.FailureVote
+
 	for name, c := range map[string]struct {
-		known *policy.FailureVerdict
-		vote  policy.FailureVote
-		want  policy.Status
+		votes [3]policy.FailureVote
+		flaky bool
 	}{
-		"the neighbours are well":        {nil, recurring, policy.Down},
-		"the neighbours fail too":        {nil, widespread, policy.Up},
-		"a clean outage among them":      {nil, policy.FailureVote{Sampled: true, Widespread: true}, policy.Down},
-		"a server of an unreliable pool": {unreliable, policy.FailureVote{Sampled: true, Pool: policy.Unreliable}, policy.Up},
-		"that server fails steadily":     {unreliable, policy.FailureVote{Pool: policy.Unreliable}, policy.Down},
+		"one vantage saw it pass":        {[3]policy.FailureVote{passes, failedFour, failedFour}, true},
+		"all saw it fail four times":     {[3]policy.FailureVote{failedFour, failedFour, failedFour}, false},
+		"a quorum saw it fail ten times": {[3]policy.FailureVote{passes, failedTen, failedTen}, false},
 	} {
 		_, checks, reports, rule := uniformCluster(1, policy.Down)
 		checks[0].Monitor.MaxFailureRate = new(units.Percent(20))
-		for _, r := range reports {
-			r.Opinions[0].Failures.FailureVote = c.vote
+		for i, vote := range c.votes {
+			reports[i].Opinions[0].Failures.FailureVote = vote
 		}
 
-		prev := policy.Verdict{Check: checks[0].ID, Status: policy.Up, Revision: 1, Ramp: 100, Failures: c.known}
-		if v, _ := newBallotBox(rule, checks, reports).judgeSteadily(prev, 0, rule, 1); v.Status != c.want {
-			t.Errorf("%s: the server is %v, want %v", name, v.Status, c.want)
+		v := policy.Verdict{Status: policy.Down, Failures: &policy.FailureVerdict{State: policy.StateUnreliable, Rate: 50}}
+		if f := newBallotBox(rule, checks, reports).judgeFailures(&v, 0, true, 1); f.Flaky != c.flaky {
+			t.Errorf("%s: flaky is %v, want %v", name, f.Flaky, c.flaky)
 		}
 	}
 }
 
-func TestOnlyDeadEndpointsCountForDownWhen(t *testing.T) {
-	for _, passes := range []bool{true, false} {
-		_, checks, reports, rule := uniformCluster(1, policy.Down)
-		checks[0].Monitor.MaxFailureRate = new(units.Percent(20))
-		for _, r := range reports {
-			r.Opinions[0].Failures.FailureVote = policy.FailureVote{Sampled: passes, Pool: policy.Unreliable}
-		}
-
-		v := policy.Verdict{Check: "p0/e@m", Status: policy.Down}
-		v.Failures = newBallotBox(rule, checks, reports).judgeFailures(&v, 0, true, 1)
+func TestFlakyEndpointsCountForDownWhen(t *testing.T) {
+	for level, want := range map[int]bool{feature.FailureRates: false, feature.ServerRates: true} {
 		s := domainState(1)
-		s.Verdicts.Set(v.Check, v)
-		if down := DownDomains(s, nil); (len(down) == 0) != passes {
-			t.Errorf("passes some probes: %v; the domains that are down: %v", passes, down)
+		s.Feature = level
+		flaky := &policy.FailureVerdict{State: policy.StateUnreliable, Flaky: true}
+		s.Verdicts.Set("p0/e@m", policy.Verdict{Check: "p0/e@m", Status: policy.Down, Failures: flaky})
+
+		if down := DownDomains(s, nil); (len(down) > 0) != want {
+			t.Errorf("at level %d, these domains are down: %v", level, down)
 		}
 	}
 }

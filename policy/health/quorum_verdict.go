@@ -44,9 +44,13 @@ type Rule struct {
 	// before they count as stale, because they could not be renewed without a leader.
 	Began int64
 
+	// RecoveredUnderLoad holds the IDs of the recovering checks whose endpoints have all their clients.
+	RecoveredUnderLoad map[string]bool
+
 	// Roles enables verdicts on the roles of database servers. It requires feature.Roles.
 	Roles bool
 
+	legacyRates bool // the cluster is below feature.ServerRates
 	legacyRoles bool // the cluster is below feature.Failover
 	reduced     bool // some agents are left out of the count; set by ballotBox
 }
@@ -162,6 +166,8 @@ func countVotes(ballots []policy.Ballot, quorum monitor.Quorum) policy.Status {
 		return policy.Down
 	case quorum.Majority() && 2*up <= voted:
 		return policy.Unknown // tied
+	case up == 0:
+		return policy.Unknown // too few for down, as when a vantage restarts, but nobody has seen it work
 	}
 
 	return policy.Up

@@ -100,7 +100,7 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 		if m.Voter {
 			voters++
 		}
-		if v.Absent || domain == "region/"+v.Region || domain == "provider/"+v.Provider {
+		if v.Absent || v.within(domain) {
 			later[i].Absent = !v.Node
 			continue
 		}

@@ -197,17 +197,34 @@ func StandInChecks(checks []policy.Check, reports []VantageReport, rule Rule, no
 	return list
 }
 
-// StalledMonitors returns the sorted names of the monitors that cannot mark some endpoint down because vantages are missing.
-func StalledMonitors(checks []policy.Check, reports []VantageReport, rule Rule) (monitors []string) {
+// StalledChecks returns the indexes of the checks that cannot be marked down because vantages are missing.
+func StalledChecks(checks []policy.Check, reports []VantageReport, rule Rule) (list []int) {
 	box := newBallotBox(rule, checks, reports)
+	if !slices.ContainsFunc(box.allVantages, box.missing) {
+		return nil
+	}
+
+	stalled := false
 	for i := range checks {
-		m := &checks[i].Monitor
-		if e := box.electorate(i); slices.ContainsFunc(e.voters, box.missing) && !slices.Contains(monitors, m.Name) && !box.canDecide(*e, m.Quorum) {
-			monitors = append(monitors, m.Name)
+		q := checks[i].Monitor.Quorum
+		if i == 0 || q != checks[i-1].Monitor.Quorum || !slices.Equal(box.assigned(i), box.assigned(i-1)) {
+			e := box.electorate(i)
+			stalled = slices.ContainsFunc(e.voters, box.missing) && !box.canDecide(*e, q)
+		}
+		if stalled {
+			list = append(list, i)
 		}
 	}
+	return list
+}
+
+// StalledMonitors returns the sorted names of the monitors that cannot mark some endpoint down because vantages are missing.
+func StalledMonitors(checks []policy.Check, reports []VantageReport, rule Rule) (monitors []string) {
+	for _, i := range StalledChecks(checks, reports, rule) {
+		monitors = append(monitors, checks[i].Monitor.Name)
+	}
 	slices.Sort(monitors)
-	return monitors
+	return slices.Compact(monitors)
 }
 
 // filter returns the elements of list for which keep is true. It calls keep once for each, in order.

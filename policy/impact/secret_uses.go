@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // The purposes for which a secret can be used.
@@ -81,10 +82,7 @@ func Uses(s *policy.State) []Use {
 	}
 
 	for name, o := range s.Receivers.Refs {
-		_, address := o.Spec.URL()
-		for _, ref := range o.Spec.Secrets() {
-			c.addURL(Use{Secret: ref.Secret, Object: "notification/" + name, Purpose: Notification}, address)
-		}
+		c.addReceiver("notification/"+name, &o.Spec)
 	}
 
 	for name, o := range s.DrillPlans.Refs {
@@ -119,7 +117,7 @@ func OIDCSecret(s *policy.State) string {
 	return ""
 }
 
-// purposeOf classifies a secret of a monitor or a secondary zone by its JSON pointer.
+// purposeOf classifies a secret by its JSON pointer.
 func purposeOf(pointer string) string {
 	switch {
 	case strings.HasSuffix(pointer, "/ca/secret"), strings.HasSuffix(pointer, "/pin/secret"):
@@ -170,7 +168,7 @@ func (c *useCollector) addHost(u Use, host string, port int) {
 // addURL records u as a use that sends its secret to the URL address.
 func (c *useCollector) addURL(u Use, address string) {
 	u.URL = address
-	if address == "" { // a Slack receiver's secret is its own destination
+	if address == "" { // a chat receiver's secret is its own destination
 		c.add(u)
 		return
 	}
@@ -202,6 +200,24 @@ func hostOfURL(address string) (host string, port int) {
 		host = plain
 	}
 	return host, port
+}
+
+// addReceiver records the secrets that a receiver of notifications uses.
+func (c *useCollector) addReceiver(object string, r *notification.Receiver) {
+	_, address := r.URL()
+	for pointer, ref := range r.Secrets() {
+		u := Use{Secret: ref.Secret, Object: object, Purpose: Notification}
+		if r.Email == nil {
+			c.addURL(u, address)
+			continue
+		}
+
+		if purposeOf(pointer) == CA {
+			u.Purpose = CA
+		}
+		port, _ := r.Email.Connection()
+		c.addHost(u, r.Email.Host, port)
+	}
 }
 
 // addWebhook records the use of a webhook's secret, if it has one. w may be nil.

@@ -12,7 +12,8 @@ import (
 // A reference that Uses does not know would escape scopes and bindings.
 func TestEverySecretReferenceIsKnown(t *testing.T) {
 	known := []string{
-		"AlertmanagerReceiver.Authorization", "CassandraCheck.Password", "DatabaseCheck.Password", "DatabaseCheck.Pin", "DrillWebhook.Secret", "HTTPCheck.Authorization",
+		"AlertmanagerReceiver.Authorization", "CassandraCheck.Password", "ChatReceiver.URL", "DatabaseCheck.Password", "DatabaseCheck.Pin", "DrillWebhook.Secret",
+		"EmailReceiver.CA", "EmailReceiver.Password", "HTTPCheck.Authorization",
 		"PagerDutyReceiver.RoutingKey", "PatroniSwitchover.Authorization", "PrimaryTLS.CA", "PrimaryTLS.ClientCertificate", "RedisCheck.Password",
 		"Sentinels.Password", "SlackReceiver.URL", "TLSTrust.CA", "TLSTrust.ClientCertificate", "WebhookReceiver.Secret",
 	}

@@ -32,6 +32,7 @@ var legacyCodes = []struct {
 	{ControlBack, regexp.MustCompile(` comes back, as control/\S+: lift it if it is over$`)},
 	{NotMember, regexp.MustCompile(`^\S+ is not a member any more$`)},
 	{LeftBehind, regexp.MustCompile(`^the cluster was recovered without \S+, which must rejoin it$`)},
+	{ReferencesMissing, regexp.MustCompile(`^probing\.reference needs \d+ targets `)},
 	{SignedImport, regexp.MustCompile(` is signed \(DNSSEC\), (and its signatures are not served|but Meridian does not serve imported signatures)`)},
 }
 

@@ -21,7 +21,13 @@ const (
 	ServiceEmpty   = "service-empty"   // a service has no endpoint for some or all of its clients
 	SignedImport   = "signed-import"   // a zone's own signatures are not served
 
+	NamesLost           = "names-lost"           // names stop resolving; on a problem, a maxRemoved rule is broken
+	NameserversReplaced = "nameservers-replaced" // a zone keeps none of its NS records
+	DanglingRecords     = "dangling-records"     // in a preview: records are left pointing at nothing
+
 	OutcomeUnknown = "outcome-unknown" // a write may or may not have been applied
 	SlowLeader     = "slow-leader"     // there is a leader, but a write did not reach it in time
 	NodeBehind     = "node-behind"     // the node has yet to apply a write that it has acknowledged
+
+	ReferencesMissing = "references-missing" // the alarm that probing.reference lists too few targets
 )

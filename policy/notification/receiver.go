@@ -4,7 +4,6 @@ package notification
 
 import (
 	"fmt"
-	"iter"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
-// Receiver is a destination for notifications. Exactly one of Webhook, Slack, PagerDuty and Alertmanager is set.
+// Receiver is a destination for notifications. Exactly one of the fields from Webhook to Discord is set.
 type Receiver struct {
 	Name         string                `json:"name"`
 	Owner        *string               `json:"owner,omitempty"` // who manages it; see OwnerName
@@ -24,6 +23,9 @@ type Receiver struct {
 	Slack        *SlackReceiver        `json:"slack,omitempty"`
 	PagerDuty    *PagerDutyReceiver    `json:"pagerduty,omitempty"`
 	Alertmanager *AlertmanagerReceiver `json:"alertmanager,omitempty"`
+	Email        *EmailReceiver        `json:"email,omitempty"`
+	Teams        *ChatReceiver         `json:"teams,omitempty"`
+	Discord      *ChatReceiver         `json:"discord,omitempty"`
 	Route        *Route                `json:"route,omitempty"` // default everything
 }
 
@@ -35,6 +37,11 @@ type WebhookReceiver struct {
 
 // SlackReceiver is a Slack incoming webhook. Its URL is a credential.
 type SlackReceiver struct {
+	URL secrets.Ref `json:"url"`
+}
+
+// ChatReceiver is a webhook of Microsoft Teams or Discord. Its URL is a credential.
+type ChatReceiver struct {
 	URL secrets.Ref `json:"url"`
 }
 
@@ -100,61 +107,11 @@ func (r *Receiver) Wants(n *Notice) bool {
 	return some(o.Events, n.Event) && some(o.Severities, n.Severity) && some(o.Regions, n.Regions...) && some(services, n.Services...)
 }
 
-// Secrets iterates over the secrets that the receiver refers to, each with its JSON pointer.
-func (r *Receiver) Secrets() iter.Seq2[string, *secrets.Ref] {
-	return func(yield func(string, *secrets.Ref) bool) {
-		if (r.Webhook != nil && r.Webhook.Secret != nil && !yield("/webhook/secret/secret", r.Webhook.Secret)) ||
-			(r.Slack != nil && !yield("/slack/url/secret", &r.Slack.URL)) ||
-			(r.PagerDuty != nil && !yield("/pagerduty/routingKey/secret", &r.PagerDuty.RoutingKey)) {
-			return
-		}
-		if r.Alertmanager != nil && r.Alertmanager.Authorization != nil {
-			yield("/alertmanager/authorization/secret", r.Alertmanager.Authorization)
-		}
-	}
-}
-
-// Kind returns "webhook", "slack", "pagerduty" or "alertmanager".
-func (r *Receiver) Kind() string {
-	switch {
-	case r.Webhook != nil:
-		return "webhook"
-	case r.Slack != nil:
-		return "slack"
-	case r.PagerDuty != nil:
-		return "pagerduty"
-	}
-	return "alertmanager"
-}
-
-// URL returns the receiver's URL and its JSON pointer. Both are empty if the URL is a secret.
-func (r *Receiver) URL() (at, url string) {
-	switch {
-	case r.Webhook != nil:
-		return "/webhook/url", r.Webhook.URL
-	case r.PagerDuty != nil && r.PagerDuty.URL == "":
-		return "/pagerduty/url", PagerDutyURL
-	case r.PagerDuty != nil:
-		return "/pagerduty/url", r.PagerDuty.URL
-	case r.Alertmanager != nil:
-		return "/alertmanager/url", r.Alertmanager.URL
-	}
-
-	return "", ""
-}
-
 // Validate adds the mistakes in r to p. at is its JSON pointer, and the keys of regions and owners are the regions and
 // the services' names that its route may refer to.
 func (r *Receiver) Validate(at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {
-	n := 0
-	for _, exists := range []bool{r.Webhook != nil, r.Slack != nil, r.PagerDuty != nil, r.Alertmanager != nil} {
-		if exists {
-			n++
-		}
-	}
-
-	if n != 1 {
-		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty or alertmanager; found %d", n)
+	if n := len(r.kinds()); n != 1 {
+		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord; found %d", n)
 	}
 	if r.Name == "deliveries" { // the API uses that path
 		p.Add(at+"/name", "a receiver cannot be called deliveries, because the API reserves that name; choose another name")
@@ -164,6 +121,10 @@ func (r *Receiver) Validate(at string, regions map[string]int, owners map[dnszon
 		if err := CheckReceiverURL(text); err != nil {
 			p.AddSyntax(at+where, "%v", err)
 		}
+	}
+
+	if r.Email != nil {
+		r.Email.validate(at+"/email", p)
 	}
 
 	for pointer, ref := range r.Secrets() {
@@ -233,21 +194,21 @@ func (r *Receiver) Warnings() (list []string) {
 		return nil
 	}
 
-	place := ""
+	advice := "store it as a secret (meridian secret set), and "
 	switch {
 	case r.Webhook != nil:
-		place = "verify the signature with webhook.secret instead"
+		advice = "webhook.url cannot be a secret, so if the receiver can verify a signature, use webhook.secret instead"
 	case r.PagerDuty != nil:
-		place = "put the key in pagerduty.routingKey"
+		advice += "refer to it in pagerduty.routingKey"
 	case r.Alertmanager != nil:
-		place = "put it in alertmanager.authorization"
+		advice += "refer to it in alertmanager.authorization"
 	}
 
 	for _, pair := range strings.FieldsFunc(u.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(pair, "=")
 		words := strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
 		if value != "" && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(credentialParams, w) }) {
-			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; store it as a secret (meridian secret set) and refer to it by name: %s", r.Name, name, place))
+			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; %s", r.Name, name, advice))
 		}
 	}
 	return list

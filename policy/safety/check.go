@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -59,11 +60,14 @@ type Findings struct {
 	rules    *cowtree.Tree[policy.Object[policy.SafetyRule]]
 }
 
-// Evaluate returns all safety problems of a change, ignoring its overrides.
+// Evaluate returns all safety problems of a change, ignoring its overrides. A simulated outage counts in full from its
+// start.
 func Evaluate(before, after *policy.State, by Options) Findings {
 	if by.Forecasts == nil {
 		by.Forecasts = new(ForecastCache)
 	}
+
+	before, after = health.AssumeOutages(before), health.AssumeOutages(after)
 	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after)}
 
 	// An edit may reset verdicts, so only a control has to wait for them.

@@ -2,9 +2,7 @@ package safety
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -83,35 +81,20 @@ func Remedy(c *policy.Control) string {
 	return fmt.Sprintf("%s has healthy endpoints but is under a %s (to use them: meridian lift %s)", c.Target, c.Action, c.Target)
 }
 
-// outageCache is the last result of Outages. The UI asks every few seconds, and little changes in between.
-var outageCache atomic.Pointer[cachedOutages]
-
-// cachedOutages is a list of outages, with the checksums and down checks for which it was computed.
-type cachedOutages struct {
-	sums [10]uint64
-	down map[string]bool
-	list []Outage
-}
-
 // Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify
 // them. down holds the checks that only this node considers down.
+//
+// Deprecated: Use package assess, which judges the answers that are served.
 func Outages(s *policy.State, down map[string]bool) []Outage {
-	sums := [...]uint64{s.Controls.Sum(), s.Pools.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Regions.Sum(), s.Providers.Sum(),
-		s.Monitors.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Resolutions.Sum() ^ s.Zones.Sum()}
-	if c := outageCache.Load(); c != nil && c.sums == sums && maps.Equal(c.down, down) {
-		return c.list
+	if len(down) == 0 && !anyFailure(s) {
+		return nil
 	}
-
-	var list []Outage
-	if len(down) > 0 || anyFailure(s) {
-		list = findOutages(s, down)
-	}
-
-	outageCache.Store(&cachedOutages{sums, maps.Clone(down), list})
-	return list
+	return findOutages(s, down)
 }
 
 // OutagesAfter is like Outages, but for the time when a planned or gradual control has taken full effect.
+//
+// Deprecated: Use package assess.
 func OutagesAfter(s *policy.State, down map[string]bool, control string) []Outage {
 	c, ok := s.Controls.Get(control)
 	if ok && c.Phase != policy.InForce {
@@ -137,7 +120,7 @@ func anyFailure(s *policy.State) bool {
 	return false
 }
 
-// findOutages computes Outages without the cache.
+// findOutages does the work of Outages.
 func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	view := newHealthView(s, down)
 	view.ignorePenalty = true

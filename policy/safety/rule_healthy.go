@@ -40,7 +40,7 @@ func (hv healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) polic
 // healthyPrefix starts the key of a measure that counts only healthy endpoints.
 const healthyPrefix = "healthy "
 
-// healthyMeasures measures a rule's minimum over the endpoints that are neither drained nor down.
+// healthyMeasures measures a rule's minimum over the endpoints that are not drained, down or unreliable.
 func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list []measure) {
 	view := newHealthView(s.State, nil)
 	add := func(pools []string, service, subject string, svc *policy.Service) {
@@ -48,7 +48,8 @@ func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list
 		r := steer.CoverageOf(s.State, pools, func(pool *policy.Pool, e *policy.Endpoint) bool {
 			f, h := forces.EffectOn(pool, e), view.endpointHealth(pool, e)
 			pending := s.needsVerdict && h.Status == policy.Unknown && len(h.Checks) > 0
-			return f.Drained == "" && f.Down == "" && (f.Up != "" || (h.Status != policy.Down && !pending))
+			unreliable := h.Rated && s.CountsAsUnreliable(pool, e)
+			return f.Drained == "" && f.Down == "" && (f.Up != "" || (h.Status != policy.Down && !pending && !unreliable))
 		})
 
 		var texts, findings []string // in the order of atLeastMeasures

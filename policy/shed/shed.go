@@ -7,6 +7,7 @@
 package shed
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -77,7 +78,9 @@ func Step(s *policy.State, snap *snapshot.Snapshot, now int64) (b change.StepShe
 			continue
 		}
 
-		switch next := c.step(src); {
+		next := c.step(src)
+		next.Since = c.overloadedSince(src, next.Overloaded)
+		switch {
 		case next.Share < minStep && !next.Overloaded:
 			if existed {
 				b.Released = append(b.Released, next.Target)
@@ -195,6 +198,14 @@ func (c *controller) step(src *source) policy.Shedding {
 	return next
 }
 
+// overloadedSince returns when a source's overload began, or 0 if it has none. stuck is true if it cannot shed enough.
+func (c *controller) overloadedSince(src *source, stuck bool) int64 {
+	if c.state.Feature < feature.Findings || (!stuck && src.load <= src.high) {
+		return 0
+	}
+	return cmp.Or(src.last.Since, c.now)
+}
+
 // stepLimit returns the next limit on the share of a source's clients that a receiver accepts.
 func (c *controller) stepLimit(src *source, target string, demand, ttls float64) policy.ShedLimit {
 	g, l := c.gauges[target], src.last.Limit(target)
@@ -227,5 +238,5 @@ func (c *controller) stepLimit(src *source, target string, demand, ttls float64)
 func differs(a, b *policy.Shedding) bool {
 	same := func(x, y policy.ShedLimit) bool { return x.Target == y.Target && math.Abs(x.Share-y.Share) < minStep }
 	return math.Abs(a.Share-b.Share) >= minStep || !slices.EqualFunc(a.Limits, b.Limits, same) ||
-		a.Stale != b.Stale || a.Overloaded != b.Overloaded || a.Low != b.Low || a.High != b.High
+		a.Stale != b.Stale || a.Overloaded != b.Overloaded || a.Low != b.Low || a.High != b.High || a.Since != b.Since
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/shed"
@@ -264,6 +265,25 @@ services: [{name: www.example.com, ttl: 60, steer: {failover: [{pool: us}, {pool
 
 		if got := w.spread(1500); got[receiver] == 0 || got["eu"]+got["ap"] != got[receiver] {
 			t.Errorf("with the reports %v, the clients go to %v", loads, got)
+		}
+	}
+}
+
+func TestOverloadKeepsItsStart(t *testing.T) {
+	for level, dated := range map[int]bool{feature.Findings - 1: false, feature.Findings: true} {
+		w := newWorld(t, level, "")
+		w.apply(change.PutControl{Target: "pool/eu", Action: policy.Drain})
+		w.run(1, 1500, nil, "pool/")
+		began := w.shedding("pool/us").Since
+
+		w.run(3, 1800, nil, "pool/")
+		if got := assess.Of(w.snap, 0).Overloads(); len(got) != 1 || got[0].Since != began || (began != 0) != dated {
+			t.Errorf("level %d: the overload began at %d, and is now %+v", level, began, got)
+		}
+
+		w.run(3, 500, nil, "pool/")
+		if got := w.shedding("pool/us").Since; got != 0 {
+			t.Errorf("level %d: an overload that has ended still has the start %d", level, got)
 		}
 	}
 }

@@ -41,25 +41,31 @@ type Tiers uint16
 // Has reports whether a tier is in the set.
 func (t Tiers) Has(tier steer.Tier) bool { return t&(1<<tier) != 0 }
 
+func tiersIn(list []outcome) (tiers Tiers) {
+	for i := range list {
+		tiers |= 1 << list[i].tier
+	}
+	return tiers
+}
+
 // Tiers iterates over the services, each with the set of tiers that its clients are answered from.
 func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
+	const few = 32 // reading so many outcomes is faster than a lookup
+
 	known := map[*outcome]Tiers{} // many services share one list of outcomes
 	for _, svc := range s.Services.All() {
 		var all Tiers
 		for side := range svc.sides {
 			for _, list := range side.outcomes {
-				if len(list) == 0 {
+				if len(list) <= few {
+					all |= tiersIn(list)
 					continue
 				}
 
-				tiers, ok := known[&list[0]]
-				if !ok {
-					for i := range list {
-						tiers |= 1 << list[i].tier
-					}
-					known[&list[0]] = tiers
+				if known[&list[0]] == 0 {
+					known[&list[0]] = tiersIn(list)
 				}
-				all |= tiers
+				all |= known[&list[0]]
 			}
 		}
 

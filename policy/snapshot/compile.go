@@ -19,13 +19,20 @@ import (
 // Local holds the inputs that only this node has. They are not part of the State or its hash.
 type Local struct {
 	Geo        *geo.Table                // nil: no client has a place
-	Down       map[string]bool           // checks that this node considers down while it has no leader
+	Down       map[string]bool           // checks that this node considers down in island mode
 	Passing    map[string]steer.Fallback // this node's ranks for checks that are down, in island mode
 	Writers    map[string]steer.Writers  // this node's own view of database primaries, by pool
 	Near       map[string]units.Duration // time until each check with contradicting samples may change; see [health.TimeToChange]
 	Controls   []policy.Control          // controls on this node only, in addition to the state's
 	Expired    []string                  // secondary zones, by key, that expired while this node had no leader
 	Generation uint64                    // increases when any other field changes at the same index
+
+	DownSince map[string]int64          // the state's clock when each check in Down failed
+	Recovered map[string]policy.Verdict // checks that a quorum has voted up while this node is behind
+	Overdue   []string                  // IDs of expired drains, which give way, and of simulated outages, which end
+	Suspended []string                  // IDs of drains that do not apply on this node
+
+	Frozen map[string]bool // endpoints that stay up only because too few vantages can probe them; it changes no answer
 }
 
 // Compile builds the snapshot of a state. It reuses whatever has not changed since prev, which may be nil. Client
@@ -50,7 +57,7 @@ func Compile(prev *Snapshot, state *policy.State, local Local) (*Snapshot, error
 // compileWith does the work of Compile with folded or divided classifiers. It returns errRefold if their number calls
 // for the other mode.
 func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (*Snapshot, error) {
-	state = state.WithControls(local.Controls).WithExpired(local.Expired)
+	state = local.Apply(state)
 	s := &Snapshot{
 		Position: policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation},
 		State:    state, local: local, folded: folds, evaluatedByTree: new(sync.Map),

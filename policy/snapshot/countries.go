@@ -116,7 +116,7 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 	}
 
 	for _, p := range b.parts {
-		w.add(c.countryBlocks(p.origin, svc), []serviceKind{{svc, k, p.share}}, true)
+		w.add(c.countryBlocks(p.origin, svc), []serviceKind{{svc, k, p.share}}, sharesByEndpoint)
 	}
 
 	r.Sources = []string{b.source()}
@@ -137,14 +137,9 @@ func (c *Comparison) RegionShares(svc *Service) map[string]float64 {
 		}
 	}
 
-	sum := map[ReachShare]float64{}
+	shares := map[string]float64{}
 	for class, weight := range weights {
-		svc.addShares(kind, uint16(class), weight, false, sum)
-	}
-
-	shares := make(map[string]float64, len(sum))
-	for key, share := range sum {
-		shares[key.Region] = share
+		svc.addRegionShares(kind, uint16(class), weight, shares)
 	}
 	return shares
 }
@@ -165,6 +160,7 @@ func (c *Comparison) Difference(svc *Service, typ uint16) Effect {
 }
 
 // WorldReach returns the distribution of answers by country and region, over all services. It does not list endpoints.
+// A country without measured traffic has the distribution that its clients would get.
 func (c *Comparison) WorldReach() *Reach {
 	type group struct {
 		*classifier
@@ -173,6 +169,7 @@ func (c *Comparison) WorldReach() *Reach {
 	r := &Reach{Index: c.after.State.Index}
 	blends, volumes := c.blends()
 	groups, sources := map[group][]serviceKind{}, map[string]float64{}
+	preferred := map[origin]bool{}
 	var order []group
 	work, total := 0, 0.0
 	for _, svc := range c.after.Services.All() {
@@ -202,20 +199,60 @@ func (c *Comparison) WorldReach() *Reach {
 			}
 			groups[g] = append(groups[g], serviceKind{svc, k, volumes[svc.ID] * p.share})
 			sources[p.source] += volumes[svc.ID] * p.share
+			if p.source == b.source() {
+				preferred[p.origin] = true
+			}
 		}
 
 		total += volumes[svc.ID]
 		r.Services++
 	}
 
-	w := newReachTally()
+	w, measured := newReachTally(), map[string]bool{}
+	var services []serviceKind
 	for _, g := range order {
-		w.add(c.countryBlocks(g.origin, groups[g][0].svc), groups[g], false)
+		blocks := c.countryBlocks(g.origin, groups[g][0].svc)
+		w.add(blocks, groups[g], sharesByRegion)
+		services = append(services, groups[g]...)
+
+		if preferred[g.origin] && g.source != capacity.Population {
+			for _, b := range blocks {
+				measured[b.country] = true
+			}
+		}
 	}
 
 	r.Sources = capacity.MainSources(sources)
 	w.fill(r, cmp.Or(total, 1))
+	if len(measured) > 0 {
+		c.estimateCountries(r, services, measured)
+	}
 	return r
+}
+
+// estimateCountries weights the services by their whole volume in each country that is not measured. A measured service
+// has only fallbackShare there, so any idle one would outweigh it.
+func (c *Comparison) estimateCountries(r *Reach, services []serviceKind, measured map[string]bool) {
+	groups := map[*classifier][]serviceKind{}
+	var firsts []*Service
+	for _, s := range services {
+		if groups[s.svc.classifier] == nil {
+			firsts = append(firsts, s.svc)
+		}
+		groups[s.svc.classifier] = append(groups[s.svc.classifier], s)
+	}
+
+	w := newReachTally()
+	for _, svc := range firsts {
+		w.add(c.countryBlocks(origin{source: capacity.Population}, svc), groups[svc.classifier], sharesByRegion)
+	}
+
+	for i := range r.Countries {
+		row := &r.Countries[i]
+		if total := w.weight[row.Country]; total > 0 && !measured[row.Country] {
+			row.Distribution, row.More = topShares(w.countries[row.Country], total, maxReachShares)
+		}
+	}
 }
 
 // firstKind returns the first kind of answer that a service has, or policy.AnswerKinds if it has none.
@@ -243,21 +280,20 @@ func newReachTally() *reachTally {
 	return &reachTally{countries: map[string]map[ReachShare]float64{}, weight: map[string]float64{}}
 }
 
-// add counts services that share a classifier, whose clients are in blocks. It counts by endpoint if endpoints is set,
-// and otherwise by region.
-func (w *reachTally) add(blocks []countryBlock, services []serviceKind, endpoints bool) {
+// add counts services that share a classifier, whose clients are in blocks.
+func (w *reachTally) add(blocks []countryBlock, services []serviceKind, shares shareFunc) {
+	weight := 0.0
+	for _, s := range services {
+		weight += s.weight
+	}
+
 	for i := 0; i < len(blocks); {
 		class, from := blocks[i].class, i
 		for i < len(blocks) && blocks[i].class == class {
 			i++
 		}
 
-		sum, weight := map[ReachShare]float64{}, 0.0
-		for _, r := range services {
-			r.svc.addShares(r.kind, class, r.weight, endpoints, sum)
-			weight += r.weight
-		}
-
+		sum := shares(services, class)
 		keys := slices.SortedFunc(maps.Keys(sum), compareShares) // floating-point sums depend on their order
 		for _, p := range blocks[from:i] {
 			into := w.countries[p.country]
@@ -273,20 +309,47 @@ func (w *reachTally) add(blocks []countryBlock, services []serviceKind, endpoint
 	}
 }
 
-// addShares adds the answer probabilities of one client class, times weight, to sum.
-func (svc *Service) addShares(k policy.AnswerKind, class uint16, weight float64, endpoints bool, sum map[ReachShare]float64) {
+// A shareFunc returns the weighted sum of the services' answer probabilities for one client class.
+type shareFunc func(services []serviceKind, class uint16) map[ReachShare]float64
+
+// sharesByEndpoint is a shareFunc that counts by endpoint.
+func sharesByEndpoint(services []serviceKind, class uint16) map[ReachShare]float64 {
+	sum := map[ReachShare]float64{}
+	for _, s := range services {
+		o := &s.svc.outcomes[s.kind][class]
+		for i, at := range o.sets {
+			endpoints := s.svc.Sets[at].Endpoints
+			for _, e := range endpoints {
+				sum[ReachShare{Endpoint: e, Region: s.svc.regionOf(e)}] += s.weight * o.probs[i] / float64(len(endpoints))
+			}
+		}
+	}
+
+	return sum
+}
+
+// sharesByRegion is a shareFunc that counts by region.
+func sharesByRegion(services []serviceKind, class uint16) map[ReachShare]float64 {
+	byName := map[string]float64{} // much cheaper to update than the result
+	for _, s := range services {
+		s.svc.addRegionShares(s.kind, class, s.weight, byName)
+	}
+
+	sum := make(map[ReachShare]float64, len(byName))
+	for region, share := range byName {
+		sum[ReachShare{Region: region}] = share
+	}
+
+	return sum
+}
+
+// addRegionShares adds the probability that one client class gets each region, times weight, to sum.
+func (svc *Service) addRegionShares(k policy.AnswerKind, class uint16, weight float64, sum map[string]float64) {
 	o := &svc.outcomes[k][class]
 	for i, at := range o.sets {
-		set := &svc.Sets[at]
-		if !endpoints {
-			for _, region := range set.Regions {
-				sum[ReachShare{Region: region}] += weight * o.probs[i] / float64(len(set.Regions))
-			}
-			continue
-		}
-
-		for _, e := range set.Endpoints {
-			sum[ReachShare{Endpoint: e, Region: svc.regionOf(e)}] += weight * o.probs[i] / float64(len(set.Endpoints))
+		regions := svc.Sets[at].Regions
+		for _, region := range regions {
+			sum[region] += weight * o.probs[i] / float64(len(regions))
 		}
 	}
 }

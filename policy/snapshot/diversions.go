@@ -16,6 +16,9 @@ type Diversion struct {
 	From Site
 	To   []Site // in no particular order; empty if the clients get no answer
 	Shed bool   // some of them were moved by shedding
+
+	classifier *classifier
+	classes    [][]byte // for each of To, a bitmap of the classes that went there
 }
 
 // minDiverted is the share of a class below which a difference is only rounding.
@@ -104,7 +107,7 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 			now.addShares(gains, svc.Sets, sites, 1)
 			served := slices.Collect(maps.Keys(gains))
 			would.addShares(gains, ideal.Sets, sites, -1)
-			addDiversions(found, gains, served, now.division != nil)
+			svc.addDiversions(found, class, gains, served, now.division != nil)
 		}
 	}
 }
@@ -121,7 +124,7 @@ func (o *outcome) addShares(shares map[Site]float64, sets []AnswerSet, sites map
 
 // addDiversions adds to found the sites that lose clients of one class. gains holds the change in each site's share,
 // and served the sites that still have a share.
-func addDiversions(found map[Site]*Diversion, gains map[Site]float64, served []Site, shed bool) {
+func (svc *Service) addDiversions(found map[Site]*Diversion, class int, gains map[Site]float64, served []Site, shed bool) {
 	byPool := map[string]float64{}
 	for site, gain := range gains {
 		byPool[site.Pool] += gain
@@ -140,8 +143,8 @@ func addDiversions(found map[Site]*Diversion, gains map[Site]float64, served []S
 
 		d.Shed = d.Shed || shed
 		for to, gain := range gains {
-			if gain >= minDiverted && !slices.Contains(d.To, to) {
-				d.To = append(d.To, to)
+			if gain >= minDiverted {
+				d.addDestination(to, svc, class)
 			}
 		}
 	}

@@ -2,11 +2,10 @@ package snapshot
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // HealthView describes endpoints' health to operators, as it is at one moment.
@@ -46,12 +45,13 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		}
 	}
 
-	if i := v.State.IncidentOf(pool, e); i.Impaired() {
+	dead := measured.Status == policy.Down && !measured.Flaky
+	if i := v.State.IncidentOf(pool, e); i.Impaired() && !(i.Avoided && dead) {
 		h.Unreliable = "endpoint"
 		if i.Pool {
 			h.Unreliable = "pool"
 		}
-		h.Why = cmp.Or(h.Why, "the "+h.Unreliable+" is "+i.Text())
+		h.Why = cmp.Or(h.Why, "the endpoint is "+i.Text())
 	}
 
 	effect := v.Controls.EffectOn(pool, e)
@@ -61,23 +61,13 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	}
 
 	h.SetState()
-	if v.isHealthyStandby(&h) {
+	if h.State == policy.Down.String() && effect.Down == "" && health.IsStandby(v.State, pool, e) {
 		h.State = policy.Up.String()
+	} else if h.State == policy.Up.String() && effect.Up == "" && v.Served != nil && v.Served.Frozen()[h.Endpoint] {
+		h.State = policy.Unknown.String()
+		h.Why = cmp.Or(h.Why, "too few nodes and agents can probe it")
 	}
 	return h
-}
-
-// isHealthyStandby reports whether an endpoint is a healthy standby, which is down only because a monitor requires the
-// primary.
-func (v HealthView) isHealthyStandby(h *policy.EndpointHealth) bool {
-	if h.State != policy.Down.String() || h.Role != monitor.RoleReplica || h.Measured != policy.Down {
-		return false
-	}
-
-	return !slices.ContainsFunc(h.Checks, func(c policy.CheckHealth) bool {
-		m, ok := v.State.Monitors.Get(c.Monitor)
-		return c.Verdict.Status == policy.Down && !(ok && m.Spec.RequiresPrimary())
-	})
 }
 
 // EndpointAddresses returns the addresses of an endpoint as text, or else its hostname.

@@ -127,7 +127,7 @@ func TestIslandIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(x.Distribution) != 1 || x.Distribution[0].Endpoint != "endpoint/q/c" || !strings.Contains(x.Text(), "this node has no leader and uses the vantages it can reach") {
+	if len(x.Distribution) != 1 || x.Distribution[0].Endpoint != "endpoint/q/c" || !strings.Contains(x.Text(), "this node is behind or has no leader, and uses the vantages it can reach") {
 		t.Errorf("%s", x.Text())
 	}
 	if a := x.Endpoints[0]; a.Measured != policy.Up || a.Status != policy.Down {

@@ -11,6 +11,8 @@ import (
 )
 
 // Count counts the endpoints by effective status, and lists the services that have unavailable endpoints, worst first.
+//
+// Deprecated: Use package assess, which also knows standbys and names that do not resolve.
 func (s *Snapshot) Count() (e querystats.EndpointCount, list querystats.ServiceCount) {
 	for _, p := range s.pools.All() {
 		for i := range p.Members {

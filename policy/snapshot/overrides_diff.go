@@ -3,12 +3,14 @@ package snapshot
 import (
 	"maps"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // SameIsland reports whether two snapshots were compiled with the same island verdicts.
 func (s *Snapshot) SameIsland(other *Snapshot) bool {
-	return maps.Equal(s.local.Down, other.local.Down) && maps.Equal(s.local.Passing, other.local.Passing)
+	return maps.Equal(s.local.Down, other.local.Down) && maps.Equal(s.local.Passing, other.local.Passing) &&
+		maps.EqualFunc(s.local.Recovered, other.local.Recovered, func(a, b policy.Verdict) bool { return a.Status == b.Status })
 }
 
 // WritersChanged reports whether this node's own view of any pool's primary differs between two snapshots.

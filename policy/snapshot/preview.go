@@ -115,9 +115,11 @@ func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 			failing = failingProbes(known)
 		}
 
-		v = policy.Verdict{Check: id, Status: policy.Up, Since: next.Clock, Ramp: 100}
+		v = policy.Verdict{Check: id, Status: policy.Up, Since: next.Clock, Ramp: 100, Failures: v.Failures}
 		if len(failing) > 0 && failing[probeOf(e, m)] {
 			v.Status = policy.Down
+		} else if m.Exclusive && hasRival(s.State, id, m.Name) {
+			v.Status, v.Waits = policy.Down, policy.WaitsForRival
 		}
 		next.Verdicts.Set(id, v)
 	})
@@ -140,6 +142,17 @@ func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 	return settled, nil
 }
 
+// hasRival reports whether another endpoint of a check's pool has the one place that an exclusive monitor allows.
+func hasRival(s *policy.State, check, monitor string) bool {
+	name, _, _ := strings.Cut(check, "/")
+	pool := &s.Pools.Ref(name).Spec
+	return slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
+		id := policy.CheckID(pool, &e, monitor)
+		v, _ := s.Verdicts.Get(id)
+		return id != check && (v.Status == policy.Up || v.Provisional)
+	})
+}
+
 // measured returns the snapshot once the destinations that a change gives to the clients of unreliable endpoints have
 // proved reliable, or s if there are none. Those that the state known has already are left as they are.
 func (s *Snapshot) measured(known *policy.State) (*Snapshot, error) {
@@ -150,7 +163,10 @@ func (s *Snapshot) measured(known *policy.State) (*Snapshot, error) {
 
 	next, already := s.State.Clone(), health.Destinations(known)
 	for id := range wanted {
-		if v, _ := next.Verdicts.Get(id); v.Status == policy.Up && v.Failures == nil && !already[id] {
+		v, _ := next.Verdicts.Get(id)
+		was, _ := known.Verdicts.Get(id)
+		isNew := !already[id] || (was.Status != policy.Unknown && was.Revision != v.Revision) // or it has a new address
+		if v.Status == policy.Up && v.Failures == nil && isNew {
 			v.Failures = &policy.FailureVerdict{State: policy.StateReliable, Since: next.Clock, Ramp: 100}
 			next.Verdicts.Set(id, v)
 		}

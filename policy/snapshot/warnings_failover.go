@@ -11,14 +11,14 @@ import (
 // maxFailoverWarnings is the number of failover warnings that are listed individually.
 const maxFailoverWarnings = 20
 
-// failoverWarnings warns of services with a failover whose first choice has no monitor. Unless only is empty, it is
-// limited to that pool.
+// failoverWarnings warns of first choices that have no monitor, in a failover or beside monitored pools. Unless only is
+// empty, it is limited to that pool.
 func (s *Snapshot) failoverWarnings(only string, services iter.Seq[*policy.Service]) (list []string) {
 	more := 0
 	for spec := range services {
 		var pools []*policy.Pool
 		for side := range spec.Sides {
-			pools = s.appendUnmonitored(pools, &side.Steer, false)
+			pools = s.appendUnmonitored(pools, &side.Steer, s.monitorsSome(side))
 			if r := side.LastResort; r != nil {
 				pools = s.appendUnmonitored(pools, &r.Steering, false)
 			}
@@ -34,15 +34,25 @@ func (s *Snapshot) failoverWarnings(only string, services iter.Seq[*policy.Servi
 				if p.Monitored() {
 					what = "endpoint " + p.Name + "/" + p.Endpoints[firstUnmonitored(p)].Name
 				}
-				list = append(list, fmt.Sprintf("service %s: %s is the first choice of a failover but has no monitor, so an outage will not move its clients; add a monitor", spec.ID(), what))
+				list = append(list, fmt.Sprintf("service %s: %s is the first choice of some clients but has no monitor, so an outage will not move them; add a monitor", spec.ID(), what))
 			}
 		}
 	}
 
 	if more > 0 {
-		list = append(list, fmt.Sprintf("%d more first choices of failovers have no monitor", more))
+		list = append(list, fmt.Sprintf("%d more first choices have no monitor", more))
 	}
 	return list
+}
+
+// monitorsSome reports whether a service uses a pool with a monitor. If it has none at all, that is taken as intended.
+func (s *Snapshot) monitorsSome(spec *policy.Service) bool {
+	for name := range s.State.PoolsOf(spec) {
+		if o := s.State.Pools.Ref(name); o != nil && o.Spec.Monitored() {
+			return true
+		}
+	}
+	return false
 }
 
 // allServices yields every service's configuration.
@@ -54,8 +64,8 @@ func (s *Snapshot) allServices(yield func(*policy.Service) bool) {
 	}
 }
 
-// appendUnmonitored appends the pools that have an unmonitored endpoint and are the first choice of a failover. first
-// is true if tree itself is such a first choice.
+// appendUnmonitored appends the pools that have an unmonitored endpoint and are a first choice. first is true if tree
+// itself counts as one; otherwise only the first branches of failovers do.
 func (s *Snapshot) appendUnmonitored(list []*policy.Pool, tree *policy.Steering, first bool) []*policy.Pool {
 	if first && tree.Pool != "" {
 		if o := s.State.Pools.Ref(tree.Pool); o != nil && firstUnmonitored(&o.Spec) >= 0 && !slices.Contains(list, &o.Spec) {
@@ -75,7 +85,8 @@ func (s *Snapshot) appendUnmonitored(list []*policy.Pool, tree *policy.Steering,
 
 	for _, children := range [...][]policy.Branch{tree.Weighted, tree.Nearest, tree.Latency, tree.Geo} {
 		for i := range children {
-			list = s.appendUnmonitored(list, &children[i].Steering, first)
+			spare := children[i].Weight != nil && *children[i].Weight == 0
+			list = s.appendUnmonitored(list, &children[i].Steering, first && !spare)
 		}
 	}
 

@@ -28,7 +28,8 @@ func TestUnmonitoredFailoverWarnings(t *testing.T) {
 		"first":            {bareFirst, "", "pool p"},
 		"one endpoint":     {bareFirst, "m", "endpoint p/b"},
 		"second":           {policy.Steering{Failover: branches(watched, bare)}, "", ""},
-		"no failover":      {policy.Steering{Weighted: branches(bare, watched)}, "", ""},
+		"no failover":      {policy.Steering{Weighted: branches(bare, watched)}, "", "pool p"},
+		"no monitors":      {bare, "", ""},
 		"in a template":    {policy.Steering{Weighted: branches(policy.Steering{Template: "t"}, watched)}, "", "pool p"},
 		"among the firsts": {policy.Steering{Failover: branches(policy.Steering{Weighted: branches(watched, bare)}, watched)}, "", "pool p"},
 	} {

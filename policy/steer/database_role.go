@@ -137,7 +137,7 @@ func (n *Node) whyNotInRole(m *Member) string {
 	case m.Role == monitor.RolePrimary:
 		return "is the primary, and a replica is available"
 	case m.Hidden:
-		return "has the tag noloadbalance"
+		return "has the tag noloadbalance, or is not the synchronous standby that the monitor asks for"
 	case m.Lagging:
 		return "is lagging, and another replica is not"
 	}

@@ -101,7 +101,7 @@ type Result struct {
 func (r *Result) Text() string {
 	switch {
 	case r.Declined:
-		return "nothing: this node has no leader, no cluster manager confirms a primary, and the pool has unconfirmed: refuse"
+		return "nothing: this node is behind or has no leader, no cluster manager confirms a primary, and the pool has unconfirmed: refuse"
 	case r.IPv4Only:
 		return "no data: this client is steered to working IPv4 endpoints, and an IPv6 answer would take it elsewhere"
 	case r.GaveWay:
@@ -119,7 +119,8 @@ type Class struct {
 	// Shed holds, for each overloaded pool, the share of the class (0 to 1) that it sends elsewhere.
 	Shed map[string]float64
 
-	avoided map[string]string // the pools that are in Shed because of failure rates, with the reason
+	avoided   map[string]string // the pools that are in Shed because of failure rates, with the reason
+	flakyIsUp bool              // flaky members do not count as down
 }
 
 // Evaluate returns the distribution of endpoints for a kind of answer and a class of clients.

@@ -3,11 +3,10 @@ package steer
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -20,6 +19,11 @@ type Failures struct {
 	Rate     int   // in percent
 	Regained int   // percentage of its clients that an impaired member has back
 	Since    int64 // state clock at which its incident began
+
+	wholePool bool // its pool is unreliable too
+	past      bool // it has stopped failing, so Rate is old
+	waits     bool // it has recovered, but counts as not measured, so that it takes no clients of others yet
+	lowest    int  // for a pool: the rate of its best member
 }
 
 // failuresOf combines the failure verdicts on an endpoint's checks. It is that of the worst among the best checks that
@@ -29,17 +33,25 @@ func failuresOf(s *policy.State, h *policy.Health, monitors []string, need int) 
 		return Failures{}
 	}
 
+	legacy := s.Feature < feature.ServerRates
 	var list []Failures
 	for i, id := range h.Checks {
 		v, m := s.Verdicts.Ref(id), s.Monitors.Ref(monitors[i])
 		switch {
-		case v == nil || m == nil || v.Status != policy.Up:
+		case v == nil || m == nil:
+		case v.Status != policy.Up && (legacy || !keepsRate(v, h)):
 		case m.Spec.Signal != nil:
 			need--
 		case v.Failures != nil:
 			f := v.Failures
 			one := Failures{Measured: true, Impaired: f.Impaired(), Settled: f.Settled, Rate: f.Rate, Regained: f.Ramp, Since: f.Began}
 			one.Avoided = one.Impaired && m.Spec.AvoidsUnreliable()
+			if !legacy {
+				one.wholePool, one.past = f.Pool, f.Recovering()
+			}
+			if !legacy && f.Recovered() {
+				one = Failures{waits: true}
+			}
 			list = append(list, one)
 		case len(h.Checks) > 1:
 			list = append(list, Failures{})
@@ -53,6 +65,11 @@ func failuresOf(s *policy.State, h *policy.Health, monitors []string, need int) 
 	return list[need-1]
 }
 
+// keepsRate reports whether a check that is not up still has a say in the rate of an endpoint with the health h.
+func keepsRate(v *policy.Verdict, h *policy.Health) bool {
+	return (h.Provisional && v.Provisional) || (h.Flaky && v.Failures != nil && v.Failures.Flaky)
+}
+
 // rank orders failures from best to worst.
 func (f *Failures) rank() int {
 	switch {
@@ -64,6 +81,17 @@ func (f *Failures) rank() int {
 		return 1
 	}
 	return 0
+}
+
+// currentFirst orders failures that continue before those that have ended.
+func currentFirst(a, b *Failures) int {
+	switch {
+	case a.past == b.past:
+		return 0
+	case b.past:
+		return -1
+	}
+	return 1
 }
 
 // clearlyBetter reports whether clients may be moved to f from a member that fails as from does.
@@ -136,7 +164,10 @@ func (e *evaluation) withoutUnreliable(p *Pool, list []int) []int {
 			unreliable = append(unreliable, i)
 		}
 	}
-	slices.SortStableFunc(unreliable, func(a, b int) int { return cmp.Compare(p.Members[b].Failures.Rate, p.Members[a].Failures.Rate) })
+	slices.SortStableFunc(unreliable, func(a, b int) int {
+		x, y := &p.Members[a].Failures, &p.Members[b].Failures
+		return cmp.Or(currentFirst(x, y), cmp.Compare(y.Rate, x.Rate))
+	})
 
 	most := len(list) - max((len(list)+1)/2, p.Min)
 	leaving := map[int]bool{}
@@ -145,10 +176,11 @@ func (e *evaluation) withoutUnreliable(p *Pool, list []int) []int {
 		if active-len(leaving) == 1 {
 			to = &reserves
 		}
-		if len(leaving) >= most || !to.clearlyBetter(&p.Members[i].Failures) {
-			break // nor can the others leave, which fail less
+		if len(leaving) < most && to.clearlyBetter(&p.Members[i].Failures) {
+			leaving[i] = true
+		} else if p.legacyRates {
+			break
 		}
-		leaving[i] = true
 	}
 
 	if len(leaving) == 0 {
@@ -157,175 +189,37 @@ func (e *evaluation) withoutUnreliable(p *Pool, list []int) []int {
 	return slices.DeleteFunc(slices.Clone(list), func(i int) bool { return leaving[i] })
 }
 
-// A failingPool is a pool whose clients leave for clearly better ones.
-type failingPool struct {
-	*Pool
-	Failures // of the best member that it would serve
-}
+// alikeWithin is how many percentage points apart two failure rates may be and still count as alike. Measurements of the
+// same rate rarely differ by more.
+const alikeWithin = 15
 
-// failures returns the failures of the best and the worst member that a pool serves. ok is false if it serves none.
-func (t *Tree) failures(n *Node) (best, worst Failures, ok bool) {
-	e := evaluation{tree: t, pass: pass{tier: Available}}
-	members := e.eligibleMembers(n, func(*Member) bool { return true })
-	for at, i := range members {
-		f := n.Pool.Members[i].Failures
-		if at == 0 || cmp.Or(cmp.Compare(f.rank(), best.rank()), cmp.Compare(f.Rate, best.Rate)) < 0 {
-			best = f
-		}
-		if at == 0 || f.Rate > worst.Rate {
-			worst = f
-		}
-	}
-	return best, worst, len(members) > 0
-}
-
-// findFailing returns the unreliable pools whose clients may leave. They are at most half of the tree's pools, and
-// those that failed first, so that the choice does not follow the noise in their rates.
-func (t *Tree) findFailing() (list []failingPool) {
-	var to destinations
-	all := map[*Pool]bool{}
-	t.Root.eachLeaf(func(n *Node) {
-		if all[n.Pool] {
-			return
-		}
-		all[n.Pool] = true
-		if _, worst, ok := t.failures(n); ok {
-			to.add(worst)
-		}
-	})
-
-	var inUse []*Node
-	t.appendInUse(t.Root, &inUse)
-
-	listed := map[*Pool]bool{}
-	for _, n := range inUse {
-		from, _, _ := t.failures(n)
-		if from.Avoided && !listed[n.Pool] && to.clearlyBetter(&from) {
-			listed[n.Pool] = true
-			list = append(list, failingPool{n.Pool, from})
-		}
-	}
-
-	slices.SortFunc(list, func(a, b failingPool) int {
-		return cmp.Or(cmp.Compare(a.Since, b.Since), strings.Compare(a.Name, b.Name))
-	})
-	return list[:min(len(list), len(all)/2)]
-}
-
-// eachLeaf calls visit for each pool branch outside last resorts.
-func (n *Node) eachLeaf(visit func(*Node)) {
-	if n.Pool != nil {
-		visit(n)
-	}
-	for _, c := range n.Children {
-		c.eachLeaf(visit)
-	}
-}
-
-// appendInUse appends the pool branches under n that have clients who could go elsewhere, and reports whether n is
-// available. Standbys have no clients, and writers and those behind a fence cannot leave.
-func (t *Tree) appendInUse(n *Node, list *[]*Node) (available bool) {
-	if n.Pool != nil {
-		_, _, available = t.failures(n)
-		if available && n.Role != monitor.RolePrimary && !n.Pool.onlyPrimary {
-			*list = append(*list, n)
-		}
-		return available
-	}
-
-	for _, c := range n.Children {
-		to := list
-		if n.Fence && c.Pool != nil {
-			to = new([]*Node)
-		}
-
-		available = t.appendInUse(c, to) || available
-		if available && n.Kind == "failover" {
-			break
-		}
-	}
-	return available
-}
-
-// keepsItsOwn is a share to shed that is too small to move any client, but marks a pool as taking no others.
-const keepsItsOwn = 1e-8
-
-// avoidFailing returns the class that leaves the tree's failing pools as far as it has clearly better ones.
-func (t *Tree) avoidFailing(k policy.AnswerKind, class Class, together bool) Class {
-	home := t.evaluateKind(k, class, together, nil)
-	for _, p := range t.failing {
-		if sharesByPool(home)[p.Name] <= negligible {
-			continue
-		}
-
-		next := class
-		next.Shed, next.avoided = map[string]float64{}, map[string]string{}
-		maps.Copy(next.Shed, class.Shed)
-		maps.Copy(next.avoided, class.avoided)
-		next.Shed[p.Name] = max(next.Shed[p.Name], 1-float64(p.Regained)/100)
-		next.avoided[p.Name] = fmt.Sprintf("%d%% of these clients leave, because %d%% of its probes failed (maxFailureRate)", 100-p.Regained, p.Rate)
-
-		if moved, ok := t.toBetter(k, next, together, &home, &p); ok {
-			class, home = next, moved
-		}
-	}
-	return class
-}
-
-// toBetter evaluates a class that leaves a pool. It closes each pool to those clients that is not clearly better, by
-// adding it to the class. ok is false if they cannot be kept from such a pool.
-func (t *Tree) toBetter(k policy.AnswerKind, class Class, together bool, home *Result, from *failingPool) (r Result, ok bool) {
-	had := sharesByPool(*home)
-	for {
-		r = t.evaluateKind(k, class, together, nil)
-		has := sharesByPool(r)
-		if has[from.Name] > had[from.Name]-negligible {
-			return r, false
-		}
-
-		worse := map[string]bool{}
-		for _, pick := range r.Picks {
-			name := pick.Pool.Name
-			if has[name] > had[name]+negligible && !pick.Pool.Members[pick.Member].Failures.clearlyBetter(&from.Failures) {
-				worse[name] = true
+// toleratedRate returns the highest failure rate at which a flaky member keeps its clients, because nothing that could
+// take them is much better. It returns 0 unless all of those members are measured to be failing now.
+func (t *Tree) toleratedRate() int {
+	best := 100
+	for _, p := range t.Pools {
+		for i := range p.Members {
+			switch m := &p.Members[i]; {
+			case m.Drained != "" && !m.GivesWay:
+			case m.Status == policy.Down && !m.flaky && m.Fallback == NoFallback:
+			case !m.Failures.Impaired || m.Failures.past:
+				return 0
+			default:
+				best = min(best, m.Failures.Rate)
 			}
 		}
-		if len(worse) == 0 {
-			return r, true
-		}
-
-		closed := false
-		for name := range worse {
-			if class.avoided[name] != "" {
-				continue
-			}
-
-			closed = true
-			class.avoided[name] = "takes no clients from pool " + from.Name + ", because it is not measured to be clearly better"
-			class.Shed[name] = max(class.Shed[name], keepsItsOwn)
-			if had[name] <= negligible {
-				class.Shed[name] = 1
-			}
-		}
-		if !closed {
-			return r, false
-		}
 	}
+	return best + alikeWithin
 }
 
-// withReserves gives the clients that the children of a weighted branch avoid to its reserves.
-func (n *Node) withReserves(shares []Share, order []int, children []childResult) []Share {
-	left := 1 - sumParts(shares)
-	reserves := slices.DeleteFunc(slices.Clone(order), func(i int) bool { return children[i].kept || n.Children[i].Weight > 0 })
-	if left < negligible || len(reserves) == 0 {
-		return shares
-	}
+// tolerates reports whether a member is served although it is marked down, because all others fail about as often.
+func (t *Tree) tolerates(m *Member) bool {
+	return t.tolerated > 0 && m.flaky && !m.hasHold && m.Failures.Rate <= t.tolerated
+}
 
-	list := n.splitByWeight(reserves, children)
-	if len(list) == 0 {
-		return shares
-	}
-	return append(slices.Clip(shares), Share{Name: "reserves", Part: left * sumParts(list), Of: normalized(list)})
+// down is like [pass.down], but allows for flaky members.
+func (e *evaluation) down(m *Member) bool {
+	return e.pass.down(m) && !e.tree.tolerates(m) && !(e.class.flakyIsUp && m.flaky)
 }
 
 // FailureReasons describes the impaired members and pools of the tree, for explanations.
@@ -345,7 +239,10 @@ func (t *Tree) FailureReasons() (list []string) {
 		}
 
 		effect := "its clients stay, because no monitor's maxFailureRate applies"
-		if f.Avoided {
+		switch {
+		case f.Avoided && f.Rate <= t.tolerated && (impaired[0].Status != policy.Down || t.tolerates(&impaired[0])):
+			effect = "its clients stay, because all their destinations fail about as often"
+		case f.Avoided:
 			effect = "its clients leave if they have a clearly better destination, for at most half of the service's pools"
 		}
 		list = append(list, fmt.Sprintf("%s is unreliable, with %d%% of its probes failed: %s", subject, f.Rate, effect))

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -68,29 +69,63 @@ func TestClientsLeaveOnlyForClearlyBetterPools(t *testing.T) {
 		{"half of the servers", avoiding().pool("a", "us", 0, "x up fails=40", "y up fails=60", "z up clean=0"), a.Steering, nil, "a/x 0.5, a/z 0.5"},
 		{"the last server", avoiding().pool("a", "us", 0, "x up fails=50", "y down").pool("b", "eu", 0, "x up clean=0"), failover(a, b), nil, "b/x"},
 	} {
-		tree := tc.w.tree(t, tc.steer)
-		for _, trace := range []*[]Step{nil, {}} {
-			got := shares(tree.Evaluate(v4, Class{Orders: tc.orders}, true, trace))
-			want := parseShares(t, tc.want)
-			if formatShares(got) != formatShares(want) {
-				t.Errorf("%s: %s, want %s", tc.name, formatShares(got), tc.want)
-			}
+		for _, level := range []int{feature.FailureRates, feature.ServerRates} {
+			tc.w.checkShares(t, tc.name, level, tc.steer, Class{Orders: tc.orders}, tc.want)
 		}
 	}
 }
 
-func TestFlakyMembersCauseNoPanic(t *testing.T) {
-	for _, flaky := range []bool{true, false} {
-		w := newWorld().pool("web", "us", 0, "a up", "b down fails=50", "c down fails=50")
-		w.s.Pools.Ref("web").Spec.PanicThreshold = 50
-		for _, v := range w.s.Verdicts.Refs {
-			if v.Failures != nil {
-				v.Failures.Flaky = flaky
-			}
+// checkShares compares the answers at a feature level, with and without a trace.
+func (w *world) checkShares(t *testing.T, name string, level int, s policy.Steering, class Class, want string) {
+	t.Helper()
+	w.s.Feature = level
+	tree := w.tree(t, s)
+	for _, trace := range []*[]Step{nil, {}} {
+		if got := formatShares(shares(tree.Evaluate(v4, class, true, trace))); got != formatShares(parseShares(t, want)) {
+			t.Errorf("%s, at level %d: %s, want %s", name, level, got, want)
 		}
+	}
+}
 
-		if panics := w.tree(t, pool("web").Steering).Pools[0].Panic != ""; panics == flaky {
-			t.Errorf("flaky: %v; panic mode: %v", flaky, panics)
+func TestFailureRatesByFeatureLevel(t *testing.T) {
+	a, b, c := pool("a"), pool("b"), pool("c")
+	held := avoiding("down fails=50 flaky", "up fails=50")
+	held.s.Monitors.Ref("m").Spec.Resume = monitor.ResumeManual
+	panics := avoiding().pool("a", "us", 0, "x up", "y down fails=50 flaky", "z down fails=50 flaky")
+	panics.s.Pools.Ref("a").Spec.PanicThreshold = 50
+	grown := avoiding("up fails=50").pool("b", "eu", 0, "x up clean=0", "y up")
+	mended := avoiding().pool("a", "us", 0, "x up fails=50 whole", "y up fails=50 recovered").pool("b", "eu", 0, "x up clean=0")
+	const bad = " down fails=80 flaky whole"
+	oneGood := avoiding().pool("a", "us", 0, "w"+bad, "x"+bad, "y"+bad, "z up clean=0").pool("b", "eu", 0, "x up clean=10")
+
+	for _, tc := range []struct {
+		name    string
+		w       *world
+		steer   policy.Steering
+		full    string // a pool that sheds these clients
+		was, is string // below and from feature.ServerRates
+	}{
+		{"all fail alike", avoiding("down fails=50 flaky", "up fails=45"), failover(a, b), "", "b/x", "a/x"},
+		{"the standby fails less", avoiding("down fails=60 flaky", "up fails=35"), failover(a, b), "", "b/x", "b/x"},
+		{"the standby has stopped failing", avoiding("down fails=50 flaky", "up fails=50 calm"), failover(a, b), "", "b/x", "b/x"},
+		{"the standby is not measured", avoiding("down fails=50 flaky", "up"), failover(a, b), "", "b/x", "b/x"},
+		{"dead among unreliable ones", avoiding("down fails=50", "up fails=50"), failover(a, b), "", "b/x", "b/x"},
+		{"held for an operator", held, failover(a, b), "", "b/x", "b/x"},
+		{"all are down by chance", avoiding("down fails=75 flaky", "down fails=45 flaky"), failover(a, b), "", "a/x", "b/x"},
+		{"panic mode", panics, a.Steering, "", "a/x", "a/x 1/3, a/y 1/3, a/z 1/3"},
+		{"a new server in the standby", grown, failover(a, b), "", "a/x", "b/x 0.5, b/y 0.5"},
+		{"a recovered server beside a bad one", mended, failover(a, b), "", "a/x 0.5, a/y 0.5", "a/x 0.5, a/y 0.5"},
+		{"a standby that has only just recovered", avoiding("up fails=50", "up fails=50 recovered"), failover(a, b), "", "a/x", "a/x"},
+		{"a standby that is worse than the last server", oneGood, failover(a, b), "", "a/z", "a/z"},
+		{"an old rate beside a failing pool", avoiding("up fails=50 calm", "up fails=50", "up clean=0"), failover(a, b, c), "", "c/x", "a/x"},
+		{"shed past an unreliable pool", avoiding("up clean=0", "up fails=50", "up clean=0"), failover(a, b, c), "a", "b/x", "c/x"},
+		{"the only reliable pool is full", avoiding("up fails=50", "up clean=0"), failover(a, b), "b", "a/x 0.5, b/x 0.5", "a/x"},
+	} {
+		var class Class
+		if tc.full != "" {
+			class.Shed = map[string]float64{tc.full: 1}
 		}
+		tc.w.checkShares(t, tc.name, feature.FailureRates, tc.steer, class, tc.was)
+		tc.w.checkShares(t, tc.name, feature.ServerRates, tc.steer, class, tc.is)
 	}
 }

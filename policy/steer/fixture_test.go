@@ -43,7 +43,7 @@ func newWorld() *world {
 }
 
 // pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N] [ramp=N] [in=REGION] [gold] [drained]
-// [primary|replica|lagging] [holds] [fails=N|wavers=N|clean=N] [regained=N]".
+// [primary|replica|lagging] [holds] [fails=N|wavers=N|clean=N] [flaky] [whole] [calm|recovered] [regained=N]".
 // FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
 // 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
@@ -88,6 +88,14 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				if key == "clean" {
 					v.Failures.State, v.Failures.Ramp = policy.StateReliable, 100
 				}
+			case "flaky":
+				v.Failures.Flaky = true
+			case "whole":
+				v.Failures.Pool = true
+			case "recovered":
+				v.Failures.Calm, v.Failures.Ramp = 1, 100
+			case "calm":
+				v.Failures.Calm = 1
 			case "regained":
 				v.Failures.State = policy.StateProbation
 				_, _ = fmt.Sscan(value, &v.Failures.Ramp)

@@ -11,13 +11,13 @@ import (
 // panicThreshold allows. Call it again after changing a member's status.
 //
 // It counts only undrained members with a weight that have a verdict or are forced. A member that awaits its first
-// verdict was never served, so health does not remove it, and a reserve stays a reserve. A flaky member counts as up.
+// verdict was never served, so health does not remove it, and a reserve stays a reserve.
 func (p *Pool) UpdatePanic() {
 	var up, passing, counted int
 	for i := range p.Members {
 		if m := &p.Members[i]; m.countsForPanic() {
 			counted++
-			if m.Status == policy.Up || m.flaky {
+			if m.Status == policy.Up || (m.flaky && p.legacyRates) {
 				up++
 			} else if m.Fallback == Passing {
 				passing++

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -43,6 +44,7 @@ type Member struct {
 
 	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
 	flaky       bool // it is down only by chance; see policy.FailureVerdict
+	hasHold     bool // it is flaky, but its monitor has holdDown or resume: manual
 }
 
 // Remarks holds a member's descriptive strings. Most members have the same ones, so they are shared.
@@ -136,6 +138,7 @@ type Pool struct {
 	Unconfirmed, Refuses bool
 	onlyPrimary          bool // its monitor requires the primary, so all its clients are writers
 	recovers             bool // it is in panic mode, but would meet the threshold with the members that wait for a penalty
+	legacyRates          bool // the state is below feature.ServerRates
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
 	Place                geo.Candidate // weighted centroid of its members' regions
@@ -218,6 +221,7 @@ func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inpu
 // resolve overwrites p with the resolved pool, reusing the capacity of p.Members.
 func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, inputs PoolInputs) {
 	*p = Pool{Name: spec.Name, Min: spec.MinAvailable.Of(len(spec.Endpoints)), Threshold: spec.PanicThreshold, Answers: answers, Members: p.Members[:0]}
+	p.legacyRates = s.Feature < feature.ServerRates
 	var center centroid
 	forces := s.ActiveControls(inputs.Service)
 	primary, _ := s.Primaries.Get(spec.Name)
@@ -249,6 +253,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			if o := s.Monitors.Ref(name); o != nil {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
 				m.Unfit = m.Unfit || o.Spec.RequiresPrimary()
+				m.hasHold = m.hasHold || (m.flaky && (o.Spec.HoldDown > 0 || o.Spec.Resume == monitor.ResumeManual))
 			}
 			m.Doubt = sooner(m.Doubt, inputs.Near[policy.CheckID(spec, e, name)])
 		}
@@ -270,7 +275,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		switch {
 		case h.Own:
 			m.Measured = s.Health(spec, e, nil).Status
-			remarks.Why = "this node has no leader and uses the vantages it can reach"
+			remarks.Why = "this node is behind or has no leader, and uses the vantages it can reach"
 		case m.Fallback != NoFallback:
 			remarks.Why = "it passes its probes, and is served if nothing is available"
 		case h.Provisional:
@@ -346,7 +351,7 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 // Equal reports whether p and q evaluate identically.
 func (p *Pool) Equal(q *Pool) bool {
 	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
-		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
+		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary && p.legacyRates == q.legacyRates &&
 		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }

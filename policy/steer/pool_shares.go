@@ -107,7 +107,7 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 		shares = append(shares, Share{Name: m.ID, Part: 1, Pool: n.Pool, Member: i})
 		switch {
 		case n.Pool.Unconfirmed:
-			e.traceNote(at, "%s was the primary, but this node has no leader, and no cluster manager confirms it", m.ID)
+			e.traceNote(at, "%s was the primary, but this node is behind or has no leader, and no cluster manager confirms it", m.ID)
 		case m.Drained != "":
 			e.traceNote(at, "%s is drained by control %s, but receives writes until another server is promoted", m.ID, m.Drained)
 		case m.Role != monitor.RolePrimary:

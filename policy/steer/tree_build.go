@@ -66,8 +66,10 @@ type Tree struct {
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
 	addresses          [2]bool // by family: some member other than an alias has it
 
-	avoids  bool          // clients avoid some member because of its failure rate
-	failing []failingPool // in the order in which they are left
+	avoids    bool               // clients avoid some member because of its failure rate
+	failing   []failingPool      // in the order in which they are left
+	rates     map[*Pool]Failures // of the pools outside last resorts
+	tolerated int                // see toleratedRate
 }
 
 // Bare returns a copy of the tree without its branches, which take most of its memory. The copy cannot be evaluated.
@@ -124,7 +126,7 @@ func (t *Tree) summarizeMembers() {
 	}
 
 	if t.avoids {
-		t.failing = t.findFailing()
+		t.judgeRates()
 	}
 }
 

@@ -36,6 +36,7 @@ type Facts struct {
 	Obstacles []string // why clients are still sent to the target
 	Doubts    []string // what could not be checked
 	Caveats   []string // why the target may be needed although its traffic has left
+	Notes     []string // what is worth saying, but does not change the result
 }
 
 // Verdict says whether a drained target can be powered off.
@@ -100,7 +101,7 @@ func Judge(q Query, c *Curve, l Limit, facts Facts) Verdict {
 		reasons = []string{gone[0].describe()}
 	}
 
-	v.Text = strings.Join(append(reasons, facts.Caveats...), "; ")
+	v.Text = strings.Join(slices.Concat(reasons, facts.Caveats, facts.Notes), "; ")
 	return v
 }
 

@@ -32,6 +32,8 @@ func Control(s *policy.State, c policy.Control) string {
 		did = fmt.Sprintf("scheduled a %s of %s", c.Action, c.Target)
 	case c.Action == policy.ForceUp:
 		did = "forced " + c.Target + " up"
+	case c.Outage != nil:
+		did = "started a simulated outage of " + c.Target
 	case c.Action == policy.ForceDown:
 		did = "forced " + c.Target + " down"
 	case c.Action == policy.Share && c.HasStepsLeft():

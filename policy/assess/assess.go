@@ -1,0 +1,66 @@
+// Package assess decides whether clients are all right. From the answers in a snapshot, it says where each service's
+// clients are, why, and in what condition those places are. The status, cluster check, metrics, notifications, drains
+// and drills only present its results.
+//
+// It is pure, but nothing that is hashed may use it, so its rules can change without a feature level. Start reading at
+// finding.go, then endpoint.go and service.go.
+package assess
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// An Assessment judges one snapshot. It does only the work that its caller asks for, and is safe for concurrent use.
+type Assessment struct {
+	snap  *snapshot.Snapshot
+	state *policy.State
+	now   int64
+
+	selectsOne bool                   // some monitor passes only one server of a pool
+	incidents  func() map[string]bool // the pools with an endpoint that is unreliable or on probation
+	overloads  func() overloads
+	services   func() []Service
+}
+
+// Of returns the assessment of a snapshot at a time on the state's clock, or at the state's own time if that is later.
+func Of(snap *snapshot.Snapshot, now int64) *Assessment {
+	a := &Assessment{snap: snap, state: snap.State, now: max(now, snap.State.Clock)}
+	for _, o := range a.state.Monitors.Refs {
+		a.selectsOne = a.selectsOne || o.Spec.Exclusive || o.Spec.RequiresPrimary()
+	}
+
+	a.incidents = sync.OnceValue(a.findIncidents)
+	a.overloads = sync.OnceValue(a.findOverloads)
+	a.services = sync.OnceValue(a.judgeServices)
+	return a
+}
+
+// Differs reports whether the outages and places of two states may differ for a reason other than their controls.
+func Differs(old, next *policy.State) bool {
+	sums := func(s *policy.State) [6]uint64 {
+		return [...]uint64{s.ConfigRevision, s.Verdicts.Sum(), s.Primaries.Sum(), s.Handovers.Sum(), s.Resolutions.Sum(), uint64(s.Zones.Len())}
+	}
+	if sums(old) != sums(next) {
+		return true
+	}
+
+	for pool := range next.Handovers.Refs {
+		if InSwitchover(old, pool) != InSwitchover(next, pool) {
+			return true
+		}
+	}
+
+	for _, key := range next.Fetched.Touched(old.Fetched) {
+		before, _ := old.Fetched.Get(key)
+		if after, _ := next.Fetched.Get(key); before.Expired != after.Expired {
+			return true
+		}
+	}
+
+	return old.Zones.Sum() != next.Zones.Sum() && slices.ContainsFunc(impact.Overrides(old, next), impact.Override.Cut)
+}

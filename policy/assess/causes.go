@@ -1,0 +1,205 @@
+package assess
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// A State sums up what a service's clients get.
+type State string
+
+// The states. A service has the first that applies.
+const (
+	StateDown        State = "down"        // nothing works for some clients
+	StateDegraded    State = "degraded"    // some get errors
+	StateFallback    State = "fallback"    // some are away from their first choice
+	StateUnknown     State = "unknown"     // some get endpoints that await a verdict
+	StateUnmonitored State = "unmonitored" // some get endpoints without a monitor
+	StateUp          State = "up"
+)
+
+// maxPoolCauses is how many pools of a region are a cause each for the same kind of fault. More are one together.
+const maxPoolCauses = 3
+
+// A Cause gathers like faults of a pool, a region or a control, and says what has become of the clients.
+type Cause struct {
+	Fault                              // Site.Pool is "" for a region, and Site is zero for a control
+	Members map[string]*steer.Member   // by ID
+	Pools   map[string]bool            // of those members
+	Whole   bool                       // they are all the undrained endpoints of the region
+	Effect  Effect                     // the worst on any service
+	To      map[snapshot.Site]bool     // where the clients went
+	Holding string                     // the ID of a drain that keeps a working endpoint from clients that get errors
+	Needed  bool                       // a service that uses these endpoints has an outage
+	Affects [ServesErrors + 1][]string // the services, each under its worst effect; none under NoEffect
+
+	Tie     string // set if they are down because several pass an exclusive monitor, and says so
+	Undated bool   // some may have failed as standbys, whose verdicts were down already
+
+	lastService string
+}
+
+// A Tracer finds out why clients are where they are, by evaluating each affected service as if nothing were wrong. It
+// remembers that until the service's answers change. The zero value is ready to use.
+type Tracer struct {
+	mu       sync.Mutex
+	monitors uint64                          // checksum of the monitors that known was found under
+	frozen   map[string]bool                 // likewise, the endpoints with frozen verdicts
+	known    map[*atomic.Value]*consequences // by snapshot.Service.Common
+}
+
+// Trace returns the state of each of a.Services, and the causes in no particular order. Those include the faults of pools
+// that no service uses.
+func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
+	v := &survey{Assessment: a, causes: map[Fault]*Cause{}, merged: map[Fault]bool{}, inRegion: map[string]int{}}
+	v.addPools()
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	before := t.known
+	if t.monitors != a.state.Monitors.Sum() || !maps.Equal(t.frozen, a.snap.Frozen()) {
+		before = nil
+	}
+	t.monitors, t.frozen = a.state.Monitors.Sum(), a.snap.Frozen()
+	t.known = make(map[*atomic.Value]*consequences, len(before))
+
+	states := make([]State, len(a.services()))
+	for i, svc := range a.services() {
+		all := t.known[svc.Common]
+		if all == nil {
+			all = before[svc.Common]
+			if all == nil {
+				all = a.consequencesFor(svc.Service)
+			}
+
+			t.known[svc.Common] = all
+			v.addConsequences(all)
+		}
+
+		v.addService(svc, all)
+		states[i] = svc.state(all.diverted)
+	}
+
+	for _, c := range v.causes {
+		c.Whole = c.Site.Pool == "" && c.Site.Region != "" && len(c.Members) == v.inRegion[c.Site.Region]
+	}
+	return states, slices.Collect(maps.Values(v.causes))
+}
+
+// state returns the state of a service. diverted is true if some clients are away from their first choice.
+func (svc Service) state(diverted bool) State {
+	switch {
+	case svc.Outage.Down():
+		return StateDown
+	case svc.Errors:
+		return StateDegraded
+	case diverted, svc.Outage != nil && svc.Outage.Code != NoPrimary:
+		return StateFallback
+	case svc.ServesUnknown():
+		return StateUnknown
+	case svc.has(Unmonitored):
+		return StateUnmonitored
+	}
+	return StateUp
+}
+
+// A survey gathers the faults of a snapshot into causes.
+type survey struct {
+	*Assessment
+	causes   map[Fault]*Cause
+	merged   map[Fault]bool // the kinds of fault and regions whose pools are one cause
+	inRegion map[string]int // the number of endpoints in each region that are not drained
+}
+
+// addPools finds the faults of every pool, and decides which are one cause.
+func (v *survey) addPools() {
+	bySite := map[Fault][]*steer.Member{}
+	byName := map[string]*steer.Pool{}
+	for _, p := range v.snap.Pools() {
+		for i := range p.Members {
+			m := &p.Members[i]
+			if m.Drained == "" {
+				v.inRegion[m.Region]++
+			}
+			if f := faultOf(p, m, v.Endpoint(p, i)); f.Code != "" {
+				bySite[f] = append(bySite[f], m)
+				byName[p.Name] = p
+			}
+		}
+	}
+
+	pools, members := map[Fault]int{}, map[Fault]int{}
+	for f, list := range bySite {
+		f.Site.Pool = ""
+		pools[f]++
+		members[f] += len(list)
+	}
+	for f, n := range pools {
+		v.merged[f] = n > maxPoolCauses || (f.Site.Region != "" && members[f] == v.inRegion[f.Site.Region])
+	}
+
+	for f, list := range bySite {
+		v.causeOf(f).addMembers(f.Site.Pool, list)
+	}
+	for f := range bySite {
+		if f.Code == Down {
+			v.addSelection(v.causeOf(f), byName[f.Site.Pool])
+		}
+	}
+}
+
+// causeOf returns the cause that a fault belongs to, and creates it if necessary.
+func (v *survey) causeOf(f Fault) *Cause {
+	if f.Code == Controlled {
+		f.Site = snapshot.Site{}
+	} else if region := (Fault{Code: f.Code, Site: snapshot.Site{Region: f.Site.Region}}); v.merged[region] {
+		f = region
+	}
+
+	if v.causes[f] == nil {
+		v.causes[f] = &Cause{Fault: f, Members: map[string]*steer.Member{}, Pools: map[string]bool{}, To: map[snapshot.Site]bool{}}
+	}
+	return v.causes[f]
+}
+
+func (c *Cause) addMembers(pool string, list []*steer.Member) {
+	c.Pools[pool] = true
+	for _, m := range list {
+		c.Members[m.ID] = m
+	}
+}
+
+// addConsequences adds what identically steered services have in common to the causes.
+func (v *survey) addConsequences(all *consequences) {
+	for _, one := range all.list {
+		c := v.causeOf(one.Fault)
+		c.addMembers(one.Site.Pool, one.members)
+		c.Effect = max(c.Effect, one.effect)
+		if one.effect == ServesErrors && c.Holding == "" {
+			c.Holding = all.holding
+		}
+
+		for _, site := range one.to {
+			c.To[site] = true
+		}
+	}
+}
+
+// addService names a service in the causes that concern it.
+func (v *survey) addService(svc Service, all *consequences) {
+	for _, one := range all.list {
+		c := v.causeOf(one.Fault)
+		c.Needed = c.Needed || (svc.Outage != nil && svc.Outage.Severity == policy.SeverityCritical)
+		if c.lastService != svc.ID && one.effect != NoEffect {
+			c.lastService = svc.ID
+			c.Affects[one.effect] = append(c.Affects[one.effect], svc.ID)
+		}
+	}
+}

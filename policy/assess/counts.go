@@ -1,0 +1,99 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/querystats"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// serves says what the clients of a service with an outage get, in the terms of querystats.
+var serves = map[Code]string{
+	ZoneExpired:  querystats.ServesNothing,
+	NameHidden:   querystats.ServesNothing,
+	NoAnswer:     querystats.ServesNothing,
+	NoPrimary:    querystats.ServesLastResort,
+	NothingWorks: querystats.ServesLastResort,
+	OnLastResort: querystats.ServesLastResort,
+	OnDrained:    querystats.ServesDrained,
+}
+
+// Counts counts the endpoints by effective status, and lists the services that have unavailable endpoints, worst first.
+func (a *Assessment) Counts() (querystats.EndpointCount, querystats.ServiceCount) {
+	list := querystats.ServiceCount{All: a.snap.Services.Len(), Items: a.shortServices()}
+	var down, drained []querystats.FailingService
+	for _, o := range a.Outages() {
+		switch id := o.Detail.Service; {
+		case o.Code == OnDrained:
+			drained = append(drained, querystats.FailingService{Service: id, Serves: serves[o.Code]})
+		case o.Severity != policy.SeverityCritical:
+		case o.Tier == steer.DrainedDown:
+			down = append(down, querystats.FailingService{Service: id, Serves: querystats.ServesDrainedDown})
+		default:
+			down = append(down, querystats.FailingService{Service: id, Serves: serves[o.Code]})
+		}
+	}
+
+	slices.SortFunc(list.Items, func(x, y querystats.DegradedService) int {
+		return cmp.Or(cmp.Compare(x.Up*y.Endpoints, y.Up*x.Endpoints), cmp.Compare(x.Service, y.Service))
+	})
+	list.Short = len(list.Items)
+	list.Items = list.Items[:min(list.Short, querystats.MaxDegradedServices)]
+
+	list.Down, list.Drained = len(down), len(drained)
+	list.Failing = slices.Concat(down, drained)[:min(len(down)+len(drained), querystats.MaxDegradedServices)]
+	return a.countEndpoints(), list
+}
+
+// shortServices returns the services that have unavailable endpoints. Open pages ask after each batch of verdicts, so it
+// does not look at the answers.
+func (a *Assessment) shortServices() []querystats.DegradedService {
+	list := []querystats.DegradedService{}
+	known := make(map[*atomic.Value]Usage, a.snap.Services.Len())
+	for _, svc := range a.snap.Services.All() {
+		u, ok := known[svc.Common]
+		if !ok {
+			for _, p := range svc.Pools() {
+				for i := range p.Members {
+					a.count(&u, &p.Members[i], a.Endpoint(p, i))
+				}
+			}
+			known[svc.Common] = u
+		}
+
+		if u.Available < u.Endpoints {
+			list = append(list, querystats.DegradedService{Service: svc.ID, Up: u.Available, Endpoints: u.Endpoints})
+		}
+	}
+	return list
+}
+
+func (a *Assessment) countEndpoints() (n querystats.EndpointCount) {
+	for _, p := range a.snap.Pools() {
+		for i := range p.Members {
+			m := &p.Members[i]
+			reduced := m.Ramp < 100 || m.Share < 100 || m.Measured != policy.Up || m.Failures.Impaired
+			inPanic := false
+			for k := range policy.AnswerKinds {
+				inPanic = inPanic || (m.Has[k] && p.ServesInPanic(m, k))
+			}
+
+			switch {
+			case m.Drained != "":
+				n.Drained++
+			case m.Status == policy.Up && reduced, inPanic:
+				n.Degraded++
+			case m.Status == policy.Up && !a.frozen(m), m.Forced == "" && a.Endpoint(p, i) == Standby:
+				n.Up++
+			case m.Status == policy.Down:
+				n.Down++
+			default:
+				n.Unknown++
+			}
+		}
+	}
+	return n
+}

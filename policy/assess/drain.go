@@ -1,0 +1,234 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/tail"
+)
+
+// A Destination is a pool that has taken over clients from drained endpoints, and is not simply working. Under
+// NoAnswer, it is the drained pool, whose clients nobody has taken.
+type Destination struct {
+	Pool      string
+	Condition Code
+	Rate      int  // of failed probes in percent, if it is unreliable
+	Needs     bool // the clients have nothing better there, and a drained endpoint works and could relieve them
+}
+
+// Destinations returns the pools in any of the conditions that have the clients of some drained endpoints, sorted.
+func (a *Assessment) Destinations(endpoints []string, conditions ...Code) []Destination {
+	d := drainSurvey{Assessment: a, conditions: conditions, drained: map[string]bool{}, found: map[[2]string]Destination{}}
+	pools := map[string]bool{}
+	for _, id := range endpoints {
+		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pools[pool] = true
+		d.drained[id] = true
+	}
+
+	seen := map[*atomic.Value]bool{} // identically steered services share it
+	for _, svc := range a.snap.Services.All() {
+		if !seen[svc.Common] && slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return pools[p.Name] }) {
+			seen[svc.Common] = true
+			d.addService(svc)
+		}
+	}
+
+	return slices.SortedFunc(maps.Values(d.found), func(x, y Destination) int {
+		return cmp.Or(cmp.Compare(x.Pool, y.Pool), cmp.Compare(x.Condition, y.Condition))
+	})
+}
+
+// A drainSurvey finds the destinations of a drain.
+type drainSurvey struct {
+	*Assessment
+	conditions []Code
+	drained    map[string]bool
+	found      map[[2]string]Destination // by pool and condition
+}
+
+// addService examines the sites that have taken over a service's clients from the drained endpoints.
+func (d *drainSurvey) addService(svc *snapshot.Service) {
+	type trouble struct {
+		site      snapshot.Site
+		condition Code
+		member    *steer.Member
+	}
+
+	var troubles []trouble
+	var left []snapshot.Site
+	var spareRoles []string  // of the drained endpoints that work; "" unless they are databases
+	var frozenRoles []string // of those that worked when that was last known, which is better than a known failure
+	served := servedBy(svc)
+	for _, p := range svc.Pools() {
+		depleted := false
+		if slices.Contains(d.conditions, Depleted) {
+			_, depleted = d.depletion(p, served)
+		}
+
+		for i := range p.Members {
+			m, condition := &p.Members[i], d.Endpoint(p, i)
+			site := snapshot.Site{Pool: p.Name, Region: m.Region}
+			if d.drained[m.ID] {
+				left = append(left, site)
+				if condition == Working || condition == Unmonitored {
+					spareRoles = append(spareRoles, m.Role)
+				} else if condition == Unknown && m.Measured == policy.Up {
+					frozenRoles = append(frozenRoles, m.Role)
+				}
+				continue
+			}
+
+			if slices.Contains(d.conditions, condition) {
+				troubles = append(troubles, trouble{site, condition, m})
+			}
+			if depleted {
+				troubles = append(troubles, trouble{site, Depleted, m})
+			}
+			if slices.Contains(d.conditions, Overloaded) && d.overloadsAt(p.Name, m.Region) != nil {
+				troubles = append(troubles, trouble{site, Overloaded, m})
+			}
+		}
+	}
+
+	if (spareRoles != nil || frozenRoles != nil) && slices.Contains(d.conditions, NoAnswer) {
+		d.addUnanswered(svc, left)
+	}
+
+	troubles = slices.DeleteFunc(troubles, func(t trouble) bool { return !served(t.member.ID) })
+	if len(troubles) == 0 {
+		return
+	}
+
+	sites := d.sitesAfter(svc, slices.Compact(left), served)
+	for _, t := range troubles {
+		working, reached := sites[t.site]
+		if !reached {
+			continue
+		}
+
+		key := [2]string{t.site.Pool, string(t.condition)}
+		harmless := t.condition == Unmonitored || t.condition == Depleted
+		suffers := t.condition == Overloaded || t.condition == Down || (!harmless && !working)
+		helps := slices.Contains(spareRoles, t.member.Role) || (t.condition != Unknown && slices.Contains(frozenRoles, t.member.Role))
+		d.found[key] = Destination{
+			Pool: t.site.Pool, Condition: t.condition, Rate: max(d.found[key].Rate, t.member.Failures.Rate),
+			Needs: d.found[key].Needs || (suffers && helps),
+		}
+	}
+}
+
+// addUnanswered records the drained sites of a service whose clients now get no address.
+func (d *drainSurvey) addUnanswered(svc *snapshot.Service, left []snapshot.Site) {
+	if !slices.ContainsFunc(svc.Offers(), func(o snapshot.Offer) bool { return o.Tier == steer.Withheld }) {
+		return
+	}
+
+	for _, moved := range d.snap.Diversions(svc, d.isDrained) {
+		if pool := moved.From.Pool; len(moved.To) == 0 && slices.Contains(left, moved.From) {
+			d.found[[2]string{pool, string(NoAnswer)}] = Destination{Pool: pool, Condition: NoAnswer, Needs: true}
+		}
+	}
+}
+
+func (d *drainSurvey) isDrained(_ *steer.Pool, m *steer.Member) bool { return d.drained[m.ID] }
+
+// sitesAfter returns the sites where the clients of a service's drained sites may be now, those included, and whether
+// each serves a working endpoint.
+func (d *drainSurvey) sitesAfter(svc *snapshot.Service, left []snapshot.Site, served func(string) bool) map[snapshot.Site]bool {
+	sites := map[snapshot.Site]bool{}
+	for _, site := range left {
+		sites[site] = false
+	}
+
+	for _, moved := range d.snap.Diversions(svc, d.isDrained) {
+		if slices.Contains(left, moved.From) {
+			for _, site := range moved.To {
+				sites[site] = false
+			}
+		}
+	}
+
+	for _, p := range svc.Pools() {
+		for i, m := range p.Members {
+			site := snapshot.Site{Pool: p.Name, Region: m.Region}
+			if _, ok := sites[site]; ok && served(m.ID) && d.Endpoint(p, i) == Working {
+				sites[site] = true
+			}
+		}
+	}
+	return sites
+}
+
+// destinationPhrases describes the conditions of destinations. The argument lists the pools.
+var destinationPhrases = map[Code]string{
+	NoAnswer:    "the clients of %s get no address",
+	Down:        "its clients get endpoints of %s that are down",
+	Unreliable:  "its clients get unreliable endpoints of %s",
+	Overloaded:  "its clients get overloaded endpoints of %s",
+	Depleted:    "its clients go to %s, where too many servers are down (see meridian status)",
+	Unknown:     "its clients get endpoints of %s that have no verdict yet",
+	Unmonitored: "its clients get endpoints of %s that are not monitored",
+}
+
+// AddDrainFacts adds the condition of the clients' new places to the facts about some drained endpoints. Trouble there
+// is an obstacle only if those endpoints could help, so a broken server can always be powered off.
+func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
+	const maxPools = 3
+	conditions := []Code{NoAnswer, Down, Unreliable, Overloaded, Depleted, Unknown, Unmonitored}
+	all := a.Destinations(endpoints, conditions...)
+
+	for _, condition := range conditions {
+		var pools []string
+		needed := false
+		for _, d := range all {
+			if d.Condition == condition {
+				pools = append(pools, "pool "+d.Pool)
+				needed = needed || d.Needs
+			}
+		}
+
+		names := strings.Join(pools[:min(len(pools), maxPools)], ", ")
+		if more := len(pools) - maxPools; more > 0 {
+			names += fmt.Sprintf(" and %d more", more)
+		}
+
+		switch text := fmt.Sprintf(destinationPhrases[condition], names); {
+		case pools == nil:
+		case needed:
+			facts.Obstacles = append(facts.Obstacles, text+", and may need these servers again (see meridian status)")
+		case condition == Depleted, condition == Unknown, condition == Unmonitored:
+			facts.Notes = append(facts.Notes, text)
+		default:
+			facts.Caveats = append(facts.Caveats, text+" (see meridian status)")
+		}
+	}
+}
+
+// Endpoints returns the IDs of the endpoints whose clients a control sends elsewhere. A control on a service has none,
+// because its clients have no other pool to go to.
+func Endpoints(s *policy.State, c *policy.Control) (ids []string) {
+	target, err := policy.ParseTarget(c.Target)
+	if err != nil || target.Kind == "service" || c.Action == policy.ForceUp {
+		return nil
+	}
+	return s.EndpointsOf(target)
+}
+
+// Untroubled reports whether nothing in a snapshot has failed, so that no control can lead to an unplanned outage or an
+// unreliable place. It evaluates no service, and so leaves the CPU to a drain that is being published.
+func Untroubled(snap *snapshot.Snapshot) bool {
+	for _, v := range snap.State.Verdicts.Refs {
+		if v.Status == policy.Down || v.Failures.Impaired() {
+			return false
+		}
+	}
+	return len(snap.LocallyDown()) == 0
+}

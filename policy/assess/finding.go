@@ -1,0 +1,90 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// A Code names a kind of finding, or the condition of an endpoint. Codes appear in the API and in metrics.
+type Code string
+
+// The conditions of endpoints and places.
+const (
+	Working     Code = "working"
+	Standby     Code = "standby"     // it works, but its monitor selects another server
+	Unmonitored Code = "unmonitored" // a failure would go unnoticed
+	Unknown     Code = "unknown"     // it is monitored, but has no verdict, or one that too few vantages can renew
+	Depleted    Code = "depleted"    // a pool has lost most of its servers, or is below minAvailable, and keeps its clients
+	Overloaded  Code = "overloaded"
+	Unreliable  Code = "unreliable"
+	Down        Code = "down"
+)
+
+// The other reasons why clients leave a place.
+const (
+	Recovering Code = "recovering"
+	Controlled Code = "control"
+)
+
+// The codes of outages.
+const (
+	ZoneExpired  Code = "zone-expired"  // a name of the service gets SERVFAIL
+	NameHidden   Code = "name-hidden"   // a delegation or DNAME takes precedence over a name of the service
+	NoPrimary    Code = "no-primary"    // database writers have no server
+	NoAnswer     Code = "no-answer"     // clients get no address
+	NothingWorks Code = "nothing-works" // clients get only endpoints that are down
+	OnLastResort Code = "last-resort"   // clients get a last resort that is not known to be down
+	OnDrained    Code = "on-drained"    // clients get drained endpoints, because nothing else is undrained
+	GaveWay      Code = "gave-way"      // clients get drained endpoints, because their drain gives way
+)
+
+// A Finding is something that is wrong for clients, or puts them at risk.
+type Finding struct {
+	Code     Code
+	Severity policy.Severity
+	Target   string   // such as "service/www.example.com" or "pool/web"
+	Since    int64    // on the state's clock; 0 if the state does not record it
+	Planned  bool     // it follows from what an operator did, and not from a failure
+	Services []string // whose clients it affects, sorted
+	Text     string   // one line for a person
+}
+
+// Findings returns the outages and what is wrong with the places that have clients, sorted by code and target.
+func (a *Assessment) Findings() []Finding { return findingsOf(a.services()) }
+
+func findingsOf(services []Service) (list []Finding) {
+	type key struct {
+		code   Code
+		target string
+	}
+
+	index := map[key]int{}
+	add := func(f Finding, service string) {
+		at, ok := index[key{f.Code, f.Target}]
+		if !ok {
+			at = len(list)
+			index[key{f.Code, f.Target}] = at
+			list = append(list, f)
+		}
+		list[at].Services = append(list[at].Services, service)
+	}
+
+	for _, svc := range services {
+		if svc.Outage != nil {
+			add(svc.Outage.Finding, svc.ID)
+		}
+		for _, f := range svc.places {
+			add(f, svc.ID)
+		}
+	}
+
+	for i := range list {
+		slices.Sort(list[i].Services)
+		list[i].Services = slices.Compact(list[i].Services)
+	}
+
+	slices.SortFunc(list, func(x, y Finding) int { return cmp.Or(cmp.Compare(x.Code, y.Code), cmp.Compare(x.Target, y.Target)) })
+	return list
+}

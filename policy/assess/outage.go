@@ -1,0 +1,316 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// An Outage is the finding that some or all clients of a service get none of its usual, working endpoints. It is a
+// warning while a promotion may be under way, or a drain gives way. Its Services are not set.
+type Outage struct {
+	Finding
+	Detail safety.Outage
+	Tier   steer.Tier // that the clients are answered from; 0 if the name does not reach the service
+
+	HiddenAt dnszone.Name // the owner of the delegation or DNAME, for NameHidden
+	Side     string       // "inside" or "outside" if only that side of the service is down
+}
+
+// outageOrder lists the outages that follow from steering, worst first.
+var outageOrder = []Code{NoPrimary, NoAnswer, NothingWorks, OnLastResort, OnDrained, GaveWay}
+
+// Down reports whether nothing works for the clients. o may be nil.
+func (o *Outage) Down() bool {
+	return o != nil && o.Severity == policy.SeverityCritical && o.Code != OnLastResort
+}
+
+// Outages returns the worst outage of each service that has one, sorted by service.
+func (a *Assessment) Outages() []*Outage {
+	list := slices.Concat(a.NameOutages(), a.SteeringOutages())
+	slices.SortStableFunc(list, byService)
+	return slices.CompactFunc(list, func(x, y *Outage) bool { return byService(x, y) == 0 })
+}
+
+func byService(x, y *Outage) int { return cmp.Compare(x.Detail.Service, y.Detail.Service) }
+
+// NameOutages returns the outages of the services that queries for one of their names do not reach, sorted by service.
+func (a *Assessment) NameOutages() (list []*Outage) {
+	reached := map[dnszone.Name]*dnszone.Zone{}
+	dates := &cutDates{known: map[dnszone.Name]int64{}}
+	for _, svc := range a.snap.Services.All() {
+		if o := a.nameOutage(svc, reached, dates); o != nil {
+			list = append(list, o)
+		}
+	}
+
+	slices.SortFunc(list, byService)
+	return list
+}
+
+// SteeringOutages is like Outages, but assumes that every name reaches its service.
+func (a *Assessment) SteeringOutages() (list []*Outage) {
+	const usual = snapshot.Tiers(1<<steer.Available | 1<<steer.Unjudged)
+	ignoresHealth := func(p *steer.Pool) bool { return p.Panic != "" || a.lostPrimary(p) != 0 }
+
+	known := map[*atomic.Value]*Outage{}
+	for svc, tiers := range a.snap.Tiers {
+		if tiers != 0 && tiers&^usual == 0 && !slices.ContainsFunc(svc.Pools(), ignoresHealth) {
+			continue
+		}
+
+		shared, ok := known[svc.Common]
+		if !ok {
+			shared = a.steeringOutage(svc)
+			known[svc.Common] = shared
+		}
+
+		if shared != nil {
+			o := *shared
+			o.Target, o.Detail.Service = "service/"+svc.ID, svc.ID
+			o.Text = o.Detail.String()
+			list = append(list, &o)
+		}
+	}
+
+	slices.SortFunc(list, byService)
+	return list
+}
+
+// nameOutage returns the outage of a service that queries for one of its names do not reach, or nil. reached holds
+// the zone of each name whose children queries are known to get to, which spares most services the lookups.
+func (a *Assessment) nameOutage(svc *snapshot.Service, reached map[dnszone.Name]*dnszone.Zone, dates *cutDates) *Outage {
+	outage := func(code Code, text string) *Outage {
+		f := Finding{Code: code, Severity: policy.SeverityCritical, Target: "service/" + svc.ID, Text: text}
+		return &Outage{Finding: f, Detail: safety.Outage{Service: svc.ID}}
+	}
+
+	for _, name := range svc.Spec().Owners() {
+		if z, key := reached[name.Parent()], name.Key(); z != nil && !z.Owners.Has(key) && a.snap.Zone([]byte(key)) == nil {
+			continue
+		}
+
+		static := a.state.ZoneFor(name)
+		if static == nil {
+			continue
+		}
+
+		switch z := a.snap.Zone([]byte(static.Name.Key())); {
+		case z == nil:
+		case z.Expired:
+			o := outage(ZoneExpired, fmt.Sprintf("%s gets SERVFAIL, because the secondary zone %s has expired", name, z.Name))
+			o.Since = a.state.Fetched.Ref(z.Name.Key()).Expires()
+			return o
+		case z.SOA == nil:
+			o := outage(ZoneExpired, fmt.Sprintf("%s gets SERVFAIL until the zone %s has been transferred", name, z.Name))
+			o.Planned = true
+			return o
+		}
+
+		if cut, hidden := impact.Hiding(a.state, svc.ID, name); hidden {
+			o := outage(NameHidden, cut.String())
+			o.HiddenAt, o.Since = cut.At, dates.of(a.state, static.Name, cut)
+			return o
+		}
+		if name != static.Name {
+			reached[name.Parent()] = static
+		}
+	}
+	return nil
+}
+
+// lostPrimary returns since when a database pool has had no primary, or 0.
+func (a *Assessment) lostPrimary(p *steer.Pool) int64 {
+	if primary := a.state.Primaries.Ref(p.Name); primary != nil {
+		return primary.Lost
+	}
+	return 0
+}
+
+// steeringOutage returns the worst outage among a service's answers, or nil.
+func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
+	offers := slices.DeleteFunc(svc.Offers(), func(o snapshot.Offer) bool { return o.Tier == steer.Nothing })
+	if len(offers) == 0 { // it waits for endpoints
+		return &Outage{Finding: Finding{Code: NoAnswer, Severity: policy.SeverityCritical, Planned: true}, Tier: steer.Nothing}
+	}
+
+	var worst *Outage
+	var at *snapshot.Offer
+	var failing [policy.AnswerKinds]bool
+	planned := true
+	down := map[bool]bool{} // by Offer.Inside
+	for i := range offers {
+		o := a.offerOutage(svc, &offers[i])
+		if o == nil {
+			continue
+		}
+
+		failing[offers[i].Kind] = true
+		down[offers[i].Inside] = down[offers[i].Inside] || o.Down()
+		planned = planned && o.Planned
+		if worst == nil || slices.Index(outageOrder, o.Code) < slices.Index(outageOrder, worst.Code) {
+			worst, at = o, &offers[i]
+		}
+	}
+	if worst == nil {
+		return nil
+	}
+
+	worst.Planned = planned
+	if slices.ContainsFunc(offers, func(o snapshot.Offer) bool { return o.Inside == at.Inside && !failing[o.Kind] }) {
+		worst.Detail.Kind = at.Kind.String()
+	}
+
+	if worst.Down() && slices.ContainsFunc(offers, func(o snapshot.Offer) bool { return !down[o.Inside] }) {
+		worst.Side = "outside"
+		if at.Inside {
+			worst.Side = "inside"
+		}
+	}
+	return worst
+}
+
+// answered sums up the endpoints in an offer.
+type answered struct {
+	someDown bool // other than beside working ones, as in panic mode
+	hopeful  bool // some may work
+	gaveWay  bool
+	vacant   []*steer.Pool // those of their pools that have no primary
+}
+
+func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (got answered) {
+	ids := map[string]bool{}
+	for _, set := range offer.Sets {
+		for _, id := range svc.Sets[set].Endpoints {
+			ids[id] = true
+		}
+	}
+
+	for _, p := range svc.Pools() {
+		vacant := a.lostPrimary(p) != 0
+		for i := range p.Members {
+			m := &p.Members[i]
+			if !ids[m.ID] {
+				continue
+			}
+
+			got.someDown = got.someDown || (p.Panic == "" && (m.Status == policy.Down || m.Measured == policy.Down))
+			passes := m.Status != policy.Down || m.Fallback != steer.NoFallback || failsPartly(*m)
+			got.hopeful = got.hopeful || passes || (m.Primary && !vacant)
+			got.gaveWay = got.gaveWay || (m.Drained != "" && m.GivesWay && offer.Tier == steer.BelowMin)
+			if vacant && !slices.Contains(got.vacant, p) {
+				got.vacant = append(got.vacant, p)
+			}
+		}
+	}
+	return got
+}
+
+// offerOutage returns the outage of an offer's clients, or nil.
+func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *Outage {
+	got := a.answeredBy(svc, offer)
+	o := &Outage{Finding: Finding{Severity: policy.SeverityCritical}, Tier: offer.Tier}
+	switch {
+	case offer.Tier == steer.Withheld:
+		o.Code = NoAnswer
+	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, !got.hopeful:
+		o.Code = NothingWorks
+	case offer.Tier == steer.LastResort:
+		o.Code = OnLastResort
+	case offer.Tier == steer.Drained:
+		o.Code, o.Severity = OnDrained, policy.SeverityWarning
+	case got.gaveWay:
+		o.Code, o.Severity = GaveWay, policy.SeverityWarning
+	case got.vacant == nil:
+		return nil
+	}
+
+	choices := a.snap.Choices(offer)
+	if p := a.strandedWriters(choices, got.vacant, o.Code != ""); p != nil {
+		o.Code, o.Since = NoPrimary, a.lostPrimary(p)
+		o.Detail = safety.Outage{Pool: p.Name, Since: o.Since}
+		o.Severity = policy.SeverityWarning
+		if o.Detail.Due(a.now) {
+			o.Severity = policy.SeverityCritical
+		}
+		return o
+	}
+	if o.Code == "" {
+		return nil
+	}
+
+	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
+	a.addControls(o, svc.ID, choices, offer.Kind)
+	return o
+}
+
+// strandedWriters returns the pool whose missing primary leaves clients unable to write, or nil. served lists the pools
+// without a primary that they are sent to, and failing is true if they have an outage anyway.
+func (a *Assessment) strandedWriters(choices []*steer.Node, served []*steer.Pool, failing bool) *steer.Pool {
+	reads := map[*steer.Pool]bool{}
+	for _, n := range choices {
+		if _, onlyPrimary := a.selection(n.Pool); n.Role != monitor.RolePrimary && !onlyPrimary {
+			reads[n.Pool] = true
+		}
+	}
+
+	for _, n := range choices {
+		if !reads[n.Pool] && a.lostPrimary(n.Pool) != 0 && (slices.Contains(served, n.Pool) || (failing && len(reads) == 0)) {
+			return n.Pool
+		}
+	}
+	return nil
+}
+
+// addControls adds to an outage its start, the controls that have a part in it, and whether they alone cause it.
+func (a *Assessment) addControls(o *Outage, service string, choices []*steer.Node, kind policy.AnswerKind) {
+	controls := a.state.ActiveControls(service)
+	var failure, switchedOff bool
+	for _, n := range choices {
+		for i := range n.Pool.Members {
+			m := &n.Pool.Members[i]
+			if !m.Has[kind] {
+				continue
+			}
+
+			marked := m.Measured == policy.Down || (m.Status == policy.Down && m.Forced == "")
+			works := !marked || m.Fallback != steer.NoFallback
+			if !works && m.Drained == "" && a.Endpoint(n.Pool, i) != Standby {
+				failure = true
+			}
+
+			o.Since = max(o.Since, m.Fell)
+			for _, c := range controls.Removing(a.spec(n.Pool, i)) {
+				o.Since = max(o.Since, c.Since())
+				if c.Action == policy.ForceDown && strings.HasPrefix(c.Target, "service/") {
+					switchedOff = switchedOff || (works && m.Drained == "")
+					continue
+				}
+
+				if !slices.Contains(o.Detail.Controls, c.ID) {
+					o.Detail.Controls = append(o.Detail.Controls, c.ID)
+				}
+				if works && !slices.Contains(o.Detail.Holding, c) {
+					o.Detail.Holding = append(o.Detail.Holding, c)
+				}
+			}
+		}
+	}
+
+	// A last resort that has failed still comes before drained endpoints.
+	forced := slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.Action == policy.ForceDown })
+	failure = failure || (o.Code == NothingWorks && !forced)
+
+	o.Planned = switchedOff || (len(o.Detail.Holding) > 0 && !failure)
+	o.Detail.GaveWay = o.Detail.GaveWay && slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.GiveWay })
+}

@@ -1,0 +1,226 @@
+package assess
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// A Place is an endpoint, pool or region as its probes find it, whether or not it has clients.
+type Place struct {
+	Target  string
+	Down    bool
+	Planned bool  // what has failed is drained, or is a primary in a switchover
+	Since   int64 // of an endpoint's verdict, or of the latest failure among the endpoints
+	Pools   []string
+	Regions []string
+
+	Failed, All int            // endpoints
+	Verdict     policy.Verdict // the decisive one, if it is an endpoint that is down
+
+	// Incident is set while an endpoint or a whole pool is unreliable or on probation.
+	Incident policy.Incident
+	// Flaps is true if endpoints are down by chance during an incident. They are not Failed.
+	Flaps bool
+	// Unmonitored is true for a pool that has enough endpoints only with those that have no monitor.
+	Unmonitored bool
+	// Tie is set if a pool or endpoint is down because several servers pass an exclusive monitor, and says so.
+	Tie string
+
+	failedDrained int
+}
+
+// add counts an endpoint.
+func (p *Place) add(e *Place) {
+	p.All++
+	p.Flaps = p.Flaps || e.Flaps
+	if e.Down {
+		p.Failed++
+		p.Since = max(p.Since, e.Since)
+	}
+	if e.Down && e.Planned {
+		p.failedDrained++
+	}
+}
+
+// EachPlace calls visit for each monitored endpoint, each pool that has endpoints, and then each region that has
+// monitored ones.
+func (a *Assessment) EachPlace(visit func(Place)) {
+	regions := map[string]*Place{}
+	for _, p := range a.snap.Pools() {
+		if len(p.Members) > 0 {
+			a.visitPool(p, regions, visit)
+		}
+	}
+
+	for _, r := range regions {
+		byChance := r.Flaps && r.Failed == 0
+		r.Down = r.Failed == r.All || (a.snap.DownDomain(r.Target) != "" && !byChance)
+		r.Planned = r.failedDrained == r.Failed
+		visit(*r)
+	}
+}
+
+// visitPool visits a pool's endpoints and then the pool, and counts the endpoints in their regions.
+func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit func(Place)) {
+	pool := Place{Target: "pool/" + p.Name, Pools: []string{p.Name}, Tie: a.tie(p)}
+	standbys, unmonitored := 0, 0
+	for i := range p.Members {
+		m, condition := &p.Members[i], a.Endpoint(p, i)
+		e := Place{Target: m.ID, Since: m.Since, Planned: m.Drained != "", Pools: pool.Pools, Incident: a.incident(p, i)}
+		e.Flaps = m.Measured == policy.Down && a.flaps(p, i, e.Incident)
+		e.Down = m.Measured == policy.Down && condition != Standby && !e.Flaps
+		if e.Down {
+			spec, endpoint := a.spec(p, i)
+			e.Verdict, _ = a.state.DecisiveVerdict(spec, endpoint, nil)
+		}
+		if e.Verdict.Waits == policy.WaitsForRival {
+			e.Tie = pool.Tie
+		}
+
+		pool.add(&e)
+		if condition == Standby {
+			standbys++
+		}
+		if m.Region != "" && !slices.Contains(pool.Regions, m.Region) {
+			pool.Regions = append(pool.Regions, m.Region)
+		}
+		if m.Measured == policy.Unknown && !a.monitored(p, i) {
+			unmonitored++
+			continue
+		}
+
+		if m.Region != "" {
+			e.Regions = []string{m.Region}
+			if regions[m.Region] == nil {
+				regions[m.Region] = &Place{Target: "region/" + m.Region, Regions: e.Regions}
+			}
+
+			r := regions[m.Region]
+			r.add(&e)
+			if n := len(r.Pools); n == 0 || r.Pools[n-1] != p.Name {
+				r.Pools = append(r.Pools, p.Name)
+			}
+		}
+		visit(e)
+	}
+
+	pool.Incident = a.PoolIncident(p)
+	pool.Unmonitored = unmonitored > 0 && pool.All-pool.Failed-standbys-unmonitored < p.Min
+	pool.Down = pool.Failed > 0 && pool.All-pool.Failed-standbys < p.Min
+	if pool.Down {
+		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
+	} else {
+		pool.Planned = !slices.ContainsFunc(p.Members, func(m steer.Member) bool { return m.Drained == "" })
+	}
+	visit(pool)
+}
+
+// deadAfter is how long an unreliable endpoint that passes no probes must be down before that is more than chance.
+const deadAfter = 15 * time.Second
+
+// flaps reports whether a member that is down may be so by chance.
+func (a *Assessment) flaps(p *steer.Pool, i int, incident policy.Incident) bool {
+	if !incident.Unreliable() || a.reliablyDown(p, i) {
+		return false
+	}
+
+	dead := incident.Avoided && !incident.Flaky && a.now-p.Members[i].Since >= int64(deadAfter)
+	return !dead
+}
+
+// PoolIncident returns the incident of a pool as a whole. Its FailureVerdict is nil if there is none.
+func (a *Assessment) PoolIncident(p *steer.Pool) policy.Incident {
+	if !a.incidents()[p.Name] {
+		return policy.Incident{}
+	}
+	return a.state.PoolIncident(&a.state.Pools.Ref(p.Name).Spec)
+}
+
+// InSwitchover reports whether a pool may be without a primary because its primary was drained.
+func InSwitchover(s *policy.State, pool string) bool {
+	h, _ := s.Handovers.Get(pool)
+	primary, _ := s.Primaries.Get(pool)
+	waits := h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-primary.Lost < int64(safety.PrimaryGrace)
+	return waits || h.Phase == policy.HandoverSwitching
+}
+
+// Incidents returns a finding for each pool that is unreliable or regains its clients, and for each such endpoint of the
+// other pools. It is critical where that of Findings is and nobody planned it, a warning if clients avoid the place, and
+// otherwise a note. What is down is left out.
+func (a *Assessment) Incidents() (list []Finding) {
+	if len(a.incidents()) == 0 {
+		return nil
+	}
+
+	critical := map[string]bool{}
+	for _, f := range a.findingsIn(Unreliable, func(p *steer.Pool) bool { return a.incidents()[p.Name] }) {
+		critical[f.Target] = f.Severity == policy.SeverityCritical && !f.Planned
+	}
+
+	add := func(kind, name string, i policy.Incident) {
+		f := Finding{Code: Unreliable, Severity: policy.SeverityNote, Target: kind + "/" + name, Since: i.Began}
+		f.Text = fmt.Sprintf("%s %s is %s; %s", kind, name, i.Text(), i.Effect())
+		if critical[f.Target] {
+			f.Severity = policy.SeverityCritical
+		} else if i.Avoided {
+			f.Severity = policy.SeverityWarning
+		}
+		list = append(list, f)
+	}
+
+	for _, p := range a.snap.Pools() {
+		whole := a.PoolIncident(p)
+		for i := range p.Members {
+			own := a.incident(p, i)
+			if !own.Impaired() || a.Endpoint(p, i) == Down {
+				continue
+			}
+			if whole.Impaired() {
+				add("pool", p.Name, whole)
+				break
+			}
+
+			_, e := a.spec(p, i)
+			add("endpoint", p.Name+"/"+e.Name, own)
+		}
+	}
+
+	return list
+}
+
+// MovedTo returns the sites that have the clients of a service because a pool or region is down, in no particular order.
+// It leaves out sites that are down too.
+func (a *Assessment) MovedTo(p Place, service string) (sites []snapshot.Site) {
+	at, ok := a.snap.ServiceIndex(service)
+	if !ok {
+		return nil
+	}
+
+	within := func(pool, region string) bool { return p.Target == "pool/"+pool || p.Target == "region/"+region }
+	failed := func(pool *steer.Pool, m *steer.Member) bool {
+		return m.Status == policy.Down && m.Drained == "" && within(pool.Name, m.Region)
+	}
+
+	svc := a.snap.Services.At(at)
+	for _, d := range a.snap.Diversions(svc, failed) {
+		if within(d.From.Pool, d.From.Region) {
+			sites = append(sites, d.To...)
+		}
+	}
+
+	alive := map[snapshot.Site]bool{}
+	for _, pool := range svc.Pools() {
+		for i := range pool.Members {
+			if m := &pool.Members[i]; m.Status != policy.Down {
+				alive[snapshot.Site{Pool: pool.Name, Region: m.Region}] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(sites, func(site snapshot.Site) bool { return !alive[site] })
+}

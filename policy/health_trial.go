@@ -1,0 +1,17 @@
+package policy
+
+// The results of trying a check before it is stored.
+const (
+	TrialPassed  = "passed"
+	TrialFailed  = "failed"
+	TrialUnknown = "unknown" // no node could send the probe
+	TrialSkipped = "skipped" // a trial does not cover such a check
+)
+
+// TrialResult is what the nodes found when they tried a check once.
+type TrialResult struct {
+	Result string
+	Detail string // why it did not pass everywhere
+
+	WrongRole bool // a database server answered, but has another role than the monitor asks for
+}

@@ -1,0 +1,70 @@
+package snapshot
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// minCountryShare is the share of a country's addresses below which Countries leaves it out.
+const minCountryShare = 0.02
+
+// Clients is a set of client classes. Equal values are the same clients, even for different services.
+type Clients struct {
+	classifier *classifier // nil if the clients are all inside sources
+	classes    string      // a bitmap
+}
+
+// Clients returns the clients that went to d.To[i].
+func (d *Diversion) Clients(i int) Clients {
+	if len(d.classes[i]) == 0 {
+		return Clients{}
+	}
+	return Clients{d.classifier, string(d.classes[i])}
+}
+
+// addDestination records that clients of a class of one side of a service went to a site.
+func (d *Diversion) addDestination(to Site, side *Service, class int) {
+	i := slices.Index(d.To, to)
+	if i < 0 {
+		i = len(d.To)
+		d.To, d.classes = append(d.To, to), append(d.classes, nil)
+	}
+	if side.isInside {
+		return
+	}
+
+	if d.classes[i] == nil {
+		d.classifier = side.classifier
+		d.classes[i] = make([]byte, len(side.classifier.orders)/8+1)
+	}
+	d.classes[i][class/8] |= 1 << (class % 8)
+}
+
+func (c Clients) has(class uint16) bool { return c.classes[class/8]&(1<<(class%8)) != 0 }
+
+// Countries returns the countries of the clients, those with most clients first. It returns nil if the clients are
+// everywhere, or are not told apart by their location.
+func (s *Snapshot) Countries(c Clients) []string {
+	if c.classifier == nil || c.classifier.classes == nil {
+		return nil
+	}
+
+	blocks, _ := s.countryBlocksIn(c.classifier)
+	all, part := map[string]float64{}, map[string]float64{}
+	for _, b := range blocks {
+		all[b.country] += b.addresses
+		if c.has(b.class) || c.has(c.classifier.firstAlike[b.class]) {
+			part[b.country] += b.addresses
+		}
+	}
+
+	delete(all, "")
+	maps.DeleteFunc(part, func(country string, n float64) bool { return country == "" || n < minCountryShare*all[country] })
+	if len(part) == len(all) {
+		return nil
+	}
+	return slices.SortedFunc(maps.Keys(part), func(a, b string) int {
+		return cmp.Or(cmp.Compare(part[b], part[a]), cmp.Compare(a, b))
+	})
+}

@@ -1,0 +1,89 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+)
+
+// Severity says how urgent an alarm or a finding is.
+type Severity string
+
+// The severities, from the least urgent.
+const (
+	SeverityNote     Severity = "note"     // a risk that affects nothing yet, and changes no exit code
+	SeverityWarning  Severity = "warning"  // needs attention, but not at once
+	SeverityCritical Severity = "critical" // already affects clients, verdicts or changes
+)
+
+// otherAlarm is the code of the alarms that were raised without one.
+const otherAlarm = "other"
+
+// Alarm is one problem of a node or cluster.
+type Alarm struct {
+	Code     string   `json:"code"` // the kind of cause, such as "disk-low"
+	Severity Severity `json:"severity"`
+	Text     string   `json:"text"`
+	Members  []string `json:"members,omitempty"` // in a cluster's status, the members that report it about themselves
+}
+
+// Alarms lists the problems of a node or cluster that need an operator's attention.
+type Alarms struct {
+	Warnings []string `json:"warnings,omitempty"` // all messages but the notes, the critical ones first
+	Critical []string `json:"critical,omitempty"` // those that already affect answers, verdicts or changes
+	Coded    []Alarm  `json:"alarms,omitempty"`   // empty from older versions, so read it with [Alarms.All]
+}
+
+// Raise adds an alarm.
+func (a *Alarms) Raise(alarm Alarm) {
+	a.Coded = append(a.Coded, alarm)
+	switch alarm.Severity {
+	case SeverityCritical:
+		a.Warnings = slices.Insert(a.Warnings, len(a.Critical), alarm.Text)
+		a.Critical = append(a.Critical, alarm.Text)
+	case SeverityWarning:
+		a.Warnings = append(a.Warnings, alarm.Text)
+	}
+}
+
+// RaiseCritical adds a critical problem. Receivers get one alert for each code.
+func (a *Alarms) RaiseCritical(code, format string, args ...any) {
+	a.Raise(Alarm{Code: code, Severity: SeverityCritical, Text: fmt.Sprintf(format, args...)})
+}
+
+// RaiseWarning adds a problem that is not urgent.
+func (a *Alarms) RaiseWarning(code, format string, args ...any) {
+	a.Raise(Alarm{Code: code, Severity: SeverityWarning, Text: fmt.Sprintf(format, args...)})
+}
+
+// RaiseNote adds a risk that affects nothing yet.
+func (a *Alarms) RaiseNote(code, format string, args ...any) {
+	a.Raise(Alarm{Code: code, Severity: SeverityNote, Text: fmt.Sprintf(format, args...)})
+}
+
+// AddWarning is like [Alarms.RaiseWarning] with the code "other".
+func (a *Alarms) AddWarning(format string, args ...any) { a.RaiseWarning(otherAlarm, format, args...) }
+
+// AddCritical is like [Alarms.RaiseCritical] with the code "other".
+func (a *Alarms) AddCritical(format string, args ...any) {
+	a.RaiseCritical(otherAlarm, format, args...)
+}
+
+// All returns the alarms and notes, also if they come from an older version, which sends only texts.
+func (a *Alarms) All() []Alarm {
+	if len(a.Coded) > 0 {
+		return a.Coded
+	}
+
+	var list []Alarm
+	for _, text := range a.Warnings {
+		alarm := Alarm{Code: cmp.Or(message.LegacyCode(text), otherAlarm), Severity: SeverityWarning, Text: text}
+		if slices.Contains(a.Critical, text) {
+			alarm.Severity = SeverityCritical
+		}
+		list = append(list, alarm)
+	}
+	return list
+}
