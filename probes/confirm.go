@@ -25,7 +25,7 @@ type confirmation struct {
 type confirmScheduler struct {
 	byKey      map[uint64]*task
 	byRegion   map[string]*regionJobs
-	queue      extraQueue
+	queue      jobQueue      // by the earliest time at which each probe may start
 	refilledAt time.Duration // when the rate limiter's bucket is full again
 	steps      int           // jobs and tasks visited so far, which tests hold in proportion to the probes
 }
@@ -90,7 +90,12 @@ func (j *job) nextExtra() (at time.Duration, ok bool) {
 
 // Suspect tells the Prober that another vantage saw the checks with these keys start to fail. It probes them and the other
 // endpoints of their regions at once, if their monitors set confirm. Unknown keys are ignored.
-func (p *Prober) Suspect(keys []uint64) { p.suspect(keys, time.Now()) }
+func (p *Prober) Suspect(keys []uint64) {
+	p.suspect(keys, time.Now())
+	if twin := p.outage.prober.Load(); twin != nil {
+		twin.Suspect(keys)
+	}
+}
 
 // suspect is like Suspect, but takes the current time.
 func (p *Prober) suspect(keys []uint64, now time.Time) {
@@ -144,52 +149,37 @@ func (p *Prober) suspectRegion(r *regionJobs, now time.Time) {
 func (p *Prober) enqueueExtra(j *job, now time.Time) {
 	if at, ok := j.nextExtra(); ok && !j.confirm.queued {
 		j.confirm.queued = true
-		heap.Push(&p.confirms.queue, extraProbe{max(at, now.Sub(p.base)), j})
+		heap.Push(&p.confirms.queue, queuedJob{max(at, now.Sub(p.base)), j})
 		signal(p.wake)
 	}
 }
 
-// dueExtras appends the extra probes that may start now to list, and returns the time until the next one.
-func (p *Prober) dueExtras(list []dueProbe, now time.Time) (_ []dueProbe, wait time.Duration) {
+// extraCost returns the time that one extra probe takes from the rate limiter's bucket.
+func (p *Prober) extraCost() time.Duration { return time.Second / time.Duration(p.cfg.ExtraRate) }
+
+// untilExtra returns the time until the first queued extra probe may start.
+func (p *Prober) untilExtra(now time.Time) time.Duration {
+	x := &p.confirms
+	if len(x.queue) == 0 {
+		return time.Hour
+	}
+	return max(x.queue[0].at, x.refilledAt+p.extraCost()-time.Second) - now.Sub(p.base)
+}
+
+// takeExtra removes the first queued extra probe and returns it. ok is false if its job does not need it now.
+func (p *Prober) takeExtra(now time.Time) (d dueProbe, ok bool) {
 	x := &p.confirms
 	clock := now.Sub(p.base)
-	cost := time.Second / time.Duration(p.cfg.ExtraRate)
-	for len(x.queue) > 0 {
-		if at := max(x.queue[0].at, x.refilledAt+cost-time.Second); at > clock {
-			return list, at - clock
-		}
+	j := heap.Pop(&x.queue).(queuedJob).job
+	j.confirm.queued = false
+	defer p.enqueueExtra(j, now)
 
-		j := heap.Pop(&x.queue).(extraProbe).job
-		j.confirm.queued = false
-		if at, ok := j.nextExtra(); ok && at <= clock {
-			j.confirm.Extra(int64(clock))
-			x.refilledAt = max(x.refilledAt, clock) + cost
-			p.metrics.extra.Inc()
-			list = append(list, dueProbe{job: j, check: j.tasks[0].check, at: int64(clock), extra: true})
-		}
-		p.enqueueExtra(j, now)
+	if at, ok := j.nextExtra(); !ok || at > clock {
+		return d, false
 	}
 
-	return list, time.Hour
-}
-
-// extraProbe is a queued confirmation probe, with the earliest time at which it may start.
-type extraProbe struct {
-	at  time.Duration
-	job *job
-}
-
-// extraQueue is a heap with the earliest probe first.
-type extraQueue []extraProbe
-
-func (q extraQueue) Len() int           { return len(q) }
-func (q extraQueue) Less(i, j int) bool { return q[i].at < q[j].at }
-func (q extraQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q *extraQueue) Push(e any)        { *q = append(*q, e.(extraProbe)) }
-
-func (q *extraQueue) Pop() any {
-	last := len(*q) - 1
-	e := (*q)[last]
-	*q = (*q)[:last]
-	return e
+	j.confirm.Extra(int64(clock))
+	x.refilledAt = max(x.refilledAt, clock) + p.extraCost()
+	p.metrics.extra.Inc()
+	return dueProbe{job: j, check: j.tasks[0].check, at: int64(clock), extra: true}, true
 }

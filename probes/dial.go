@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http/httptrace"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/probes/internal/route"
 )
 
 // dial connects to the check's host over TCP, at the endpoint's own port or else at port.
@@ -24,7 +26,7 @@ func (t *Target) dial(ctx context.Context, port int) (net.Conn, error) {
 // dialTo resolves host and connects to it. The Guard checks each address just before its socket connects, so the name
 // must not be resolved anywhere else. The connection fails at ctx's deadline, and over TCP after maxSessionBytes.
 func (t *Target) dialTo(ctx context.Context, network, host string, port int) (net.Conn, error) {
-	var attempted atomic.Bool // a name's addresses are tried concurrently
+	var attempts dialAttempts
 	d := net.Dialer{
 		Resolver: t.resolver(), KeepAlive: -1,
 		ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
@@ -32,11 +34,9 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 			if err != nil {
 				return notSent("refused: %s is not an address (IP:port), so the probe was not sent", address)
 			}
-			if err := t.Guard.Check(to); err != nil {
-				return err
-			}
-			attempted.Store(true)
-			return nil
+			err = t.Guard.Check(to)
+			attempts.add(to.Addr(), err)
+			return err
 		},
 	}
 
@@ -56,13 +56,11 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	resolved := time.Duration(resolveTime.Load())
 	t.Trace.DNS += resolved
 	t.Trace.connected = time.Now()
+	t.Trace.host = host
 
 	if err != nil {
-		var r *notSentError
-		if errors.As(err, &r) && attempted.Load() {
-			return nil, fail(monitor.CauseUnreachable, 0, "cannot connect to %s: some of its addresses do not respond, and this node is not allowed to probe the others", host)
-		}
-		return nil, err
+		_, t.Trace.lookupFailed = errors.AsType[*net.DNSError](err)
+		return nil, attempts.explain(host, err)
 	}
 
 	t.Trace.Connect += t.Trace.connected.Sub(start) - resolved
@@ -81,6 +79,52 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		conn = &limitedConn{Conn: conn}
 	}
 	return conn, nil
+}
+
+// dialAttempts records the addresses of a host that a dialer tried, which it does concurrently.
+type dialAttempts struct {
+	mu      sync.Mutex
+	allowed []netip.Addr
+	refusal error // the Guard's first
+}
+
+// add records an address with the Guard's result for it.
+func (a *dialAttempts) add(addr netip.Addr, refusal error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if refusal == nil {
+		a.allowed = append(a.allowed, addr)
+	} else if a.refusal == nil {
+		a.refusal = refusal
+	}
+}
+
+// explain returns the error for a dial that failed with err, which concerns only the first address. The host has failed
+// if this node was able to try any of them.
+func (a *dialAttempts) explain(host string, err error) error {
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return err
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	_, refused := errors.AsType[*notSentError](err)
+	sent := slices.ContainsFunc(a.allowed, func(addr netip.Addr) bool { return !route.LacksFamily(addr) })
+	switch {
+	case sent && refused:
+		return fail(monitor.CauseUnreachable, 0, "cannot connect to %s: some of its addresses do not respond, and this node is not allowed to probe the others", host)
+	case sent:
+		return err
+	case a.refusal != nil:
+		return a.refusal
+	case len(a.allowed) > 0:
+		return noRoute(a.allowed[0])
+	case errors.Is(err, syscall.EAFNOSUPPORT): // a kernel without IPv6 makes no socket
+		return noRoute(netip.IPv6Unspecified())
+	}
+	return err
 }
 
 // dialHedged calls dial, and starts a second, concurrent attempt if the first has no result after a third of the

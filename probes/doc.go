@@ -5,6 +5,9 @@
 // [References] decides when the vantage should abstain because its own network seems to be down. A [Guard] blocks
 // addresses that service operators, who need not be node operators, must not be able to reach.
 //
+// A probe counts only if the node was able to make it. A lasting defect of the node withdraws its vote (defects.go). A
+// shortage of CPU postpones or discards probes, and leaves opinions as they are (backlog.go and overload.go).
+//
 // The package knows nothing of Raft, the API or the DNS server, and does not count votes.
 //
 // Start reading at prober.go and schedule.go. Each kind of probe is a function in a file named after its protocol, and

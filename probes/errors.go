@@ -107,7 +107,9 @@ func recognizeError(err error, t *Target) (failure, bool) {
 	certificate := func(reason uint16, text string) (failure, bool) {
 		return failure{monitor.CauseCertificate, reason, text}, true
 	}
-	switch {
+	switch d := asDefect(err); {
+	case d != nil:
+		return result(monitor.CauseNotSent, d.text)
 	case errors.As(err, &refused):
 		return result(monitor.CauseNotSent, refused.reason)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &network) && network.Timeout():
@@ -157,10 +159,6 @@ func errnoFailure(e syscall.Errno) failure {
 		return failure{cause: monitor.CauseUnreachable, text: "network unreachable"}
 	case syscall.EHOSTUNREACH:
 		return failure{cause: monitor.CauseUnreachable, text: "no route to host"}
-	case syscall.EMFILE, syscall.ENFILE:
-		return failure{cause: monitor.CauseNotSent, text: "this node has too many open files; raise its limit"}
-	case syscall.EADDRNOTAVAIL:
-		return failure{cause: monitor.CauseOther, text: "this node has no free port or no source address for the target"}
 	}
 
 	return failure{cause: monitor.CauseOther, text: e.Error()}

@@ -37,10 +37,13 @@ func (o *sampleOrder) start(at int64) {
 }
 
 // finish records the sample of the probe that started at the given time, and calls yield for each sample whose turn has
-// come.
+// come. s is nil for a discarded probe.
 func (o *sampleOrder) finish(at int64, s *policy.Sample, yield func(*policy.Sample)) {
 	if i := slices.IndexFunc(o.running, func(p startedProbe) bool { return p.at == at && p.sample == nil }); i >= 0 {
 		o.running[i].sample = s
+		if s == nil {
+			o.running = slices.Delete(o.running, i, i+1)
+		}
 	}
 
 	done := 0
@@ -50,9 +53,9 @@ func (o *sampleOrder) finish(at int64, s *policy.Sample, yield func(*policy.Samp
 	o.running = slices.Delete(o.running, 0, done)
 }
 
-// measure adds a sample to the failure rates of a job's checks. The lock must be held.
-func (p *Prober) measure(d dueProbe, s policy.Sample) {
-	d.job.order.finish(d.at, &s, func(s *policy.Sample) {
+// measure adds a sample to the failure rates of a job's checks. s is nil for a discarded probe. The lock must be held.
+func (p *Prober) measure(d dueProbe, s *policy.Sample) {
+	d.job.order.finish(d.at, s, func(s *policy.Sample) {
 		for _, t := range d.job.tasks {
 			p.rates.Add(t.index, &t.check, s)
 		}
@@ -65,8 +68,8 @@ func (p *Prober) measure(d dueProbe, s policy.Sample) {
 }
 
 // assessRates updates the opinions on failure rates if that is due, and appends the probes that targets in doubt may
-// get now to list. It returns the time until it must be called again.
-func (p *Prober) assessRates(list []dueProbe, now time.Time) (_ []dueProbe, wait time.Duration) {
+// get now to list, up to a length of limit. It returns the time until it must be called again.
+func (p *Prober) assessRates(list []dueProbe, limit int, now time.Time) (_ []dueProbe, wait time.Duration) {
 	r, clock := &p.rates, now.Sub(p.base)
 	switch {
 	case !r.busy:
@@ -78,7 +81,6 @@ func (p *Prober) assessRates(list []dueProbe, now time.Time) (_ []dueProbe, wait
 	r.busy, r.next = false, clock+assessEvery
 	r.Assess() // the next periodic report carries the votes
 
-	cost := time.Second / time.Duration(p.cfg.ExtraRate)
 	for i := range r.Wanted {
 		t := p.tasks[i]
 		j := t.job
@@ -88,12 +90,12 @@ func (p *Prober) assessRates(list []dueProbe, now time.Time) (_ []dueProbe, wait
 
 		// Leave half of the burst to confirmations, so that they never wait for these probes.
 		r.busy = true
-		if p.confirms.refilledAt > clock+time.Second/2 {
+		if len(list) >= limit || p.confirms.refilledAt > clock+time.Second/2 {
 			break
 		}
 
 		if j.confirm.Measure(int64(clock), j.order.last, &t.check.Monitor) {
-			p.confirms.refilledAt = max(p.confirms.refilledAt, clock) + cost
+			p.confirms.refilledAt = max(p.confirms.refilledAt, clock) + p.extraCost()
 			p.metrics.extra.Inc()
 			j.order.start(int64(clock))
 			list = append(list, dueProbe{job: j, check: t.check, at: int64(clock), extra: true, rateOnly: true})

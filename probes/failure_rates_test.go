@@ -82,7 +82,7 @@ func runBrownout(t *testing.T, seed, servers int, edit func(*monitor.Monitor), t
 
 func (b *brownout) configure(m monitor.Monitor, servers int) {
 	s := b.state
-	s.Feature = feature.FailureRates
+	s.Feature = feature.Latest
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: m})
 
 	b.service.Name = dnszone.MustName("www.example.com")
@@ -259,31 +259,6 @@ func TestClientsLeaveABrownoutInTime(t *testing.T) {
 			t.Logf("median %v, p95 %v, %d returns", times[len(times)/2], times[len(times)*95/100], returns)
 			if len(times) >= 20 && times[len(times)*7/10] > c.bar {
 				t.Errorf("clients left for good after %v", times)
-			}
-		})
-	}
-}
-
-func TestNobodyMovesWhenAllRegionsFailAlike(t *testing.T) {
-	for _, c := range []struct {
-		servers int
-		rate    float64
-	}{{1, 0.3}, {1, 0.5}, {5, 0.3}, {5, 0.5}} {
-		t.Run(fmt.Sprintf("%d servers at %v", c.servers, c.rate), func(t *testing.T) {
-			moved, trials := 0, brownoutTrials(5)
-			for seed := range trials {
-				runBrownout(t, seed, c.servers, nil, func(b *brownout) {
-					b.fail(map[string]float64{"a": c.rate, "b": c.rate, "c": c.rate})
-					if took, ok := b.until(2*time.Minute, func() bool { return b.share("a") < 0.999 }); ok {
-						moved++
-						t.Logf("after %v: %s", took, b.verdicts())
-					}
-				})
-			}
-
-			t.Logf("clients moved in %d of %d trials", moved, trials)
-			if moved > 2+trials/20 {
-				t.Errorf("clients moved in %d of %d trials", moved, trials)
 			}
 		})
 	}

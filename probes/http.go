@@ -42,6 +42,7 @@ func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *monitor.HTT
 		return err
 	}
 	if took := time.Since(start) - t.Trace.excluded; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
+		t.Trace.overLatency = took - time.Duration(c.MaxLatency)
 		return fail(monitor.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
 	}
 

@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -44,14 +46,25 @@ func (t *Target) detectHTTPRole(ctx context.Context, scheme string, c *monitor.H
 		s = agent.replication()
 	}
 
-	s.Hidden = ok && !accepted && truthy(agent.Tags.NoLoadBalance)
-	if s.Hidden {
+	switch {
+	case accepted:
+	case truthy(agent.Tags.NoLoadBalance):
+		s.Hidden = true
 		s.reason = "it has the tag noloadbalance"
+	case asksForSynchronous(c.Roles.Replica) && !agent.Synchronous && !agent.Quorum:
+		s.Hidden = true // the readers want current data, which the primary has
+		s.reason = "it is not a synchronous standby"
 	}
 
 	err = t.checkRole(s, monitor.RoleObserve, 0)
 	t.Trace.Standing.Lagging = !accepted // the replica path applies its own lag limit
 	return err
+}
+
+// asksForSynchronous reports whether target is one of Patroni's paths that no asynchronous standby passes.
+func asksForSynchronous(target string) bool {
+	target, _, _ = strings.Cut(target, "?")
+	return slices.Contains([]string{"sync", "synchronous", "read-only-sync", "quorum", "read-only-quorum"}, path.Base(target))
 }
 
 // getRolePath requests a role's path. It reports whether the monitor accepts the status code, and returns the status
@@ -79,6 +92,8 @@ type patroniStatus struct {
 	Timeline    uint64 `json:"timeline"`
 	System      string `json:"database_system_identifier"`
 	Replication string `json:"replication_state"` // from Patroni 3.1
+	Synchronous bool   `json:"sync_standby"`
+	Quorum      bool   `json:"quorum_standby"`
 	XLog        struct {
 		Received uint64 `json:"received_location"`
 		Replayed uint64 `json:"replayed_location"`

@@ -72,3 +72,23 @@ func TestHTTPRolesLag(t *testing.T) {
 		}
 	}
 }
+
+func TestAsynchronousStandbyComesAfterThePrimary(t *testing.T) {
+	for _, c := range []struct {
+		path                string
+		synchronous, hidden bool
+	}{
+		{path: "/sync", hidden: true}, {path: "/synchronous?lag=1MB", hidden: true}, {path: "/read-only-quorum", hidden: true},
+		{path: "/sync?lag=1MB", synchronous: true}, {path: "/async"}, {path: "/replica"},
+	} {
+		at := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprintf(w, `{"state": "running", "role": "replica", "sync_standby": %v}`, c.synchronous)
+		})
+
+		s := probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: c.path}}}))
+		if !s.OK || s.Standing.Hidden != c.hidden {
+			t.Errorf("%+v: got %+v", c, s)
+		}
+	}
+}

@@ -46,10 +46,12 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 		}
 
 		start := time.Now()
+		t.useRoutableAddress()
 		err := t.loadTrust(t.Check.Monitor.Trust())
 		if err == nil {
 			err = catchPanic(func() error { return probe(ctx, &t) })
 		}
+		err = t.attribute(err)
 
 		s := policy.Sample{OK: err == nil, Took: units.Duration(time.Since(start) - t.Trace.excluded)}
 		t.Trace.copyTo(&s)

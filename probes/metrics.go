@@ -16,6 +16,8 @@ type metrics struct {
 	duration   *prometheus.HistogramVec
 	invalid    *prometheus.CounterVec
 	skipped    prometheus.Counter
+	discarded  prometheus.Counter
+	stretch    prometheus.GaugeFunc
 	extra      prometheus.Counter
 	running    prometheus.GaugeFunc
 	abstaining prometheus.GaugeFunc
@@ -38,12 +40,27 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		skipped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_probe_late_total", Help: "Probes that ran late or were skipped because the node was overloaded or the previous probe was still running.",
 		}),
+		discarded: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "meridian_probe_discarded_total", Help: "Probes that did not count because the node itself was waiting for a CPU.",
+		}),
+		stretch: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "meridian_probe_interval_ratio", Help: "The time between probes divided by the configured interval. Above 1, the node is not keeping up.",
+		}, func() float64 {
+			if p.isLockStuck() {
+				return math.NaN()
+			}
+
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.load.advance(time.Now())
+			return p.load.stretch()
+		}),
 		extra: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_probe_extra_total", Help: "Probes sent outside the schedule to confirm a failure.",
 		}),
 		running: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "meridian_probe_running", Help: "Probes running now.",
-		}, func() float64 { return float64(len(p.slots)) }),
+		}, func() float64 { return float64(p.running.Load()) }),
 		abstaining: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "meridian_probe_abstaining", Help: "1 while this vantage abstains because its reference targets all fail.",
 		}, func() float64 {
@@ -80,7 +97,7 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 }
 
 func (m *metrics) register(r prometheus.Registerer) error {
-	for _, c := range []prometheus.Collector{m.samples, m.duration, m.invalid, m.skipped, m.extra, m.running, m.abstaining, m.targets, m.opinions} {
+	for _, c := range []prometheus.Collector{m.samples, m.duration, m.invalid, m.skipped, m.discarded, m.stretch, m.extra, m.running, m.abstaining, m.targets, m.opinions} {
 		if err := r.Register(c); err != nil {
 			return err
 		}

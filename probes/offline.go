@@ -23,8 +23,8 @@ const ReferenceInterval = time.Second
 
 // ReferencesConfig configures References.
 type ReferencesConfig struct {
-	// Targets is probing.reference in the node's configuration, as "tcp://host:port". If there are any, nothing else
-	// counts. The node's operator chooses them, so no Guard applies.
+	// Targets is probing.reference in the node's configuration, as "tcp://host:port". If there are any, replies from
+	// the vantage's own region do not count. The node's operator chooses them, so no Guard applies.
 	Targets []string
 	// Answers returns how many of the vantage's targets were probed and how many replied; use [Prober.ReplyCounts]. It
 	// matters only without Targets, and may be nil.
@@ -32,7 +32,10 @@ type ReferencesConfig struct {
 	// Standbys reports whether an unmonitored endpoint replies. It is the last resort when there are no Targets
 	// and nothing else replies. It may be nil.
 	Standbys func(context.Context) bool
-	Log      *slog.Logger // nil: no log
+	// Distant reports whether an endpoint in another region replies. It replaces Standbys when there are Targets, and may
+	// be nil.
+	Distant func(context.Context) bool
+	Log     *slog.Logger // nil: no log
 
 	Rand func() float64                                                       // for tests: in [0, 1); nil: math/rand/v2
 	Dial func(ctx context.Context, network, address string) (net.Conn, error) // for tests; nil: the network
@@ -43,7 +46,8 @@ type ReferencesConfig struct {
 // cause that.
 //
 // By default the references are the cluster ports of the other members, and every endpoint that the vantage probes. Any
-// reply proves that the network works, even a refusal or an error.
+// reply proves that the network works, even a refusal or an error. With configured targets, only the members and
+// endpoints in other regions count beside them, so that a region that is cut off can tell.
 type References struct {
 	cfg  ReferencesConfig
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -51,8 +55,8 @@ type References struct {
 	trying chan struct{} // held while the standbys are tried
 
 	mu         sync.Mutex
-	targets    []*reference
-	abstaining bool // as last logged
+	targets    []*reference // the configured ones, and then the members
+	abstaining bool         // as last logged
 	standbys   struct {
 		tried  time.Time // zero if something else has replied since
 		failed bool
@@ -63,7 +67,11 @@ type References struct {
 type reference struct {
 	address   string // host:port
 	tried, ok bool
+	failures  int // in a row
 }
+
+// goneAfter is the number of failures in a row after which a configured target is reported.
+const goneAfter = 8
 
 // NewReferences returns References for cfg. It fails with an Invalid error that lists every malformed target.
 func NewReferences(cfg ReferencesConfig) (*References, error) {
@@ -95,18 +103,30 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	return r, nil
 }
 
-// SetTargets sets the default reference targets: the other members' cluster ports, as host:port. It does nothing if the
-// configuration names targets. A target that remains keeps its last result.
+// SetTargets is like SetPeers for cluster ports, as host:port, whose regions are unknown.
 func (r *References) SetTargets(addresses []string) {
-	if len(r.cfg.Targets) > 0 {
-		return
+	nodes := make([]policy.Member, len(addresses))
+	for i, a := range addresses {
+		nodes[i].Cluster = a
+	}
+	r.SetPeers("", nodes)
+}
+
+// SetPeers makes the other nodes reference targets of a vantage in the given region. If the configuration names targets,
+// only the nodes that are known to be in other regions count. A target that remains keeps its last result.
+func (r *References) SetPeers(region string, nodes []policy.Member) {
+	var addresses []string
+	for _, m := range nodes {
+		if len(r.cfg.Targets) == 0 || inOtherRegion(m.Region, region) {
+			addresses = append(addresses, m.Cluster)
+		}
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	old := r.targets
-	r.targets = nil
+	old := r.targets[len(r.cfg.Targets):]
+	r.targets = slices.Clone(r.targets[:len(r.cfg.Targets)])
 	for _, a := range addresses {
 		a = strings.TrimPrefix(a, "tcp://")
 		if i := slices.IndexFunc(old, func(t *reference) bool { return t.address == a }); i >= 0 {
@@ -114,6 +134,18 @@ func (r *References) SetTargets(addresses []string) {
 			continue
 		}
 		r.targets = append(r.targets, &reference{address: a})
+	}
+}
+
+// AddNotes adds a note to a for each configured target that stays unreachable.
+func (r *References) AddNotes(a *policy.Alarms) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for _, t := range r.targets[:len(r.cfg.Targets)] {
+		if t.failures >= goneAfter {
+			a.RaiseNote("reference-unreachable", "the reference target tcp://%s is unreachable; if it has gone away, replace it in probing.reference", t.address)
+		}
 	}
 }
 
@@ -131,16 +163,22 @@ func (r *References) shouldAbstain() bool {
 		r.standbys.tried, r.standbys.failed = time.Time{}, false
 		return false
 	}
-	return !r.hasStandbys() || r.standbys.failed
+	return r.lastResort() == nil || r.standbys.failed
 }
 
-// hasStandbys reports whether standby endpoints serve as references, which they do only if no targets are configured.
-func (r *References) hasStandbys() bool { return r.cfg.Standbys != nil && len(r.cfg.Targets) == 0 }
+// lastResort returns the function that tries endpoints when nothing else replies, or nil.
+func (r *References) lastResort() func(context.Context) bool {
+	if len(r.cfg.Targets) > 0 {
+		return r.cfg.Distant
+	}
+	return r.cfg.Standbys
+}
 
-// TryStandbys consults the standbys if nothing else replies, at most once per ReferenceInterval. When it returns, Abstaining
+// TryStandbys consults Standbys or Distant if nothing else replies, at most once per ReferenceInterval. When it returns, Abstaining
 // reflects the result.
 func (r *References) TryStandbys(ctx context.Context) {
-	if !r.hasStandbys() {
+	try := r.lastResort()
+	if try == nil {
 		return
 	}
 
@@ -158,7 +196,7 @@ func (r *References) TryStandbys(ctx context.Context) {
 		return
 	}
 
-	ok := r.cfg.Standbys(ctx)
+	ok := try(ctx)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -229,6 +267,10 @@ func (r *References) tryAll(ctx context.Context) {
 			if ctx.Err() == nil {
 				r.mu.Lock()
 				t.tried, t.ok = true, err == nil
+				t.failures++
+				if t.ok {
+					t.failures = 0
+				}
 				r.mu.Unlock()
 			}
 		})
@@ -267,6 +309,57 @@ func gotReply(s *policy.Sample, m *monitor.Monitor) bool {
 	}
 	return s.OK || (s.Phases.Connect > 0 && !m.Connection().Datagram) // a hanging server's kernel still accepts connections
 }
+
+// AnyDistantReplies is like AnyReplies for endpoints outside a region: a few of those that are probed, and the standbys.
+func (p *Prober) AnyDistantReplies(ctx context.Context, region string, standbys []policy.Check) bool {
+	checks := p.distantChecks(region)
+	for _, c := range standbys {
+		if isDistant(&c, region) {
+			checks = append(checks, c)
+		}
+	}
+	return p.AnyReplies(ctx, checks)
+}
+
+// maxDistant limits the checks that distantChecks returns.
+const maxDistant = 16
+
+// distantChecks returns checks of endpoints outside a region. It prefers targets that replied to their last probe, and
+// takes from each region in turn.
+func (p *Prober) distantChecks(region string) (list []policy.Check) {
+	defer p.lockFor("choosing endpoints in other regions")()
+
+	replying, silent := map[string][]*task{}, map[string][]*task{}
+	for _, t := range p.tasks {
+		group := silent
+		if t.job.replied {
+			group = replying
+		}
+		if r := t.check.Region; t == t.job.tasks[0] && len(group[r]) < maxDistant && isDistant(&t.check, region) {
+			group[r] = append(group[r], t)
+		}
+	}
+
+	for _, group := range []map[string][]*task{replying, silent} {
+		for turn := range maxDistant {
+			for _, tasks := range group {
+				if turn < len(tasks) && len(list) < maxDistant {
+					list = append(list, tasks[turn].check)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// isDistant reports whether a check's target is known to be outside a region. A monitor's own target could be anywhere.
+func isDistant(c *policy.Check, region string) bool {
+	elsewhere := c.Monitor.Target != nil && c.Monitor.Target.Address.IsValid()
+	return inOtherRegion(c.Region, region) && !elsewhere
+}
+
+// inOtherRegion reports whether two regions are both known, and differ.
+func inOtherRegion(a, b string) bool { return a != "" && b != "" && a != b }
 
 // AnyReplies tries the targets of checks once, subject to the Guard, and reports whether any of them replied. It only opens a TCP
 // connection to the monitor's port, unless the monitor is connectionless, and never sends credentials.

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
@@ -133,6 +136,47 @@ func TestConfiguredReferencesReplaceDefaults(t *testing.T) {
 			t.Error("a member was tried although targets are configured")
 		}
 	})
+}
+
+func TestOtherRegionsReplaceDeadReferences(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var endpointReplies atomic.Bool
+		n := &fakeNetwork{up: map[string]bool{"gone:443": false, "near:7300": true, "far:7300": true}, tries: map[string]int{}}
+		r := newReferences(t, n, ReferencesConfig{
+			Targets: []string{"tcp://gone:443"}, Distant: func(context.Context) bool { return endpointReplies.Load() },
+		})
+		r.SetPeers("eu", []policy.Member{{Cluster: "near:7300", Region: "eu"}, {Cluster: "far:7300", Region: "us"}})
+
+		withRunning(t, r, func() {
+			time.Sleep(2 * time.Second)
+			wantAbstaining(t, r, false, "a peer in another region answers")
+			n.set(false, "far:7300")
+			time.Sleep(10 * time.Second)
+			wantAbstaining(t, r, true, "only its own region answers")
+			endpointReplies.Store(true)
+			time.Sleep(2 * time.Second)
+			wantAbstaining(t, r, false, "an endpoint in another region answers")
+		})
+
+		var a policy.Alarms
+		r.AddNotes(&a)
+		if all := a.All(); len(all) != 1 || len(a.Warnings) > 0 || !strings.Contains(all[0].Text, "gone:443") {
+			t.Errorf("the alarms are %+v, want only a note about the target", all)
+		}
+	})
+}
+
+func TestOnlyOtherRegionsAreDistant(t *testing.T) {
+	w := newTestProber(t, Config{})
+	checks := makeChecks(2)
+	checks[0].Region = "eu"
+	w.SetChecks(checks)
+
+	for region, want := range map[string]bool{"us": true, "eu": false, "": false} {
+		if got := w.AnyDistantReplies(t.Context(), region, nil); got != want {
+			t.Errorf("from the region %q, AnyDistantReplies returns %v", region, got)
+		}
+	}
 }
 
 func TestAbstainingWithoutReferences(t *testing.T) {

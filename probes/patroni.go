@@ -132,7 +132,9 @@ func (p *Prober) PatroniCluster(ctx context.Context, check policy.Check) (Patron
 
 // patroniTarget returns a Target for requests to the Patroni API of a check's endpoint.
 func (p *Prober) patroniTarget(check policy.Check) *Target {
-	return &Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Trace: new(Trace), PEMs: &p.pems, prober: p}
+	t := p.newTarget(check, nil)
+	t.useRoutableAddress()
+	return t
 }
 
 func (t *Target) fetchPatroniCluster(ctx context.Context) (c PatroniCluster, err error) {

@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
@@ -20,6 +21,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/probes/internal/pace"
+	"github.com/meridian-gtm/meridian/probes/internal/trust"
 )
 
 // Config configures a Prober. Fields without a stated default must be set.
@@ -43,8 +47,17 @@ type Config struct {
 	OnSample func(check string, s policy.Sample, before, after policy.Opinion)
 	// Steered returns the names that the cluster steers. It is called only when a redirect leads to another host. Nil: none.
 	Steered func() *policy.SteeredNames
-	// Concurrency limits how many probes run at once; the others wait. The default is DefaultConcurrency.
+	// Lookups returns the name lookups for one probe, in place of Resolver. If it is nil, every failed lookup counts
+	// against the target.
+	Lookups func() Lookups
+	// SilentResolvers returns the addresses of the resolvers behind Lookups that do not answer. It may be nil.
+	SilentResolvers func() []string
+	// Concurrency limits how many probes run at once; the others wait. The default is half of the files that the process
+	// may have open, up to four times DefaultConcurrency, which bounds the memory of probes that hang.
 	Concurrency int
+	// Batch is about how many scheduled probes may start together, if that delays none by over a fiftieth of its interval.
+	// Waking an idle core for each one would cost nearly as much as the probe. The default is to delay none.
+	Batch int
 	// ExtraRate lowers MaxExtraRate if it is positive.
 	ExtraRate int
 	Log       *slog.Logger          // nil: no log
@@ -58,8 +71,7 @@ type Config struct {
 	Boot     uint64          // identifies this run in reports; 0: random
 }
 
-// DefaultConcurrency is the default limit on concurrent probes. 20,000 checks every 10 s, half of them hanging for 2 s,
-// need 2000. Each costs a file descriptor.
+// DefaultConcurrency limits concurrent probes where the limit on open files is unknown.
 const DefaultConcurrency = 2048
 
 // maxFirstDelay bounds the wait before the first probe of a target that is rarely probed, so that a new endpoint is not
@@ -73,7 +85,8 @@ type Prober struct {
 	cfg     Config
 	base    time.Time
 	metrics *metrics
-	slots   chan struct{} // one for each running probe
+	pacer   *pace.Pacer
+	running atomic.Int64  // probes, each of which holds one of Config.Concurrency slots
 	wake    chan struct{} // the schedule has changed
 	changed chan struct{}
 
@@ -82,14 +95,20 @@ type Prober struct {
 	tasks       []*task // sorted by check ID
 	jobs        map[jobKey]*job
 	schedule    schedule
+	slack       time.Duration // how long a job that is due waits for others, to start with them
+	backlog     backlog
+	load        loadMeter
 	confirms    confirmScheduler
 	rates       rateMeter
 	replies     replyCounts
 	massFailure bool
 
+	outage   outageSimulation
 	stalls   stallTracker
 	onDemand onDemandLimiter
 	pems     PEMCache
+	bundle   trust.Bundle
+	chains   trust.Cache
 }
 
 // task holds one check and the track that forms this vantage's opinion of it. The Prober's lock guards it.
@@ -104,15 +123,19 @@ type task struct {
 // and so share its samples. The Prober's lock guards it.
 type job struct {
 	key         jobKey
-	invert      bool      // the monitor treats failure as success
-	tasks       []*task   // sorted by check ID; empty once the job is removed
-	next        time.Time // of the next probe; its phase never drifts
-	spreadShare float64   // if positive, the next probe is an early first one; the job's share of the interval
-	urgent      bool      // it has a new address, whose first probe is due at once
-	running     bool      // a scheduled probe is in flight
-	hungSince   time.Time // when that probe was found to have outlived its timeout; zero if it was not
-	needed      int       // failures until all its checks vote down; see countNeeded
-	replied     bool      // the last probe got a reply
+	invert      bool          // the monitor treats failure as success
+	tasks       []*task       // sorted by check ID; empty once the job is removed
+	next        time.Time     // of the next probe; its phase never drifts
+	spreadShare float64       // if positive, the next probe is an early first one; the job's share of the interval
+	urgent      bool          // it has a new address, whose first probe is due at once
+	running     bool          // a scheduled probe is in flight
+	hungSince   time.Time     // when that probe was found to have outlived its timeout; zero if it was not
+	needed      int           // failures until all its checks vote down; see countNeeded
+	replied     bool          // the last probe got a reply
+	discarded   bool          // the last probe's result was discarded
+	defect      *defect       // that the last probe met, or nil
+	waiting     *jobQueue     // where it is in the backlog, or nil
+	lastTurn    time.Duration // when it last left the backlog, from Prober.Base
 	recent      recentSamples
 	notes       probeNotes
 	order       sampleOrder
@@ -124,7 +147,8 @@ type job struct {
 
 // jobKey holds the settings that checks must have in common to share a job.
 type jobKey struct {
-	probe uint64 // from policy.ProbeKeys; covers the target and the request
+	probe     uint64 // from policy.ProbeKeys; covers the target and the request
+	otherHost string
 	monitor.Sharing
 }
 
@@ -147,7 +171,7 @@ func (c *replyCounts) add(j *job, n int) {
 // New returns a Prober without checks. It fails if one of its metrics is already registered.
 func New(cfg Config) (*Prober, error) {
 	if cfg.Concurrency <= 0 {
-		cfg.Concurrency = DefaultConcurrency
+		cfg.Concurrency = cmp.Or(int(min(pace.MaxOpenFiles()/2, 4*DefaultConcurrency)), DefaultConcurrency)
 	}
 	if cfg.ExtraRate <= 0 || cfg.ExtraRate > MaxExtraRate {
 		cfg.ExtraRate = MaxExtraRate
@@ -178,7 +202,7 @@ func New(cfg Config) (*Prober, error) {
 	}
 
 	p := &Prober{
-		cfg: cfg, base: time.Now(), slots: make(chan struct{}, cfg.Concurrency),
+		cfg: cfg, base: time.Now(), pacer: pace.New(),
 		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1), jobs: map[jobKey]*job{},
 	}
 	p.metrics = newMetrics(cfg.Kinds, p)
@@ -202,6 +226,11 @@ func (p *Prober) Changed() <-chan struct{} { return p.changed }
 // owns the result.
 func (p *Prober) Report() policy.Report {
 	r := p.buildReport()
+	if twin := p.outage.prober.Load(); twin != nil {
+		simulated := twin.buildReport().Opinions
+		r.Opinions = append(r.Opinions, simulated[:min(len(simulated), max(0, policy.MaxOpinions-len(r.Opinions)))]...)
+	}
+
 	// Call Abstaining last, so that it sees the samples behind the opinions, and without the lock, because References
 	// calls Answers.
 	r.Abstaining = p.cfg.Abstaining() || p.cfg.Paused() != nil
@@ -244,14 +273,26 @@ func (p *Prober) ReplyCounts() (sampled, ok int) {
 
 // runProbe runs a due probe and records its sample.
 func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
-	began, blind := time.Now(), p.cfg.Abstaining()
+	p.pacer.Watch()
+	blind := p.cfg.Abstaining()
+	began := time.Now()
+	timeout := time.Duration(d.check.Monitor.Timeout)
+	trace := Trace{extraTime: p.extraTime(timeout, began)}
 	if !d.extra {
-		d.job.deadline.Store(new(began.Add(2 * time.Duration(d.check.Monitor.Timeout)))) // Unanswered may probe too
+		limit := 2*timeout + trace.extraTime // Unanswered may probe too
+		if p.cfg.Lookups != nil {
+			limit += lookupTimeout
+		}
+		d.job.deadline.Store(new(began.Add(limit)))
 	}
 
-	s := p.rawSample(ctx, d.check, nil)
+	s := p.rawSample(ctx, d.check, &trace)
 	if ctx.Err() != nil {
 		return // the node is stopping, so the sample is meaningless
+	}
+	if p.isSpoiled(&s, &d.check.Monitor, &trace, began) {
+		p.discard(d, time.Now())
+		return
 	}
 
 	s.Blind = blind // the network may have returned since, too late for this probe
@@ -259,7 +300,7 @@ func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	reply := gotReply(&s, &d.check.Monitor)
 	s = applyInvert(s, &d.check.Monitor)
 	p.metrics.observe(kindOf(d.check.Monitor), s)
-	p.recordEvidence(d, s, reply)
+	p.recordEvidence(d, s, reply, trace.defect)
 
 	// Call these two after the reply counts include the sample, which may decide the outcome, and without the lock, because
 	// References reads the reply counts.
@@ -282,9 +323,32 @@ func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace
 	if run == nil {
 		return policy.Sample{Refused: true, Cause: monitor.CauseNotSent, Error: "not probed: this version does not support the monitor's type"}
 	}
-	limited, cancel := context.WithTimeout(ctx, time.Duration(check.Monitor.Timeout))
+
+	t := p.newTarget(check, trace)
+	lookup := units.Duration(t.lookUpAhead(ctx))
+	limited, cancel := context.WithTimeout(ctx, time.Duration(check.Monitor.Timeout)+t.Trace.extraTime)
 	defer cancel()
-	return run(limited, Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems, prober: p})
+
+	s := run(limited, *t)
+	s.Took += lookup
+	s.Phases.DNS += lookup
+	return s
+}
+
+// newTarget returns the Target for one probe of a check. trace may be nil.
+func (p *Prober) newTarget(check policy.Check, trace *Trace) *Target {
+	t := &Target{
+		Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots,
+		Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems, prober: p,
+	}
+	if trace == nil {
+		t.Trace = new(Trace)
+	}
+	if p.cfg.Lookups != nil {
+		t.lookups = p.cfg.Lookups()
+		t.Resolver = t.lookups.Resolver()
+	}
+	return t
 }
 
 // applyInvert swaps success and failure if the monitor is inverted.
@@ -309,7 +373,7 @@ type opinionUpdate struct {
 }
 
 // recordEvidence adds a sample to a job's evidence and to the reply counts.
-func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
+func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool, met *defect) {
 	defer p.lockFor("recording the result of a probe")()
 
 	j := d.job
@@ -317,6 +381,8 @@ func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool) {
 		return
 	}
 
+	j.defect = met
+	j.discarded = false
 	p.replies.add(j, -1)
 	j.recent, j.replied = j.recent.add(s), replied
 	p.replies.add(j, 1)
@@ -348,7 +414,7 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 	defer p.lockFor("counting the result of a probe")()
 
 	j := d.job
-	p.measure(d, s)
+	p.measure(d, &s)
 	if d.rateOnly || (j.confirm != nil && !j.confirm.Finish(d.at, &s)) {
 		return nil
 	}

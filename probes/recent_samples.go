@@ -126,4 +126,11 @@ type Trace struct {
 
 	connected time.Time
 	excluded  time.Duration // time spent waiting for other things, excluded from the latency
+
+	extraTime    time.Duration // added to the timeout, because the node is short of CPU
+	overLatency  time.Duration // by which the response missed the monitor's maxLatency
+	host         string        // the last one that the probe tried to reach
+	lookupFailed bool          // no address was found for host
+	unroutable   netip.Addr    // the address of a probe that does not dial, if this node lacks its family
+	defect       *defect       // that the probe met, or nil
 }

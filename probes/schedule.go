@@ -22,6 +22,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 	slices.SortFunc(checks, func(a, b policy.Check) int { return strings.Compare(a.ID, b.ID) })
 	checks = slices.CompactFunc(checks, func(a, b policy.Check) bool { return a.ID == b.ID })
 	keys, now := policy.ProbeKeys(checks), time.Now()
+	limitOtherHosts(checks, keys)
 
 	defer p.lockFor("loading a new list of checks")()
 	old, oldJobs := p.tasks, p.jobs
@@ -45,7 +46,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 
 		t.check, t.index = c, i
 		p.tasks[i] = t
-		key := jobKey{keys[i], c.Monitor.Sharing()}
+		key := jobKey{keys[i], c.OtherHost, c.Monitor.Sharing()}
 		j, shared := p.jobs[key]
 		switch {
 		case shared:
@@ -72,6 +73,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 	}
 	p.confirms.index(p.tasks)
 	p.rates.SetChecks(checks)
+	p.slack = p.schedule.slack(p.cfg.Batch)
 	p.spread(fresh, now)
 	heap.Init(&p.schedule)
 	signal(p.wake)
@@ -151,25 +153,28 @@ func mixBits(x uint64) uint64 {
 func (p *Prober) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+	defer p.stalls.slots.Store(nil)
 
 	p.resetSchedule()
+	p.outage.running = nil
+	running.Go(func() { p.pacer.Run(ctx, func() bool { return p.running.Load() > 0 }) })
+
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 
 	for {
+		p.outage.follow(ctx, &running)
 		due, wait := p.takeDue(time.Now())
+		p.running.Add(int64(len(due)))
 		for _, d := range due {
-			if !p.acquireSlot(ctx) {
-				return nil
-			}
 			running.Go(func() {
-				defer func() { <-p.slots }()
+				defer p.releaseSlot()
 				p.runProbe(ctx, d)
 			})
 		}
 
-		if len(due) > 0 {
-			continue // time has passed, perhaps a lot of it while waiting for slots
+		if len(due) > 0 && ctx.Err() == nil {
+			continue // time has passed, and slots may have become free
 		}
 
 		timer.Reset(wait)
@@ -182,16 +187,10 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 }
 
-// acquireSlot waits until another probe may run. It returns false if ctx is done first.
-func (p *Prober) acquireSlot(ctx context.Context) bool {
-	p.stalls.slots.Store(&activity{"waiting for any of the running probes to finish", time.Now()})
-	defer p.stalls.slots.Store(nil)
-
-	select {
-	case p.slots <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
+// releaseSlot frees the slot of a finished probe, and wakes the schedule if it may be waiting for one.
+func (p *Prober) releaseSlot() {
+	if int(p.running.Add(-1))+1 >= p.hangingSlots() {
+		signal(p.wake)
 	}
 }
 
@@ -205,8 +204,10 @@ func (p *Prober) resetSchedule() {
 
 	var overdue []*job
 	p.confirms.queue = nil
+	p.backlog = backlog{}
 	for _, j := range p.schedule {
 		p.finishProbe(j)
+		j.waiting = nil
 		j.order = sampleOrder{}
 		if j.confirm != nil {
 			*j.confirm = confirmation{}
@@ -230,19 +231,21 @@ type dueProbe struct {
 	rateOnly bool // an extra probe that counts only towards the failure rate
 }
 
-// takeDue returns the probes that are due, reschedules their jobs, and returns the time until the next probe.
+// takeDue moves the jobs that are due to the backlog, and returns the probes to start and the time until the next.
 //
-// A job's probes are whole intervals apart. A prober that has fallen behind skips probes instead of catching up in a
+// A job's turns are whole intervals apart. A prober that has fallen behind skips probes instead of catching up in a
 // burst.
 func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 	defer p.lockFor("scheduling probes")()
 
-	at := int64(now.Sub(p.base))
-	for len(p.schedule) > 0 && !p.schedule[0].next.After(now) {
+	p.load.advance(now)
+	batchIsDue := len(p.schedule) > 0 && now.Sub(p.schedule[0].next) >= p.slack
+	for batchIsDue && !p.schedule[0].next.After(now) {
 		j := p.schedule[0]
+		urgent := j.urgent
 		missed := j.advance(now, p.cfg.Rand)
 		heap.Fix(&p.schedule, 0)
-		if missed || j.running {
+		if missed || j.running || j.waiting != nil {
 			p.metrics.skipped.Inc()
 		}
 		if j.running {
@@ -250,25 +253,12 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 			continue
 		}
 
-		check := &j.tasks[0].check
-		if j.confirm == nil || j.confirm.Scheduled(at, &check.Monitor, j.needed) {
-			j.running = true
-			list = append(list, dueProbe{job: j, check: *check, at: at})
-		}
-		if j.confirm != nil {
-			p.enqueueExtra(j, now) // its allowance of extra probes is renewed
-		}
+		p.enqueue(j, urgent, now)
 	}
 
-	list, wait = p.dueExtras(list, now)
-	for _, d := range list {
-		d.job.order.start(d.at)
-	}
-
-	list, untilAssessed := p.assessRates(list, now)
-	wait = min(wait, untilAssessed)
+	list, wait = p.takeAllowed(now)
 	if len(p.schedule) > 0 {
-		wait = min(wait, p.schedule[0].next.Sub(now))
+		wait = min(wait, p.schedule[0].next.Sub(now)+p.slack)
 	}
 	return list, wait
 }
@@ -308,6 +298,25 @@ func (j *job) advance(now time.Time, random func() float64) (missed bool) {
 
 // schedule is a heap of jobs, ordered by the time of their next probe.
 type schedule []*job
+
+// maxSlack limits how long a probe waits for the rest of its batch.
+const maxSlack = 100 * time.Millisecond
+
+// slack returns how long it takes for a batch of probes to come due, within limits, or 0 if waiting would gain nothing.
+func (s schedule) slack(batch int) time.Duration {
+	limit := maxSlack
+	var rate float64 // per second
+	for _, j := range s {
+		interval := max(time.Duration(j.key.Interval), time.Millisecond)
+		limit = min(limit, interval/50)
+		rate += 1 / interval.Seconds()
+	}
+
+	if batch <= 1 || rate*limit.Seconds() < 1 {
+		return 0
+	}
+	return min(limit, time.Duration(float64(batch-1)/rate*float64(time.Second)))
+}
 
 func (s schedule) Len() int           { return len(s) }
 func (s schedule) Less(i, j int) bool { return s[i].next.Before(s[j].next) }

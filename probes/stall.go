@@ -37,6 +37,15 @@ func (p *Prober) lockFor(what string) (unlock func()) {
 	}
 }
 
+// noteSlots records whether the schedule has to wait for a free slot.
+func (p *Prober) noteSlots(free int, now time.Time) {
+	if free > 0 {
+		p.stalls.slots.Store(nil)
+		return
+	}
+	p.stalls.slots.CompareAndSwap(nil, &activity{"waiting for any of the running probes to finish", now})
+}
+
 // noteIfHung records whether a running job's probe has outlived its timeout. The lock must be held.
 //
 // The wait counts from now and not from the deadline, because every probe in flight is overdue when a paused process resumes.

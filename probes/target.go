@@ -8,12 +8,12 @@ import (
 	"net"
 	"net/netip"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/probes/internal/route"
 )
 
 // Target is a check together with the settings and state of one probe of it.
@@ -35,6 +35,7 @@ type Target struct {
 	PEMs *PEMCache
 
 	prober     *Prober          // holds the findings of other probes; may be nil
+	lookups    Lookups          // behind Resolver; may be nil
 	caSecret   string           // the secret that Roots came from, if any
 	clientCert *tls.Certificate // nil: none
 	verifyPeer func() error     // verifies the certificate of the last handshake
@@ -48,8 +49,8 @@ type Target struct {
 // requireVerifiedServer returns an error if the server's certificate is invalid, even if the monitor does not require a
 // valid one. Call it before sending a credential over TLS. Both arguments go into the message.
 func (t *Target) requireVerifiedServer(credential, advice string) error {
-	if t.verifyPeer() == nil {
-		return nil
+	if err := t.verifyPeer(); err == nil || asDefect(err) != nil {
+		return err
 	}
 	return notSent("not probed: the server's certificate is not valid, so %s was not sent; %s", credential, advice)
 }
@@ -57,7 +58,7 @@ func (t *Target) requireVerifiedServer(credential, advice string) error {
 // isLocalError reports whether err is caused by this node, and so implies nothing about the target.
 func isLocalError(err error) bool {
 	var r *notSentError
-	return errors.As(err, &r) || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+	return errors.As(err, &r) || asDefect(err) != nil
 }
 
 // port returns the endpoint's own port, or monitorPort if it has none.
@@ -81,6 +82,8 @@ func (t *Target) resolver() *net.Resolver {
 func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, error) {
 	start := time.Now()
 	list, err := t.resolver().LookupNetIP(ctx, "ip", t.Check.Host)
+	t.Trace.host = t.Check.Host
+	t.Trace.lookupFailed = err != nil
 	if err != nil {
 		return netip.Addr{}, err
 	}
@@ -91,6 +94,9 @@ func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, erro
 		a = a.Unmap()
 		if err := t.Guard.Check(netip.AddrPortFrom(a, uint16(port))); err == nil {
 			t.Trace.Address = netip.AddrPortFrom(a, uint16(port))
+			if route.LacksFamily(a) { // the resolver sorts such addresses last
+				t.Trace.unroutable = a
+			}
 			return a, nil
 		} else if refused == nil {
 			refused = err

@@ -4,12 +4,14 @@ import (
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
-	"net"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/probes/internal/trust"
 )
 
 // verifyChain checks a server's certificates against the monitor's pins, or else against its CAs and name.
@@ -22,23 +24,40 @@ func (t *Target) verifyChain(chain []*x509.Certificate, name string) error {
 		return fail(monitor.CauseCertificate, health.TLSUntrusted, "the server's certificate is not pinned; add it to secret %q if the monitor should trust it", t.Check.Monitor.Pin().Secret)
 	}
 
-	if commonNameOnly(leaf) && t.Check.Monitor.LegacyTLS() {
-		named := *leaf
-		if ip := net.ParseIP(leaf.Subject.CommonName); ip != nil {
-			named.IPAddresses = []net.IP{ip}
-		} else {
-			named.DNSNames = []string{leaf.Subject.CommonName}
-		}
-		leaf = &named
+	r := trust.Request{Chain: chain, Name: name, Roots: t.Roots, CommonName: commonNameOnly(leaf) && t.Check.Monitor.LegacyTLS()}
+	switch {
+	case t.prober == nil:
+		return new(trust.Cache).Verify(r, time.Now())
+	case t.Roots == nil:
+		return t.prober.verifyWithBundle(r)
+	}
+	return t.prober.chains.Verify(r, time.Now())
+}
+
+// How often the system's CA bundle is checked for changes: always, and before a server is called untrusted.
+const (
+	bundleCheck          = 5 * time.Second
+	bundleCheckUntrusted = 200 * time.Millisecond
+)
+
+// verifyWithBundle verifies a chain against the system's authorities.
+func (p *Prober) verifyWithBundle(r trust.Request) error {
+	r.Roots, _ = p.bundle.Roots(bundleCheck)
+	err := p.chains.Verify(r, time.Now())
+	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); !untrusted {
+		return err
 	}
 
-	intermediates := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		intermediates.AddCert(c)
+	roots, found := p.bundle.Roots(bundleCheckUntrusted)
+	switch {
+	case !found:
+		return errNoBundle
+	case roots == r.Roots:
+		return err
 	}
 
-	_, err := leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: t.Roots, Intermediates: intermediates})
-	return err
+	r.Roots = roots
+	return p.chains.Verify(r, time.Now())
 }
 
 // isPinned reports whether key is one of the target's pinned public keys.
@@ -124,7 +143,11 @@ func invalidReason(reason x509.InvalidReason) string {
 func (t *Target) describeHostnameError(e x509.HostnameError) string {
 	switch m := &t.Check.Monitor; {
 	case !commonNameOnly(e.Certificate) || m.LegacyTLS():
-		return "certificate is not valid for " + e.Host + "; set sni to a name in the certificate"
+		key := "sni"
+		if m.HTTPS != nil && m.HTTPS.SNI == m.HTTPS.Host { // sni defaults to host
+			key = "host"
+		}
+		return "certificate is not valid for " + e.Host + "; set " + key + " to a name in the certificate"
 	case m.MySQL != nil || m.Postgres != nil:
 		return "certificate has only a common name, no subject alternative name; reissue it, pin it, or set legacyTLS: true"
 	}
