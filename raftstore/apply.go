@@ -1,26 +1,70 @@
 package raftstore
 
 import (
+	"errors"
 	"fmt"
+	"runtime/debug"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
+
+// applyPanic is the error for a log entry whose decoding or applying panicked.
+type applyPanic struct {
+	what  string // names the change
+	value any
+	stack []byte
+}
+
+func (e *applyPanic) Error() string {
+	return fmt.Sprintf("applying %s panicked, which is a bug: %v", e.what, e.value)
+}
+
+// applyTimed applies an entry to the state of f, and records meanwhile when it began, so that a hang can be noticed.
+func (f *fsm) applyTimed(l *raft.Log) (*policy.State, policy.Outcome, error) {
+	f.applying.Store(new(time.Now()))
+	defer f.applying.Store(nil)
+
+	return applyEntry(f.validated, f.state, l)
+}
 
 // applyEntry decodes a log entry and applies it to s. It returns a panic as an error, which stops the state machine as
 // an unknown change does.
 func applyEntry(validated *change.ValidationCache, s *policy.State, l *raft.Log) (next *policy.State, o policy.Outcome, err error) {
+	var c change.Change
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("applying the Raft log entry panicked, which is a bug: %v", r)
+			what := "the Raft log entry"
+			if c.Body != nil {
+				what = fmt.Sprintf("the change %s by %q", change.KindOf(c.Body), c.Actor)
+			}
+			err = &applyPanic{what, r, debug.Stack()}
 		}
 	}()
 
-	c, err := change.Decode(l.Data)
-	if err != nil {
+	if c, err = change.Decode(l.Data); err != nil {
 		return nil, o, err
 	}
 	return validated.Apply(s, l.Index, c)
+}
+
+// stop ends applying at the entry with the given index, and returns the error that says so.
+func (f *fsm) stop(index uint64, cause error) error {
+	var bug *applyPanic
+	var advice, stack string
+	if errors.As(cause, &bug) {
+		stack = string(bug.stack)
+		advice = ". Run a version of Meridian without this bug. Or, if every node has stopped here, stop one of them " +
+			"and run meridian recover on it, which discards this change and any later ones"
+	}
+
+	err := apierr.Errorf(apierr.Unsupported, "entry %d of the log cannot be applied, so this node has stopped applying changes: %v%s",
+		index, cause, advice)
+	f.stopped.Store(err)
+	f.holder.log.Error("this node has stopped applying changes", "error", err, "stack", stack)
+	return err
 }

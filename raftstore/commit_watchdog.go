@@ -14,8 +14,8 @@ const idleProbeTicks = 10
 
 // runCommitWatchdog checks that the leader can still commit, by committing a barrier when nothing else was committed:
 // at every tick while a proposal waits, and less often when idle. A leader whose disk hangs would keep its followers by
-// heartbeats, so after maxWatchdogMisses it reports the hang on hung.
-func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan<- error) {
+// heartbeats, so after maxWatchdogMisses it reports the hang on reopen.
+func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, reopen chan<- error) {
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
 
@@ -54,7 +54,7 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, hung chan
 
 		misses++
 		if misses >= maxWatchdogMisses {
-			hung <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.describeHang(0))
+			reopen <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.describeHang(0))
 			return
 		}
 	}

@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,9 +15,12 @@ import (
 // collide. Here a follower gives up after exactly one timeout, and rivals settle in the pre-vote who goes first. A
 // pre-vote is only advice, so none of this affects Raft's safety.
 
+var errStaleLeader = errors.New("a late heartbeat from the last leader keeps this node from voting")
+
 // watchLeaderSilence makes Raft check for a dead leader as soon as the heartbeat timeout has passed, until ctx is done.
-// A node that has just started has no leader to wait for, and checks after half that time.
-func (s *Store) watchLeaderSilence(ctx context.Context, inst *instance) {
+// A node that has just started has no leader to wait for, and checks after half that time. If Raft cannot forget
+// the leader, it reports that on reopen.
+func (s *Store) watchLeaderSilence(ctx context.Context, inst *instance, reopen chan<- error) {
 	timeout := s.cfg.HeartbeatTimeout
 	timer := time.NewTimer(timeout / 2)
 	defer timer.Stop()
@@ -34,11 +38,25 @@ func (s *Store) watchLeaderSilence(ctx context.Context, inst *instance) {
 			continue
 		}
 
+		if inst.hasStaleLeader() {
+			reopen <- errStaleLeader
+			return
+		}
+
 		if inst.raft.State() == raft.Follower {
 			inst.checkHeartbeat()
 		}
 		timer.Reset(timeout)
 	}
+}
+
+// hasStaleLeader reports whether this node is a candidate that still names a leader. The library handles heartbeats
+// outside its main loop, so one can set the leader just as the node becomes a candidate. Only followers forget a silent
+// leader, so the node would refuse all other candidates for as long as that leader is gone.
+func (i *instance) hasStaleLeader() bool {
+	before := i.raft.State()
+	leader, _ := i.raft.LeaderWithID()
+	return leader != "" && before == raft.Candidate && i.raft.State() == raft.Candidate
 }
 
 // checkHeartbeat makes a follower check its last contact now. The library does so whenever the timeout is lowered.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -20,7 +21,8 @@ type fsm struct {
 	state        *policy.State // used only on Raft's goroutine
 	delivered    uint64        // index of the last entry that Raft delivered
 	stopped      atomic.Pointer[apierr.Error]
-	appliedBytes atomic.Int64 // bytes of the entries applied since the last raft snapshot
+	applying     atomic.Pointer[time.Time] // when the entry that is being applied began, or nil
+	appliedBytes atomic.Int64              // bytes of the entries applied since the last raft snapshot
 
 	validated *change.ValidationCache
 }
@@ -47,11 +49,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 	}
 
 	f.appliedBytes.Add(int64(len(l.Data)))
-	next, outcome, err := applyEntry(f.validated, f.state, l)
+	next, outcome, err := f.applyTimed(l)
 	if err != nil {
-		stop := apierr.Errorf(apierr.Unsupported, "entry %d of the log cannot be applied, so this node has stopped applying changes: %v", l.Index, err)
-		f.stopped.Store(stop)
-		return stop
+		return f.stop(l.Index, err)
 	}
 
 	prev := f.state

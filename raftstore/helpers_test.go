@@ -268,6 +268,10 @@ func (nd *testNode) stop() {
 		return
 	}
 
+	if nd.t.Failed() {
+		nd.t.Logf("%s: %#v", nd.cfg.ServerID, nd.store.Status())
+	}
+
 	nd.faults.set(nil)
 	nd.cancel()
 	if err := <-nd.done; err != nil {

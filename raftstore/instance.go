@@ -17,8 +17,8 @@ var errDiskHung = errors.New("cannot stop Raft because the disk hangs: Raft did 
 // errInstanceEnded means that the Raft instance was shut down during a call.
 var errInstanceEnded = errors.New("this node's Raft was shut down while the request was in progress")
 
-// runInstance runs an open Raft instance and its background tasks until ctx is done or the disk fails or hangs. It then
-// closes the instance, and returns the reason.
+// runInstance runs an open Raft instance and its background tasks until ctx is done, the disk fails or Raft is stuck.
+// It then closes the instance, and returns the reason.
 func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 	s.running.Store(inst)
 	s.setProblem("")
@@ -27,16 +27,16 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
-	hung := make(chan error, 1)
+	reopen := make(chan error, 2) // one for each sender
 	inst.group.Go(func() { s.watchLeaderChanges(work, inst) })
 	inst.group.Go(func() { s.watchLeadership(work, inst) })
 	inst.group.Go(func() { s.announceCommits(work, inst) })
-	inst.group.Go(func() { s.runCommitWatchdog(work, inst, hung) })
+	inst.group.Go(func() { s.runCommitWatchdog(work, inst, reopen) })
 	inst.group.Go(func() { s.runSnapshots(work, inst) })
-	inst.group.Go(func() { s.watchLeaderSilence(work, inst) })
+	inst.group.Go(func() { s.watchLeaderSilence(work, inst, reopen) })
 	inst.group.Go(func() { inst.watchRivals(work) })
 	inst.group.Go(func() { s.measureLinks(work, inst) })
-	inst.group.Go(func() { s.stepAsideOnBadLinks(work, inst) })
+	inst.group.Go(func() { s.runStepAside(work, inst) })
 
 	var why error
 	select {
@@ -45,7 +45,7 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 		why = ctx.Err()
 	case <-inst.guard.failed:
 		why = inst.guard.poisoned()
-	case why = <-hung:
+	case why = <-reopen:
 		inst.guard.poison(why)
 	}
 	s.setProblem(why.Error())

@@ -29,14 +29,21 @@ type linkReport struct {
 	progress
 	Late         map[string]int `json:"late"`                   // by voter: how many of the last linkWindow calls were late
 	SteppedAside *time.Duration `json:"steppedAside,omitempty"` // how long ago it last handed over because of its links
+
+	// By voter. Earlier releases send neither.
+	Outgoing map[string]linkState `json:"outgoing,omitempty"` // by its own calls
+	Links    map[string]linkState `json:"links,omitempty"`    // by the calls of both ends
 }
 
 // link holds the recent calls to one voter.
 type link struct {
 	took     []time.Duration // oldest first; linkTimeout for a call that failed
+	lost     []time.Duration // for the same calls: the time that a failed one stands for, or 0
 	calling  bool
 	report   linkReport // the last reply
 	reportAt time.Time  // zero if there was none
+
+	leaderlessAt time.Time // since when all replies have shown a healthy voter without a leader, or zero
 }
 
 // late returns how many of the recent calls were late.
@@ -84,8 +91,8 @@ func (t *linkTable) begin(voters []Server) (due []Server) {
 	return due
 }
 
-// record adds the result of a call. report is nil if there was no reply.
-func (t *linkTable) record(id string, took time.Duration, report *linkReport) {
+// record adds the result of a call. report is nil if the call failed, or was answered without one.
+func (t *linkTable) record(id string, took time.Duration, failed bool, report *linkReport) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -94,11 +101,27 @@ func (t *linkTable) record(id string, took time.Duration, report *linkReport) {
 		return
 	}
 
+	var lost time.Duration
+	if failed {
+		lost = min(max(took, linkInterval), linkTimeout)
+		took = linkTimeout
+	}
+
 	l.calling = false
 	l.took = append(l.took, took)
+	l.lost = append(l.lost, lost)
 	if len(l.took) > linkWindow {
 		l.took = l.took[1:]
+		l.lost = l.lost[1:]
 	}
+
+	switch {
+	case report == nil || report.Leader != "" || report.Problem != "":
+		l.leaderlessAt = time.Time{}
+	case l.leaderlessAt.IsZero():
+		l.leaderlessAt = time.Now()
+	}
+
 	if report != nil {
 		l.report = *report
 		l.reportAt = time.Now()
@@ -210,16 +233,18 @@ func (s *Store) measureLink(ctx context.Context, v Server) {
 	var report linkReport
 	switch {
 	case err == nil && json.Unmarshal(answer, &report) == nil:
-		s.links.record(v.ID, took, &report)
+		s.links.record(v.ID, took, false, &report)
 		s.links.learnStepAside(report.SteppedAside)
 	case apierr.KindOf(err) == apierr.NotFound: // an earlier release, whose refusal crossed the link all the same
-		s.links.record(v.ID, took, nil)
+		s.links.record(v.ID, took, false, nil)
 	default:
-		s.links.record(v.ID, linkTimeout, nil)
+		s.links.record(v.ID, took, true, nil)
 	}
 }
 
 // handleLinks serves another voter's request for this node's progress and links.
 func (s *Store) handleLinks(context.Context, string, []byte) ([]byte, error) {
-	return json.Marshal(linkReport{progress: s.progress(), Late: s.links.lateCalls(), SteppedAside: s.links.sinceStepAside()})
+	r := linkReport{progress: s.progress(), Late: s.links.lateCalls(), SteppedAside: s.links.sinceStepAside()}
+	r.Outgoing, r.Links = s.links.states(s.cfg.ServerID)
+	return json.Marshal(r)
 }

@@ -138,12 +138,15 @@ type progress struct {
 	Applied uint64        `json:"applied"`
 	Contact time.Duration `json:"contact"`
 	Problem string        `json:"problem,omitempty"`
+	Stopped bool          `json:"stopped,omitempty"` // at an entry that it cannot apply
 }
 
 // progress returns this node's replication progress.
 func (s *Store) progress() progress {
 	st := s.Status()
-	return progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem}
+	inst := s.running.Load()
+	stopped := inst != nil && inst.fsm.stopped.Load() != nil
+	return progress{st.Leader, st.LastLog, st.Applied, st.LastContact, st.Problem, stopped}
 }
 
 // handleStatus serves another node's request for this node's progress.

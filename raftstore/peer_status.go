@@ -13,6 +13,8 @@ const LeaderContactTimeout = maxPromotionSilence
 type Standing struct {
 	Led  bool   // it is the leader, or had contact with one within [LeaderContactTimeout]
 	Last uint64 // index of the last entry in its log
+
+	Stopped bool // it has stopped at an entry that it cannot apply
 }
 
 // QueryStatus requests the Raft status of the node at addr.
@@ -25,5 +27,5 @@ func QueryStatus(ctx context.Context, c Calls, addr string) (Standing, error) {
 	if err := json.Unmarshal(answer, &p); err != nil {
 		return Standing{}, fmt.Errorf("the node at %s gives an answer that cannot be read: %w", addr, err)
 	}
-	return Standing{Led: p.Leader != "" && p.Contact < LeaderContactTimeout, Last: p.Last}, nil
+	return Standing{Led: p.Leader != "" && p.Contact < LeaderContactTimeout, Last: p.Last, Stopped: p.Stopped}, nil
 }

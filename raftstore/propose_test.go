@@ -115,7 +115,14 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 		t.Skip("slow; run make test-all")
 	}
 
-	c := newCluster(t, 3)
+	// Each election needs new TLS connections, which are slow under the race detector.
+	c := newCluster(t, 3, func(_ int, cfg *Config) {
+		cfg.HeartbeatTimeout = time.Second
+		cfg.ElectionTimeout = time.Second
+		cfg.LeaseTimeout = time.Second
+		cfg.WatchInterval = 2 * time.Second
+	})
+
 	const writers, each = 6, 15
 	var group sync.WaitGroup
 	for w := range writers {

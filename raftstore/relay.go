@@ -40,7 +40,7 @@ func (s *Store) findRelay() (best relay, found bool) {
 	}
 
 	gaveUp := silence - s.cfg.HeartbeatTimeout // how long ago
-	reports := s.links.reports(linkInterval + linkTimeout)
+	reports := s.links.reports(freshReport)
 	late := s.links.lateCalls()
 
 	for _, v := range s.otherVoters() {

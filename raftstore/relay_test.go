@@ -32,6 +32,7 @@ func TestChangeIsRelayedAfterLosingTheLeader(t *testing.T) {
 		cutRaftLink(leader, far)
 		leader.cfg.Calls.Handle(callRelay, nil)
 		leader.cfg.Calls.Handle(callLinks, nil)
+		leader.links.noteStepAside() // so that it keeps the lead
 		eventually(t, "the loss of the leader", func() bool { return far.Status().Leader == "" })
 
 		if _, err := far.Propose(t.Context(), putMember("soon", "soon")); err != nil {

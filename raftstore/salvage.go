@@ -58,6 +58,9 @@ func Salvage(dir string, journal *policy.State, log *slog.Logger) (*SalvagedLog,
 	return r, nil
 }
 
+// Stopped reports whether State ends before an entry whose applying panics.
+func (r *SalvagedLog) Stopped() bool { return errors.As(r.Short, new(*applyPanic)) }
+
 // Close unlocks the log.
 func (r *SalvagedLog) Close() {
 	if r.disk != nil {
@@ -87,4 +90,17 @@ func BootstrapFromState(dir, id, addr string, s *policy.State, log *slog.Logger)
 		return errors.Join(err, sink.Cancel())
 	}
 	return sink.Close()
+}
+
+// CreateLog creates the Raft directory of a server that has just been given its ID, and so has never voted.
+func CreateLog(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+
+	d, err := openDisk(dir)
+	if err != nil {
+		return err
+	}
+	return d.Close()
 }

@@ -96,3 +96,14 @@ func (s *Store) saveLastContact(inst *instance) {
 func (st Status) String() string {
 	return fmt.Sprintf("%s in term %d, leader %q, applied %d of %d", st.Role, st.Term, st.Leader, st.Applied, st.Commit)
 }
+
+// ApplyHangs reports whether one entry has been holding up all later ones for several seconds.
+func (s *Store) ApplyHangs() bool {
+	inst := s.running.Load()
+	if inst == nil {
+		return false
+	}
+
+	began := inst.fsm.applying.Load()
+	return began != nil && time.Since(*began) > hangThreshold
+}

@@ -34,6 +34,7 @@ type successor struct {
 	Server
 	late     int // late calls on the worst link that it needs for a majority
 	progress progress
+	links    map[string]linkState // by voter; nil for an earlier release
 }
 
 // majorityLate returns the late calls on the worst link that a voter needs for a majority. late holds its links to all
@@ -46,10 +47,11 @@ func majorityLate(late map[string]int) int {
 	return slices.Sorted(maps.Values(late))[needed-1]
 }
 
-// successors returns the voters that could take over from this leader, those with the best links first.
-func (s *Store) successors() (list []successor) {
+// successors returns the voters that could take over from this leader, those with the best links first. It leaves
+// out those whose last report is older than maxAge.
+func (s *Store) successors(maxAge time.Duration) (list []successor) {
 	own := s.links.lateCalls()
-	reports := s.links.reports(maxReportAge)
+	reports := s.links.reports(maxAge)
 	last := s.Status().LastLog
 
 	for _, v := range s.otherVoters() {
@@ -60,7 +62,7 @@ func (s *Store) successors() (list []successor) {
 
 		late := maps.Clone(r.Late)
 		late[s.cfg.ServerID] = max(late[s.cfg.ServerID], own[v.ID]) // one link cannot be better from its other end
-		list = append(list, successor{v, majorityLate(late), r.progress})
+		list = append(list, successor{v, majorityLate(late), r.progress, r.Links})
 	}
 
 	slices.SortStableFunc(list, func(a, b successor) int {
@@ -77,6 +79,17 @@ func switchingPool(state *policy.State) string {
 		}
 	}
 	return ""
+}
+
+// switchoverDue reports whether, at the given state clock, a switchover is being requested or soon will be. Before that
+// it only waits for TTLs, which a new leader continues.
+func switchoverDue(state *policy.State, now int64) bool {
+	for _, h := range state.Handovers.All {
+		if h.Phase == policy.HandoverSwitching || (h.Phase == policy.HandoverLowering && h.Until < now+int64(lateHandover)) {
+			return true
+		}
+	}
+	return false
 }
 
 // importing reports whether a large change is being replicated at the given state clock.
@@ -101,28 +114,51 @@ func (f failedHandover) recovered(p progress) bool {
 	return p.Contact < time.Since(f.at) && p.Last >= f.last
 }
 
-// betterLeader returns the voter that this leader should hand over to because of its links, if there is one. failed is
-// keyed by server ID.
+// readySuccessors is like successors, but leaves out voters that have not recovered from a failed handover.
+func (s *Store) readySuccessors(maxAge time.Duration, failed map[string]failedHandover) []successor {
+	return slices.DeleteFunc(s.successors(maxAge), func(v successor) bool { return !failed[v.ID].recovered(v.progress) })
+}
+
+// steppedAsideRecently reports whether any leader has handed over by itself within stepAsidePause.
+func (s *Store) steppedAsideRecently() bool {
+	ago := s.links.sinceStepAside()
+	return ago != nil && *ago < stepAsidePause
+}
+
+// reasonToStepAside returns the voter that this leader should hand over to, and why. why is "" if it should stay.
+func (s *Store) reasonToStepAside(inst *instance, failed map[string]failedHandover) (to successor, why string) {
+	if inst.fsm.stopped.Load() != nil {
+		if list := s.readySuccessors(freshReport, failed); len(list) > 0 {
+			return list[0], "this leader has stopped applying changes"
+		}
+	}
+
+	if to, ok := s.widerLeader(failed); ok && !switchoverDue(s.State(), s.Clock()) {
+		return to, "this leader's link to a node is broken, and another voter reaches that node"
+	}
+	if to, ok := s.betterLeader(failed); ok && switchingPool(s.State()) == "" {
+		return to, "this leader's links to the other nodes are slow or lose packets"
+	}
+	return successor{}, ""
+}
+
+// betterLeader returns the voter that this leader should hand over to because its links lose packets, if there is
+// one. failed is keyed by server ID.
 func (s *Store) betterLeader(failed map[string]failedHandover) (successor, bool) {
-	if majorityLate(s.links.lateCalls()) < badLink {
-		return successor{}, false
-	}
-	if ago := s.links.sinceStepAside(); ago != nil && *ago < stepAsidePause {
-		return successor{}, false
-	}
-	if state := s.State(); switchingPool(state) != "" || importing(state, s.Clock()) {
+	if majorityLate(s.links.lateCalls()) < badLink || s.steppedAsideRecently() || importing(s.State(), s.Clock()) {
 		return successor{}, false
 	}
 
-	list := slices.DeleteFunc(s.successors(), func(v successor) bool { return !failed[v.ID].recovered(v.progress) })
+	_, own := s.links.states(s.cfg.ServerID)
+	list := slices.DeleteFunc(s.readySuccessors(maxReportAge, failed), func(v successor) bool { return v.loses(own) })
 	if len(list) == 0 || list[0].late > goodLink {
 		return successor{}, false
 	}
 	return list[0], true
 }
 
-// stepAsideOnBadLinks hands over whenever this node leads and another voter has much better links, until ctx is done.
-func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
+// runStepAside hands over whenever this node leads and another voter is much better placed, until ctx is done.
+func (s *Store) runStepAside(ctx context.Context, inst *instance) {
 	var failedAt time.Time // a handover that timed out may still succeed
 	followed := time.Now() // when this node was last not the leader
 	failed := map[string]failedHandover{}
@@ -146,12 +182,12 @@ func (s *Store) stepAsideOnBadLinks(ctx context.Context, inst *instance) {
 			continue
 		}
 
-		next, ok := s.betterLeader(failed)
-		if !ok {
+		next, why := s.reasonToStepAside(inst, failed)
+		if why == "" {
 			continue
 		}
 
-		s.log.Warn("this leader's links to the other nodes are slow or lose packets; handing over", "to", s.label(next.ID))
+		s.log.Warn(why+"; handing over", "to", s.label(next.ID))
 		if err := s.handOver(ctx, inst, next.Server); err != nil {
 			s.log.Warn("could not hand over; retrying", "error", err)
 			failedAt = time.Now()
@@ -280,7 +316,7 @@ func (s *Store) chooseSuccessor(ctx context.Context, inst *instance, to string) 
 		return Server{}, apierr.Errorf(apierr.Conflict, "the leader is the only voter, so no other node can take over")
 	}
 
-	ranked := s.successors()
+	ranked := s.successors(maxReportAge)
 	rank := func(v Server) int {
 		if i := slices.IndexFunc(ranked, func(r successor) bool { return r.ID == v.ID }); i >= 0 {
 			return i

@@ -31,12 +31,16 @@ func newLossyCluster(t *testing.T) (stores []*Store, lossy *atomic.Value) {
 	lossy = new(atomic.Value)
 	stores, stop := newMemoryCluster(t, func(c *Config) { c.Calls = &lossyCalls{Calls: c.Calls, self: c.LocalAddr, lossy: lossy} })
 	t.Cleanup(stop)
+	promoteAll(t, stores)
+	return stores, lossy
+}
 
+// promoteAll makes all stores of a memory cluster voters, and lets them measure their links.
+func promoteAll(t *testing.T, stores []*Store) {
 	for _, s := range stores[1:] {
 		eventually(t, "a new voter", func() bool { return stores[0].AddVoter(t.Context(), s.cfg.ServerID, s.cfg.LocalAddr) == nil })
 	}
 	time.Sleep(linkWindow * linkInterval)
-	return stores, lossy
 }
 
 func TestLeaderOnBadLinksStepsAside(t *testing.T) {

@@ -2,12 +2,11 @@ package raftstore
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -35,9 +34,9 @@ func (l *streamLayer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Co
 	id, addr, _ := strings.Cut(string(at), "@")
 	conn, err := l.Streams.Dial(id, addr, timeout)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", errNewConn, err)
 	}
-	return &pacedConn{Conn: conn}, nil
+	return &pacedConn{Conn: &dialedConn{Conn: conn}}, nil
 }
 
 // Close interrupts Accept. The streams belong to the port, and stay available for the next instance.
@@ -154,31 +153,4 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 // TimeoutNow makes another node start an election, to transfer leadership to it. It retries on dead connections.
 func (t *transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	return retryOnDeadConn(func() error { return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, addr), req, resp) })
-}
-
-// retryOnDeadConn calls rpc until it does not fail on a dead connection: at most once for each pooled connection, and
-// once for a new one.
-func retryOnDeadConn(rpc func() error) (err error) {
-	for range poolSize + 1 {
-		if err = rpc(); err == nil || !isDeadConn(err) {
-			return err
-		}
-	}
-	return err
-}
-
-// isDeadConn reports whether err means that the connection was closed or reset.
-func isDeadConn(err error) bool {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) ||
-		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
-		return true
-	}
-
-	// The response decoder keeps only the text of a read error.
-	for _, dead := range []error{io.EOF, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE} {
-		if strings.Contains(err.Error(), dead.Error()) {
-			return true
-		}
-	}
-	return false
 }

@@ -26,6 +26,7 @@ type JoinRequest struct {
 	ClusterAddr string   `json:"cluster"` // the address of its cluster port
 	APIAddr     string   `json:"api,omitempty"`
 	DNS         []string `json:"dns,omitempty"`
+	DNSAddress  string   `json:"dnsAddress,omitempty"`
 	CSR         []byte   `json:"csr"`     // from NewRequest
 	Feature     int      `json:"feature"` // highest feature level it can apply
 	// Replaces is the ID that the joiner had in this cluster before it lost Raft's directory. That member is removed,
