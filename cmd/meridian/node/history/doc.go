@@ -10,6 +10,7 @@
 // 64 checks share a page, a file of fixed size that is written in place. It holds 64 KiB of names and 64 * 45 KiB of
 // cells, together 2.9 MiB. 10,000 checks take 157 pages, or 461 MB, and [MaxChecks] take 922 MB. Checks beyond that
 // have no history. Verdict changes, with their ballots, go into two files of at most 16 MiB.
+// The states of services go into two of about 32 MiB; see [StateLog].
 //
 // Every 10 seconds, each page writes the 2-minute block that contains the current slot (6 KiB). Every minute, it writes
 // the current blocks of an hour and a day (30 and 12 KiB). For 10,000 checks, that costs 94 KB/s of writes to the page

@@ -37,7 +37,7 @@ type Store struct {
 	failed     bool // a write failure has been logged
 	full       bool // there are too many checks, which has been logged
 	lastMinute int64
-	verdicts   verdictLog
+	verdicts   lineLog // changes of verdicts, as JSON
 	queue      chan policy.VerdictEvent
 	totalsMu   sync.Mutex
 	totals     map[string]*sampleTotals
@@ -66,7 +66,7 @@ func Open(dir string, log *slog.Logger) *Store {
 		}
 	}
 
-	s.verdicts.dir = dir
+	s.verdicts = lineLog{dir: dir, name: "edges", limit: maxVerdictLogBytes}
 	return s
 }
 

@@ -1,0 +1,201 @@
+package history
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	maxStateLogBytes = 32 << 20
+	// heartbeat is how often a StateLog confirms that nothing has changed, and so the most that a crash loses.
+	// It does so sooner after a change, because an outage may take the node with it.
+	heartbeat = time.Minute
+)
+
+// The kinds of line in a StateLog.
+const (
+	lineAll  = "all"  // lists every service, and says nothing about the time before
+	lineHeld = "held" // the earlier states held until now
+	lineGap  = "gap"  // the states since the previous line are not known
+)
+
+// A StateLog stores the changes of the services' states. Each line has the form
+//
+//	CHECKSUM FROM TO KIND<tab>STATE NAME NAME <tab>STATE NAME ...
+//
+// The times are in Unix milliseconds, and the listed states begin at TO. FROM is the TO of the previous line, which
+// reveals a line that was lost. Each file, and each run of the node, starts with a list of all services.
+//
+// Periods may be called concurrently with the other methods, which are for one goroutine.
+type StateLog struct {
+	lines     lineLog
+	states    map[string]string
+	listed    bool      // the file has all of states
+	changedAt int64     // the TO of the last line that has states
+	retryAt   time.Time // after a failed write
+
+	reading sync.Mutex // limits Periods to one core
+
+	mu            sync.Mutex
+	written, seen int64 // the TO of the last line, and until when its states have held
+}
+
+// OpenStateLog returns the log in dir.
+func OpenStateLog(dir string) *StateLog {
+	return &StateLog{lines: lineLog{dir: dir, name: "states", limit: maxStateLogBytes}}
+}
+
+// Record notes the states at a time, by service. held reports whether the previous ones held until then. states is nil if
+// they are unchanged, and must not be modified afterwards. Names and states must not contain white space.
+func (l *StateLog) Record(now time.Time, held bool, states map[string]string) (err error) {
+	at, changed := now.UnixMilli(), l.replace(states)
+	switch {
+	case !l.listed:
+	case !held:
+		if err = l.write(l.seen, lineHeld, nil); l.listed {
+			err = l.write(at, lineGap, changed)
+		}
+	case len(changed) > 0, at-l.written >= min(heartbeat.Milliseconds(), max(1000, 3*(l.written-l.changedAt))):
+		err = l.write(at, lineHeld, changed)
+	default:
+		l.advance(l.written, at)
+	}
+
+	if wait := l.retryAt.Sub(now); err == nil && !l.listed && (wait <= 0 || wait > heartbeat) {
+		err = l.write(at, lineAll, l.states)
+	}
+	if err != nil {
+		l.retryAt = now.Add(heartbeat)
+	}
+	return err
+}
+
+// replace sets the current states and returns those that differ. A service that is gone gets the state "".
+func (l *StateLog) replace(states map[string]string) (changed map[string]string) {
+	if states == nil {
+		return nil
+	}
+
+	changed = map[string]string{}
+	for service, state := range states {
+		if l.states[service] != state {
+			changed[service] = state
+		}
+	}
+	for service := range l.states {
+		if _, ok := states[service]; !ok {
+			changed[service] = ""
+		}
+	}
+
+	l.states = states
+	return changed
+}
+
+func (l *StateLog) advance(written, seen int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.written, l.seen = written, seen
+}
+
+// write appends a line that ends at the given time.
+func (l *StateLog) write(at int64, kind string, states map[string]string) error {
+	byState := map[string][]string{}
+	for service, state := range states {
+		byState[state] = append(byState[state], service)
+	}
+
+	body := fmt.Appendf(nil, "%d %d %s", l.written, at, kind)
+	for state, services := range byState {
+		body = fmt.Appendf(body, "\t%s %s ", state, strings.Join(services, " "))
+	}
+
+	var line []byte
+	if kind == lineAll {
+		line = []byte("\n") // a crash may have left part of a line
+	}
+	err := l.lines.append(fmt.Appendf(line, "%08x %s\n", crc32.ChecksumIEEE(body), body))
+
+	if len(states) > 0 {
+		l.changedAt = at
+	}
+	l.listed = err == nil && l.lines.file != nil
+	l.advance(at, at)
+	return err
+}
+
+// Close writes what is left to write.
+func (l *StateLog) Close() {
+	if l.listed {
+		_ = l.write(l.seen, lineHeld, nil) // otherwise that time is not known
+	}
+	l.listed = false
+	l.lines.close()
+}
+
+// Periods calls visit, in order, for the periods between from and to in which a service's state is known. They never
+// overlap, even if the clock was set back.
+func (l *StateLog) Periods(service string, from, to time.Time, visit func(state string, from, to time.Time)) error {
+	l.reading.Lock()
+	defer l.reading.Unlock()
+
+	l.mu.Lock()
+	unwritten := stateLine{from: l.written, to: l.seen, kind: lineHeld}
+	l.mu.Unlock()
+
+	var state string
+	var previous int64
+	visited, name := from.UnixMilli(), []byte(" "+service+" ")
+	follow := func(line stateLine) {
+		if line.kind == lineAll || line.from != previous {
+			state = ""
+		}
+
+		begin, end := max(line.from, visited), min(line.to, to.UnixMilli())
+		if state != "" && line.kind == lineHeld && begin < end {
+			visit(state, time.UnixMilli(begin), time.UnixMilli(end))
+			visited = end
+		}
+
+		previous = line.to
+		if before, _, ok := bytes.Cut(line.states, name); ok {
+			word, _, _ := bytes.Cut(before[bytes.LastIndexByte(before, '\t')+1:], []byte(" "))
+			state = string(word)
+		}
+	}
+
+	err := l.lines.grep(nil, func(text []byte) {
+		if line, ok := parseStateLine(text); ok {
+			follow(line)
+		}
+	})
+	follow(unwritten)
+	return err
+}
+
+// A stateLine is a line of a StateLog.
+type stateLine struct {
+	from, to int64
+	kind     string
+	states   []byte
+}
+
+// parseStateLine parses a line, and reports whether it is intact.
+func parseStateLine(text []byte) (line stateLine, ok bool) {
+	prefix, body, _ := bytes.Cut(bytes.TrimSuffix(text, []byte("\n")), []byte(" "))
+	head, states, _ := bytes.Cut(body, []byte("\t"))
+	fields := strings.SplitN(string(head), " ", 3)
+	sum, err := strconv.ParseUint(string(prefix), 16, 32)
+	if err != nil || uint32(sum) != crc32.ChecksumIEEE(body) || len(fields) != 3 {
+		return line, false
+	}
+
+	from, errFrom := strconv.ParseInt(fields[0], 10, 64)
+	to, errTo := strconv.ParseInt(fields[1], 10, 64)
+	return stateLine{from, to, fields[2], states}, errFrom == nil && errTo == nil
+}
