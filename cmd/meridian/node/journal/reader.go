@@ -92,7 +92,12 @@ func (j *Journal) highestLoggedIndex(base uint64) uint64 {
 
 // readBase reads the full state that was saved at index.
 func (j *Journal) readBase(index uint64) (*policy.State, error) {
-	f, err := os.Open(j.path("base", index))
+	return readState(j.path("base", index))
+}
+
+// readState reads a file that holds a full state.
+func readState(path string) (*policy.State, error) {
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -120,16 +125,7 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 		}
 
 		b = rest
-		if e.index <= s.Index {
-			continue
-		}
-
-		c, err := change.Decode(e.data)
-		if err != nil {
-			return s, err
-		}
-
-		next, _, err := validated.Apply(s, e.index, c)
+		next, err := e.apply(&validated, s)
 		if err != nil {
 			return s, err
 		}
@@ -137,4 +133,26 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 	}
 
 	return s, nil
+}
+
+// apply returns the state that e leads to from s, or s if that includes e. It returns a panic as an error, because
+// another version may have written the entry, and the node must start all the same.
+func (e entry) apply(validated *change.ValidationCache, s *policy.State) (next *policy.State, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("applying entry %d panicked, which is a bug: %v", e.index, r)
+		}
+	}()
+
+	if e.index <= s.Index {
+		return s, nil
+	}
+
+	c, err := change.Decode(e.data)
+	if err != nil {
+		return nil, err
+	}
+
+	next, _, err = validated.Apply(s, e.index, c)
+	return next, err
 }

@@ -4,6 +4,7 @@
 //
 // Each generation of the journal has two files: base-N, the state at index N as written by change.WriteState, and
 // log-N, the changes after it. Three generations are kept, and reading starts at the newest one with an intact base.
+// While the newest state cannot be compiled, the file fallback holds the last one that can.
 //
 // The package knows nothing of Raft itself. Start reading at [Open] and [Journal.Run].
 package journal
@@ -56,6 +57,10 @@ type Journal struct {
 	durableAt time.Time // when durable was written
 	err       error
 	advanced  chan struct{} // closed when durable or err changes
+
+	fallback      *policy.State // see KeepFallback
+	fallbackKnown bool          // KeepFallback has been called; until then, the file of an earlier process stays
+	fallbackSaved bool          // the disk matches fallback
 
 	highestIndex uint64 // the highest index found at Open, even in damaged files
 	logLost      bool   // the newest log was lost, with an unknown number of changes
@@ -154,6 +159,8 @@ func (j *Journal) Replace(s *policy.State) {
 
 // Discard discards the whole journal, because its contents are wrong. The next Append or Replace starts a new one.
 func (j *Journal) Discard() {
+	j.KeepFallback(nil)
+
 	j.mu.Lock()
 	j.state = nil
 	j.queue = nil
@@ -182,14 +189,14 @@ func (j *Journal) Run(ctx context.Context) error {
 
 	for {
 		var retry <-chan time.Time
-		if err := j.flush(); err != nil {
+		if err := errors.Join(j.flushFallback(), j.flush()); err != nil {
 			j.log.Error("the journal cannot be written; DNS is still served, but a restart without peers would serve older data", "error", err)
 			retry = time.After(retryAfter)
 		}
 
 		select {
 		case <-ctx.Done():
-			return j.flush()
+			return errors.Join(j.flushFallback(), j.flush())
 		case <-j.wake:
 		case <-retry:
 		}
