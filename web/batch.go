@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
 // changesRequest is the body of POST /changes: an api.Changes decoded into policy types.
@@ -164,8 +165,12 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 		}
 	}
 
+	if slices.ContainsFunc(in.Changes, func(i changeItem) bool { return i.PutZone != nil }) {
+		result.Warnings = append(result.Warnings, s.danglingWarnings(before)...)
+	}
 	if slices.ContainsFunc(in.Changes, changeItem.changesConfig) {
 		result.Warnings = append(result.Warnings, s.snapshotWarnings()...)
+		result.Warnings = append(result.Warnings, suggest.CertificateWarnings(before, s.cfg.Node.State())...)
 	}
 	s.writeJSON(c, http.StatusOK, result)
 }

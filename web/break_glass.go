@@ -3,7 +3,9 @@ package web
 import (
 	"context"
 	"encoding/base32"
+	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -12,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -23,7 +26,7 @@ type Local interface {
 	Is(token string) bool
 	// Controls returns the break-glass drains, which apply only on this node.
 	Controls() []policy.Control
-	// Drain creates a break-glass drain while the node has no leader. The usual safety rules apply to it. If c has
+	// Drain creates a break-glass drain while the node is behind. The usual safety rules apply to it. If c has
 	// the ID of a drain that is in force, Drain returns that one.
 	Drain(ctx context.Context, c policy.Control, lasts units.Duration) (policy.Control, error)
 	// Lift ends a break-glass drain.
@@ -32,6 +35,18 @@ type Local interface {
 	Note(auditlog.LocalEntry) error
 	// Acts returns the latest entries of the local audit log, newest first.
 	Acts() ([]auditlog.LocalEntry, error)
+}
+
+// suspender is implemented by a [Local] that can take the cluster's drains out of force on its node.
+type suspender interface {
+	// CanSuspend reports whether the node is behind.
+	CanSuspend() bool
+	// Suspend suspends a drain until the node catches up, or until the returned time.
+	Suspend(ctx context.Context, id string) (until time.Time, err error)
+	// ServedState returns the state that the node answers from, which is not the newest if that does not compile.
+	ServedState() *policy.State
+	// TokenFile returns the path of the break-glass token.
+	TokenFile() string
 }
 
 // noLocal implements Local for a node without break-glass access or a local audit log.
@@ -129,6 +144,53 @@ func (s *server) liftLocally(c *gin.Context, v policy.Control) {
 
 	state := s.cfg.Node.State()
 	s.writeJSON(c, http.StatusOK, api.WriteResult{Revision: state.Revision, Index: state.Index, Warnings: []string{}, Nodes: []api.Publication{}, Unpublished: []string{}})
+}
+
+// suspendLocally handles DeleteControl of one of the cluster's controls for the break-glass token.
+func (s *server) suspendLocally(c *gin.Context, id string, params api.DeleteControlParams) {
+	local, ok := s.cfg.Local.(suspender)
+	if !ok || !local.CanSuspend() {
+		s.writeError(c, apierr.Errorf(forbidden, "the break-glass (emergency) token cannot undo %s while this node is up to date; use an operator token instead", id))
+		return
+	}
+	if params.Over != "" {
+		s.writeError(c, apierr.Errorf(apierr.Invalid, `the break-glass token can only suspend a drain at once; leave out "over" (--over)`))
+		return
+	}
+
+	state := local.ServedState()
+	until, err := local.Suspend(c.Request.Context(), id)
+	if err != nil {
+		s.auditBreakGlass(c, "suspension of "+id+" failed: "+err.Error())
+		s.writeError(c, err)
+		return
+	}
+
+	drain, _ := state.Controls.Get(id)
+	s.auditBreakGlass(c, "suspension of "+id+", the drain of "+drain.Target)
+	warning := fmt.Sprintf("the drain is suspended only on this node, and applies again when the node catches up, or at %s", until.UTC().Format(time.RFC3339))
+	s.writeJSON(c, http.StatusOK, api.WriteResult{Revision: state.Revision, Index: state.Index, Warnings: []string{warning}, Nodes: []api.Publication{}, Unpublished: []string{}})
+}
+
+// offerSuspensions replaces a report's commands that lift a drain with ones that work on a node that is behind. While
+// there is a leader, an ordinary lift is better unless clients are suffering.
+func (s *server) offerSuspensions(report *api.StatusReport) {
+	local, ok := s.cfg.Local.(suspender)
+	if !ok || !local.CanSuspend() {
+		return
+	}
+
+	offer := func(command *string, urgent bool) {
+		if (urgent || report.Cluster.Leader == "") && strings.HasPrefix(*command, "meridian undrain ") {
+			*command += " --break-glass --token-file " + wording.ShellQuote(local.TokenFile())
+		}
+	}
+	for i := range report.Problems {
+		offer(&report.Problems[i].Command, report.Problems[i].Tone == "down")
+	}
+	for i := range report.Work {
+		offer(&report.Work[i].Command, false)
+	}
 }
 
 // ListNodeAudit responds with this node's local audit log.

@@ -76,6 +76,7 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		w := serve(s, r.WithContext(ctx))
 		cancel()
 		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /capacity" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
+		reads = reads || strings.HasPrefix(call, "POST /suggestions/")
 
 		allowed := reads || call == "POST /controls"
 		if (w.Code == http.StatusForbidden) == allowed {

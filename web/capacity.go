@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -110,6 +111,11 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 		return
 	}
 
+	for _, f := range report.Losses {
+		assess.MarkOverloaded(f)
+	}
+	assess.MarkOverloaded(report.Change)
+
 	report.Draft = params.Draft
 	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
 	s.writeJSON(c, http.StatusOK, report)
@@ -154,6 +160,7 @@ func (s *server) changeForecast(comparison *snapshot.Comparison, next *policy.St
 		return nil
 	}
 	if f := comparison.Forecast(s.cfg.Now().UnixNano()); len(f.Targets) > 0 && f.Targets[0].Affected {
+		assess.MarkOverloaded(f)
 		return f
 	}
 	return nil

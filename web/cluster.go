@@ -101,6 +101,12 @@ func (s *server) auditStepDown(c *gin.Context, note change.Change, previous, lea
 	}
 }
 
+// forceExpeller is implemented by a [Node] whose Expel refuses a member that still answers DNS queries.
+type forceExpeller interface {
+	// ForceExpel is like Expel, but does not query the member's DNS address.
+	ForceExpel(ctx context.Context, label string, c change.Change) (policy.Outcome, error)
+}
+
 // RemoveMember permanently removes a member from the cluster.
 func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMemberParams) {
 	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
@@ -109,11 +115,16 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 		return
 	}
 
+	expel := s.cfg.Node.Expel
+	if node, ok := s.cfg.Node.(forceExpeller); ok && params.Force != nil && *params.Force {
+		expel = node.ForceExpel
+	}
+
 	out, done := s.cfg.Node.State().Requests.Get(ch.Request)
 	if done && ch.Request != "" { // a retry: the member has already been removed
 		out.Replayed = true
 	} else {
-		out, err = s.cfg.Node.Expel(context.WithoutCancel(c.Request.Context()), label, ch)
+		out, err = expel(context.WithoutCancel(c.Request.Context()), label, ch)
 	}
 
 	if err == nil && out.Refused != nil {

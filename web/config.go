@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
 func (s *server) GetConfig(c *gin.Context) { s.writeConfig(c, s.cfg.Node.State()) }
@@ -86,6 +87,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
+	r.Warnings = append(r.Warnings, suggest.CertificateWarnings(before, s.cfg.Node.State())...)
 	s.writeJSON(c, http.StatusOK, r)
 }
 

@@ -102,13 +102,11 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	recordWarnings := make(chan []string, 1)
 	go func() {
 		recordWarnings <- slices.Concat(
-			s.unreliableWarnings(state, control.ID), s.twinWarnings(state, control), staticWarnings(state, control), secondaryWarnings(state, control.ID),
+			s.twinWarnings(state, control), staticWarnings(state, control), secondaryWarnings(state, control.ID),
 		)
 	}()
-	var outages, overloads []string
-	var gaveWay bool
+	var overloads []string
 	var wg sync.WaitGroup
-	wg.Go(func() { outages, gaveWay = s.outageWarnings(state, control.ID) })
 	ctx := c.Request.Context()
 	wg.Go(func() { overloads = s.controlLoadWarnings(ctx, state, control.ID) })
 	overlap := make(chan policy.ControlOverlap, 1)
@@ -119,8 +117,12 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		nodes = append(nodes, w.Nodes[i].Publication)
 	}
 
+	// The control is published by now, so assessing it takes no CPU from that.
+	outages, gaveWay := s.outageWarnings(state, control.ID)
+	unreliable := s.unreliableWarnings(state, control.ID)
+
 	wg.Wait()
-	out.Warnings = slices.Concat(outages, overloads, out.Warnings, <-recordWarnings, state.WriterWarnings(control.ID))
+	out.Warnings = slices.Concat(outages, overloads, out.Warnings, unreliable, <-recordWarnings, state.WriterWarnings(control.ID))
 	r := s.newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)
@@ -139,6 +141,10 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 // ListControls responds with the cluster's controls and this node's break-glass drains, oldest first.
 func (s *server) ListControls(c *gin.Context) {
 	state := s.cfg.Node.State()
+	if local, ok := s.cfg.Local.(suspender); ok && callerOf(c).breakGlass {
+		state = local.ServedState()
+	}
+
 	controls := make([]policy.Control, 0, state.Controls.Len())
 	for _, v := range state.Controls.All {
 		controls = append(controls, v)
@@ -209,7 +215,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 		return
 	}
 	if callerOf(c).breakGlass {
-		s.writeError(c, apierr.Errorf(forbidden, "the break-glass (emergency) token cannot undo %s: it can only undo drains that it made on this node; use an operator token instead", id))
+		s.suspendLocally(c, id, params)
 		return
 	}
 

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 )
@@ -13,28 +15,56 @@ import (
 // maxOutages limits the services listed in a control's outages.
 const maxOutages = 10
 
-// locallyDownChecks returns the checks that this node considers down by its own verdicts, in island mode.
-func (s *server) locallyDownChecks() map[string]bool {
-	if snap, err := s.cfg.Node.Snapshot(); err == nil {
-		return snap.LocallyDown()
+// servedWith returns what this node serves with the control id, or would serve once that has taken full effect. It
+// returns nil if there is nothing to assess.
+func (s *server) servedWith(state *policy.State, id string, fullEffect bool) *snapshot.Snapshot {
+	c, ok := state.WithControls(s.cfg.Local.Controls()).Controls.Get(id)
+	snap, err := s.cfg.Node.Snapshot()
+	if !ok || err != nil || assess.Untroubled(snap) {
+		return nil
+	}
+
+	if fullEffect && c.Phase != policy.InForce {
+		c.Phase, c.Ramp = policy.InForce, nil
+	} else if snap.State.Controls.Has(id) {
+		return snap
+	}
+
+	assumed, err := snap.WithControl(c)
+	if err != nil {
+		return snap
+	}
+	return assumed
+}
+
+// outagesWith returns the outages in which the control id has a part, now or once it has taken full effect.
+func (s *server) outagesWith(state *policy.State, id string, fullEffect bool) []safety.Outage {
+	if snap := s.servedWith(state, id, fullEffect); snap != nil {
+		return s.reporter.Outages(snap, id)
 	}
 	return nil
 }
 
 // addOutages adds to a the services that the control currently leaves with no working endpoint.
 func (s *server) addOutages(a *api.Control, state *policy.State) {
-	a.Outages, a.GaveWay = describeOutages(safety.Outages(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks()), a.Id, (*safety.Outage).String)
+	a.Outages, a.GaveWay = describeOutages(s.outagesWith(state, a.Id, false), a.Id, (*safety.Outage).String)
+}
+
+// couldEndOutage reports whether the control id keeps a working endpoint from a service that has no other.
+func (s *server) couldEndOutage(state *policy.State, id string) bool {
+	return slices.ContainsFunc(s.outagesWith(state, id, false), func(o safety.Outage) bool {
+		return slices.ContainsFunc(o.Holding, func(c *policy.Control) bool { return c.ID == id })
+	})
 }
 
 // outageWarnings describes the services that a control leaves with no working endpoint once it has taken full effect.
 func (s *server) outageWarnings(state *policy.State, id string) (warnings []string, gaveWay bool) {
-	return describeOutages(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id), id, (*safety.Outage).String)
+	return describeOutages(s.outagesWith(state, id, true), id, (*safety.Outage).String)
 }
 
 // predictOutages is like outageWarnings for the dry run of a control, which nobody can lift.
 func (s *server) predictOutages(state *policy.State, id string) []string {
-	outages := safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id)
-	warnings, _ := describeOutages(outages, id, func(o *safety.Outage) string {
+	warnings, _ := describeOutages(s.outagesWith(state, id, true), id, func(o *safety.Outage) string {
 		if o.GaveWay || len(o.Holding) == 0 {
 			return o.String()
 		}
@@ -48,8 +78,12 @@ func (s *server) predictOutages(state *policy.State, id string) []string {
 
 // unreliableWarnings warns of the unreliable pools to which the control id may move clients.
 func (s *server) unreliableWarnings(state *policy.State, id string) []string {
-	snap, err := s.cfg.Node.Snapshot()
-	if err != nil || !state.Controls.Has(id) {
+	if !state.Controls.Has(id) || len(state.PoolsInIncident()) == 0 {
+		return nil
+	}
+
+	snap := s.servedWith(state, id, true)
+	if snap == nil {
 		return nil
 	}
 	return status.UnreliableWarnings(snap, state.Controls.Ref(id))
@@ -62,7 +96,7 @@ func describeOutages(all []safety.Outage, id string, describe func(*safety.Outag
 	for i := range all {
 		o := &all[i]
 		holds := slices.ContainsFunc(o.Holding, func(c *policy.Control) bool { return c.ID == id && c.GiveWay })
-		if !slices.Contains(o.Controls, id) || (o.GaveWay && !holds) {
+		if o.GaveWay && !holds {
 			continue
 		}
 

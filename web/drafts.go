@@ -112,7 +112,7 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 		if err != nil {
 			return nil, err
 		}
-		return change.EncodeBody(batch)
+		return change.Encode(change.Change{Body: batch, Undoes: *in.Undo})
 	}
 
 	if in.Undo != nil || (in.Rollback == nil) == (in.Changes == nil) {
@@ -200,7 +200,7 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	resp.Ttls = p.TTLs
 	resp.Rechecked = p.Rechecked
 	resp.Effects = append(resp.Effects, p.Effects...)
-	resp.Warnings = append(resp.Warnings, slices.Concat(p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
+	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.dangling, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
 	resp.Health = compareHealth(p.before, p.after)
 	return nil
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // maxVerdictRows limits the rows in a response. Those that stand in the way come first.
@@ -68,7 +68,12 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	}
 
 	facts, twins := w.Facts(), s.twinsOf(state, v)
-	facts.Obstacles = append(facts.Obstacles, a.Outages...)
+	if len(a.Outages) > 0 && s.couldEndOutage(state, v.ID) {
+		facts.Obstacles = append(facts.Obstacles, a.Outages...)
+	} else { // a broken server can always be rebooted
+		facts.Caveats = append(facts.Caveats, a.Outages...)
+	}
+
 	if v.HasStepsLeft() {
 		facts.Obstacles = append(facts.Obstacles, "its ramp has steps left")
 	}
@@ -96,11 +101,11 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		facts.Caveats = append(facts.Caveats, "other services may use the same servers")
 	}
 
-	if a.Tail != nil && w.State == policy.WindowDrained && len(a.Outages) == 0 {
-		if snap, err := s.cfg.Node.Snapshot(); err == nil {
-			status.AddUnreliableFacts(&facts, snap, &v)
+	if w.State == policy.WindowDrained {
+		s.addDestinations(&facts, assess.Endpoints(state, &v), a.Tail != nil)
+		if a.Tail != nil && len(a.Outages) == 0 {
+			qualifyTail(a.Tail, traffic.query, evidence, facts)
 		}
-		qualifyTail(a.Tail, traffic.query, evidence, facts)
 	}
 
 	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
@@ -108,6 +113,22 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 
 	answering := s.stillAnswering(state, v, twins.InUse)
 	a.Verdict.StillAnswering = answering[:min(len(answering), maxVerdictRows)]
+}
+
+// addDestinations adds to facts how the clients of some drained endpoints fare. Unless their traffic is measured, the
+// verdict cannot be safe, so it needs no qualifications and gets only the obstacles.
+func (s *server) addDestinations(facts *tail.Facts, endpoints []string, measured bool) {
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil {
+		return
+	}
+
+	all := *facts
+	assess.Of(snap, 0).AddDrainFacts(&all, endpoints)
+	facts.Obstacles = all.Obstacles
+	if measured {
+		*facts = all
+	}
 }
 
 // qualifyTail gives t a problem if its total looks better than the evidence is. Programs that were written before the

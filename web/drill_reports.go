@@ -34,6 +34,7 @@ func (s *server) ListReports(c *gin.Context) {
 		all[i].Steps = nil
 		all[i].Timeline = nil
 		all[i].Tail = nil
+		all[i].Summary = nil
 		list.Items = append(list.Items, s.renderReport(&all[i], practice))
 	}
 
@@ -80,7 +81,7 @@ func (s *server) GetReport(c *gin.Context, id string) {
 func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Report {
 	out := api.Report{
 		Id: v.ID, Kind: api.ReportKind(v.Kind), Title: v.Title, Drill: v.Drill, Plan: v.Plan, Targets: v.Targets, Result: v.Result, Code: v.Code, Problem: s.display(v.Problem), Actor: v.Actor, ActorName: s.actorName(v.Actor),
-		Reason: v.Reason, Missing: v.Missing,
+		Reason: v.Reason, Missing: v.Missing, Summary: v.Summary, Incidents: v.Incidents,
 		Practice: practice, Met: v.Met, Cut: v.Cut, Steps: s.renderSteps(v.Steps), Checks: s.renderChecks(v.Checks), Timeline: s.renderNotes(v.Timeline),
 		At: api.ReportTimes{Decided: clockTime(v.At.Decided), Committed: clockTime(v.At.Committed), Published: clockTime(v.At.Published), Closed: clockTime(v.At.Closed), Restored: clockTime(v.At.Restored),
 			Recovered: clockTime(v.At.Recovered), Ended: clockTime(v.At.Ended), First: clockTime(v.At.First)},

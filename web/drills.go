@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// StartDrill starts a run of a drill plan.
+// StartDrill starts a run of a drill plan, or a simulated outage.
 func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 	var in api.DrillStart
 	data, err := readJSON(c, maxSmallBody, &in)
@@ -29,12 +29,14 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 		ch.Reason = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason)
 		err = validateReason(ch.Reason)
 	}
+	if err == nil {
+		ch.Body, err = drillStart(callerOf(c), in)
+	}
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	ch.Body = change.StartDrill{Plan: in.Plan, Practice: in.Practice}
 	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {
 		return
@@ -115,8 +117,13 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 		return
 	}
 
-	out := api.Preflight{Plan: name, Steps: s.renderSteps(o.Spec.Compile())}
-	checks := s.cfg.Node.Preflight(c.Request.Context(), &o.Spec)
+	s.writePreflight(c, &o.Spec)
+}
+
+// writePreflight responds with the checks and the steps of a plan.
+func (s *server) writePreflight(c *gin.Context, plan *policy.DrillPlan) {
+	out := api.Preflight{Plan: plan.Name, Steps: s.renderSteps(plan.Compile())}
+	checks := s.cfg.Node.Preflight(c.Request.Context(), plan)
 	out.Ok = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail })
 	out.Checks = s.renderChecks(checks)
 	s.writeJSON(c, http.StatusOK, out)
@@ -192,8 +199,8 @@ func stepText(st *policy.DrillStepRun) string {
 		return strings.Join(st.LowerTTL, ", ")
 	case policy.StepDrain:
 		return withDuration(strings.Join(st.Drain, ", "), st.MinDuration())
-	case policy.StepForceDown:
-		return strings.Join(st.ForceDown, ", ")
+	case policy.StepForceDown, policy.StepOutage:
+		return strings.Join(st.Targets(), ", ")
 	case policy.StepVantage:
 		return st.IgnoreVantage
 	case policy.StepSilence:

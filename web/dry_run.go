@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
 // maxPlans limits the plans (dry runs) that are computed at once.
@@ -100,6 +101,8 @@ type changePreview struct {
 	before, after *snapshot.Snapshot
 	diff          stateDiff
 	capacity      *capacity.Forecast
+	lost          []string // the warnings of lost names, which the change's outcome has too
+	dangling      []string
 	warnings      []string // about the change, not about the configuration that results
 }
 
@@ -120,7 +123,9 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 
 	p.diff = diffStates(state, next, p.before, p.after)
 	p.capacity = s.changeForecast(p.Settled, next)
-	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next), truncationWarnings(p.diff.more, p.More))
+	p.lost, p.dangling = change.LossWarnings(state, next)
+	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next),
+		suggest.CertificateWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
 }
 
@@ -131,9 +136,12 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 		return planResponse{}, err
 	}
 
+	for _, text := range p.dangling {
+		out.Warn(message.Coded(message.DanglingRecords, "%s", text))
+	}
 	return planResponse{
 		ConfigResult: api.ConfigResult{
-			DryRun: true, Revision: rev, Index: state.Index,
+			DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),
 			Warnings: append([]string{}, slices.Concat(out.Warnings, p.after.Warnings(), p.warnings)...), WarningCodes: warningCodes(out),
 			More: p.diff.more, Records: p.diff.records, Ttls: p.TTLs, Rechecked: p.Rechecked, Deletes: &p.diff.deletes,
 		},

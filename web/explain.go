@@ -130,6 +130,7 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 		text = "asn/" + m[1]
 	}
 
+	text = countryByName(text)
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "city":
 		city, ok := geo.FindCity(rest)

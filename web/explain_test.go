@@ -61,7 +61,7 @@ func TestExplainForEachKindOfClient(t *testing.T) {
 
 	explain("city/seattle").mentions(`"client": "city/US-WA/Seattle"`, "by country only")
 	explain("as64500").wantStatus(200).mentions(`"client": "asn/64500"`)
-	for _, client := range []string{"city/Nowhere", "city/", "country/Germany", "asn/x", "asn", "AS0"} {
+	for _, client := range []string{"city/Nowhere", "city/", "country/Atlantis", "asn/x", "asn", "AS0"} {
 		explain(client).wantProblem(400, "bad-request")
 	}
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"strconv"
 	"sync"
 
 	"github.com/gin-gonic/gin"
@@ -17,6 +18,16 @@ import (
 
 // behindWarning accompanies the result of a write that this node has yet to apply.
 const behindWarning = "the change is committed, but this node is behind and has not applied it yet; until it has, its answers, reads and warnings may reflect the earlier state"
+
+// markOldReads is middleware that tells the callers of a node that is behind how many seconds old its data may be.
+func (s *server) markOldReads(c *gin.Context) {
+	if s.cfg.Behind == nil || c.GetString(actorKey) == "" {
+		return
+	}
+	if d := s.cfg.Behind(); d > 0 {
+		c.Header("X-Behind", strconv.Itoa(int(d.Seconds())))
+	}
+}
 
 // acknowledgedWrites holds the position of the newest write that this node has reported as committed.
 type acknowledgedWrites struct {

@@ -16,6 +16,9 @@ info:
     A write returns once every reachable node serves the change and has it on disk, or after 2 seconds.
     Either way, the change is committed. `unpublished` lists the nodes that are behind.
 
+    **Reads** come from the node that you ask. If it is behind the cluster, `X-Behind` says for how many seconds.
+    On such a node, deleting one of the cluster's drains with the break-glass token only suspends it there.
+
     **Errors** use problem JSON (RFC 9457) with a `kind`:
 
     - `unauthenticated` (401): the token is missing or unknown.
@@ -97,7 +100,7 @@ paths:
         Use `If-Match: "0"` to create only.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: text/dns' --data-binary @example.com.zone -X PUT http://127.0.0.1:8080/api/v1/zones/example.com`
-      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
       requestBody:
         required: true
         content:
@@ -320,7 +323,7 @@ paths:
         Meridian raises the serial only if the zone has secondaries or takes dynamic updates; otherwise write a new SOA.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"ttl":300,"records":["10 mx1.example.net."]}' http://127.0.0.1:8080/api/v1/zones/example.com/rrsets/mail.example.com/MX`
-      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/RRsetWrite'}}}
@@ -382,6 +385,63 @@ paths:
           description: The differences and their effect on answers.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ConfigResult'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /changes/probe:
+    post:
+      operationId: probeChanges
+      tags: [config]
+      summary: Try the health checks of a batch of changes
+      description: |
+        Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+        The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+        review, is refused here too, and nothing is probed. Needs feature level 14.
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Changes'}}}
+      responses:
+        '200':
+          description: The result of each check.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Trial'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /suggestions/service:
+    post:
+      operationId: suggestService
+      tags: [config]
+      summary: Build a service from its name, health check and servers
+      description: Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ServiceOutline'}}}
+      responses:
+        '200':
+          description: The new objects, with the recommended values.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ServiceSuggestion'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /suggestions/zone:
+    post:
+      operationId: suggestZone
+      tags: [config]
+      summary: Build a zone that the nodes serve
+      description: Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ZoneOutline'}}}
+      responses:
+        '200':
+          description: The new zone.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ZoneSuggestion'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /suggestions/monitor:
+    get:
+      operationId: suggestMonitor
+      tags: [config]
+      summary: Read the recommended settings of a monitor
+      description: These are not the defaults, so a monitor must spell them out.
+      responses:
+        '200':
+          description: An HTTPS monitor with the recommended settings.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Monitor'}}}
         default: {$ref: '#/components/responses/Refused'}
   /config:
     get:
@@ -1385,6 +1445,7 @@ paths:
         A run first collects any required approvals and runs its preflight checks.
         A failed check ends it.
         A `practice` run does the preflight and schedules the steps, but changes nothing else.
+        With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
         The run survives a change of leader.
         Wait for its result with `GET /drills/{id}?until=finished`.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -1396,6 +1457,20 @@ paths:
           description: The run was created.
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/DraftWritten'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /outage-preflight:
+    get:
+      operationId: preflightOutage
+      tags: [drills]
+      summary: Run the preflight checks of a simulated outage that has no stored plan
+      description: Creates no run and changes nothing. Waits up to 1 second for the other nodes. Needs feature level 14.
+      parameters:
+        - {name: outage, in: query, required: true, description: 'A target of the outage. Repeat it for several.', schema: {type: array, items: {type: string}}, example: [region/us-east]}
+        - {name: rto, in: query, description: 'The recovery time objective, 1s to 24h.', schema: {type: string}, example: 1m}
+      responses:
+        '200':
+          description: The checks and the planned steps.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Preflight'}}}
         default: {$ref: '#/components/responses/Refused'}
   /drill-plans/{name}/preflight:
     parameters: [{name: name, in: path, required: true, description: 'The name of the drill plan.', schema: {type: string}, example: weekly}]
@@ -1443,6 +1518,53 @@ paths:
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       responses:
         '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /incidents:
+    get:
+      operationId: listIncidents
+      tags: [seeing]
+      summary: List incidents
+      description: |
+        Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
+        Drains and drills are not incidents.
+        Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+      parameters:
+        - {name: service, in: query, description: 'Only the incidents of this service, and only their effects on it. It may have been deleted.', schema: {type: string}, example: www.example.com}
+        - {name: country, in: query, description: 'Only the incidents that may have moved clients in this country out of their pool, or given them errors.', schema: {type: string}, example: BR}
+        - {name: since, in: query, description: Only incidents that had not ended by this time., schema: {type: string, format: date-time}}
+        - {name: until, in: query, description: Only incidents that had begun by this time., schema: {type: string, format: date-time}}
+        - {name: limit, in: query, description: 'The most incidents to return, up to 1,000. Defaults to 100.', schema: {type: integer}}
+      responses:
+        '200':
+          description: The incidents, newest first, without effects or reports.
+          content: {application/json: {schema: {$ref: '#/components/schemas/IncidentList'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /incidents/{id}:
+    parameters: [{name: id, in: path, required: true, description: The incident ID., schema: {type: string}, example: i20260102-030405}]
+    get:
+      operationId: getIncident
+      tags: [seeing]
+      summary: Read an incident
+      responses:
+        '200':
+          description: The incident.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Incident'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /services/{name}/availability:
+    parameters: [{name: name, in: path, required: true, description: A name of the service. It may have been deleted., schema: {type: string}, example: www.example.com}]
+    get:
+      operationId: getAvailability
+      tags: [seeing]
+      summary: Read a service's availability
+      description: |
+        Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
+        Time for which the node has no record is unknown, and never counts as up.
+      parameters:
+        - {name: over, in: query, description: 'The period, which ends now. The default and the maximum are 90d.', schema: {type: string}, example: 30d}
+      responses:
+        '200':
+          description: The availability, in total and by day.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Availability'}}}
         default: {$ref: '#/components/responses/Refused'}
   /reports:
     get:
@@ -2643,11 +2765,13 @@ paths:
       description: |
         Stop a node before you remove it.
         Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
+        Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
         You can remove a running agent.
         The member leaves every quorum, and a node also loses its Raft vote.
         Its ID can never rejoin, but the machine can join again with an empty data directory.
       parameters:
         - {name: node, in: path, required: true, description: The member's label or ID., schema: {type: string}, example: ns3}
+        - {name: force, in: query, description: Remove the node although its DNS address still answers., schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
       responses:
@@ -3277,6 +3401,7 @@ paths:
         - {name: code, in: query, description: The authorization code., schema: {type: string}, example: SplxlOBeZQQYbYS6WxSbIA}
         - {name: state, in: query, description: The state value that was sent to the provider., schema: {type: string}, example: af0ifjsldkj}
         - {name: error, in: query, description: The provider's reason for rejecting the log-in., schema: {type: string}, example: access_denied}
+        - {name: error_description, in: query, description: The provider's explanation of the error., schema: {type: string}, example: The user is not assigned.}
       responses:
         '302':
           description: A redirect to the UI, with the session cookie.
@@ -3398,7 +3523,7 @@ components:
       description: A warning that programs can act on.
       required: [code, message]
       properties:
-        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept` or `service-empty`.'}
+        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `dangling-records` or `nameservers-replaced`.'}
         message: {type: string, description: 'The text, as in `warnings`.'}
       examples: [{"code": "control-back", "message": "the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}]
     Publication:
@@ -3887,6 +4012,7 @@ components:
         nodes: {type: array, description: The progress of each node. Absent for a dry run., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not published the change yet. Absent for a dry run., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
+        notes: {type: array, description: 'Dry run only: how long each new monitor takes to fail over, and which keys would shorten that.', items: {type: string}}
         dryRun: {type: boolean, description: 'This was a dry run, and nothing changed.'}
         changes: {type: array, description: 'Dry run only: up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}
         more: {type: integer, description: 'Dry run only: the number of differences not listed in `changes`.'}
@@ -4594,7 +4720,7 @@ components:
       type: object
       description: >-
         A limit that operator changes and drills must respect.
-        Set one or more of atLeast, atMost, maxLoad, neverTogether, gate, minBetween and freeze.
+        Set one or more of atLeast, atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween and freeze.
         All that you set must hold.
       additionalProperties: false
       required: [name]
@@ -4628,6 +4754,7 @@ components:
             drained: {type: integer, minimum: 1, description: The maximum number., examples: [1]}
             of: {type: string, enum: [region, provider, az, pool], x-default: region, description: The kind of target to count.}
         maxLoad: {type: string, pattern: '^[0-9]+%$', description: 'Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%. An unknown load or capacity refuses it too.', examples: ['90%']}
+        maxRemoved: {type: string, pattern: '^[0-9]+%$', description: 'Refuses a change that removes over ten names and over this share of a zone (1% to 100%), deletes every service, or replaces all NS records of a zone. Needs feature level 14.', examples: ['20%']}
         neverTogether: {type: array, minItems: 2, items: {type: string}, description: At most one of these targets can be drained at a time., examples: [[region/us-east, region/us-west]]}
         gate: {type: string, description: 'A switch (PUT /switches/{name}) that must be on to start or lift the controls that this rule covers.', examples: [change-window]}
         twoPeople: {type: boolean, x-default: false, description: 'With gate: the switch and the control must be changed by different people.'}
@@ -4657,7 +4784,7 @@ components:
       examples: [{"name": "keep-one", "service": "www.example.com", "atLeast": {"regions": 1}}]
     Receiver:
       type: object
-      description: A destination for notifications. Set exactly one of webhook, slack, pagerduty or alertmanager.
+      description: A destination for notifications. Set exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord.
       additionalProperties: false
       required: [name]
       properties:
@@ -4694,6 +4821,34 @@ components:
           properties:
             url: {type: string, maxLength: 2048, description: 'The base URL, without /api/v2/alerts.', examples: ['https://alertmanager.example.com']}
             authorization: {$ref: '#/components/schemas/SecretRef', description: Value of the Authorization header.}
+        email:
+          type: object
+          description: Sends email through an SMTP server. Needs feature level 14.
+          additionalProperties: false
+          required: [host, from, to]
+          properties:
+            host: {type: string, maxLength: 254, description: The mail server's name or address., examples: [smtp.example.com]}
+            port: {type: integer, minimum: 1, maximum: 65535, description: 'Defaults to 587, or to 465 with implicit TLS, or to 25 without TLS.', examples: [587]}
+            tls: {type: string, enum: [starttls, implicit, none], x-enum-varnames: [ReceiverEmailTlsStarttls, ReceiverEmailTlsImplicit, ReceiverEmailTlsNone], description: 'Defaults to starttls, or to implicit on port 465. none works only for hosts in the nodes'' notifications.allow, and without a password.'}
+            ca: {$ref: '#/components/schemas/SecretRef', description: 'PEM certificates to trust instead of the system''s.'}
+            username: {type: string, maxLength: 255, description: The name to log in with., examples: [meridian]}
+            password: {$ref: '#/components/schemas/SecretRef', description: The password for the username.}
+            from: {type: string, maxLength: 254, description: 'The sender''s address, without a name.', examples: [meridian@example.com]}
+            to: {type: array, minItems: 1, maxItems: 20, items: {type: string}, description: The recipients' addresses., examples: [[ops@example.com]]}
+        teams:
+          type: object
+          description: A Microsoft Teams workflow with a webhook trigger. Needs feature level 14.
+          additionalProperties: false
+          required: [url]
+          properties:
+            url: {$ref: '#/components/schemas/SecretRef', description: 'The webhook URL, stored as a secret.'}
+        discord:
+          type: object
+          description: A Discord webhook. Needs feature level 14.
+          additionalProperties: false
+          required: [url]
+          properties:
+            url: {$ref: '#/components/schemas/SecretRef', description: 'The webhook URL, stored as a secret.'}
         route: {$ref: '#/components/schemas/Route'}
       examples: [{"name":"oncall","webhook":{"url":"https://alerts.example.com/meridian","secret":{"secret":"hook"}},"route":{"severities":["critical"]}}]
     Route:
@@ -4712,7 +4867,7 @@ components:
       required: [name, kind]
       properties:
         name: {type: string, description: The name.}
-        kind: {type: string, enum: [webhook, slack, pagerduty, alertmanager], description: The kind of receiver.}
+        kind: {type: string, enum: [webhook, slack, pagerduty, alertmanager, email, teams, discord], description: The kind of receiver.}
         owner: {type: string, description: The tool that manages the receiver. Absent if there is none.}
         lastSuccess: {type: string, format: date-time, description: 'The time of the last successful delivery, by the leader''s clock.'}
         lastFailure: {type: string, format: date-time, description: When an attempt last failed.}
@@ -4738,10 +4893,10 @@ components:
         attempts: {type: integer, minimum: 1, description: The number of attempts.}
         notices: {type: integer, minimum: 1, description: The number of notices in the message.}
         text: {type: string, description: The first notice and a count of the rest.}
-        code: {type: integer, description: 'The HTTP status of the last response, if any.'}
+        code: {type: integer, description: 'The HTTP status or SMTP reply code of the last response, if any.'}
         error: {type: string, description: Why the last attempt failed. Never contains a URL or credential.}
         test: {type: boolean, description: This was a test notification.}
-      examples: [{"id":"9f2c","receiver":"oncall","at":"2026-01-02T03:04:05Z","status":"delivered","attempts":1,"notices":2,"text":"pool web-eu is down: 1 of its 1 endpoints are down, and 1 more","code":200}]
+      examples: [{"id":"9f2c","receiver":"oncall","at":"2026-01-02T03:04:05Z","status":"delivered","attempts":1,"notices":2,"text":"pool web-eu is down: its only endpoint is down, and 1 more","code":200}]
     DeliveryList:
       type: object
       description: The current leader's deliveries.
@@ -4854,7 +5009,7 @@ components:
         allowed: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: Windows in which a run can start. Any time by default.}
         blocked: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: Windows in which a run cannot start.}
         approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'The number of approvals required first, excluding the person who starts the run.'}
-        rto: {type: string, description: 'The recovery time objective, 1s to 24h: from the start of the evacuation until its TTL window closes. The report compares the result with it.', examples: [90s]}
+        rto: {type: string, description: 'The recovery time objective, 1s to 24h: from the start of the evacuation or outage until its TTL window closes. The report compares the result with it.', examples: [90s]}
         schedule: {$ref: '#/components/schemas/DrillSchedule', x-go-type: '*DrillSchedule'}
         practice: {type: boolean, x-default: false, description: 'Make every run a practice run, which does the preflight and changes nothing.'}
     ZoneTransferList: {description: 'All zone transfer settings.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ZoneTransfer'}}}, examples: [{"items": [{"name": "provider", "zones": ["example.com"], "secondaries": ["192.0.2.53"]}]}]}
@@ -4923,6 +5078,7 @@ components:
       description: A simulated failure. Set exactly one field.
       additionalProperties: false
       properties:
+        outage: {type: array, maxItems: 50, items: {type: string}, description: 'The targets whose probes every vantage treats as timed out, so that the recovery time includes detection. Needs feature level 14.', examples: [["region/us-east"]]}
         down: {type: array, maxItems: 50, items: {type: string}, description: The targets to treat as down., examples: [["region/us-east"]]}
         vantage: {type: string, description: A node whose health reports are ignored.}
         nameserver: {type: string, description: A node that stops answering DNS queries.}
@@ -4958,6 +5114,7 @@ components:
         lowerTTL: {type: array, maxItems: 50, items: {type: string}, description: Switch the services of these targets to their minimum TTL and wait out their maximum.}
         drain: {type: array, maxItems: 50, items: {type: string}, description: The targets to drain., examples: [["region/us-east"]]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: 'With drain: drain gradually; immediate by default. backWhen is not allowed.'}
+        outage: {type: array, maxItems: 50, items: {type: string}, description: 'Treat the probes of these targets as timed out, and wait until they have left the answers. Needs feature level 14.'}
         forceDown: {type: array, maxItems: 50, items: {type: string}, description: The targets to treat as down.}
         ignoreVantage: {type: string, description: A node whose health reports are ignored.}
         silenceNode: {type: string, description: A node that stops answering DNS queries.}
@@ -4971,7 +5128,7 @@ components:
         waitFor: {type: string, description: 'Wait for a condition: up:pool/NAME (more than half is up) or signal:NAME (the signal is up).', examples: ['up:pool/web-eu']}
         wait: {type: string, description: 'Wait this long, 1s to 24h.', examples: [5m]}
         parallel: {type: array, items: {$ref: '#/components/schemas/DrillStep'}, description: Steps to run at the same time. They cannot be nested.}
-        timeout: {type: string, description: 'The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, and no limit otherwise.', examples: [10m]}
+        timeout: {type: string, description: 'The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, twice the detection time plus 75s for outage, and no limit otherwise.', examples: [10m]}
         onFailure: {type: string, enum: [abort, continue], x-default: abort, description: 'Whether a failure aborts the run and restores everything, or lets it continue.'}
       examples: [{"name": "drain-a", "drain": ["region/us-east"]}]
     Switchover:
@@ -5045,11 +5202,13 @@ components:
       examples: [{"url": "https://ops.example.com/promote"}]
     DrillStart:
       type: object
-      description: Which plan to run.
+      description: What to run. Set either plan or outage.
       additionalProperties: false
-      required: [plan]
       properties:
         plan: {type: string, description: The name of the plan., examples: [weekly]}
+        outage: {type: array, maxItems: 50, items: {type: string}, x-go-type-skip-optional-pointer: false, description: 'The targets of a simulated outage that has no stored plan. Needs feature level 14.', examples: [["region/us-east"]]}
+        rto: {type: string, description: 'With outage: the recovery time objective, 1s to 24h.', examples: [1m]}
+        hold: {type: string, x-default: 1m, description: 'With outage: how long it lasts after the TTL window closes, 1s to 12h.', examples: [5m]}
         practice: {type: boolean, x-default: false, description: 'Do the preflight and schedule the steps, but change nothing.'}
         reason: {type: string, description: 'Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.', examples: [weekly CI job]}
       examples: [{"plan": "weekly"}]
@@ -5090,7 +5249,7 @@ components:
       required: [name, kind, group, phase, state]
       properties:
         name: {type: string, description: The name.}
-        kind: {type: string, enum: [approval, preflight, lower-ttl, drain, force-down, ignore-vantage, silence-node, window, restore, webhook, wait-for, wait, until-below], description: The action.}
+        kind: {type: string, enum: [approval, preflight, lower-ttl, drain, force-down, ignore-vantage, silence-node, window, restore, webhook, wait-for, wait, until-below, outage], description: The action.}
         text: {type: string, description: 'The step''s targets, duration or condition.'}
         group: {type: integer, minimum: 0, description: Steps in a group run at the same time. Groups run in order.}
         phase: {type: string, description: The run's phase during this step.}
@@ -5188,7 +5347,84 @@ components:
         residual: {$ref: '#/components/schemas/ReportResidual', x-go-type: '*ReportResidual'}
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'The events, oldest first.'}
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
+        summary: {type: array, items: {type: string}, description: 'For a failover, sentences that say what failed and what it did to clients. Lists of reports omit it.'}
+        incidents: {type: array, items: {type: string}, description: 'For a failover, the IDs of its incidents.'}
       examples: [{"id": "d17", "kind": "drill", "title": "weekly", "targets": ["region/us-east"], "result": "done", "at": {}, "rto": "1m30s", "achieved": "31s", "met": true}]
+    IncidentList:
+      type: object
+      description: A list of incidents.
+      required: [items]
+      properties:
+        items: {type: array, items: {$ref: '#/components/schemas/Incident'}, description: 'The incidents, newest first.'}
+        more: {type: boolean, description: 'Older incidents match too. To get them, set `until`.'}
+        missing: {type: array, items: {type: string}, description: The nodes whose records could not be read.}
+      examples: [{"items": []}]
+    Incident:
+      type: object
+      description: What a real failure did to clients.
+      required: [id, node, title, state, summary, began, duration, services, serviceCount, targets]
+      properties:
+        id: {type: string, description: The incident ID.}
+        node: {type: string, description: The node whose record this is.}
+        title: {type: string, description: A one-line title.}
+        state: {type: string, description: 'The worst state of any service: down, degraded (clients got errors), fallback, or up if clients only moved within a pool.'}
+        summary: {type: array, items: {type: string}, description: Sentences for a post-mortem.}
+        began: {type: string, format: date-time, description: When the failure was found.}
+        ended: {type: string, format: date-time, description: When it ended. Absent while it lasts.}
+        duration: {type: string, description: 'How long it lasted, or has lasted so far.'}
+        partial: {type: boolean, description: 'The node was stopped or cut off for some of the time, so it may have lasted longer.'}
+        services: {type: array, items: {type: string}, description: The first 100 affected services.}
+        serviceCount: {type: integer, description: The number of affected services.}
+        targets: {type: array, items: {type: string}, description: The first 100 targets that failed.}
+        effects: {type: array, items: {$ref: '#/components/schemas/IncidentEffect'}, description: 'What became of the clients, oldest first.'}
+        reports: {type: array, items: {$ref: '#/components/schemas/Report'}, description: 'The reports of its failovers, which have the timings. They appear when a failover is over.'}
+      examples: [{"id": "i20260102-030405", "node": "ns1", "title": "Region sa-east went down; clients of www.example.com went to eu-central", "state": "fallback", "summary": ["Region sa-east went down at 03:04:05 UTC: connection refused."], "began": "2026-01-02T03:04:05Z", "duration": "37s", "services": ["www.example.com"], "serviceCount": 1, "targets": ["pool/web-sa"]}]
+    IncidentEffect:
+      type: object
+      description: Services whose clients fared alike during an incident.
+      required: [state, began, until, duration, services, serviceCount]
+      properties:
+        state: {type: string, description: 'Their state, as in an incident.'}
+        began: {type: string, format: date-time, description: When the first of them entered it.}
+        until: {type: string, format: date-time, description: When the last of them was last seen in it.}
+        duration: {type: string, description: The recorded time in which any of them was in it.}
+        services: {type: array, items: {type: string}, description: The first 100 services.}
+        serviceCount: {type: integer, description: The number of services.}
+        moves: {type: array, items: {$ref: '#/components/schemas/IncidentMove'}, description: Where their clients went.}
+      examples: [{"state": "down", "began": "2026-01-02T03:04:05Z", "until": "2026-01-02T03:04:42Z", "duration": "37s", "services": ["www.example.com"], "serviceCount": 1}]
+    IncidentMove:
+      type: object
+      description: Clients that went from one place to another.
+      required: [from, to]
+      properties:
+        from: {type: string, description: 'The region that they left, or "pool NAME".'}
+        to: {type: string, description: 'The region that they went to, or "pool NAME".'}
+        countries: {type: array, items: {type: string}, description: 'Their countries, largest first. Absent if location played no part.'}
+      examples: [{"from": "sa-east", "to": "eu-central", "countries": ["BR", "AR"]}]
+    Availability:
+      type: object
+      description: The probes' findings about a service, as one node recorded them.
+      required: [service, node, total, days]
+      properties:
+        service: {type: string, description: The service's first name.}
+        node: {type: string, description: The node whose record this is.}
+        total: {$ref: '#/components/schemas/AvailabilityPeriod'}
+        days: {type: array, items: {$ref: '#/components/schemas/AvailabilityPeriod'}, description: 'Each day in UTC, oldest first. The first and the last are partial.'}
+      examples: [{"service": "www.example.com", "node": "ns1", "total": {"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}, "days": [{"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}]}]
+    AvailabilityPeriod:
+      type: object
+      description: The seconds that a service spent in each state. They add up to the period.
+      required: [from, to, up, fallback, degraded, down, unknown]
+      properties:
+        from: {type: string, format: date-time, description: The start of the period.}
+        to: {type: string, format: date-time, description: Its end.}
+        up: {type: number, format: double, description: All clients had their first choice.}
+        fallback: {type: number, format: double, description: 'Some were served elsewhere, because of a failure, drain or drill.'}
+        degraded: {type: number, format: double, description: Some got servers that were failing or overloaded.}
+        down: {type: number, format: double, description: Nothing worked for some or all clients.}
+        unknown: {type: number, format: double, description: 'The node has no record, the probes had no finding, or an operator had switched the service off.'}
+        available: {type: number, format: double, description: 'The share of the known time that it was up or on a fallback, from 0 to 1. Absent if no time is known.', x-go-type: '*float64'}
+      examples: [{"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}]
     LeaderChange:
       type: object
       description: The result of a step-down.
@@ -6379,7 +6615,7 @@ components:
         clientSecret: {$ref: '#/components/schemas/CredentialRef'}
         redirectURL: {type: string, description: 'The callback URL of this API, as browsers reach it.', examples: ['https://gtm.example.com/api/v1/auth/oidc/callback']}
         scopes: {type: array, items: {type: string}, description: 'The OAuth scopes to request. Defaults to openid, email and profile.', examples: [[openid, email, groups]]}
-        groupsClaim: {type: string, description: 'The claim that holds the groups, as a string or list. Defaults to groups.', examples: [groups]}
+        groupsClaim: {type: string, description: 'The claim that holds the groups, as a string or list. Dots lead into a nested claim. Defaults to groups.', examples: [groups]}
         domains: {type: array, items: {type: string}, description: Allow only verified email addresses in these domains. By default there is no restriction., examples: [[example.com]]}
         trustEmail: {type: boolean, x-default: false, description: Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.}
         roles: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/OIDCRole'}, description: 'Role mappings. The first match wins, and users without a match are rejected.'}
@@ -6698,7 +6934,7 @@ components:
         role: {$ref: '#/components/schemas/DatabaseRole', description: The role. Absent if none is observed.}
         decided: {type: boolean, description: 'The cluster manager (Patroni, or a majority of Sentinels) confirms the role.'}
         lagging: {type: boolean, description: The replica's lag is unknown or more than its monitor allows.}
-        hidden: {type: boolean, description: The replica has Patroni's noloadbalance tag and gets no readers.}
+        hidden: {type: boolean, description: 'The replica gets no readers. It has Patroni''s noloadbalance tag, or the monitor asks for a synchronous standby and it is not one.'}
         router: {type: boolean, description: 'The server is a router, such as mongos, and has no role.'}
         term: {type: integer, format: uint64, description: 'The timeline or epoch, which increases with each promotion. Absent if not reported.'}
         cluster: {type: integer, format: uint64, description: Identifies the database cluster. Absent if not reported.}
@@ -6890,6 +7126,92 @@ components:
         vantage: {type: string, description: The node to probe from. Defaults to this node., examples: [ns1]}
         monitor: {type: string, description: The monitor to use. Optional if the endpoint has only one., examples: [web]}
       examples: [{"vantage": "ns1", "monitor": "web"}]
+    ServiceOutline:
+      type: object
+      description: The few inputs from which a service is built.
+      additionalProperties: false
+      required: [name, check, servers]
+      properties:
+        name: {type: string, description: The DNS name to steer.}
+        check: {type: string, description: 'The `https`, `http` or `tcp` URL to check. Probes go to each server, and ask it for the host of this URL.'}
+        servers: {type: array, maxItems: 100, description: The servers. Those of one region form a pool., items: {$ref: '#/components/schemas/ServerOutline'}}
+        failover: {type: boolean, description: 'Use the regions in the order given, instead of the nearest.'}
+        zone: {type: string, description: 'The zone to create if none contains the name. The default is the name''s parent, unless that is a public suffix.'}
+        replaceRecords: {type: boolean, description: Let the service take the place of the records at its name.}
+      examples: [{"name": "www.gtm.example.com", "check": "https://www.example.com/healthz", "servers": [{"region": "us-east", "address": "192.0.2.10"}]}]
+    ServerOutline:
+      type: object
+      description: A server of a new service.
+      additionalProperties: false
+      required: [region, address]
+      properties:
+        region: {type: string, description: The name of a new or existing region.}
+        address: {type: string, description: An IP address or a hostname.}
+        place: {type: string, description: 'Where the region is: a cloud region, an airport code, a city, or `LAT,LON`. By default it is found from the region''s name or the address.'}
+      examples: [{"region": "dc1", "address": "192.0.2.10", "place": "FRA"}]
+    ServiceSuggestion:
+      type: object
+      description: Everything that a new service needs.
+      required: [name, document, changes, notes, warnings, steps]
+      properties:
+        name: {type: string, description: The service's name in its stored form.}
+        document: {$ref: '#/components/schemas/Config', description: The new objects.}
+        zone: {$ref: '#/components/schemas/ZoneSuggestion', x-go-type: '*ZoneSuggestion', description: 'The new zone, if none contains the name.'}
+        changes: {type: array, description: 'A batch that creates the zone and the objects, and fails if one of them exists.', items: {$ref: '#/components/schemas/ChangeItem'}}
+        notes: {type: array, description: 'The place of each region, the steering, and how long a failover takes.', items: {type: string}}
+        warnings: {type: array, description: 'What is probably unintended, here or in the zone.', items: {type: string}}
+        steps: {type: array, description: What to do afterwards so that clients arrive., items: {$ref: '#/components/schemas/ProviderStep'}}
+      examples: [{"name": "www.gtm.example.com", "document": {}, "changes": [], "notes": ["Region us-east exists already."], "warnings": [], "steps": []}]
+    ZoneOutline:
+      type: object
+      description: The inputs from which a zone is built.
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, description: The apex.}
+        contact: {type: string, description: 'The e-mail address for the SOA record. The default is `hostmaster@` and the apex.'}
+        nameservers: {type: array, maxItems: 100, description: 'Each is `NAME` or `NAME=ADDRESS`. The default is one for each node, at its DNS address.', items: {type: string}}
+      examples: [{"name": "gtm.example.com"}]
+    ZoneSuggestion:
+      type: object
+      description: A new zone with its SOA record and nameservers.
+      required: [name, text, changes, warnings, steps]
+      properties:
+        name: {type: string, description: The apex in its stored form.}
+        text: {type: string, description: The zone as a master file.}
+        changes: {type: array, description: 'A batch that creates the zone, and fails if it exists.', items: {$ref: '#/components/schemas/ChangeItem'}}
+        warnings: {type: array, description: What to know before delegating the zone., items: {type: string}}
+        steps: {type: array, description: How to delegate the zone., items: {$ref: '#/components/schemas/ProviderStep'}}
+      examples: [{"name": "gtm.example.com", "text": "gtm.example.com. 3600 NS ns1.gtm.example.com.", "changes": [], "warnings": [], "steps": []}]
+    ProviderStep:
+      type: object
+      description: Something to do at a DNS provider or registrar.
+      required: [text]
+      properties:
+        text: {type: string, description: The instruction.}
+        records: {type: array, description: 'The records to add, as lines of a master file.', items: {type: string}}
+      examples: [{"text": "Add this record:", "records": ["www.example.com. 60 CNAME www.gtm.example.com."]}]
+    Trial:
+      type: object
+      description: What the nodes found when they tried the new and changed checks of a change.
+      required: [ok, summary, total, checks]
+      properties:
+        ok: {type: boolean, description: No check is `blocking`.}
+        summary: {type: string, description: 'One sentence with the counts, which says whether the checks are a sample.'}
+        total: {type: integer, description: The number of new and changed checks.}
+        checks: {type: array, description: Up to 20 of them., items: {$ref: '#/components/schemas/TrialCheck'}}
+      examples: [{"ok": true, "summary": "No health check is new or changed, so nothing was probed", "total": 0, "checks": []}]
+    TrialCheck:
+      type: object
+      description: The result of trying one check.
+      required: [check, destination, result]
+      properties:
+        check: {type: string, description: 'POOL/ENDPOINT@MONITOR.'}
+        destination: {type: string, description: 'The host, and the port if the monitor has one.'}
+        result: {type: string, description: '`passed`, `failed`, `unknown` if no node could send the probe, or `skipped`.'}
+        detail: {type: string, description: Why it did not pass on every node.}
+        blocking: {type: boolean, description: 'It failed or is unknown, and its endpoint would get clients.'}
+      examples: [{"check": "web/a@web", "destination": "192.0.2.11:443", "result": "failed", "detail": "ns1: connection refused", "blocking": true}]
     ProbeResult:
       type: object
       description: The result of an on-demand probe.
@@ -6947,9 +7269,9 @@ components:
         pool: {type: boolean, description: The whole pool is or was unreliable.}
         rate: {type: integer, minimum: 0, maximum: 100, description: 'The percentage of failed probes that steering compares. For an unreliable check, it is the one measured while it failed.'}
         settled: {type: boolean, description: The rate rests on enough probes to be compared with that of another unreliable check.}
-        flaky: {type: boolean, description: 'The check is down but still passes some probes, so it counts as up for `downWhen` and `panicThreshold`.'}
+        flaky: {type: boolean, description: 'The check is down but still passes some probes. It keeps its clients if all their destinations fail about as often.'}
         began: {type: integer, format: int64, description: 'When the incident began, in nanoseconds. Relapses keep it.'}
-        calm: {type: integer, format: int64, description: 'Since when an unreliable check has been well below the limit, in nanoseconds.'}
+        calm: {type: integer, format: int64, description: 'Since when an unreliable check has gone without a relapse, in nanoseconds.'}
         wait: {$ref: '#/components/schemas/Duration', description: How long that must last.}
         ramp: {type: integer, minimum: 0, maximum: 100, description: The percentage of its clients that it has regained.}
       examples: [{"state": "unreliable", "since": 1767323045000000000, "pool": true, "rate": 48, "began": 1767323045000000000, "wait": "1m0s", "ramp": 0}]
@@ -7118,7 +7440,7 @@ components:
       required: [service, serves]
       properties:
         service: {type: string, examples: [www.example.com], description: The service's first name.}
-        serves: {type: string, examples: [last-resort], description: 'What its worst-served clients get: `last-resort`, `nothing` (the last resort is `nodata`), `drained` (drained endpoints that work) or `drained-down` (drained endpoints that are down).'}
+        serves: {type: string, examples: [last-resort], description: 'What its worst-served clients get: `last-resort`, `nothing` (no address), `drained` (drained endpoints that work) or `drained-down` (drained endpoints that are down).'}
       examples: [{"service": "www.example.com", "serves": "last-resort"}]
     ServiceShort:
       type: object
@@ -7143,6 +7465,7 @@ components:
         index: {type: integer, format: uint64, description: The Raft index that this node has applied.}
         services: {$ref: '#/components/schemas/StatusServices'}
         byService: {type: object, description: 'If requested, the state of each service by name: `up`, `down`, `degraded`, `fallback`, `unknown` or `unmonitored`, as in `services`.', additionalProperties: {type: string}}
+        downSides: {type: object, description: 'With `byService`, the services of which only one side is down, each with `inside` or `outside`.', additionalProperties: {type: string}}
         problems: {type: array, description: 'Up to 50 problems, sorted by their effect on users. Set-up advice comes last.', items: {$ref: '#/components/schemas/StatusProblem'}}
         moreProblems: {type: integer, description: The number of problems that are not listed.}
         work: {type: array, description: 'Up to 50 running drills, and drains and other controls, oldest first.', items: {$ref: '#/components/schemas/StatusWork'}}
@@ -7160,14 +7483,14 @@ components:
         degraded: {type: integer, description: Some clients get endpoints that are unreliable or down.}
         onFallback: {type: integer, description: 'Some clients are away from their first choice, because of a failure, a control or shedding.'}
         unknown: {type: integer, description: 'Monitored, but the health of the endpoints in use is not known.'}
-        unmonitored: {type: integer, description: No endpoint in use has a monitor.}
+        unmonitored: {type: integer, description: An endpoint in use has no monitor.}
       examples: [{"all": 2, "up": 1, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}]
     StatusProblem:
       type: object
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `primary`, `rule`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}
@@ -7182,6 +7505,7 @@ components:
         destinations: {type: array, description: 'Where the clients went: regions, or `pool NAME`.', items: {type: string}}
         next: {type: string, description: 'What to do, without a final full stop. A colon and `command` can follow it.'}
         command: {type: string, description: The command for that step.}
+        revision: {type: integer, format: uint64, description: The revision that `command` undoes.}
         manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/troubleshooting#an-endpoint-is-down']}
       examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/troubleshooting#an-endpoint-is-down"}]
     StatusWork:
@@ -7224,9 +7548,10 @@ components:
         problem: {type: string, description: Why Raft is not running or not applying.}
         warnings: {type: array, items: {type: string}, description: 'Problems that need attention, critical ones first: missing members, remaining fault tolerance, members'' own warnings, diverged states, clock skew, expiring certificates and mixed versions.', examples: [['ns2: this node alone drains region/us-east (local-k3jx2abc)']]}
         critical: {type: array, items: {type: string}, description: 'The warnings that already affect answers, verdicts or changes.'}
+        alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The warnings with their codes, and the notes that have one.'}
         spare: {$ref: '#/components/schemas/Spare', x-go-type: '*Spare'}
         notes: {type: array, items: {type: string}, description: 'Risks that affect nothing yet, such as monitors that would stall if a region or provider were lost.'}
-        stateAge: {$ref: '#/components/schemas/Duration', description: The time since the node last heard from a leader.}
+        stateAge: {$ref: '#/components/schemas/Duration', description: For how long the node has been behind the cluster or without a leader.}
         members: {type: array, items: {$ref: '#/components/schemas/MemberStatus'}, description: Sorted by ID.}
         authority: {$ref: '#/components/schemas/NodeCertificate', x-go-type: '*NodeCertificate', description: 'The cluster CA, which signs member certificates. `soon` is true in its last year, when new member certificates would outlast it.'}
         feature: {$ref: '#/components/schemas/FeatureStatus', x-go-type: '*FeatureStatus', description: The active feature level. Absent until the node has its state.}
@@ -7260,6 +7585,7 @@ components:
         cluster: {type: string, description: Address of the cluster port.}
         api: {type: string, description: Address of the API.}
         dns: {type: array, description: The member's DNS addresses., items: {type: string}}
+        dnsAddress: {type: string, description: 'The host and port at which other machines query the node: `dns.advertise` or its default.'}
         feature: {type: integer, description: The highest feature level that the member supports.}
         voter: {type: boolean, description: The member votes in Raft.}
         agent: {type: boolean, description: 'The member only runs probes. It has no DNS, API or Raft role.'}
@@ -7272,10 +7598,21 @@ components:
         lastHeard: {$ref: '#/components/schemas/Duration', description: The time since the member's last report.}
         warnings: {type: array, items: {type: string}, description: 'Problems that the member reports, such as a full disk.'}
         critical: {type: array, items: {type: string}, description: The member's critical warnings.}
+        alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes. Absent from older versions.'}
         version: {type: string, examples: [v0.7.0], description: 'The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.'}
         clock: {$ref: '#/components/schemas/ClockDifference', x-go-type: '*ClockDifference', description: The member's clock offset from this node. Absent for this node itself.}
         certificate: {$ref: '#/components/schemas/NodeCertificate', x-go-type: '*NodeCertificate', description: 'The member''s cluster certificate. It lasts a year and renews automatically with a third of that left. `soon` is true in the last 30 days.'}
       examples: [{"id": "6f1c", "node": "ns1", "region": "us-east", "cluster": "192.0.2.1:7300", "feature": 6, "voter": true, "reachable": true, "applied": 42, "published": {"epoch": 0, "index": 42, "generation": 1}, "lastHeard": "40ms"}]
+    Alarm:
+      type: object
+      description: One problem of a node or of the cluster.
+      required: [code, severity, text]
+      properties:
+        code: {type: string, description: 'The kind of cause. More may be added.', examples: [disk-low]}
+        severity: {type: string, description: '`critical`, `warning` or `note`.'}
+        text: {type: string, description: One line for a person.}
+        members: {type: array, items: {type: string}, description: The members that report it about themselves.}
+      examples: [{"code": "disk-low", "severity": "warning", "text": "ns2: the disk of /var/lib/meridian has 90 of 9000 MiB left: free up space", "members": ["ns2"]}]
     ClockDifference:
       type: object
       description: How far a member's clock is ahead of this node's.

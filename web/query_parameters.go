@@ -39,7 +39,7 @@ func (s *server) checkRequest(c *gin.Context) {
 		case !slices.Contains(allowed, name):
 			s.writeError(c, apierr.Errorf(badRequest, "unknown parameter %q%s", name, parameterHint(allowed)))
 			return
-		case len(values) > 1 && name != "assume" && name != "lose":
+		case len(values) > 1 && name != "assume" && name != "lose" && name != "outage":
 			s.writeError(c, apierr.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
 			return
 		}
@@ -89,8 +89,12 @@ var queryParameters = map[string][]string{
 	"POST /secondary-zones/:name/refresh": {"full"},
 	"POST /secondary-zones/:name/approve": {"serial", "keep"},
 
-	"GET /drills/:id": {"until"},
-	"GET /docs":       {"q", "operation", "schema"},
+	"GET /incidents":                   {"service", "country", "since", "until", "limit"},
+	"GET /services/:name/availability": {"over"},
+
+	"GET /drills/:id":       {"until"},
+	"GET /outage-preflight": {"outage", "rto"},
+	"GET /docs":             {"q", "operation", "schema"},
 
 	"GET /debug":   {"seconds"},
 	"GET /queries": {"limit", "wait"},
@@ -109,7 +113,7 @@ var queryParameters = map[string][]string{
 	"DELETE /sources":           {"id"},
 	"DELETE /load/peaks":        {"target", "above"},
 
-	"GET /auth/oidc/callback": {"code", "state", "error"},
+	"GET /auth/oidc/callback": {"code", "state", "error", "error_description"},
 
 	"GET /zones/:zone/rrsets": {"name", "type", "after", "limit"},
 	"GET /latency":            {"subject", "after", "limit"},
@@ -118,6 +122,7 @@ var queryParameters = map[string][]string{
 	"GET /revisions/:revision":           {"from"},
 	"POST /revisions/:revision/rollback": {"dryRun", "force"},
 	"POST /revisions/:revision/undo":     {"dryRun", "force"},
+	"DELETE /cluster/members/:node":      {"force"},
 	"POST /backup":                       {"history"},
 	"POST /restore":                      {"dryRun", "access", "controls", "force"},
 	"GET /audit":                         {"actor", "object", "kind", "request", "since", "until", "refused", "before", "limit"},

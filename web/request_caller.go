@@ -52,7 +52,7 @@ func callerOf(c *gin.Context) caller {
 // scopedRoutes lists the writes that a caller with scopes may attempt. Each one either proposes a change, whose scopes
 // package change checks when it applies it, or calls requireScope.
 var scopedRoutes = map[string]bool{
-	"POST /revisions/:revision/undo": true, "PUT /config": true, "POST /changes": true, "PUT /zones/:zone": true, "DELETE /zones/:zone": true,
+	"POST /revisions/:revision/undo": true, "PUT /config": true, "POST /changes": true, "POST /changes/probe": true, "PUT /zones/:zone": true, "DELETE /zones/:zone": true,
 	"PUT /zones/:zone/rrsets/:name/:type": true, "DELETE /zones/:zone/rrsets/:name/:type": true,
 	"PUT /regions/:name": true, "DELETE /regions/:name": true, "PUT /pools/:name": true, "DELETE /pools/:name": true,
 	"PUT /pools/:name/endpoints/:endpoint": true, "DELETE /pools/:name/endpoints/:endpoint": true,

@@ -41,7 +41,7 @@ func (r *rig) serve() {
 	log := slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	began := time.Now()
 	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // close to the state's clock, so that sessions do not expire
-	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0"})
+	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}})
 	s := httptest.NewUnstartedServer(h)
 	s.Config = web.NewServer(h)
 	s.Start()

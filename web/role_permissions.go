@@ -23,10 +23,12 @@ var requiredRoles = func() map[string]string {
 			"GET /signals", "GET /signals/:name", "GET /health", "GET /pool-health", "GET /certificates", "GET /health/:endpoint", "GET /health/:endpoint/history", "GET /cluster", "GET /events", "GET /secrets",
 			"GET /revisions", "GET /revisions/:revision", "GET /revisions/:revision/config", "GET /audit", "GET /tsig-keys",
 			"GET /pools/:name/endpoints/:endpoint", "GET /controls/:id/verdict", "GET /sources",
+			"GET /incidents", "GET /incidents/:id", "GET /services/:name/availability",
 			"GET /drafts", "GET /drafts/:id",
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
-			"GET /drill-plans/:name/preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
+			"GET /drill-plans/:name/preflight", "GET /outage-preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
 			"GET /zones/:zone/dnssec",
+			"POST /suggestions/service", "POST /suggestions/zone", "GET /suggestions/monitor",
 			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
 		},
 		policy.RoleOperator: {
@@ -35,7 +37,7 @@ var requiredRoles = func() map[string]string {
 			"POST /notifications/:name/test", "POST /drills", "POST /drills/:id/abort", "POST /drills/:id/approve",
 		},
 		policy.RoleEditor: {
-			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes",
+			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes", "POST /changes/probe",
 			"PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",
 			"POST /revisions/:revision/rollback", "POST /revisions/:revision/undo",
 			"POST /secondary-zones/:name/refresh", "POST /secondary-zones/:name/approve", "POST /secondary-zones/:name/members/:member/approve", "POST /secondary-zones/:name/remove",

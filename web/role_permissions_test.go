@@ -57,7 +57,7 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 		}
 
 		seen[call] = true
-		if read := route.Method == http.MethodGet; read != policy.RolePermits(policy.RoleViewer, least) && call != "POST /explain" && call != "POST /capacity" && call != "POST /changes/plan" && !accessRoutes[call] {
+		if read := route.Method == http.MethodGet; read != policy.RolePermits(policy.RoleViewer, least) && call != "POST /explain" && call != "POST /capacity" && call != "POST /changes/plan" && !strings.HasPrefix(call, "POST /suggestions/") && !accessRoutes[call] {
 			t.Errorf("%s needs %s", call, least)
 		}
 

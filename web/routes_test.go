@@ -54,6 +54,10 @@ var examples = map[string]example{
 	"putRRset":           {path: "/zones/example.com/rrsets/new.example.com/A", body: `{"ttl":300,"records":["192.0.2.9"]}`, status: 201},
 	"deleteRRset":        {path: "/zones/example.com/rrsets/mail.example.com/MX"},
 	"postChanges":        {path: "/changes", body: `{"reason":"r","changes":[{"ifMatch":0,"putObject":{"region":{"name":"sa"}}},{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"x.example.com","type":"A"}],"updates":[{"op":"add","name":"x.example.com","type":"A","ttl":5,"records":["192.0.2.7"]}]}}]}`},
+	"probeChanges":       {path: "/changes/probe", body: `{"changes":[{"putObject":{"region":{"name":"sa"}}}]}`},
+	"suggestService":     {path: "/suggestions/service", body: `{"name":"a.example.org","check":"tcp://:1","servers":[{"region":"fra","address":"192.0.2.9"}]}`},
+	"suggestZone":        {path: "/suggestions/zone", body: `{"name":"example.org"}`},
+	"suggestMonitor":     {path: "/suggestions/monitor"},
 	"planChanges":        {path: "/changes/plan", body: `{"changes":[{"putObject":{"region":{"name":"sa"}}}]}`},
 	"getConfig":          {path: "/config"},
 	"putConfig":          {path: "/config?merge=true", body: `{"monitors":[{"name":"m","https":{"port":443,"status":[200,"300-302"],"headers":{"X-A":"b"},"body":{"contains":"ok"}},"interval":"5s","quorum":{"agree":"majority","regions":1}}],"places":[{"cidr":"192.0.2.0/24","place":{"lat":1.5,"lon":2}}]}`},
@@ -212,21 +216,25 @@ var examples = map[string]example{
 	"deleteZoneTransfer": {path: "/zone-transfers/provider", before: putTransfer},
 	"listTransfers":      {path: "/transfers", before: putTransfer},
 
-	"listDrills":    {path: "/drills", before: startDrillAs("op")},
-	"startDrill":    {path: "/drills", body: `{"plan":"away","practice":true}`, status: 201, before: putDrillPlan},
-	"getDrill":      {path: "/drills/d7", before: startDrillAs("op")},
-	"abortDrill":    {path: "/drills/d7/abort", before: startDrillAs("op")},
-	"approveDrill":  {path: "/drills/d7/approve", before: startDrillAs("op")},
-	"listReports":   {path: "/reports", before: abortDrillWithReport},
-	"getReport":     {path: "/reports/d7", before: abortDrillWithReport},
-	"listDrafts":    {path: "/drafts", before: sendStep("POST", "/drafts", sampleDraft)},
-	"createDraft":   {path: "/drafts", body: sampleDraft, status: 201},
-	"getDraft":      {path: "/drafts/d6", before: sendStep("POST", "/drafts", sampleDraft)},
-	"putDraft":      {path: "/drafts/d6", body: `{"title":"t","changes":[{"putObject":{"region":{"name":"sb"}}}]}`, before: sendStep("POST", "/drafts", sampleDraft)},
-	"withdrawDraft": {path: "/drafts/d6", before: sendStep("POST", "/drafts", sampleDraft)},
-	"reviewDraft":   {path: "/drafts/d6/reviews", body: `{"verdict":"reject","comment":"why"}`, before: sendStep("POST", "/drafts", sampleDraft)},
-	"publishDraft":  {path: "/drafts/d6/publish", before: sendStep("POST", "/drafts", sampleDraft)},
-	"startCanary":   {path: "/drafts/d6/canary", body: `{"nodes":["ns1"],"for":"1m","abortWhen":["down:pool/web-eu"],"hold":true}`, before: sendStep("POST", "/drafts", sampleDraft)},
+	"preflightOutage": {path: "/outage-preflight?outage=region/us-east&rto=1m"},
+	"listDrills":      {path: "/drills", before: startDrillAs("op")},
+	"startDrill":      {path: "/drills", body: `{"plan":"away","practice":true}`, status: 201, before: putDrillPlan},
+	"getDrill":        {path: "/drills/d7", before: startDrillAs("op")},
+	"abortDrill":      {path: "/drills/d7/abort", before: startDrillAs("op")},
+	"approveDrill":    {path: "/drills/d7/approve", before: startDrillAs("op")},
+	"listReports":     {path: "/reports", before: abortDrillWithReport},
+	"getReport":       {path: "/reports/d7", before: abortDrillWithReport},
+	"listIncidents":   {path: "/incidents?service=www.example.com&country=BR&limit=5"},
+	"getIncident":     {path: "/incidents/i1"},
+	"getAvailability": {path: "/services/www.example.com/availability?over=30d"},
+	"listDrafts":      {path: "/drafts", before: sendStep("POST", "/drafts", sampleDraft)},
+	"createDraft":     {path: "/drafts", body: sampleDraft, status: 201},
+	"getDraft":        {path: "/drafts/d6", before: sendStep("POST", "/drafts", sampleDraft)},
+	"putDraft":        {path: "/drafts/d6", body: `{"title":"t","changes":[{"putObject":{"region":{"name":"sb"}}}]}`, before: sendStep("POST", "/drafts", sampleDraft)},
+	"withdrawDraft":   {path: "/drafts/d6", before: sendStep("POST", "/drafts", sampleDraft)},
+	"reviewDraft":     {path: "/drafts/d6/reviews", body: `{"verdict":"reject","comment":"why"}`, before: sendStep("POST", "/drafts", sampleDraft)},
+	"publishDraft":    {path: "/drafts/d6/publish", before: sendStep("POST", "/drafts", sampleDraft)},
+	"startCanary":     {path: "/drafts/d6/canary", body: `{"nodes":["ns1"],"for":"1m","abortWhen":["down:pool/web-eu"],"hold":true}`, before: sendStep("POST", "/drafts", sampleDraft)},
 	"endCanary": {path: "/drafts/d6/canary", before: func(r *rig) {
 		r.send("POST", "/drafts", sampleDraft)
 		r.send("POST", "/drafts/d6/canary", `{"nodes":["ns1"],"for":"1m"}`).wantStatus(200)
@@ -470,7 +478,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			r.call(method, ex.path, ex.body, "Content-Type", "image/png").wantProblem(415, "unsupported-media")
 			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Content-Encoding", "gzip").wantProblem(415, "unsupported-media")
 			switch op.OperationID {
-			case "postChanges", "planChanges", "explainDraft", "planCapacity", "createDraft", "putDraft", "restore": // these have large limits, like putConfig; testing one is enough
+			case "postChanges", "planChanges", "probeChanges", "explainDraft", "planCapacity", "createDraft", "putDraft", "restore": // these have large limits, like putConfig; testing one is enough
 			case "putConfig":
 				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", document.MaxSize)+`"}`, "Content-Type", ex.media).wantProblem(413, "too-large")
 			default:

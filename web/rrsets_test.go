@@ -94,8 +94,8 @@ func TestRRsetIsRefusedWithPointers(t *testing.T) {
 	}
 
 	w := decode[api.WriteResult](r.send("PUT", "/zones/example.com/rrsets/@/NS", `{"ttl":1,"records":["alias.example.com."]}`).wantStatus(200))
-	if len(w.Warnings) != 2 {
-		t.Errorf("a single name server without an address is answered with %q", w.Warnings)
+	if len(w.Warnings) != 3 {
+		t.Errorf("a new, single name server without an address is answered with %q", w.Warnings)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -72,6 +73,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	setVersionHeaders(c, state, state.Revision)
 	outages := s.predictOutages(next, out.Made)
 	forecast := s.controlForecast(next, out.Made, s.demand(c.Request.Context(), false))
+	assess.MarkOverloaded(forecast)
 	out.Warnings = slices.Concat(outages, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
 	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})
 }

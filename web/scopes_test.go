@@ -68,6 +68,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 	const rrset = `{"ttl":60,"records":["192.0.2.9"]}`
 	calls := map[string][2]string{ // path and body, by route
 		"PUT /config":                             {"/config?merge=true", strings.Replace(webtest.Document, "ttl: 30", "ttl: 31", 1)},
+		"POST /changes/probe":                     {"/changes/probe", `{"changes":[{"putEndpoint":{"pool":"web-eu","endpoint":{"name":"z","address":"192.0.2.99"}}}]}`},
 		"POST /changes":                           {"/changes", `{"changes":[{"editZone":{"zone":"example.com","updates":[{"op":"deleteName","name":"mail.example.com"}]}}]}`},
 		"PUT /zones/:zone":                        {"/zones/example.com", webtest.Zone + "x IN A 192.0.2.1\n"},
 		"DELETE /zones/:zone":                     {"/zones/example.com", ""},

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -45,6 +46,10 @@ type Config struct {
 
 	Validated *change.ValidationCache // speeds up dry runs if the Raft store shares it; may be nil
 	Yield     func(context.Context)   // waits until more urgent work is done; may be nil
+	Behind    func() time.Duration    // returns for how long the node has been behind the cluster, or 0; may be nil
+
+	Incidents Incidents      // may be nil
+	Tracer    *assess.Tracer // shares the status report's work with the node; may be nil
 }
 
 // server implements routes.ServerInterface and the routes of configuration objects.
@@ -103,6 +108,7 @@ func newServer(cfg Config) *server {
 		breakGlassReads: newRateLimiter(1./60, 1, cfg.Now),
 		planSlots:       make(chan struct{}, maxPlans),
 		memory:          budget.New(cfg.Memory),
+		reporter:        status.Reporter{Shared: cfg.Tracer},
 		inProgress:      requestCounter{count: map[string]int{}},
 	}
 }
@@ -120,7 +126,7 @@ func (s *server) newRouter() *gin.Engine {
 		if err := cross.Check(c.Request); err != nil {
 			s.writeError(c, apierr.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
-	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.yieldToVerdicts, s.limitMemory)
+	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.markOldReads, s.yieldToVerdicts, s.limitMemory)
 
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
 		BaseURL:      basePath,

@@ -25,6 +25,12 @@ type briefClusterer interface {
 	BriefCluster(ctx context.Context) policy.ClusterStatus
 }
 
+// nameserverChecker is implemented by a [Node] that can tell to which nodes the zones' NS records lead.
+type nameserverChecker interface {
+	// ZonesOnOneNode returns, by node, the zones whose NS records lead only to that one of several nodes.
+	ZonesOnOneNode() map[string][]string
+}
+
 // GetStatus responds with whether users are all right, what is wrong and what to do. It needs no leader.
 func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	ctx, node := c.Request.Context(), s.cfg.Node
@@ -49,8 +55,12 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	if snap, err := node.Snapshot(); err == nil { // otherwise the report says that the node serves nothing
 		from.Snapshot = snap
 	}
+	if checker, ok := node.(nameserverChecker); ok {
+		from.ZonesOnOneNode = checker.ZonesOnOneNode()
+	}
 
 	report := s.reporter.Report(from, params.ByService)
+	s.offerSuspensions(&report)
 	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
 	s.writeJSON(c, http.StatusOK, report)
 }

@@ -23,6 +23,8 @@ import (
 // newStatusRig returns a loaded rig whose endpoints are all up.
 func newStatusRig(t *testing.T) *rig {
 	r := newLoadedRig(t)
+	r.merge("notifications: [{name: pager, webhook: {url: 'https://pager.example.net/'}}]")
+	r.merge("safetyRules: [{name: keep-names, maxRemoved: 20%}]")
 	for _, check := range []string{"web-eu/a@web", "web-us-east/a@web", "web-us-east/b@web"} {
 		r.node.SetVerdict(check, policy.Up)
 	}
@@ -89,6 +91,28 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 			prepare: func(r *rig) { r.fail("web-us-east/b") },
 			ok:      true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
 			first: "Endpoint web-us-east/b (192.0.2.12) in us-east is down; all clients still have their first choice of pool",
+		},
+		"the only pool is below minAvailable": {
+			prepare: func(r *rig) {
+				r.merge(`
+pools: [{name: few, monitor: web, minAvailable: 2, endpoints: [{name: a, address: 192.0.2.21}, {name: b, address: 192.0.2.22}]}]
+services: [{name: www.example.com, steer: {pool: few}}]`)
+				r.node.SetVerdict("few/a@web", policy.Up)
+				r.fail("few/b")
+			},
+			ok: true, tone: "degraded", headline: "Your service is up, but pool few has lost 1 of its 2 servers",
+			first: "Pool few has lost 1 of its 2 servers", counts: api.StatusServices{Up: 1},
+		},
+		"most servers of a pool are dead": {
+			prepare: func(r *rig) {
+				r.merge(`
+pools: [{name: few, monitor: web, endpoints: [{name: a, address: 192.0.2.21}, {name: b, address: 192.0.2.22}, {name: c, address: 192.0.2.23}]}]
+services: [{name: www.example.com, steer: {pool: few}}]`)
+				r.node.SetVerdict("few/a@web", policy.Up)
+				r.fail("few/b", "few/c")
+			},
+			ok: true, tone: "degraded", headline: "Your service is up, but pool few has lost 2 of its 3 servers",
+			first: "Pool few has lost 2 of its 3 servers", counts: api.StatusServices{Up: 1},
 		},
 		"a dead standby": {
 			prepare: func(r *rig) {
@@ -279,11 +303,11 @@ func TestDrainWarningCountsFurtherPools(t *testing.T) {
 	var pools, choices string
 	for i := range n {
 		pools += fmt.Sprintf("{name: p%d, monitor: web, endpoints: [{name: a, address: 192.0.2.%d}]},", i, 100+i)
-		choices += fmt.Sprintf(", {pool: p%d}", i)
+		choices += fmt.Sprintf("{pool: p%d},", i)
 	}
 
 	r := newStatusRig(t)
-	r.merge(fmt.Sprintf("pools: [%s]\nservices: [{name: www.example.com, steer: {failover: [{pool: web-eu}%s]}}]", pools, choices))
+	r.merge(fmt.Sprintf("pools: [%s]\nservices: [{name: www.example.com, steer: {failover: [{pool: web-eu}, {weighted: [%s]}]}}]", pools, choices))
 	for i := range n {
 		r.node.SetVerdict(fmt.Sprintf("p%d/a@web", i), policy.Up)
 		r.recordFailures(fmt.Sprintf("p%d/a", i), policy.Up, halfBroken)
@@ -303,7 +327,10 @@ type alteredNode struct {
 	sample  *policy.SampleView
 
 	notifications func() (notification.Notifications, error)
+	zones         map[string][]string
 }
+
+func (n alteredNode) ZonesOnOneNode() map[string][]string { return n.zones }
 
 func (n alteredNode) Notifications(ctx context.Context) (notification.Notifications, error) {
 	if n.notifications != nil {
@@ -363,6 +390,21 @@ func TestStatusIsNeverFineWithoutKnowing(t *testing.T) {
 	}
 }
 
+func TestZonesOnOneNodeAreAdvice(t *testing.T) {
+	r := newStatusRig(t)
+	r.serveAltered(alteredNode{zones: map[string][]string{"ns1": {"example.com", "example.org"}}})
+
+	got := r.status()
+	if !got.Ok || got.Tone != "up" || len(got.Problems) != 1 {
+		t.Fatalf("want a good status with one line, got %+v", got)
+	}
+
+	const want = "The NS records of example.com and example.org lead only to node ns1"
+	if p := got.Problems[0]; !p.Advice || p.Summary != want || p.Command != "meridian zone delegation example.com" {
+		t.Errorf("want the advice %q, got %+v", want, p)
+	}
+}
+
 func TestStatusOrderAndCause(t *testing.T) {
 	const expired = "certificate expired on 2026-01-01; renew it at the server"
 	r := newStatusRig(t)
@@ -371,7 +413,7 @@ func TestStatusOrderAndCause(t *testing.T) {
 	r.serveAltered(alteredNode{
 		sample: &policy.SampleView{Cause: monitor.CauseCertificate, Error: expired},
 		cluster: func(c *policy.ClusterStatus) {
-			c.AddWarning("ns1, ns2: probing.reference needs 2 targets outside your regions")
+			c.Raise(policy.Alarm{Code: "references-missing", Severity: policy.SeverityWarning, Members: []string{"ns1", "ns2"}})
 			c.AddWarning("ns2: the disk is nearly full")
 		},
 	})
@@ -625,6 +667,14 @@ func TestStatusListsUnmetSafetyRules(t *testing.T) {
 	got := problemsOfKind(r.status(), "rule")
 	if len(got) != 1 || !strings.HasPrefix(got[0], "Safety rule keep-two is not met, because endpoints are down (with endpoints that are down") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestStatusNotesAMissingReceiver(t *testing.T) {
+	r := newStatusRig(t)
+	r.call("DELETE", "/notifications/pager", "").wantStatus(200)
+	if got := r.status(); !got.Ok || len(got.Problems) != 1 || got.Problems[0].Summary != "No receiver is configured" {
+		t.Errorf("want only a note, got %+v", got)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -25,11 +26,13 @@ func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.U
 	}
 
 	ch.Reason = strings.TrimSuffix(fmt.Sprintf("undo revision %d: %s", rev, ch.Reason), ": ")
+	ch.Undoes = rev
 	if params.DryRun {
 		s.planUndo(c, ch, rev, params.Force)
 		return
 	}
 
+	before := s.cfg.Node.State()
 	out, err := s.proposeUndo(c, ch, rev, params.Force)
 	if err != nil {
 		s.writeError(c, stripBatchDetails(err))
@@ -37,6 +40,7 @@ func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.U
 	}
 
 	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, tieWarnings(before, s.cfg.Node.State())...)
 	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
 	s.writeJSON(c, http.StatusOK, r)
 }
@@ -77,7 +81,25 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 		s.writeError(c, err)
 		return
 	}
+
+	for _, text := range tieWarnings(state, next) {
+		out.Warn(message.Sprintf("%s", text))
+	}
 	s.writePlan(c, state, next, out, state.Revision)
+}
+
+// tieWarnings warns that an undo brings back exclusive pools, but not the verdicts that chose their servers.
+func tieWarnings(old, next *policy.State) []string {
+	pools := assess.MayTie(old, next)
+	if len(pools) == 0 {
+		return nil
+	}
+
+	subject := "pool " + pools[0]
+	if more := len(pools) - 1; more > 0 {
+		subject += fmt.Sprintf(" (and %d more)", more)
+	}
+	return []string{subject + " comes back without an active server: if several pass its exclusive monitor, all stay down. " + assess.TieRemedy}
 }
 
 // stripBatchDetails removes from err the references to parts of a batch that the caller did not write.

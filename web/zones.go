@@ -10,6 +10,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -162,11 +163,18 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	}
 
 	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, s.danglingWarnings(before)...)
 	r.Warnings = append(r.Warnings, zonePutWarnings(before, z, warnings)...)
 	r.Warnings = append(r.Warnings, foreignNameserverWarnings(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, snapshot.HintWarnings(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, s.nameserverCycleWarnings(apex)...)
 	s.writeJSON(c, status, r)
+}
+
+// danglingWarnings warns of the records that have been left pointing at nothing since an earlier state.
+func (s *server) danglingWarnings(before *policy.State) []string {
+	_, dangling := change.LossWarnings(before, s.cfg.Node.State())
+	return dangling
 }
 
 // readZoneText parses a zone file as the body arrives. It also returns the body's hash.

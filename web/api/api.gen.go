@@ -207,6 +207,7 @@ const (
 	DrillStepRunKindForceDown     DrillStepRunKind = "force-down"
 	DrillStepRunKindIgnoreVantage DrillStepRunKind = "ignore-vantage"
 	DrillStepRunKindLowerTtl      DrillStepRunKind = "lower-ttl"
+	DrillStepRunKindOutage        DrillStepRunKind = "outage"
 	DrillStepRunKindPreflight     DrillStepRunKind = "preflight"
 	DrillStepRunKindRestore       DrillStepRunKind = "restore"
 	DrillStepRunKindSilenceNode   DrillStepRunKind = "silence-node"
@@ -367,11 +368,21 @@ const (
 	PrimarySettledTerm    PrimarySettled = "term"
 )
 
+// Defines values for ReceiverEmailTls.
+const (
+	ReceiverEmailTlsImplicit ReceiverEmailTls = "implicit"
+	ReceiverEmailTlsNone     ReceiverEmailTls = "none"
+	ReceiverEmailTlsStarttls ReceiverEmailTls = "starttls"
+)
+
 // Defines values for ReceiverStatusKind.
 const (
 	ReceiverStatusKindAlertmanager ReceiverStatusKind = "alertmanager"
+	ReceiverStatusKindDiscord      ReceiverStatusKind = "discord"
+	ReceiverStatusKindEmail        ReceiverStatusKind = "email"
 	ReceiverStatusKindPagerduty    ReceiverStatusKind = "pagerduty"
 	ReceiverStatusKindSlack        ReceiverStatusKind = "slack"
+	ReceiverStatusKindTeams        ReceiverStatusKind = "teams"
 	ReceiverStatusKindWebhook      ReceiverStatusKind = "webhook"
 )
 
@@ -586,6 +597,25 @@ const (
 const (
 	Finished Until = "finished"
 )
+
+// Alarm One problem of a node or of the cluster.
+//
+// Examples: {"code":"disk-low","members":["ns2"],"severity":"warning","text":"ns2: the disk of /var/lib/meridian has 90 of 9000 MiB left: free up space"}
+type Alarm struct {
+	// Code The kind of cause. More may be added.
+	//
+	// Examples: disk-low
+	Code string `json:"code"`
+
+	// Members The members that report it about themselves.
+	Members []string `json:"members,omitempty,omitzero"`
+
+	// Severity `critical`, `warning` or `note`.
+	Severity string `json:"severity"`
+
+	// Text One line for a person.
+	Text string `json:"text"`
+}
 
 // AnswerRates Responses per second, by response code.
 //
@@ -820,6 +850,54 @@ type AuditPage struct {
 
 	// Next Pass this as `before` to get the next page. Absent on the last page.
 	Next uint64 `json:"next,omitempty,omitzero"`
+}
+
+// Availability The probes' findings about a service, as one node recorded them.
+//
+// Examples: {"days":[{"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}],"node":"ns1","service":"www.example.com","total":{"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}}
+type Availability struct {
+	// Days Each day in UTC, oldest first. The first and the last are partial.
+	Days []AvailabilityPeriod `json:"days"`
+
+	// Node The node whose record this is.
+	Node string `json:"node"`
+
+	// Service The service's first name.
+	Service string `json:"service"`
+
+	// Total The seconds that a service spent in each state. They add up to the period.
+	//
+	// Examples: {"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}
+	Total AvailabilityPeriod `json:"total"`
+}
+
+// AvailabilityPeriod The seconds that a service spent in each state. They add up to the period.
+//
+// Examples: {"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}
+type AvailabilityPeriod struct {
+	// Available The share of the known time that it was up or on a fallback, from 0 to 1. Absent if no time is known.
+	Available *float64 `json:"available,omitempty,omitzero"`
+
+	// Degraded Some got servers that were failing or overloaded.
+	Degraded float64 `json:"degraded"`
+
+	// Down Nothing worked for some or all clients.
+	Down float64 `json:"down"`
+
+	// Fallback Some were served elsewhere, because of a failure, drain or drill.
+	Fallback float64 `json:"fallback"`
+
+	// From The start of the period.
+	From time.Time `json:"from"`
+
+	// To Its end.
+	To time.Time `json:"to"`
+
+	// Unknown The node has no record, the probes had no finding, or an operator had switched the service off.
+	Unknown float64 `json:"unknown"`
+
+	// Up All clients had their first choice.
+	Up float64 `json:"up"`
 }
 
 // Ballot A vantage's vote in a verdict.
@@ -1344,6 +1422,9 @@ type ClockDifference struct {
 //
 // Examples: {"applied":42,"commit":42,"id":"6f1c","leader":"ns1","members":[{"applied":42,"cluster":"192.0.2.1:7300","feature":6,"id":"6f1c","lastHeard":"40ms","node":"ns1","published":{"epoch":0,"generation":1,"index":42},"reachable":true,"region":"us-east","voter":true}],"node":"ns1","role":"leader","stateAge":"0s","term":2}
 type ClusterStatus struct {
+	// Alarms The warnings with their codes, and the notes that have one.
+	Alarms []Alarm `json:"alarms,omitempty,omitzero"`
+
 	// Applied The Raft index that this node has applied.
 	Applied uint64 `json:"applied"`
 
@@ -1523,6 +1604,9 @@ type ConfigResult struct {
 
 	// Nodes The progress of each node. Absent for a dry run.
 	Nodes []Publication `json:"nodes,omitempty,omitzero"`
+
+	// Notes Dry run only: how long each new monitor takes to fail over, and which keys would shorten that.
+	Notes []string `json:"notes,omitempty,omitzero"`
 
 	// Rechecked Dry run only: the number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.
 	Rechecked int `json:"rechecked,omitempty,omitzero"`
@@ -2171,7 +2255,7 @@ type Deletions struct {
 
 // Delivery One message to a receiver.
 //
-// Examples: {"at":"2026-01-02T03:04:05Z","attempts":1,"code":200,"id":"9f2c","notices":2,"receiver":"oncall","status":"delivered","text":"pool web-eu is down: 1 of its 1 endpoints are down, and 1 more"}
+// Examples: {"at":"2026-01-02T03:04:05Z","attempts":1,"code":200,"id":"9f2c","notices":2,"receiver":"oncall","status":"delivered","text":"pool web-eu is down: its only endpoint is down, and 1 more"}
 type Delivery struct {
 	// At The time of the last attempt, by the leader's clock.
 	At time.Time `json:"at"`
@@ -2179,7 +2263,7 @@ type Delivery struct {
 	// Attempts The number of attempts.
 	Attempts int `json:"attempts"`
 
-	// Code The HTTP status of the last response, if any.
+	// Code The HTTP status or SMTP reply code of the last response, if any.
 	Code int `json:"code,omitempty,omitzero"`
 
 	// Error Why the last attempt failed. Never contains a URL or credential.
@@ -2888,7 +2972,7 @@ type DrillPlan struct {
 	// Examples: 30s
 	ReturnOver Duration `json:"returnOver,omitempty,omitzero"`
 
-	// Rto The recovery time objective, 1s to 24h: from the start of the evacuation until its TTL window closes. The report compares the result with it.
+	// Rto The recovery time objective, 1s to 24h: from the start of the evacuation or outage until its TTL window closes. The report compares the result with it.
 	//
 	// Examples: 90s
 	Rto string `json:"rto,omitempty,omitzero"`
@@ -2945,18 +3029,33 @@ type DrillSimulation struct {
 	// Nameserver A node that stops answering DNS queries.
 	Nameserver string `json:"nameserver,omitempty,omitzero"`
 
+	// Outage The targets whose probes every vantage treats as timed out, so that the recovery time includes detection. Needs feature level 14.
+	//
+	// Examples: ["region/us-east"]
+	Outage []string `json:"outage,omitempty,omitzero"`
+
 	// Vantage A node whose health reports are ignored.
 	Vantage string `json:"vantage,omitempty,omitzero"`
 }
 
-// DrillStart Which plan to run.
+// DrillStart What to run. Set either plan or outage.
 //
 // Examples: {"plan":"weekly"}
 type DrillStart struct {
+	// Hold With outage: how long it lasts after the TTL window closes, 1s to 12h.
+	//
+	// Examples: 5m
+	Hold string `json:"hold,omitempty,omitzero"`
+
+	// Outage The targets of a simulated outage that has no stored plan. Needs feature level 14.
+	//
+	// Examples: ["region/us-east"]
+	Outage *[]string `json:"outage,omitempty"`
+
 	// Plan The name of the plan.
 	//
 	// Examples: weekly
-	Plan string `json:"plan"`
+	Plan string `json:"plan,omitempty,omitzero"`
 
 	// Practice Do the preflight and schedule the steps, but change nothing.
 	Practice bool `json:"practice,omitempty,omitzero"`
@@ -2965,6 +3064,11 @@ type DrillStart struct {
 	//
 	// Examples: weekly CI job
 	Reason string `json:"reason,omitempty,omitzero"`
+
+	// Rto With outage: the recovery time objective, 1s to 24h.
+	//
+	// Examples: 1m
+	Rto string `json:"rto,omitempty,omitzero"`
 }
 
 // DrillStep One step of a plan.
@@ -3002,6 +3106,9 @@ type DrillStep struct {
 	// OnFailure Whether a failure aborts the run and restores everything, or lets it continue.
 	OnFailure DrillStepOnFailure `json:"onFailure,omitempty,omitzero"`
 
+	// Outage Treat the probes of these targets as timed out, and wait until they have left the answers. Needs feature level 14.
+	Outage []string `json:"outage,omitempty,omitzero"`
+
 	// Over A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
@@ -3023,7 +3130,7 @@ type DrillStep struct {
 	// SilenceNode A node that stops answering DNS queries.
 	SilenceNode string `json:"silenceNode,omitempty,omitzero"`
 
-	// Timeout The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, and no limit otherwise.
+	// Timeout The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, twice the detection time plus 75s for outage, and no limit otherwise.
 	//
 	// Examples: 10m
 	Timeout string `json:"timeout,omitempty,omitzero"`
@@ -3626,7 +3733,7 @@ type ExplanationResult string
 //
 // Examples: {"serves":"last-resort","service":"www.example.com"}
 type FailingService struct {
-	// Serves What its worst-served clients get: `last-resort`, `nothing` (the last resort is `nodata`), `drained` (drained endpoints that work) or `drained-down` (drained endpoints that are down).
+	// Serves What its worst-served clients get: `last-resort`, `nothing` (no address), `drained` (drained endpoints that work) or `drained-down` (drained endpoints that are down).
 	//
 	// Examples: last-resort
 	Serves string `json:"serves"`
@@ -3644,10 +3751,10 @@ type FailureVerdict struct {
 	// Began When the incident began, in nanoseconds. Relapses keep it.
 	Began int64 `json:"began,omitempty,omitzero"`
 
-	// Calm Since when an unreliable check has been well below the limit, in nanoseconds.
+	// Calm Since when an unreliable check has gone without a relapse, in nanoseconds.
 	Calm int64 `json:"calm,omitempty,omitzero"`
 
-	// Flaky The check is down but still passes some probes, so it counts as up for `downWhen` and `panicThreshold`.
+	// Flaky The check is down but still passes some probes. It keeps its clients if all their destinations fail about as often.
 	Flaky bool `json:"flaky,omitempty,omitzero"`
 
 	// Pool The whole pool is or was unreliable.
@@ -4169,6 +4276,107 @@ type HiddenRRset struct {
 // Examples: {}
 type ICMPCheck = map[string]interface{}
 
+// Incident What a real failure did to clients.
+//
+// Examples: {"began":"2026-01-02T03:04:05Z","duration":"37s","id":"i20260102-030405","node":"ns1","serviceCount":1,"services":["www.example.com"],"state":"fallback","summary":["Region sa-east went down at 03:04:05 UTC: connection refused."],"targets":["pool/web-sa"],"title":"Region sa-east went down; clients of www.example.com went to eu-central"}
+type Incident struct {
+	// Began When the failure was found.
+	Began time.Time `json:"began"`
+
+	// Duration How long it lasted, or has lasted so far.
+	Duration string `json:"duration"`
+
+	// Effects What became of the clients, oldest first.
+	Effects []IncidentEffect `json:"effects,omitempty,omitzero"`
+
+	// Ended When it ended. Absent while it lasts.
+	Ended time.Time `json:"ended,omitempty,omitzero"`
+
+	// Id The incident ID.
+	Id string `json:"id"`
+
+	// Node The node whose record this is.
+	Node string `json:"node"`
+
+	// Partial The node was stopped or cut off for some of the time, so it may have lasted longer.
+	Partial bool `json:"partial,omitempty,omitzero"`
+
+	// Reports The reports of its failovers, which have the timings. They appear when a failover is over.
+	Reports []Report `json:"reports,omitempty,omitzero"`
+
+	// ServiceCount The number of affected services.
+	ServiceCount int `json:"serviceCount"`
+
+	// Services The first 100 affected services.
+	Services []string `json:"services"`
+
+	// State The worst state of any service: down, degraded (clients got errors), fallback, or up if clients only moved within a pool.
+	State string `json:"state"`
+
+	// Summary Sentences for a post-mortem.
+	Summary []string `json:"summary"`
+
+	// Targets The first 100 targets that failed.
+	Targets []string `json:"targets"`
+
+	// Title A one-line title.
+	Title string `json:"title"`
+}
+
+// IncidentEffect Services whose clients fared alike during an incident.
+//
+// Examples: {"began":"2026-01-02T03:04:05Z","duration":"37s","serviceCount":1,"services":["www.example.com"],"state":"down","until":"2026-01-02T03:04:42Z"}
+type IncidentEffect struct {
+	// Began When the first of them entered it.
+	Began time.Time `json:"began"`
+
+	// Duration The recorded time in which any of them was in it.
+	Duration string `json:"duration"`
+
+	// Moves Where their clients went.
+	Moves []IncidentMove `json:"moves,omitempty,omitzero"`
+
+	// ServiceCount The number of services.
+	ServiceCount int `json:"serviceCount"`
+
+	// Services The first 100 services.
+	Services []string `json:"services"`
+
+	// State Their state, as in an incident.
+	State string `json:"state"`
+
+	// Until When the last of them was last seen in it.
+	Until time.Time `json:"until"`
+}
+
+// IncidentList A list of incidents.
+//
+// Examples: {"items":[]}
+type IncidentList struct {
+	// Items The incidents, newest first.
+	Items []Incident `json:"items"`
+
+	// Missing The nodes whose records could not be read.
+	Missing []string `json:"missing,omitempty,omitzero"`
+
+	// More Older incidents match too. To get them, set `until`.
+	More bool `json:"more,omitempty,omitzero"`
+}
+
+// IncidentMove Clients that went from one place to another.
+//
+// Examples: {"countries":["BR","AR"],"from":"sa-east","to":"eu-central"}
+type IncidentMove struct {
+	// Countries Their countries, largest first. Absent if location played no part.
+	Countries []string `json:"countries,omitempty,omitzero"`
+
+	// From The region that they left, or "pool NAME".
+	From string `json:"from"`
+
+	// To The region that they went to, or "pool NAME".
+	To string `json:"to"`
+}
+
 // Inside Separate answers for queries from your own networks (a split horizon). Other sources and zone transfers never get them, even as a last resort.
 // If the service's own `steer` is empty (`{}`), other sources get no records. The service's other settings apply to both sides.
 //
@@ -4462,6 +4670,9 @@ type MemberStatus struct {
 	// Agent The member only runs probes. It has no DNS, API or Raft role.
 	Agent bool `json:"agent,omitempty,omitzero"`
 
+	// Alarms The member's warnings and notes with their codes. Absent from older versions.
+	Alarms []Alarm `json:"alarms,omitempty,omitzero"`
+
 	// Api Address of the API.
 	Api string `json:"api,omitempty,omitzero"`
 
@@ -4489,6 +4700,9 @@ type MemberStatus struct {
 
 	// Dns The member's DNS addresses.
 	Dns []string `json:"dns,omitempty,omitzero"`
+
+	// DnsAddress The host and port at which other machines query the node: `dns.advertise` or its default.
+	DnsAddress string `json:"dnsAddress,omitempty,omitzero"`
 
 	// Feature The highest feature level that the member supports.
 	Feature int `json:"feature"`
@@ -4990,7 +5204,7 @@ type OIDC struct {
 	// Examples: ["example.com"]
 	Domains []string `json:"domains,omitempty,omitzero"`
 
-	// GroupsClaim The claim that holds the groups, as a string or list. Defaults to groups.
+	// GroupsClaim The claim that holds the groups, as a string or list. Dots lead into a nested claim. Defaults to groups.
 	//
 	// Examples: groups
 	GroupsClaim string `json:"groupsClaim,omitempty,omitzero"`
@@ -5060,7 +5274,7 @@ type ObjectPut struct {
 	// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
 	Monitor *Monitor `json:"monitor,omitempty,omitzero"`
 
-	// Notification A destination for notifications. Set exactly one of webhook, slack, pagerduty or alertmanager.
+	// Notification A destination for notifications. Set exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord.
 	//
 	// Examples: {"name":"oncall","route":{"severities":["critical"]},"webhook":{"secret":{"secret":"hook"},"url":"https://alerts.example.com/meridian"}}
 	Notification *Receiver `json:"notification,omitempty,omitzero"`
@@ -5093,7 +5307,7 @@ type ObjectPut struct {
 	// Examples: {"approvals":1,"kinds":["zone","service"],"name":"four-eyes"}
 	ReviewRule *ReviewRule `json:"reviewRule,omitempty,omitzero"`
 
-	// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, neverTogether, gate, minBetween and freeze. All that you set must hold.
+	// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween and freeze. All that you set must hold.
 	//
 	// Examples: {"atLeast":{"regions":1},"name":"keep-one","service":"www.example.com"}
 	SafetyRule *SafetyRule `json:"safetyRule,omitempty,omitzero"`
@@ -5786,6 +6000,17 @@ type ProviderList struct {
 	Items []Provider `json:"items"`
 }
 
+// ProviderStep Something to do at a DNS provider or registrar.
+//
+// Examples: {"records":["www.example.com. 60 CNAME www.gtm.example.com."],"text":"Add this record:"}
+type ProviderStep struct {
+	// Records The records to add, as lines of a master file.
+	Records []string `json:"records,omitempty,omitzero"`
+
+	// Text The instruction.
+	Text string `json:"text"`
+}
+
 // Publication When a node started serving a change.
 //
 // Examples: {"id":"6f1c","node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}
@@ -5956,7 +6181,7 @@ type RampPlan struct {
 	Steps []int `json:"steps,omitempty,omitzero"`
 }
 
-// Receiver A destination for notifications. Set exactly one of webhook, slack, pagerduty or alertmanager.
+// Receiver A destination for notifications. Set exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord.
 //
 // Examples: {"name":"oncall","route":{"severities":["critical"]},"webhook":{"secret":{"secret":"hook"},"url":"https://alerts.example.com/meridian"}}
 type Receiver struct {
@@ -5972,6 +6197,55 @@ type Receiver struct {
 		// Examples: https://alertmanager.example.com
 		Url string `json:"url"`
 	} `json:"alertmanager,omitempty,omitzero"`
+
+	// Discord A Discord webhook. Needs feature level 14.
+	Discord struct {
+		// Url A reference to a secret, which you set with PUT /secrets/{name}.
+		//
+		// Examples: {"secret":"db"}
+		Url SecretRef `json:"url"`
+	} `json:"discord,omitempty,omitzero"`
+
+	// Email Sends email through an SMTP server. Needs feature level 14.
+	Email struct {
+		// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+		//
+		// Examples: {"secret":"db"}
+		Ca SecretRef `json:"ca,omitempty,omitzero"`
+
+		// From The sender's address, without a name.
+		//
+		// Examples: meridian@example.com
+		From string `json:"from"`
+
+		// Host The mail server's name or address.
+		//
+		// Examples: smtp.example.com
+		Host string `json:"host"`
+
+		// Password A reference to a secret, which you set with PUT /secrets/{name}.
+		//
+		// Examples: {"secret":"db"}
+		Password SecretRef `json:"password,omitempty,omitzero"`
+
+		// Port Defaults to 587, or to 465 with implicit TLS, or to 25 without TLS.
+		//
+		// Examples: 587
+		Port int `json:"port,omitempty,omitzero"`
+
+		// Tls Defaults to starttls, or to implicit on port 465. none works only for hosts in the nodes' notifications.allow, and without a password.
+		Tls ReceiverEmailTls `json:"tls,omitempty,omitzero"`
+
+		// To The recipients' addresses.
+		//
+		// Examples: ["ops@example.com"]
+		To []string `json:"to"`
+
+		// Username The name to log in with.
+		//
+		// Examples: meridian
+		Username string `json:"username,omitempty,omitzero"`
+	} `json:"email,omitempty,omitzero"`
 
 	// Name A unique name: 1 to 63 letters, digits, dots, dashes and underscores.
 	//
@@ -6013,6 +6287,14 @@ type Receiver struct {
 		Url SecretRef `json:"url"`
 	} `json:"slack,omitempty,omitzero"`
 
+	// Teams A Microsoft Teams workflow with a webhook trigger. Needs feature level 14.
+	Teams struct {
+		// Url A reference to a secret, which you set with PUT /secrets/{name}.
+		//
+		// Examples: {"secret":"db"}
+		Url SecretRef `json:"url"`
+	} `json:"teams,omitempty,omitzero"`
+
 	// Webhook Posts JSON to a URL.
 	Webhook struct {
 		// Secret A reference to a secret, which you set with PUT /secrets/{name}.
@@ -6026,6 +6308,9 @@ type Receiver struct {
 		Url string `json:"url"`
 	} `json:"webhook,omitempty,omitzero"`
 }
+
+// ReceiverEmailTls Defaults to starttls, or to implicit on port 465. none works only for hosts in the nodes' notifications.allow, and without a password.
+type ReceiverEmailTls string
 
 // ReceiverStatus The delivery status of a receiver.
 //
@@ -6240,6 +6525,9 @@ type Report struct {
 	// Examples: d17
 	Id string `json:"id"`
 
+	// Incidents For a failover, the IDs of its incidents.
+	Incidents []string `json:"incidents,omitempty,omitzero"`
+
 	// Kind The kind of report.
 	Kind ReportKind `json:"kind"`
 
@@ -6286,6 +6574,9 @@ type Report struct {
 
 	// Steps The steps, in order.
 	Steps []DrillStepRun `json:"steps,omitempty,omitzero"`
+
+	// Summary For a failover, sentences that say what failed and what it did to clients. Lists of reports omit it.
+	Summary []string `json:"summary,omitempty,omitzero"`
 
 	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
 	//
@@ -6838,7 +7129,7 @@ type SafetyReport struct {
 	Targets []DrainOutlook `json:"targets"`
 }
 
-// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, neverTogether, gate, minBetween and freeze. All that you set must hold.
+// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween and freeze. All that you set must hold.
 //
 // Examples: {"atLeast":{"regions":1},"name":"keep-one","service":"www.example.com"}
 type SafetyRule struct {
@@ -6904,6 +7195,11 @@ type SafetyRule struct {
 	//
 	// Examples: 90%
 	MaxLoad string `json:"maxLoad,omitempty,omitzero"`
+
+	// MaxRemoved Refuses a change that removes over ten names and over this share of a zone (1% to 100%), deletes every service, or replaces all NS records of a zone. Needs feature level 14.
+	//
+	// Examples: 20%
+	MaxRemoved string `json:"maxRemoved,omitempty,omitzero"`
 
 	// MinBetween A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
@@ -7392,6 +7688,20 @@ type Sentinels struct {
 // SentinelsTls The TLS mode. Defaults to the server's.
 type SentinelsTls string
 
+// ServerOutline A server of a new service.
+//
+// Examples: {"address":"192.0.2.10","place":"FRA","region":"dc1"}
+type ServerOutline struct {
+	// Address An IP address or a hostname.
+	Address string `json:"address"`
+
+	// Place Where the region is: a cloud region, an airport code, a city, or `LAT,LON`. By default it is found from the region's name or the address.
+	Place string `json:"place,omitempty,omitzero"`
+
+	// Region The name of a new or existing region.
+	Region string `json:"region"`
+}
+
 // Service One or more DNS names that share a steering tree.
 //
 // Examples: {"name":"www.example.com","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]},"ttl":30}
@@ -7473,6 +7783,29 @@ type ServiceList struct {
 	Items []Service `json:"items"`
 }
 
+// ServiceOutline The few inputs from which a service is built.
+//
+// Examples: {"check":"https://www.example.com/healthz","name":"www.gtm.example.com","servers":[{"address":"192.0.2.10","region":"us-east"}]}
+type ServiceOutline struct {
+	// Check The `https`, `http` or `tcp` URL to check. Probes go to each server, and ask it for the host of this URL.
+	Check string `json:"check"`
+
+	// Failover Use the regions in the order given, instead of the nearest.
+	Failover bool `json:"failover,omitempty,omitzero"`
+
+	// Name The DNS name to steer.
+	Name string `json:"name"`
+
+	// ReplaceRecords Let the service take the place of the records at its name.
+	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
+
+	// Servers The servers. Those of one region form a pool.
+	Servers []ServerOutline `json:"servers"`
+
+	// Zone The zone to create if none contains the name. The default is the name's parent, unless that is a public suffix.
+	Zone string `json:"zone,omitempty,omitzero"`
+}
+
 // ServiceShort A service with unavailable endpoints.
 //
 // Examples: {"endpoints":5,"service":"www.example.com","up":4}
@@ -7487,6 +7820,36 @@ type ServiceShort struct {
 
 	// Up Endpoints that are up and not drained.
 	Up int `json:"up"`
+}
+
+// ServiceSuggestion Everything that a new service needs.
+//
+// Examples: {"changes":[],"document":{},"name":"www.gtm.example.com","notes":["Region us-east exists already."],"steps":[],"warnings":[]}
+type ServiceSuggestion struct {
+	// Changes A batch that creates the zone and the objects, and fails if one of them exists.
+	Changes []ChangeItem `json:"changes"`
+
+	// Document The replicated configuration document.
+	//
+	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
+	Document Config `json:"document"`
+
+	// Name The service's name in its stored form.
+	Name string `json:"name"`
+
+	// Notes The place of each region, the steering, and how long a failover takes.
+	Notes []string `json:"notes"`
+
+	// Steps What to do afterwards so that clients arrive.
+	Steps []ProviderStep `json:"steps"`
+
+	// Warnings What is probably unintended, here or in the zone.
+	Warnings []string `json:"warnings"`
+
+	// Zone A new zone with its SOA record and nameservers.
+	//
+	// Examples: {"changes":[],"name":"gtm.example.com","steps":[],"text":"gtm.example.com. 3600 NS ns1.gtm.example.com.","warnings":[]}
+	Zone *ZoneSuggestion `json:"zone,omitempty,omitzero"`
 }
 
 // Session The caller's identity and session lifetime.
@@ -7749,7 +8112,7 @@ type Standing struct {
 	// Decided The cluster manager (Patroni, or a majority of Sentinels) confirms the role.
 	Decided bool `json:"decided,omitempty,omitzero"`
 
-	// Hidden The replica has Patroni's noloadbalance tag and gets no readers.
+	// Hidden The replica gets no readers. It has Patroni's noloadbalance tag, or the monitor asks for a synchronous standby and it is not one.
 	Hidden bool `json:"hidden,omitempty,omitzero"`
 
 	// Lagging The replica's lag is unknown or more than its monitor allows.
@@ -7834,7 +8197,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `control` or `certificate`. Otherwise `primary`, `rule`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -7849,6 +8212,9 @@ type StatusProblem struct {
 
 	// Region The region of the endpoints, if they have one.
 	Region string `json:"region,omitempty,omitzero"`
+
+	// Revision The revision that `command` undoes.
+	Revision uint64 `json:"revision,omitempty,omitzero"`
 
 	// ServiceCount The number of services whose clients are affected.
 	ServiceCount int `json:"serviceCount,omitempty,omitzero"`
@@ -7896,6 +8262,9 @@ type StatusReport struct {
 
 	// Current False if this node has no state or no leader, or too few vantages vote. Health may then be out of date, and no service counts as up.
 	Current bool `json:"current"`
+
+	// DownSides With `byService`, the services of which only one side is down, each with `inside` or `outside`.
+	DownSides map[string]string `json:"downSides,omitempty,omitzero"`
 
 	// Headline One sentence: the summary of the worst problem that affects users, or else that all is well.
 	Headline string `json:"headline"`
@@ -7949,7 +8318,7 @@ type StatusServices struct {
 	// Unknown Monitored, but the health of the endpoints in use is not known.
 	Unknown int `json:"unknown"`
 
-	// Unmonitored No endpoint in use has a monitor.
+	// Unmonitored An endpoint in use has no monitor.
 	Unmonitored int `json:"unmonitored"`
 
 	// Up Every client has its first choice of pool, and gets endpoints that work.
@@ -8645,6 +9014,43 @@ type TransportRates struct {
 	Udp float64 `json:"udp"`
 }
 
+// Trial What the nodes found when they tried the new and changed checks of a change.
+//
+// Examples: {"checks":[],"ok":true,"summary":"No health check is new or changed, so nothing was probed","total":0}
+type Trial struct {
+	// Checks Up to 20 of them.
+	Checks []TrialCheck `json:"checks"`
+
+	// Ok No check is `blocking`.
+	Ok bool `json:"ok"`
+
+	// Summary One sentence with the counts, which says whether the checks are a sample.
+	Summary string `json:"summary"`
+
+	// Total The number of new and changed checks.
+	Total int `json:"total"`
+}
+
+// TrialCheck The result of trying one check.
+//
+// Examples: {"blocking":true,"check":"web/a@web","destination":"192.0.2.11:443","detail":"ns1: connection refused","result":"failed"}
+type TrialCheck struct {
+	// Blocking It failed or is unknown, and its endpoint would get clients.
+	Blocking bool `json:"blocking,omitempty,omitzero"`
+
+	// Check POOL/ENDPOINT@MONITOR.
+	Check string `json:"check"`
+
+	// Destination The host, and the port if the monitor has one.
+	Destination string `json:"destination"`
+
+	// Detail Why it did not pass on every node.
+	Detail string `json:"detail,omitempty,omitzero"`
+
+	// Result `passed`, `failed`, `unknown` if no node could send the probe, or `skipped`.
+	Result string `json:"result"`
+}
+
 // UDPCheck A UDP datagram, given as text or hex. The response must contain the expected data.
 //
 // Examples: {"port":123,"sendHex":"e3"}
@@ -8992,7 +9398,7 @@ type VerdictEdgeWaits string
 //
 // Examples: {"code":"control-back","message":"the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}
 type WarningCode struct {
-	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept` or `service-empty`.
+	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `dangling-records` or `nameservers-replaced`.
 	Code string `json:"code"`
 
 	// Message The text, as in `warnings`.
@@ -9216,6 +9622,20 @@ type ZoneList struct {
 	Items []ZoneSummary `json:"items"`
 }
 
+// ZoneOutline The inputs from which a zone is built.
+//
+// Examples: {"name":"gtm.example.com"}
+type ZoneOutline struct {
+	// Contact The e-mail address for the SOA record. The default is `hostmaster@` and the apex.
+	Contact string `json:"contact,omitempty,omitzero"`
+
+	// Name The apex.
+	Name string `json:"name"`
+
+	// Nameservers Each is `NAME` or `NAME=ADDRESS`. The default is one for each node, at its DNS address.
+	Nameservers []string `json:"nameservers,omitempty,omitzero"`
+}
+
 // ZonePut A whole zone. Set either text or rrsets.
 //
 // Examples: {"rrsets":[{"name":"example.com.","records":["ns1.example.com. hostmaster.example.com. 1 7200 900 1209600 300"],"ttl":300,"type":"SOA"}],"zone":"example.com"}
@@ -9238,6 +9658,26 @@ type ZonePut struct {
 type ZoneRef struct {
 	// Zone The apex.
 	Zone string `json:"zone"`
+}
+
+// ZoneSuggestion A new zone with its SOA record and nameservers.
+//
+// Examples: {"changes":[],"name":"gtm.example.com","steps":[],"text":"gtm.example.com. 3600 NS ns1.gtm.example.com.","warnings":[]}
+type ZoneSuggestion struct {
+	// Changes A batch that creates the zone, and fails if it exists.
+	Changes []ChangeItem `json:"changes"`
+
+	// Name The apex in its stored form.
+	Name string `json:"name"`
+
+	// Steps How to delegate the zone.
+	Steps []ProviderStep `json:"steps"`
+
+	// Text The zone as a master file.
+	Text string `json:"text"`
+
+	// Warnings What to know before delegating the zone.
+	Warnings []string `json:"warnings"`
 }
 
 // ZoneSummary A zone without its records.
@@ -9489,6 +9929,9 @@ type EndOIDCParams struct {
 
 	// Error The provider's reason for rejecting the log-in.
 	Error string `form:"error,omitempty" json:"error,omitempty,omitzero"`
+
+	// ErrorDescription The provider's explanation of the error.
+	ErrorDescription string `form:"error_description,omitempty" json:"error_description,omitempty,omitzero"`
 }
 
 // CreateBackupParams defines parameters for CreateBackup.
@@ -9564,8 +10007,25 @@ type PlanChangesParams struct {
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
+// ProbeChangesParams defines parameters for ProbeChanges.
+type ProbeChangesParams struct {
+	// IfMatch The revision that the change is based on. It is checked atomically with the write.
+	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
 // RemoveMemberParams defines parameters for RemoveMember.
 type RemoveMemberParams struct {
+	// Force Remove the node although its DNS address still answers.
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
+
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
 
@@ -9981,6 +10441,24 @@ type ResumeEndpointParams struct {
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
+// ListIncidentsParams defines parameters for ListIncidents.
+type ListIncidentsParams struct {
+	// Service Only the incidents of this service, and only their effects on it. It may have been deleted.
+	Service string `form:"service,omitempty" json:"service,omitempty,omitzero"`
+
+	// Country Only the incidents that may have moved clients in this country out of their pool, or given them errors.
+	Country string `form:"country,omitempty" json:"country,omitempty,omitzero"`
+
+	// Since Only incidents that had not ended by this time.
+	Since time.Time `form:"since,omitempty" json:"since,omitempty,omitzero"`
+
+	// Until Only incidents that had begun by this time.
+	Until time.Time `form:"until,omitempty" json:"until,omitempty,omitzero"`
+
+	// Limit The most incidents to return, up to 1,000. Defaults to 100.
+	Limit int `form:"limit,omitempty" json:"limit,omitempty,omitzero"`
+}
+
 // ListLatencyParams defines parameters for ListLatency.
 type ListLatencyParams struct {
 	// Subject Filter by subject, written as in the response: a network, country/DE or asn/64500.
@@ -10116,6 +10594,15 @@ type PutNotificationParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// PreflightOutageParams defines parameters for PreflightOutage.
+type PreflightOutageParams struct {
+	// Outage A target of the outage. Repeat it for several.
+	Outage []string `form:"outage" json:"outage"`
+
+	// Rto The recovery time objective, 1s to 24h.
+	Rto string `form:"rto,omitempty" json:"rto,omitempty,omitzero"`
 }
 
 // DeletePlaceParams defines parameters for DeletePlace.
@@ -10726,6 +11213,12 @@ type PutServiceParams struct {
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
+// GetAvailabilityParams defines parameters for GetAvailability.
+type GetAvailabilityParams struct {
+	// Over The period, which ends now. The default and the maximum are 90d.
+	Over string `form:"over,omitempty" json:"over,omitempty,omitzero"`
+}
+
 // DeleteSignalParams defines parameters for DeleteSignal.
 type DeleteSignalParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
@@ -11076,6 +11569,9 @@ type PutZoneParams struct {
 	// A reason in the body takes precedence.
 	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // GetDelegationParams defines parameters for GetDelegation.
@@ -11212,6 +11708,9 @@ type PutRRsetParams struct {
 	// A reason in the body takes precedence.
 	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutOIDCJSONRequestBody defines body for PutOIDC for application/json ContentType.
@@ -11228,6 +11727,9 @@ type PostChangesJSONRequestBody = Changes
 
 // PlanChangesJSONRequestBody defines body for PlanChanges for application/json ContentType.
 type PlanChangesJSONRequestBody = Changes
+
+// ProbeChangesJSONRequestBody defines body for ProbeChanges for application/json ContentType.
+type ProbeChangesJSONRequestBody = Changes
 
 // PutConfigJSONRequestBody defines body for PutConfig for application/json ContentType.
 type PutConfigJSONRequestBody = Config
@@ -11327,6 +11829,12 @@ type PutSignalJSONRequestBody = SignalPut
 
 // PutSigningPolicyJSONRequestBody defines body for PutSigningPolicy for application/json ContentType.
 type PutSigningPolicyJSONRequestBody = SigningPolicy
+
+// SuggestServiceJSONRequestBody defines body for SuggestService for application/json ContentType.
+type SuggestServiceJSONRequestBody = ServiceOutline
+
+// SuggestZoneJSONRequestBody defines body for SuggestZone for application/json ContentType.
+type SuggestZoneJSONRequestBody = ZoneOutline
 
 // PutSwitchJSONRequestBody defines body for PutSwitch for application/json ContentType.
 type PutSwitchJSONRequestBody = SwitchPut
@@ -11677,6 +12185,28 @@ type ClientInterface interface {
 	// Corresponds with POST /changes/plan (the `PlanChanges` operationId).
 	PlanChanges(ctx context.Context, params *PlanChangesParams, body PlanChangesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ProbeChangesWithBody Try the health checks of a batch of changes
+	//
+	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+	ProbeChangesWithBody(ctx context.Context, params *ProbeChangesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ProbeChanges Try the health checks of a batch of changes
+	//
+	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+	ProbeChanges(ctx context.Context, params *ProbeChangesParams, body ProbeChangesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetCluster Read the cluster status as this node sees it
 	//
 	// Corresponds with GET /cluster (the `GetCluster` operationId).
@@ -11686,6 +12216,7 @@ type ClientInterface interface {
 	//
 	// Stop a node before you remove it.
 	// Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
+	// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 	// You can remove a running agent.
 	// The member leaves every quorum, and a node also loses its Raft vote.
 	// Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -12005,6 +12536,7 @@ type ClientInterface interface {
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
+	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -12019,6 +12551,7 @@ type ClientInterface interface {
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
+	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -12179,6 +12712,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /health/{endpoint}/resume (the `ResumeEndpoint` operationId).
 	ResumeEndpoint(ctx context.Context, endpoint string, params *ResumeEndpointParams, body ResumeEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListIncidents List incidents
+	//
+	// Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
+	// Drains and drills are not incidents.
+	// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+	//
+	// Corresponds with GET /incidents (the `ListIncidents` operationId).
+	ListIncidents(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetIncident Read an incident
+	//
+	// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+	GetIncident(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListLatency List measured latencies
 	//
@@ -12393,6 +12940,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /openapi.json (the `GetContract` operationId).
 	GetContract(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PreflightOutage Run the preflight checks of a simulated outage that has no stored plan
+	//
+	// Creates no run and changes nothing. Waits up to 1 second for the other nodes. Needs feature level 14.
+	//
+	// Corresponds with GET /outage-preflight (the `PreflightOutage` operationId).
+	PreflightOutage(ctx context.Context, params *PreflightOutageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListPlaces List places
 	//
@@ -13001,6 +13555,14 @@ type ClientInterface interface {
 	// Corresponds with PUT /services/{name} (the `PutService` operationId).
 	PutService(ctx context.Context, name string, params *PutServiceParams, body PutServiceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetAvailability Read a service's availability
+	//
+	// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
+	// Time for which the node has no record is unknown, and never counts as up.
+	//
+	// Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
+	GetAvailability(ctx context.Context, name string, params *GetAvailabilityParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// EndSession Log out
 	//
 	// Ends the current session on every node.
@@ -13191,6 +13753,49 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
 	GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestMonitor Read the recommended settings of a monitor
+	//
+	// These are not the defaults, so a monitor must spell them out.
+	//
+	// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
+	SuggestMonitor(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestServiceWithBody Build a service from its name, health check and servers
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+	SuggestServiceWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestService Build a service from its name, health check and servers
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+	SuggestService(ctx context.Context, body SuggestServiceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestZoneWithBody Build a zone that the nodes serve
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+	SuggestZoneWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestZone Build a zone that the nodes serve
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+	SuggestZone(ctx context.Context, body SuggestZoneJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSwitches List switches
 	//
@@ -14163,6 +14768,48 @@ func (c *Client) PlanChanges(ctx context.Context, params *PlanChangesParams, bod
 	return c.Client.Do(req)
 }
 
+// ProbeChangesWithBody Try the health checks of a batch of changes
+//
+// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+// review, is refused here too, and nothing is probed. Needs feature level 14.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+func (c *Client) ProbeChangesWithBody(ctx context.Context, params *ProbeChangesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewProbeChangesRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ProbeChanges Try the health checks of a batch of changes
+//
+// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+// review, is refused here too, and nothing is probed. Needs feature level 14.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+func (c *Client) ProbeChanges(ctx context.Context, params *ProbeChangesParams, body ProbeChangesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewProbeChangesRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetCluster Read the cluster status as this node sees it
 //
 // Corresponds with GET /cluster (the `GetCluster` operationId).
@@ -14182,6 +14829,7 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 //
 // Stop a node before you remove it.
 // Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
+// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 // You can remove a running agent.
 // The member leaves every quorum, and a node also loses its Raft vote.
 // Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -14861,6 +15509,7 @@ func (c *Client) ListDrills(ctx context.Context, reqEditors ...RequestEditorFn) 
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
+// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -14885,6 +15534,7 @@ func (c *Client) StartDrillWithBody(ctx context.Context, params *StartDrillParam
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
+// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -15216,6 +15866,40 @@ func (c *Client) ResumeEndpointWithBody(ctx context.Context, endpoint string, pa
 // Corresponds with POST /health/{endpoint}/resume (the `ResumeEndpoint` operationId).
 func (c *Client) ResumeEndpoint(ctx context.Context, endpoint string, params *ResumeEndpointParams, body ResumeEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewResumeEndpointRequest(c.Server, endpoint, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListIncidents List incidents
+//
+// Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
+// Drains and drills are not incidents.
+// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+//
+// Corresponds with GET /incidents (the `ListIncidents` operationId).
+func (c *Client) ListIncidents(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListIncidentsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetIncident Read an incident
+//
+// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+func (c *Client) GetIncident(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetIncidentRequest(c.Server, id)
 	if err != nil {
 		return nil, err
 	}
@@ -15650,6 +16334,23 @@ func (c *Client) PutObservations(ctx context.Context, body PutObservationsJSONRe
 // Corresponds with GET /openapi.json (the `GetContract` operationId).
 func (c *Client) GetContract(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetContractRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PreflightOutage Run the preflight checks of a simulated outage that has no stored plan
+//
+// Creates no run and changes nothing. Waits up to 1 second for the other nodes. Needs feature level 14.
+//
+// Corresponds with GET /outage-preflight (the `PreflightOutage` operationId).
+func (c *Client) PreflightOutage(ctx context.Context, params *PreflightOutageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPreflightOutageRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -16997,6 +17698,24 @@ func (c *Client) PutService(ctx context.Context, name string, params *PutService
 	return c.Client.Do(req)
 }
 
+// GetAvailability Read a service's availability
+//
+// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
+// Time for which the node has no record is unknown, and never counts as up.
+//
+// Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
+func (c *Client) GetAvailability(ctx context.Context, name string, params *GetAvailabilityParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetAvailabilityRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // EndSession Log out
 //
 // Ends the current session on every node.
@@ -17398,6 +18117,99 @@ func (c *Client) GetStats(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // Corresponds with GET /status (the `GetStatus` operationId).
 func (c *Client) GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetStatusRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestMonitor Read the recommended settings of a monitor
+//
+// These are not the defaults, so a monitor must spell them out.
+//
+// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
+func (c *Client) SuggestMonitor(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestMonitorRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestServiceWithBody Build a service from its name, health check and servers
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+func (c *Client) SuggestServiceWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestServiceRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestService Build a service from its name, health check and servers
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+func (c *Client) SuggestService(ctx context.Context, body SuggestServiceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestServiceRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestZoneWithBody Build a zone that the nodes serve
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+func (c *Client) SuggestZoneWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestZoneRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestZone Build a zone that the nodes serve
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+func (c *Client) SuggestZone(ctx context.Context, body SuggestZoneJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestZoneRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -19007,6 +19819,14 @@ func NewEndOIDCRequest(server string, params *EndOIDCParams) (*http.Request, err
 			}
 		}
 
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "error_description", params.ErrorDescription, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -19521,6 +20341,77 @@ func NewPlanChangesRequestWithBody(server string, params *PlanChangesParams, con
 	return req, nil
 }
 
+// NewProbeChangesRequest calls the generic ProbeChanges builder with application/json body
+func NewProbeChangesRequest(server string, params *ProbeChangesParams, body ProbeChangesJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewProbeChangesRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewProbeChangesRequestWithBody constructs an http.Request for the ProbeChanges method, with any body, and a specified content type
+func NewProbeChangesRequestWithBody(server string, params *ProbeChangesParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/changes/probe")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "If-Match", params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam2)
+
+	}
+
+	return req, nil
+}
+
 // NewGetClusterRequest constructs an http.Request for the GetCluster method
 func NewGetClusterRequest(server string) (*http.Request, error) {
 	var err error
@@ -19572,6 +20463,33 @@ func NewRemoveMemberRequest(server string, node string, params *RemoveMemberPara
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
@@ -22179,6 +23097,122 @@ func NewResumeEndpointRequestWithBody(server string, endpoint string, params *Re
 	return req, nil
 }
 
+// NewListIncidentsRequest constructs an http.Request for the ListIncidents method
+func NewListIncidentsRequest(server string, params *ListIncidentsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "service", params.Service, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "country", params.Country, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "since", params.Since, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "until", params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetIncidentRequest constructs an http.Request for the GetIncident method
+func NewGetIncidentRequest(server string, id string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListLatencyRequest constructs an http.Request for the ListLatency method
 func NewListLatencyRequest(server string, params *ListLatencyParams) (*http.Request, error) {
 	var err error
@@ -23148,6 +24182,68 @@ func NewGetContractRequest(server string) (*http.Request, error) {
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPreflightOutageRequest constructs an http.Request for the PreflightOutage method
+func NewPreflightOutageRequest(server string, params *PreflightOutageParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/outage-preflight")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Outage != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "outage", params.Outage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "rto", params.Rto, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -27119,6 +28215,63 @@ func NewPutServiceRequestWithBody(server string, name string, params *PutService
 	return req, nil
 }
 
+// NewGetAvailabilityRequest constructs an http.Request for the GetAvailability method
+func NewGetAvailabilityRequest(server string, name string, params *GetAvailabilityParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/services/%s/availability", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "over", params.Over, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewEndSessionRequest constructs an http.Request for the EndSession method
 func NewEndSessionRequest(server string) (*http.Request, error) {
 	var err error
@@ -27928,6 +29081,113 @@ func NewGetStatusRequest(server string, params *GetStatusParams) (*http.Request,
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewSuggestMonitorRequest constructs an http.Request for the SuggestMonitor method
+func NewSuggestMonitorRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/suggestions/monitor")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewSuggestServiceRequest calls the generic SuggestService builder with application/json body
+func NewSuggestServiceRequest(server string, body SuggestServiceJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewSuggestServiceRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewSuggestServiceRequestWithBody constructs an http.Request for the SuggestService method, with any body, and a specified content type
+func NewSuggestServiceRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/suggestions/service")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewSuggestZoneRequest calls the generic SuggestZone builder with application/json body
+func NewSuggestZoneRequest(server string, body SuggestZoneJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewSuggestZoneRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewSuggestZoneRequestWithBody constructs an http.Request for the SuggestZone method, with any body, and a specified content type
+func NewSuggestZoneRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/suggestions/zone")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -29658,6 +30918,15 @@ func NewPutZoneRequestWithBody(server string, zone ZonePath, params *PutZonePara
 
 		setOptionalHeader(req, "X-Reason", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -30560,6 +31829,15 @@ func NewPutRRsetRequestWithBody(server string, zone ZonePath, name string, pType
 		}
 
 		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 

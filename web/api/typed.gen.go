@@ -374,6 +374,8 @@ func (e DrillStepRunKind) Valid() bool {
 		return true
 	case DrillStepRunKindLowerTtl:
 		return true
+	case DrillStepRunKindOutage:
+		return true
 	case DrillStepRunKindPreflight:
 		return true
 	case DrillStepRunKindRestore:
@@ -675,14 +677,33 @@ func (e PrimarySettled) Valid() bool {
 	return false
 }
 
+// Valid reports whether e is one of the defined ReceiverEmailTls values.
+func (e ReceiverEmailTls) Valid() bool {
+	switch e {
+	case ReceiverEmailTlsImplicit:
+		return true
+	case ReceiverEmailTlsNone:
+		return true
+	case ReceiverEmailTlsStarttls:
+		return true
+	}
+	return false
+}
+
 // Valid reports whether e is one of the defined ReceiverStatusKind values.
 func (e ReceiverStatusKind) Valid() bool {
 	switch e {
 	case ReceiverStatusKindAlertmanager:
 		return true
+	case ReceiverStatusKindDiscord:
+		return true
+	case ReceiverStatusKindEmail:
+		return true
 	case ReceiverStatusKindPagerduty:
 		return true
 	case ReceiverStatusKindSlack:
+		return true
+	case ReceiverStatusKindTeams:
 		return true
 	case ReceiverStatusKindWebhook:
 		return true
@@ -1368,6 +1389,28 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /changes/plan (the `PlanChanges` operationId).
 	PlanChangesWithResponse(ctx context.Context, params *PlanChangesParams, body PlanChangesJSONRequestBody, reqEditors ...RequestEditorFn) (*PlanChangesResponse, error)
 
+	// ProbeChangesWithBodyWithResponse Try the health checks of a batch of changes
+	//
+	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+	ProbeChangesWithBodyWithResponse(ctx context.Context, params *ProbeChangesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProbeChangesResponse, error)
+
+	// ProbeChangesWithResponse Try the health checks of a batch of changes
+	//
+	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+	ProbeChangesWithResponse(ctx context.Context, params *ProbeChangesParams, body ProbeChangesJSONRequestBody, reqEditors ...RequestEditorFn) (*ProbeChangesResponse, error)
+
 	// GetClusterWithResponse Read the cluster status as this node sees it
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -1379,6 +1422,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Stop a node before you remove it.
 	// Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
+	// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 	// You can remove a running agent.
 	// The member leaves every quorum, and a node also loses its Raft vote.
 	// Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -1742,6 +1786,7 @@ type ClientWithResponsesInterface interface {
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
+	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -1756,6 +1801,7 @@ type ClientWithResponsesInterface interface {
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
+	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -1938,6 +1984,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /health/{endpoint}/resume (the `ResumeEndpoint` operationId).
 	ResumeEndpointWithResponse(ctx context.Context, endpoint string, params *ResumeEndpointParams, body ResumeEndpointJSONRequestBody, reqEditors ...RequestEditorFn) (*ResumeEndpointResponse, error)
+
+	// ListIncidentsWithResponse List incidents
+	//
+	// Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
+	// Drains and drills are not incidents.
+	// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /incidents (the `ListIncidents` operationId).
+	ListIncidentsWithResponse(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*ListIncidentsResponse, error)
+
+	// GetIncidentWithResponse Read an incident
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+	GetIncidentWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetIncidentResponse, error)
 
 	// ListLatencyWithResponse List measured latencies
 	//
@@ -2176,6 +2240,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /openapi.json (the `GetContract` operationId).
 	GetContractWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetContractResponse, error)
+
+	// PreflightOutageWithResponse Run the preflight checks of a simulated outage that has no stored plan
+	//
+	// Creates no run and changes nothing. Waits up to 1 second for the other nodes. Needs feature level 14.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /outage-preflight (the `PreflightOutage` operationId).
+	PreflightOutageWithResponse(ctx context.Context, params *PreflightOutageParams, reqEditors ...RequestEditorFn) (*PreflightOutageResponse, error)
 
 	// ListPlacesWithResponse List places
 	//
@@ -2880,6 +2953,16 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /services/{name} (the `PutService` operationId).
 	PutServiceWithResponse(ctx context.Context, name string, params *PutServiceParams, body PutServiceJSONRequestBody, reqEditors ...RequestEditorFn) (*PutServiceResponse, error)
 
+	// GetAvailabilityWithResponse Read a service's availability
+	//
+	// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
+	// Time for which the node has no record is unknown, and never counts as up.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
+	GetAvailabilityWithResponse(ctx context.Context, name string, params *GetAvailabilityParams, reqEditors ...RequestEditorFn) (*GetAvailabilityResponse, error)
+
 	// EndSessionWithResponse Log out
 	//
 	// Ends the current session on every node.
@@ -3094,6 +3177,51 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
 	GetStatusWithResponse(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*GetStatusResponse, error)
+
+	// SuggestMonitorWithResponse Read the recommended settings of a monitor
+	//
+	// These are not the defaults, so a monitor must spell them out.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
+	SuggestMonitorWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*SuggestMonitorResponse, error)
+
+	// SuggestServiceWithBodyWithResponse Build a service from its name, health check and servers
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+	SuggestServiceWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestServiceResponse, error)
+
+	// SuggestServiceWithResponse Build a service from its name, health check and servers
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+	SuggestServiceWithResponse(ctx context.Context, body SuggestServiceJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestServiceResponse, error)
+
+	// SuggestZoneWithBodyWithResponse Build a zone that the nodes serve
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+	SuggestZoneWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestZoneResponse, error)
+
+	// SuggestZoneWithResponse Build a zone that the nodes serve
+	//
+	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+	SuggestZoneWithResponse(ctx context.Context, body SuggestZoneJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestZoneResponse, error)
 
 	// ListSwitchesWithResponse List switches
 	//
@@ -4515,6 +4643,54 @@ func (r PlanChangesResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PlanChangesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ProbeChangesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Trial
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ProbeChangesResponse) GetJSON200() *Trial {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ProbeChangesResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ProbeChangesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ProbeChangesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ProbeChangesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ProbeChangesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -6946,6 +7122,102 @@ func (r ResumeEndpointResponse) ContentType() string {
 	return ""
 }
 
+type ListIncidentsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *IncidentList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListIncidentsResponse) GetJSON200() *IncidentList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListIncidentsResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListIncidentsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListIncidentsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListIncidentsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListIncidentsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetIncidentResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Incident
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetIncidentResponse) GetJSON200() *Incident {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetIncidentResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetIncidentResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetIncidentResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetIncidentResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetIncidentResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListLatencyResponse200Headers the declared response headers of an HTTP 200 response for ListLatency
 type ListLatencyResponse200Headers struct {
 	XIndex uint64
@@ -7880,6 +8152,54 @@ func (r GetContractResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetContractResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type PreflightOutageResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Preflight
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PreflightOutageResponse) GetJSON200() *Preflight {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PreflightOutageResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PreflightOutageResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PreflightOutageResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PreflightOutageResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PreflightOutageResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -11398,6 +11718,54 @@ func (r PutServiceResponse) ContentType() string {
 	return ""
 }
 
+type GetAvailabilityResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Availability
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetAvailabilityResponse) GetJSON200() *Availability {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetAvailabilityResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetAvailabilityResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetAvailabilityResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetAvailabilityResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetAvailabilityResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // EndSessionResponse200Headers the declared response headers of an HTTP 200 response for EndSession
 type EndSessionResponse200Headers struct {
 	ETag   string
@@ -12323,6 +12691,150 @@ func (r GetStatusResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetStatusResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type SuggestMonitorResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Monitor
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SuggestMonitorResponse) GetJSON200() *Monitor {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r SuggestMonitorResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r SuggestMonitorResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SuggestMonitorResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SuggestMonitorResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SuggestMonitorResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type SuggestServiceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ServiceSuggestion
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SuggestServiceResponse) GetJSON200() *ServiceSuggestion {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r SuggestServiceResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r SuggestServiceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SuggestServiceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SuggestServiceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SuggestServiceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type SuggestZoneResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ZoneSuggestion
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SuggestZoneResponse) GetJSON200() *ZoneSuggestion {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r SuggestZoneResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r SuggestZoneResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SuggestZoneResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SuggestZoneResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SuggestZoneResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -15172,6 +15684,40 @@ func (c *ClientWithResponses) PlanChangesWithResponse(ctx context.Context, param
 	return ParsePlanChangesResponse(rsp)
 }
 
+// ProbeChangesWithBodyWithResponse Try the health checks of a batch of changes
+//
+// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+// review, is refused here too, and nothing is probed. Needs feature level 14.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+func (c *ClientWithResponses) ProbeChangesWithBodyWithResponse(ctx context.Context, params *ProbeChangesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProbeChangesResponse, error) {
+	rsp, err := c.ProbeChangesWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseProbeChangesResponse(rsp)
+}
+
+// ProbeChangesWithResponse Try the health checks of a batch of changes
+//
+// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
+// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
+// review, is refused here too, and nothing is probed. Needs feature level 14.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /changes/probe (the `ProbeChanges` operationId).
+func (c *ClientWithResponses) ProbeChangesWithResponse(ctx context.Context, params *ProbeChangesParams, body ProbeChangesJSONRequestBody, reqEditors ...RequestEditorFn) (*ProbeChangesResponse, error) {
+	rsp, err := c.ProbeChanges(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseProbeChangesResponse(rsp)
+}
+
 // GetClusterWithResponse Read the cluster status as this node sees it
 //
 // Returns a wrapper object for the known response body format(s).
@@ -15189,6 +15735,7 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 //
 // Stop a node before you remove it.
 // Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
+// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 // You can remove a running agent.
 // The member leaves every quorum, and a node also loses its Raft vote.
 // Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -15768,6 +16315,7 @@ func (c *ClientWithResponses) ListDrillsWithResponse(ctx context.Context, reqEdi
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
+// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -15788,6 +16336,7 @@ func (c *ClientWithResponses) StartDrillWithBodyWithResponse(ctx context.Context
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
+// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -16077,6 +16626,36 @@ func (c *ClientWithResponses) ResumeEndpointWithResponse(ctx context.Context, en
 		return nil, err
 	}
 	return ParseResumeEndpointResponse(rsp)
+}
+
+// ListIncidentsWithResponse List incidents
+//
+// Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
+// Drains and drills are not incidents.
+// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /incidents (the `ListIncidents` operationId).
+func (c *ClientWithResponses) ListIncidentsWithResponse(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*ListIncidentsResponse, error) {
+	rsp, err := c.ListIncidents(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListIncidentsResponse(rsp)
+}
+
+// GetIncidentWithResponse Read an incident
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+func (c *ClientWithResponses) GetIncidentWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetIncidentResponse, error) {
+	rsp, err := c.GetIncident(ctx, id, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetIncidentResponse(rsp)
 }
 
 // ListLatencyWithResponse List measured latencies
@@ -16447,6 +17026,21 @@ func (c *ClientWithResponses) GetContractWithResponse(ctx context.Context, reqEd
 		return nil, err
 	}
 	return ParseGetContractResponse(rsp)
+}
+
+// PreflightOutageWithResponse Run the preflight checks of a simulated outage that has no stored plan
+//
+// Creates no run and changes nothing. Waits up to 1 second for the other nodes. Needs feature level 14.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /outage-preflight (the `PreflightOutage` operationId).
+func (c *ClientWithResponses) PreflightOutageWithResponse(ctx context.Context, params *PreflightOutageParams, reqEditors ...RequestEditorFn) (*PreflightOutageResponse, error) {
+	rsp, err := c.PreflightOutage(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePreflightOutageResponse(rsp)
 }
 
 // ListPlacesWithResponse List places
@@ -17590,6 +18184,22 @@ func (c *ClientWithResponses) PutServiceWithResponse(ctx context.Context, name s
 	return ParsePutServiceResponse(rsp)
 }
 
+// GetAvailabilityWithResponse Read a service's availability
+//
+// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
+// Time for which the node has no record is unknown, and never counts as up.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
+func (c *ClientWithResponses) GetAvailabilityWithResponse(ctx context.Context, name string, params *GetAvailabilityParams, reqEditors ...RequestEditorFn) (*GetAvailabilityResponse, error) {
+	rsp, err := c.GetAvailability(ctx, name, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetAvailabilityResponse(rsp)
+}
+
 // EndSessionWithResponse Log out
 //
 // Ends the current session on every node.
@@ -17935,6 +18545,81 @@ func (c *ClientWithResponses) GetStatusWithResponse(ctx context.Context, params 
 		return nil, err
 	}
 	return ParseGetStatusResponse(rsp)
+}
+
+// SuggestMonitorWithResponse Read the recommended settings of a monitor
+//
+// These are not the defaults, so a monitor must spell them out.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
+func (c *ClientWithResponses) SuggestMonitorWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*SuggestMonitorResponse, error) {
+	rsp, err := c.SuggestMonitor(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestMonitorResponse(rsp)
+}
+
+// SuggestServiceWithBodyWithResponse Build a service from its name, health check and servers
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+func (c *ClientWithResponses) SuggestServiceWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestServiceResponse, error) {
+	rsp, err := c.SuggestServiceWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestServiceResponse(rsp)
+}
+
+// SuggestServiceWithResponse Build a service from its name, health check and servers
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/service (the `SuggestService` operationId).
+func (c *ClientWithResponses) SuggestServiceWithResponse(ctx context.Context, body SuggestServiceJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestServiceResponse, error) {
+	rsp, err := c.SuggestService(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestServiceResponse(rsp)
+}
+
+// SuggestZoneWithBodyWithResponse Build a zone that the nodes serve
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+func (c *ClientWithResponses) SuggestZoneWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestZoneResponse, error) {
+	rsp, err := c.SuggestZoneWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestZoneResponse(rsp)
+}
+
+// SuggestZoneWithResponse Build a zone that the nodes serve
+//
+// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/zone (the `SuggestZone` operationId).
+func (c *ClientWithResponses) SuggestZoneWithResponse(ctx context.Context, body SuggestZoneJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestZoneResponse, error) {
+	rsp, err := c.SuggestZone(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestZoneResponse(rsp)
 }
 
 // ListSwitchesWithResponse List switches
@@ -19585,6 +20270,39 @@ func ParsePlanChangesResponse(rsp *http.Response) (*PlanChangesResponse, error) 
 			headers.XIndex = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseProbeChangesResponse parses an HTTP response from a ProbeChangesWithResponse call
+func ParseProbeChangesResponse(rsp *http.Response) (*ProbeChangesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ProbeChangesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Trial
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil
@@ -21706,6 +22424,72 @@ func ParseResumeEndpointResponse(rsp *http.Response) (*ResumeEndpointResponse, e
 	return response, nil
 }
 
+// ParseListIncidentsResponse parses an HTTP response from a ListIncidentsWithResponse call
+func ParseListIncidentsResponse(rsp *http.Response) (*ListIncidentsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListIncidentsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest IncidentList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetIncidentResponse parses an HTTP response from a GetIncidentWithResponse call
+func ParseGetIncidentResponse(rsp *http.Response) (*GetIncidentResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetIncidentResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Incident
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseListLatencyResponse parses an HTTP response from a ListLatencyWithResponse call
 func ParseListLatencyResponse(rsp *http.Response) (*ListLatencyResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -22524,6 +23308,39 @@ func ParseGetContractResponse(rsp *http.Response) (*GetContractResponse, error) 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest map[string]interface{}
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParsePreflightOutageResponse parses an HTTP response from a PreflightOutageWithResponse call
+func ParsePreflightOutageResponse(rsp *http.Response) (*PreflightOutageResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PreflightOutageResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Preflight
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -25846,6 +26663,39 @@ func ParsePutServiceResponse(rsp *http.Response) (*PutServiceResponse, error) {
 	return response, nil
 }
 
+// ParseGetAvailabilityResponse parses an HTTP response from a GetAvailabilityWithResponse call
+func ParseGetAvailabilityResponse(rsp *http.Response) (*GetAvailabilityResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetAvailabilityResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Availability
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseEndSessionResponse parses an HTTP response from a EndSessionWithResponse call
 func ParseEndSessionResponse(rsp *http.Response) (*EndSessionResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -26658,6 +27508,105 @@ func ParseGetStatusResponse(rsp *http.Response) (*GetStatusResponse, error) {
 			headers.XIndex = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseSuggestMonitorResponse parses an HTTP response from a SuggestMonitorWithResponse call
+func ParseSuggestMonitorResponse(rsp *http.Response) (*SuggestMonitorResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SuggestMonitorResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Monitor
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseSuggestServiceResponse parses an HTTP response from a SuggestServiceWithResponse call
+func ParseSuggestServiceResponse(rsp *http.Response) (*SuggestServiceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SuggestServiceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ServiceSuggestion
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseSuggestZoneResponse parses an HTTP response from a SuggestZoneWithResponse call
+func ParseSuggestZoneResponse(rsp *http.Response) (*SuggestZoneResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SuggestZoneResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ZoneSuggestion
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -62,6 +62,9 @@ type ServerInterface interface {
 	// PlanChanges Preview a batch of changes
 	// (POST /changes/plan)
 	PlanChanges(c *gin.Context, params PlanChangesParams)
+	// ProbeChanges Try the health checks of a batch of changes
+	// (POST /changes/probe)
+	ProbeChanges(c *gin.Context, params ProbeChangesParams)
 	// GetCluster Read the cluster status as this node sees it
 	// (GET /cluster)
 	GetCluster(c *gin.Context)
@@ -185,6 +188,12 @@ type ServerInterface interface {
 	// ResumeEndpoint Resume an endpoint
 	// (POST /health/{endpoint}/resume)
 	ResumeEndpoint(c *gin.Context, endpoint string, params ResumeEndpointParams)
+	// ListIncidents List incidents
+	// (GET /incidents)
+	ListIncidents(c *gin.Context, params ListIncidentsParams)
+	// GetIncident Read an incident
+	// (GET /incidents/{id})
+	GetIncident(c *gin.Context, id string)
 	// ListLatency List measured latencies
 	// (GET /latency)
 	ListLatency(c *gin.Context, params ListLatencyParams)
@@ -215,6 +224,9 @@ type ServerInterface interface {
 	// GetContract Read this reference as OpenAPI JSON
 	// (GET /openapi.json)
 	GetContract(c *gin.Context)
+	// PreflightOutage Run the preflight checks of a simulated outage that has no stored plan
+	// (GET /outage-preflight)
+	PreflightOutage(c *gin.Context, params PreflightOutageParams)
 	// ListPoolHealth Count endpoints by pool and state
 	// (GET /pool-health)
 	ListPoolHealth(c *gin.Context)
@@ -305,6 +317,9 @@ type ServerInterface interface {
 	// BindSecret Limit a secret to some uses and destinations
 	// (PUT /secrets/{name}/binding)
 	BindSecret(c *gin.Context, name Name, params BindSecretParams)
+	// GetAvailability Read a service's availability
+	// (GET /services/{name}/availability)
+	GetAvailability(c *gin.Context, name string, params GetAvailabilityParams)
 	// EndSession Log out
 	// (DELETE /session)
 	EndSession(c *gin.Context)
@@ -344,6 +359,15 @@ type ServerInterface interface {
 	// GetStatus Read whether users are all right, and what to do if not
 	// (GET /status)
 	GetStatus(c *gin.Context, params GetStatusParams)
+	// SuggestMonitor Read the recommended settings of a monitor
+	// (GET /suggestions/monitor)
+	SuggestMonitor(c *gin.Context)
+	// SuggestService Build a service from its name, health check and servers
+	// (POST /suggestions/service)
+	SuggestService(c *gin.Context)
+	// SuggestZone Build a zone that the nodes serve
+	// (POST /suggestions/zone)
+	SuggestZone(c *gin.Context)
 	// ListSwitches List switches
 	// (GET /switches)
 	ListSwitches(c *gin.Context)
@@ -803,6 +827,14 @@ func (siw *ServerInterfaceWrapper) EndOIDC(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "error_description" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "error_description", c.Request.URL.Query(), &params.ErrorDescription, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter error_description: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	for _, middleware := range siw.HandlerMiddlewares {
 		middleware(c)
 		if c.IsAborted() {
@@ -1107,6 +1139,46 @@ func (siw *ServerInterfaceWrapper) PlanChanges(c *gin.Context) {
 	siw.Handler.PlanChanges(c, params)
 }
 
+// ProbeChanges operation middleware
+func (siw *ServerInterfaceWrapper) ProbeChanges(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ProbeChangesParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "If-Match" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("If-Match")]; found {
+		var IfMatch IfMatch
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for If-Match, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "If-Match", valueList[0], &IfMatch, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter If-Match: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IfMatch = IfMatch
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ProbeChanges(c, params)
+}
+
 // GetCluster operation middleware
 func (siw *ServerInterfaceWrapper) GetCluster(c *gin.Context) {
 
@@ -1137,6 +1209,14 @@ func (siw *ServerInterfaceWrapper) RemoveMember(c *gin.Context) {
 
 	// Parameter object where we will unmarshal all parameters from the context
 	var params RemoveMemberParams
+
+	// ------------- Optional query parameter "force" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "force", c.Request.URL.Query(), &params.Force, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter force: %w", err), http.StatusBadRequest)
+		return
+	}
 
 	headers := c.Request.Header
 
@@ -2796,6 +2876,90 @@ func (siw *ServerInterfaceWrapper) ResumeEndpoint(c *gin.Context) {
 	siw.Handler.ResumeEndpoint(c, endpoint, params)
 }
 
+// ListIncidents operation middleware
+func (siw *ServerInterfaceWrapper) ListIncidents(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListIncidentsParams
+
+	// ------------- Optional query parameter "service" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "service", c.Request.URL.Query(), &params.Service, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter service: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "country" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "country", c.Request.URL.Query(), &params.Country, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter country: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "since" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "since", c.Request.URL.Query(), &params.Since, runtime.BindQueryParameterOptions{Type: "string", Format: "date-time"})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter since: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "until" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "until", c.Request.URL.Query(), &params.Until, runtime.BindQueryParameterOptions{Type: "string", Format: "date-time"})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter until: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "limit" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", c.Request.URL.Query(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter limit: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ListIncidents(c, params)
+}
+
+// GetIncident operation middleware
+func (siw *ServerInterfaceWrapper) GetIncident(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "id" -------------
+	var id string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", c.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter id: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetIncident(c, id)
+}
+
 // ListLatency operation middleware
 func (siw *ServerInterfaceWrapper) ListLatency(c *gin.Context) {
 
@@ -3063,6 +3227,41 @@ func (siw *ServerInterfaceWrapper) GetContract(c *gin.Context) {
 	}
 
 	siw.Handler.GetContract(c)
+}
+
+// PreflightOutage operation middleware
+func (siw *ServerInterfaceWrapper) PreflightOutage(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params PreflightOutageParams
+
+	// ------------- Required query parameter "outage" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "outage", c.Request.URL.Query(), &params.Outage, runtime.BindQueryParameterOptions{Type: "array", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter outage: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "rto" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "rto", c.Request.URL.Query(), &params.Rto, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter rto: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.PreflightOutage(c, params)
 }
 
 // ListPoolHealth operation middleware
@@ -4422,6 +4621,42 @@ func (siw *ServerInterfaceWrapper) BindSecret(c *gin.Context) {
 	siw.Handler.BindSecret(c, name, params)
 }
 
+// GetAvailability operation middleware
+func (siw *ServerInterfaceWrapper) GetAvailability(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "name" -------------
+	var name string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", c.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter name: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetAvailabilityParams
+
+	// ------------- Optional query parameter "over" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "over", c.Request.URL.Query(), &params.Over, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter over: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetAvailability(c, name, params)
+}
+
 // EndSession operation middleware
 func (siw *ServerInterfaceWrapper) EndSession(c *gin.Context) {
 
@@ -4722,6 +4957,45 @@ func (siw *ServerInterfaceWrapper) GetStatus(c *gin.Context) {
 	}
 
 	siw.Handler.GetStatus(c, params)
+}
+
+// SuggestMonitor operation middleware
+func (siw *ServerInterfaceWrapper) SuggestMonitor(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.SuggestMonitor(c)
+}
+
+// SuggestService operation middleware
+func (siw *ServerInterfaceWrapper) SuggestService(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.SuggestService(c)
+}
+
+// SuggestZone operation middleware
+func (siw *ServerInterfaceWrapper) SuggestZone(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.SuggestZone(c)
 }
 
 // ListSwitches operation middleware
@@ -6450,6 +6724,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/certificates", wrapper.ListCertificates)
 	router.POST(options.BaseURL+"/changes", wrapper.PostChanges)
 	router.POST(options.BaseURL+"/changes/plan", wrapper.PlanChanges)
+	router.POST(options.BaseURL+"/changes/probe", wrapper.ProbeChanges)
 	router.GET(options.BaseURL+"/cluster", wrapper.GetCluster)
 	router.DELETE(options.BaseURL+"/cluster/members/:node", wrapper.RemoveMember)
 	router.POST(options.BaseURL+"/cluster/step-down", wrapper.StepDown)
@@ -6491,6 +6766,8 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/health/:endpoint/history", wrapper.GetHealthHistory)
 	router.POST(options.BaseURL+"/health/:endpoint/probe", wrapper.ProbeEndpoint)
 	router.POST(options.BaseURL+"/health/:endpoint/resume", wrapper.ResumeEndpoint)
+	router.GET(options.BaseURL+"/incidents", wrapper.ListIncidents)
+	router.GET(options.BaseURL+"/incidents/:id", wrapper.GetIncident)
 	router.GET(options.BaseURL+"/latency", wrapper.ListLatency)
 	router.PUT(options.BaseURL+"/latency", wrapper.PutLatency)
 	router.GET(options.BaseURL+"/load", wrapper.ListLoad)
@@ -6501,6 +6778,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/notifications/deliveries", wrapper.ListDeliveries)
 	router.PUT(options.BaseURL+"/observations", wrapper.PutObservations)
 	router.GET(options.BaseURL+"/openapi.json", wrapper.GetContract)
+	router.GET(options.BaseURL+"/outage-preflight", wrapper.PreflightOutage)
 	router.GET(options.BaseURL+"/pool-health", wrapper.ListPoolHealth)
 	router.DELETE(options.BaseURL+"/pools/:name/endpoints/:endpoint", wrapper.DeletePoolEndpoint)
 	router.GET(options.BaseURL+"/pools/:name/endpoints/:endpoint", wrapper.GetPoolEndpoint)
@@ -6531,6 +6809,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.PUT(options.BaseURL+"/secrets/:name", wrapper.PutSecret)
 	router.DELETE(options.BaseURL+"/secrets/:name/binding", wrapper.UnbindSecret)
 	router.PUT(options.BaseURL+"/secrets/:name/binding", wrapper.BindSecret)
+	router.GET(options.BaseURL+"/services/:name/availability", wrapper.GetAvailability)
 	router.DELETE(options.BaseURL+"/session", wrapper.EndSession)
 	router.GET(options.BaseURL+"/session", wrapper.GetSession)
 	router.POST(options.BaseURL+"/session", wrapper.BeginSession)
@@ -6544,6 +6823,9 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/sources", wrapper.ListSources)
 	router.GET(options.BaseURL+"/stats", wrapper.GetStats)
 	router.GET(options.BaseURL+"/status", wrapper.GetStatus)
+	router.GET(options.BaseURL+"/suggestions/monitor", wrapper.SuggestMonitor)
+	router.POST(options.BaseURL+"/suggestions/service", wrapper.SuggestService)
+	router.POST(options.BaseURL+"/suggestions/zone", wrapper.SuggestZone)
 	router.GET(options.BaseURL+"/switches", wrapper.ListSwitches)
 	router.DELETE(options.BaseURL+"/switches/:name", wrapper.DeleteSwitch)
 	router.PUT(options.BaseURL+"/switches/:name", wrapper.PutSwitch)

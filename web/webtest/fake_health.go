@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -132,7 +133,7 @@ func (n *Node) Stats(context.Context) querystats.Summary {
 	}
 
 	if snap, err := snapshot.Compile(nil, n.state, snapshot.Local{}); err == nil {
-		out.Endpoints, out.Services = snap.Count()
+		out.Endpoints, out.Services = assess.Of(snap, 0).Counts()
 	}
 	return out
 }

@@ -1,25 +1,21 @@
 package status
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/async"
 )
 
-const (
-	// maxInquiries limits the endpoints for whose samples a report asks the vantages.
-	maxInquiries = 5
-	// certificateWarning is how long before its expiry an endpoint's certificate is a problem.
-	certificateWarning = 7 * 24 * time.Hour
-)
+// maxInquiries limits the endpoints for whose samples a report asks the vantages.
+const maxInquiries = 5
 
 // plainCauses are the causes to which a sample has nothing to add.
 var plainCauses = []monitor.Cause{monitor.CauseTimeout, monitor.CauseRefused, monitor.CauseUnreachable, monitor.CauseStatus}
@@ -37,19 +33,20 @@ func addCauses(problems []problem, from Sources) {
 		return
 	}
 
-	health := from.Health(endpoints)
+	details := from.Health(endpoints)
 	var inquiries []func()
 	for i := range problems {
 		p := &problems[i]
-		at := slices.IndexFunc(health, func(h policy.EndpointHealth) bool { return h.Endpoint == p.sample })
+		at := slices.IndexFunc(details, func(h policy.EndpointHealth) bool { return h.Endpoint == p.sample })
 		if at < 0 {
 			continue
 		}
 
-		cause, text := Cause(&health[at])
-		plain := slices.Contains(plainCauses, cause) || (text == "" && p.Kind != faultUnreliable)
+		cause, text := Cause(&details[at])
+		wrongName := text == health.CauseText(monitor.CauseCertificate, health.TLSWrongName)
+		plain := slices.Contains(plainCauses, cause) || (text == "" && p.Kind != string(assess.Unreliable))
 		if plain || len(inquiries) == maxInquiries {
-			p.addCause(cause, text)
+			p.addCause(cause, text, wrongName)
 			continue
 		}
 
@@ -57,8 +54,9 @@ func addCauses(problems []problem, from Sources) {
 		inquiries = append(inquiries, func() {
 			if s := awaitSample(); s != nil {
 				cause, text = s.Cause, s.Error
+				wrongName = s.Cause == monitor.CauseCertificate && s.Detail == health.TLSWrongName
 			}
-			p.addCause(cause, text)
+			p.addCause(cause, text, wrongName)
 		})
 	}
 
@@ -77,17 +75,20 @@ func failedSample(from Sources, endpoint string) *policy.SampleView {
 }
 
 // addCause adds a probe's error to a problem, with the next step if the cause has its own.
-func (p *problem) addCause(cause monitor.Cause, text string) {
+func (p *problem) addCause(cause monitor.Cause, text string, wrongName bool) {
 	switch {
 	case text == "":
-	case p.Kind == faultUnreliable:
+	case p.Kind == string(assess.Unreliable):
 		p.Cause += ": " + text
 	default:
 		p.Cause = text
 	}
 
 	switch {
-	case p.Kind != faultDown:
+	case p.Kind != string(assess.Down):
+	case wrongName:
+		p.Next = "Set the monitor's host or sni to the name that clients use, which the certificate must list. To see the probes"
+		p.Manual = manualWrongName
 	case cause == monitor.CauseCertificate:
 		p.Next, p.Manual = "Renew or replace its certificate. To see the probes", manualCertificate
 	case text == waitsForOperator:
@@ -166,17 +167,15 @@ func LatestFailure(h *policy.EndpointHealth) (latest *policy.SampleView) {
 // certificateProblems returns a line about the certificates of working endpoints that have expired or soon will. An
 // endpoint that is down for its certificate has a line already.
 func certificateProblems(from Sources) []problem {
-	list := slices.DeleteFunc(slices.Clone(from.Certificates), func(c policy.SeenCertificate) bool {
+	list := slices.DeleteFunc(assess.Expiring(from.Certificates, from.Now), func(c policy.SeenCertificate) bool {
 		v := from.State.Verdicts.Ref(c.Check)
-		return c.Expires.Sub(from.Now) > certificateWarning || v == nil || v.Status != policy.Up
+		return v == nil || v.Status != policy.Up
 	})
 	if len(list) == 0 {
 		return nil
 	}
 
-	first := slices.MinFunc(list, func(a, b policy.SeenCertificate) int {
-		return cmp.Or(a.Expires.Compare(b.Expires), strings.Compare(a.Check, b.Check))
-	})
+	first := list[0]
 	name := strings.TrimPrefix(first.Endpoint, "endpoint/")
 	p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 		Kind: "certificate", Tone: toneDegraded, Target: first.Endpoint,
@@ -190,7 +189,7 @@ func certificateProblems(from Sources) []problem {
 		p.Since = first.Expires.UTC()
 	}
 	if len(list) > 1 {
-		p.Summary += fmt.Sprintf(" (and %d more within %s)", len(list)-1, roughly(certificateWarning))
+		p.Summary += fmt.Sprintf(" (and %d more within %s)", len(list)-1, roughly(assess.CertificateWarning))
 	}
 	return []problem{p}
 }

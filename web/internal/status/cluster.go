@@ -7,13 +7,10 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// referenceAdvice is part of the one alarm that is about the set-up and not about a fault. Members of every version send
-// their alarms as plain text.
-const referenceAdvice = "probing.reference needs"
 
 // membership counts the members that a node can reach.
 type membership struct {
@@ -51,7 +48,7 @@ const agentLostAfter = 10 * time.Second
 
 // judgesHealth reports whether the cluster can still mark endpoints up and down, and this node hears of it.
 func judgesHealth(c policy.ClusterStatus) bool {
-	return c.Leader != "" && c.Problem == "" && (c.Spare == nil || c.Spare.Vantages >= 0)
+	return c.Leader != "" && c.Problem == "" && c.StateAge == 0 && (c.Spare == nil || c.Spare.Vantages >= 0)
 }
 
 // reachesLeader reports whether there is a leader, and it has answered this node.
@@ -70,7 +67,9 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 		s.Summary += "leader " + c.Leader
 	}
 
-	faults := slices.DeleteFunc(slices.Clone(c.Warnings), func(text string) bool { return strings.Contains(text, referenceAdvice) })
+	faults := slices.DeleteFunc(slices.Clone(c.All()), func(a policy.Alarm) bool {
+		return a.Severity == policy.SeverityNote || a.Code == message.ReferencesMissing
+	})
 	if len(faults) > 0 {
 		s.Summary += ", " + count(len(faults), "alarm")
 	}
@@ -87,19 +86,21 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 // clusterProblems returns the lines about the cluster itself.
 func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	list := memberProblems(c, from)
-	for _, text := range c.Warnings {
+	for _, alarm := range c.All() {
 		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
-			Kind: "cluster", Tone: toneDegraded, Summary: text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
+			Kind: "cluster", Tone: toneDegraded, Summary: alarm.Text, Next: "To see every alarm", Command: "meridian cluster check", Manual: manualOther,
 		}}
 
-		switch before, _, isAdvice := strings.Cut(text, referenceAdvice); {
-		case slices.Contains(c.Critical, text):
+		switch {
+		case alarm.Severity == policy.SeverityNote:
+			continue
+		case alarm.Severity == policy.SeverityCritical:
 			p.rank, p.Tone = rankCritical, toneDown
-		case isAdvice:
+		case alarm.Code == message.ReferencesMissing:
 			p.rank = rankAdvice
 			p.Kind = "set-up"
 			p.Tone = toneUnknown
-			p.Summary = "probing.reference is incomplete on " + strings.TrimSuffix(before, ": ")
+			p.Summary = "probing.reference is incomplete on " + strings.Join(alarm.Members, ", ")
 			p.Cause = "a node that is cut off could take other regions for dead"
 			p.Next = "List two targets outside your regions in node.yaml"
 			p.Command = ""
@@ -133,6 +134,8 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 		add(rankBlind, toneUnknown, c.Node+" has no leader, so what it knows may be out of date", frozen, "An election takes seconds. If this lasts, ask another node with --addr")
 	case c.Problem != "":
 		add(rankBlind, toneUnknown, c.Node+" does not follow the cluster, so what it knows may be out of date", c.Problem, "Ask another node with --addr, and read this node's log")
+	case c.StateAge > 0:
+		add(rankBlind, toneUnknown, c.Node+" is behind the cluster, so what it knows may be out of date", "it still answers DNS, and fails over by itself", "Ask another node with --addr")
 	case !judgesHealth(c):
 		add(rankBlind, toneUnknown, "Too few nodes and agents vote on health, so nothing can fail over", c.Spare.DescribeVerdicts(), "Bring the missing ones back, and check their probing.reference")
 	}

@@ -6,22 +6,30 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// A finding is a cause, with the methods that put it into words.
+type finding struct{ *assess.Cause }
+
 // effectRanks holds the rank of a finding by its worst effect.
-var effectRanks = [...]rank{noEffect: rankSpare, servesUnknown: rankUnknown, diverts: rankDiverted, servesErrors: rankErrors}
+var effectRanks = [...]rank{
+	assess.NoEffect: rankSpare, assess.ServesUnknown: rankUnknown, assess.Diverts: rankDiverted, assess.ServesErrors: rankErrors,
+}
 
 // endpointProblems returns a line for each finding, in a fixed order. Controls and recoveries that move nobody away from
 // their first choice are no problem.
 func (v *survey) endpointProblems() (list []problem) {
-	for _, f := range v.findings {
-		if f.effect != noEffect || (f.kind != faultControl && f.kind != faultRecovering) {
+	for _, cause := range v.causes {
+		f := &finding{cause}
+		if f.Effect != assess.NoEffect || (f.Code != assess.Controlled && f.Code != assess.Recovering) {
 			list = append(list, v.describe(f))
 		}
 	}
@@ -34,23 +42,27 @@ func (v *survey) endpointProblems() (list []problem) {
 
 // describe puts a finding into words. addCauses adds what its probes say.
 func (v *survey) describe(f *finding) problem {
-	p := problem{rank: effectRanks[f.effect], StatusProblem: api.StatusProblem{Kind: f.kind, Tone: toneDegraded, Destinations: f.destinations()}}
+	p := problem{rank: effectRanks[f.Effect], StatusProblem: api.StatusProblem{Kind: string(f.Code), Tone: toneDegraded, Destinations: f.destinations()}}
 	var affected nameList
-	for e := servesErrors; e > noEffect; e-- {
-		affected.count += f.services[e].count
-		affected.first = append(affected.first, f.services[e].first...)
+	for e := assess.ServesErrors; e > assess.NoEffect; e-- {
+		var names nameList
+		for _, service := range f.Affects[e] {
+			names.add(service)
+		}
+		affected.count += names.count
+		affected.first = append(affected.first, names.first...)
 	}
 	p.Services = affected.first[:min(len(affected.first), maxNames)]
 	p.ServiceCount = affected.count
 
 	var sample *steer.Member
-	for _, m := range f.members {
+	for _, m := range f.Members {
 		if sample == nil || compareSamples(m, sample) < 0 {
 			sample = m
 		}
 	}
 
-	if f.kind == faultControl {
+	if f.Code == assess.Controlled {
 		v.describeControl(f, &p)
 		return p
 	}
@@ -60,13 +72,13 @@ func (v *survey) describe(f *finding) problem {
 	if several {
 		is = "are"
 	}
-	state := cmp.Or(faultStates[f.kind], f.kind)
+	state := cmp.Or(faultStates[f.Code], string(f.Code))
 	if f.regainsClients() {
-		state = faultRecovering
+		state = string(assess.Recovering)
 	}
 	p.Summary = fmt.Sprintf("%s %s %s; %s", subject, is, state, f.outcome(several))
 
-	if f.kind == faultOverloaded {
+	if f.Code == assess.Overloaded {
 		p.Cause = "its load is above its capacity"
 		p.Next = "Add capacity. To see the loads"
 		p.Command = "meridian capacity"
@@ -77,14 +89,14 @@ func (v *survey) describe(f *finding) problem {
 	p.sample = sample.ID
 	p.Since = clockTime(sample.Since)
 	p.Command = "meridian get health " + strings.TrimPrefix(sample.ID, "endpoint/")
-	switch f.kind {
-	case faultDown:
+	switch f.Code {
+	case assess.Down:
 		p.Tone = toneDown
 		p.Next, p.Manual = "Repair it; clients return by themselves. To see the probes", manualDown
 		if p.Target == "region/"+p.Region {
 			p.Manual = manualRegion
 		}
-		if primary := v.otherPrimary(f); primary != "" && len(f.members) == 1 {
+		if primary := v.otherPrimary(f); primary != "" && len(f.Members) == 1 {
 			p.Next = "Bring it back as a replica of " + primary + ", and not as a second primary. To see the probes"
 		} else if primary != "" {
 			p.Next = "Repair it. If a database has a primary elsewhere, bring its servers here back as replicas. To see the probes"
@@ -92,18 +104,36 @@ func (v *survey) describe(f *finding) problem {
 		if sample.Measured != policy.Down {
 			p.Cause = sample.Why
 		}
-	case faultUnknown:
+		f.addSelection(&p)
+	case assess.Unknown:
 		p.Tone = toneUnknown
 		p.Cause = "too few probes have reported yet"
 		p.Next, p.Manual = "If this lasts, see why the probes give no result", manualUnknown
-	case faultRecovering:
+		if v.snap.Frozen()[sample.ID] {
+			p.Cause, p.Since = "too few nodes and agents can probe it", time.Time{}
+		}
+	case assess.Recovering:
 		p.sample = ""
 		p.Cause = fmt.Sprintf("it has regained %d%% of its weight", sample.Ramp)
 		p.Next, p.Manual = "Wait for its ramp to end. To follow it", manualDown
-	case faultUnreliable:
+	case assess.Unreliable:
 		v.describeUnreliable(f, sample, &p)
 	}
 	return p
+}
+
+// addSelection corrects the line of endpoints that are down under a monitor that selects one server.
+func (f *finding) addSelection(p *problem) {
+	if f.Tie != "" {
+		p.sample = ""
+		p.Cause, p.Next = f.Tie, assess.TieRemedy+". To see the probes"
+	} else if f.Effect != assess.NoEffect {
+		p.began = p.Since
+	}
+
+	if f.Undated {
+		p.Since = time.Time{}
+	}
 }
 
 // compareSamples orders members by how well they stand for a finding: those with a failure rate first, and then by ID.
@@ -118,13 +148,13 @@ func compareSamples(a, b *steer.Member) int {
 }
 
 // faultStates holds the words that follow "is" for the kinds of fault whose names do not.
-var faultStates = map[string]string{faultUnknown: "of unknown health"}
+var faultStates = map[assess.Code]string{assess.Unknown: "of unknown health"}
 
 // describeUnreliable adds the rate and the next step to the line of an unreliable pool or endpoint.
 func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem) {
 	rate, since := sample.Failures.Rate, sample.Failures.Since
-	verdict := v.unreliable[sample.ID]
-	if verdict != nil { // a member that is down has no rate of its own
+	verdict := v.failuresOf(sample.ID)
+	if verdict.Unreliable() { // a member that is down has no rate of its own, unless it is flaky
 		rate, since = verdict.Rate, verdict.Began
 	}
 
@@ -136,12 +166,12 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	case f.regainsClients():
 		p.Cause += fmt.Sprintf(" earlier, and it has regained %d%% of its clients", sample.Failures.Regained)
 		p.Next = "Wait for its ramp to end. To follow it"
-	case verdict != nil && verdict.Calm != 0:
+	case verdict.Unreliable() && verdict.Calm != 0:
 		p.Cause += " earlier"
 		p.Next = fmt.Sprintf("Wait; it has improved, and must stay so for %v. To see the probes", verdict.Wait)
-	case f.effect != servesErrors:
-	case f.holding != "":
-		c := v.snap.State.Controls.Ref(f.holding)
+	case f.Effect != assess.ServesErrors:
+	case f.Holding != "":
+		c := v.snap.State.Controls.Ref(f.Holding)
 		p.Next = "Repair it. " + c.Target + " works, but is held back. To use it"
 		if !sample.Failures.Avoided {
 			p.Next = "Repair it, or drain it. " + c.Target + " works, but is held back. Before you drain, bring " + c.Target + " back"
@@ -157,9 +187,17 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	}
 }
 
+// failuresOf returns the verdict on the failure rate of an endpoint that is in an incident, or nil.
+func (v *survey) failuresOf(endpoint string) *policy.FailureVerdict {
+	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
+	spec := &v.snap.State.Pools.Ref(pool).Spec
+	at := slices.IndexFunc(spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })
+	return v.snap.State.IncidentOf(spec, &spec.Endpoints[at]).FailureVerdict
+}
+
 // subject names the endpoints of a finding as briefly as it can, and sets the target of p if one covers just them.
 func (v *survey) subject(f *finding, sample *steer.Member, p *problem) (text string, several bool) {
-	region, n := f.site.Region, len(f.members)
+	region, n := f.Site.Region, len(f.Members)
 	p.Region = region
 	in := ""
 	if region != "" {
@@ -167,16 +205,16 @@ func (v *survey) subject(f *finding, sample *steer.Member, p *problem) (text str
 	}
 
 	switch {
-	case f.site.Pool == "" && region != "" && n == v.inRegion[region]:
+	case f.Whole:
 		p.Target = "region/" + region
 		return region, false
-	case f.site.Pool == "":
-		return fmt.Sprintf("%s of %s%s", count(n, "endpoint"), count(len(f.pools), "pool"), in), true
+	case f.Site.Pool == "":
+		return fmt.Sprintf("%s of %s%s", count(n, "endpoint"), count(len(f.Pools), "pool"), in), true
 	}
 
-	pool := &v.snap.State.Pools.Ref(f.site.Pool).Spec
+	pool := &v.snap.State.Pools.Ref(f.Site.Pool).Spec
 	switch {
-	case f.kind == faultOverloaded || n == len(pool.Endpoints):
+	case f.Code == assess.Overloaded || n == len(pool.Endpoints):
 		p.Target = "pool/" + pool.Name
 		return "Pool " + pool.Name + in, false
 	case n > 1:
@@ -209,13 +247,13 @@ func (v *survey) addressOf(pool, name string) string {
 
 // destinations names the places where the clients went: regions, or pools within the region that they left.
 func (f *finding) destinations() []string {
-	left := map[string]bool{f.site.Region: true, "": true}
-	for _, m := range f.members {
+	left := map[string]bool{f.Site.Region: true, "": true}
+	for _, m := range f.Members {
 		left[m.Region] = true
 	}
 
 	names := map[string]bool{}
-	for site := range f.to {
+	for site := range f.To {
 		if left[site.Region] {
 			names["pool "+site.Pool] = true
 		} else {
@@ -235,15 +273,20 @@ func (f *finding) outcome(several bool) string {
 	}
 
 	switch to := f.destinations(); {
-	case f.effect == servesErrors:
+	case f.Effect == assess.ServesErrors && len(f.Affects[assess.Diverts]) > 0:
+		stay := len(f.Affects[assess.ServesErrors])
+		return fmt.Sprintf("clients are still sent there for %d of %d services", stay, stay+len(f.Affects[assess.Diverts]))
+	case f.Effect == assess.ServesErrors:
 		return "clients are still sent there"
-	case f.effect == servesUnknown:
+	case f.Effect == assess.ServesUnknown:
 		return "clients are sent there"
-	case f.effect == noEffect:
+	case f.Effect == assess.NoEffect && f.Needed:
+		return "no clients can move there"
+	case f.Effect == assess.NoEffect:
 		return "all clients still have their first choice of pool"
 	case len(to) == 0:
 		return its + " clients have nowhere to go"
-	case f.kind == faultOverloaded || f.kind == faultRecovering || f.regainsClients() || f.keepsClients():
+	case f.Code == assess.Overloaded || f.Code == assess.Recovering || f.regainsClients() || f.keepsClients():
 		return "some of " + its + " clients are in " + joinNames(to)
 	default:
 		return its + " clients are in " + joinNames(to)
@@ -252,18 +295,18 @@ func (f *finding) outcome(several bool) string {
 
 // regainsClients reports whether the finding is about endpoints that were unreliable, and all get their clients back.
 func (f *finding) regainsClients() bool {
-	for _, m := range f.members {
+	for _, m := range f.Members {
 		if m.Failures.Regained == 0 {
 			return false
 		}
 	}
-	return f.kind == faultUnreliable
+	return f.Code == assess.Unreliable
 }
 
 // keepsClients reports whether the finding is about a control that leaves its endpoints a share.
 func (f *finding) keepsClients() bool {
-	for _, m := range f.members {
-		if f.kind == faultControl && m.Shared == f.control && m.Share > 0 {
+	for _, m := range f.Members {
+		if f.Code == assess.Controlled && m.Shared == f.Control && m.Share > 0 {
 			return true
 		}
 	}

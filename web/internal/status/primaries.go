@@ -19,20 +19,10 @@ const restorePrimary = "Bring the primary back, or make sure that it is stopped 
 // awaitPromotion is the next step while a database's primary may be changing.
 const awaitPromotion = "A promotion may be under way. To follow it"
 
-// addConflicts finds the pools whose competing primaries have raised the alarm. A promotion also makes two primaries, but
-// only for a moment.
-func (v *survey) addConflicts() {
-	for pool, primary := range v.snap.State.Primaries.Refs {
-		if primary.Alarmed && len(primary.Rivals) > 0 {
-			v.conflicts[pool] = &nameList{}
-		}
-	}
-}
-
-// addToConflicts names a service in the conflicts of its pools, and reports whether there are any.
-func (v *survey) addToConflicts(svc *snapshot.Service) bool {
+// addToConflicts names a service in the conflicts of its pools.
+func (v *survey) addToConflicts(svc *snapshot.Service) {
 	if len(v.conflicts) == 0 {
-		return false
+		return
 	}
 
 	var found []string // both sides of a service may use the same pool
@@ -42,7 +32,6 @@ func (v *survey) addToConflicts(svc *snapshot.Service) bool {
 			found = append(found, p.Name)
 		}
 	}
-	return len(found) > 0
 }
 
 // primaryProblems returns a line for each database pool that has no primary, has several, or whose drained primary waits
@@ -159,9 +148,9 @@ func (v *survey) disputedPools() (list []string) {
 
 // otherPrimary returns the primary of one of a finding's pools that is not among its endpoints, or "" if there is none.
 func (v *survey) otherPrimary(f *finding) string {
-	for pool := range f.pools {
+	for pool := range f.Pools {
 		primary, _ := v.snap.State.Primaries.Get(pool)
-		if primary.Endpoint != "" && primary.Lost == 0 && f.members[policy.EndpointID(pool, primary.Endpoint)] == nil {
+		if primary.Endpoint != "" && primary.Lost == 0 && f.Members[policy.EndpointID(pool, primary.Endpoint)] == nil {
 			return primary.Endpoint
 		}
 	}

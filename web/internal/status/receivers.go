@@ -5,10 +5,18 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// receiverProblems returns a line for each receiver whose last delivery failed. It waits for the leader.
+// receiverProblems returns a line for each receiver whose last delivery failed, or a note if there is no receiver.
+// It waits for the leader.
 func (from Sources) receiverProblems() (list []problem) {
-	if from.State.Receivers.Len() == 0 {
+	switch {
+	case from.State.Receivers.Len() > 0:
+	case from.State.Services.Len() == 0:
 		return nil
+	default:
+		return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+			Kind: "set-up", Tone: toneUnknown, Summary: "No receiver is configured", Cause: "Meridian tells nobody of a failure",
+			Next: "Add one, unless you alert on the metrics", Command: "meridian notify add --help", Manual: manualReceivers,
+		}}}
 	}
 
 	notifications, err := from.Notifications()

@@ -1,19 +1,18 @@
 // Package status sums up an installation for somebody in an incident: whether users are all right, what is wrong and
 // why, where the clients went, and what to do next. It builds the response of GET /status.
 //
-// Start at report.go. survey.go finds the effect of each fault on each service. destinations.go warns of drains that
-// lead to an unreliable pool. Each of the other files puts the problems of one subject into words.
+// Package assess makes the judgements. Start at report.go. survey.go arranges the assessment, and controls.go words it
+// for a drain. Each of the other files puts the problems of one subject into words.
 package status
 
 import (
 	"cmp"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -44,7 +43,8 @@ const (
 	rankCritical              // a critical alarm of the cluster
 	rankDiverted              // clients are away from their first choice
 	rankUnknown               // clients get endpoints whose health is unknown
-	rankMember                // a member is missing; from here on, users are all right
+	rankDepleted              // a pool has lost most of its servers; from here on, users are all right
+	rankMember                // a member is missing
 	rankSpare                 // an endpoint fails, and others stand in for it
 	rankWarning
 	rankAdvice
@@ -54,7 +54,8 @@ const (
 type problem struct {
 	api.StatusProblem
 	rank   rank
-	sample string // an endpoint whose probes tell the cause
+	sample string    // an endpoint whose probes tell the cause
+	began  time.Time // of the first service's outage, if Since cannot speak for all
 }
 
 // Sources are the parts of a node that a report is made from.
@@ -74,16 +75,18 @@ type Sources struct {
 	Notifications func() (notification.Notifications, error)
 
 	Certificates []policy.SeenCertificate
+	// ZonesOnOneNode holds, by node, the zones that have no other nameserver although there are several nodes.
+	ZonesOnOneNode map[string][]string
 }
 
 // A Reporter makes reports. It remembers the effect of faults on each service until that service's answers change. The
 // zero value is ready to use.
 type Reporter struct {
-	mu       sync.Mutex
-	monitors uint64                    // checksum of the monitors that impacts were found under
-	impacts  map[*atomic.Value]*impact // by snapshot.Service.Common
+	Shared *assess.Tracer // if set, it is used in place of tracer
 
-	rules ruleCache
+	tracer  assess.Tracer
+	outages outageCache
+	rules   ruleCache
 }
 
 // Report returns the status as one node sees it. It needs no leader. If byService is set, it includes the state of every
@@ -103,12 +106,18 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		awaitRules := async.Go(func() []problem { return r.rules.get(from.Snapshot, from.Now) })
 		v := r.survey(from.Snapshot, from.Now, report.ByService)
 		report.Services = v.counts
-		problems = slices.Concat(v.primaryProblems(), v.serviceProblems(), v.endpointProblems(), awaitRules())
+		if byService {
+			report.DownSides = v.downSides()
+		}
+
+		problems = slices.Concat(v.primaryProblems(), v.serviceProblems(), v.endpointProblems(), v.placeProblems(), awaitRules())
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)
+		addSuspects(problems[:min(len(problems), maxListed)], from.State)
 	}
 
 	cluster := awaitCluster()
+	from.Certificates = append(from.Certificates, cluster.Expiring...)
 	report.Node = cluster.Node
 	report.Cluster = clusterSummary(cluster)
 	report.Current = from.Snapshot != nil && judgesHealth(cluster)
@@ -122,18 +131,19 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		}
 	}
 
-	problems = slices.Concat(problems, clusterProblems(cluster, from), controlProblems(from.State), certificateProblems(from))
+	problems = slices.Concat(problems, lossProblems(from), clusterProblems(cluster, from), controlProblems(from.State), certificateProblems(from))
 	if reachesLeader(cluster) { // otherwise there is a line about the leader
 		problems = append(problems, awaitReceivers()...)
 	}
+	problems = slices.Concat(problems, nameserverAdvice(from.ZonesOnOneNode), keepNamesAdvice(from.State))
 
 	sortProblems(problems)
-	report.Ok = len(problems) == 0 || problems[0].rank >= rankMember
+	report.Ok = len(problems) == 0 || problems[0].rank >= rankDepleted
 	report.Tone, report.Headline = headline(problems, report.Services)
 
 	for _, p := range problems[:min(len(problems), maxListed)] {
 		p.Advice = p.rank == rankAdvice
-		p.Urgent = p.rank < rankMember
+		p.Urgent = p.rank < rankDepleted
 		report.Problems = append(report.Problems, p.StatusProblem)
 	}
 	report.MoreProblems = len(problems) - len(report.Problems)
@@ -159,11 +169,13 @@ func headline(problems []problem, n api.StatusServices) (api.EndpointState, stri
 		switch {
 		case p.rank == rankCritical: // an alarm is too long for a headline
 			critical = true
+		case p.Kind == "outage" && n.Down > p.ServiceCount: // they are down in different ways
+			return toneDown, countOf(n.Down, n.All, "service") + " are down"
 		case p.rank == rankOutage:
 			return toneDown, p.Summary
 		case p.rank == rankBlind || p.rank == rankUnknown:
 			return toneUnknown, p.Summary
-		case p.rank < rankMember:
+		case p.rank < rankDepleted:
 			return toneDegraded, p.Summary
 		}
 	}
@@ -173,17 +185,22 @@ func headline(problems []problem, n api.StatusServices) (api.EndpointState, stri
 		up = "Your service is up"
 	}
 
+	depleted := slices.IndexFunc(problems, func(p problem) bool { return p.rank == rankDepleted })
+	but := func(p problem) string { return ", but " + strings.ToLower(p.Summary[:1]) + p.Summary[1:] }
 	missing := slices.IndexFunc(problems, func(p problem) bool { return p.rank == rankMember })
 	switch {
 	case critical:
 		return toneDegraded, "No service is known to be down, but the cluster has a critical problem"
 	case n.All == 0:
 		return toneUnknown, "There are no services yet"
+	case depleted >= 0 && n.Unmonitored > 0:
+		return toneDegraded, "No service is known to be down" + but(problems[depleted])
+	case depleted >= 0:
+		return toneDegraded, up + but(problems[depleted])
 	case n.Unmonitored > 0:
 		return toneUnknown, "No service is known to be down, but " + count(n.Unmonitored, "service") + " " + verb(n.Unmonitored, "is", "are") + " not monitored"
 	case missing >= 0:
-		summary := problems[missing].Summary
-		return toneDegraded, up + ", but " + strings.ToLower(summary[:1]) + summary[1:]
+		return toneDegraded, up + but(problems[missing])
 	}
 	return toneUp, up
 }

@@ -1,59 +1,40 @@
 package status
 
 import (
-	"github.com/meridian-gtm/meridian/policy/safety"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/steer"
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// The ways in which a service can be without its usual endpoints. They index serviceFailures.
-const (
-	noAnswer = iota
-	noPrimary
-	noWorkingEndpoint
-	onLastResort
-	onDrained
-)
-
-// serviceFailures describes each way. state follows "is" or "are".
-var serviceFailures = [...]struct {
+// outageLines describes each kind of outage. state follows "is" or "are".
+var outageLines = []struct {
+	code               assess.Code
 	rank               rank
 	kind, state, cause string
 }{
-	noAnswer:          {rankOutage, "outage", "down", "no endpoint is available for some or all clients, so they get no address"},
-	noPrimary:         {rankOutage, "outage", "down for writers", "their databases have no primary"},
-	noWorkingEndpoint: {rankOutage, "outage", "down", "nothing works for some or all clients, so they get endpoints that are down"},
-	onLastResort:      {rankResort, "last-resort", "on the last resort", "none of the usual endpoints is available for some or all clients"},
-	onDrained:         {rankResort, "last-resort", "running on drained endpoints", "nothing else is available for some or all clients"},
+	{assess.ZoneExpired, rankOutage, "outage", "down", ""},
+	{assess.NameHidden, rankOutage, "outage", "down", ""},
+	{assess.NoAnswer, rankOutage, "outage", "down", "no endpoint is available for some or all clients, so they get no address"},
+	{assess.NoPrimary, rankOutage, "outage", "down for writers", "their databases have no primary"},
+	{assess.NothingWorks, rankOutage, "outage", "down", "nothing works for some or all clients, so they get endpoints that are down"},
+	{assess.OnLastResort, rankResort, "last-resort", "on the last resort", "none of the usual endpoints is available for some or all clients"},
+	{assess.OnDrained, rankResort, "last-resort", "running on drained endpoints", "nothing else is available for some or all clients"},
+	{assess.GaveWay, rankResort, "last-resort", "running on drained endpoints", "nothing else works for some or all clients, so a drain gives way"},
 }
 
-// failureOf reports whether a service is without its usual endpoints, and in which way. outage may be nil.
-func failureOf(tiers snapshot.Tiers, im *impact, outage *safety.Outage) (failure int, failed bool) {
-	switch {
-	case outage != nil && outage.Pool != "":
-		return noPrimary, true
-	case tiers.Has(steer.Withheld):
-		return noAnswer, true
-	case tiers.Has(steer.DrainedDown), tiers.Has(steer.LastResort) && im.servesDown:
-		return noWorkingEndpoint, true
-	case tiers.Has(steer.LastResort):
-		return onLastResort, true
-	case tiers.Has(steer.Drained), outage != nil && outage.GaveWay:
-		return onDrained, true
-	}
-	return 0, false
-}
-
-// serviceProblems returns a line for each way in which services fail, and one for those that nothing monitors.
+// serviceProblems returns a line for each way in which services fail.
 func (v *survey) serviceProblems() (list []problem) {
-	for failure, names := range v.failing {
+	for _, about := range outageLines {
+		names := v.failing[about.code]
 		if names.count == 0 {
 			continue
 		}
 
-		about, first := serviceFailures[failure], names.first[0]
+		first := names.first[0]
 		p := problem{rank: about.rank, StatusProblem: api.StatusProblem{
 			Kind: about.kind, Tone: toneDegraded, Summary: v.describeServices(names) + " " + about.state, Cause: about.cause,
 			Services: names.first, ServiceCount: names.count,
@@ -67,7 +48,14 @@ func (v *survey) serviceProblems() (list []problem) {
 		}
 
 		switch o := v.outages[first]; {
-		case failure == noPrimary:
+		case o.Code == assess.ZoneExpired:
+			p.Cause, p.Since = o.Text, v.commonStart(o)
+			p.Next, p.Command = "Bring a primary of the zone back. To see the transfers", "meridian zone secondary status"
+		case o.Code == assess.NameHidden:
+			p.Cause, p.Since = o.Text, v.commonStart(o)
+			p.began = cmp.Or(clockTime(o.Since), v.now)
+			p.Next = "Delete those records, or the service. To see the answer"
+		case o.Code == assess.NoPrimary:
 			p.Next = restorePrimary
 			p.Command = "meridian get primaries"
 			p.Manual = manualDatabases
@@ -75,24 +63,42 @@ func (v *survey) serviceProblems() (list []problem) {
 				p.Next = "Promote nothing in " + joinNames(pools) + ": settle which server is the primary. To see those that claim it"
 				p.Manual = manualConflict
 			}
-			if v.stranded[o.Pool].count == names.count {
-				p.Cause = "pool " + o.Pool + " has no primary"
+			if v.stranded[o.Detail.Pool].count == names.count {
+				p.Cause = "pool " + o.Detail.Pool + " has no primary"
 				p.Since = clockTime(o.Since)
 			}
-		case o != nil && len(o.Holding) > 0:
-			p.Next, p.Command = o.Holding[0].Target+" works, but is held back. To use it", liftCommand(o.Holding[0])
+		case names.count == 1 && v.tieOf(first) != "":
+			p.Cause, p.Next = v.tieOf(first), assess.TieRemedy+". To see the answer"
+			p.began = clockTime(o.Since)
+		case len(o.Detail.Holding) > 0:
+			p.Next, p.Command = o.Detail.Holding[0].Target+" works, but is held back. To use it", liftCommand(o.Detail.Holding[0])
+		default:
+			p.began = clockTime(o.Since)
 		}
 		list = append(list, p)
 	}
 
-	if names := v.unmonitored; names.count > 0 {
-		list = append(list, problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
-			Kind: "unmonitored", Tone: toneUnknown, Summary: v.describeServices(names) + " not monitored", Cause: "a failure would go unnoticed",
-			Services: names.first, ServiceCount: names.count,
-			Next: "Give the pools a monitor", Command: "meridian get pools", Manual: manualMonitors,
-		}})
-	}
 	return list
+}
+
+// commonStart returns the start of an outage if all of its kind have the same, and otherwise the zero time.
+func (v *survey) commonStart(o *assess.Outage) time.Time {
+	for _, other := range v.outages {
+		if other.Code == o.Code && other.Since != o.Since {
+			return time.Time{}
+		}
+	}
+	return clockTime(o.Since)
+}
+
+// tieOf describes a tie under an exclusive monitor that affects a service, or returns "".
+func (v *survey) tieOf(service string) (text string) {
+	for _, c := range v.causes {
+		if c.Tie > text && slices.Contains(slices.Concat(c.Affects[:]...), service) { // the causes have no order
+			text = c.Tie
+		}
+	}
+	return text
 }
 
 // describeServices returns the start of a sentence about services, such as "2 of 5 services are".

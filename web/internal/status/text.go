@@ -19,15 +19,18 @@ const (
 	manualUnknown     = "/docs/troubleshooting#endpoints-stay-unknown"
 	manualDrain       = "/docs/troubleshooting#a-drain-was-forgotten"
 	manualCertificate = "/docs/troubleshooting#a-certificate-has-expired"
+	manualWrongName   = "/docs/monitors#a-certificate-for-another-name"
 	manualCutOff      = "/docs/troubleshooting#a-node-is-cut-off"
 	manualDatabases   = "/docs/databases"
 	manualConflict    = "/docs/databases#competing-primaries"
 	manualHandover    = "/docs/databases#drain-the-primary"
 	manualSafety      = "/docs/safety"
+	manualReceivers   = "/docs/notifications"
 	manualDelivery    = "/docs/notifications#delivery"
 	manualCapacity    = "/docs/capacity"
 	manualMonitors    = "/docs/monitors"
 	manualReference   = "/docs/health#reference-targets"
+	manualDelegation  = "/docs/zones#before-you-delegate"
 	manualOther       = "/docs/troubleshooting"
 )
 
@@ -93,3 +96,12 @@ func roughly(d time.Duration) string {
 
 // countOf formats a part of a whole, such as "2 of 5 services".
 func countOf(n, all int, noun string) string { return fmt.Sprintf("%d of %s", n, count(all, noun)) }
+
+// targetName returns a target as the subject of a sentence, such as "us-east" or "Pool web".
+func targetName(target string) string {
+	kind, name, _ := strings.Cut(target, "/")
+	if kind == "region" {
+		return name
+	}
+	return strings.ToUpper(kind[:1]) + kind[1:] + " " + name
+}

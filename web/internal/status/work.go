@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -24,10 +25,10 @@ func runningWork(s *policy.State, now time.Time) []api.StatusWork {
 		}
 	}
 
-	drills := len(list)
+	drills, overlaps := len(list), shareOverlaps(s)
 	for _, c := range s.Controls.Refs {
 		list = append(list, api.StatusWork{
-			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: controlSummary(c), Detail: controlDetail(s, c, now),
+			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, c, overlaps[c.ID]), Detail: controlDetail(s, c, now),
 			Since: clockTime(c.Since()), ExpiresAt: clockTime(c.ExpiresAt), Command: liftCommand(c),
 		})
 	}
@@ -36,14 +37,38 @@ func runningWork(s *policy.State, now time.Time) []api.StatusWork {
 	return list
 }
 
-// controlSummary says what a control does to its target, such as "us-east is drained".
-func controlSummary(c *policy.Control) string {
-	subject, isRegion := strings.CutPrefix(c.Target, "region/")
-	if !isRegion {
-		kind, name, _ := strings.Cut(c.Target, "/")
-		subject = strings.ToUpper(kind[:1]) + kind[1:] + " " + name
+// shareOverlaps returns the overlaps of the controls if there are several shares. Finding them visits every endpoint.
+func shareOverlaps(s *policy.State) map[string]policy.ControlOverlap {
+	shares := 0
+	for _, c := range s.Controls.Refs {
+		if c.Action == policy.Share {
+			shares++
+		}
 	}
 
+	if shares < 2 {
+		return nil
+	}
+	return s.ControlOverlaps()
+}
+
+// workSummary is like controlSummary, but says so if a share is overridden.
+func workSummary(s *policy.State, c *policy.Control, overlap policy.ControlOverlap) string {
+	if c.Action != policy.Share || len(overlap.OverriddenBy) == 0 {
+		return controlSummary(c)
+	}
+
+	for _, id := range overlap.OverriddenBy {
+		if s.Controls.Ref(id).Target == c.Target {
+			return fmt.Sprintf("%s has a share of %d%% without effect, because %s overrides it", targetName(c.Target), c.KeptPercent(), id)
+		}
+	}
+	return controlSummary(c) + ", except where overridden by " + strings.Join(overlap.OverriddenBy, ", ")
+}
+
+// controlSummary says what a control does to its target, such as "us-east is drained".
+func controlSummary(c *policy.Control) string {
+	subject := targetName(c.Target)
 	switch {
 	case c.Phase == policy.Refused:
 		return fmt.Sprintf("%s had a %s planned, which was refused", subject, c.Action)
@@ -51,8 +76,12 @@ func controlSummary(c *policy.Control) string {
 		return fmt.Sprintf("%s has a %s planned", subject, c.Action)
 	case c.Action == policy.ForceUp:
 		return subject + " is forced up"
+	case c.Outage != nil:
+		return subject + " has a simulated outage"
 	case c.Action == policy.ForceDown:
 		return subject + " is forced down"
+	case c.Action == policy.Share && c.KeptPercent() == 100:
+		return subject + " has a share of 100%, so it keeps all its clients"
 	case c.KeptPercent() > 0:
 		return fmt.Sprintf("%s is limited to %d%% of its clients", subject, c.KeptPercent())
 	case c.Local():
@@ -72,7 +101,9 @@ func controlDetail(s *policy.State, c *policy.Control, now time.Time) string {
 	if starts := clockTime(c.StartsAt); starts.After(now) {
 		text += ", starts in " + roughly(starts.Sub(now))
 	}
-	if c.ExpiresAt != 0 {
+	if c.Drill != "" {
+		text += ", until the drill restores it"
+	} else if c.ExpiresAt != 0 {
 		text += ", ends in " + roughly(clockTime(c.ExpiresAt).Sub(now))
 	} else {
 		text += ", with no end"
@@ -99,7 +130,7 @@ func liftCommand(c *policy.Control) string {
 
 // describeControl completes the line of a control that moves clients, or sends them to endpoints that fail.
 func (v *survey) describeControl(f *finding, p *problem) {
-	c := v.snap.State.Controls.Ref(f.control)
+	c := v.snap.State.Controls.Ref(f.Control)
 	p.Control, p.Target = c.ID, c.Target
 	p.Summary = controlSummary(c) + "; " + f.outcome(false)
 	p.Cause = controlDetail(v.snap.State, c, v.now)
@@ -110,7 +141,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	}
 
 	var byStatus [policy.Down + 1]int
-	for _, m := range f.members {
+	for _, m := range f.Members {
 		byStatus[m.Measured]++
 	}
 
@@ -119,15 +150,16 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Next = "Its probes fail. To follow them again"
 	case c.Drill != "":
 		p.Next = "The drill ends this by itself. To end it now"
+		p.Manual = "/docs/drills#run-a-drill"
 	case byStatus[policy.Down] > 0:
-		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(byStatus[policy.Down], len(f.members), "endpoint"), verb(byStatus[policy.Down], "is", "are"))
+		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(byStatus[policy.Down], len(f.Members), "endpoint"), verb(byStatus[policy.Down], "is", "are"))
 	case byStatus[policy.Unknown] > 0:
 		p.Next = "If the work is done"
 	default:
 		p.Next = "Its endpoints are healthy. If the work is done"
 	}
 
-	if f.effect != servesErrors {
+	if f.Effect != assess.ServesErrors {
 		p.Tone = toneDrained
 	}
 }
@@ -137,7 +169,7 @@ func controlProblems(s *policy.State) (list []problem) {
 	for _, c := range s.Controls.Refs {
 		if c.Problem != "" {
 			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
-				Kind: faultControl, Tone: toneDegraded, Control: c.ID, Target: c.Target,
+				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target,
 				Summary: fmt.Sprintf("The %s of %s is %s", c.Action, c.Target, cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),
 				Next: "Remove the cause, or end it", Command: liftCommand(c), Manual: manualDrain,
 			}})

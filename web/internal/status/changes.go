@@ -1,0 +1,74 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const manualLostNames = "/docs/mistakes#names-that-stop-resolving"
+
+// lossProblems returns a line for each large loss of names in the last hour that still lasts, newest first.
+func lossProblems(from Sources) (list []problem) {
+	for _, l := range from.State.NameLosses.All {
+		if l.Restored || from.Now.Sub(clockTime(l.At)) > policy.NameLossRetention {
+			continue
+		}
+
+		p := api.StatusProblem{Kind: "names-lost", Tone: toneDegraded, Since: clockTime(l.At), Manual: manualLostNames}
+		p.Summary, p.Command = wording.NameLoss(from.State, l)
+		p.Next = "If that was not intended, restore the records from their source"
+		if p.Command != "" {
+			p.Next, p.Revision = "If that was not intended, undo it", l.Revision
+		}
+		list = append(list, problem{rank: rankWarning, StatusProblem: p})
+	}
+
+	slices.Reverse(list)
+	return list
+}
+
+// keepNamesAdvice advises a safety rule with maxRemoved, if the cluster has zones and could have one.
+func keepNamesAdvice(s *policy.State) []problem {
+	if s.Feature < feature.KeepNames || s.Zones.Len() == 0 {
+		return nil
+	}
+	for _, o := range s.SafetyRules.Refs {
+		if o.Spec.MaxRemoved != 0 {
+			return nil
+		}
+	}
+
+	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+		Kind: "set-up", Tone: toneUnknown, Summary: "No safety rule stops a mass deletion of names", Next: "Add one",
+		Command: "echo 'safetyRules: [{name: keep-names, maxRemoved: 20%}]' | meridian apply -f -", Manual: "/docs/mistakes#refuse-large-deletions",
+	}}}
+}
+
+// addSuspects makes an undo the next step of each failure that began soon after a change to its objects.
+func addSuspects(problems []problem, s *policy.State) {
+	suspects := assess.SuspectsIn(s)
+	for i := range problems {
+		p := &problems[i]
+		began := cmp.Or(p.Since, p.began)
+		if began.IsZero() || p.Control != "" || p.rank == rankAdvice || p.Kind == "recovering" || p.Kind == "primary" {
+			continue
+		}
+
+		target := cmp.Or(p.Target, p.sample)
+		if revision, text := suspects.Before(began, target, p.Services); revision != 0 {
+			if p.Command != "" {
+				text += " (see " + p.Command + ")"
+			}
+			p.Revision = revision
+			p.Next = text + ". If that is the cause, undo it"
+			p.Command = fmt.Sprint("meridian undo ", revision)
+		}
+	}
+}

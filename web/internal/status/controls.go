@@ -1,0 +1,52 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"weak"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// outageCache holds the outages of the latest snapshot, because a list of controls asks for them once for each.
+type outageCache struct {
+	mu   sync.Mutex
+	of   weak.Pointer[snapshot.Snapshot]
+	list []*assess.Outage
+}
+
+// Outages returns the outages in which a control and a failure each have a part.
+func (r *Reporter) Outages(snap *snapshot.Snapshot, control string) (list []safety.Outage) {
+	cache := &r.outages
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+
+	if cache.of.Value() != snap {
+		cache.of, cache.list = weak.Make(snap), assess.Of(snap, 0).SteeringOutages()
+	}
+
+	for _, o := range cache.list {
+		if !o.Planned && slices.Contains(o.Detail.Controls, control) {
+			list = append(list, o.Detail)
+		}
+	}
+	return list
+}
+
+// UnreliableWarnings returns a warning for each unreliable pool to which a control in snap moves clients. Pools beyond
+// maxNames are only counted.
+func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
+	list := assess.Of(snap, 0).Destinations(assess.Endpoints(snap.State, c), assess.Unreliable)
+	for _, d := range list[:min(len(list), maxNames)] {
+		warnings = append(warnings, fmt.Sprintf("clients may move to pool %s, which is unreliable: %d%% of its probes fail (see meridian status)", d.Pool, d.Rate))
+	}
+
+	if more := len(list) - maxNames; more > 0 {
+		warnings = append(warnings, "clients may also move to "+count(more, "more unreliable pool"))
+	}
+	return warnings
+}

@@ -1,0 +1,239 @@
+// Package suggest builds ordinary services, monitors and zones with the recommended values, for the CLI and the UI, and
+// advises on monitors that were written by hand. It changes nothing. Start reading at [Service].
+package suggest
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// serviceTTL is the recommended TTL in seconds. Some resolvers ignore a shorter one.
+const serviceTTL = 30
+
+// Cluster is what suggestions are based on.
+type Cluster struct {
+	State    *policy.State
+	Snapshot *snapshot.Snapshot           // locates addresses
+	Members  func() []policy.MemberStatus // with their DNS addresses; called only for a new zone
+}
+
+// ServiceSuggestion is an api.ServiceSuggestion that holds policy types.
+type ServiceSuggestion struct {
+	api.ServiceSuggestion
+	Document policy.Config `json:"document"`
+	Changes  []any         `json:"changes"`
+}
+
+// builder collects the parts of a service, and the mistakes in its outline.
+type builder struct {
+	Cluster
+	in       api.ServiceOutline
+	out      ServiceSuggestion
+	problems apierr.Problems
+}
+
+// Service returns the regions, monitor, pools and service for an outline, and a zone if it needs one. All are new.
+func Service(c Cluster, in api.ServiceOutline) (*ServiceSuggestion, error) {
+	b := &builder{Cluster: c, in: in}
+	b.out.Warnings = []string{}
+
+	name := b.serviceName()
+	m, host, err := parseCheck(in.Check)
+	if err != nil {
+		b.problems.Add("/check", "%v", err)
+	}
+
+	if m.HTTPS != nil && host == "" {
+		b.warn("the URL to check has no hostname; unless each server has a certificate for its own address, " +
+			"write the name that clients use, as in https://www.example.com/healthz")
+	}
+
+	sites := b.groupServers(name)
+	b.placeSites(sites)
+	if err := b.err(); err != nil {
+		return nil, err
+	}
+
+	apex := b.ensureZone(name)
+	b.addObjects(name, apex, m, sites)
+	if err := b.err(); err != nil {
+		return nil, err
+	}
+
+	b.out.Name = name.String()
+	b.out.Steps = append(b.out.Steps, aliasSteps(c.State, host, name, apex)...)
+	b.describeFailover(&m, sites)
+	return &b.out, nil
+}
+
+func (b *builder) err() error { return b.problems.Err("the service cannot be created") }
+
+func (b *builder) note(format string, args ...any) {
+	b.out.Notes = append(b.out.Notes, fmt.Sprintf(format, args...))
+}
+
+func (b *builder) warn(format string, args ...any) {
+	b.out.Warnings = append(b.out.Warnings, fmt.Sprintf(format, args...))
+}
+
+// serviceName parses the service's name, and checks that no other service has it.
+func (b *builder) serviceName() dnszone.Name {
+	name, err := dnszone.ParseName(strings.TrimSpace(b.in.Name))
+	if err != nil || name.Labels() < 2 || !hostnamePattern.MatchString(strings.TrimPrefix(name.String(), "*.")) {
+		b.problems.Add("/name", "%q is not a full hostname; write it like www.gtm.example.com", b.in.Name)
+		return ""
+	}
+
+	if id, taken := b.State.SteeredBy(name)[name]; taken {
+		b.problems.Add("/name", "the name is taken by service %s; choose another name, or to add a server, "+
+			"edit the output of meridian get config and apply it, or use Pools > New endpoint in the web UI", id)
+	}
+	return name
+}
+
+// ensureZone returns the apex of the zone for name, and adds that zone if it does not exist.
+func (b *builder) ensureZone(name dnszone.Name) dnszone.Name {
+	apex := name.Parent()
+	if isRegistered(name) {
+		apex = name
+	}
+
+	if b.in.Zone != "" {
+		var ok bool
+		if apex, ok = parseHostname(b.in.Zone); !ok || !name.Under(apex) {
+			b.problems.Add("/zone", "%q is not a zone that could contain %s", b.in.Zone, name)
+			return ""
+		}
+	}
+
+	if z := b.State.ZoneFor(name); z != nil {
+		if b.in.Zone != "" && apex != z.Name {
+			b.problems.Add("/zone", "%s is in the existing zone %s; leave out the zone", name, z.Name)
+		}
+
+		b.out.Steps = []api.ProviderStep{existingZoneStep(b.State, z)}
+		return z.Name
+	}
+
+	zone, problems := buildZone(b.Cluster, api.ZoneOutline{Name: apex.String()})
+	if len(problems) > 0 {
+		b.problems.Add("/zone", "create zone %s first: %s", apex, problems[0].Message)
+		return ""
+	}
+
+	b.out.Zone, b.out.Steps = zone, slices.Clone(zone.Steps)
+	b.out.Warnings = append(b.out.Warnings, zone.Warnings...)
+	b.out.Changes = append(b.out.Changes, zone.Changes[0])
+	return apex
+}
+
+// addObjects adds the monitor, a pool for each site, and the service.
+func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites []*site) {
+	doc := &b.out.Document
+	label, _, _ := strings.Cut(strings.TrimLeft(name.String(), "*._-"), ".")
+	m.Name = freeName(cmp.Or(label, "web"), b.State.Monitors.Has)
+	doc.Monitors = []monitor.Monitor{m}
+	b.create(map[string]any{"monitor": m})
+
+	poolExists := func(name string) bool {
+		return b.State.Pools.Has(name) || slices.ContainsFunc(doc.Pools, func(p policy.Pool) bool { return p.Name == name })
+	}
+
+	var branches []policy.Branch
+	for _, s := range sites {
+		pool := policy.Pool{
+			Name: freeName(m.Name+"-"+s.region, poolExists), Region: s.region, Monitor: m.Name, Endpoints: s.endpoints,
+		}
+		for i, e := range pool.Endpoints {
+			if e.Hostname != "" && name == apex { // an apex cannot be a CNAME
+				pool.Endpoints[i].Resolve = "flatten"
+			}
+		}
+
+		doc.Pools = append(doc.Pools, pool)
+		b.create(map[string]any{"pool": pool})
+		branches = append(branches, policy.Branch{Steering: policy.Steering{Pool: pool.Name}, Place: s.branchPlace})
+	}
+
+	svc := policy.Service{Name: name, TTL: &policy.TTL{Max: serviceTTL, Min: serviceTTL}}
+	switch {
+	case len(branches) == 1:
+		svc.Steer = branches[0].Steering
+	case b.in.Failover:
+		svc.Steer.Failover = branches
+	default:
+		svc.Steer.Nearest = branches
+	}
+
+	// By default, regions with both families would take all clients from the others.
+	if n := len(slices.DeleteFunc(slices.Clone(sites), (*site).lacksFamily)); n > 0 && n < len(sites) {
+		svc.Families = "independent"
+	}
+
+	// In other zones, the change itself is refused.
+	if hidden := b.State.HiddenBy(&svc); len(hidden) > 0 && !b.in.ReplaceRecords && b.State.Fetched.Has(apex.Key()) {
+		b.problems.AddCoded(message.NeedsReplace, "/name", "the name has records in secondary zone %s; "+
+			"to answer in their place, use --replace-records (or replaceRecords)", apex)
+	}
+
+	doc.Services = []policy.Service{svc}
+	b.create(map[string]any{"service": svc, "replaceRecords": b.in.ReplaceRecords})
+}
+
+// create adds a change that puts an object, and fails if somebody else has created it meanwhile.
+func (b *builder) create(put map[string]any) {
+	b.out.Changes = append(b.out.Changes, map[string]any{"ifMatch": 0, "putObject": put})
+}
+
+// describeFailover notes where clients go, and how soon they leave a failed server.
+func (b *builder) describeFailover(m *monitor.Monitor, sites []*site) {
+	var regions []string
+	var ipv4, ipv6 int
+	for _, s := range sites {
+		regions = append(regions, s.region)
+		ipv4 += s.count(netip.Addr.Is4)
+		ipv6 += s.count(netip.Addr.Is6)
+	}
+
+	switch {
+	case len(b.in.Servers) == 1:
+		b.warn("with one server, clients have nowhere to fail over to")
+		return
+	case ipv4 == 1 && ipv6 == len(b.in.Servers)-1:
+		b.warn("only one server has an IPv4 address, so clients without IPv6 have nowhere to fail over to")
+		return
+	case len(sites) == 1:
+		b.note("Clients are spread over the healthy servers in %s.", regions[0])
+	case b.in.Failover:
+		b.note("Clients go to the first healthy region: %s.", strings.Join(regions, ", then "))
+	default:
+		b.note("Clients go to the nearest healthy region.")
+	}
+
+	detection, ttl := m.DetectionTime(1), units.Duration(serviceTTL*time.Second)
+	b.note("A failover takes up to about %s: %s to detect the failure, and %s for cached answers to expire.",
+		(detection + ttl).Brief(), detection.Brief(), ttl.Brief())
+}
+
+// freeName returns stem, with a number if that is needed to make it unique.
+func freeName(stem string, taken func(string) bool) string {
+	stem = stem[:min(len(stem), 56)] // a name has at most 63 characters
+	name := stem
+	for n := 2; taken(name); n++ {
+		name = fmt.Sprintf("%s-%d", stem, n)
+	}
+	return name
+}

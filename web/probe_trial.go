@@ -1,0 +1,313 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// maxTrialChecks is how many checks one trial covers.
+const maxTrialChecks = 20
+
+// trialProber is implemented by a [Node] that can probe checks which are not stored.
+type trialProber interface {
+	// TryChecks has the nodes probe some checks of next once, and returns a result for each.
+	TryChecks(ctx context.Context, next *policy.State, checks []policy.Check) []policy.TrialResult
+}
+
+// A trial holds the checks that a change would add or alter.
+type trial struct {
+	state, next *policy.State
+	total       int
+	checks      []trialCheck // all of them, or a sample
+}
+
+type trialCheck struct {
+	policy.Check
+	policy.TrialResult
+	serves bool // a service uses the endpoint, and no control takes it out
+}
+
+// ProbeChanges tries the new and changed checks of a batch without applying it.
+func (s *server) ProbeChanges(c *gin.Context, params api.ProbeChangesParams) {
+	if !s.acquirePlanSlot(c) {
+		return
+	}
+
+	t, err := s.authorizeTrial(c, params.IfMatch)
+	if err == nil {
+		err = t.run(c.Request.Context(), s.cfg.Node)
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, t.render())
+}
+
+// authorizeTrial returns the trial of the request's change if the caller could make that change now, and audits it. It
+// releases the caller's plan slot, so that slow probes hold up no preview.
+func (s *server) authorizeTrial(c *gin.Context, ifMatch string) (*trial, error) {
+	defer func() { <-s.planSlots }()
+
+	in, ch, err := s.readChanges(c, ifMatch, "")
+	if err != nil {
+		return nil, err
+	}
+
+	ch.Clock = s.stateClock()
+	plan := func(state *policy.State) (*trial, error) {
+		if err := change.CheckProposal(state, ch.Body); err != nil {
+			return nil, err
+		}
+		next, _, err := s.dryRunOn(state, ch)
+		if err != nil {
+			return nil, document.Locate(in.data, "", in.relocateProblems(err, state))
+		}
+		return newTrial(state, next), nil
+	}
+
+	t, err := plan(s.cfg.Node.State())
+	if err != nil || len(t.pending()) == 0 {
+		return t, err
+	}
+
+	audited := t.auditText()
+	reason := strings.TrimSuffix(audited+"; "+ch.Reason, "; ")
+	out, err := s.propose(c, change.Change{Request: ch.Request, Actor: ch.Actor, From: ch.From, Reason: reason, Body: change.NoteTrial{}})
+	if err != nil {
+		return nil, err
+	}
+
+	// This node may only now have learned of a review rule or a binding.
+	state := s.cfg.Node.State()
+	if state.Revision != t.state.Revision {
+		if t, err = plan(state); err != nil {
+			return nil, err
+		}
+	}
+	if state.Index < out.Index || t.auditText() != audited {
+		return nil, apierr.Errorf(apierr.Unavailable, "nothing was probed, because this node's configuration was out of date; try again")
+	}
+	return t, nil
+}
+
+// newTrial selects the checks of next that state lacks. A sample prefers those that can be tried and would get clients,
+// and covers as many monitors and pools as it can.
+func newTrial(state, next *policy.State) *trial {
+	known := map[uint64]bool{}
+	for _, c := range state.Checks() {
+		known[c.Key] = true
+	}
+
+	takenOut, controls := map[string]bool{}, next.ActiveControls("")
+	for name, o := range next.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			if effect := controls.EffectOn(&o.Spec, e); effect.Drained != "" || effect.Down != "" {
+				takenOut[policy.EndpointID(name, e.Name)] = true
+			}
+		}
+	}
+
+	var list []trialCheck
+	order, ofPool, ofMonitor := map[uint64][]int{}, map[string]int{}, map[string]int{}
+	for _, check := range next.Checks() {
+		if known[check.Key] {
+			continue
+		}
+
+		c := trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint]}
+		c.Detail = whyNotTried(state, &check)
+		class := 0
+		if c.Detail != "" {
+			c.Result, class = policy.TrialSkipped, 2
+		} else if !c.serves {
+			class = 1
+		}
+
+		order[c.Key] = []int{class, min(ofMonitor[c.Monitor.Name], 1), ofPool[c.Pool()]}
+		ofMonitor[c.Monitor.Name]++
+		ofPool[c.Pool()]++
+		list = append(list, c)
+	}
+
+	slices.SortFunc(list, func(a, b trialCheck) int {
+		return cmp.Or(slices.Compare(order[a.Key], order[b.Key]), cmp.Compare(a.Key, b.Key)) // keys are hashes
+	})
+	sample := list[:min(len(list), maxTrialChecks)]
+	slices.SortFunc(sample, func(a, b trialCheck) int { return strings.Compare(a.ID, b.ID) })
+	return &trial{state: state, next: next, total: len(list), checks: sample}
+}
+
+// whyNotTried returns why a trial skips a check, or "".
+func whyNotTried(state *policy.State, c *policy.Check) string {
+	switch {
+	case c.Monitor.Exec != nil:
+		return "a trial does not run exec monitors"
+	case c.Monitor.Signal != nil:
+		return "a signal monitor sends no probes"
+	}
+
+	// Bindings were checked against where such a name points after the change, but a probe goes where it points now.
+	for _, destination := range destinationsOf(c) {
+		host, _, _ := net.SplitHostPort(destination)
+		if name, err := dnszone.ParseName(host); err == nil && state.ZoneFor(name) != nil && len(secretsOf(c)) > 0 {
+			return "a trial sends no secret to a host name in Meridian's own zones"
+		}
+	}
+	return ""
+}
+
+// destinationsOf returns where a probe of the check connects, beginning with its endpoint.
+func destinationsOf(c *policy.Check) []string {
+	list := []string{c.Host}
+	if port := cmp.Or(c.Port, c.Monitor.Connection().Port); port != 0 {
+		list[0] = net.JoinHostPort(c.Host, strconv.Itoa(port))
+	}
+
+	if r := c.Monitor.Redis; r != nil && r.Sentinels != nil {
+		for host, port := range r.Sentinels.HostPorts() {
+			list = append(list, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	return list
+}
+
+// secretsOf returns the names of the secrets that a check uses.
+func secretsOf(c *policy.Check) (names []string) {
+	for _, ref := range c.Monitor.Secrets() {
+		names = append(names, ref.Secret)
+	}
+	return names
+}
+
+// pending returns the checks that have no result yet.
+func (t *trial) pending() (list []policy.Check) {
+	for _, c := range t.checks {
+		if c.Result == "" {
+			list = append(list, c.Check)
+		}
+	}
+	return list
+}
+
+// auditText lists the destinations of the pending checks, each with the names of its secrets.
+func (t *trial) auditText() string {
+	var parts []string
+	for _, c := range t.pending() {
+		text := strings.Join(destinationsOf(&c), " and ")
+		if names := secretsOf(&c); len(names) > 0 {
+			text += " with secret " + strings.Join(names, " and ")
+		}
+		parts = append(parts, text)
+	}
+
+	slices.Sort(parts)
+	return "probes to " + strings.Join(slices.Compact(parts), ", ")
+}
+
+// run has the nodes probe the pending checks.
+func (t *trial) run(ctx context.Context, node Node) error {
+	pending := t.pending()
+	if len(pending) == 0 {
+		return nil
+	}
+
+	prober, ok := node.(trialProber)
+	if !ok {
+		return apierr.Errorf(apierr.Conflict, "this node cannot try checks")
+	}
+
+	results := prober.TryChecks(ctx, t.next, pending)
+	for i := range t.checks {
+		if t.checks[i].Result == "" {
+			t.checks[i].TrialResult, results = results[0], results[1:]
+		}
+	}
+	return nil
+}
+
+// passes reports whether a check passed the trial or, if it was not tried, is up.
+func (t *trial) passes(id string) bool {
+	if i := slices.IndexFunc(t.checks, func(c trialCheck) bool { return c.ID == id }); i >= 0 {
+		return t.checks[i].Result == policy.TrialPassed
+	}
+	verdict, _ := t.next.Verdicts.Get(id)
+	return verdict.Status == policy.Up
+}
+
+// blocks reports whether the result of c is a reason not to make the change.
+func (t *trial) blocks(c *trialCheck) bool {
+	if !c.serves || c.Result == policy.TrialPassed || c.Result == policy.TrialSkipped {
+		return false
+	}
+
+	// Such monitors are meant to fail on some of a pool's endpoints.
+	selects := c.Result == policy.TrialFailed && (c.Monitor.Exclusive || c.WrongRole)
+	pool := &t.next.Pools.Ref(c.Pool()).Spec
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		id := policy.CheckID(pool, e, c.Monitor.Name)
+		if (selects && t.passes(id)) || (id == c.ID && t.passesEnough(pool, e)) {
+			return false
+		}
+	}
+	return true
+}
+
+// passesEnough reports whether an endpoint passes as many of its monitors as it needs to be up.
+func (t *trial) passesEnough(pool *policy.Pool, e *policy.Endpoint) bool {
+	names, need := pool.MonitorsOf(e).Names()
+	for _, name := range names {
+		if t.passes(policy.CheckID(pool, e, name)) {
+			need--
+		}
+	}
+	return need <= 0
+}
+
+// render returns the trial's API form.
+func (t *trial) render() api.Trial {
+	out := api.Trial{Ok: true, Total: t.total, Checks: []api.TrialCheck{}}
+	counts := map[string]int{}
+	for _, c := range t.checks {
+		blocking := t.blocks(&c)
+		out.Ok = out.Ok && !blocking
+		out.Checks = append(out.Checks, api.TrialCheck{
+			Check: c.ID, Destination: destinationsOf(&c.Check)[0], Result: c.Result, Detail: c.Detail, Blocking: blocking,
+		})
+		counts[c.Result]++
+	}
+
+	var parts []string
+	for _, result := range []string{policy.TrialFailed, policy.TrialUnknown, policy.TrialPassed, policy.TrialSkipped} {
+		if counts[result] > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", counts[result], result))
+		}
+	}
+
+	switch results := strings.Join(parts, ", "); {
+	case t.total == 0:
+		out.Summary = "No health check is new or changed, so nothing was probed"
+	case t.total > len(t.checks):
+		out.Summary = fmt.Sprintf("Tried a sample of %d of the %d new and changed health checks: %s", len(t.checks), t.total, results)
+	default:
+		out.Summary = "Tried the new and changed health checks: " + results
+	}
+	return out
+}

@@ -1,0 +1,45 @@
+package web
+
+import (
+	"net/http"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/internal/suggest"
+)
+
+// maxOutline limits the body of a request for a suggestion.
+const maxOutline = 64 << 10
+
+// SuggestService responds with the objects for a new service.
+func (s *server) SuggestService(c *gin.Context) { writeSuggestion(s, c, suggest.Service) }
+
+// SuggestZone responds with the records for a new zone.
+func (s *server) SuggestZone(c *gin.Context) { writeSuggestion(s, c, suggest.Zone) }
+
+// SuggestMonitor responds with the recommended settings of a monitor.
+func (s *server) SuggestMonitor(c *gin.Context) { s.writeJSON(c, http.StatusOK, suggest.Monitor()) }
+
+// writeSuggestion responds with what build makes of the request's body.
+func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.Cluster, In) (Out, error)) {
+	var in In
+	if _, err := readJSON(c, maxOutline, &in); err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	members := func() []policy.MemberStatus { return s.cfg.Node.Cluster(c.Request.Context()).Members }
+	out, err := build(suggest.Cluster{State: s.cfg.Node.State(), Snapshot: snap, Members: members}, in)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, out)
+}
