@@ -9,8 +9,10 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -265,7 +267,7 @@ func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 
 	f, err := s.consumeFlow(c, params.State)
 	if err == nil && (params.Error != "" || params.Code == "") {
-		err = apierr.Errorf(unauthenticated, "the provider rejected the log-in: %.200q", params.Error)
+		err = apierr.Errorf(unauthenticated, "the provider rejected the log-in: %s", providerError(params.Error, params.ErrorDescription))
 	}
 
 	var session policy.Session
@@ -286,6 +288,14 @@ func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 	}
 }
 
+// providerError quotes an OAuth 2 error with its description, which is often the only hint at the cause.
+func providerError(code, description string) string {
+	if description == "" {
+		return fmt.Sprintf("%.200q", code)
+	}
+	return fmt.Sprintf("%.200q (%.500q)", code, description)
+}
+
 // exchangeCode exchanges an authorization code, verifies the ID token, and returns a session with the role that its
 // claims map to.
 func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (session policy.Session, err error) {
@@ -298,7 +308,11 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	var refused *oauth2.RetrieveError
 	switch {
 	case errors.As(err, &refused):
-		return session, apierr.Errorf(unauthenticated, "the provider rejected the authorization code: %.200s", refused.ErrorCode)
+		description := refused.ErrorDescription
+		if client.ClientSecret != "" { // the provider may quote the request
+			description = strings.NewReplacer(client.ClientSecret, "(secret)", url.QueryEscape(client.ClientSecret), "(secret)").Replace(description)
+		}
+		return session, apierr.Errorf(unauthenticated, "the provider rejected the authorization code: %s", providerError(refused.ErrorCode, description))
 	case errors.Is(err, errResponseTooLarge):
 		return session, apierr.Errorf(apierr.Unavailable, "cannot use the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, errResponseTooLarge)
 	case err != nil:
@@ -314,22 +328,26 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (its nonce does not match); log in again")
 	}
 
-	claims := map[string]any{}
+	claims := oidcClaims{}
 	if err := id.Claims(&claims); err != nil {
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token cannot be read")
 	}
 
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
-	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", claim)
-	email, advice := verifiedEmail(cfg, claims)
+	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", "email_verified", claim)
+	if cfg.TrustEmail && missing != "" && claims["email_verified"] == nil { // UserInfo may call the address unverified
+		return session, apierr.Errorf(forbidden, "cannot check your email address%s; try again", missing)
+	}
+
+	email, advice := claims.verifiedEmail(cfg.TrustEmail, missing == "")
 	_, domain, _ := strings.Cut(email, "@")
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
 		return session, apierr.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
 	}
 
-	role, ok := cfg.Match(email, claimStrings(claims[claim]))
+	role, ok := cfg.Match(email, claims.values(claim))
 	if !ok {
-		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; ask an admin to add one to the OIDC settings%s%s", claim, advice, missing)
+		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; %s%s%s", claim, claims.groupsAdvice(claim), advice, missing)
 	}
 
 	session = policy.Session{Subject: email, Role: role.Role, Scopes: role.Limits}
@@ -348,12 +366,12 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 //
 // A failure does not block a user who needs no more claims. The result describes it, for the error shown to a user who
 // does.
-func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims map[string]any, wanted ...string) (missing string) {
-	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims[name] == nil }) {
+func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims oidcClaims, wanted ...string) (missing string) {
+	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims.find(name) == nil }) {
 		return ""
 	}
 
-	more := map[string]any{}
+	more := oidcClaims{}
 	info, err := provider.UserInfo(oidc.ClientContext(ctx, providerClient), oauth2.StaticTokenSource(token))
 	if err == nil {
 		err = info.Claims(&more)
@@ -367,52 +385,8 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 		return "; the provider's UserInfo endpoint returned a different user (sub)"
 	}
 
-	if claims["email"] == nil { // take email and email_verified from the same source
-		delete(claims, "email_verified")
-		if more["email_verified"] != nil {
-			more["email_verified"] = info.EmailVerified // some providers send it as a string
-		}
-	} else {
-		delete(more, "email_verified")
-	}
-
-	for name, v := range more {
-		if claims[name] == nil {
-			claims[name] = v
-		}
-	}
+	claims.merge(more)
 	return ""
-}
-
-// verifiedEmail returns the user's email address if the provider has verified it, since users may be able to enter any
-// address. If the provider does not report verification, advice tells an admin how to accept the address.
-func verifiedEmail(cfg *policy.OIDC, claims map[string]any) (email, advice string) {
-	email, _ = claims["email"].(string)
-	claim, found := claims["email_verified"]
-	verified, _ := claim.(bool)
-	switch {
-	case email == "" || verified || (!found && cfg.TrustEmail):
-		return email, ""
-	case !found:
-		return "", "; the provider does not report whether your address is verified (email_verified): if users cannot choose their own address there, an admin can set trustEmail: true"
-	}
-	return "", ""
-}
-
-// claimStrings returns the values of a claim that is a string or a list of strings.
-func claimStrings(v any) (list []string) {
-	switch v := v.(type) {
-	case string:
-		return []string{v}
-	case []any:
-		for _, x := range v {
-			if t, ok := x.(string); ok {
-				list = append(list, t)
-			}
-		}
-	}
-
-	return list
 }
 
 // GetOIDC responds with the OIDC settings. They contain only the name of the client secret.

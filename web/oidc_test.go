@@ -120,7 +120,7 @@ func newMockProvider(t *testing.T) *mockProvider {
 		if !ok || q.Get("code_challenge_method") != "S256" || q.Get("code_challenge") != b64(sum[:]) || id != "meridian" || secret != "the client's secret" {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusBadRequest)
-			answer(w, map[string]string{"error": "invalid_grant"})
+			answer(w, map[string]string{"error": "invalid_grant", "error_description": "no such code for " + secret})
 			return
 		}
 
@@ -246,6 +246,9 @@ func TestOIDCRejectsInvalidLogins(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	overage := map[string]any{
+		"groups": nil, "_claim_names": map[string]any{"groups": "src1"}, "_claim_sources": map[string]any{"src1": map[string]any{}},
+	}
 	for name, c := range map[string]struct {
 		claims map[string]any
 		sign   func(header, claims []byte) string
@@ -253,25 +256,30 @@ func TestOIDCRejectsInvalidLogins(t *testing.T) {
 		want   int
 		says   string
 	}{
-		"nothing":                         {want: 302},
-		"nonce":                           {claims: map[string]any{"nonce": "another"}, want: 401, says: "nonce"},
-		"no nonce":                        {claims: map[string]any{"nonce": nil}, want: 401, says: "nonce"},
-		"audience":                        {claims: map[string]any{"aud": "another"}, want: 401, says: "audience"},
-		"expired":                         {claims: map[string]any{"exp": webtest.Start.Add(-time.Minute).Unix()}, want: 401, says: "expired"},
-		"issuer":                          {claims: map[string]any{"iss": "https://evil.example"}, want: 401, says: "different provider"},
-		"another's key":                   {sign: func(h, b []byte) string { return signJWT(t, stranger, h, b) }, want: 401, says: "signature"},
-		"no signature":                    {sign: func(_, b []byte) string { return b64([]byte(`{"alg":"none"}`)) + "." + b64(b) + "." }, want: 401, says: "not valid"},
-		"no token":                        {sign: func(_, _ []byte) string { return "" }, want: 401, says: "not valid"},
-		"no group":                        {claims: map[string]any{"groups": []string{"staff"}}, want: 403, says: "none of your groups"},
-		"groups that are something else":  {claims: map[string]any{"groups": map[string]any{"dns-team": true}}, want: 403, says: "none of your groups"},
-		"a domain that is not ours":       {claims: map[string]any{"email": "anna@evil.example"}, want: 403, says: "example.com can log in"},
-		"a domain that ends like ours":    {claims: map[string]any{"email": "anna@evil.example.com"}, want: 403, says: "example.com can log in"},
-		"an address nobody has verified":  {claims: map[string]any{"email": "boss@example.com", "email_verified": false}, want: 403, says: "verified"},
-		"an address that somebody claims": {claims: map[string]any{"email": "boss@example.com", "email_verified": "true"}, want: 403, says: "verified"},
-		"state":                           {break_: func(_ *server, _ *browser, u string) string { return strings.Replace(u, "state=", "state=x", 1) }, want: 401, says: "state"},
-		"no state":                        {break_: func(_ *server, _ *browser, u string) string { return "/auth/oidc/callback?code=code-1" }, want: 401, says: "state"},
-		"another code":                    {break_: func(_ *server, _ *browser, u string) string { return strings.Replace(u, "code=", "code=x", 1) }, want: 401, says: "invalid_grant"},
-		"the provider says no":            {break_: func(_ *server, _ *browser, u string) string { return u + "&error=access_denied" }, want: 401, says: "access_denied"},
+		"nothing":                        {want: 302},
+		"nonce":                          {claims: map[string]any{"nonce": "another"}, want: 401, says: "nonce"},
+		"no nonce":                       {claims: map[string]any{"nonce": nil}, want: 401, says: "nonce"},
+		"audience":                       {claims: map[string]any{"aud": "another"}, want: 401, says: "audience"},
+		"expired":                        {claims: map[string]any{"exp": webtest.Start.Add(-time.Minute).Unix()}, want: 401, says: "expired"},
+		"issuer":                         {claims: map[string]any{"iss": "https://evil.example"}, want: 401, says: "different provider"},
+		"another's key":                  {sign: func(h, b []byte) string { return signJWT(t, stranger, h, b) }, want: 401, says: "signature"},
+		"no signature":                   {sign: func(_, b []byte) string { return b64([]byte(`{"alg":"none"}`)) + "." + b64(b) + "." }, want: 401, says: "not valid"},
+		"no token":                       {sign: func(_, _ []byte) string { return "" }, want: 401, says: "not valid"},
+		"no group":                       {claims: map[string]any{"groups": []string{"staff"}}, want: 403, says: "none of your groups"},
+		"groups that are something else": {claims: map[string]any{"groups": map[string]any{"dns-team": true}}, want: 403, says: "none of your groups"},
+		"a domain that is not ours":      {claims: map[string]any{"email": "anna@evil.example"}, want: 403, says: "example.com can log in"},
+		"a domain that ends like ours":   {claims: map[string]any{"email": "anna@evil.example.com"}, want: 403, says: "example.com can log in"},
+		"an address nobody has verified": {claims: map[string]any{"email": "boss@example.com", "email_verified": false}, want: 403, says: "verified"},
+		"verified, as text":              {claims: map[string]any{"email_verified": "true"}, want: 302},
+		"unverified, as text":            {claims: map[string]any{"email_verified": "false"}, want: 403, says: "has not verified"},
+		"a group with a path":            {claims: map[string]any{"groups": []string{"/dns-team"}}, want: 403, says: "/dns-team"},
+		"too many groups":                {claims: overage, want: 403, says: "too many"},
+		"groups in another claim":        {claims: map[string]any{"groups": nil, "realm": map[string]any{"roles": []string{"a"}}}, want: 403, says: "realm.roles"},
+		"the provider explains":          {break_: func(_ *server, _ *browser, u string) string { return u + "&error=x&error_description=no+such+scope" }, want: 401, says: "no such scope"},
+		"state":                          {break_: func(_ *server, _ *browser, u string) string { return strings.Replace(u, "state=", "state=x", 1) }, want: 401, says: "state"},
+		"no state":                       {break_: func(_ *server, _ *browser, u string) string { return "/auth/oidc/callback?code=code-1" }, want: 401, says: "state"},
+		"another code":                   {break_: func(_ *server, _ *browser, u string) string { return strings.Replace(u, "code=", "code=x", 1) }, want: 401, says: "no such code for (secret)"},
+		"the provider says no":           {break_: func(_ *server, _ *browser, u string) string { return u + "&error=access_denied" }, want: 401, says: "access_denied"},
 		"no cookie": {break_: func(_ *server, b *browser, u string) string {
 			clear(b.cookies)
 			return u
@@ -315,6 +323,7 @@ func TestOIDCRejectsInvalidLogins(t *testing.T) {
 // TestOIDCUserInfoClaims uses a mock provider whose ID tokens lack the email address or the groups.
 func TestOIDCUserInfoClaims(t *testing.T) {
 	bare := map[string]any{"email": nil, "email_verified": nil, "groups": nil}
+	okta := map[string]any{"email_verified": nil}
 	anna := func(change map[string]any) map[string]any {
 		of := map[string]any{"sub": "1234", "email": "anna@example.com", "email_verified": true, "groups": []string{"dns-team"}}
 		maps.Copy(of, change)
@@ -325,6 +334,7 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 	for name, c := range map[string]struct {
 		claims, info map[string]any
 		trust        bool
+		groupsClaim  string
 		want         int
 		says         string
 	}{
@@ -338,14 +348,26 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 		"the ID token knows better":   {claims: map[string]any{"email": "anna@evil.example", "groups": nil}, info: anna(nil), want: 403, says: "example.com can log in"},
 		"it fails, and is not needed": {claims: map[string]any{"email": "boss@example.com", "groups": nil}, info: map[string]any{"sub": 5}, want: 302},
 		"it fails, and is":            {claims: bare, info: map[string]any{"sub": 5}, want: 403, says: "for more claims failed"},
+
+		"only UserInfo says verified":    {claims: okta, info: anna(nil), want: 302},
+		"only UserInfo says unverified":  {claims: okta, info: anna(map[string]any{"email_verified": false}), trust: true, want: 403, says: "has not verified"},
+		"unverified, without an address": {claims: okta, info: anna(map[string]any{"email": nil, "email_verified": false}), trust: true, want: 403},
+		"another address is verified":    {claims: okta, info: anna(map[string]any{"email": "other@example.com"}), want: 403},
+		"a failure is not trusted":       {claims: okta, info: map[string]any{"sub": 5}, trust: true, want: 403, says: "try again"},
+		"a claim with dots in its name":  {claims: map[string]any{"example.com/groups": "dns-team"}, groupsClaim: "example.com/groups", want: 302},
+		"a nested claim": {
+			claims: map[string]any{"realm": map[string]any{"id": 1}}, info: anna(map[string]any{"realm": map[string]any{"roles": "dns-team"}}),
+			groupsClaim: "realm.roles", want: 302,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newMockProvider(t)
 			p.claims, p.info = c.claims, c.info
 			s := newServerWithOIDC(t, p)
-			if c.trust {
+			if c.trust || c.groupsClaim != "" {
+				settings := fmt.Sprintf(`{"trustEmail": %v, "groupsClaim": %q,`, c.trust, c.groupsClaim)
 				text := callAs(s, webtest.Token, "GET", "/access/oidc", "").Body.String()
-				if w := callAs(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(text, "{", `{"trustEmail": true,`, 1)); w.Code != 200 {
+				if w := callAs(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(text, "{", settings, 1)); w.Code != 200 {
 					t.Fatal(w.Body)
 				}
 			}
