@@ -47,7 +47,7 @@ func (ix *zoneIndexer) compile(old *dnsserver.View, state *policy.State, local s
 		state = withZonesOf(state, prev.State, large)
 	}
 
-	next, err := snapshot.Compile(prev, state, local)
+	next, err := compileSnapshot(prev, state, local, false)
 	if err != nil {
 		return nil, err
 	}
@@ -59,13 +59,21 @@ func (ix *zoneIndexer) prepare(old *dnsserver.View, state *policy.State, local s
 	result := make(chan *answer.PreparedView, 1)
 	ix.prepared = result
 	ix.running.Go(func() {
-		var p *answer.PreparedView
-		if s, err := snapshot.Compile(old.Snapshot(), state, local); err == nil { // the publisher reports an error itself
-			p = answer.Prepare(old, s)
-		}
+		p, _ := prepareView(old, state, local) // the publisher reports an error itself
 		result <- p
 		done()
 	})
+}
+
+// prepareView compiles and indexes the state that follows old.
+func prepareView(old *dnsserver.View, state *policy.State, local snapshot.Local) (_ *answer.PreparedView, err error) {
+	defer recoverAs(&err)
+
+	s, err := compileSnapshot(old.Snapshot(), state, local, false)
+	if err != nil {
+		return nil, err
+	}
+	return answer.Prepare(old, s), nil
 }
 
 // largeTransfers lists the fetched zones, by key, that must be indexed from scratch and can wait for it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
@@ -19,8 +20,8 @@ import (
 )
 
 // Publisher compiles states into views and swaps them into the DNS server. States that arrive during a compilation are
-// coalesced, and one that cannot be compiled leaves the last good view in place (I-13). It also tracks when the last
-// worker has left the previous view, which a slow reader can delay.
+// coalesced. While the newest cannot be compiled, it serves a fallback (I-13). It also tracks when the last worker has
+// left the previous view, which a slow reader can delay.
 type Publisher struct {
 	node         string             // this node's label, which selects its canaries
 	canaryTimer  *time.Timer        // fires when a canary ends; owned by Run
@@ -37,6 +38,13 @@ type Publisher struct {
 	old          *restart.OldProcess // serves DNS until this process does
 	swapCallback func(Swap)          // called for each swap once the previous view is out of use; may be nil
 
+	history     History                      // may be nil
+	compiled    *policy.State                // the newest state that has compiled; owned by Run
+	fallback    *fallback                    // nil while the newest state compiles; owned by Run
+	older       atomic.Pointer[policy.State] // its state, for other goroutines
+	alwaysEager bool
+	searches    sync.WaitGroup
+
 	mu          sync.Mutex
 	received    []timedPosition // when each state arrived, in order
 	state       *policy.State   // the newest state
@@ -51,12 +59,15 @@ type Publisher struct {
 	swapQueued  chan struct{}      // signalled when a swap is queued
 	published   []timedPosition    // the latest publications, in order
 	advanced    chan struct{}      // closed when published grows
-	err         error              // from the last compilation
+	fault       *fault             // why the newest state is not served, or nil
+	evaluated   *policy.State      // the newest state whose services have all been evaluated
+	broken      *snapshot.Snapshot // the last snapshot whose evaluation failed after it was swapped in
 	burstEnds   time.Time          // see Yield
 	newState    chan struct{}      // closed when state changes; nil while there is no waiter
 
 	processed  <-chan struct{} // closed when all swaps so far are processed; owned by completeSwaps
 	processors sync.WaitGroup
+	skipped    *Swap // the first of the latest swaps to broken snapshots, or nil; owned by processSwap
 
 	compiling, retiring, evaluating stage
 }
@@ -66,6 +77,7 @@ type pendingSwap struct {
 	oldViewUnused <-chan struct{}
 	at            policy.Position
 	old, next     *dnsserver.View // old is nil for the first view
+	source        *policy.State   // what next was compiled from; nil for a fallback
 	byOldProcess  bool            // only the previous process served next
 }
 
@@ -166,6 +178,9 @@ func (p *Publisher) UpdateLocal(set func(*snapshot.Local)) {
 	p.schedule()
 }
 
+// recompile schedules a compilation although no input has changed.
+func (p *Publisher) recompile() { p.UpdateLocal(func(*snapshot.Local) {}) }
+
 // schedule wakes the publisher's loop without blocking.
 func (p *Publisher) schedule() { timing.Wake(p.wake) }
 
@@ -214,7 +229,11 @@ func (p *Publisher) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer p.processors.Wait()
 	defer p.large.running.Wait()
+	defer p.searches.Wait()
 	defer wg.Wait()
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // or the waits above would hide a panic forever
 
 	wg.Go(func() { p.completeSwaps(ctx) })
 	for {
@@ -232,6 +251,12 @@ func (p *Publisher) Run(ctx context.Context) error {
 		stopped := p.stopped
 		p.dirty = changed && held
 		corrupt := p.isCorruptLocked()
+		if corrupt { // no earlier state may serve as a fallback
+			p.compiled = nil
+			p.evaluated = nil
+			p.older.Store(nil)
+			p.fault = nil
+		}
 		p.mu.Unlock()
 
 		if stopped {
@@ -248,17 +273,21 @@ func (p *Publisher) Run(ctx context.Context) error {
 		}
 
 		if p.base != nil && !p.baseCompiled { // compile it even while held, as the first compilation is the slowest
-			p.baseView, p.baseCompiled = p.compileView(nil, p.base, local), true
+			p.baseCompiled = true
+			if view, err := p.compileView(nil, p.base, local, p.ServesFallback()); err == nil { // publish reports a lasting error
+				p.baseView = view
+				p.compiled = p.base
+			}
 		}
 		if state != nil && changed && !held {
-			p.publish(state, local)
+			p.publish(ctx, state, local)
 		}
 	}
 }
 
 // publish compiles a state and swaps it in. The first swap counts as replacing the journal's state, which the previous
 // process served and may still be serving.
-func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
+func (p *Publisher) publish(ctx context.Context, state *policy.State, local snapshot.Local) {
 	old, view := p.server.View(), (*dnsserver.View)(nil)
 	var inheritedSwaps []pendingSwap
 	if old == nil && p.baseView != nil {
@@ -267,16 +296,14 @@ func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
 			view = p.baseView
 		} else {
 			old = p.baseView
-			inheritedSwaps = append(inheritedSwaps, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, byOldProcess: true})
+			inheritedSwaps = append(inheritedSwaps, pendingSwap{oldViewUnused: closedChan, at: old.Position(), next: old, source: p.base, byOldProcess: true})
 		}
 	}
 
-	if p.muted {
-		view = p.compileView(nil, state, local) // reuse nothing from the corrupt view
-	} else if view == nil {
-		view = p.compileView(old, state, local)
+	current := true
+	if view == nil {
+		view, current = p.nextView(ctx, old, state, local)
 	}
-
 	if view == nil {
 		return
 	}
@@ -290,12 +317,20 @@ func (p *Publisher) publish(state *policy.State, local snapshot.Local) {
 	p.baseView = nil
 	if p.muted {
 		p.muted = false
-		p.UpdateLocal(func(*snapshot.Local) {}) // recompile, which ends the silence unless a drill requires it
+		p.recompile() // which ends the silence unless a drill requires it
 	}
 
+	swap := pendingSwap{oldViewUnused: oldViewUnused, at: view.Position(), old: old, next: view}
+
 	p.mu.Lock()
-	p.current, p.err = view.Snapshot(), nil
-	p.pending = append(append(p.pending, inheritedSwaps...), pendingSwap{oldViewUnused: oldViewUnused, at: view.Position(), old: old, next: view})
+	if current {
+		swap.source = state
+		p.compiled = state
+		p.older.Store(nil)
+		p.fault = nil
+	}
+	p.current = view.Snapshot()
+	p.pending = append(append(p.pending, inheritedSwaps...), swap)
 	p.mu.Unlock()
 	timing.Wake(p.swapQueued)
 }
@@ -307,10 +342,11 @@ var closedChan = func() <-chan struct{} {
 	return ch
 }()
 
-// compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. It
-// returns nil if compilation fails.
-func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local) *dnsserver.View {
+// compileView compiles a state with this node's canaries and drills applied. old is the previous view, or nil. If
+// eager is set, it leaves no work for later, where a failure would affect queries.
+func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local snapshot.Local, eager bool) (next *dnsserver.View, err error) {
 	defer p.compiling.begin("compiling the change at index %d", state.Index)()
+	defer recoverAs(&err)
 
 	now := time.Now()
 	if p.canaryTimer != nil {
@@ -320,30 +356,30 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 		p.drillTimer.Stop()
 	}
 	if ends := change.CanaryDeadline(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
-		p.canaryTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
+		p.canaryTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), p.recompile)
 	}
 	if ends := change.NextDrillDeadline(state, now.UnixNano()); ends != 0 { // likewise
-		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), func() { p.UpdateLocal(func(*snapshot.Local) {}) })
+		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), p.recompile)
 	}
 
-	state, err := p.trial.ServedState(state, p.node, now.UnixNano())
+	state, err = p.trial.ServedState(state, p.node, now.UnixNano())
 	if err != nil { // the leader will end the canary
 		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
 	}
-	if !p.muted {
-		p.server.SetSilent(state.Silenced(p.node, now.UnixNano()))
+
+	silent := state.Silenced(p.node, now.UnixNano())
+	state = change.WithoutExpiredDrills(state, now.UnixNano())
+	if eager || p.alwaysEager {
+		p.large.prepared = nil
+		next, err = compileEagerly(old, state, local)
+	} else {
+		next, err = p.large.compile(old, state, local, p.recompile)
 	}
 
-	state = change.WithoutExpiredDrills(state, now.UnixNano())
-	next, err := p.large.compile(old, state, local, func() { p.UpdateLocal(func(*snapshot.Local) {}) })
-	if err != nil {
-		p.log.Error("the state cannot be compiled; serving the last good view", "index", state.Index, "error", err)
-		p.mu.Lock()
-		p.err = err
-		p.mu.Unlock()
-		return nil
+	if err == nil && !p.muted {
+		p.server.SetSilent(silent)
 	}
-	return next
+	return next, err
 }
 
 // LocalInputs returns the current local inputs.

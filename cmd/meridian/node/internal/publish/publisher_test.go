@@ -459,7 +459,7 @@ func TestVerdictReachesCanary(t *testing.T) {
 
 	p := New("ns1", server, events.New("ns1"), slog.New(slog.DiscardHandler))
 	served := func() *policy.State {
-		p.publish(s, snapshot.Local{})
+		p.publish(t.Context(), s, snapshot.Local{})
 		return p.Snapshot().State
 	}
 

@@ -101,7 +101,7 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 	p.processors.Go(func() {
 		defer close(settled)
 		<-before // keep swaps in order
-		p.processSwap(ctx, l, found)
+		p.processSwap(ctx, l, d.source, found)
 	})
 
 	timeout := time.NewTimer(departureWait)
@@ -112,26 +112,43 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 	case <-timeout.C:
 	}
 
-	if !d.byOldProcess {
-		p.mu.Lock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if !d.byOldProcess && l.Next != p.broken {
 		p.published = appendBounded(p.published, timedPosition{d.at, l.UnusedAt})
 		close(p.advanced)
 		p.advanced = make(chan struct{})
-		p.mu.Unlock()
 	}
 }
 
 // processSwap finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
-// events.
-func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct{}) {
+// events. source is as in pendingSwap.
+func (p *Publisher) processSwap(ctx context.Context, l Swap, source *policy.State, found chan<- struct{}) {
 	defer p.evaluating.begin("evaluating the services for index %d", l.Next.State.Index)()
 
-	safety.Prepare(l.Next.State)
-	l.Next.Finish(func() bool { // so that queries need not evaluate services
+	if p.skipped != nil { // a broken snapshot cannot be compared with
+		l.Old = p.skipped.Old
+		l.LastAnswers = p.skipped.LastAnswers
+		p.skipped = nil
+	}
+
+	err := evaluate(l.Next, func() bool { // so that queries need not evaluate services
 		runtime.Gosched()
 		return ctx.Err() == nil
 	})
 
+	if err != nil {
+		p.log.Error("the services cannot be evaluated", "index", l.Next.State.Index, "error", err, "stack", stackOf(err))
+		p.skipped = &l
+		p.markBroken(l.Next)
+		close(found)
+		return
+	}
+
+	if ctx.Err() == nil && source != nil {
+		p.markEvaluated(source)
+	}
 	if ctx.Err() == nil && p.swapCallback != nil {
 		p.swapCallback(l)
 	}
@@ -142,6 +159,34 @@ func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct
 		before = l.Old.State
 	}
 	p.events.EmitChanges(before, l.Next.State)
+}
+
+// evaluate does the work that compiling s has left for later, until more returns false. It returns a panic as an error.
+func evaluate(s *snapshot.Snapshot, more func() bool) (err error) {
+	defer recoverAs(&err)
+
+	safety.Prepare(s.State)
+	s.Finish(more)
+	return nil
+}
+
+// markBroken has a snapshot replaced, if it is still served.
+func (p *Publisher) markBroken(s *snapshot.Snapshot) {
+	p.mu.Lock()
+	p.broken = s
+	p.mu.Unlock()
+	p.recompile()
+}
+
+// markEvaluated records that a state has proved good, so that no older one is needed as a fallback.
+func (p *Publisher) markEvaluated(s *policy.State) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	p.evaluated = s
+	if p.history != nil && p.fault == nil {
+		p.history.KeepFallback(nil)
+	}
 }
 
 // appendBounded appends p to a list of at most maxPublications entries, dropping the older half when it is full.
@@ -174,14 +219,17 @@ func (p *Publisher) AppliedAt(index uint64) time.Time {
 func (p *Publisher) PredatesProcess(index uint64) bool { return p.base != nil && index <= p.base.Index }
 
 // Position returns the latest position that is fully published, with no answer from an earlier view still in flight,
-// and when that happened. err is the error of the last compilation.
+// and when that happened. err is why the newest state cannot be compiled, with the change at fault.
 func (p *Publisher) Position() (at policy.Position, on time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n := len(p.published); n > 0 {
 		at, on = p.published[n-1].position, p.published[n-1].time
 	}
-	return at, on, p.err
+	if p.fault != nil {
+		err = p.fault
+	}
+	return at, on, err
 }
 
 // Wait blocks until the change at index is published, and returns the time of publication.
@@ -189,21 +237,21 @@ func (p *Publisher) Wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {
 		p.mu.Lock()
 		for _, v := range p.published {
-			if v.position.Index >= index {
+			if v.position.Index >= index && !p.fault.excludes(index) {
 				p.mu.Unlock()
 				return v.time, nil
 			}
 		}
 
-		advanced, err := p.advanced, p.err
+		advanced := p.advanced
 		p.mu.Unlock()
 
 		select {
 		case <-ctx.Done():
-			if err == nil {
-				err = ctx.Err()
+			if f := p.currentFault(); f != nil {
+				return time.Time{}, f
 			}
-			return time.Time{}, err
+			return time.Time{}, ctx.Err()
 		case <-advanced:
 		}
 	}
