@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 const (
 	maxAlerts         = 500              // per request
+	alertLifetime     = 4 * time.Minute  // unless it is sent again
 	resendResolvedFor = 15 * time.Minute // how long a resolved alert is sent again
 	// endBackdate is subtracted from an alert's end time. An end that is in the future by Alertmanager's clock would
 	// lose against the later end that was sent while the alert fired.
@@ -37,7 +39,7 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 			switch {
 			case v.Firing:
 				a.StartsAt = v.At.Format(time.RFC3339Nano)
-				a.EndsAt = now.Add(4 * resendEvery).Format(time.RFC3339Nano)
+				a.EndsAt = now.Add(alertLifetime).Format(time.RFC3339Nano)
 			case v.Resolves: // Alertmanager keeps its start time if each resent end is earlier than the last
 				end := now
 				if v.At.Before(now) {
@@ -45,9 +47,11 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 				}
 				a.EndsAt = end.Add(-endBackdate).Format(time.RFC3339Nano)
 			default: // a one-off event fires long enough to be seen
-				a.Labels["event"] = v.ID
+				if v.What != namesLost { // its key is unique, and its recovery needs the same labels
+					a.Labels["event"] = v.ID
+				}
 				a.StartsAt = v.At.Format(time.RFC3339Nano)
-				a.EndsAt = now.Add(4 * resendEvery).Format(time.RFC3339Nano)
+				a.EndsAt = now.Add(alertLifetime).Format(time.RFC3339Nano)
 			}
 			alerts = append(alerts, a)
 		}
@@ -71,7 +75,7 @@ func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.
 	add := func(v notification.Notice) {
 		if !added[v.Key] && r.Wants(&v) {
 			added[v.Key] = true
-			list = append(list, v)
+			list = append(list, n.withFirstLabels(v))
 		}
 	}
 
@@ -104,4 +108,44 @@ func (n *Notifier) recentlyResolved() (list []notification.Notice) {
 		}
 	}
 	return list
+}
+
+// keepLabelsLocked remembers the regions and services with which alerts open. It adds them to the recoveries in list, so
+// that those reach the same receivers. The lock must be held.
+func (n *Notifier) keepLabelsLocked(list []notification.Notice) {
+	merge := func(a, b []string) []string {
+		if slices.Equal(a, b) {
+			return a
+		}
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+	}
+
+	for i := range list {
+		v := &list[i]
+		switch first := n.opened[v.Key]; {
+		case v.Firing && !first.Firing:
+			n.opened[v.Key] = notification.Notice{Firing: true, Regions: v.Regions, Services: v.Services}
+		case v.Resolves && first.Firing:
+			v.Regions, v.Services = merge(v.Regions, first.Regions), merge(v.Services, first.Services)
+			first.Firing, first.At = false, v.At
+			n.opened[v.Key] = first
+		}
+	}
+
+	if n.condsState != nil {
+		oldest := time.Unix(0, n.condsState.Clock).Add(-resendResolvedFor)
+		maps.DeleteFunc(n.opened, func(_ string, v notification.Notice) bool { return !v.Firing && v.At.Before(oldest) })
+	}
+}
+
+// withFirstLabels returns a notice with the regions and services with which its alert opened. Alertmanager would take
+// other labels for another alert.
+func (n *Notifier) withFirstLabels(v notification.Notice) notification.Notice {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	if first, ok := n.opened[v.Key]; ok {
+		v.Regions, v.Services = first.Regions, first.Services
+	}
+	return v
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -95,7 +96,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := n.send(t.Context(), &r, messages[0]); err != nil {
+		if err := n.send(t.Context(), &r, messages[0]).err; err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -129,5 +130,48 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 
 	if f := fires(); f == nil || len(f) != 0 {
 		t.Errorf("%v behind: %v fires", behind, f)
+	}
+}
+
+func TestCutOffNodeDoesNotReopenAlerts(t *testing.T) {
+	url, fires := startAlertmanager(t)
+	route := &notification.Route{Events: []string{"pool", "leader"}}
+	r := notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}, Route: route}
+	w := newTestCluster(t, 1, r)
+	cutOff, leader := w.addNotifier(), w.addNotifier()
+	w.setVerdicts(policy.Down, "eu/a@web", "us0/e0@web")
+
+	voice := cutOff.NewLeaderless(nil)
+	voice.Lost(t.Context(), View{}, time.Now())
+
+	w.notifiers = []*Notifier{leader}
+	w.setVerdicts(policy.Up, "eu/a@web")
+	leader.deliver(t.Context(), &r, leader.currentAlerts(&r, nil), incidents{})
+	voice.Lost(t.Context(), View{}, time.Now().Add(time.Hour))
+
+	if got, want := slices.Sorted(slices.Values(fires())), []string{leaderlessKey, "pool/us0"}; !slices.Equal(got, want) {
+		t.Errorf("%q fire, want %q", got, want)
+	}
+	if got := len(voice.told["am"].repeated); got != 1 {
+		t.Errorf("the node repeats %d alerts, want the one that is still open", got)
+	}
+}
+
+func TestRestoredNamesEndTheirAlert(t *testing.T) {
+	url, fires := startAlertmanager(t)
+	r := notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}}
+	w := newTestCluster(t, 1, r)
+	n, old := w.addNotifier(), w.State()
+
+	for _, restored := range []bool{false, true} {
+		next := old.Clone()
+		next.Clock = time.Now().UnixNano()
+		next.NameLosses.Set("1", policy.NameLoss{Index: 1, At: next.Clock, Count: 30, Restored: restored})
+		n.deliver(t.Context(), &r, n.currentAlerts(&r, diffNotices(old, next, nil, nil)), incidents{})
+
+		if got := fires(); slices.Contains(got, "names-lost/1") == restored {
+			t.Errorf("restored: %v, but %q fire", restored, got)
+		}
+		old = next
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -20,8 +19,12 @@ import (
 // condition records whether one object has a problem, and which regions and services that affects.
 type condition struct {
 	down              bool
-	unreliable        bool // it is open only because of a failure rate
+	unreliable        bool   // it is open only because of a failure rate
+	flaps             bool   // of a pool, as in assess.Place
+	unmonitored       bool   // likewise
+	tie               string // likewise, with the remedy
 	since             int64
+	changed           int64 // the time of the notice that last opened or closed it
 	severity          string
 	regions, services []string
 	text              string // details for the standard "is down" message
@@ -31,217 +34,6 @@ type condition struct {
 
 // conditions holds the condition of every monitored object, by notice key.
 type conditions map[string]condition
-
-// evaluate returns the conditions of a state's endpoints, pools, regions, services, database primaries and signed
-// zones.
-func evaluate(s *policy.State) conditions {
-	ev := evaluation{
-		state:     s,
-		services:  servicesByPool(s),
-		controls:  s.ActiveControls(""),
-		conds:     conditions{},
-		regions:   map[string]*regionTally{},
-		unplanned: map[string]bool{},
-		flapping:  map[string]bool{},
-	}
-
-	for _, o := range s.Pools.Refs {
-		ev.addPool(&o.Spec)
-	}
-	ev.addUnreliablePools()
-	ev.addRegions()
-	addPrimaries(s, ev.services, ev.conds)
-	addSignings(s, ev.conds)
-	ev.addServices()
-	addOutages(s, ev.conds, ev.flapping)
-
-	return ev.conds
-}
-
-// evaluation holds what the steps of evaluate share.
-type evaluation struct {
-	state    *policy.State
-	services map[string][]string // by pool
-	controls policy.ActiveControls
-
-	conds     conditions
-	regions   map[string]*regionTally
-	unplanned map[string]bool // pools that are down without a drain
-	flapping  map[string]bool // pools with an endpoint that goes down and up by chance
-}
-
-// tally counts the endpoints of a pool or a region.
-type tally struct {
-	all, down int
-	drained   int   // among the down endpoints
-	since     int64 // when the last of them went down
-}
-
-// countDown counts an endpoint as down.
-func (t *tally) countDown(since int64, drained bool) {
-	t.down++
-	if drained {
-		t.drained++
-	}
-	t.since = max(t.since, since)
-}
-
-// regionTally counts a region's monitored endpoints, and lists the services that use them.
-type regionTally struct {
-	tally
-	services []string
-	listed   map[string]bool // the set of services
-	pool     string          // the last pool whose services were added
-}
-
-// listServices adds those of a pool's services that are not listed yet.
-func (r *regionTally) listServices(pool string, services []string) {
-	if r.pool == pool {
-		return
-	}
-
-	r.pool = pool
-	for _, service := range services {
-		if !r.listed[service] {
-			r.listed[service] = true
-			r.services = append(r.services, service)
-		}
-	}
-}
-
-// servicesByPool returns the IDs of the services that use each pool.
-func servicesByPool(s *policy.State) map[string][]string {
-	services := map[string][]string{}
-	for id, o := range s.Services.Refs {
-		for pool := range s.PoolsOf(&o.Spec) {
-			if list := services[pool]; len(list) == 0 || list[len(list)-1] != id {
-				services[pool] = append(list, id)
-			}
-		}
-	}
-	return services
-}
-
-// addPool adds the conditions of a pool and of its endpoints.
-func (ev *evaluation) addPool(pool *policy.Pool) {
-	if len(pool.Endpoints) == 0 {
-		return
-	}
-
-	count := tally{all: len(pool.Endpoints)}
-	var regions []string
-	for i := range pool.Endpoints {
-		e := &pool.Endpoints[i]
-		if region := e.RegionOr(pool); region != "" && !slices.Contains(regions, region) {
-			regions = append(regions, region)
-		}
-		ev.addEndpoint(pool, e, &count)
-	}
-
-	c := condition{
-		down:     count.down > 0 && count.all-count.down < pool.MinAvailable.Of(count.all),
-		since:    count.since,
-		severity: notification.Critical,
-		regions:  regions,
-		services: ev.services[pool.Name],
-		text:     fmt.Sprintf("%d of its %d endpoints are down", count.down, count.all),
-	}
-	if c.down && (count.drained == count.down || inSwitchover(ev.state, pool.Name)) {
-		c.markPlanned()
-	}
-
-	ev.conds["pool/"+pool.Name] = c
-	ev.unplanned[pool.Name] = c.down && c.severity == notification.Critical
-}
-
-// addEndpoint adds the condition of an endpoint if it is monitored, and counts it for its pool and its region.
-func (ev *evaluation) addEndpoint(pool *policy.Pool, e *policy.Endpoint, inPool *tally) {
-	h := ev.state.Health(pool, e, nil)
-	if len(h.Checks) == 0 {
-		return
-	}
-
-	var incident policy.Incident
-	if h.Rated {
-		incident = ev.state.IncidentOf(pool, e)
-	}
-	flapping := flaps(ev.state, &h, incident)
-	if flapping {
-		ev.flapping[pool.Name] = true
-	}
-
-	down := h.Status == policy.Down && !flapping
-	drained := down && ev.controls.EffectOn(pool, e).Drained != ""
-	c := condition{down: down, since: h.Since, severity: notification.Warning, services: ev.services[pool.Name]}
-
-	if region := e.RegionOr(pool); region != "" {
-		c.regions = []string{region}
-		if ev.regions[region] == nil {
-			ev.regions[region] = &regionTally{listed: map[string]bool{}}
-		}
-
-		inRegion := ev.regions[region]
-		inRegion.all++
-		if down && !isHealthyStandby(ev.state, pool, e, h) {
-			inRegion.countDown(h.Since, drained)
-		}
-		inRegion.listServices(pool.Name, c.services)
-	}
-
-	if down {
-		inPool.countDown(h.Since, drained)
-		if v, ok := ev.state.DecisiveVerdict(pool, e, nil); ok {
-			c.text = describeDownVotes(v)
-		}
-	}
-
-	c.markUnreliable("endpoint", pool.Name+"/"+e.Name, incident)
-	ev.conds[policy.EndpointID(pool.Name, e.Name)] = c
-}
-
-// addRegions adds the conditions of the regions. The pools must have been added.
-func (ev *evaluation) addRegions() {
-	domains := health.DownDomains(ev.state, nil)
-	for name, r := range ev.regions {
-		why, ruled := domains["region/"+name]
-		c := condition{down: ruled || r.down == r.all, since: r.since, severity: notification.Critical, regions: []string{name}, services: r.services,
-			text: fmt.Sprintf("%d of its %d endpoints are down", r.down, r.all)}
-		if ruled {
-			c.text = why
-		}
-		if c.down && r.drained == r.down {
-			c.markPlanned()
-		}
-		ev.conds["region/"+name] = c
-	}
-}
-
-// addServices adds the conditions of the services. The pools must have been added.
-func (ev *evaluation) addServices() {
-	for _, o := range ev.state.Services.All {
-		c := condition{down: true, severity: notification.Critical, services: []string{o.Spec.ID()}, text: "all of its pools are down"}
-		known, urgent := false, false
-		for pool := range ev.state.PoolsOf(&o.Spec) {
-			one, ok := ev.conds["pool/"+pool]
-			known = known || ok
-			urgent = urgent || ev.unplanned[pool]
-			c.down = c.down && one.down && !one.unreliable
-			c.since = max(c.since, one.since)
-			for _, r := range one.regions {
-				if !slices.Contains(c.regions, r) {
-					c.regions = append(c.regions, r)
-				}
-			}
-		}
-
-		if c.down && !urgent {
-			c.markPlanned()
-		}
-		if known {
-			ev.conds["service/"+o.Spec.ID()] = c
-		}
-	}
-}
 
 // describeDownVotes returns how many vantages voted a check down, with one of their errors.
 func describeDownVotes(v policy.Verdict) string {
@@ -253,6 +45,10 @@ func describeDownVotes(v policy.Verdict) string {
 				observed = b.Error
 			}
 		}
+	}
+
+	if agreed == 0 && v.Waits != "" {
+		return "it passes its probes, but is held down; see meridian get health"
 	}
 
 	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
@@ -270,7 +66,7 @@ func (conds conditions) firing(s *policy.State) (list []notification.Notice) {
 		}
 	}
 	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
-	return list
+	return withSuspects(s, list)
 }
 
 // notice returns the firing or resolving notice for a condition.
@@ -291,7 +87,7 @@ func (c condition) notice(s *policy.State, key string) notification.Notice {
 			n.Text = c.upText
 		}
 	}
-	return stampNotice(s, n, c.since)
+	return stampNotice(s, n, cmp.Or(c.changed, c.since))
 }
 
 // stampNotice sets a notice's time, index and ID. A zero at means the state's clock. The ID depends only on the
@@ -320,6 +116,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) []noti
 	l := noticeList{state: next, notices: diffConditions(next, oldConds, nextConds)}
 	l.addControls(old, next)
 	l.addRefusals(old, next)
+	l.addNameLosses(old, next)
 	l.addDrills(old, next)
 	l.notices = append(l.notices, leaderlessFailures(old, next)...)
 	if old.ConfigRevision != next.ConfigRevision {
@@ -334,40 +131,66 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) []noti
 // a lasting problem keeps the severity with which it was announced.
 func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []notification.Notice) {
 	for key, c := range nextConds {
-		before, ok := oldConds[key]
-		switch {
-		case c.down && before.down && c.severity == notification.Critical && before.severity != notification.Critical:
-			c.since = 0 // a new notice ID, because it is no longer planned
-			list = append(list, c.notice(next, key))
-		case before.down && c.severity != before.severity: // the recovery must reach the receivers that got the problem
-			c.severity = before.severity
-			if c.down {
+		before := oldConds[key]
+		graver := c.severity == notification.Critical && before.severity != notification.Critical
+		escalates := c.down && before.down && (graver || spreads(key, before, c))
+		if c.down == before.down && !escalates {
+			if c.changed != before.changed || (c.down && c.severity != before.severity) {
+				c.changed, c.severity = before.changed, before.severity
 				nextConds[key] = c
 			}
+			continue
 		}
 
+		// A verdict that is no newer than the last notice did not cause this one. Its time would date a recovery before
+		// its outage, or repeat an ID.
+		c.changed = c.since
+		if escalates || before.unreliable || c.since <= max(before.changed, before.since) {
+			c.changed = max(next.Clock, before.changed+1)
+		}
+		nextConds[key] = c
+
+		if !c.down { // the recovery must reach the receivers that got the problem
+			c.severity = before.severity
+		}
 		if before.unreliable && !c.down {
-			c.event, c.since = before.event, 0
-			c.downText, c.upText = before.downText, before.upText
+			c.event, c.downText, c.upText = before.event, before.downText, before.upText
 		}
-		if c.down != before.down && (ok || c.down) {
-			list = append(list, c.notice(next, key))
+
+		n := c.notice(next, key)
+		if !c.down && lostMonitor(next, key, oldConds, nextConds) {
+			n.Text = unmonitoredText(key)
 		}
+		list = append(list, n)
 	}
 
 	for key, before := range oldConds {
 		if _, ok := nextConds[key]; !ok && before.down { // no longer monitored
-			before.down, before.since = false, 0
+			before.down, before.changed = false, max(next.Clock, before.changed+1)
 			n := before.notice(next, key)
-			if event, name, _ := strings.Cut(key, "/"); before.downText == "" || event == "service" {
-				n.Text = fmt.Sprintf("%s %s is no longer monitored", event, name)
+			if before.downText == "" || before.unreliable || strings.HasPrefix(key, "service/") {
+				n.Text = unmonitoredText(key)
 			}
 			list = append(list, n)
 		}
 	}
 
 	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
-	return list
+	return withSuspects(next, list)
+}
+
+// lostMonitor reports whether a pool, or a pool of a service, has just come to rely on endpoints without a monitor.
+func lostMonitor(s *policy.State, key string, oldConds, nextConds conditions) bool {
+	if id, ok := strings.CutPrefix(key, "service/"); ok && s.Services.Has(id) {
+		return slices.ContainsFunc(slices.Collect(s.PoolsOf(&s.Services.Ref(id).Spec)), func(pool string) bool {
+			return lostMonitor(s, "pool/"+pool, oldConds, nextConds)
+		})
+	}
+	return nextConds[key].unmonitored && (oldConds[key].down || !oldConds[key].unmonitored)
+}
+
+func unmonitoredText(key string) string {
+	return strings.Replace(key, "/", " ", 1) + " is no longer monitored"
 }
 
 // noticeList collects the notices that one state gives rise to.

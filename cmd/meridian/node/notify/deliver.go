@@ -1,27 +1,14 @@
 package notify
 
 import (
-	"bytes"
 	"context"
-	"errors"
-	"fmt"
-	"io"
 	"maps"
-	"math/rand/v2"
-	"net"
-	"net/http"
-	"net/netip"
-	"net/url"
 	"reflect"
 	"slices"
-	"strconv"
 	"sync"
-	"syscall"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // Delivery timings, which tests shorten.
@@ -32,16 +19,8 @@ var (
 	maxBackoff     = time.Minute
 )
 
-const (
-	retryFor         = 30 * time.Minute // after this a message is dropped; a longer Retry-After still gets one more attempt
-	attemptTimeout   = 10 * time.Second // for one request
-	progressInterval = 2 * time.Second
-)
-
-const (
-	maxReplyBytes  = 64 << 10 // bytes of a reply's headers, and of its body that are read
-	maxErrorLength = 500      // characters of an error
-)
+// progressInterval is how often the progress of deliveries is replicated.
+const progressInterval = 2 * time.Second
 
 // RunDelivery delivers notices until ctx ends, with one worker per receiver. Only the leader calls it. changed returns a
 // channel that fires at the next state change.
@@ -62,14 +41,18 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 	}()
 
 	all.Go(func() { n.replicateProgress(ctx) })
+	s := n.cfg.State()
 	for {
-		next := changed()
-		s := n.cfg.State()
+		next, old := changed(), s
+		s = n.cfg.State()
 		for name, w := range workers {
 			if o, ok := s.Receivers.Get(name); !ok || !reflect.DeepEqual(o.Spec, w.of) {
 				w.stop()
 				delete(workers, name)
 				n.forgetStatus(name)
+			}
+			if current := s; !current.Receivers.Has(name) {
+				all.Go(func() { n.tellRemoved(ctx, &w.of, old, current) })
 			}
 		}
 
@@ -170,10 +153,13 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 			return
 		}
 
+		// A notice about a member or an alarm has the newest index, and may overtake those of earlier states. Progress
+		// must not cover them, or the next leader would skip them.
+		observed := n.observed()
 		list, next, forgotten, _ := n.noticesSince(seq)
 		var index uint64
 		for i := range list {
-			index = max(index, list[i].Index)
+			index = max(index, min(list[i].Index, observed))
 		}
 
 		list = slices.DeleteFunc(list, func(v notification.Notice) bool { return !r.Wants(&v) })
@@ -240,211 +226,4 @@ func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list [
 		n.replicateIncidents(ctx, r, open)
 	}
 	return true
-}
-
-// buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
-func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice, open incidents) ([]message, error) {
-	cluster := n.cfg.State().Cluster.ID
-	secret := func(ref *secrets.Ref) (string, error) {
-		v, err := n.cfg.Secret(ref.Secret)
-		if err != nil {
-			return "", fmt.Errorf("the secret %q cannot be read: %w", ref.Secret, err)
-		}
-		return v, nil
-	}
-
-	switch {
-	case r.Webhook != nil:
-		return n.webhookMessages(r, list, cluster)
-	case r.Slack != nil:
-		to, err := secret(&r.Slack.URL)
-		if err != nil {
-			return nil, err
-		}
-		if err := notification.CheckReceiverURL(to); err != nil {
-			return nil, fmt.Errorf("the secret %q is not a URL: %w", r.Slack.URL.Secret, err)
-		}
-		return slackMessages(r, to, list)
-	case r.PagerDuty != nil:
-		key, err := secret(&r.PagerDuty.RoutingKey)
-		if err != nil {
-			return nil, err
-		}
-		return n.pagerDutyMessages(r, key, list, cluster, open)
-	}
-
-	messages, err := alertmanagerMessages(r, list, cluster, time.Now())
-	if ref := r.Alertmanager.Authorization; ref != nil && err == nil {
-		value, err := secret(ref)
-		if err != nil {
-			return nil, err
-		}
-		for i := range messages {
-			messages[i].header.Set("Authorization", value)
-		}
-	}
-
-	return messages, err
-}
-
-// sendWithRetry sends a message until it is accepted, permanently rejected or too old, and returns false if ctx ended
-// first. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
-func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, m message) bool {
-	d := notification.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
-	began, longest := time.Now(), initialBackoff
-	for {
-		code, after, err := n.send(ctx, r, m)
-		if ctx.Err() != nil {
-			return false
-		}
-
-		d.At = time.Now()
-		d.Code = code
-		d.Error = ""
-		d.Attempts++
-		switch {
-		case err == nil:
-			d.Status = notification.Delivered
-		case code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout, time.Since(began) > retryFor:
-			d.Status, d.Error = notification.Failed, err.Error()
-		default:
-			d.Status, d.Error = notification.Retrying, err.Error()
-		}
-
-		n.recordDelivery(d)
-		if d.Status != notification.Retrying {
-			if d.Status == notification.Failed {
-				n.cfg.Log.Warn("gave up delivering a notification", "receiver", r.Name, "message", m.id, "attempts", d.Attempts, "error", d.Error)
-			}
-			return true
-		}
-
-		if !sleep(ctx, max(after, time.Duration(rand.Int64N(int64(longest))))) {
-			return false
-		}
-		longest = min(2*longest, maxBackoff)
-	}
-}
-
-// send makes one attempt, and returns the status code and any Retry-After delay. Its error contains neither the URL nor
-// a credential.
-func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message) (code int, after time.Duration, err error) {
-	defer func() {
-		if err != nil && n.cfg.Failed != nil {
-			n.cfg.Failed()
-		}
-	}()
-
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
-	if err != nil {
-		return 0, 0, errors.New("the receiver's URL is not valid")
-	}
-
-	req.Header = m.header.Clone()
-	if r.Webhook != nil && r.Webhook.Secret != nil {
-		key, err := n.cfg.Secret(r.Webhook.Secret.Secret)
-		if err != nil {
-			return 0, 0, fmt.Errorf("the secret %q cannot be read: %w", r.Webhook.Secret.Secret, err)
-		}
-		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
-	}
-
-	client := n.newHTTPClient(req.URL.Scheme == "http")
-	defer client.CloseIdleConnections()
-
-	res, err := client.Do(req)
-	if err != nil {
-		var u *url.Error
-		if errors.As(err, &u) { // which contains the URL
-			err = u.Err
-		}
-		if len(err.Error()) > maxErrorLength { // it may quote the reply, and is kept with the delivery
-			err = fmt.Errorf("%.*v…", maxErrorLength, err)
-		}
-		return 0, 0, err
-	}
-	defer res.Body.Close()
-
-	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, maxReplyBytes))
-	after = retryAfter(res.Header.Get("Retry-After"), time.Now())
-	if res.StatusCode/100 != 2 {
-		return res.StatusCode, after, fmt.Errorf("the receiver returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
-	}
-	return res.StatusCode, 0, nil
-}
-
-// retryAfter parses a Retry-After header, in seconds or as a date (RFC 9110 section 10.2.3). It returns at most an
-// hour.
-func retryAfter(text string, now time.Time) time.Duration {
-	if s, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return min(time.Duration(s)*time.Second, time.Hour)
-	}
-	if at, err := http.ParseTime(text); err == nil {
-		return min(max(0, at.Sub(now)), time.Hour)
-	}
-	return 0
-}
-
-// newHTTPClient returns a client that connects only to addresses that probes may reach (S-16), and uses no redirects or
-// proxy. If plain is set, it connects only to hosts that the node's configuration allows for plain HTTP.
-func (n *Notifier) newHTTPClient(plain bool) *http.Client {
-	d := net.Dialer{ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
-		to, err := netip.ParseAddrPort(address)
-		if err != nil {
-			return errors.New("refused: the destination is not an IP address")
-		}
-		if plain && !slices.ContainsFunc(n.cfg.Allow, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {
-			return fmt.Errorf("refused: plain HTTP to %s; use https, or add it to notifications.allow in the node's configuration", to.Addr())
-		}
-		return n.cfg.Check(to)
-	}}
-
-	return &http.Client{
-		Transport:     &http.Transport{DialContext: d.DialContext, TLSHandshakeTimeout: attemptTimeout, MaxResponseHeaderBytes: maxReplyBytes, ForceAttemptHTTP2: true},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
-}
-
-// Test sends a test notification to a receiver, without retries, and returns the result.
-func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery, error) {
-	s := n.cfg.State()
-	o, ok := s.Receivers.Get(name)
-	if !ok {
-		return notification.Delivery{}, apierr.Errorf(apierr.NotFound, "there is no notification %q", name)
-	}
-
-	v := stampNotice(s, notification.Notice{Event: "config", What: "test", Firing: true, Severity: notification.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
-	d := notification.Delivery{Receiver: name, At: time.Now(), Status: notification.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []notification.Notice{v})}
-	fail := func(err error) (notification.Delivery, error) {
-		d.Status, d.Error = notification.Failed, err.Error()
-		n.recordDelivery(d)
-		return d, nil
-	}
-
-	end := v
-	end.Firing, end.Resolves = false, true // resolve the test's incident at once
-	for _, one := range []notification.Notice{v, end} {
-		if one.Resolves && o.Spec.PagerDuty == nil && o.Spec.Alertmanager == nil {
-			break
-		}
-
-		messages, err := n.buildMessages(&o.Spec, []notification.Notice{one}, incidents{})
-		if err != nil {
-			return fail(err)
-		}
-
-		for _, m := range messages {
-			code, _, err := n.send(ctx, &o.Spec, m)
-			d.Code = code
-			if err != nil {
-				return fail(err)
-			}
-		}
-	}
-
-	n.recordDelivery(d)
-	return d, nil
 }

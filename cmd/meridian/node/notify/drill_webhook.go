@@ -20,13 +20,9 @@ func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (cod
 	r, m := callMessage(call)
 	wait := initialBackoff
 	for {
-		var after time.Duration
-		code, after, err = n.send(ctx, r, m)
-		if err == nil || (code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout) {
-			return code, err
-		}
-		if !sleep(ctx, max(after, wait)) {
-			return code, err
+		a := n.send(ctx, r, m)
+		if a.final(r) || !sleep(ctx, max(a.retryAfter, wait)) {
+			return a.code, a.err
 		}
 		wait = min(2*wait, maxBackoff)
 	}
@@ -35,8 +31,8 @@ func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (cod
 // CallOnce is like Call, but makes a single attempt.
 func (n *Notifier) CallOnce(ctx context.Context, call notification.WebhookCall) (code int, err error) {
 	r, m := callMessage(call)
-	code, _, err = n.send(ctx, r, m)
-	return code, err
+	a := n.send(ctx, r, m)
+	return a.code, a.err
 }
 
 // callMessage converts a webhook call to a receiver and a message for send.

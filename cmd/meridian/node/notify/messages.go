@@ -1,34 +1,86 @@
 package notify
 
 import (
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // Limits on messages, so that a mass failure causes one message and not ten thousand.
 const (
 	maxWebhookNotices    = 100 // notices listed in a webhook body
-	maxSlackLines        = 10  // notices shown in Slack
+	maxEmailLines        = 100 // notices listed in an email
+	maxChatLines         = 10  // notices shown in Slack, Teams or Discord
 	maxIncidentsPerBatch = 20  // new PagerDuty incidents; the rest share one more
 )
 
-// message is one request to a receiver.
+// message is one request to a receiver, or one email, which has neither url nor header.
 type message struct {
 	id      string
 	url     string
 	header  http.Header
 	body    []byte
 	notices []notification.Notice
+}
+
+// buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
+func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice, open incidents) ([]message, error) {
+	cluster := n.cfg.State().Cluster.ID
+	switch {
+	case r.Webhook != nil:
+		return n.webhookMessages(r, list, cluster)
+	case r.Email != nil:
+		return n.emailMessages(r, list, cluster)
+	case r.Slack != nil:
+		return n.chatMessages(r, &r.Slack.URL, list, slackBody(list))
+	case r.Teams != nil:
+		return n.chatMessages(r, &r.Teams.URL, list, teamsBody(list))
+	case r.Discord != nil:
+		return n.chatMessages(r, &r.Discord.URL, list, discordBody(list))
+	case r.PagerDuty != nil:
+		key, err := n.secret(&r.PagerDuty.RoutingKey)
+		if err != nil {
+			return nil, err
+		}
+		return n.pagerDutyMessages(r, key, list, cluster, open)
+	case r.Alertmanager != nil:
+		authorization, err := n.secret(r.Alertmanager.Authorization)
+		if err != nil {
+			return nil, err
+		}
+
+		messages, err := alertmanagerMessages(r, list, cluster, time.Now())
+		if authorization != "" {
+			for _, m := range messages {
+				m.header.Set("Authorization", authorization)
+			}
+		}
+		return messages, err
+	}
+
+	return nil, fmt.Errorf("this node cannot send to a receiver of the kind %q", r.Kind())
+}
+
+// secret returns the value of a secret, or "" if ref is nil.
+func (n *Notifier) secret(ref *secrets.Ref) (string, error) {
+	if ref == nil {
+		return "", nil
+	}
+
+	value, err := n.cfg.Secret(ref.Secret)
+	if err != nil {
+		return "", fmt.Errorf("the secret %q cannot be read: %w", ref.Secret, err)
+	}
+	return value, nil
 }
 
 // messageID returns an ID that depends only on the receiver and the notices, so it is the same on every node.
@@ -61,87 +113,52 @@ func sortedByPriority(list []notification.Notice) []notification.Notice {
 
 // summary returns one line with the most important notice's text and the number of others.
 func summary(list []notification.Notice) string {
-	first := sortedByPriority(list)[0].Text
-	if len(list) == 1 {
-		return first
+	return sortedByPriority(list)[0].Text + countOthers(list)
+}
+
+// countOthers returns what follows the text of one notice that stands for a whole list.
+func countOthers(list []notification.Notice) string {
+	switch len(list) {
+	case 1:
+		return ""
+	case 2:
+		return " (and 1 more notice)"
 	}
-	return fmt.Sprintf("%s, and %d more", first, len(list)-1)
+	return fmt.Sprintf(" (and %d more notices)", len(list)-1)
 }
 
-// webhookBody is the JSON body of a webhook notification.
-type webhookBody struct {
-	ID      string                `json:"id"` // the same in retries, for deduplication
-	Cluster string                `json:"cluster"`
-	Node    string                `json:"node"`
-	Text    string                `json:"text"`
-	Notices []notification.Notice `json:"notices"`        // at most maxWebhookNotices, most important first
-	More    int                   `json:"more,omitempty"` // how many are not listed
+// resolved is the label of a recovery.
+const resolved = "resolved"
+
+// label returns resolved for a recovery, and otherwise the notice's severity.
+func label(v notification.Notice) string {
+	if v.Resolves {
+		return resolved
+	}
+	return v.Severity
 }
 
-// webhookMessages encodes the notices as one webhook request, truncated to the maxWebhookNotices of highest priority.
-func (n *Notifier) webhookMessages(r *notification.Receiver, list []notification.Notice, cluster string) ([]message, error) {
-	all := sortedByPriority(list)
-	body := webhookBody{ID: messageID(r.Name, list), Cluster: cluster, Node: n.cfg.Node, Text: summary(list), Notices: all[:min(len(all), maxWebhookNotices)], More: max(0, len(all)-maxWebhookNotices)}
-	m, err := newMessage(body.ID, r.Webhook.URL, body, list)
-	m.header.Set("X-Meridian-Id", m.id)
-	return []message{m}, err
+// plainLine returns a notice's label and text, without control characters.
+func plainLine(v notification.Notice) string {
+	return strings.ToUpper(label(v)) + ": " + oneLine(strings.TrimPrefix(v.Text, resolved+": "))
 }
 
-// Sign returns the value of X-Meridian-Signature: the time, and an HMAC-SHA256 of the time, a full stop and the body.
-func Sign(secret string, at time.Time, body []byte) string {
-	t := strconv.FormatInt(at.Unix(), 10)
-	h := hmac.New(sha256.New, []byte(secret))
-	h.Write([]byte(t + "."))
-	h.Write(body)
-	return "t=" + t + ",v1=" + hex.EncodeToString(h.Sum(nil))
+// oneLine replaces each run of control characters, such as a line end, with a space.
+func oneLine(text string) string {
+	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
-// slackMessages encodes the notices as one Slack message, truncated to the maxSlackLines of highest priority.
-func slackMessages(r *notification.Receiver, url string, list []notification.Notice) ([]message, error) {
-	all := sortedByPriority(list)
-	var lines []string
-	for _, v := range all[:min(len(all), maxSlackLines)] {
-		sign := ":information_source:"
-		switch {
-		case v.Resolves:
-			sign = ":large_green_circle:"
-		case v.Severity == notification.Critical:
-			sign = ":red_circle:"
-		case v.Severity == notification.Warning:
-			sign = ":large_orange_circle:"
-		}
-		lines = append(lines, sign+" "+slackText(v.Text, 250))
+// listLines formats up to limit notices, most important first, and adds a line that counts any others.
+func listLines(list []notification.Notice, limit int, format func(notification.Notice) string) (lines []string) {
+	for _, v := range sortedByPriority(list)[:min(len(list), limit)] {
+		lines = append(lines, format(v))
 	}
 
-	if more := len(all) - maxSlackLines; more > 0 {
+	if more := len(list) - limit; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
-
-	m, err := newMessage(messageID(r.Name, list), url, map[string]any{
-		"text": slackText(summary(list), 300),
-		// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.
-		"blocks": []any{map[string]any{"type": "section", "text": map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n")}}},
-	}, list)
-	return []message{m}, err
+	return lines
 }
-
-// slackText escapes Slack's markup in text, and cuts the result after n bytes. A section allows 3000 characters, of
-// which each escaped "&" takes five.
-func slackText(text string, n int) string {
-	var b strings.Builder
-	for _, c := range text {
-		next := slackMarkup.Replace(string(c))
-		if b.Len()+len(next) > n {
-			b.WriteString("…")
-			break
-		}
-		b.WriteString(next)
-	}
-	return b.String()
-}
-
-// slackMarkup escapes the characters that Slack treats as markup.
-var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // truncate cuts s after n bytes, keeping it valid UTF-8, and then adds an ellipsis.
 func truncate(s string, n int) string {

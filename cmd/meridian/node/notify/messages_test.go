@@ -12,11 +12,11 @@ import (
 // TestSlackTextLimit checks that a section has at most 3000 characters after escaping.
 func TestSlackTextLimit(t *testing.T) {
 	var list []notification.Notice
-	for i := range 2 * maxSlackLines {
+	for i := range 2 * maxChatLines {
 		list = append(list, notification.Notice{Event: "control", Text: strings.Repeat("<&>é"[i%3:], 300)})
 	}
 
-	messages, err := slackMessages(&notification.Receiver{Name: "chat"}, "https://hooks.example.com", list)
+	body, err := json.Marshal(slackBody(list))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func TestSlackTextLimit(t *testing.T) {
 		Text   string
 		Blocks []struct{ Text struct{ Text string } }
 	}
-	if err := json.Unmarshal(messages[0].body, &m); err != nil {
+	if err := json.Unmarshal(body, &m); err != nil {
 		t.Fatal(err)
 	}
 

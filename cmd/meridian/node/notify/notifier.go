@@ -6,10 +6,12 @@ import (
 	"log/slog"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // Limits on a Notifier's memory.
@@ -31,11 +33,17 @@ type Config struct {
 	Log       *slog.Logger
 	Failed    func()                // called for each failed request; may be nil
 	Yield     func(context.Context) // waits until more urgent work is done; may be nil
+
+	// Compile returns the snapshot of a state without this node's own inputs. If it is nil, each is compiled afresh.
+	Compile func(*policy.State) (*snapshot.Snapshot, error)
+	// Relay has another node make a request for which this one could not connect, and returns its result. It may be nil.
+	Relay func(context.Context, RelayRequest) (RelayReply, error)
 }
 
 // Notifier derives notices on every node, and delivers them on the leader.
 type Notifier struct {
-	cfg Config
+	cfg           Config
+	deferredMails atomic.Int32 // running calls of retryDeferred
 
 	mu         sync.Mutex
 	notices    []notification.Notice // oldest first
@@ -44,6 +52,8 @@ type Notifier struct {
 	conds      conditions            // of the newest state; nil while there is no receiver
 	condsState *policy.State
 	lost       map[string]notification.Notice // unreachable members, by key
+	watched    map[string]*watched            // problems that must last to fire or resolve, by key
+	opened     map[string]notification.Notice // by key: the labels of each open or recently resolved alert
 	deliveries []notification.Delivery        // newest last
 	delivered  map[string]uint64              // by receiver: the last index delivered, to be replicated
 	receivers  map[string]notification.ReceiverStatus
@@ -51,7 +61,11 @@ type Notifier struct {
 
 // New returns a Notifier without notices.
 func New(cfg Config) *Notifier {
-	return &Notifier{cfg: cfg, more: make(chan struct{}), lost: map[string]notification.Notice{}, delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{}}
+	return &Notifier{
+		cfg: cfg, more: make(chan struct{}),
+		lost: map[string]notification.Notice{}, watched: map[string]*watched{}, opened: map[string]notification.Notice{},
+		delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{},
+	}
 }
 
 // restFactor is how many times as long as an evaluation took Follow waits before the next, up to maxRest. In a large
@@ -105,28 +119,70 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 	oldConds := n.conds
 	n.mu.Unlock()
 	if oldConds == nil && old.Receivers.Len() == 0 { // there was no receiver before, or this node has just started
+		conds := n.evaluate(next, conditions{})
+		open := diffConditions(next, nil, conds)
+
 		n.mu.Lock()
-		n.conds, n.condsState = evaluate(next), next
+		n.conds, n.condsState = conds, next
+		n.dropEndedLabelsLocked()
+		n.keepLabelsLocked(open)
 		n.mu.Unlock()
 		return
 	}
 
 	if oldConds == nil {
-		oldConds = evaluate(old)
+		oldConds = n.evaluate(old, conditions{})
 	}
 
 	nextConds := oldConds.withSignings(old, next)
-	if old.Verdicts.Sum() != next.Verdicts.Sum() || old.ConfigRevision != next.ConfigRevision || n.condsState == nil || oldConds.outdated(old, next) {
-		nextConds = evaluate(next)
+	outdated := n.condsState == nil || oldConds.outdated(old, next)
+	if outdated {
+		nextConds = n.evaluate(next, nextConds)
 	}
 
-	list := diffNotices(old, next, oldConds, nextConds)
+	var before, after conditions // most states, such as those of load reports, leave nothing to compare
+	if outdated || len(next.SigningsTouched(old)) > 0 {
+		before, after = oldConds, nextConds
+	}
+	list := diffNotices(old, next, before, after)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
 	n.conds, n.condsState = nextConds, next
 	n.appendLocked(list) // under the same lock, so conditions and notices stay consistent
+}
+
+// evaluate returns the conditions of a state, or last if it cannot be compiled. The publisher raises the alarm for that.
+func (n *Notifier) evaluate(s *policy.State, last conditions) (conds conditions) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			n.cfg.Log.Error("cannot assess a state for notifications", "index", s.Index, "panic", cause)
+			conds = last
+		}
+	}()
+
+	compile := n.cfg.Compile
+	if compile == nil {
+		compile = (*snapshot.Snapshot)(nil).Replicated
+	}
+
+	snap, err := compile(s)
+	if err != nil {
+		return last
+	}
+	return evaluate(snap)
+}
+
+// observed returns the index up to which all notices have been derived.
+func (n *Notifier) observed() uint64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	if n.condsState == nil {
+		return 0
+	}
+	return n.condsState.Index
 }
 
 // add queues one notice, taking the lock.
@@ -142,6 +198,7 @@ func (n *Notifier) appendLocked(list []notification.Notice) {
 		return
 	}
 
+	n.keepLabelsLocked(list)
 	n.notices = append(n.notices, list...)
 	if over := len(n.notices) - maxNotices; over > maxNotices/4 { // trim in batches
 		n.notices = append(n.notices[:0:0], n.notices[over:]...)
@@ -177,6 +234,9 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 	}
 
 	v = stampNotice(s, v, 0)
+	if now := time.Now().UTC(); !lost && now.After(v.At) { // the state's clock is that of the last change
+		v.At = now
+	}
 
 	n.mu.Lock()
 	if lost {
@@ -232,6 +292,9 @@ func (n *Notifier) firing() (list []notification.Notice, known bool) {
 	}
 	n.mu.Unlock()
 
+	for _, p := range n.OpenProblems() {
+		list = append(list, p.Notice)
+	}
 	if of != nil {
 		list = append(list, pic.firing(of)...)
 	}

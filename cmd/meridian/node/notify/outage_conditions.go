@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,59 +9,112 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// addOutages adds conditions for services without a working endpoint, and for controls that withhold a working one from
-// them. It skips the services of the flapping pools, whose outages come and go within those pools' incidents.
-func addOutages(s *policy.State, conds conditions, flapping map[string]bool) {
-	for _, o := range safety.Outages(s, nil) {
-		if o.Pool != "" { // see addPrimaries
-			continue
-		}
-		if len(o.Holding) == 0 && usesAny(s, o.Service, flapping) {
-			continue
-		}
+// addServices adds the conditions of the services. The pools must have been added.
+func (ev *evaluation) addServices(outages []*assess.Outage) {
+	byService := make(map[string]*assess.Outage, len(outages))
+	for _, o := range outages {
+		byService[o.Detail.Service] = o
+	}
 
-		service := conds["service/"+o.Service]
-		if !o.GaveWay && (!service.down || service.severity != notification.Critical) {
-			service.down = true
-			service.severity = notification.Critical
-			service.since = 0
-			service.downText = o.Summary()
-			service.upText = "service " + o.Service + " is up again"
-			service.event = "service"
-			conds["service/"+o.Service] = service
+	for id, o := range ev.state.Services.Refs {
+		c := condition{severity: notification.Critical, services: []string{id}, text: "all of its pools are down"}
+		allDown, urgent, flaps := true, false, false
+		for name := range ev.state.PoolsOf(&o.Spec) {
+			pool := ev.conds["pool/"+name]
+			allDown = allDown && pool.down && !pool.unreliable
+			urgent = urgent || (pool.down && pool.severity == notification.Critical)
+			flaps = flaps || pool.flaps
+			c.text = cmp.Or(pool.tie, c.text)
+			c.since = max(c.since, pool.since)
+			c.regions = union(c.regions, pool.regions)
 		}
 
-		for _, control := range o.Holding {
-			key := "stranded/" + control.ID
-			severity := notification.Critical
-			text := o.Summary() + "; " + safety.Remedy(control)
-
-			if o.GaveWay {
-				key = "gave-way/" + control.ID
-				severity = notification.Warning
-				text = o.String()
+		switch outage := byService[id]; {
+		case outage == nil || outage.Planned:
+		case outage.Code == assess.NoPrimary: // addPrimaries has the alert for its cause
+			c.down = allDown
+			if !urgent {
+				c.markPlanned()
 			}
-
-			c, ok := conds[key]
-			if !ok {
-				c = condition{event: "service", down: true, severity: severity, downText: text,
-					upText: fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)}
+		case flaps && len(outage.Detail.Holding) == 0: // it comes and goes within the incident of a pool
+		default:
+			c.down = outage.Severity == policy.SeverityCritical
+			if c.down && !(allDown && urgent) {
+				c.event, c.since = "service", 0
+				c.downText, c.upText = outage.Detail.Summary(), "service "+id+" is up again"
 			}
+			ev.addHolding(&outage.Detail, c)
+		}
+		ev.conds["service/"+id] = c
+	}
+}
 
-			c.services = append(c.services, o.Service)
-			for _, region := range service.regions {
-				if !slices.Contains(c.regions, region) {
-					c.regions = append(c.regions, region)
-				}
-			}
-			conds[key] = c
+// addNames adds a condition for each cause that keeps queries from services. The services must have been added.
+func (ev *evaluation) addNames(outages []*assess.Outage) {
+	for _, o := range outages {
+		key, upText := string(o.Code), "no service is in an expired zone any more"
+		if o.Code == assess.NameHidden {
+			key += "/" + o.HiddenAt.String()
+			upText = fmt.Sprintf("the records at %s no longer hide a service", o.HiddenAt)
+		}
+
+		if !o.Planned {
+			ev.addShared(key, ev.conds[o.Target], notification.Critical, o.Text, upText)
 		}
 	}
+}
+
+// spreads reports whether the outage of names under a key has reached further services, whose receivers must hear of it.
+func spreads(key string, before, after condition) bool {
+	code, _, _ := strings.Cut(key, "/")
+	if code != string(assess.ZoneExpired) && code != string(assess.NameHidden) {
+		return false
+	}
+
+	return slices.ContainsFunc(after.services, func(id string) bool {
+		_, known := slices.BinarySearch(before.services, id)
+		return !known
+	})
+}
+
+// addHolding adds a condition for each control that withholds a working endpoint from a service.
+func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
+	for _, control := range o.Holding {
+		upText := fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)
+		if o.GaveWay {
+			ev.addShared("gave-way/"+control.ID, service, notification.Warning, o.String(), upText)
+		} else {
+			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+safety.Remedy(control), upText)
+		}
+	}
+}
+
+// addShared adds a service to the condition of a cause that may affect many. The first service gives it its texts.
+func (ev *evaluation) addShared(key string, service condition, severity, downText, upText string) {
+	c, ok := ev.conds[key]
+	if !ok {
+		c = condition{event: "service", down: true, severity: severity, downText: downText, upText: upText}
+	}
+
+	c.services = append(c.services, service.services...)
+	c.regions = union(c.regions, service.regions)
+	ev.conds[key] = c
+}
+
+// union appends to a short list the names of more that it lacks.
+func union(list, more []string) []string {
+	for _, name := range more {
+		if !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
 }
 
 // leaderlessFailures returns notices for failures that ended before there was a leader to decide a verdict.

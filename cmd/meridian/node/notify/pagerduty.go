@@ -82,6 +82,10 @@ func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list 
 	opened, unrecorded := 0, 0
 	var rest []notification.Notice
 	for _, v := range sortedByPriority(list) {
+		if v.Event == "member" && v.What == "removed" { // it may have been switched off while it had no leader
+			event("resolve", notification.Notice{Key: leaderlessKey}, []notification.Notice{v})
+		}
+
 		switch {
 		case v.Resolves && open[v.Key]:
 			delete(open, v.Key)

@@ -2,12 +2,11 @@ package notify
 
 import (
 	"fmt"
-	"slices"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // markPlanned lowers a failure to a warning, so that it pages nobody, because it follows from a drain.
@@ -16,44 +15,17 @@ func (c *condition) markPlanned() {
 	c.text += " (expected during a drain)"
 }
 
-// inSwitchover reports whether a pool may be without a primary because its primary was drained.
-func inSwitchover(s *policy.State, pool string) bool {
-	h, drained := s.Handovers.Get(pool)
-	primary, _ := s.Primaries.Get(pool)
-	return drained && (h.Phase == policy.HandoverSwitching || (h.Phase == policy.HandoverWaiting && h.Problem == "" && s.Clock-primary.Lost < int64(safety.PrimaryGrace)))
-}
-
-// isHealthyStandby reports whether an endpoint is a working replica, and down only because its monitors want the
-// primary.
-func isHealthyStandby(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h policy.Health) bool {
-	names, _ := pool.MonitorsOf(e).Names()
-	return !slices.ContainsFunc(names, func(name string) bool {
-		id := policy.CheckID(pool, e, name)
-		if !slices.Contains(h.Down, id) {
-			return false
-		}
-		v, _ := s.Verdicts.Get(id)
-		o, _ := s.Monitors.Get(name)
-		return !o.Spec.RequiresPrimary() || v.Standing == nil || v.Standing.Role != monitor.RoleReplica
-	})
-}
-
-// outdated reports whether the conditions of old may be wrong for next, although verdicts and configuration are the
-// same.
+// outdated reports whether the conditions of old may be wrong for next.
 func (conds conditions) outdated(old, next *policy.State) bool {
-	if old.Primaries.Sum() != next.Primaries.Sum() || old.Handovers.Sum() != next.Handovers.Sum() {
+	if assess.Differs(old, next) {
 		return true
 	}
 
-	for pool := range next.Handovers.Refs {
-		if inSwitchover(old, pool) != inSwitchover(next, pool) {
-			return true
-		}
-	}
-
-	if old.Controls.Sum() != next.Controls.Sum() {
+	const recheck = int64(5 * time.Second)
+	controls, later := old.Controls.Sum() != next.Controls.Sum(), old.Clock/recheck != next.Clock/recheck
+	if controls || later {
 		for _, c := range conds {
-			if c.down { // controls matter only then
+			if (controls && c.down) || (later && c.flaps) { // controls and time matter only then
 				return true
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -16,7 +17,7 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 		}
 		now := fmt.Sprintf("pool %s: %s is the primary", name, primary.Endpoint)
 		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
-			add("primary", primary.Lost != 0 && !inSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
+			add("primary", primary.Lost != 0 && !assess.InSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
 				fmt.Sprintf("pool %s: %s", name, primary.DescribeVacancy()), now)
 		}
 

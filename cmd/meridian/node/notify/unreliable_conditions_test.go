@@ -3,6 +3,7 @@ package notify
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -47,7 +48,8 @@ func TestRelapseContinuesTheIncidentAndDeathPages(t *testing.T) {
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
 	s.step(setFailures(policy.Up, policy.StateProbation, 100))
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0))
-	s.step(setFailures(policy.Down, policy.StateUnreliable, 0), "region/us down")
+	s.step(setFailures(policy.Down, policy.StateUnreliable, 0)) // it may be chance
+	s.step(func(s *policy.State) { s.Clock += int64(15 * time.Second) }, "region/us down")
 }
 
 func TestUnreliableCheckDoesNotHideAnotherOnesOutage(t *testing.T) {

@@ -1,0 +1,77 @@
+package notify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/wording"
+)
+
+// maxSuspectServices is how many of a notice's services are searched for a recent change.
+const maxSuspectServices = 5
+
+// namesLost is the kind of notice about a large loss of names.
+const namesLost = "names-lost"
+
+// addNameLosses adds a notice for each new large loss of names, and one for each that has been repaired.
+func (l *noticeList) addNameLosses(old, next *policy.State) {
+	for id, loss := range next.NameLosses.All {
+		before, known := old.NameLosses.Get(id)
+		if known && before.Restored == loss.Restored {
+			continue
+		}
+
+		key := fmt.Sprint(namesLost, "/", loss.Index)
+		text, undo := wording.NameLoss(next, loss)
+		if undo != "" {
+			undo = ". If that was not intended: " + undo
+		}
+
+		v := notification.Notice{Event: "config", What: namesLost, Severity: notification.Warning, Key: key, Text: text + undo}
+		v = stampNotice(next, v, loss.At)
+		if !known {
+			l.notices = append(l.notices, v)
+		}
+		if loss.Restored {
+			l.notices = append(l.notices, recovery(next, v, "names-restored", "resolved: "+text, time.Unix(0, next.Clock)))
+		}
+	}
+}
+
+// tellRemoved sends a receiver that was removed between two states the losses of names between them. A change that
+// deletes everything would otherwise leave nobody to hear of it.
+func (n *Notifier) tellRemoved(ctx context.Context, r *notification.Receiver, old, next *policy.State) {
+	l := noticeList{state: next}
+	l.addNameLosses(old, next)
+
+	list := slices.DeleteFunc(l.notices, func(v notification.Notice) bool { return !r.Wants(&v) })
+	if len(list) > 0 {
+		n.deliver(ctx, r, list, incidents{})
+		n.forgetStatus(r.Name)
+	}
+}
+
+// withSuspects adds to each firing notice the change that came shortly before its problem, if there is one.
+func withSuspects(s *policy.State, list []notification.Notice) []notification.Notice {
+	suspects := assess.SuspectsIn(s)
+	for i, n := range list {
+		if !n.Firing {
+			continue
+		}
+
+		target := n.Key
+		if n.Event == "service" { // one key may stand for several services
+			target = ""
+		}
+		if revision, text := suspects.Before(n.At, target, n.Services[:min(len(n.Services), maxSuspectServices)]); revision != 0 {
+			list[i].Text = fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", strings.TrimSuffix(n.Text, "."), text, revision)
+		}
+	}
+	return list
+}

@@ -1,0 +1,85 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+func TestNoticesNameARecentChange(t *testing.T) {
+	w := newTestCluster(t, 203)
+	scaled := w.State().Pools.Ref("us1").Spec
+	scaled.Endpoints = scaled.Endpoints[:2]
+	w.apply(change.PutObject{Config: policy.Config{Pools: []policy.Pool{scaled}}})
+
+	pool := w.State().Pools.Ref("eu").Spec
+	pool.MinAvailable.Count = 1
+	w.apply(change.PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+
+	s := w.State()
+	for _, c := range []struct {
+		key   string
+		after time.Duration
+		named bool
+	}{
+		{"endpoint/eu/a", time.Minute, true},
+		{"region/eu", time.Minute, true},
+		{"region/us", time.Minute, false},
+		{"endpoint/us1/e200", time.Minute, false}, // only another endpoint changed
+		{"pool/eu", time.Hour, false},
+		{"pool/eu", -time.Minute, false},
+		{"pool/us0", time.Minute, false}, // it was only created
+	} {
+		conds := conditions{c.key: {down: true, since: s.Clock + int64(c.after)}}
+		if text := conds.firing(s)[0].Text; strings.Contains(text, "meridian undo") != c.named {
+			t.Errorf("%s, down %v after the change: got %q, want an undo command: %v", c.key, c.after, text, c.named)
+		}
+	}
+}
+
+func TestLargeLossIsOneNotice(t *testing.T) {
+	old := newTestCluster(t, 1).State()
+	next := old.Clone()
+	next.NameLosses.Set("1", policy.NameLoss{Revision: old.Revision, Actor: "t", Count: 30})
+
+	list := append(diffNotices(old, next, nil, nil), diffNotices(next, next, nil, nil)...)
+	if len(list) != 1 || list[0].Severity != notification.Warning || !strings.HasSuffix(list[0].Text, fmt.Sprint("meridian undo ", old.Revision)) {
+		t.Errorf("want one warning with the undo command, got %+v", list)
+	}
+}
+
+func TestRemovedReceiverHearsOfTheLoss(t *testing.T) {
+	p := newFakeReceiver(t)
+	w := newTestCluster(t, 1, webhookTo(p))
+	w.lead(w.addNotifier())
+
+	w.mu.Lock()
+	w.state = w.state.Clone()
+	w.state.Receivers.Delete("ops")
+	w.state.NameLosses.Set("1", policy.NameLoss{Revision: w.state.Revision, At: w.state.Clock, Count: 30})
+	w.mu.Unlock()
+
+	w.apply(change.ExpireControls{})
+	eventually(t, "the loss is delivered", func() bool { return strings.Contains(allBodies(p), "names-lost") })
+}
+
+func TestRemovingAMonitorIsNoRecovery(t *testing.T) {
+	s := newScenario(t)
+	s.step(setVerdict("us", policy.Down), "pool/us down", "region/us down")
+	s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down", "service/"+www+" down")
+
+	text := s.step(func(s *policy.State) {
+		o, _ := s.Pools.Get("eu")
+		o.Spec.Monitor = ""
+		s.Pools.Set("eu", o)
+		s.Verdicts.Delete("eu/a@m")
+	}, "pool/eu up", "region/eu up", "service/"+www+" up")
+	if strings.Count(text, "is no longer monitored") != 4 {
+		t.Errorf("want the endpoint, pool, region and service to be no longer monitored, got %q", text)
+	}
+}

@@ -1,0 +1,96 @@
+package notify
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+)
+
+// chatMessages encodes notices as one message to a webhook whose URL is a secret.
+func (n *Notifier) chatMessages(r *notification.Receiver, ref *secrets.Ref, list []notification.Notice, body any) ([]message, error) {
+	to, err := n.secret(ref)
+	if err != nil {
+		return nil, err
+	}
+	if err := notification.CheckReceiverURL(to); err != nil {
+		return nil, fmt.Errorf("the secret %q is not a URL: %w", ref.Secret, err)
+	}
+
+	if u, err := url.Parse(to); err == nil && r.Discord != nil { // otherwise Discord does not report a lost message
+		query := u.Query()
+		query.Set("wait", "true")
+		u.RawQuery = query.Encode()
+		to = u.String()
+	}
+
+	m, err := newMessage(messageID(r.Name, list), to, body, list)
+	return []message{m}, err
+}
+
+// slackSigns holds the emoji for each label.
+var slackSigns = map[string]string{
+	resolved:              ":large_green_circle:",
+	notification.Critical: ":red_circle:",
+	notification.Warning:  ":large_orange_circle:",
+	notification.Info:     ":information_source:",
+}
+
+// slackBody returns a Slack message.
+func slackBody(list []notification.Notice) any {
+	lines := listLines(list, maxChatLines, func(v notification.Notice) string {
+		return slackSigns[label(v)] + " " + slackText(v.Text, 250)
+	})
+
+	// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.
+	text := map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n")}
+	return map[string]any{"text": slackText(summary(list), 300), "blocks": []any{map[string]any{"type": "section", "text": text}}}
+}
+
+// slackText escapes Slack's markup in text, and cuts the result after n bytes. A section allows 3000 characters, of
+// which each escaped "&" takes five.
+func slackText(text string, n int) string {
+	var b strings.Builder
+	for _, c := range text {
+		next := slackMarkup.Replace(string(c))
+		if b.Len()+len(next) > n {
+			b.WriteString("…")
+			break
+		}
+		b.WriteString(next)
+	}
+	return b.String()
+}
+
+// slackMarkup escapes the characters that Slack treats as markup.
+var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+// teamsBody returns a message with an Adaptive Card. A TextRun, unlike a TextBlock, is not read as Markdown.
+func teamsBody(list []notification.Notice) any {
+	var blocks []any
+	for _, line := range listLines(list, maxChatLines, plainLine) {
+		run := map[string]any{"type": "TextRun", "text": truncate(line, 400)} // a message may have 28 KB
+		blocks = append(blocks, map[string]any{"type": "RichTextBlock", "inlines": []any{run}})
+	}
+
+	card := map[string]any{
+		"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2", "body": blocks,
+	}
+	attachment := map[string]any{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}
+	return map[string]any{"type": "message", "attachments": []any{attachment}}
+}
+
+// discordBody returns a Discord message that mentions nobody. Its text is a code block, where Markdown has no effect.
+func discordBody(list []notification.Notice) any {
+	const room = 1900 // of 2000 characters; the rest is for the fences, line ends and count
+
+	lines := listLines(list, maxChatLines, func(v notification.Notice) string {
+		return truncate(strings.ReplaceAll(plainLine(v), "`", "'"), room/min(len(list), maxChatLines))
+	})
+	return map[string]any{
+		"content":          "```\n" + strings.Join(lines, "\n") + "\n```",
+		"allowed_mentions": map[string]any{"parse": []string{}},
+	}
+}

@@ -1,0 +1,69 @@
+package notify
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+)
+
+func TestEveryReceiverKindIsComplete(t *testing.T) {
+	n := newTestCluster(t, 1).addNotifier()
+	for field := range reflect.TypeFor[notification.Receiver]().Fields() {
+		if !strings.HasSuffix(field.Type.String(), "Receiver") {
+			continue
+		}
+
+		var r notification.Receiver
+		reflect.ValueOf(&r).Elem().FieldByIndex(field.Index).Set(reflect.New(field.Type.Elem()))
+		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); r.Kind() != key {
+			t.Errorf("add %s to Receiver.kinds", key)
+		}
+
+		_, err := n.buildMessages(&r, []notification.Notice{{Event: "config"}}, incidents{})
+		if err != nil && strings.Contains(err.Error(), "of the kind") {
+			t.Errorf("add %s to buildMessages", field.Name)
+		}
+	}
+}
+
+func TestTeamsAndDiscordMessages(t *testing.T) {
+	w := newTestCluster(t, 1)
+	w.secrets["url"] = "https://chat.example.com/hook?thread_id=7"
+	n := w.addNotifier()
+	hook := &notification.ChatReceiver{URL: secrets.Ref{Secret: "url"}}
+	list := slices.Repeat([]notification.Notice{{Severity: notification.Critical, Text: "``` @everyone " + strings.Repeat("<", 3000)}}, 25)
+
+	build := func(r notification.Receiver, into any) message {
+		messages, err := n.buildMessages(&r, list, nil)
+		if err == nil {
+			err = json.Unmarshal(messages[0].body, into)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return messages[0]
+	}
+
+	var discord struct{ Content string }
+	m := build(notification.Receiver{Discord: hook}, &discord)
+	if text := discord.Content; utf8.RuneCountInString(text) > 2000 || strings.Count(text, "`") != 6 || !strings.Contains(text, "and 15 more") {
+		t.Errorf("want one code block of at most 2000 characters that counts the rest, got %s", text)
+	}
+	if !strings.Contains(string(m.body), `"allowed_mentions":{"parse":[]}`) || !strings.HasSuffix(m.url, "?thread_id=7&wait=true") {
+		t.Errorf("Discord should mention nobody, and confirm the message: %s %.100s", m.url, m.body)
+	}
+
+	var teams struct {
+		Attachments []struct{ ContentType string }
+	}
+	m = build(notification.Receiver{Teams: hook}, &teams)
+	if len(m.body) > 28_000 || len(teams.Attachments) != 1 || !strings.Contains(string(m.body), "CRITICAL: ``` @everyone") {
+		t.Errorf("want one card of at most 28 KB with the text, got %d bytes: %.300s", len(m.body), m.body)
+	}
+}

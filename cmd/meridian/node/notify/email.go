@@ -1,0 +1,54 @@
+package notify
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wneessen/go-mail"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// maxSubject limits the bytes of a notice in an email's subject.
+const maxSubject = 150
+
+// emailMessages encodes notices as one email in plain text. Its Message-ID is the same in every attempt.
+func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.Notice, cluster string) ([]message, error) {
+	email := mail.NewMsg(mail.WithNoDefaultUserAgent())
+	if err := errors.Join(email.FromFormat("Meridian", r.Email.From), email.To(r.Email.To...)); err != nil {
+		return nil, err
+	}
+
+	id := messageID(r.Name, list)
+	_, domain, _ := strings.Cut(r.Email.From, "@")
+	email.SetMessageIDWithValue(id + "@" + domain)
+	email.SetGenHeader("Auto-Submitted", "auto-generated") // no out-of-office replies (RFC 3834)
+	email.Subject(emailSubject(list))
+
+	lines := listLines(list, maxEmailLines, func(v notification.Notice) string {
+		return v.At.UTC().Format(time.DateTime+"Z ") + plainLine(v)
+	})
+	lines = append(lines, fmt.Sprintf("Sent by %s of the Meridian cluster %s to the receiver %s.\n", n.cfg.Node, cluster, r.Name))
+	email.SetBodyString(mail.TypeTextPlain, strings.Join(lines, "\n\n"))
+
+	var body bytes.Buffer
+	_, err := email.WriteTo(&body)
+	return []message{{id: id, body: body.Bytes(), notices: list}}, err
+}
+
+// emailSubject names the most urgent notice, so that a recovery never hides a new problem from a mail filter.
+func emailSubject(list []notification.Notice) string {
+	urgency := []string{notification.Info, resolved, notification.Warning, notification.Critical}
+	first := slices.MaxFunc(sortedByPriority(list), func(a, b notification.Notice) int {
+		return slices.Index(urgency, label(a)) - slices.Index(urgency, label(b))
+	})
+
+	text := truncate(plainLine(first), maxSubject) + countOthers(list)
+
+	// The library leaves ASCII alone, and a reader would decode what follows "=?" (RFC 2047).
+	return "[Meridian] " + strings.ReplaceAll(text, "=?", "= ?")
+}

@@ -1,0 +1,98 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"regexp"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// post sends a message over HTTP.
+func (n *Notifier) post(ctx context.Context, r *notification.Receiver, m message) attempt {
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
+	if err != nil {
+		return attempt{err: errors.New("the receiver's URL is not valid")}
+	}
+
+	req.Header = m.header.Clone()
+	if r.Webhook != nil && r.Webhook.Secret != nil {
+		key, err := n.secret(r.Webhook.Secret)
+		if err != nil {
+			return attempt{err: err}
+		}
+		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
+	}
+
+	client := n.newHTTPClient(req.URL.Scheme == "http")
+	defer client.CloseIdleConnections()
+
+	res, err := client.Do(req)
+	if u, ok := errors.AsType[*url.Error](err); ok { // which contains the URL
+		err = u.Err
+	}
+	if err != nil {
+		return attempt{connected: connected.Load(), err: err}
+	}
+	defer res.Body.Close()
+
+	a := attempt{connected: true, code: res.StatusCode}
+	body, _ := io.ReadAll(io.LimitReader(res.Body, maxReplyBytes))
+	if a.code/100 != 2 {
+		a.retryAfter = retryAfter(res.Header.Get("Retry-After"), time.Now())
+		a.err = fmt.Errorf("the receiver returned %d %s%s", a.code, http.StatusText(a.code), reasonIn(body))
+	}
+	return a
+}
+
+// newHTTPClient returns a client that uses no proxy and follows no redirects. plain is set for a URL without TLS.
+func (n *Notifier) newHTTPClient(plain bool) *http.Client {
+	return &http.Client{
+		Transport: &http.Transport{
+			DialContext:         n.dialer("HTTP", !plain).DialContext,
+			TLSHandshakeTimeout: attemptTimeout, MaxResponseHeaderBytes: maxReplyBytes, ForceAttemptHTTP2: true,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// plainReason matches a short reason in words, such as "channel_not_found". Anything else might quote a credential.
+var plainReason = regexp.MustCompile(`^[A-Za-z][a-z]{0,15}([ _][A-Za-z][a-z]{0,15}){1,7}$`)
+
+// reasonIn returns the reason in the body of a receiver's error, after a colon, or "".
+func reasonIn(body []byte) string {
+	var reply struct{ Message string }
+	if json.Unmarshal(body, &reply) != nil {
+		reply.Message = string(bytes.TrimSpace(body))
+	}
+
+	if !plainReason.MatchString(reply.Message) {
+		return ""
+	}
+	return ": " + reply.Message
+}
+
+// retryAfter parses a Retry-After header, in seconds or as a date (RFC 9110 section 10.2.3). It returns at most an
+// hour.
+func retryAfter(text string, now time.Time) time.Duration {
+	if s, err := strconv.ParseUint(text, 10, 32); err == nil {
+		return min(time.Duration(s)*time.Second, time.Hour)
+	}
+	if at, err := http.ParseTime(text); err == nil {
+		return min(max(0, at.Sub(now)), time.Hour)
+	}
+	return 0
+}

@@ -1,0 +1,192 @@
+package notify
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// leaderlessKey is the key under which every node says that it has no leader.
+const leaderlessKey = "no-leader"
+
+// maxNamed limits each list in the text of that notice.
+const maxNamed = 10
+
+// A View is what a node without a leader finds wrong for its clients.
+type View struct {
+	Down       []string // services
+	Overloaded []string // pools and regions, as targets
+}
+
+// listSentence returns a further sentence that lists some names, or "" if there are none.
+func listSentence(title string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+
+	text := ". " + title + ": " + strings.Join(names[:min(len(names), maxNamed)], ", ")
+	if more := len(names) - maxNamed; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// Leaderless speaks for a node that has no leader to deliver its notices. It is not safe for concurrent use.
+type Leaderless struct {
+	n      *Notifier
+	notice notification.Notice // the latest
+	told   map[string]*told    // by receiver that has been sent the problem, and not yet its end
+}
+
+// told is what a receiver knows of the missing leader.
+type told struct {
+	id    string    // of the last notice that it accepted, or rejected for good
+	after time.Time // no request is repeated before this
+	pause time.Duration
+
+	repeated map[string]bool // IDs of the alerts in the last request, if Alertmanager accepted it
+	ended    map[string]bool // IDs of those that another node has resolved there
+}
+
+// NewLeaderless returns the node's Leaderless. open lists the receivers that an earlier process left with the alert.
+func (n *Notifier) NewLeaderless(open []string) *Leaderless {
+	l := &Leaderless{n: n, told: map[string]*told{}}
+	l.notice = notification.Notice{Event: "leader", Severity: notification.Critical, Key: leaderlessKey, At: time.Now()}
+	for _, name := range open {
+		l.told[name] = &told{ended: map[string]bool{}}
+	}
+	return l
+}
+
+// Open returns the receivers that have yet to hear that there is a leader again, sorted.
+func (l *Leaderless) Open() []string { return slices.Sorted(maps.Keys(l.told)) }
+
+// Lost tells the receivers that this node has no leader, and what is wrong in its view. It also repeats the
+// open alerts to Alertmanager. Call it every few seconds for as long as that lasts.
+func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
+	s := l.n.cfg.State()
+	text := l.n.cfg.Node + " has no leader, so it takes no changes and sends no other notifications; see meridian status on that node" +
+		listSentence("Services that are down in its view", view.Down) + listSentence("Overloaded at the last load report", view.Overloaded)
+
+	differs := text != l.notice.Text || !slices.Equal(view.Down, l.notice.Services)
+	if v := l.notice; !v.Firing || (differs && now.Sub(v.At) >= holdFor) {
+		v.What, v.Firing, v.Resolves = "lost", true, false
+		v.Services, v.Text = view.Down, text
+		l.replace(stampNotice(s, v, now.UnixNano()))
+	}
+
+	for name, o := range s.Receivers.Refs {
+		if l.told[name] == nil && (o.Spec.Alertmanager != nil || l.wantedBy(&o.Spec)) {
+			l.told[name] = &told{ended: map[string]bool{}}
+		}
+	}
+	l.deliver(ctx, s, now)
+}
+
+// Found resolves what Lost opened. Call it every few seconds while there is a leader.
+func (l *Leaderless) Found(ctx context.Context, now time.Time) {
+	s := l.n.cfg.State()
+	if !l.notice.Resolves {
+		l.replace(recovery(s, l.notice, "back", l.n.cfg.Node+" has a leader again", now))
+	}
+
+	l.deliver(ctx, s, now)
+	maps.DeleteFunc(l.told, func(name string, t *told) bool { return t.id == l.notice.ID || !s.Receivers.Has(name) })
+}
+
+// wantedBy reports whether a receiver gets the notice. One that hears of a lost member also hears of a lost majority.
+func (l *Leaderless) wantedBy(r *notification.Receiver) bool {
+	asMember := l.notice
+	asMember.Event = "member"
+	return r.Wants(&l.notice) || r.Wants(&asMember)
+}
+
+// replace makes a new notice due at every receiver.
+func (l *Leaderless) replace(v notification.Notice) {
+	l.notice = v
+	for _, t := range l.told {
+		t.after = time.Time{}
+	}
+}
+
+// deliver makes one attempt for each receiver that is due.
+func (l *Leaderless) deliver(ctx context.Context, s *policy.State, now time.Time) {
+	var all sync.WaitGroup
+	defer all.Wait()
+
+	for name, t := range l.told {
+		o := s.Receivers.Ref(name)
+		if o == nil || now.Before(t.after) || (t.id == l.notice.ID && o.Spec.Alertmanager == nil) {
+			continue
+		}
+
+		all.Go(func() {
+			a := l.send(ctx, &o.Spec, t)
+			if a.err != nil {
+				t.repeated = nil // they may expire meanwhile
+				l.n.cfg.Log.Warn("could not deliver the notification about this node's leader", "receiver", name, "error", a.err)
+			}
+
+			if a.final(&o.Spec) {
+				t.id, t.after, t.pause = l.notice.ID, now.Add(resendEvery), 0
+				return
+			}
+			t.pause = min(max(2*t.pause, initialBackoff), maxBackoff)
+			t.after = now.Add(max(a.retryAfter, t.pause))
+		})
+	}
+}
+
+// send sends the latest notice to a receiver, and returns the result of the first request that fails.
+func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told) attempt {
+	list := []notification.Notice{l.notice}
+	if r.Alertmanager != nil {
+		list[0].Services = nil // labels must be the same from every node
+	}
+	if r.Alertmanager != nil && l.notice.Firing {
+		if !l.wantedBy(r) {
+			list = nil
+		}
+		list = append(list, l.alertsToRepeat(ctx, r, t)...)
+	}
+
+	messages, err := l.n.buildMessages(r, list, incidents{})
+	a := attempt{err: err}
+	for i := 0; i < len(messages) && a.err == nil; i++ {
+		a = l.n.send(ctx, r, messages[i])
+	}
+	return a
+}
+
+// alertsToRepeat returns the open alerts that an Alertmanager should keep. This node may only be cut off from a majority
+// that goes on, and Alertmanager is then the one place where it can learn what that has resolved.
+func (l *Leaderless) alertsToRepeat(ctx context.Context, r *notification.Receiver, t *told) (list []notification.Notice) {
+	var active map[string]bool
+	if len(t.repeated) > 0 {
+		active, _ = l.n.activeAlerts(ctx, r) // without an answer, every alert stays
+	}
+
+	// An Alertmanager without any alert, or without this node's own, may have restarted and forgotten them.
+	remembers := len(active) > 0 && (active[leaderlessKey] || !l.wantedBy(r))
+
+	before := t.repeated
+	t.repeated = map[string]bool{}
+	for _, v := range l.n.currentAlerts(r, nil) {
+		switch {
+		case v.Resolves, t.ended[v.ID]: // the majority may have opened it again
+		case remembers && before[v.ID] && !active[v.Key]:
+			t.ended[v.ID] = true
+		default:
+			t.repeated[v.ID] = true
+			list = append(list, v)
+		}
+	}
+	return list
+}

@@ -1,0 +1,76 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// A RelayRequest asks another node to send a message. That node takes the URL and the headers from its own state, and
+// applies its own address restrictions.
+type RelayRequest struct {
+	Receiver string `json:"receiver"`
+	ID       string `json:"id"`
+	Body     []byte `json:"body"`
+}
+
+// A RelayReply is a receiver's response to a relayed message.
+type RelayReply struct {
+	Code       int           `json:"code"`
+	RetryAfter time.Duration `json:"retryAfter,omitempty"`
+	Error      string        `json:"error,omitempty"`
+}
+
+// sendOrRelay is like send, but has another node try if this one cannot connect. A receiver that is only slow
+// would get a copy from each.
+func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m message) attempt {
+	a := n.send(ctx, r, m)
+	if a.connected || n.cfg.Relay == nil {
+		return a
+	}
+
+	reply, err := n.cfg.Relay(ctx, RelayRequest{Receiver: r.Name, ID: m.id, Body: m.body})
+	if err != nil {
+		return a
+	}
+
+	a = attempt{connected: true, code: reply.Code, retryAfter: reply.RetryAfter}
+	if reply.Error != "" {
+		a.err = errors.New(reply.Error)
+	}
+	return a
+}
+
+// Relay makes one attempt for the leader. It returns an error if this node cannot connect either.
+func (n *Notifier) Relay(ctx context.Context, req RelayRequest) (reply RelayReply, err error) {
+	o := n.cfg.State().Receivers.Ref(req.Receiver)
+	if o == nil {
+		return reply, apierr.Errorf(apierr.NotFound, "there is no notification %q", req.Receiver)
+	}
+
+	// Every message to a receiver has the same URL and credentials.
+	messages, err := n.buildMessages(&o.Spec, []notification.Notice{{Event: "config", Firing: true}}, incidents{})
+	if err != nil {
+		return reply, err
+	}
+
+	m := messages[0]
+	m.body = req.Body
+	if o.Spec.Webhook != nil {
+		m.header.Set("X-Meridian-Id", req.ID)
+	}
+
+	a := n.send(ctx, &o.Spec, m)
+	if !a.connected {
+		return reply, a.err
+	}
+
+	reply = RelayReply{Code: a.code, RetryAfter: a.retryAfter}
+	if a.err != nil {
+		reply.Error = a.err.Error()
+	}
+	return reply, nil
+}
