@@ -20,7 +20,7 @@ func recoverCommand() *cobra.Command {
 		Use:   "recover --config node.yaml",
 		Short: "Rebuild the cluster from one node after losing the majority",
 		Long: `Turn one surviving node into a single-node cluster. Use this only when a majority of the
-nodes is permanently lost.
+nodes is permanently lost, or when all have stopped at a change that they cannot apply.
 
   1. Pick the node with the latest changes and stop it.
   2. Run meridian recover on that machine, and on no other.

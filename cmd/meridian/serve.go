@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/docs"
 )
@@ -25,6 +26,8 @@ func serveCommand() *cobra.Command {
 		Short: "Run a node or a probe agent",
 		Long: `Run a node until SIGTERM or SIGINT. A node serves DNS, probes endpoints and takes part in
 the cluster. It serves the API and the web UI at api.listen.
+
+meridian init and meridian join set up a node for you. The rest describes the way by hand.
 
 Start the first node with cluster.bootstrap: true and an empty data directory. Its admin
 token comes from MERIDIAN_TOKEN. If that is unset, the node generates one and saves it as
@@ -72,6 +75,7 @@ binary and configuration file, and takes over once it is serving.`,
 				return err
 			}
 
+			resolver.Install()
 			memory := availableMemory(os.DirFS("/"))
 			heapCtx, stopHeap := context.WithCancel(cmd.Context())
 			defer stopHeap()

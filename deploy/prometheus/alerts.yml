@@ -74,6 +74,24 @@ groups:
           description: "Run `meridian get health`. Its clients leave only if its monitor sets maxFailureRate."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
 
+      - alert: MeridianOverloaded
+        expr: max by (job) (meridian_findings{code="overloaded", severity="critical", planned="false"}) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "A pool or region with clients is above its capacity"
+          description: "Run `meridian status` and `meridian capacity`, then add capacity or lift a drain."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
+
+      - alert: MeridianUnreliablePoolInUse
+        expr: max by (job) (meridian_findings{code="unreliable", severity="critical", planned="false"}) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Clients are sent to an unreliable pool"
+          description: "Run `meridian status`, then repair or drain the pool."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianunreliablepoolinuse
+
       - alert: MeridianEndpointDown
         expr: max by (job, pool, endpoint, region) (meridian_endpoint_state{state="down"}) == 1
         for: 15s
@@ -198,6 +216,15 @@ groups:
           description: "DNS still works, but changes do not. Check the cluster port, or restore the majority."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannoleader
 
+      - alert: MeridianNodeOutOfSync
+        expr: meridian_node_behind_seconds > 10 unless meridian_node_leaderless_seconds > 10
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is behind the cluster"
+          description: "Its answers may lack drains and other changes. Run `meridian cluster check` for the cause."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodeoutofsync
+
       - alert: MeridianNoSpareVoter
         expr: max by (job) (meridian_node_spare_voters and meridian_raft_voters >= 3) <= 0
         for: 5m
@@ -259,6 +286,24 @@ groups:
           summary: "Scheduled backups fail on {{ $labels.instance }}"
           description: "Run `meridian cluster status` for the cause. Check `backup.dir` and the passphrase file."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianbackupfailing
+
+      - alert: MeridianFileBroken
+        expr: meridian_node_file_failed > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot load one of its files"
+          description: "Run `meridian cluster check` for its name, and replace it."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianfilebroken
+
+      - alert: MeridianPeerDNSSilent
+        expr: meridian_node_dns_silent_peers > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A running node no longer answers DNS queries from {{ $labels.instance }}"
+          description: "Run `meridian cluster check` for its name, and check its firewall."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpeerdnssilent
 
       - alert: MeridianCertificateExpiring
         expr: min by (job, instance, use) (meridian_node_certificate_expiry_seconds > 0) - time() < 14 * 86400
@@ -343,7 +388,7 @@ groups:
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianqueriesstalled
 
       - alert: MeridianRateLimiting
-        expr: sum by (job, instance) (rate(meridian_dns_dropped_total{reason="limit"}[5m])) > 0
+        expr: sum by (job, instance) (rate(meridian_dns_dropped_total{reason="limit"}[5m]) or rate(meridian_dns_slipped_total[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

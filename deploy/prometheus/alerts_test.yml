@@ -126,6 +126,40 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
       - {alertname: MeridianPoolUnreliable, eval_time: 130m}
 
+  - name: MeridianOverloaded
+    interval: 1m
+    input_series:
+      - series: meridian_findings{job="meridian", instance="ns1", code="overloaded", severity="critical", planned="false"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianOverloaded, eval_time: 45m}
+      - alertname: MeridianOverloaded
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "A pool or region with clients is above its capacity"
+              description: "Run `meridian status` and `meridian capacity`, then add capacity or lift a drain."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
+      - {alertname: MeridianOverloaded, eval_time: 130m}
+
+  - name: MeridianUnreliablePoolInUse
+    interval: 1m
+    input_series:
+      - series: meridian_findings{job="meridian", instance="ns1", code="unreliable", severity="critical", planned="false"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianUnreliablePoolInUse, eval_time: 45m}
+      - alertname: MeridianUnreliablePoolInUse
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "Clients are sent to an unreliable pool"
+              description: "Run `meridian status`, then repair or drain the pool."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianunreliablepoolinuse
+      - {alertname: MeridianUnreliablePoolInUse, eval_time: 130m}
+
   - name: MeridianEndpointDown
     interval: 1m
     input_series:
@@ -366,6 +400,25 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannoleader
       - {alertname: MeridianNoLeader, eval_time: 130m}
 
+  - name: MeridianNodeOutOfSync
+    interval: 1m
+    input_series:
+      - series: meridian_node_behind_seconds{job="meridian", instance="ns1"}
+        values: 5x49 40x49 40x49
+      - series: meridian_node_leaderless_seconds{job="meridian", instance="ns1"}
+        values: 0x49 0x49 40x49
+    alert_rule_test:
+      - {alertname: MeridianNodeOutOfSync, eval_time: 45m}
+      - alertname: MeridianNodeOutOfSync
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian, instance: ns1}
+            exp_annotations:
+              summary: "ns1 is behind the cluster"
+              description: "Its answers may lack drains and other changes. Run `meridian cluster check` for the cause."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodeoutofsync
+      - {alertname: MeridianNodeOutOfSync, eval_time: 130m}
+
   - name: MeridianNoSpareVoter
     interval: 1m
     input_series:
@@ -490,6 +543,40 @@ tests:
               description: "Run `meridian cluster status` for the cause. Check `backup.dir` and the passphrase file."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianbackupfailing
       - {alertname: MeridianBackupFailing, eval_time: 130m}
+
+  - name: MeridianFileBroken
+    interval: 1m
+    input_series:
+      - series: meridian_node_file_failed{job="meridian", instance="ns1"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianFileBroken, eval_time: 45m}
+      - alertname: MeridianFileBroken
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian, instance: ns1}
+            exp_annotations:
+              summary: "ns1 cannot load one of its files"
+              description: "Run `meridian cluster check` for its name, and replace it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianfilebroken
+      - {alertname: MeridianFileBroken, eval_time: 130m}
+
+  - name: MeridianPeerDNSSilent
+    interval: 1m
+    input_series:
+      - series: meridian_node_dns_silent_peers{job="meridian", instance="ns1"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianPeerDNSSilent, eval_time: 45m}
+      - alertname: MeridianPeerDNSSilent
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian, instance: ns1}
+            exp_annotations:
+              summary: "A running node no longer answers DNS queries from ns1"
+              description: "Run `meridian cluster check` for its name, and check its firewall."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpeerdnssilent
+      - {alertname: MeridianPeerDNSSilent, eval_time: 130m}
 
   - name: MeridianCertificateExpiring
     interval: 1m
@@ -650,6 +737,8 @@ tests:
     interval: 1m
     input_series:
       - series: meridian_dns_dropped_total{job="meridian", instance="ns1", reason="limit"}
+        values: 0x149
+      - series: meridian_dns_slipped_total{job="meridian", instance="ns1"}
         values: 0+0x49 0+5x49 250+0x49
     alert_rule_test:
       - {alertname: MeridianRateLimiting, eval_time: 45m}

@@ -15,7 +15,7 @@ import (
 )
 
 // openACME gives the listeners that use ACME a certificate: the one in the journal, or else a temporary one.
-func (n *Node) openACME() (err error) {
+func (n *Node) openACME() error {
 	n.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_acme_renewal_failing", Help: "1 while this node's ACME certificate is due and cannot be issued.",
 	}, func() float64 { return float64(len(n.acmeWarnings())) }))
@@ -24,16 +24,14 @@ func (n *Node) openACME() (err error) {
 	}
 
 	cert := new(reload.Certificate)
-	n.acme, err = acme.New(n.cfg.ACME, acme.Node{
+	n.acme = acme.NewDeferred(n.cfg.ACME, acme.Node{
 		Label: n.cfg.Node, Log: n.log, State: n.State, Propose: n.Propose, Seal: n.dir.Seal, Open: n.dir.Unseal, Behind: n.serversBehind,
 		Use: func(issued *tls.Certificate) {
 			cert.Set(issued)
 			_ = n.dir.Remove(datadir.TemporaryCertFile) // it does no harm if it stays
 		},
 	})
-	if err != nil {
-		return err
-	}
+
 	if n.cfg.ACMEForAPI() {
 		n.apiCert = cert
 		n.registry.MustRegister(reload.ExpiryGauge("api", n.acme.Expires))
@@ -53,7 +51,10 @@ func (n *Node) openACME() (err error) {
 
 	cert.Set(temporary)
 	n.log.Info("serving a self-signed certificate until ACME issues one; pass its file to --ca", "file", n.dir.Path(datadir.TemporaryCertFile))
-	return n.dir.Write(datadir.TemporaryCertFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw}))
+	if err := n.dir.Write(datadir.TemporaryCertFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: temporary.Leaf.Raw})); err != nil {
+		n.log.Error("could not save the self-signed certificate", "error", err)
+	}
+	return nil
 }
 
 // runACME obtains and renews the ACME certificate, if one is configured, until ctx is done.

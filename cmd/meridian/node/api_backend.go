@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
@@ -93,8 +94,7 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 // Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
 	n.awaitConfig()
-	local := n.publisher.LocalInputs()
-	return snapshot.Compile(n.publisher.Snapshot(), n.hostnames.WithResolutions(s), local)
+	return n.publisher.Draft(n.hostnames.WithResolutions(s))
 }
 
 // awaitConfig waits while the publisher compiles a new configuration, until it counts as stuck at most. A draft can then
@@ -136,10 +136,10 @@ func (n *Node) Ready() error {
 		return errors.New(n.members.Problem())
 	case n.publisher.IsCorrupt():
 		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
+	case at.Index > 0: // even with older answers: all nodes fail to compile together, and a load balancer would drop them all
+		return n.dns.CheckSigning()
 	case err != nil:
 		return fmt.Errorf("the cluster's newest data cannot be compiled into DNS answers: %w", err)
-	case at.Index > 0:
-		return n.dns.CheckSigning()
 	case store != nil && store.Held():
 		return fmt.Errorf("this node is catching up with the others, and is at change %d; try again shortly, or use another node", store.ReplicatedPosition().Index)
 	}
@@ -150,7 +150,12 @@ func (n *Node) Ready() error {
 // Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
 // serving its last state.
 func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
-	return n.members.RemoveMember(ctx, label, c)
+	return n.members.RemoveMember(ctx, label, false, c)
+}
+
+// ForceExpel is like Expel, but the node's DNS address may still answer.
+func (n *Node) ForceExpel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
+	return n.members.RemoveMember(ctx, label, true, c)
 }
 
 // StepDown implements [web.LeaderMover].
@@ -167,7 +172,7 @@ func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
 // decision.
 func (n *Node) Departures(ctx context.Context) policy.Departures {
-	return n.windows.Departures(ctx)
+	return n.windows.LatestDepartures(ctx)
 }
 
 // Observe records which clients were seen at endpoints, as reported by access logs.
@@ -242,6 +247,11 @@ func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.D
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
 func (n *Node) Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (dnszone.Delegation, error) {
 	return n.delegations.Check(ctx, zone, resolver)
+}
+
+// ZonesOnOneNode returns, by node, the zones whose NS records lead only to that one of several nodes.
+func (n *Node) ZonesOnOneNode() map[string][]string {
+	return delegation.ZonesOnOneNode(n.State())
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 )
@@ -38,7 +39,8 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	handler := web.New(web.Config{
 		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
-		Validated: &n.validated, Manual: n.opts.Manual, Yield: n.yield,
+		Validated: &n.validated, Manual: n.opts.Manual, Yield: n.yield, Behind: n.freshness.Behind,
+		Incidents: n.incidents, Tracer: &n.incidents.Tracer,
 	})
 
 	server := web.NewServer(handler)
@@ -70,14 +72,42 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	}
 
 	serve(func() error {
-		if n.apiCert != nil {
-			return server.ServeTLS(n.apiListener, "", "")
+		if n.apiCert == nil {
+			return server.Serve(n.apiListener)
 		}
-		return server.Serve(n.apiListener)
+		if l := n.awaitTLSListener(ctx); l != nil {
+			return server.ServeTLS(l, "", "")
+		}
+		return http.ErrServerClosed
 	})
 
 	if n.unixListener != nil {
 		serve(func() error { return server.Serve(n.unixListener) })
 	}
 	return all.Wait()
+}
+
+// awaitTLSListener returns the API's listener once there is a certificate for it, or nil if ctx is done first. Until
+// then the port is closed, so that clients and load balancers turn to another node.
+func (n *Node) awaitTLSListener(ctx context.Context) net.Listener {
+	if n.apiCert.Current() != nil {
+		return n.apiListener
+	}
+
+	n.apiListener.Close()
+	for ctx.Err() == nil {
+		if n.apiCert.Current() == nil {
+			timing.Sleep(ctx, tickInterval)
+			continue
+		}
+
+		l, err := net.Listen("tcp", n.cfg.API.Listen)
+		if err == nil {
+			return l
+		}
+		n.log.Error("cannot listen for the API; retrying", "error", err)
+		timing.Sleep(ctx, restartRetryDelay)
+	}
+
+	return nil
 }

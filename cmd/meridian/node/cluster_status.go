@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
@@ -14,8 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -27,7 +29,7 @@ const statusTimeout = 3 * time.Second
 func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus { return n.clusterStatus(ctx, false) }
 
 // BriefCluster is like Cluster, but without the alarms about missing members, outages and unreliable pools, which the
-// status report words by itself.
+// status report words by itself. It adds the expiring certificates that the other members have seen.
 func (n *Node) BriefCluster(ctx context.Context) policy.ClusterStatus {
 	return n.clusterStatus(ctx, true)
 }
@@ -42,7 +44,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 		c.Term = st.Term
 		c.Commit = st.Commit
 		c.Problem = st.Problem
-		c.StateAge = units.Duration(n.leaders.Leaderless())
+		c.StateAge = units.Duration(n.stateAge())
 		if m, ok := s.Members.Get(st.Leader); ok {
 			c.Leader = m.Node
 		}
@@ -53,7 +55,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 	able, behind := s.SupportedFeatureLevel()
 	var raisedIn *units.Duration
 	ages, reached := n.vantage.Reports.Ages(), map[string]bool{}
-	var req rpc.StatusRequest
+	req := rpc.StatusRequest{Expiring: brief}
 	if store := n.members.RaftStore(); store != nil {
 		sum, _ := store.StableHash()
 		req.Sum = sum.At
@@ -64,20 +66,27 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 	var hashes []alarms.MemberHash
 
 	localStatus := func(context.Context) (rpc.StatusReply, error) {
-		reply := n.statusReply(req)
+		reply := n.statusReply(rpc.StatusRequest{Sum: req.Sum})
 		reply.At = time.Time{} // no need to compare this node's clock with itself
 		return reply, nil
 	}
 
-	for _, r := range rpc.Broadcast(ctx, n.peers, find.Vantages(s), statusTimeout, "status", req, localStatus) {
+	replies := rpc.Broadcast(ctx, n.peers, find.Vantages(s), statusTimeout, "status", req, localStatus)
+	for _, r := range replies {
 		st := r.Value.MemberStatus
 		if !r.Value.At.IsZero() {
 			st.Clock = rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At)
 		}
 
 		st.Member, st.LastHeard = r.Member, units.Duration(time.Since(n.started))
+		st.DNSAddress = dnsaddr.Of(r.Member)
 		if age, ok := ages[r.ID]; ok {
 			st.LastHeard = age
+		}
+
+		for _, seen := range r.Value.Expiring {
+			seen.SeenBy = r.Node
+			c.Expiring = append(c.Expiring, seen)
 		}
 
 		reached[r.ID] = st.Reachable
@@ -109,34 +118,44 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 	}
 
 	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
+		n.vantage.AddFrozenAlarm(&c.Amiss)
 		n.vantage.AddStalledAlarms(s, &c.Amiss)
 	}
 
-	if !brief {
-		local := n.publisher.LocalInputs()
-		alarms.PrependOutages(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
-		c.Notes = slices.Concat(alarms.AddUnreliable(s, &c.Amiss), c.Notes)
+	if snap := n.publisher.Snapshot(); snap != nil && !brief {
+		alarms.PrependFindings(&c.Amiss, assess.Of(snap, time.Now().UnixNano()))
 	}
 
 	alarms.AddHashMismatches(hashes, &c.Amiss)
+	dnsreach.AddAlarms(replies, &c.Amiss)
 	n.members.AddSplitAlarms(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)
 	transfers.AddExpiredSignatures(s, n.dns.SigningTime(), &c.Amiss)
 	dnssec.AddAlarms(s, &c.Amiss)
 
 	for _, text := range <-secondaries {
-		c.Amiss.AddWarning("%s", text)
+		c.Amiss.RaiseWarning("secondary-server", "%s", text)
 	}
 
 	alarms.AddUnresolvedHostnames(s, &c.Amiss)
+	for _, alarm := range c.Coded {
+		if alarm.Severity == policy.SeverityNote {
+			c.Notes = append(slices.Clip(c.Notes), alarm.Text)
+		}
+	}
 	return c
 }
 
 // statusReply returns this node's reply to a status request.
 func (n *Node) statusReply(req rpc.StatusRequest) rpc.StatusReply {
-	return rpc.StatusReply{
+	reply := rpc.StatusReply{
 		MemberStatus: n.ownStatus(), At: n.wall(), Sum: n.members.StateHashAt(req.Sum), Able: feature.Latest, RaisedIn: n.upgradeTimer.RaisedIn(n.State(), time.Now()),
+		DNSChecks: n.dnsReach.Results(),
 	}
+	if req.Expiring && n.stalls().Prober == nil {
+		reply.Expiring = alarms.ExpiringForPeers(n.Certificates(), time.Now())
+	}
+	return reply
 }
 
 // ownStatus returns this node's own status.
@@ -159,50 +178,62 @@ func (n *Node) stalls() alarms.Stalls {
 func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 	store := n.members.RaftStore()
 	if store == nil || n.members.IsRemoved() {
-		a.AddCritical("not participating in the cluster: %s", n.members.Problem())
+		a.RaiseCritical("not-participating", "not participating in the cluster: %s", n.members.Problem())
 	} else if st := store.Status(); st.Problem != "" {
 		text := st.Problem
 		if remedy, ok := n.members.Remedy(); ok {
 			text += "; " + remedy
 		}
-		a.AddCritical("cannot follow the cluster's changes: %s", text)
+		a.RaiseCritical("not-following", "cannot follow the cluster's changes: %s", text)
 	} else if st.Unsaved {
-		a.AddWarning("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
+		a.RaiseWarning("raft-snapshot-unsaved", "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}
 
 	stalls := n.stalls()
 	stalls.Add(&a)
 	alarms.AddCrashLoop(&a, n.crashes)
 	if _, _, err := n.journal.Durable(); err != nil {
-		a.AddCritical("the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
+		a.RaiseCritical("journal-unwritable", "the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
 	}
 	if _, _, err := n.publisher.Position(); err != nil {
-		a.AddCritical("the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
+		a.RaiseCritical("compile-failed", "the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
 	}
 	if err := n.dns.CheckSigning(); err != nil {
-		a.AddCritical("cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
+		a.RaiseCritical("signing-failed", "cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
 	}
 
+	n.addBehindAlarm(&a) // after its possible causes, because the status shows only the first few alarms
 	alarms.AddLowDisk(&a, n.cfg.DataDir)
-	if n.dnsCert != nil {
+	n.files.AddAlarms(&a)
+	if n.dnsCert != nil && n.dnsCert.Current() != nil {
 		alarms.AddCertificateExpiry(&a, "dns.tls", n.dnsCert.Current().Leaf, now)
 	}
-	if n.apiCert != nil {
+	if n.apiCert != nil && n.apiCert.Current() != nil {
 		alarms.AddCertificateExpiry(&a, "api.tls", n.apiCert.Current().Leaf, now)
 	}
 
 	local := n.publisher.LocalInputs()
 	island.AddWriterAlarms(&a, n.State(), local.Writers)
-	if stalls.Prober == nil { // both ask the prober
+	if stalls.Prober == nil { // these ask the prober
 		alarms.AddAbstention(&a, n.vantage.References.Abstaining(), len(find.Nodes(n.State(), n.id.Get())) == 0)
-		vantage.AddUnprobedWarning(&a, n.State(), n.vantage.Checks(n.State()), n.vantage.Prober.Report().Opinions)
+		vantage.AddOwnAlarms(&a, n.vantage.Prober, n.vantage.References)
+		vantage.AddUnprobedWarning(&a, n.State(), n.vantage.Checks(n.State()), n.vantage.Reports.LastOpinions(n.id.Get()))
 	}
 	if s := n.State(); len(find.Nodes(s, n.id.Get())) > 0 {
 		alarms.AddMissingReferences(&a, s, n.cfg.Cluster.Advertise, n.cfg.Probing.Reference)
 	}
 
-	for _, text := range slices.Concat(n.breakGlass.Warnings(), n.backups.Warnings(), n.acmeWarnings()) {
-		a.AddWarning("%s", text)
+	for _, text := range n.breakGlass.Warnings() {
+		a.RaiseWarning("break-glass", "%s", text)
+	}
+	if snap := n.publisher.Snapshot(); snap != nil && len(n.breakGlass.Controls()) > 0 {
+		alarms.AddBreakGlassOutage(&a, assess.Of(snap, time.Now().UnixNano()).SteeringOutages())
+	}
+	for _, text := range n.backups.Warnings() {
+		a.RaiseWarning("backup", "%s", text)
+	}
+	for _, text := range n.acmeWarnings() {
+		a.RaiseWarning("acme", "%s", text)
 	}
 	return a
 }

@@ -81,7 +81,7 @@ func (n *Node) restartInProcess(ctx context.Context) (conn io.ReadWriteCloser, e
 			return
 		}
 
-		next, err := New(n.cfg, opts)
+		next, err := open(n.cfg, opts, false) // a broken file must not keep the node from coming back
 		if err == nil {
 			err = next.Run(ctx)
 		}

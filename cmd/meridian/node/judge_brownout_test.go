@@ -143,11 +143,9 @@ func (b *simBrownout) markedDown() bool {
 func (b *simBrownout) run(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		b.tick()
-		if b.markedDown() {
-			continue
+		if !b.markedDown() {
+			b.checkNotWorse()
 		}
-
-		b.checkNotWorse()
 		if time.Since(b.changed) > simBrownoutBound {
 			b.checkBetter()
 		}
@@ -187,7 +185,7 @@ func (b *simBrownout) checkBetter() {
 		}
 	}
 
-	if 2*len(out) > len(tree) {
+	if 2*len(out) > len(tree) && !b.markedDown() {
 		b.fault("cascade", "%d of %d pools are out", len(out), len(tree))
 	}
 	for _, p := range bad {

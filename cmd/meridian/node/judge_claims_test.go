@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // checkClaims checks what a random node would tell an operator about windows and outages.
@@ -64,10 +64,9 @@ func (j *simJudge) expiredEverywhere(v *simVantage, endpoints []string) bool {
 // checkOutages checks the list of outages that cluster check, drains and "safe to power off" go by.
 func (j *simJudge) checkOutages(v *simVantage) {
 	s, d := v.State(), j.expectation()
-	local := v.publisher.LocalInputs()
-	outages := safety.Outages(s, local.Down)
+	outages := assess.Of(v.publisher.Snapshot(), time.Now().UnixNano()).Outages()
 	for _, svc := range j.services {
-		at := slices.IndexFunc(outages, func(o safety.Outage) bool { return o.Service == svc.name })
+		at := slices.IndexFunc(outages, func(o *assess.Outage) bool { return o.Detail.Service == svc.name })
 		if svc.writers || svc.fenced != nil {
 			continue
 		}
@@ -88,8 +87,8 @@ func (j *simJudge) checkOutages(v *simVantage) {
 		switch {
 		case hopeless && at < 0:
 			j.fault("outage unreported", "%s does not say that %s has no working endpoint", v.name, svc.name)
-		case working != nil && at >= 0 && outages[at].Kind == "":
-			j.fault("outage invented", "%s says %q, but %s works", v.name, outages[at].Summary(), working)
+		case working != nil && at >= 0 && outages[at].Detail.Kind == "":
+			j.fault("outage invented", "%s says %q, but %s works", v.name, outages[at].Detail.Summary(), working)
 		}
 	}
 }

@@ -7,17 +7,21 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"sync"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
@@ -48,11 +52,18 @@ type simVantage struct {
 	region int
 	agent  bool
 
+	ctx     context.Context // of its process
+	stop    context.CancelFunc
+	stopped bool
+	lagging bool   // it gets heartbeats, but no entries
+	avoided uint32 // a bit for each dead endpoint that it must not serve again
+
 	started time.Time
 	steps   []timing.Step
-	led     bool               // it has a leader
+	led     bool               // it has a leader, and does not lag
 	applied int                // number of log entries applied
 	list    *vantage.CheckList // an agent's assigned checks come from this list
+	outage  *vantage.Outage    // and its simulated ones from this
 
 	view     *dnsserver.View // that answers were sampled from
 	answers  *simAnswers
@@ -80,7 +91,7 @@ func (j *simJudge) state() *policy.State {
 }
 
 func (j *simJudge) connected(from, to *simVantage) bool {
-	return from == to || j.truth.Load().connects(from.region, to.region)
+	return !from.stopped && !to.stopped && (from == to || j.truth.Load().connects(from.region, to.region))
 }
 
 // commit applies a change to the log.
@@ -110,7 +121,7 @@ func (j *simJudge) propose(by *simVantage, c change.Change) (policy.Outcome, err
 // replicate delivers the log to the nodes that the leader can reach.
 func (j *simJudge) replicate() {
 	for _, v := range j.servers {
-		if v.applied == len(j.states) || j.leader == nil || !j.connected(j.leader, v) {
+		if v.applied == len(j.states) || v.lagging || j.leader == nil || !j.connected(j.leader, v) {
 			continue
 		}
 		for _, s := range j.states[v.applied:] {
@@ -142,7 +153,7 @@ func (j *simJudge) elect() {
 	}
 
 	for _, i := range j.rand.Perm(len(j.servers)) {
-		if v := j.servers[i]; j.leader == nil && time.Since(j.vacant) >= simElection && j.hasMajority(v) {
+		if v := j.servers[i]; j.leader == nil && time.Since(j.vacant) >= simElection && !v.lagging && j.hasMajority(v) {
 			j.logf("%s leads", v.name)
 			j.lead(v)
 		}
@@ -151,10 +162,10 @@ func (j *simJudge) elect() {
 	j.replicate()
 	for _, v := range j.servers {
 		var st raftstore.Status
-		v.led = j.leader != nil && j.connected(j.leader, v)
-		if v.led {
+		if j.leader != nil && j.connected(j.leader, v) {
 			st.Leader = j.leader.name
 		}
+		v.led = st.Leader != "" && !v.lagging
 		v.leaders.Update(st)
 	}
 }
@@ -162,8 +173,8 @@ func (j *simJudge) elect() {
 // simDrillEnv skips the checks before a drill that need Raft.
 type simDrillEnv struct{ *drills.ClusterEnv }
 
-func (simDrillEnv) CheckCluster(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
-	return nil
+func (env simDrillEnv) CheckCluster(_ context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck {
+	return env.CheckClients(s, plan)
 }
 
 // lead makes v the leader.
@@ -186,6 +197,7 @@ func runSteps(ctx context.Context, steps []timing.Step, tick int) {
 	for _, s := range steps {
 		if tick%max(1, int(s.Interval/simTick)) == 0 {
 			s.Do(ctx)
+			synctest.Wait() // for the calls that it has started
 		}
 	}
 }
@@ -208,6 +220,10 @@ func (j *simJudge) work(tick int) {
 					from.list = list
 					from.vantage.Prober.SetChecks(list.ChecksOf(from.name))
 				}
+				if o := to.vantage.Reports.Outage(to.State(), to.vantage.Checks(to.State())); to == j.leader && o != from.outage {
+					from.outage = o
+					from.vantage.Prober.SimulateOutage(o.ChecksOf(from.name))
+				}
 			}
 		}
 	}
@@ -218,7 +234,9 @@ func (j *simJudge) work(tick int) {
 	}
 
 	for _, v := range j.servers {
-		runSteps(j.ctx, v.steps, tick)
+		if !v.stopped {
+			runSteps(v.ctx, v.steps, tick)
+		}
 	}
 }
 
@@ -231,6 +249,10 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 
 	var reply any
 	switch name {
+	case freshness.Call:
+		reply = to.freshness.Exchange(from.name, in.(freshness.Progress))
+	case island.Call:
+		reply = to.island.Exchange(from.name, in.(island.Message))
 	case "window":
 		reply = to.windows.LocalWindows(ctx, in.(window.Request))
 	case "settle":
@@ -259,24 +281,37 @@ func (simConnection) Close() error { return nil }
 
 // addVantage starts a node or an agent.
 func (j *simJudge) addVantage(name string, region int, agent bool) {
-	log := slog.New(slog.DiscardHandler)
-	n := newNode(Config{Node: name, DataDir: filepath.Join(j.dir, name), Cluster: Cluster{Grace: units.Duration(j.grace)}}, Options{Log: log})
-	v := &simVantage{Node: n, name: name, region: region, agent: agent, started: time.Now()}
+	v := &simVantage{name: name, region: region, agent: agent}
 	j.vantages = append(j.vantages, v)
-	j.openProber(v)
 	_, err := j.commit(change.Change{Actor: "test", Body: change.PutMember{Member: policy.Member{
 		ID: name, Node: name, Cluster: name + ":7300", Region: fmt.Sprint("r", region), Agent: agent, Voter: !agent, Feature: feature.Latest,
 	}}})
 	simCheck(err)
 
-	if agent {
+	if !agent {
+		j.servers = append(j.servers, v)
+	}
+	j.startProcess(v, nil)
+}
+
+// startProcess creates and starts a member's components. stored is the state on its disk, or nil.
+func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
+	name, log := v.name, slog.New(slog.DiscardHandler)
+	n := newNode(Config{Node: name, DataDir: filepath.Join(j.dir, name), Cluster: Cluster{Grace: units.Duration(j.grace)}}, Options{Log: log})
+	v.Node, v.started = n, time.Now()
+	v.ctx, v.stop = context.WithCancel(j.ctx)
+	j.openProber(v)
+	if v.agent {
 		return
 	}
 
-	j.servers = append(j.servers, v)
 	n.id.Set(name)
+	err := n.dir.SetAside(datadir.JournalDir, datadir.AsideSuffix) // simLog writes no real entries
+	simCheck(err)
 	n.journal, err = datadir.OpenJournal(n.dir, log)
 	simCheck(err)
+	n.journal.Initial = stored
+
 	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), SignedBytesPerSecond: new(0)}
 	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
 	simCheck(err)
@@ -292,8 +327,8 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 	n.peers.Call = func(ctx context.Context, addr, name string, in, out any) error {
 		return j.handleCall(ctx, v, addr, name, in, out)
 	}
-	j.running.Go(func() { _ = n.journal.Run(j.ctx) })
-	j.running.Go(func() { _ = n.publisher.Run(j.ctx) })
+	j.running.Go(func() { _ = n.journal.Run(v.ctx) })
+	j.running.Go(func() { _ = n.publisher.Run(v.ctx) })
 }
 
 // openProber starts a vantage's prober and reference checks against the simulated world.
@@ -344,9 +379,10 @@ func (j *simJudge) openProber(v *simVantage) {
 
 	v.vantage.Prober, err = probes.New(probes.Config{
 		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.References.Abstaining, Unanswered: v.vantage.References.TryStandbys,
+		Guard: probes.Guard{Allow: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::/32")}},
 		Kinds: map[string]probes.Kind{"tcp": j.probe(v.region), "redis": j.probe(v.region)},
 	})
 	simCheck(err)
-	j.running.Go(func() { _ = v.vantage.Prober.Run(j.ctx) })
-	j.running.Go(func() { _ = v.vantage.References.Run(j.ctx) })
+	j.running.Go(func() { _ = v.vantage.Prober.Run(v.ctx) })
+	j.running.Go(func() { _ = v.vantage.References.Run(v.ctx) })
 }

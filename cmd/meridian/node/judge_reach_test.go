@@ -137,12 +137,16 @@ func (j *simJudge) expectation() (d simExpectation) {
 	return d
 }
 
-// leaderlessExpectation returns the expectation for a node without a leader, which goes by its own probes.
-func (j *simJudge) leaderlessExpectation(v *simVantage) (d simExpectation) {
+// islandExpectation returns the expectation for a node that is behind. It goes by its own probes, unless it hears other
+// vantages that may outvote it.
+func (j *simJudge) islandExpectation(v *simVantage) (d simExpectation) {
 	t, s := j.truth.Load(), v.State()
 	j.noteDrains(&d, s)
 	for _, e := range j.endpoints {
-		if j.probes(v, e, v.vantage.Checks(s)) {
+		disagrees := func(other *simVantage) bool {
+			return j.connected(other, v) && t.passes(other.region, e) != t.passes(v.region, e)
+		}
+		if j.probes(v, e, v.vantage.Checks(s)) && !slices.ContainsFunc(j.vantages, disagrees) {
 			d.good[e.index] = t.passes(v.region, e) && j.usable(s, e, false)
 			d.bad[e.index] = !t.passes(v.region, e) && !e.pool.panics
 		}
@@ -281,7 +285,7 @@ func (j *simJudge) checkNodes() {
 		case v.led && !j.stableFor(0):
 			kind, d = "reach after a verdict", new(j.verdictExpectation(v))
 		case !v.led && j.stableFor(j.grace) && !v.vantage.References.Abstaining():
-			kind, d = "reach without a leader", new(j.leaderlessExpectation(v))
+			kind, d = "reach in island mode", new(j.islandExpectation(v))
 		case !v.led:
 			d = &simExpectation{}
 		}

@@ -36,6 +36,20 @@ func TestSimulationOfClients(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { withJudge(t, uint64(seed), drawSimConfig, (*simJudge).outages) })
 		})
+
+		if seed%10 == 1 {
+			t.Run(fmt.Sprint("drills,seed=", seed), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) { withJudge(t, uint64(seed), drawSimConfig, (*simJudge).outageDrills) })
+			})
+		}
+
+		if seed%4 == 1 {
+			t.Run(fmt.Sprint("nodes,seed=", seed), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) { withJudge(t, uint64(seed), drawSimConfig, (*simJudge).nodeTrouble) })
+			})
+		}
 	}
 }
 
@@ -244,7 +258,7 @@ func (j *simJudge) observe() {
 		}
 
 		m.led = append(m.led, v.led)
-		if m.truth.vanished[v.region] {
+		if m.truth.vanished[v.region] || v.stopped {
 			continue
 		}
 

@@ -18,11 +18,15 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
@@ -37,6 +41,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -78,7 +83,7 @@ type Node struct {
 	apiListener     net.Listener
 	unixListener    net.Listener // the API's Unix socket; nil if it could not be opened
 	clusterListener net.Listener
-	watchers        []*reload.Watcher   // reload certificates and geographic data
+	files           *reload.Files       // certificates and geographic data
 	apiCert         *reload.Certificate // nil without TLS
 	dnsCert         *reload.Certificate // nil without TLS
 	acme            *acme.Manager
@@ -91,12 +96,14 @@ type Node struct {
 	peers        *rpc.Client
 	members      *membership.Manager
 	leaders      *membership.LeaderTracker
+	freshness    *freshness.Tracker
 	upgradeTimer leader.UpgradeTimer
 	validated    change.ValidationCache // shared by the log, dry runs and canaries
 
 	// Serving.
 	dns        *dnsserver.Server
 	publisher  *publish.Publisher
+	gate       startGate
 	confirmer  *publish.Confirmer
 	cookieKeys leader.CookieLoader
 	signing    *dnssec.Service
@@ -106,6 +113,7 @@ type Node struct {
 
 	// Health and measurements.
 	vantage   *vantage.Vantage
+	island    *island.Watcher
 	crashes   *crashloop.Guard
 	resolver  *hostnames.Resolver
 	hostnames *hostnames.Service
@@ -116,10 +124,12 @@ type Node struct {
 	// Reporting to operators.
 	events      *events.Log
 	evidence    *vantage.Inspector
+	incidents   *incidents.Recorder
 	recorder    *window.Recorder
 	windows     *window.Service
 	residual    *window.Residual
 	traffic     *traffic.Queries
+	dnsReach    *dnsreach.Checker
 	delegations *delegation.Checker
 	notifier    *notify.Notifier
 	backups     *datadir.BackupScheduler
@@ -127,8 +137,11 @@ type Node struct {
 }
 
 // New opens a node's data directory, sockets and geographic data. Nothing runs until Run, and an error leaves nothing
-// open.
-func New(cfg Config, opts Options) (_ *Node, err error) {
+// open. A broken certificate or geolocation file is an error only for a node without a state, and in a graceful restart.
+func New(cfg Config, opts Options) (*Node, error) { return open(cfg, opts, opts.Before != nil) }
+
+// open implements New. If needFiles is set, a broken file is an error before the old process gives anything up.
+func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
 	n := newNode(cfg, opts) // not the result, which an error sets to nil before the listeners are closed
 	defer func() {
 		if err != nil {
@@ -136,6 +149,12 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 			restart.CloseAll(opts.Sockets)
 		}
 	}()
+
+	n.files = reload.Open(cfg, n.log, n.registry)
+	n.apiCert, n.dnsCert = n.files.API, n.files.DNS
+	if err := n.files.Err(); err != nil && needFiles {
+		return nil, err
+	}
 
 	n.oldProcess = restart.NewOldProcess(opts.Before, n.announceServing)
 	if err := n.oldProcess.AwaitRelease(); err != nil {
@@ -145,6 +164,9 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("cannot create the data directory: %w", err)
+	}
+	if err := n.dir.ApplyEnrollment(); err != nil {
+		return nil, err
 	}
 	if err := n.dir.ApplyRecovery(); err != nil {
 		return nil, err
@@ -158,6 +180,9 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	if n.journal, err = datadir.OpenJournal(n.dir, n.log); err != nil {
 		return nil, err
 	}
+	if err := n.files.Err(); err != nil && n.journal.Initial == nil && !raftstore.HasRaftState(n.dir.Path(datadir.RaftDir)) {
+		return nil, err
+	}
 	if err := n.openACME(); err != nil {
 		return nil, err
 	}
@@ -168,28 +193,17 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.cookieKeys = leader.CookieLoader{Unseal: n.dir.Unseal, SetKeys: n.dns.SetCookieKeys, Log: n.log}
 	n.publisher = publish.New(cfg.Node, n.dns, n.events, n.log)
 	n.publisher.UseValidationCache(&n.validated)
+	n.publisher.UseHistory(n.journal)
 	n.openRecorder()
 	n.publisher.Resume(n.journal.Initial, n.oldProcess)
 	n.publisher.OnSwap(n.recorder.RecordSwap)
 	n.breakGlass = &breakglass.Controller{
-		AuditLog: datadir.NewAuditLog(cfg.DataDir), Label: cfg.Node, Dir: n.dir, Log: n.log, Now: time.Now, State: n.State, Leader: n.leaders.LeaderLabel, Publish: n.publisher.SetControls,
+		AuditLog: datadir.NewAuditLog(cfg.DataDir), Label: cfg.Node, Dir: n.dir, Log: n.log, Now: time.Now, State: n.publisher.ServedState,
+		Leader: n.followedLeader, CaughtUp: func() bool { return n.freshness.Lag().For == 0 }, Publish: n.publishBreakGlass,
 	}
 	n.breakGlass.Load()
-	n.publisher.UpdateLocal(func(l *snapshot.Local) { l.Controls = n.breakGlass.Controls() })
-
-	files, err := reload.OpenGeo(cfg.Geo, n.publisher.SetGeo, n.log)
-	if err != nil {
-		return nil, err
-	}
-
-	n.watchers = append(n.watchers, files...)
-	if t := cfg.API.TLS; t != nil {
-		var w *reload.Watcher
-		if n.apiCert, w, err = reload.OpenCertificate("api.tls", "api", t.Cert, t.Key, n.log, n.registry); err != nil {
-			return nil, err
-		}
-		n.watchers = append(n.watchers, w)
-	}
+	n.publisher.UpdateLocal(func(l *snapshot.Local) { l.Controls, l.Suspended = n.breakGlass.Controls(), n.breakGlass.Suspended() })
+	n.files.FollowGeo(n.publisher.SetGeo)
 
 	if n.apiListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
 		return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.listen wrong?", err)
@@ -209,6 +223,10 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	}
 
 	n.crashes = crashloop.New(cfg.DataDir, n.log)
+	if n.crashes.Paused() {
+		n.publisher.EvaluateEagerly()
+	}
+
 	v := n.vantage
 	if v.Prober, v.References, err = vantage.NewProber(cfg, n.crashes, n.secret, v.SteeredNames, v.Standbys, n.recordSample, n.log, n.registry); err != nil {
 		return nil, err
@@ -230,22 +248,15 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	return n, nil
 }
 
-// openDNS opens the DNS sockets and the certificate for DNS over TLS, and creates the server.
+// openDNS opens the DNS sockets and creates the server. Without a certificate, DNS over TLS fails every handshake.
 func (n *Node) openDNS() error {
 	cfg := n.cfg.DNS
 	cfg.Signing.Unseal = n.dir.Unseal
-	var err error
-	if n.cfg.ACMEForDNS() {
-		cfg.TLS.Certificate = n.dnsCert.Current
-	} else if t := cfg.TLS; len(t.Listen) > 0 {
-		var w *reload.Watcher
-		if n.dnsCert, w, err = reload.OpenCertificate("dns.tls", "dns", t.Cert, t.Key, n.log, n.registry); err != nil {
-			return err
-		}
-		n.watchers = append(n.watchers, w)
+	if n.dnsCert != nil {
 		cfg.TLS.Certificate = n.dnsCert.Current
 	}
 
+	var err error
 	if n.sockets, err = dnsserver.Listen(cfg, n.opts.Sockets...); err != nil {
 		return fmt.Errorf("DNS: %w", err)
 	}

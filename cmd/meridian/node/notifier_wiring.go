@@ -27,7 +27,7 @@ func (n *Node) newNotifier() *notify.Notifier {
 	n.registry.MustRegister(failures)
 
 	return notify.New(notify.Config{
-		Failed: failures.Inc, Yield: n.yield,
+		Failed: failures.Inc, Yield: n.yield, Compile: n.compileForNotifier, Relay: n.relayNotification,
 		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
 		Note: func(ctx context.Context, delivered map[string]uint64) error {
 			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: delivered}})
@@ -61,6 +61,8 @@ func (n *Node) reportLostMembers(s *policy.State) {
 // registerNotifierHandlers registers the calls by which other nodes reach the leader's notifier.
 func (n *Node) registerNotifierHandlers() {
 	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Status()) })
+	n.port.Handle("problems", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.OpenProblems()) })
+	n.port.Handle("relay-notice", n.serveRelay)
 	n.port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var name string
 		if err := json.Unmarshal(body, &name); err != nil {
@@ -82,7 +84,7 @@ func (n *Node) notifyingMember() (m policy.Member, self bool, err error) {
 	}
 	m, ok := n.State().Members.Get(store.Status().Leader)
 	if !ok {
-		return m, false, apierr.Errorf(apierr.Unavailable, "there is no leader, so notifications are not being sent")
+		return m, false, apierr.Errorf(apierr.Unavailable, "there is no leader, so receivers are told only of that")
 	}
 	return m, m.ID == n.id.Get(), nil
 }

@@ -42,8 +42,11 @@ func TestARemovedNodeStops(t *testing.T) {
 		if c := n2.Cluster(t.Context()); !strings.Contains(c.Problem, "was removed") || c.Role != "none" {
 			t.Errorf("%s: its status is %s, %q", when, c.Role, c.Problem)
 		}
-		if n2.dns.View() != nil {
-			t.Errorf("%s: it answers", when)
+
+		// Until it is told, it may serve its stored state, as any node does whose peers are slow to reply.
+		awaitSilence(t, n2)
+		if when != "told" && n2.dns.View() != nil {
+			t.Errorf("%s: it has answered", when)
 		}
 
 		stop()
@@ -64,9 +67,16 @@ func TestARemovedNodeStopsWhileItRuns(t *testing.T) {
 	}
 
 	nodetest.Eventually(t, "it knows that it was removed", n2.members.IsRemoved)
+	awaitSilence(t, n2)
+}
+
+// awaitSilence waits until a node leaves a query unanswered.
+func awaitSilence(t *testing.T, n *Node) {
+	t.Helper()
+
 	client := &dns.Client{Timeout: 100 * time.Millisecond}
 	nodetest.Eventually(t, "nobody is answered", func() bool {
-		_, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeA), n2.cfg.DNS.Listen[0])
+		_, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeA), n.cfg.DNS.Listen[0])
 		return err != nil
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
@@ -63,10 +64,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.port.Run(portCtx) })
 	work.Go(func() error { return n.serveAPI(workCtx) })
 	work.Go(func() error { return n.runACME(workCtx) })
-
-	for _, w := range n.watchers {
-		work.Go(func() error { return w.Run(workCtx) })
-	}
+	work.Go(func() error { return n.files.Run(workCtx) })
 
 	cleanStop := func() bool { return ctx.Err() != nil || errors.Is(context.Cause(workCtx), restart.ErrReplaced) }
 	work.Go(func() error {
@@ -85,21 +83,28 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.runReporter(workCtx) })
 	work.Go(func() error { return alarms.LogStalls(workCtx, n.log, n.stalls) })
 	work.Go(func() error {
-		n.notifier.Follow(workCtx, n.journal.Initial, n.Changed)
+		n.runNotifier(workCtx)
 		return nil
 	})
 	work.Go(func() error { return n.members.RunMaintenance(workCtx) })
 	work.Go(func() error { return n.signing.RunClock(workCtx) })
 	work.Go(func() error { return n.members.RunDiscovery(workCtx) })
+	work.Go(func() error { return n.members.RunCopyCheck(workCtx) })
+	work.Go(func() error { return n.dnsReach.Run(workCtx) })
 	work.Go(func() error { return n.beacons.Run(workCtx) })
 	work.Go(func() error { return n.outgoing.Run(workCtx) })
 	work.Go(func() error { return n.recorder.Watcher.Run(workCtx) })
 	work.Go(func() error { return n.recorder.Prober.Run(workCtx) })
 	work.Go(func() error { return n.evidence.RunHistory(workCtx) })
+	work.Go(func() error { return n.incidents.Run(workCtx) })
 	work.Go(func() error { return n.backups.Run(workCtx) })
 	work.Go(func() error {
 		defer close(raftStopped)
 		return n.members.Run(workCtx)
+	})
+	work.Go(func() error {
+		n.consultPeers(workCtx)
+		return nil
 	})
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
 	work.Go(func() error { return n.members.NewWakeGuard(n.publishedIndex, n.dns.SetWithheld).Run(workCtx) })
@@ -142,11 +147,7 @@ func (n *Node) applyState(s *policy.State) {
 	n.dns.SetHandOff(needsHandOff(s))
 	n.cookieKeys.Load(s.Cluster.Cookies)
 	n.vantage.UpdateProbes()
-	var others []string
-	for _, m := range find.Nodes(s, n.id.Get()) {
-		others = append(others, m.Cluster)
-	}
-	n.vantage.References.SetTargets(others)
+	n.vantage.References.SetPeers(n.cfg.Region, find.Nodes(s, n.id.Get()))
 }
 
 // yield lets a burst of verdicts go first. Components that are created before the publisher can take it as a function.
@@ -172,7 +173,6 @@ const tickInterval = 100 * time.Millisecond
 // steps returns the tasks that update what changes with time alone: the leader, local drains, silent members and island
 // mode.
 func (n *Node) steps() []timing.Step {
-	w := n.newHealthWatcher()
 	tick := func(ctx context.Context) {
 		n.members.RefreshLeader()
 		n.breakGlass.RemoveExpired(ctx)
@@ -180,9 +180,17 @@ func (n *Node) steps() []timing.Step {
 		s := n.State()
 		n.reportLostMembers(s)
 		n.upgradeTimer.Update(s, time.Now())
-		w.Update()
+		n.vantage.UpdateProbes()
+		n.island.Update()
 	}
-	return []timing.Step{{Interval: tickInterval, Do: tick}}
+
+	return []timing.Step{
+		{Interval: freshness.Interval, Do: n.freshness.Poll},
+		{Interval: tickInterval, Do: tick},
+		{Interval: tickInterval, Do: n.island.Save},
+		{Interval: time.Second, Do: n.island.Poll},
+		{Interval: time.Second, Do: n.publishFrozen},
+	}
 }
 
 // runReporter sends this node's opinions to the other nodes until ctx is done.
@@ -212,7 +220,11 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	defer duties.Wait()
 
 	duties.Go(func() { n.incoming.RunRefresh(ctx, term) })
-	duties.Go(func() { drills.NewRunner(term, n.drillEnv).Run(ctx) })
+	duties.Go(func() {
+		runner := drills.NewRunner(term, n.drillEnv)
+		runner.Incidents = n.incidents
+		runner.Run(ctx)
+	})
 	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime, n.yield) })
 	duties.Go(func() { n.signing.RunRollovers(ctx, term) })
 	duties.Go(func() { leader.RunShedding(ctx, term, n.publisher.Snapshot) })
@@ -229,6 +241,6 @@ func (n *Node) newDuties(term *leader.Term) *leader.Duties {
 	roller := &leader.CookieRoller{Term: term, Seal: n.dir.Seal}
 	return &leader.Duties{
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
-		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated,
+		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated, Published: n.publisher.Snapshot, Adoptable: n.island.Adoptable,
 	}
 }

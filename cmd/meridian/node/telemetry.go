@@ -29,6 +29,8 @@ func (n *Node) registerMetrics() {
 		func() float64 { return float64(n.opts.Memory) })
 	gauge("leaderless_seconds", "Time since this node last had a leader; 0 while it has one. Without a leader DNS is still served, but writes and expiries wait.",
 		func() float64 { return n.leaders.Leaderless().Seconds() })
+	gauge("behind_seconds", "Time for which this node has been unable to confirm that it serves what the cluster has committed; 0 while it is up to date.",
+		func() float64 { return n.freshness.Lag().For.Seconds() })
 	gauge("published_index", "Raft index of the state that queries are answered from.", func() float64 {
 		at, _, _ := n.publisher.Position()
 		return float64(at.Index)
@@ -76,6 +78,8 @@ func (n *Node) registerMetrics() {
 		return 0
 	})
 
+	gauge("dns_silent_peers", "Running nodes whose DNS address has stopped answering this node.",
+		func() float64 { return float64(n.dnsReach.CountSilent()) })
 	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
 		func() float64 { return float64(n.State().StaleSignals(time.Now().UnixNano())) })
 	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",

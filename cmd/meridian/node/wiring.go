@@ -10,10 +10,13 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
@@ -43,7 +46,12 @@ func newNode(cfg Config, opts Options) *Node {
 		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
 	}
 
-	n.vantage = &vantage.Vantage{State: n.State, ID: n.id.Get, Removed: func() bool { return n.members.IsRemoved() }, Reports: vantage.NewReportTable()}
+	n.vantage = &vantage.Vantage{
+		ID: n.id.Get, Reports: vantage.NewReportTable(),
+		State:    func() *policy.State { return n.publisher.ServedState() },
+		Outdated: func() bool { return n.publisher.ServesFallback() },
+		Removed:  func() bool { return n.members.IsRemoved() },
+	}
 	n.peers = &rpc.Client{
 		Self: n.id.Get, Silence: n.vantage.Reports.Silence,
 		Call: func(ctx context.Context, addr, name string, in, out any) error {
@@ -71,6 +79,7 @@ func (n *Node) openRecorder() {
 		Initial: n.journal.Initial,
 		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
 			n.telemetry.metrics.ObserveSnapshot(s, at, failovers)
+			n.incidents.NotePublished(s)
 		},
 	}
 }
@@ -79,13 +88,16 @@ func (n *Node) openRecorder() {
 // publisher, the cluster port, the prober and the notifier. The connect functions copy pointers and bind methods, so a
 // component that is created too late stays nil in its users.
 func (n *Node) connectCluster() {
+	n.dnsReach = &dnsreach.Checker{State: n.State, Peers: n.peers, Dir: n.dir, Resolvers: n.cfg.Probing.Resolvers, Log: n.log}
+	n.gate.Publisher = n.publisher
 	n.members = membership.New(membership.Deps{
-		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal,
+		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal, CheckStopped: n.dnsReach.CheckStopped,
 		ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
-		Publisher: n.publisher, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
+		Publisher: &n.gate, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.RecordState(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})
 
+	n.connectIsland()
 	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}
 	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver}
 	n.beacons = &traffic.BeaconAggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}
@@ -100,9 +112,15 @@ func (n *Node) connectReporting() {
 		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, Vantage: n.vantage,
 		Snapshot: served, Local: n.publisher.LocalInputs, RecentChanges: n.events.RecentChanges,
 	}
+	n.incidents = incidents.New(incidents.Deps{
+		Node: n.cfg.Node, Dir: n.dir.Path(datadir.HistoryDir), Log: n.log, Peers: n.peers, State: n.State, Snapshot: served, Yield: n.yield,
+		ClockAhead: n.members.ClockAhead,
+		Current:    func() bool { return n.freshness.Lag().For == 0 },
+		CutOff:     func() bool { return n.freshness.Behind() > 0 },
+	})
 	n.windows = &window.Service{
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
-		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.leaders.Leaderless, Started: n.started, ClockAhead: n.members.ClockAhead,
+		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.stateAge, Started: n.started, ClockAhead: n.members.ClockAhead,
 	}
 	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
 	n.traffic = traffic.NewQueries(traffic.QueryDeps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
@@ -142,14 +160,6 @@ func (n *Node) connectZones() {
 // actor returns the name under which this node's own changes appear in the audit log.
 func (n *Node) actor() string { return "node/" + n.cfg.Node }
 
-// newHealthWatcher returns a watcher that derives this node's local inputs from probe results.
-func (n *Node) newHealthWatcher() *island.Watcher {
-	return island.NewWatcher(island.Deps{
-		Grace: time.Duration(n.cfg.Cluster.Grace), State: n.State, ID: n.id.Get, Leaderless: n.leaders.Leaderless,
-		Vantage: n.vantage, Publisher: n.publisher, Emit: n.events.Emit, Log: n.log,
-	})
-}
-
 // registerPeerHandlers registers the handlers for calls from other members. It must follow connectCluster and
 // connectReporting.
 func (n *Node) registerPeerHandlers() {
@@ -158,10 +168,15 @@ func (n *Node) registerPeerHandlers() {
 	n.port.HandleForAgents("report", n.vantage.HandleReport)
 	n.port.HandleForAgents(vantage.CallUpdate, n.vantage.HandleUpdate)
 	n.port.HandleForAgents("announce", n.members.HandleAnnounce)
+	n.port.HandleForAgents(membership.CallHolder, n.members.HandleHolder)
 	n.port.HandleForAgents("assignment", assignments.HandleAssignment)
 	n.port.HandleForAgents("renew", n.members.HandleRenewAgent)
 
+	n.port.Handle(freshness.Call, rpc.JSONHandler(n.freshness.Exchange))
+	n.port.Handle(island.Call, rpc.JSONHandler(n.island.Exchange))
+	n.port.Handle(incidents.Call, rpc.JSONHandler(n.incidents.Local))
 	n.port.Handle("settle", n.confirmer.HandleConfirm)
+	n.port.Handle(dnsreach.CallAnswers, n.dnsReach.HandleAnswers)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {
 		return json.Marshal(n.dns.CheckSigning() == nil)
 	})
@@ -181,6 +196,8 @@ func (n *Node) registerPeerHandlers() {
 		}
 		return json.Marshal(n.statusReply(req))
 	})
+	n.port.Handle(callLocalStatus, n.handleLocalStatus)
+	membership.ServeInstance(n.port, n.members.Instance)
 	n.registerNotifierHandlers()
 	n.windows.RegisterHandlers(n.port)
 	n.residual.RegisterHandlers(n.port)

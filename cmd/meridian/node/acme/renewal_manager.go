@@ -49,6 +49,8 @@ type Manager struct {
 	want    acmecert.Certificate
 	account acme.Account
 	http    *http.Client
+	// readFiles reads the CA and EAB files. It is nil once that has succeeded.
+	readFiles func() error
 	// notBefore is the end of the CA's last Retry-After, for when the state cannot hold it. Only Run uses it.
 	notBefore time.Time
 
@@ -59,20 +61,35 @@ type Manager struct {
 
 // New returns a Manager for a valid Config. It fails if it cannot read the CA or EAB file.
 func New(c *Config, node Node) (*Manager, error) {
+	m := NewDeferred(c, node)
+	if err := m.readFiles(); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// NewDeferred is like New, but reads the files only when a certificate is due. It orders none while they are broken.
+func NewDeferred(c *Config, node Node) *Manager {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxResponseHeaderBytes: maxHeaderBytes}
 	m := &Manager{node: node, want: c.wantedCertificate(), http: &http.Client{Transport: boundedTransport{transport}, Timeout: requestTimeout}}
 	if c.Email != "" {
 		m.account.Contact = []string{"mailto:" + c.Email}
 	}
 
+	m.readFiles = func() error { return m.useFiles(c, transport) }
+	return m
+}
+
+// useFiles gives the transport the certificates in the CA file, and the account the key in the EAB file.
+func (m *Manager) useFiles(c *Config, transport *http.Transport) error {
 	if c.CA != "" {
 		text, err := os.ReadFile(c.CA)
 		if err != nil {
-			return nil, fmt.Errorf("acme.ca: %w", err)
+			return fmt.Errorf("acme.ca: %w", err)
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(textfile.Normalize(text)) {
-			return nil, fmt.Errorf("acme.ca: %s has no PEM certificate", c.CA)
+			return fmt.Errorf("acme.ca: %s has no PEM certificate", c.CA)
 		}
 	}
 
@@ -82,12 +99,13 @@ func New(c *Config, node Node) (*Manager, error) {
 			key, err = base64.RawURLEncoding.DecodeString(strings.Trim(string(textfile.Normalize(key)), "= \r\n"))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("acme.eab.keyFile must hold the HMAC key in base64url: %w", err)
+			return fmt.Errorf("acme.eab.keyFile must hold the HMAC key in base64url: %w", err)
 		}
 		m.account.ExternalAccountBinding = &acme.ExternalAccountBinding{KID: c.EAB.ID, Key: key}
 	}
 
-	return m, nil
+	m.readFiles = nil
+	return nil
 }
 
 // Expires returns when the certificate in use expires, or the Unix epoch before the first is issued.
@@ -148,7 +166,12 @@ func (m *Manager) Run(ctx context.Context) {
 		case err != nil:
 			m.setProblem(err)
 		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, time.Now().UnixNano())):
-			err := m.renew(ctx, stored.Expires)
+			if m.readFiles != nil {
+				err = m.readFiles()
+			}
+			if err == nil {
+				err = m.renew(ctx, stored.Expires)
+			}
 			if ctx.Err() == nil {
 				m.setProblem(err)
 			}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -39,10 +40,18 @@ type summary struct {
 	allServices, allPools, allEndpoints stateCounts
 	regions                             map[string]*stateCounts
 	unreliablePools                     int
+	findings                            map[findingLabels]int
 
 	services  []serviceRow
 	pools     []poolRow
 	endpoints []endpointRow
+}
+
+// findingLabels holds the labels by which findings are counted.
+type findingLabels struct {
+	code     assess.Code
+	severity policy.Severity
+	planned  bool
 }
 
 // serviceRow holds the values that are exported for one service.
@@ -69,20 +78,27 @@ type endpointRow struct {
 
 // summarize counts the health states in a snapshot, and builds rows for the objects that have their own series.
 func summarize(p *published, c *Config) *summary {
-	s := &summary{regions: map[string]*stateCounts{}}
-	failing := s.addPools(p.snap, c)
-	for service, tiers := range p.snap.Tiers {
-		state := serviceState(service, tiers, failing)
+	s := &summary{regions: map[string]*stateCounts{}, findings: map[findingLabels]int{}}
+	a := assess.Of(p.snap, 0)
+	simulated := p.snap.State.OutageControls()
+	s.addPools(a, p.snap, c, simulated)
+	for _, service := range a.Services() {
+		state := serviceState(service, simulated)
 		s.allServices[state]++
 		if p.exports(service.ID) {
-			s.services = append(s.services, serviceRow{service.ID, state, service})
+			s.services = append(s.services, serviceRow{service.ID, state, service.Service})
 		}
+	}
+
+	s.findings[findingLabels{assess.Overloaded, policy.SeverityCritical, false}] = 0 // so that the metric always exists
+	for _, f := range a.Findings() {
+		s.findings[findingLabels{f.Code, f.Severity, f.Planned}]++
 	}
 	return s
 }
 
-// addPools adds all pools and endpoints to s, and returns the pools that are unreliable or have endpoints down.
-func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[string]bool) {
+// addPools adds all pools and endpoints to s. simulated holds the controls of simulated outages.
+func (s *summary) addPools(a *assess.Assessment, snap *snapshot.Snapshot, c *Config, simulated []string) {
 	listed, endpoints := map[string]bool{}, 0
 	for _, at := range c.listedServices(snap) {
 		for _, pool := range snap.Services.At(at).Pools() {
@@ -95,39 +111,46 @@ func (s *summary) addPools(snap *snapshot.Snapshot, c *Config) (failing map[stri
 	}
 
 	most, impaired := limitOrDefault(c.MaxEndpoints), impairedEndpoints(snap.State)
-	unreliable := map[string]*policy.Pool{}
-	for _, pool := range snap.State.PoolsInIncident() {
-		unreliable[pool.Name] = pool
-	}
-
-	failing = map[string]bool{}
 	for _, pool := range snap.Pools() {
-		counts := s.addEndpoints(pool, impaired, endpoints <= most || listed[pool.Name])
+		pool = withoutForces(pool, simulated)
+		counts := s.addEndpoints(a, pool, impaired, endpoints <= most || listed[pool.Name])
 		state := poolState(pool, counts)
 		s.allPools[state]++
-		var failures policy.Incident
-		if unreliable[pool.Name] != nil {
-			failures = snap.State.PoolIncident(unreliable[pool.Name])
-		}
+		failures := a.PoolIncident(pool)
 		if failures.Unreliable() {
 			s.unreliablePools++
-		}
-		if counts[stateDown] > 0 || failures.Impaired() {
-			failing[pool.Name] = true
 		}
 		if snap.State.Pools.Len() <= most || listed[pool.Name] {
 			s.pools = append(s.pools, poolRow{pool.Name, state, pool.Panic != "", failures, counts})
 		}
 	}
+}
 
-	return failing
+// withoutForces returns a pool in which the members that some controls force have their measured status. Alerts follow
+// these metrics, and a simulated outage must fire none.
+func withoutForces(pool *steer.Pool, controls []string) *steer.Pool {
+	forced := func(m steer.Member) bool { return slices.Contains(controls, m.Forced) }
+	if len(controls) == 0 || !slices.ContainsFunc(pool.Members, forced) {
+		return pool
+	}
+
+	measured := *pool
+	measured.Members = slices.Clone(pool.Members)
+	for i, m := range pool.Members {
+		if forced(m) {
+			measured.Members[i].Status = m.Measured
+		}
+	}
+
+	measured.UpdatePanic()
+	return &measured
 }
 
 // addEndpoints adds a pool's endpoints to the totals, and to the rows if rows is set. It returns the pool's counts.
-func (s *summary) addEndpoints(pool *steer.Pool, impaired map[string]bool, rows bool) (counts stateCounts) {
+func (s *summary) addEndpoints(a *assess.Assessment, pool *steer.Pool, impaired map[string]bool, rows bool) (counts stateCounts) {
 	for i := range pool.Members {
 		m := &pool.Members[i]
-		state := endpointState(m, impaired[m.ID])
+		state := endpointState(m, a.Endpoint(pool, i), impaired[m.ID])
 		if s.regions[m.Region] == nil {
 			s.regions[m.Region] = new(stateCounts)
 		}
@@ -156,11 +179,11 @@ func impairedEndpoints(s *policy.State) map[string]bool {
 }
 
 // endpointState classifies an endpoint in the same way as the API's health list.
-func endpointState(m *steer.Member, impaired bool) healthState {
+func endpointState(m *steer.Member, condition assess.Code, impaired bool) healthState {
 	switch {
 	case m.Drained != "":
 		return stateDrained
-	case m.Unfit && m.Forced == "": // a standby, out of answers only because its monitor wants the primary
+	case condition == assess.Standby && m.Forced == "":
 		return stateUp
 	case m.Status == policy.Down:
 		return stateDown
@@ -168,6 +191,8 @@ func endpointState(m *steer.Member, impaired bool) healthState {
 		return stateUnknown
 	case impaired:
 		return stateDegraded
+	case condition == assess.Unknown && m.Measured == policy.Up && m.Forced == "": // too few vantages can probe it
+		return stateUnknown
 	}
 
 	return stateUp
@@ -187,15 +212,19 @@ func poolState(pool *steer.Pool, endpoints stateCounts) healthState {
 	return stateUp
 }
 
-// serviceState classifies a service by its worst-served clients.
-func serviceState(service *snapshot.Service, tiers snapshot.Tiers, failing map[string]bool) healthState {
-	switch {
-	case tiers.Has(steer.LastResort), tiers.Has(steer.DrainedDown), tiers.Has(steer.Withheld):
+// serviceState returns the label for a service's assessment. A working last resort counts as down, unless one of the
+// simulated controls sends the clients there.
+func serviceState(service assess.Service, simulated []string) healthState {
+	isSimulated := func(control string) bool { return slices.Contains(simulated, control) }
+
+	switch o := service.Outage; {
+	case o != nil && o.Code == assess.OnLastResort && o.Planned && slices.ContainsFunc(o.Detail.Controls, isSimulated):
+		return stateDegraded
+	case o != nil && o.Severity == policy.SeverityCritical:
 		return stateDown
-	case tiers.Has(steer.Drained):
+	case o != nil && o.Code == assess.OnDrained:
 		return stateDrained
-	case tiers.Has(steer.BelowMin),
-		len(failing) > 0 && slices.ContainsFunc(service.Pools(), func(p *steer.Pool) bool { return failing[p.Name] }):
+	case service.Errors, service.Weakened:
 		return stateDegraded
 	}
 	return stateUp

@@ -100,6 +100,33 @@ func (f *fixture) expect(lines ...string) {
 	}
 }
 
+func TestSimulatedOutageFiresNoAlert(t *testing.T) {
+	for _, measured := range []policy.Status{policy.Up, policy.Down} {
+		w := newFixture(t, Config{}, 1)
+		w.setVerdict("p0/a", measured, 100)
+		outage := &policy.SimulatedOutage{Detected: []string{"endpoint/p0/a"}}
+		w.state.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.ForceDown, Target: "region/us", Outage: outage})
+
+		w.publish(nil)
+		w.expect(`region_endpoints{region="us",state="`+measured.String()+`"} 1`, `service_share_ratio{region="us",service="s0.test"} 0`)
+	}
+}
+
+func TestSimulatedOutageOnLastResortIsNotDown(t *testing.T) {
+	w := newFixture(t, Config{}, 2)
+	o, _ := w.state.Services.Get("s0.test")
+	o.Spec.LastResort = new(policy.LastResort)
+	if err := o.Spec.LastResort.UnmarshalJSON([]byte(`{"pool": "p1"}`)); err != nil {
+		t.Fatal(err)
+	}
+	w.state.Services.Set("s0.test", o)
+
+	outage := &policy.SimulatedOutage{Detected: []string{"endpoint/p0/a", "endpoint/p0/b"}}
+	w.state.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.ForceDown, Target: "pool/p0", Outage: outage})
+	w.publish(nil)
+	w.expect(`service_state{service="s0.test",state="degraded"} 1`)
+}
+
 func TestStates(t *testing.T) {
 	for name, c := range map[string]struct {
 		a, b                           policy.Status

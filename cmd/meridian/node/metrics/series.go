@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ const omittedName = "meridian_metrics_omitted"
 
 var (
 	servicesDesc        = newDesc("meridian_services", "Services by state.", "state")
+	findingsDesc        = newDesc("meridian_findings", "What is wrong for clients, or puts them at risk.", "code", "severity", "planned")
 	poolsDesc           = newDesc("meridian_pools", "Pools by state.", "state")
 	unreliablePoolsDesc = newDesc("meridian_pools_unreliable", "Pools that fail more of their probes than their monitor's limit.")
 	regionDesc          = newDesc("meridian_region_endpoints", "Endpoints of a region by state.", "region", "state")
@@ -86,6 +88,9 @@ func (s sink) sendTotals(found *summary, w Windows) {
 	s.sendByState(servicesDesc, found.allServices[:stateUnknown])
 	s.sendByState(poolsDesc, found.allPools[:stateUnknown])
 	s.gauge(unreliablePoolsDesc, float64(found.unreliablePools))
+	for f, n := range found.findings {
+		s.gauge(findingsDesc, float64(n), string(f.code), string(f.severity), fmt.Sprint(f.planned))
+	}
 	for region, counts := range found.regions {
 		s.sendByState(regionDesc, counts[:], region)
 	}

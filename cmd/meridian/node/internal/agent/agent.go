@@ -68,6 +68,7 @@ type Agent struct {
 	oldProcess     *restart.OldProcess
 	newProcess     io.ReadWriteCloser // connection to the process that replaces this one
 
+	instance   string // tells this process from one that runs on a copy of its data
 	id         atomic.Pointer[string]
 	assignment atomic.Pointer[assignment] // nil until a node has sent one
 	turn       int                        // selects the node to ask next
@@ -82,6 +83,7 @@ type Agent struct {
 // New opens an agent's data directory and listeners. Nothing runs until Run, and an error leaves nothing open.
 func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	a := &Agent{cfg: cfg, opts: opts, log: opts.Log.With("agent", cfg.Node), registry: prometheus.NewRegistry(), dir: datadir.New(cfg.DataDir), lookups: hostnames.NewResolver(cfg.Probing.Resolvers), lastContact: time.Now(), inFlight: map[string]bool{}}
+	a.instance = datadir.RandomID()
 	a.oldProcess = restart.NewOldProcess(opts.Before, func() {
 		if opts.Answers != nil {
 			opts.Answers(nil)
@@ -123,6 +125,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		return nil, err
 	}
 
+	membership.ServeInstance(a.port, a.instance)
 	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		return vantage.HandleEvidence(a.prober, body)
 	})
@@ -139,10 +142,14 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		alarms.AddCrashLoop(&st.Amiss, a.crashes)
 		stalls := a.stalls()
 		stalls.Add(&st.Amiss)
+
+		var expiring []policy.SeenCertificate
 		if stalls.Prober == nil { // it asks the prober
+			expiring = alarms.ExpiringForPeers(a.prober.Certificates(), now)
 			alarms.AddAbstention(&st.Amiss, a.references.Abstaining(), false)
+			vantage.AddOwnAlarms(&st.Amiss, a.prober, a.references)
 		}
-		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest})
+		return json.Marshal(rpc.StatusReply{MemberStatus: st, At: now, Able: feature.Latest, Expiring: expiring})
 	})
 	return a, nil
 }
@@ -198,9 +205,7 @@ func (a *Agent) Run(outer context.Context) error {
 		work.Go(func() error { return a.lookups.Run(ctx) })
 		work.Go(func() error { return a.runReporter(ctx) })
 		work.Go(func() error { return alarms.LogStalls(ctx, a.log, a.stalls) })
-		work.Go(func() error {
-			return timing.Every(ctx, membership.MaintenanceInterval, func() { a.maintainMembership(ctx) })
-		})
+		work.Go(func() error { return a.runMaintenance(ctx) })
 		defer a.requests.Wait()
 		return timing.Every(ctx, assignmentInterval, func() { a.pollAssignment(ctx) })
 	})

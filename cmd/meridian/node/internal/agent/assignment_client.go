@@ -81,10 +81,12 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 		a.log.Error("this agent was removed from the cluster and has stopped probing. To add it back, start it with an empty data directory and MERIDIAN_TOKEN", "said by", addr)
 		a.assignment.Store(nil)
 		a.prober.SetChecks(nil)
+		a.prober.SimulateOutage(nil)
 		return
 	case err != nil:
 		if time.Since(a.lastContact) > warnNoAssignmentAfter {
 			a.lastContact = time.Now()
+			a.logIfExpired()
 			a.log.Warn("no probe assignment received recently; check whether this agent was removed (meridian cluster status)", "last asked", addr, "error", err)
 		}
 		return
@@ -100,11 +102,8 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 
 	a.assignment.Store(&next)
 	a.prober.SetChecks(next.Checks)
-	targets := make([]string, len(next.Nodes))
-	for i, m := range next.Nodes {
-		targets[i] = m.Cluster
-	}
-	a.references.SetTargets(targets)
+	a.prober.SimulateOutage(next.Outage)
+	a.references.SetPeers(a.cfg.Region, next.Nodes)
 }
 
 // secret returns the value of a secret in the current assignment.

@@ -33,6 +33,9 @@ type assignment struct {
 	Failures bool `json:"failures,omitempty"` // reports may include failure rates
 
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
+
+	// Outage holds the checks of a simulated outage. An earlier release ignores them, and casts no vote on them.
+	Outage []policy.Check `json:"outage,omitempty"`
 }
 
 // Assigner is a node's side of the protocol: it gives agents their assignments.
@@ -65,13 +68,18 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	if failures {
 		digest += "-failures"
 	}
+	list := as.Vantage.Checks(s)
+	outage := as.Vantage.Reports.Outage(s, list)
+	if outage != nil {
+		digest += outage.Digest
+	}
 	if digest == req.Have {
 		return json.Marshal(assignment{Same: true, At: s.Position()})
 	}
 
 	a := assignment{
-		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: as.Vantage.Checks(s).ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
-		Failures: failures,
+		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
+		Failures: failures, Outage: outage.ChecksOf(from),
 	}
 	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
 		a.Steered = as.Vantage.SteeredIn(s)

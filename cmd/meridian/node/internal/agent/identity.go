@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -95,16 +96,42 @@ func (a *Agent) loadIdentity(id string) error {
 
 	a.id.Store(&id)
 	a.port.SetIdentity(identity)
+	a.logIfExpired()
 	return nil
 }
 
-// maintainMembership announces changes in the agent's member record, and renews its certificate when that is due.
-func (a *Agent) maintainMembership(ctx context.Context) {
-	t := a.assignment.Load()
-	if t == nil {
-		return
+// logIfExpired logs the remedy if the agent's certificate has expired. Renewing it takes a valid one.
+func (a *Agent) logIfExpired() {
+	if id := a.port.Identity(); id != nil && time.Now().After(id.Expires()) {
+		a.log.Error("this agent's certificate has expired, and the nodes reject it from a day later. "+
+			"If the clock is right, start the agent with an empty data directory and MERIDIAN_TOKEN", "expired", id.Expires(), "dataDir", a.cfg.DataDir)
 	}
+}
 
+// runMaintenance maintains the agent's membership until ctx is done, or its data directory turns out to be a copy.
+func (a *Agent) runMaintenance(ctx context.Context) error {
+	for {
+		timing.Sleep(ctx, membership.MaintenanceInterval)
+		if ctx.Err() != nil {
+			return nil
+		}
+
+		t := a.assignment.Load()
+		if t == nil {
+			continue
+		}
+
+		if t.Self.Cluster != a.cfg.Cluster.Advertise {
+			if err := membership.CheckAgentCopy(ctx, a.port, a.nodeAddrs(), a.instance, a.cfg.DataDir); err != nil {
+				return err
+			}
+		}
+		a.maintainMembership(ctx, t)
+	}
+}
+
+// maintainMembership announces changes in the agent's member record, and renews its certificate when that is due.
+func (a *Agent) maintainMembership(ctx context.Context, t *assignment) {
 	m := a.ownRecord()
 	m.Absent = t.Self.Absent
 	if !reflect.DeepEqual(m, t.Self) { // only the leader decides absence

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -30,4 +31,22 @@ func AuthorityStatus(c policy.Cluster, now time.Time) *policy.NodeCertificate {
 		return nil
 	}
 	return &policy.NodeCertificate{Expires: ca.NotAfter.UTC(), Soon: ca.NotAfter.Sub(now) < authorityWarning}
+}
+
+// Limits on the servers' certificates in a member's status.
+const (
+	maxExpiring = 1000
+	maxAlike    = 100 // with the same expiry, so that a widely shared one hides no other
+)
+
+// ExpiringForPeers returns those of the certificates that a member's probes saw of which it tells the others.
+func ExpiringForPeers(seen []policy.SeenCertificate, now time.Time) (list []policy.SeenCertificate) {
+	alike := map[int64]int{}
+	for _, c := range assess.Expiring(seen, now) {
+		alike[c.Expires.Unix()]++
+		if alike[c.Expires.Unix()] <= maxAlike && len(list) < maxExpiring {
+			list = append(list, c)
+		}
+	}
+	return list
 }

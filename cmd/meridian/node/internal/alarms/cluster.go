@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -18,7 +17,7 @@ const MemberLostAfter = 10 * time.Second
 // ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own
 // problems, clocks, certificates and versions.
 func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
-	addMissingMembers(c, &a)
+	AddMissingMembers(c, &a)
 	addPresentMembers(c, &a, now)
 	return a
 }
@@ -39,51 +38,28 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 			if d < 0 {
 				direction = "behind"
 			}
-			a.AddWarning("the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
+			a.RaiseWarning("clock-skew", "the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
 				m.Node, units.Duration(d.Abs()).Brief(), direction, c.Node, m.Clock.Uncertainty.Brief())
 		}
 
 		switch {
 		case m.Certificate == nil || !m.Certificate.Soon:
 		case m.Certificate.Expires.Before(now):
-			a.AddCritical("the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
+			a.RaiseCritical("member-certificate", "the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
 		default:
-			a.AddWarning("the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
+			a.RaiseWarning("member-certificate", "the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
 		}
 	}
 
 	if c.Authority != nil && c.Authority.Soon {
-		a.AddWarning("the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
+		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it", expiryDate(c.Authority))
 	}
 
 	addMixedVersions(c, a)
 }
 
-// PrependOutages inserts the services that have no working endpoint before all other problems.
-func PrependOutages(a *policy.Alarms, outages []safety.Outage, now int64) {
-	const most = 10
-	var down, usingDrained []string
-	for i := range outages {
-		if o := &outages[i]; o.GaveWay {
-			usingDrained = append(usingDrained, o.String())
-		} else if o.Due(now) {
-			down = append(down, o.String())
-		}
-	}
-
-	if n := len(down) - most; n > 0 {
-		down = append(down[:most], fmt.Sprintf("services with no working endpoint that are not listed here: %d", n))
-	}
-	if n := len(usingDrained) - most; n > 0 {
-		usingDrained = append(usingDrained[:most], fmt.Sprintf("services that use a drained target and are not listed here: %d", n))
-	}
-
-	a.Warnings = slices.Concat(down, a.Warnings[:len(a.Critical)], usingDrained, a.Warnings[len(a.Critical):])
-	a.Critical = slices.Concat(down, a.Critical)
-}
-
-// addMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
-func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
+// AddMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
+func AddMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	var silent, absent []string
 	voters := 0
 	reached := 0
@@ -104,7 +80,7 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 			silent = append(silent, m.Node)
 		case !m.Agent && !m.Reachable:
 			gone = true
-			a.AddWarning("node %s cannot be reached from %s", m.Node, c.Node)
+			a.RaiseWarning("node-unreachable", "node %s cannot be reached from %s", m.Node, c.Node)
 		}
 	}
 
@@ -115,21 +91,21 @@ func addMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 
 	switch {
 	case c.Leader == "":
-		a.AddCritical("the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
+		a.RaiseCritical("no-leader", "the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case tolerance.Vantages < 0:
-		a.AddCritical("too few vantages vote on health (a vantage is a node or agent that probes endpoints), so endpoints cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
+		a.RaiseCritical("too-few-vantages", "too few vantages vote on health (a vantage is a node or agent that probes endpoints), so endpoints cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
 	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
-		a.AddWarning("%s", tolerance.DescribeVerdicts())
+		a.RaiseWarning("no-spare-vantage", "%s", tolerance.DescribeVerdicts())
 	}
 
 	if c.Leader != "" && reached < voters && tolerance.Voters <= 0 {
-		a.AddWarning("%s", tolerance.DescribeChanges())
+		a.RaiseWarning("no-spare-voter", "%s", tolerance.DescribeChanges())
 	}
 	if len(silent) > 0 {
-		a.AddWarning("%s silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing", describeAgents(silent))
+		a.RaiseWarning("agent-silent", "%s silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.AddWarning("%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before an endpoint is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
+		a.RaiseWarning("agent-absent", "%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before an endpoint is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
 	}
 }
 
@@ -147,26 +123,28 @@ func describeAgents(labels []string) string {
 
 // addMemberProblems adds the problems that members report about themselves, merging identical ones.
 func addMemberProblems(c policy.ClusterStatus, a *policy.Alarms) {
-	by := map[string][]string{}
-	var texts []string
-	critical := map[string]bool{}
+	var merged []*policy.Alarm
+	byText := map[string]*policy.Alarm{}
 	for _, m := range c.Members {
-		for _, text := range m.Warnings {
-			if by[text] == nil {
-				texts = append(texts, text)
+		for _, alarm := range m.All() {
+			first := byText[alarm.Text]
+			if first == nil {
+				first = &policy.Alarm{Code: alarm.Code, Severity: alarm.Severity, Text: alarm.Text}
+				byText[alarm.Text] = first
+				merged = append(merged, first)
 			}
-			by[text] = append(by[text], m.Node)
-			critical[text] = critical[text] || slices.Contains(m.Critical, text)
+
+			first.Members = append(first.Members, m.Node)
+			if alarm.Severity == policy.SeverityCritical {
+				first.Severity = alarm.Severity
+			}
 		}
 	}
 
-	for _, text := range texts {
-		add := a.AddWarning
-		if critical[text] {
-			add = a.AddCritical
-		}
-		slices.Sort(by[text])
-		add("%s: %s", strings.Join(by[text], ", "), text)
+	for _, alarm := range merged {
+		slices.Sort(alarm.Members)
+		alarm.Text = strings.Join(alarm.Members, ", ") + ": " + alarm.Text
+		a.Raise(*alarm)
 	}
 }
 
@@ -194,9 +172,9 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 		if len(levels) > 1 {
 			text += later
 		}
-		a.AddWarning("%s", text)
+		a.RaiseWarning("mixed-versions", "%s", text)
 	case len(levels) > 1:
-		a.AddWarning("nodes support different sets of Meridian features (feature levels %s, where higher is newer)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
+		a.RaiseWarning("mixed-versions", "nodes support different sets of Meridian features (feature levels %s, where higher is newer)%s", strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(levels))), "[]"), later)
 	}
 }
 
@@ -215,11 +193,11 @@ func AddUnresolvedHostnames(s *policy.State, a *policy.Alarms) {
 
 		more++
 		if more <= most {
-			a.AddWarning("%s", r.Problem())
+			a.RaiseWarning("hostname-unresolved", "%s", r.Problem())
 		}
 	}
 
 	if more > most {
-		a.AddWarning("%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
+		a.RaiseWarning("hostname-unresolved", "%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -98,16 +97,5 @@ func TestMissingMemberAlarms(t *testing.T) {
 	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
 	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
 		t.Errorf("%q", got)
-	}
-}
-
-func TestOutagesComeFirst(t *testing.T) {
-	var a policy.Alarms
-	a.AddWarning("a warning")
-	a.AddCritical("an alarm")
-	now := int64(time.Hour)
-	PrependOutages(&a, []safety.Outage{{Service: "db", Pool: "db", Since: now - int64(time.Second)}, {Service: "www"}}, now)
-	if len(a.Critical) != 2 || len(a.Warnings) != 3 || !strings.HasPrefix(a.Warnings[0], "service www") || !slices.Equal(a.Warnings[:2], a.Critical) {
-		t.Errorf("got %+v", a)
 	}
 }

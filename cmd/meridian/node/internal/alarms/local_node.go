@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 const (
@@ -19,12 +20,14 @@ const (
 	// minReferenceTargets is how many reference targets a node needs to tell its own isolation from the failure of all
 	// other regions.
 	minReferenceTargets = 2
+	// With nodes in enoughRegions, those that survive the loss of one region still reach a peer in another.
+	enoughRegions = 3
 )
 
 // AddLowDisk warns if the disk that holds dir is nearly full.
 func AddLowDisk(a *policy.Alarms, dir string) {
 	if left, of := diskSpace(dir); of > 0 && left < lowDisk && left < of/5 {
-		a.AddWarning("the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
+		a.RaiseWarning("disk-low", "the disk of %s has %d of %d MiB left: free up space", dir, left>>20, of>>20)
 	}
 }
 
@@ -33,23 +36,40 @@ func AddLowDisk(a *policy.Alarms, dir string) {
 func AddCertificateExpiry(a *policy.Alarms, section string, leaf *x509.Certificate, now time.Time) {
 	switch left := leaf.NotAfter.Sub(now); {
 	case left < 0:
-		a.AddCritical("the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+		a.RaiseCritical("listener-certificate", "the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	case left < min(certificateFileWarning, leaf.NotAfter.Sub(leaf.NotBefore)/4):
-		a.AddWarning("the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
+		a.RaiseWarning("listener-certificate", "the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	}
 }
 
 // AddMissingReferences warns if a node at the cluster address addr has too few reference targets outside the regions.
+// With nodes in enough regions, that is only a note.
 func AddMissingReferences(a *policy.Alarms, s *policy.State, addr string, targets []string) {
-	if !isLoopback(addr) && countExternalTargets(targets, s) < minReferenceTargets {
-		a.AddWarning("probing.reference needs %d targets outside your regions, which a node contacts to test its own network. Without them, a node that is cut off may wrongly decide that the other regions are down, and send their clients elsewhere", minReferenceTargets)
+	if isLoopback(addr) || countExternalTargets(targets, s) >= minReferenceTargets {
+		return
+	}
+
+	regions := map[string]bool{}
+	for _, m := range s.Members.All {
+		if !m.Agent && m.Region != "" {
+			regions[m.Region] = true
+		}
+	}
+
+	switch {
+	case len(regions) >= enoughRegions && len(targets) == 0:
+		a.RaiseNote(message.ReferencesMissing, "probing.reference is empty, so a node that is cut off together with its region would take the other regions for dead, and send all who still reach it to its own; to prevent that, list %d targets outside your regions", minReferenceTargets)
+	case len(regions) >= enoughRegions:
+		a.RaiseNote(message.ReferencesMissing, "probing.reference has fewer than %d targets outside your regions, so a node that reaches no other region may not know whether it is cut off or they are dead", minReferenceTargets)
+	default:
+		a.RaiseWarning(message.ReferencesMissing, "probing.reference needs %d targets outside your regions, which a node contacts to test its own network. Without them, a node that is cut off may wrongly decide that the other regions are down, and send their clients elsewhere", minReferenceTargets)
 	}
 }
 
 // AddCrashLoop raises an alarm while work is paused because of a crash loop.
 func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 	if err := crashes.Err(); err != nil {
-		a.AddCritical("%v", err)
+		a.RaiseCritical("crash-loop", "%v", err)
 	}
 }
 
@@ -58,9 +78,9 @@ func AddCrashLoop(a *policy.Alarms, crashes *crashloop.Guard) {
 func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	switch {
 	case abstains && onlyNode:
-		a.AddCritical("this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
+		a.RaiseCritical("abstaining", "this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
-		a.AddWarning("this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, or by default the other nodes")
+		a.RaiseWarning("abstaining", "this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, and the nodes and endpoints in other regions")
 	}
 }
 

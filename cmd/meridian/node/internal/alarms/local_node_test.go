@@ -3,6 +3,7 @@ package alarms
 import (
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -26,6 +27,21 @@ func TestReferencesOutsideAllRegions(t *testing.T) {
 	} {
 		if got := countExternalTargets(strings.Fields(targets), s); got != want {
 			t.Errorf("%q: %d, want %d", targets, got, want)
+		}
+	}
+}
+
+func TestMissingReferencesAreANoteInThreeRegions(t *testing.T) {
+	for regions, warnings := range map[string]int{"eu us ap": 0, "eu us us": 1} {
+		s := nodetest.State(0)
+		for i, region := range strings.Fields(regions) {
+			s.Members.Set(strconv.Itoa(i), policy.Member{Region: region})
+		}
+
+		var a policy.Alarms
+		AddMissingReferences(&a, s, "192.0.2.1:7300", nil)
+		if len(a.All()) != 1 || len(a.Warnings) != warnings {
+			t.Errorf("nodes in %s: got %+v, want one alarm and %d warnings", regions, a.All(), warnings)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
 // MaxZonesListed is how many secondary zones are named at once. One dead primary can affect thousands.
@@ -35,22 +36,27 @@ func AddSecondaryZones(s *policy.State, a *policy.Alarms) {
 	for _, f := range s.Fetched.Refs {
 		text := SecondaryZoneProblem(f)
 		critical := f.Expired || f.Blocked
-		add := a.AddWarning
+		add := a.RaiseWarning
 
 		if text == "" || f.Held {
 			continue
 		}
 		if critical {
-			add = a.AddCritical
+			add = a.RaiseCritical
+		}
+
+		code := "secondary-zone"
+		if f.Expired {
+			code = string(assess.ZoneExpired) // the same cause as the outage of its services
 		}
 
 		count[critical]++
 		if count[critical] <= MaxZonesListed {
-			add("%s", text)
+			add(code, "%s", text)
 		}
 	}
 
 	if max(count[true], count[false]) > MaxZonesListed {
-		a.AddWarning("%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
+		a.RaiseWarning("secondary-zone", "%d secondary zones need attention in total; see meridian zone secondary status", count[true]+count[false])
 	}
 }

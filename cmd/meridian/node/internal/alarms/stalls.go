@@ -18,10 +18,10 @@ type Stalls struct{ Prober, Publisher error }
 // Add raises an alarm for each stall.
 func (s Stalls) Add(a *policy.Alarms) {
 	if s.Prober != nil {
-		a.AddCritical("the prober is stuck, so failures may go unnoticed: %v; restart the process, after meridian debug if it is a node", s.Prober)
+		a.RaiseCritical("prober-stuck", "the prober is stuck, so failures may go unnoticed: %v; restart the process, after meridian debug if it is a node", s.Prober)
 	}
 	if s.Publisher != nil {
-		a.AddCritical("the publisher is stuck, so verdicts and drains may not reach this node's answers: %v; run meridian debug, then restart the node", s.Publisher)
+		a.RaiseCritical("publisher-stuck", "the publisher is stuck, so verdicts and drains may not reach this node's answers: %v; run meridian debug, then restart the node", s.Publisher)
 	}
 }
 

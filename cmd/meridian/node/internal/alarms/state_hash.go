@@ -82,10 +82,10 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 	text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
 	switch {
 	case len(builds) > 1:
-		a.AddWarning("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
+		a.RaiseWarning("state-diverged", "%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
 	case hasMajority:
-		a.AddCritical("%s", text+"wrong: "+strings.Join(diverged, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+		a.RaiseCritical("state-diverged", "%s", text+"wrong: "+strings.Join(diverged, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
 	default:
-		a.AddCritical("%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
+		a.RaiseCritical("state-diverged", "%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"log/slog"
@@ -20,6 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -33,8 +35,8 @@ const (
 // changeTimeout is how long a change of the local drains waits for publication and for the disk.
 const changeTimeout = 2 * time.Second
 
-// Controller lets the holder of this node's break-glass token drain targets on this node alone while it has no leader.
-// The token and the drains are local files, and never go through Raft.
+// Controller lets the holder of this node's break-glass token drain targets, and suspend the cluster's drains, on this
+// node alone while it is behind. The token and the drains are local files, and never go through Raft.
 type Controller struct {
 	*datadir.AuditLog // records break-glass actions and refused calls
 	Label             string
@@ -42,13 +44,15 @@ type Controller struct {
 	Log               *slog.Logger
 	Now               func() time.Time
 	State             func() *policy.State
-	Leader            func() string // returns the leader's label, or "" if there is none
+	Leader            func() string // returns the leader's label, or "" if this node is behind
+	CaughtUp          func() bool   // reports whether this node is confirmed to be up to date
 	Publish           func(ctx context.Context, list []policy.Control) error
 	tokenHash         [sha256.Size]byte
 	changeMu          sync.Mutex // serializes changes to the drains
 	diskMu            sync.Mutex // serializes writes of the file
 	mu                sync.Mutex
 	controls          []policy.Control
+	suspended         []suspension
 }
 
 // Load reads the token, creating it on the first start, and the saved drains. Damage to either never stops the node
@@ -67,6 +71,8 @@ func (ctl *Controller) Load() {
 	}
 
 	ctl.tokenHash = sha256.Sum256([]byte(token))
+	ctl.loadSuspensions()
+
 	data, err := ctl.Dir.Read(datadir.BreakGlassDrainsFile)
 	if err == nil && data == nil {
 		return
@@ -157,7 +163,7 @@ func (ctl *Controller) all() []policy.Control {
 // is in force, it returns that one instead. An empty ID is replaced by a random one.
 func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration units.Duration) (policy.Control, error) {
 	if leader := ctl.Leader(); leader != "" {
-		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s), so a local drain (an emergency drain on this node only) is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
+		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s) and this node is up to date, so a local drain (an emergency drain on this node only) is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
 	}
 	if duration == 0 {
 		duration = policy.LocalDrainLife
@@ -189,10 +195,12 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	c.Action = policy.Drain
 	c.CreatedAt = ctl.Now().UnixNano()
 	c.ExpiresAt = ctl.Now().Add(time.Duration(duration)).UnixNano()
-	before := ctl.State().WithControls(list)
+	local := snapshot.Local{Suspended: ctl.Suspended()}
+	state := local.Apply(ctl.State())
+	before := state.WithControls(list)
 	next := append(list, c)
 
-	after := ctl.State().WithControls(next)
+	after := state.WithControls(next)
 	if !hasEndpoints(after, c.Target) {
 		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s, so there is nothing to drain; list the endpoints with meridian get pools", c.Target)
 	}
@@ -264,12 +272,12 @@ func (ctl *Controller) save() {
 	if err == nil {
 		err = ctl.Dir.Write(datadir.BreakGlassDrainsFile, data)
 	}
-	if err != nil {
+	if err = errors.Join(err, ctl.saveSuspensions()); err != nil {
 		ctl.Log.Error("could not save this node's local drains; a restart will end them", "error", err)
 	}
 }
 
-// RemoveExpired removes expired drains. It never blocks, because the node's tick calls it.
+// RemoveExpired removes expired drains and suspensions. It never blocks, because the node's tick calls it.
 func (ctl *Controller) RemoveExpired(ctx context.Context) {
 	if !ctl.changeMu.TryLock() { // a change is in progress; the next tick tries again
 		return
@@ -277,7 +285,7 @@ func (ctl *Controller) RemoveExpired(ctx context.Context) {
 	defer ctl.changeMu.Unlock()
 
 	list, all := ctl.Controls(), ctl.all()
-	if len(list) == len(all) {
+	if ended := ctl.endSuspensions(); !ended && len(list) == len(all) {
 		return
 	}
 
@@ -292,11 +300,14 @@ func (ctl *Controller) RemoveExpired(ctx context.Context) {
 	_ = ctl.set(ctx, list)
 }
 
-// Warnings describes each local drain for the cluster status.
+// Warnings describes each local drain and suspension for the cluster status.
 func (ctl *Controller) Warnings() (list []string) {
 	for _, c := range ctl.Controls() {
-		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; lift it here (meridian undrain %s), or drain it cluster-wide",
+		list = append(list, fmt.Sprintf("only this node drains %s (%s, by %s) until %s: %s; lift it through that node's API (meridian undrain %s), or drain it cluster-wide",
 			c.Target, c.ID, c.Actor, time.Unix(0, c.ExpiresAt).UTC().Format(time.RFC3339), c.Reason, c.ID))
+	}
+	for _, s := range ctl.suspensions() {
+		list = append(list, s.warning())
 	}
 	return list
 }

@@ -31,7 +31,14 @@ const (
 	AuditFile            = "audit.jsonl"  // the node's own audit log
 	BreakGlassTokenFile  = "breakglass.token"
 	BreakGlassDrainsFile = "breakglass.json"    // local drains in force
+	SuspendedDrainsFile  = "suspended.json"     // the cluster's drains that do not apply on this node
+	IslandFile           = "island.json"        // the failures that this node found in island mode
 	TemporaryCertFile    = "acme-temporary.crt" // the self-signed certificate that is served until ACME issues one
+
+	GeoDir       = "geo" // the last good copies of the geolocation files
+	GeoCopyFile  = "geo/database.mmdb"
+	ASNCopyFile  = "geo/asn.mmdb"
+	AnsweredFile = "dns-answered.json" // the other nodes' DNS addresses that have answered this one
 )
 
 // A damaged file does not stop a node from starting if its content can be had from another file, the state or other

@@ -43,7 +43,8 @@ type Checker struct {
 
 // Check checks how a zone's parent delegates it, and whether the delegated servers serve it.
 func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (dnszone.Delegation, error) {
-	z, ok := c.State().Zones.Get(zone.Key())
+	state := c.State()
+	z, ok := state.Zones.Get(zone.Key())
 	if !ok {
 		return dnszone.Delegation{}, apierr.Errorf(apierr.NotFound, "there is no zone %q", zone)
 	}
@@ -54,16 +55,21 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 	defer c.running.Add(-1)
 
 	// The guard keeps probes away from this node and from private addresses, but the nodes are the servers to check.
-	nodes := find.Nodes(c.State(), "")
+	nodes := find.Nodes(state, "")
 	listeners := dnsListeners(nodes, c.Listen)
 	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Exempt: listeners, Port: "53", Resolvers: c.Resolvers, OnFailure: c.QueryFailed}}
 	if len(d.Resolvers) == 0 {
 		d.Resolvers = dnsquery.SystemResolvers()
 	}
 
-	signing := c.State().SigningOf(zone.Key())
-	d.signed = signing != nil || c.State().Presigned(z)
+	signing := state.SigningOf(zone.Key())
+	d.signed = signing != nil || state.Presigned(z)
+	d.nodes = nodes
+
 	out := d.run(ctx, z, resolver)
+	if list := glueWarnings(state, z.Name, &out); len(list) > 0 {
+		out.State, out.Warnings = dnszone.DelegationWarnings, append(out.Warnings, list...)
+	}
 	if status := rollover.Describe(signing); status.DSWithoutKey && status.Action != "" {
 		out.State, out.Warnings = dnszone.DelegationWarnings, append(out.Warnings, status.Action)
 	}
@@ -78,6 +84,7 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 type zoneCheck struct {
 	dnsquery.Client
 	signed bool // the zone is served with signatures
+	nodes  []policy.Member
 }
 
 // run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the node's
@@ -111,7 +118,9 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 	slices.Sort(hosts)
 	zc.queryParents(ctx, &out, z.Name.FQDN(), hosts[:min(len(hosts), maxParents)], req)
 	zc.queryServers(ctx, &out, z.Name.FQDN(), req)
-	evaluate(&out, zc.signed)
+
+	resolve := func(host string) []string { return dnsquery.ResolveHost(req, dns.Fqdn(host)) }
+	evaluate(&out, zc.signed, hostsOf(zc.nodes, resolve))
 	return out
 }
 
@@ -260,7 +269,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 
 // evaluate sets a delegation's state and warnings from the collected responses. signed reports whether the zone
 // is served with signatures.
-func evaluate(out *dnszone.Delegation, signed bool) {
+func evaluate(out *dnszone.Delegation, signed bool, nodes nodeHosts) {
 	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
 	responding := 0
 	for _, p := range out.Parents {
@@ -284,7 +293,12 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 		}
 
 		for _, ns := range p.NS {
-			if !slices.Contains(out.Wanted, ns) {
+			isNode := func(s dnszone.DelegatedServer) bool { return s.Name == ns && len(nodes.behind(s)) > 0 }
+			switch {
+			case slices.Contains(out.Wanted, ns):
+			case slices.ContainsFunc(out.Servers, isNode):
+				warn("the parent lists %s, which is one of your nodes but is not in the zone's NS records: add it to the zone", ns)
+			default:
 				warn("%s lists %s, which is not in the zone's NS records: remove it at the registrar, or add it to the zone", p.Name, ns)
 			}
 		}
@@ -309,6 +323,7 @@ func evaluate(out *dnszone.Delegation, signed bool) {
 		}
 	}
 
+	out.Warnings = append(out.Warnings, nodes.redundancyWarnings(out.Servers)...)
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
 	switch {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -14,7 +15,7 @@ import (
 // memberAddresses returns the IP addresses of the members' cluster, API and DNS listeners.
 func memberAddresses(members []policy.Member) (list []netip.Addr) {
 	for _, m := range members {
-		for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
+		for _, addr := range append([]string{m.Cluster, m.API, m.DNSAddress}, m.DNS...) {
 			host, _, err := net.SplitHostPort(addr)
 			if err != nil {
 				continue
@@ -28,30 +29,27 @@ func memberAddresses(members []policy.Member) (list []netip.Addr) {
 	return list
 }
 
-// dnsListeners returns the addresses at which the nodes are known to serve DNS. own is this node's dns.listen. A
-// wildcard stands for a node's cluster address, and on this node for the address of every interface.
+// dnsListeners returns the addresses at which the nodes are known to serve DNS. own is this node's dns.listen, in which
+// a wildcard stands for the address of every interface.
 func dnsListeners(nodes []policy.Member, own []string) (list []netip.AddrPort) {
-	add := func(listen, wildcard []string) {
-		for _, addr := range listen {
-			host, port, _ := net.SplitHostPort(addr)
-			hosts := []string{host}
-			if host == "" || net.ParseIP(host).IsUnspecified() {
-				hosts = wildcard
-			}
+	addrs := slices.Clone(own)
+	for _, m := range nodes {
+		addrs = append(append(addrs, dnsaddr.Of(m)), m.DNS...)
+	}
 
-			for _, host := range hosts {
-				if to, err := netip.ParseAddrPort(net.JoinHostPort(host, port)); err == nil {
-					list = append(list, to)
-				}
+	for _, addr := range own {
+		if host, port, _ := net.SplitHostPort(addr); host == "" || net.ParseIP(host).IsUnspecified() {
+			for _, host := range interfaceAddresses() {
+				addrs = append(addrs, net.JoinHostPort(host, port))
 			}
 		}
 	}
 
-	for _, m := range nodes {
-		host, _, _ := net.SplitHostPort(m.Cluster)
-		add(m.DNS, []string{host})
+	for _, addr := range addrs {
+		if to, err := netip.ParseAddrPort(addr); err == nil && !to.Addr().IsUnspecified() {
+			list = append(list, to)
+		}
 	}
-	add(own, interfaceAddresses())
 	return list
 }
 

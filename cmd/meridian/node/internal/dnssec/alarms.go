@@ -27,14 +27,14 @@ func AddAlarms(s *policy.State, a *policy.Alarms) {
 	}
 
 	for _, text := range critical[:min(len(critical), maxAlarms)] {
-		a.AddCritical("%s", text)
+		a.RaiseCritical("ds-without-key", "%s", text)
 	}
 
 	for _, text := range warnings[:min(len(warnings), maxAlarms)] {
-		a.AddWarning("%s", text)
+		a.RaiseWarning("signed-zone", "%s", text)
 	}
 
 	if max(len(critical), len(warnings)) > maxAlarms {
-		a.AddWarning("signed zones have %d problems in total; see meridian zone status", len(critical)+len(warnings))
+		a.RaiseWarning("signed-zone", "signed zones have %d problems in total; see meridian zone status", len(critical)+len(warnings))
 	}
 }

@@ -43,6 +43,8 @@ type Windows interface {
 	LastFailover() time.Time
 }
 
+func (env *ClusterEnv) served() *snapshot.Snapshot { return env.Snapshot() }
+
 // windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
 // reached. It asks every node when it published the change, and which TTLs it served before.
 func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {

@@ -16,9 +16,13 @@ func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decide
 		return 0
 	}
 
+	ahead := decided - env.onStateClock()(time.Unix(0, decided)).UnixNano() // samples are dated by the wall clock
 	for _, c := range h.Checks {
 		o, _ := env.State().Monitors.Get(c.Monitor)
-		at := onset(c.Samples, time.Duration(o.Spec.WithDefaults().Interval), decided)
+		at := onset(c.Samples, time.Duration(o.Spec.WithDefaults().Interval), decided+ahead)
+		if at != 0 {
+			at -= ahead
+		}
 		if c.Verdict.Since == decided {
 			return at
 		}

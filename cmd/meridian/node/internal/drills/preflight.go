@@ -3,6 +3,8 @@ package drills
 import (
 	"context"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +16,7 @@ import (
 )
 
 // CheckCluster runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni,
-// and the capacity of the regions that would take over.
+// the capacity of the regions that would take over, and those of CheckClients.
 func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
 	status := env.Status(ctx)
 	list = append(list, checkQuorum(status), checkNameservers(status, plan))
@@ -24,14 +26,34 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *
 		}
 	}
 
+	list = append(list, env.forecastCapacity(ctx, s, plan))
+	return append(list, env.CheckClients(s, plan)...)
+}
+
+// CheckClients checks whether a plan would move its clients, and to a place that works.
+func (env *ClusterEnv) CheckClients(s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck {
+	if s.Feature < feature.Outages { // every node judges the verdicts instead
+		return nil
+	}
+
+	list := env.checkDestinations(drill.Begun(s, plan), plan, math.MaxInt64)
+	list = slices.DeleteFunc(list, func(c policy.DrillCheck) bool { return c.Name == drill.CheckDestinations })
+	if len(plan.Targets()) > 0 {
+		list = append(list, env.checkMoves(s, plan))
+	}
+	return append(list, checkMajority(s, plan)...)
+}
+
+// forecastCapacity returns the capacity check of a plan.
+func (env *ClusterEnv) forecastCapacity(ctx context.Context, s *policy.State, plan *policy.DrillPlan) policy.DrillCheck {
 	before, err := env.Compile(s)
 	if err == nil {
 		var after *snapshot.Snapshot
 		if after, err = env.Compile(drill.Evacuated(s, plan)); err == nil {
-			return append(list, checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(time.Now().UnixNano())))
+			return checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(time.Now().UnixNano()))
 		}
 	}
-	return append(list, policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()})
+	return cannotCompile(drill.CheckCapacity, err)
 }
 
 // Preflight runs every check of a drill plan, without starting the drill.

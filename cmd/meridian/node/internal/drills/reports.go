@@ -11,6 +11,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
+// Incidents knows what real failures did to clients.
+type Incidents interface {
+	// Explain adds that to the report of a failover. It returns false if the report should wait.
+	Explain(ctx context.Context, v *policy.EvacuationReport, now int64) bool
+	// Unreported returns the report of an outage that has ended and has none, or nil.
+	Unreported(s *policy.State) *policy.EvacuationReport
+}
+
 // reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits
 // briefly for unreachable nodes, which may be restarting.
 func (d *Runner) reportDrill(ctx context.Context, id string) {
@@ -40,6 +48,8 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 // ReportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an
 // unreported one, which includes the start of a term: a new leader does not know what the others removed without it.
 func (d *Runner) ReportFailovers(ctx context.Context) {
+	defer d.reportOutage(ctx)
+
 	newest := d.env.LastFailover()
 	s := d.State() // read second, so that it includes the decision behind newest
 	if s.Feature < feature.Drill || (d.idle && !newest.After(d.reportedUpTo)) {
@@ -62,12 +72,29 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
 			continue
 		}
+		if d.Incidents != nil && !d.Incidents.Explain(ctx, &v, d.Clock()) {
+			continue
+		}
 		d.TryCommit(ctx, change.PutReport{Report: d.addTail(ctx, d.addResidualTraffic(ctx, v, v.Targets), v.Targets)})
 	}
 
 	d.idle = len(due) == 0 && !pending
 	if d.idle {
 		d.reportedUpTo, d.noted = newest, drill.FailureNotes{}
+	}
+}
+
+// reportOutage writes the report of an outage that no failover's report covers. While one of those is still to come, it
+// waits for up to outageWait.
+func (d *Runner) reportOutage(ctx context.Context) {
+	const outageWait = 2 * time.Minute
+
+	s := d.State()
+	if d.Incidents == nil || s.Feature < feature.Drill {
+		return
+	}
+	if v := d.Incidents.Unreported(s); v != nil && (d.idle || d.Clock()-v.At.Ended > int64(outageWait)) {
+		d.TryCommit(ctx, change.PutReport{Report: *v})
 	}
 }
 

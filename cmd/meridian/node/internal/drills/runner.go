@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
@@ -27,6 +28,10 @@ const (
 type Env interface {
 	// CheckCluster runs the checks of a plan that the state alone cannot answer.
 	CheckCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck
+	// checkDestinations assesses the clients that the drill controls in a state move, for a run that began at since.
+	checkDestinations(s *policy.State, plan *policy.DrillPlan, since int64) []policy.DrillCheck
+	// served returns the snapshot that this node serves, or nil.
+	served() *snapshot.Snapshot
 	// windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
 	// reached. The change removes the drill's targets from the answers or, if back is set, restores them.
 	windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, nodes []string, err error)
@@ -50,11 +55,17 @@ type Env interface {
 // Runner advances drills, and writes the reports of drills and failovers, during one leader term.
 type Runner struct {
 	*leader.Term
+	Incidents Incidents // may be nil
+
 	env          Env
 	reportedUpTo time.Time          // failovers up to this time have been reported
 	noted        drill.FailureNotes // facts collected about failovers that are not reported yet
 	began        time.Time          // start of the leader's term
 	idle         bool               // the last check found no failover to report, now or later
+
+	// Tick owns these.
+	assessed assessment
+	assessAt time.Time
 
 	mu      sync.Mutex
 	running map[taskKey]bool
@@ -115,10 +126,15 @@ func (d *Runner) advance(ctx context.Context, id string) {
 			return
 		}
 
-		if _, due := drill.Next(s, r, d.Clock()); !due {
+		next, due := drill.Next(s, r, d.Clock())
+		if !due {
 			for _, a := range drill.PendingSteps(&r) {
 				d.startRequest(ctx, s, r, a)
 			}
+			d.watchClients(ctx, s, &r)
+			return
+		}
+		if !d.clearStep(ctx, s, &r, next) {
 			return
 		}
 
@@ -175,7 +191,7 @@ func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Dri
 	})
 }
 
-// runRequest runs a step's preflight, window, traffic or webhook request. ok is false if there is no result yet.
+// runRequest runs a step's preflight, outage, window, traffic or webhook request. ok is false if there is no result yet.
 func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.PendingStep) (out change.SettleDrill, ok bool) {
 	out = change.SettleDrill{ID: r.ID, Step: a.Step}
 	switch a.Kind {
@@ -188,6 +204,9 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 			return out, false
 		}
 		out.Until, out.Nodes = until.UnixNano(), nodes
+	case policy.StepOutage:
+		out.Problem, ok = d.awaitMove(ctx, r, a.Step)
+		return out, ok
 	case policy.StepUntilBelow:
 		out.Problem, ok = d.awaitTraffic(ctx, r, a.Step)
 		return out, ok

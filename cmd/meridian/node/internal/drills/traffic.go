@@ -37,6 +37,8 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 		var facts tail.Facts
 		if err != nil || time.Now().Before(closes) {
 			facts.Obstacles = []string{"the TTL window has not closed on every node"}
+		} else {
+			facts = d.destinationFacts(endpoints)
 		}
 		if len(lost) > 0 {
 			facts.Doubts = []string{"cannot reach " + strings.Join(lost, ", ")}
@@ -57,10 +59,7 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 			return fmt.Sprintf("timed out after %v: %s", time.Duration(st.Until-st.StartedAt), verdict.Text), true
 		}
 
-		select {
-		case <-ctx.Done():
-		case <-time.After(trafficInterval):
-		}
+		pause(ctx, trafficInterval)
 	}
 }
 

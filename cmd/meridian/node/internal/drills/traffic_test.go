@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
 
@@ -51,6 +52,8 @@ type envWithRates struct {
 	Env
 	now map[string]float64
 }
+
+func (envWithRates) served() *snapshot.Snapshot { return nil }
 
 func (envWithRates) windowEnd(context.Context, *policy.State, *policy.Drill, uint64, bool) (time.Time, []string, error) {
 	return time.Time{}, nil, nil

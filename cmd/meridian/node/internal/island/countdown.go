@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -19,17 +18,17 @@ type countdown struct {
 	next      time.Time
 }
 
-// step updates the estimates if that is due, and reports whether they changed. Without a leader there are none, because
-// no verdict can change.
-func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.ReportTable, hasLeader bool, now time.Time) (changed bool) {
+// step updates the estimates if that is due, and reports whether they changed. A node that is behind has none, because
+// no verdict reaches it.
+func (c *countdown) step(s *policy.State, list *vantage.CheckList, h *vantage.ReportTable, upToDate bool, now time.Time) (changed bool) {
 	if now.Before(c.next) {
 		return false
 	}
 
 	c.next = now.Add(countdownInterval)
 	var countdowns map[string]units.Duration
-	if list.AnyTTLRange && hasLeader {
-		countdowns = health.TimeToChange(s, list.Checks, list.HasTTLRange, h.Opinions(s, list), list.Rule(true))
+	if list.AnyTTLRange && upToDate {
+		countdowns = h.TimeToChange(s, list)
 	}
 	if maps.Equal(countdowns, c.remaining) {
 		return false

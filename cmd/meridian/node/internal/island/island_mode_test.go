@@ -1,163 +1,291 @@
 package island
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-const (
-	grace = 10 * time.Second
-)
+const grace = 10 * time.Second
 
-// sortedKeys joins the sorted keys of m with spaces.
-func sortedKeys(m map[string]bool) string {
-	return strings.Join(slices.Sorted(maps.Keys(m)), " ")
+// statuses parses one letter for each of the endpoints a, b and c: U for up, D for down, and ? for unknown.
+func statuses(letters string) (list []policy.Status) {
+	for _, r := range letters[:3] {
+		list = append(list, map[rune]policy.Status{'U': policy.Up, 'D': policy.Down}[r])
+	}
+	return list
 }
 
-func TestIsland(t *testing.T) {
-	allUp := map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up}
-	stale := func(h health.VantageReport) health.VantageReport {
-		h.Age = health.DefaultFreshFor + 1
-		return h
+// stateWith returns a state with three nodes and the given verdicts. edit, which may be nil, changes the monitor.
+func stateWith(verdicts string, edit func(*monitor.Monitor)) *policy.State {
+	s := nodetest.State(3)
+	s.Feature = feature.Latest
+	if m, _ := s.Monitors.Get("tcp"); edit != nil {
+		edit(&m.Spec)
+		s.Monitors.Set("tcp", m)
 	}
-	abstains := func(h health.VantageReport) health.VantageReport {
-		h.Abstaining = true
-		return h
+
+	v := statuses(verdicts)
+	return nodetest.WithVerdicts(s, map[string]policy.Status{"web/a@tcp": v[0], "web/b@tcp": v[1], "web/c@tcp": v[2]})
+}
+
+func manual(m *monitor.Monitor)    { m.Resume = monitor.ResumeManual }
+func exclusive(m *monitor.Monitor) { m.Exclusive = true }
+
+// testNode is one node's local view, on its own clock.
+type testNode struct {
+	*Watcher
+	t  *testing.T
+	in inputs
+}
+
+func newTestNode(t *testing.T, id string, s *policy.State) *testNode {
+	n := &testNode{t: t, Watcher: NewWatcher(Deps{Grace: grace, Dir: datadir.New(t.TempDir()), Log: nodetest.DiscardLog()})}
+	n.in = inputs{state: s, list: vantage.NewCheckList(s), self: id, now: time.Unix(1_700_000_000, 0), clock: s.Clock}
+	n.last = &n.in
+	return n
+}
+
+// run lets seconds pass while the node is behind by lag. votes holds the statuses from m1, m2 and so on, each optionally
+// followed by "-old" or "-abstains".
+func (n *testNode) run(seconds int, lag time.Duration, votes string) {
+	n.in.lag, n.in.reports = freshness.Lag{For: lag}, nil
+	for i, text := range strings.Fields(votes) {
+		r := nodetest.Opinions(n.in.state, fmt.Sprint("m", i+1), statuses(text)...)
+		r.Abstaining = strings.HasSuffix(text, "-abstains")
+		if strings.HasSuffix(text, "-old") {
+			r.Age = health.DefaultFreshFor + 1
+		}
+		if r.Vantage == n.in.self {
+			n.in.abstaining = r.Abstaining
+		}
+		n.in.reports = append(n.in.reports, r)
 	}
-	s := nodetest.WithVerdicts(nodetest.State(3), allUp)
+
+	for range seconds {
+		n.in.now = n.in.now.Add(time.Second)
+		n.in.clock += int64(time.Second)
+		n.view.step(&n.in)
+	}
+}
+
+// expect checks which endpoints the node serves, such as "ab".
+func (n *testNode) expect(when, want string) {
+	n.t.Helper()
+	snap, err := snapshot.Compile(nil, n.in.state, n.view.local)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+
+	served := map[string]bool{}
+	snap.Services.At(0).EachServedEndpoint(func(e string, _ uint32) { served[strings.TrimPrefix(e, "endpoint/web/")] = true })
+	if got := strings.Join(slices.Sorted(maps.Keys(served)), ""); got != want {
+		n.t.Errorf("%s: %s serves %q, want %q", when, n.in.self, got, want)
+	}
+}
+
+func (n *testNode) exchange(other *testNode) {
+	n.receive(other.in.self, other.Exchange(n.in.self, n.messageFor(other.in.self)))
+}
+
+func TestIslandVerdicts(t *testing.T) {
+	holdDown := func(m *monitor.Monitor) { m.HoldDown = units.Duration(2 * time.Hour) }
+	needsAll := func(m *monitor.Monitor) {
+		if err := m.Quorum.UnmarshalJSON([]byte("3")); err != nil {
+			t.Fatal(err)
+		}
+	}
+
 	for name, c := range map[string]struct {
-		verdicts   map[string]policy.Status
-		voices     []health.VantageReport
-		leaderless time.Duration
-		blind      bool
-		want       string
+		verdicts, votes, want string
+		monitor               func(*monitor.Monitor)
 	}{
-		"with a leader nothing":   {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, 0, false, ""},
-		"within the grace time":   {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace - 1, false, ""},
-		"quite alone":             {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
-		"blind":                   {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Down)}, grace, true, ""},
-		"two reports, both agree": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
-		"two reports, one agrees": {allUp, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)}, grace, false, ""},
-		"a stale one does not count against": {allUp,
-			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), stale(nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up)), stale(nodetest.Opinions(s, "m3", policy.Up, policy.Up, policy.Up))}, grace, false, "web/a@tcp"},
-		"an abstaining one counts as silent": {allUp,
-			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), abstains(nodetest.Opinions(s, "m2", policy.Up, policy.Up, policy.Up))}, grace, false, ""},
-		"two of three agree": {allUp,
-			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m2", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "m3", policy.Up, policy.Up, policy.Up)}, grace, false, "web/a@tcp"},
-		"who is no member has no vote": {allUp,
-			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up), nodetest.Opinions(s, "x1", policy.Down, policy.Up, policy.Up), nodetest.Opinions(s, "x2", policy.Down, policy.Up, policy.Up)}, grace, false, ""},
-		"no reports": {allUp, nil, grace, false, ""},
-		"it never brings back": {map[string]policy.Status{"web/a@tcp": policy.Down, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up},
-			[]health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Down, policy.Up)}, time.Hour, false, "web/b@tcp"},
-		"what was never judged goes too": {nil, []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Up, policy.Unknown)}, grace, false, "web/a@tcp"},
+		"alone":                        {"UUU", "DUU", "bc", nil},
+		"no reports":                   {"UUU", "", "abc", nil},
+		"abstaining":                   {"UUU", "DDU-abstains", "abc", nil},
+		"abstaining, with a quorum":    {"UUU", "???-abstains DUU DUU", "bc", nil},
+		"a tie":                        {"UUU", "DUU UDU", "bc", nil},
+		"outvoted both ways":           {"UUU", "DUD UDD UDD", "a", nil},
+		"old reports do not count":     {"UUU", "DUU UUU-old UUU-old", "bc", nil},
+		"strangers do not count":       {"UUU", "UUU ??? ??? DUU DUU", "abc", nil},
+		"never judged":                 {"???", "D??", "bc", nil},
+		"a quorum brings back":         {"DUU", "DUU UUU UUU", "abc", nil},
+		"one node does not":            {"DUU", "UUU", "bc", nil},
+		"unless nothing else works":    {"DUU", "UDD", "a", nil},
+		"only another reaches one":     {"UUU", "DDD DDU", "c", nil},
+		"the monitor's quorum applies": {"UUU", "DUU DUU UUU", "abc", needsAll},
+		"too few votes for it":         {"UUU", "DUU DUU", "bc", needsAll},
+		"holdDown applies":             {"DUU", "UUU UUU UUU", "bc", holdDown},
+		"manual resume applies":        {"DUU", "UUU UUU UUU", "bc", manual},
+		"exclusive keeps its holder":   {"UDD", "UUD UUD UUD", "a", exclusive},
+		"exclusive fails over":         {"UDD", "DUD DUD DUD", "b", exclusive},
+		"exclusive fails over alone":   {"UDD", "DUD", "b", exclusive},
 	} {
-		t.Run(name, func(t *testing.T) {
-			s := nodetest.WithVerdicts(nodetest.State(3), c.verdicts)
-			hash := s.Hash()
-			i := island{grace: grace}
+		s := stateWith(c.verdicts, c.monitor)
+		n, hash := newTestNode(t, "m1", s), s.Hash()
+		n.run(1, grace-1, c.votes)
+		if l := n.view.local; len(l.Down)+len(l.Recovered)+len(l.Passing) > 0 {
+			t.Errorf("%s: the node decided within the grace period: %+v", name, l)
+		}
 
-			down, changed := i.step(s, vantage.NewCheckList(s), c.voices, c.leaderless, c.blind, time.Now())
-			if sortedKeys(down) != c.want || changed != (c.want != "") {
-				t.Errorf("leaves out %q (changed: %v), want %q", sortedKeys(down), changed, c.want)
-			}
-			if s.Hash() != hash {
-				t.Error("the replicated state has changed")
-			}
-			if again, changed := i.step(s, vantage.NewCheckList(s), c.voices, c.leaderless, c.blind, time.Now()); changed || sortedKeys(again) != c.want {
-				t.Errorf("repeating the evaluation gives %q (changed: %v)", sortedKeys(again), changed)
-			}
-		})
-	}
-}
-
-// islandStep is the input and expected result of one island update.
-type islandStep struct {
-	after      time.Duration // since the previous step
-	state      *policy.State
-	voices     []health.VantageReport
-	leaderless time.Duration
-	blind      bool
-	want       string
-	changed    bool
-}
-
-func runIsland(t *testing.T, i *island, count []islandStep) {
-	t.Helper()
-	now := time.Unix(1_700_000_000, 0)
-	for n, l := range count {
-		now = now.Add(l.after)
-		down, changed := i.step(l.state, vantage.NewCheckList(l.state), l.voices, l.leaderless, l.blind, now)
-		if sortedKeys(down) != l.want || changed != l.changed {
-			t.Fatalf("step %d leaves out %q (changed: %v), want %q (changed: %v)", n+1, sortedKeys(down), changed, l.want, l.changed)
+		n.run(1, grace, c.votes)
+		n.expect(name, c.want)
+		if n.view.step(&n.in) {
+			t.Errorf("%s: the same inputs changed the view again", name)
+		}
+		if s.Hash() != hash {
+			t.Errorf("%s: the replicated state has changed", name)
 		}
 	}
 }
 
-// Island mode follows the reports and freezes while the node abstains. It ends check by check, or altogether once the
-// leader has had time to decide.
-func TestIslandLife(t *testing.T) {
-	s := nodetest.WithVerdicts(nodetest.State(3), map[string]policy.Status{"web/a@tcp": policy.Up, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up})
-	both := []health.VantageReport{nodetest.Opinions(s, "m1", policy.Down, policy.Down, policy.Up)}
-	well := []health.VantageReport{nodetest.Opinions(s, "m1", policy.Up, policy.Up, policy.Up)}
-	agreed := nodetest.WithVerdicts(nodetest.AtIndex(s, 11), map[string]policy.Status{"web/a@tcp": policy.Down})
-	const second = time.Second
-	t.Run("recovers", func(t *testing.T) {
-		runIsland(t, &island{grace: grace}, []islandStep{
-			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
-			{second, s, well, grace + second, true, "web/a@tcp web/b@tcp", false}, // abstaining, so frozen
-			{time.Minute, s, well, grace + time.Minute, false, "", true},
-			{second, s, well, grace + time.Minute, false, "", false},
-		})
-	})
+func TestOneRegionDoesNotDecideForTwo(t *testing.T) {
+	s := stateWith("UUU", func(m *monitor.Monitor) { m.Quorum.Regions = 2 })
+	for id, region := range map[string]string{"m1": "us", "m2": "us", "m3": "eu"} {
+		m, _ := s.Members.Get(id)
+		m.Region = region
+		s.Members.Set(id, m)
+	}
 
-	t.Run("leader agrees with one", func(t *testing.T) {
-		runIsland(t, &island{grace: grace}, []islandStep{
-			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
-			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false}, // the new leader has not decided yet
-			{second, agreed, both, 0, false, "web/b@tcp", true},
-			{LeaderReturnGrace - second, agreed, both, 0, false, "web/b@tcp", false},
-			{second, agreed, both, 0, false, "", true}, // the leader has had time, and disagrees
-			{second, agreed, both, 0, false, "", false},
-		})
-	})
-
-	t.Run("leader does not stay", func(t *testing.T) {
-		runIsland(t, &island{grace: time.Second}, []islandStep{
-			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
-			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false},
-			{second, s, both, second, false, "web/a@tcp web/b@tcp", false},            // the leader is lost again
-			{LeaderReturnGrace, s, both, second, false, "web/a@tcp web/b@tcp", false}, // so the removals stay
-			{second, s, both, 0, false, "web/a@tcp web/b@tcp", false},                 // and the timer restarts with the next leader
-			{LeaderReturnGrace, s, both, 0, false, "web/a@tcp web/b@tcp", false},      // until its last moment
-			{time.Nanosecond, s, both, 0, false, "", true},
-			{second, s, both, 2 * second, false, "web/a@tcp web/b@tcp", true},                        // island mode again
-			{second, nodetest.AtIndex(s, 12), both, 3 * second, false, "web/a@tcp web/b@tcp", false}, // with a state that arrived late
-		})
-	})
-
-	// A late state agrees with both of the island's verdicts, which must be reported as a change to an empty set.
-	t.Run("a late state agrees", func(t *testing.T) {
-		late := nodetest.WithVerdicts(nodetest.AtIndex(s, 12), map[string]policy.Status{"web/a@tcp": policy.Down, "web/b@tcp": policy.Down})
-		runIsland(t, &island{grace: time.Second}, []islandStep{
-			{0, s, both, grace, false, "web/a@tcp web/b@tcp", true},
-			{second, late, both, grace + second, false, "", true},
-		})
-	})
+	n := newTestNode(t, "m1", s)
+	n.run(1, grace, "DUU DUU UUU")
+	n.expect("while the other region votes up", "abc")
+	n.run(1, grace, "DUU DUU")
+	n.expect("once that region is silent", "bc")
 }
 
-// Island mode ignores signals, which cannot be refreshed without a leader.
+func TestFailureLastsUntilContradicted(t *testing.T) {
+	for name, votes := range map[string]string{"outvoted": "DUU UUU UUU", "its own probes pass": "UUU"} {
+		n := newTestNode(t, "m1", stateWith("UUU", nil))
+		n.run(1, grace, "DUU")
+		failed := n.in.clock
+
+		n.run(600, 0, "DUU ?UU ?UU")
+		n.expect("with a leader but no votes", "bc")
+		if v, _ := n.view.local.Apply(n.in.state).Verdicts.Get("web/a@tcp"); v.Since != failed {
+			t.Errorf("the failure is dated %d, want %d", v.Since, failed)
+		}
+
+		n.run(2, 0, "DUU UUU UUU")
+		n.expect("before paused nodes have probed again", "bc")
+		n.run(60, 0, votes)
+		n.expect(name, "abc")
+	}
+}
+
+// A node was cut off with a, which then died. The leader knows, and the node's removals of b and c must not leave only a.
+func TestReturningNodeAvoidsItsDeadRegion(t *testing.T) {
+	n := newTestNode(t, "m1", stateWith("UUU", nil))
+	n.run(1, grace, "UDD")
+	n.in.state = stateWith("DUU", nil)
+	n.run(1, 0, "DDD DUU")
+	n.expect("before its own probes pass", "bc")
+}
+
+func TestFailureSurvivesRestart(t *testing.T) {
+	old := newTestNode(t, "m1", stateWith("UUU", nil))
+	old.run(1, grace, "DUU")
+	old.Save(t.Context())
+
+	restart := func(edit func(*monitor.Monitor)) *testNode {
+		n := newTestNode(t, "m1", stateWith("UUU", edit))
+		n.Dir = old.Dir
+		n.Load(n.in.state)
+		n.run(1, time.Second, "???")
+		return n
+	}
+	restart(nil).expect("after a restart", "bc")
+	restart(func(m *monitor.Monitor) { m.TCP.Port++ }).expect("with another monitor", "abc")
+
+	for _, damaged := range []string{"", "[{", "[null]", `[{"check": "web/a@tcp", "status": "down"}]`} {
+		if err := old.Dir.Write(datadir.IslandFile, []byte(damaged)); err != nil {
+			t.Fatal(err)
+		}
+		restart(nil).expect("with the file "+damaged, "abc")
+	}
+}
+
+func TestLeaderAdoptsFailure(t *testing.T) {
+	for name, c := range map[string]struct {
+		meanwhile, afterwards string // the votes that the leader has
+		level                 int
+		adopted               bool
+		want                  string
+	}{
+		"still dead":              {afterwards: "DUU ?UU ?UU", level: feature.Islands, adopted: true, want: "bc"},
+		"back before the nodes":   {afterwards: "UUU UUU UUU", level: feature.Islands, adopted: true, want: "bc"},
+		"only out of reach":       {meanwhile: "??? UUU UUU", afterwards: "UUU UUU UUU", level: feature.Islands, want: "abc"},
+		"before the first probes": {afterwards: "DUU", level: feature.Islands, want: "bc"},
+		"below the feature level": {afterwards: "UUU UUU UUU", level: feature.Islands - 1, want: "abc"},
+	} {
+		s := stateWith("UUU", manual)
+		s.Feature = c.level
+		survivor, leader := newTestNode(t, "m1", s), newTestNode(t, "m2", s)
+		survivor.run(60, grace, "DUU")
+		leader.run(60, 0, c.meanwhile)
+
+		adopted := false
+		for range 12 {
+			survivor.run(1, 0, c.afterwards)
+			leader.run(1, 0, c.afterwards)
+			survivor.exchange(leader)
+			adopted = adopted || leader.view.island.adoptable(&leader.in)["web/a@tcp"].Status == policy.Down
+		}
+
+		if adopted != c.adopted {
+			t.Errorf("%s: adopted is %v, want %v", name, adopted, c.adopted)
+		}
+		survivor.expect(name, c.want)
+		leader.expect(name, c.want)
+	}
+}
+
+func TestOverdueDrainGivesWay(t *testing.T) {
+	s := stateWith("UUU", nil)
+	s.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.Drain, Target: "endpoint/web/c", ExpiresAt: s.Clock + int64(time.Minute)})
+	n := newTestNode(t, "m1", s)
+
+	n.run(1, grace, "DDU")
+	n.expect("before its end", "ab")
+	n.run(60, grace, "DDU")
+	n.expect("after its end", "c")
+	n.run(1, grace, "UDU")
+	n.expect("while something else works", "a")
+	n.run(1, grace, "DDD")
+	n.expect("while its endpoint fails too", "ab")
+}
+
+func TestSuspendedDrainMovesNoWriters(t *testing.T) {
+	database := func(m *monitor.Monitor) { m.TCP, m.Redis = nil, &monitor.RedisCheck{Role: monitor.RolePrimary} }
+	for want, edit := range map[string]func(*monitor.Monitor){"ac": nil, "a": database} {
+		s := stateWith("UDU", edit)
+		s.Controls.Set("c1", policy.Control{ID: "c1", Action: policy.Drain, Target: "endpoint/web/c"})
+		n := newTestNode(t, "m1", s)
+		n.view.local.Suspended = []string{"c1"}
+		n.expect("with the drain suspended", want)
+	}
+}
+
+// Island mode ignores signals, which cannot be refreshed on a node that is behind.
 func TestIslandSignals(t *testing.T) {
 	s := nodetest.WithVerdicts(nodetest.StateWithSignal(3), map[string]policy.Status{"web/a@billing": policy.Up, "web/a@tcp": policy.Up})
-	i := island{grace: grace}
-	if down, changed := i.step(s, vantage.NewCheckList(s), []health.VantageReport{}, time.Hour, false, time.Now()); changed || len(down) > 0 {
+	n := newTestNode(t, "m1", s)
+	n.run(1, time.Hour, "")
+	if down := n.view.local.Down; len(down) > 0 {
 		t.Errorf("it takes out %v", down)
 	}
 }

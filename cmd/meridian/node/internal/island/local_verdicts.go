@@ -8,42 +8,62 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // localView holds a node's own conclusions about endpoints, for when the replicated verdicts may be out of date.
 type localView struct {
-	island  island
+	island  *island
 	writers writerGuard
-	local   snapshot.Local // only Down, Passing and Writers are set
+	local   snapshot.Local // only the fields that apply copies are set
 }
 
-// newLocalView returns a view that overrides verdicts after the node has had no leader for grace.
+// newLocalView returns a view that overrides verdicts after the node has been behind for grace.
 func newLocalView(grace time.Duration) *localView {
-	return &localView{island: island{grace: grace}, writers: writerGuard{grace: grace}}
+	return &localView{island: newIsland(grace), writers: writerGuard{grace: grace}}
 }
 
-// step updates the view of the node with the given member ID, and reports whether it changed.
-func (v *localView) step(s *policy.State, list *vantage.CheckList, self string, opinions []health.VantageReport, leaderless time.Duration, abstaining bool, now time.Time) bool {
-	v.island.self, v.writers.self = self, self
-	down, removed := v.island.step(s, list, opinions, leaderless, abstaining, now)
-	moved := v.writers.step(s, list, opinions, leaderless, now)
-	if !removed && !moved && maps.Equal(v.island.fallbacks, v.local.Passing) {
-		return false
+// step updates the view, and reports whether it changed.
+func (v *localView) step(in *inputs) bool {
+	v.island.step(in)
+	v.writers.self = in.self
+	moved := v.writers.step(in.state, in.list, in.reports, in.lag, in.now)
+
+	was := v.local
+	v.local = v.island.result
+	v.local.Writers = v.writers.byPool
+	v.local.Overdue = overdueDrains(in, was.Overdue)
+	if in.lag.For > v.writers.grace { // it would not learn of an abort
+		v.local.Overdue = append(v.local.Overdue, in.state.OutageControls()...)
 	}
-	v.local = snapshot.Local{Down: down, Passing: v.island.fallbacks, Writers: v.writers.byPool}
-	return true
+
+	sameVerdict := func(a, b policy.Verdict) bool { return a.Ramp == b.Ramp && a.Standing == b.Standing }
+	return moved || !maps.Equal(was.DownSince, v.local.DownSince) || !maps.Equal(was.Passing, v.local.Passing) ||
+		!maps.EqualFunc(was.Recovered, v.local.Recovered, sameVerdict) || !slices.Equal(was.Overdue, v.local.Overdue)
+}
+
+// overdueDrains returns the IDs of the drains whose time has passed while the node was behind. Those in earlier stay
+// overdue until the leader has lifted them.
+func overdueDrains(in *inputs, earlier []string) (ids []string) {
+	for id, c := range in.state.Controls.Refs {
+		expired := c.Action == policy.Drain && c.ExpiresAt != 0 && c.ExpiresAt <= in.clock
+		if expired && (in.lag.For > 0 || slices.Contains(earlier, id)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // apply copies the view into a node's local inputs.
 func (v *localView) apply(l *snapshot.Local) {
 	l.Down = v.local.Down
+	l.DownSince = v.local.DownSince
+	l.Recovered = v.local.Recovered
 	l.Passing = v.local.Passing
 	l.Writers = v.local.Writers
+	l.Overdue = v.local.Overdue
 }
 
 // events describes how the view differs from an earlier value of local.
@@ -55,9 +75,19 @@ func (v *localView) events(s *policy.State, was snapshot.Local) (list []notifica
 		}
 		text := "this node follows the cluster's verdicts again"
 		if len(names) > 0 {
-			text = fmt.Sprintf("no leader: in island mode, this node has removed %s from its answers", strings.Join(names, ", "))
+			text = fmt.Sprintf("in island mode, this node has removed %s from its answers", strings.Join(names, ", "))
 		}
 		list = append(list, notification.Event{Type: "island", Index: s.Index, Text: text, Data: names})
+	}
+
+	for _, id := range v.local.Overdue {
+		if c, _ := s.Controls.Get(id); !slices.Contains(was.Overdue, id) {
+			text := fmt.Sprintf("the drain of %s (%s) has expired while this node is behind, so it gives way if nothing else works", c.Target, id)
+			if c.Action != policy.Drain {
+				text = fmt.Sprintf("in island mode, this node has ended the simulated outage of %s (drill %s)", c.Target, c.Drill)
+			}
+			list = append(list, notification.Event{Type: "island", Index: s.Index, Object: "control/" + id, Text: text})
+		}
 	}
 
 	pools := slices.AppendSeq(slices.Collect(maps.Keys(was.Writers)), maps.Keys(v.local.Writers))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -28,7 +29,7 @@ type writerGuard struct {
 
 	list  *vantage.CheckList // the list that pools was built from
 	pools []*rolePool
-	until time.Time // LeaderReturnGrace from when the node last had no leader
+	until time.Time // LeaderReturnGrace from when the node last missed verdicts
 	next  time.Time
 }
 
@@ -52,8 +53,8 @@ func (c primaryClaim) sameCluster(other primaryClaim) bool {
 }
 
 // step recomputes the writers of each pool, and reports whether they changed.
-func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []health.VantageReport, leaderless time.Duration, now time.Time) bool {
-	if leaderless > 0 {
+func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []health.VantageReport, lag freshness.Lag, now time.Time) bool {
+	if g.missesVerdicts(lag) {
 		g.until = now.Add(LeaderReturnGrace)
 	}
 	if now.After(g.until) && len(g.byPool) == 0 && now.Before(g.next) {
@@ -64,7 +65,7 @@ func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []
 	g.indexPools(list)
 	of := map[string]steer.Writers{}
 	for _, p := range g.pools {
-		if w := g.decide(s, p, opinions, leaderless, now); w != (steer.Writers{}) {
+		if w := g.decide(s, p, opinions, lag, now); w != (steer.Writers{}) {
 			of[p.name] = w
 		}
 	}
@@ -75,6 +76,11 @@ func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []
 
 	g.byPool = of
 	return true
+}
+
+// missesVerdicts reports whether the node cannot count on hearing of a promotion from the leader.
+func (g *writerGuard) missesVerdicts(lag freshness.Lag) bool {
+	return lag.Leaderless > 0 || lag.For >= g.grace
 }
 
 // indexPools finds the pools with roles in a list of checks.
@@ -103,7 +109,7 @@ func (g *writerGuard) indexPools(list *vantage.CheckList) {
 }
 
 // decide returns where this node sends the writers of a pool.
-func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.VantageReport, leaderless time.Duration, now time.Time) steer.Writers {
+func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.VantageReport, lag freshness.Lag, now time.Time) steer.Writers {
 	spec := s.Pools.Ref(p.name)
 	if spec == nil || s.HasRouters(&spec.Spec) {
 		return steer.Writers{}
@@ -112,7 +118,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	known, _ := s.Primaries.Get(p.name)
 	agreed := primaryClaim{known.Endpoint, policy.ReplicationStatus{Term: known.Term, Cluster: known.Cluster}}
 	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
-	isolated := !now.After(g.until) // it has no leader, or may not have caught up with one yet
+	isolated := !now.After(g.until) // it is behind, or the leader may not have decided yet
 	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || (!isolated && !newer(f)) {
 		p.followed = primaryClaim{}
 	}
@@ -128,15 +134,17 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	case !confirmed:
 	case named.endpoint == agreed.endpoint:
 		p.followed = primaryClaim{}
-	case leaderless > 0, missed && (isolated || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
+	case g.missesVerdicts(lag), missed && (isolated || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
 		p.followed = named
 	}
 
 	w := steer.Writers{Primary: p.followed.endpoint}
 	switch {
 	case confirmed || !seen.probed:
-	case leaderless >= g.grace:
+	case lag.Leaderless >= g.grace:
 		w.Unconfirmed = true
+	case lag.For >= g.grace:
+		w.Unconfirmed = !slices.Equal(seen.claimants, []string{cmp.Or(p.followed, agreed).endpoint})
 	case isolated && g.byPool[p.name].Unconfirmed: // until the state is seen to be right
 		w.Unconfirmed = !slices.Equal(seen.claimants, []string{agreed.endpoint})
 	}
@@ -220,7 +228,7 @@ func (obs *poolObservation) managerPrimary(last primaryClaim) (named primaryClai
 func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 	known, _ := s.Primaries.Get(pool)
 	spec := s.Pools.Ref(pool)
-	const silent = "pool %s: this node has no leader, and no cluster manager confirms a primary, so "
+	const silent = "pool %s: this node is behind the cluster, and no cluster manager confirms a primary, so "
 	switch {
 	case !w.Unconfirmed && w.Primary == "":
 		return fmt.Sprintf("pool %s: this node sends writers to the cluster's primary again", pool)
@@ -238,10 +246,10 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 // manager.
 func AddWriterAlarms(a *policy.Alarms, s *policy.State, of map[string]steer.Writers) {
 	for _, pool := range slices.Sorted(maps.Keys(of)) {
-		add := a.AddWarning
+		add := a.RaiseWarning
 		if of[pool].Unconfirmed {
-			add = a.AddCritical
+			add = a.RaiseCritical
 		}
-		add("%s", describeWriters(s, pool, of[pool]))
+		add("primary-unconfirmed", "%s", describeWriters(s, pool, of[pool]))
 	}
 }

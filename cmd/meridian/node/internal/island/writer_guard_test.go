@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
@@ -51,12 +52,36 @@ func TestWriterGuard(t *testing.T) {
 
 		for i, m := range moments {
 			now = now.Add(m.after)
-			g.step(s, list, []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, m.leaderless, now)
+			g.step(s, list, []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, freshness.Lag{For: m.leaderless, Leaderless: m.leaderless}, now)
 			var alarms policy.Alarms
 			AddWriterAlarms(&alarms, s, g.byPool)
 			if g.byPool["web"] != m.want || (len(alarms.Critical) > 0) != m.want.Unconfirmed {
 				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, g.byPool["web"], alarms.Critical, m.want)
 			}
+		}
+	}
+}
+
+func TestWritersOnLaggingNode(t *testing.T) {
+	s := nodetest.State(3)
+	s.Monitors.Set("tcp", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "tcp", Redis: &monitor.RedisCheck{Role: monitor.RoleObserve}}})
+	s.Primaries.Set("web", policy.Primary{Endpoint: "a"})
+	primary := policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}}
+	replica := policy.Opinion{Status: policy.Up, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
+
+	for name, c := range map[string]struct {
+		a, b        policy.Opinion
+		unconfirmed bool
+	}{
+		"its primary is the only one": {primary, replica, false},
+		"there are two":               {primary, primary, true},
+		"there is another":            {replica, primary, true},
+	} {
+		g := writerGuard{grace: grace, self: "m1"}
+		reports := []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{c.a, c.b, replica}}}
+		g.step(s, vantage.NewCheckList(s), reports, freshness.Lag{For: grace}, time.Now())
+		if got := g.byPool["web"].Unconfirmed; got != c.unconfirmed {
+			t.Errorf("%s: unconfirmed is %v, want %v", name, got, c.unconfirmed)
 		}
 	}
 }

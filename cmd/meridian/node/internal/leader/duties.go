@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
@@ -11,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 const (
@@ -28,15 +30,20 @@ type Duties struct {
 	Checks      func(*policy.State) *vantage.CheckList
 	Promote     func(context.Context) error // maintains Raft's configuration
 	Upgrade     *UpgradeTimer
-	RollCookies func(context.Context)   // advances the cookie key rollover
-	Validated   *change.ValidationCache // may be nil
+	RollCookies func(context.Context)     // advances the cookie key rollover
+	Validated   *change.ValidationCache   // may be nil
+	Published   func() *snapshot.Snapshot // may be nil
+	// Adoptable returns, by check ID, the verdicts that adopt failures which nodes found in island mode. It may be nil.
+	Adoptable func(s *policy.State, clock int64) map[string]policy.VerdictChange
 
 	startClock    int64 // the state's clock at the start of the term
 	startTime     time.Time
 	auditHead     string // the audit head that was logged last
 	auditHeadAt   int64
-	trials        map[string]*change.CanaryCache // compiled canaries, by draft ID
-	lastRampCheck int64                          // the state's clock when gradual controls were last checked
+	trials        map[string]*change.CanaryCache  // compiled canaries, by draft ID
+	lastRampCheck int64                           // the state's clock when gradual controls were last checked
+	recovered     atomic.Pointer[map[string]bool] // see findRecovered
+	recoveredAt   policy.Position                 // of the snapshot that it is from
 }
 
 // Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
@@ -44,7 +51,11 @@ func (d *Duties) Begin() { d.startClock, d.startTime = d.Clock(), time.Now() }
 
 // Steps returns the duties other than DecideVerdicts, which waits for none of them.
 func (d *Duties) Steps() []timing.Step {
-	return []timing.Step{{Interval: SlowTick, Do: d.maintainMembers}, {Interval: SlowTick, Do: d.maintainState}}
+	return []timing.Step{
+		{Interval: SlowTick, Do: d.maintainMembers},
+		{Interval: SlowTick, Do: d.maintainState},
+		{Interval: SlowTick, Do: d.findRecovered},
+	}
 }
 
 // maintainMembers is a step of its own, because it may wait for a hung joining node.

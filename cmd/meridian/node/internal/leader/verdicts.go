@@ -3,8 +3,10 @@ package leader
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -18,14 +20,63 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 	list := d.Checks(s)
 	rule := list.Rule(true)
 	rule.Began = d.startClock
+	if found := d.recovered.Load(); found != nil {
+		rule.RecoveredUnderLoad = *found
+	}
 
 	edges := health.Step(s, list.Checks, d.Reports.Opinions(s, list), rule, d.Clock())
-	if len(edges) == 0 {
+	if d.Adoptable != nil {
+		edges = withAdopted(edges, d.Adoptable(s, d.Clock()))
+	}
+	if len(edges) > 0 {
+		d.TryCommit(ctx, change.RecordVerdicts{Edges: limitToOneEntry(edges)})
+	}
+	return d.detectOutage(ctx, s, list) || len(edges) > 0
+}
+
+// detectOutage counts the votes in a simulated outage, proposes the endpoints that they newly find down, and reports
+// whether there were any.
+func (d *Duties) detectOutage(ctx context.Context, s *policy.State, list *vantage.CheckList) bool {
+	o := d.Reports.Outage(s, list)
+	if o == nil {
 		return false
 	}
 
-	d.TryCommit(ctx, change.RecordVerdicts{Edges: limitToOneEntry(edges)})
+	found := o.Detect(s, d.Reports.SimulatedOpinions(s, o), d.Clock())
+	if len(found) == 0 {
+		return false
+	}
+
+	d.TryCommit(ctx, change.DetectOutage{ID: o.Drill, Endpoints: found[:min(len(found), health.MaxEntryVerdicts)]})
 	return true
+}
+
+// withAdopted adds adopted failures to the edges, except where the votes have the same result. It modifies both.
+func withAdopted(edges []policy.VerdictChange, adopted map[string]policy.VerdictChange) []policy.VerdictChange {
+	for i, e := range edges {
+		if failure, ok := adopted[e.Check]; ok && e.Status != policy.Down {
+			edges[i] = failure
+		}
+		delete(adopted, e.Check)
+	}
+
+	for _, check := range slices.Sorted(maps.Keys(adopted)) {
+		edges = append(edges, adopted[check])
+	}
+	return edges
+}
+
+// findRecovered notes the unreliable endpoints that have stopped failing with all their clients. It evaluates services,
+// so DecideVerdicts only reads its latest result.
+func (d *Duties) findRecovered(context.Context) {
+	if d.Published == nil {
+		return
+	}
+
+	if snap := d.Published(); snap != nil && snap.Position != d.recoveredAt {
+		d.recoveredAt = snap.Position
+		d.recovered.Store(new(snap.RecoveredUnderLoad()))
+	}
 }
 
 // limitToOneEntry returns as many verdict changes as fit in one log entry, failures first.

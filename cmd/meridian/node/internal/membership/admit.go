@@ -7,7 +7,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -47,12 +46,10 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	}
 
 	actor := "node/" + m.Config.Node
-	next := policy.Member{
+	next := atLevel(policy.Member{
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
-	}
-	if !next.Agent && s.Feature < feature.Health {
-		next.Budget = 0 // announced later
-	}
+		DNSAddress: r.DNSAddress,
+	}, s.Feature)
 
 	body := change.PutMember{Member: next}
 	if err := next.Check(); err != nil {
@@ -80,6 +77,13 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 		}
 		if id != r.Replaces && m.mayBeRunning(id) {
 			return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, `a node %q is in the cluster and alive at %s, so that name is taken; give the joining node another name in its "node" setting`, member.Node, member.Cluster)
+		}
+
+		if id != r.Replaces {
+			joiner := policy.Member{Cluster: r.ClusterAddr, DNS: r.DNS, DNSAddress: r.DNSAddress}
+			if err := m.CheckStopped(ctx, member, joiner); err != nil {
+				return peer.JoinReply{}, err
+			}
 		}
 
 		m.Log.Warn("a node is rejoining with an empty data directory; removing its old membership", "member", member.Node, "old", id, "new", r.NodeID)

@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -24,17 +23,15 @@ const (
 // RunMaintenance keeps the node's member record current, saves the cluster clock and renews the node's certificate,
 // until ctx is done.
 func (m *Manager) RunMaintenance(ctx context.Context) error {
+	defer m.saveClock(ctx) // a short run, such as that of meridian init, may not have saved it yet
+
 	var failed time.Time
 	return timing.Every(ctx, MaintenanceInterval, func() {
 		if err := m.announce(ctx); err != nil && ctx.Err() == nil {
 			m.Log.Warn("could not send this node's details to the cluster; retrying", "error", err)
 		}
 
-		if store := m.store.Load(); store != nil {
-			if err := store.SyncClock(ctx); err != nil {
-				m.Log.Debug("could not save the cluster clock; retrying", "error", err)
-			}
-		}
+		m.saveClock(ctx)
 
 		if time.Since(failed) < renewRetry {
 			return
@@ -46,17 +43,28 @@ func (m *Manager) RunMaintenance(ctx context.Context) error {
 	})
 }
 
+// saveClock saves the cluster clock, from which the next process counts its downtime.
+func (m *Manager) saveClock(ctx context.Context) {
+	if store := m.store.Load(); store != nil {
+		if err := store.SyncClock(ctx); err != nil {
+			m.Log.Debug("could not save the cluster clock", "error", err)
+		}
+	}
+}
+
 // announce updates this node's member record if its addresses, region or feature level have changed. A node that has
 // moved may have no leader, because the leader calls its old address. It then sends the record through any other node.
 func (m *Manager) announce(ctx context.Context) error {
 	record, ok := m.State().Members.Get(m.ID.Get())
-	next := m.ownRecord()
+	next := atLevel(m.ownRecord(), m.State().Feature)
 	next.Voter = record.Voter
-	if m.State().Feature < feature.Health {
-		next.Budget = 0 // an older node could not decode it
-	}
 	if m.store.Load() == nil || !ok || reflect.DeepEqual(record, next) {
 		return nil
+	}
+	if !m.hasMoved() { // a copy with the original's cluster address must not overwrite its other details
+		if err := m.checkCopy(ctx); err != nil {
+			return err
+		}
 	}
 	if m.Leaders.Leaderless() == 0 {
 		return m.commitRecord(ctx, next)
@@ -102,6 +110,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		member.Node = record.Node
 		member.API = ""
 		member.DNS = nil
+		member.DNSAddress = ""
 	}
 	if reflect.DeepEqual(member, record) {
 		return nil, nil
@@ -110,6 +119,11 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		return nil, apierr.Errorf(apierr.TooMany, "a node or agent may update its own details (such as its addresses) only once every %v, and this update came too soon; it will retry by itself", MaintenanceInterval)
 	}
 
+	if !member.Agent && member.Cluster != record.Cluster {
+		if err := m.checkMove(ctx, member); err != nil {
+			return nil, err
+		}
+	}
 	return nil, m.commitRecord(ctx, member)
 }
 

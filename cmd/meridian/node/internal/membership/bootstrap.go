@@ -147,6 +147,12 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	}, nil
 }
 
+// startupFiles may be in a data directory that has never belonged to a cluster, because any start may create them.
+var startupFiles = []string{
+	datadir.JournalDir, datadir.HistoryDir, datadir.GeoDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile,
+	datadir.TemporaryCertFile, datadir.EnrollingDir, crashloop.File, policy.SocketName, "lost+found",
+}
+
 // checkDataDirEmpty returns an error if the data directory holds anything that a previous cluster may have left.
 func (m *Manager) checkDataDirEmpty() error {
 	list, err := os.ReadDir(m.Config.DataDir)
@@ -155,7 +161,7 @@ func (m *Manager) checkDataDirEmpty() error {
 	}
 
 	for _, f := range list {
-		if !slices.Contains([]string{datadir.JournalDir, datadir.HistoryDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile, datadir.TemporaryCertFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // every start may create these
+		if !slices.Contains(startupFiles, f.Name()) {
 			return apierr.Errorf(apierr.Conflict, "the setting \"bootstrap: true\" needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", m.Config.DataDir, f.Name())
 		}
 	}

@@ -260,7 +260,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 	began := time.Now()
 	a.Run(ctx)
 	if ctx.Err() == nil && !m.IsRemoved() {
-		m.Log.Info("this node has caught up", "index", a.Position().Index, "after", time.Since(began).Round(time.Millisecond))
+		m.Log.Info("this node has finished starting", "index", a.Position().Index, "after", time.Since(began).Round(time.Millisecond))
 		if err := m.announce(ctx); err != nil {
 			m.Log.Debug("could not send this node's details to the cluster; retrying", "error", err)
 		}

@@ -18,8 +18,16 @@ func (m *Manager) obtainIdentity(ctx context.Context) (bootstrap *change.Change,
 	id := m.Dir.ReadID(datadir.ServerIDFile)
 	votes := raftstore.HasRaftState(m.Dir.Path(datadir.RaftDir))
 	identity, damage := m.loadIdentity(id)
+	if identity != nil {
+		m.useIdentity(identity) // without a Raft log, only until there is a new one, so that its reports count
+		if !votes || m.hasMoved() {
+			if err := m.checkCopy(ctx); err != nil {
+				return nil, false, err
+			}
+		}
+	}
+
 	if identity != nil && votes {
-		m.useIdentity(identity)
 		m.repairIDFiles(identity.NodeID)
 		return nil, false, nil
 	}
@@ -133,10 +141,6 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 		if damage != nil {
 			text += fmt.Sprintf(" (%v)", damage)
 		}
-	}
-
-	if identity != nil {
-		m.useIdentity(identity) // keep the old identity until there is a new one, so that its reports count
 	}
 
 	switch {

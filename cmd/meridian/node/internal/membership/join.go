@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -29,12 +30,12 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	known, proof := m.State().Index > 0, m.Token != "" || m.Port.Identity() != nil
 	switch {
 	case len(addrs) == 0 && !known:
-		return apierr.Errorf(apierr.Invalid, "this node is not in a cluster: set cluster.bootstrap: true to start one, or list the cluster ports of existing nodes in cluster.join")
+		return apierr.Errorf(apierr.Invalid, "this node is not in a cluster: to join one, or to return to it after losing the data, run meridian join or set cluster.join; to create a new one, run meridian init or set cluster.bootstrap: true")
 	case !proof && !known:
 		if p := m.problemText.Load(); p != nil { // it was a member before
 			return apierr.Errorf(apierr.Invalid, "%s", *p)
 		}
-		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory", strings.Join(addrs, ", "))
+		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory. Or run meridian join", strings.Join(addrs, ", "))
 	case len(addrs) == 0 || !proof:
 		<-ctx.Done() // keep serving the journal; the remedy has been logged
 		return ctx.Err()
@@ -101,11 +102,9 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 		return err
 	}
 
-	member := m.ownRecord()
-	reply, err := m.requestJoin(ctx, addr, peer.JoinRequest{
-		NodeID: id, NodeLabel: member.Node, Region: member.Region, ClusterAddr: member.Cluster, APIAddr: member.API, DNS: member.DNS, CSR: csr, Feature: member.Feature,
-		Budget: member.Budget, Replaces: m.previousID(),
-	})
+	request := joinRequest(m.Config, id, csr)
+	request.Replaces = m.previousID()
+	reply, err := m.requestJoin(ctx, addr, request)
 	if err != nil {
 		return err
 	}
@@ -137,6 +136,15 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	m.useIdentity(identity)
 	m.Log.Info("this node has joined the cluster", "cluster", reply.ClusterID, "at", addr)
 	return nil
+}
+
+// joinRequest returns the request by which a node with the given configuration asks to be admitted under id.
+func joinRequest(c nodeconfig.Config, id string, csr []byte) peer.JoinRequest {
+	member := MemberRecord(c, id)
+	return peer.JoinRequest{
+		NodeID: id, NodeLabel: member.Node, Region: member.Region, ClusterAddr: member.Cluster, APIAddr: member.API,
+		DNS: member.DNS, DNSAddress: nodeconfig.DNSAddress(c), CSR: csr, Feature: member.Feature, Budget: member.Budget,
+	}
 }
 
 // requestJoin asks the node at addr to admit this one. It authenticates with the node's certificate if it has one, and

@@ -72,6 +72,9 @@ type Deps struct {
 	Log       *slog.Logger
 	Registry  *prometheus.Registry
 
+	// CheckStopped returns an error if a member's DNS address still answers, and is no other or joining member's.
+	CheckStopped func(ctx context.Context, m policy.Member, joining ...policy.Member) error
+
 	OnState   func(*policy.State)                     // receives the store's visible state whenever that may have changed
 	OnCommit  func(*policy.State)                     // receives the state after every commit
 	OnRemoved func()                                  // called once Raft has stopped after this node's removal
@@ -81,6 +84,7 @@ type Deps struct {
 // Manager makes a node a member of its cluster and keeps it one. It owns the Raft store.
 type Manager struct {
 	Deps
+	Instance string // tells this process from one that runs on a copy of its data
 
 	store             atomic.Pointer[raftstore.Store] // nil while Raft is not running
 	problemText       atomic.Pointer[string]          // why the node is not taking part, or how to repair it
@@ -97,7 +101,7 @@ type Manager struct {
 
 // New returns a Manager. Nothing happens until its Run methods are called.
 func New(deps Deps) *Manager {
-	return &Manager{Deps: deps, rejoinReason: make(chan string, 1), removed: make(chan struct{})}
+	return &Manager{Deps: deps, Instance: datadir.RandomID(), rejoinReason: make(chan string, 1), removed: make(chan struct{})}
 }
 
 // RaftStore returns the Raft store, or nil while Raft is not running.
@@ -245,6 +249,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
 			m.Port.ServeJoin(m.handleJoin, m.joinKeys)
 			m.Port.ServeRejoin(m.HandleRejoin)
+			m.Port.Handle(callCancelJoin, m.handleCancelJoin)
 			m.serveClusterKey()
 			serving = true
 		}
@@ -265,9 +270,26 @@ func (m *Manager) runStore(outer context.Context) error {
 }
 
 // ownRecord returns this node's member record, as its configuration describes it.
-func (m *Manager) ownRecord() policy.Member { return MemberRecord(m.Config, m.ID.Get()) }
+func (m *Manager) ownRecord() policy.Member {
+	member := MemberRecord(m.Config, m.ID.Get())
+	member.DNSAddress = nodeconfig.DNSAddress(m.Config)
+	return member
+}
 
-// MemberRecord returns the member record of a node with the given configuration and ID.
+// atLevel returns a node's record without the fields that the nodes of a feature level cannot decode. The node
+// announces them once the level is raised.
+func atLevel(member policy.Member, level int) policy.Member {
+	if level < feature.Health && !member.Agent {
+		member.Budget = 0
+	}
+	if level < feature.Islands || member.Agent {
+		member.DNSAddress = ""
+	}
+	return member
+}
+
+// MemberRecord returns the member record of a node with the given configuration and ID. It lacks the DNS address, which
+// not every feature level can store.
 func MemberRecord(c nodeconfig.Config, id string) policy.Member {
 	return policy.Member{
 		ID: id, Node: c.Node, Region: c.Region, Cluster: c.Cluster.Advertise, API: c.API.Listen,

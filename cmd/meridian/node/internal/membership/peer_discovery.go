@@ -87,7 +87,7 @@ func (d *peerDiscovery) addAlarms(a *policy.Alarms) {
 	defer d.mu.Unlock()
 	for _, at := range slices.Sorted(maps.Keys(d.diverged)) {
 		if d.diverged[at] {
-			a.AddCritical("%s is in another cluster: a disaster recovery split the original cluster into two, and the two have diverged. Choose one to keep. Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
+			a.RaiseCritical("cluster-split", "%s is in another cluster: a disaster recovery split the original cluster into two, and the two have diverged. Choose one to keep. Stop the other's nodes, and start each with an empty data directory, cluster.join and MERIDIAN_TOKEN", at)
 		}
 	}
 }

@@ -48,6 +48,7 @@ type RecoveryPeer struct {
 	policy.Member
 	Answers bool // it responded, and the other fields come from it
 	epoch   uint64
+	stuck   bool // like this node, it cannot apply the log, so its vote, its leader and its later entries are of no use
 	raftstore.Standing
 }
 
@@ -82,7 +83,7 @@ func NewRecovery(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (
 	}
 
 	r.queryPeers(ctx)
-	if slices.ContainsFunc(r.others, func(m RecoveryPeer) bool { return m.Led }) { // its leader may have died a moment ago
+	if slices.ContainsFunc(r.others, func(m RecoveryPeer) bool { return m.Led && !m.stuck }) { // its leader may have died a moment ago
 		select {
 		case <-time.After(raftstore.LeaderContactTimeout):
 		case <-ctx.Done():
@@ -137,20 +138,13 @@ func (r *Recovery) openPort(listener net.Listener) error {
 	if err != nil {
 		return err
 	}
-	if r.port, err = peer.New(peer.Config{Listener: listener, Identity: identity, Logger: r.log}); err != nil {
+
+	port, stop, err := StartPort(peer.Config{Listener: listener, Identity: identity, Logger: r.log})
+	if err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = r.port.Run(ctx)
-	}()
-	r.stop = func() {
-		cancel()
-		<-ended
-	}
+	r.port, r.stop = port, stop
 	return nil
 }
 
@@ -187,6 +181,7 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 			at := RecoveryPeer{Member: reply.Member, Answers: true, epoch: reply.Published.Epoch}
 			at.Standing, _ = raftstore.QueryStatus(ctx, r.port, addr)
 			at.Cluster = addr
+			at.stuck = at.Stopped && r.remains.Stopped() && reply.Applied <= s.Index
 
 			mu.Lock()
 			defer mu.Unlock()
@@ -215,7 +210,7 @@ func (r *Recovery) checkNeeded() error {
 	}
 
 	for _, m := range r.others {
-		if was, _ := s.Members.Get(m.ID); m.Answers && was.Voter {
+		if was, _ := s.Members.Get(m.ID); m.Answers && was.Voter && !m.stuck {
 			liveVoters++
 		}
 		if m.epoch > s.Epoch {
@@ -228,6 +223,9 @@ func (r *Recovery) checkNeeded() error {
 	}
 
 	for _, m := range r.others {
+		if m.stuck {
+			continue
+		}
 		if m.Led { // its majority may consist of nodes unknown here
 			return apierr.Errorf(apierr.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
 		}
@@ -262,8 +260,13 @@ func (r *Recovery) Run() (err error) {
 	member := MemberRecord(r.cfg, r.id)
 	member.Voter = true
 
+	reason := "the majority was lost"
+	if r.remains.Stopped() {
+		reason = "a change could not be applied"
+	}
+
 	next, out, err := change.Apply(s, change.RecoveredIndex(s, time.Now().UnixNano()), change.Change{
-		Actor: "node/" + r.cfg.Node, Reason: "the majority was lost", Body: change.RecoverCluster{Member: member},
+		Actor: "node/" + r.cfg.Node, Reason: reason, Body: change.RecoverCluster{Member: member},
 	})
 	if err == nil && out.Refused != nil {
 		err = out.Refused
@@ -292,6 +295,9 @@ func (r *Recovery) Run() (err error) {
 		return err
 	}
 	if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {
+		return err
+	}
+	if err := journal.CopyFallback(r.dir.Path(datadir.JournalDir), staging.Path(datadir.JournalDir)); err != nil {
 		return err
 	}
 	if err := chownLike(staging.Root(), r.cfg.DataDir); err != nil {

@@ -17,8 +17,8 @@ import (
 )
 
 // RemoveMember permanently removes the member with the given label or ID. A node must be stopped first, or it would
-// keep serving its last state.
-func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
+// keep serving its last state. With force, its DNS address may still answer.
+func (m *Manager) RemoveMember(ctx context.Context, label string, force bool, c change.Change) (policy.Outcome, error) {
 	member, ok := m.State().Members.Get(label) // an ID takes precedence over labels
 	if !ok {
 		member, _ = find.Member(m.State(), label, "")
@@ -33,6 +33,12 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, c change.Chang
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
 	case !member.Agent && m.mayBeRunning(member.ID):
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "cannot remove %[2]s yet: %[1]s, which received this request, has not been up long enough to know whether %[2]s is running; try again in a few seconds", m.Config.Node, label)
+	}
+
+	if !force {
+		if err := m.CheckStopped(ctx, member); err != nil {
+			return policy.Outcome{}, err
+		}
 	}
 
 	out, err := m.ForceRemove(ctx, member, c)
@@ -89,6 +95,8 @@ func (m *Manager) CheckRemoved(err error, by string) {
 	}
 
 	m.recordRemovalOnce.Do(func() { // several peers may report it at once
+		m.Publisher.Stop() // first, because the disk may be slow
+
 		if err := m.Dir.Write(datadir.RemovedFile, []byte(id)); err != nil {
 			m.Log.Error("could not record this node's removal; after a restart, it must learn of it from another node", "error", err)
 		}

@@ -5,12 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // A node that has just started has no reports, and must not assume that any member is dead.
@@ -22,7 +24,7 @@ func TestPossiblyRunningNodeIsNotRemoved(t *testing.T) {
 		n := New(Deps{ID: new(ID), State: func() *policy.State { return s }, Reports: reports})
 		expel := func(want apierr.Kind) {
 			t.Helper()
-			if _, err := n.RemoveMember(t.Context(), "ns9", change.Change{}); apierr.KindOf(err) != want {
+			if _, err := n.RemoveMember(t.Context(), "ns9", true, change.Change{}); apierr.KindOf(err) != want {
 				t.Errorf("%v, want %s", err, want)
 			}
 		}
@@ -34,4 +36,26 @@ func TestPossiblyRunningNodeIsNotRemoved(t *testing.T) {
 		time.Sleep(rpc.SilentAfter + 1)
 		expel(apierr.Conflict)
 	})
+}
+
+// stopHook is a Publisher that calls a function when it is stopped.
+type stopHook struct {
+	Publisher
+	onStop func()
+}
+
+func (p stopHook) Stop() { p.onStop() }
+
+// A slow disk must not keep a removed node answering.
+func TestRemovedNodeStopsBeforeItWritesToDisk(t *testing.T) {
+	m := New(Deps{ID: new(ID), Dir: datadir.New(t.TempDir()), Log: nodetest.DiscardLog()})
+	m.ID.Set("m2")
+
+	stoppedFirst := false
+	m.Publisher = stopHook{onStop: func() { stoppedFirst = stoppedFirst || !m.RemovalRecorded() }}
+
+	m.CheckRemoved(peer.NotMemberError("m2"), "192.0.2.1:7946")
+	if !stoppedFirst || !m.RemovalRecorded() || !m.IsRemoved() {
+		t.Errorf("stopped first: %v, recorded: %v, removed: %v; want all three", stoppedFirst, m.RemovalRecorded(), m.IsRemoved())
+	}
 }

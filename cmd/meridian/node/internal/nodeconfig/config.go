@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -284,7 +285,7 @@ func (c *Config) validateAgent(p *apierr.Problems) {
 	if c.API.Listen != "" {
 		c.validateExposure(p, "an agent serves /metrics without authentication; listen on loopback, or set api.insecure: true on a trusted network")
 	}
-	if len(c.DNS.Listen) > 0 || len(c.DNS.TLS.Listen) > 0 {
+	if len(c.DNS.Listen) > 0 || len(c.DNS.TLS.Listen) > 0 || c.DNS.Advertise != "" {
 		p.Add("/dns", "an agent does not serve DNS; remove the \"dns\" section, or set \"role: node\"")
 	}
 	if len(c.Notifications.Allow) > 0 {
@@ -337,6 +338,14 @@ func ValidateAddress(p *apierr.Problems, at, s string) (ip netip.Addr, ok bool) 
 func (c *Config) Complete() error {
 	c.setDefaults()
 	return c.Validate()
+}
+
+// DNSAddress returns dns.advertise or its default.
+func DNSAddress(c Config) string {
+	if c.DNS.Advertise != "" {
+		return c.DNS.Advertise
+	}
+	return dnsaddr.Default(c.DNS.Listen, c.Cluster.Listen, c.Cluster.Advertise)
 }
 
 // OwnPorts returns the addresses of a member's own listeners, which no probe may reach (S-16).

@@ -19,7 +19,7 @@ var Damages = map[string]func(t *testing.T, path string){
 	"cut off": func(t *testing.T, path string) {
 		info, err := os.Stat(path)
 		Must(t, err)
-		Must(t, os.Truncate(path, info.Size()/2))
+		Must(t, os.Truncate(path, info.Size()/3)) // half of a bolt file may be unused
 	},
 	"one bit is flipped": func(t *testing.T, path string) {
 		b, err := os.ReadFile(path)

@@ -1,39 +1,60 @@
 package reload
 
 import (
-	"context"
+	"errors"
+	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // filePoll is how often watched files are checked for changes.
 const filePoll = 2 * time.Second
 
-// Watcher reloads a set of files when one of them changes. If the new content is invalid, it logs the error once and
-// the old content stays in use.
-type Watcher struct {
-	description string // for the log, such as "the geographic database"
-	files       []string
-	load        func() (changed bool, err error)
-	log         *slog.Logger
+// watcher reloads a set of files when one of them changes. While they are invalid, the old content stays in use.
+type watcher struct {
+	setting string // the key in the node's configuration, such as "geo.database"
+	files   []string
+	load    func() (changed bool, err error)
+	effect  func() (policy.Severity, string) // returns what follows from the files being broken
+	log     *slog.Logger
 
-	seen []os.FileInfo // file information at the last load; nil for a missing file
+	seen    []os.FileInfo         // file information at the last load; nil for a missing file
+	failure atomic.Pointer[error] // of the last load; nil if it succeeded
 }
 
-// loadFirst loads the files for the first time. Only here is a missing or invalid file returned as an error.
-func (w *Watcher) loadFirst() error {
+// loadFirst loads the files for the first time.
+func (w *watcher) loadFirst() {
 	w.seen = w.stat()
-	_, err := w.load()
-	return err
+	if _, err := w.load(); err != nil {
+		w.failure.Store(&err)
+	}
+}
+
+// err returns the error of the last load, or nil.
+func (w *watcher) err() error {
+	if err := w.failure.Load(); err != nil {
+		return fmt.Errorf("%s: %w", w.setting, *err)
+	}
+	return nil
+}
+
+// logFailure logs the error of the last load, if there is one.
+func (w *watcher) logFailure() {
+	if err := w.err(); err != nil {
+		_, effect := w.effect()
+		w.log.Error("a file cannot be loaded, so "+effect, "file", strings.Join(w.files, " "), "error", err)
+	}
 }
 
 // stat returns the metadata of each watched file, with nil where that is unavailable.
-func (w *Watcher) stat() []os.FileInfo {
+func (w *watcher) stat() []os.FileInfo {
 	list := make([]os.FileInfo, len(w.files))
 	for i, f := range w.files {
 		list[i], _ = os.Stat(f) // load reports any error
@@ -41,24 +62,28 @@ func (w *Watcher) stat() []os.FileInfo {
 	return list
 }
 
-// Run watches the files until ctx is done.
-func (w *Watcher) Run(ctx context.Context) error {
-	return timing.Every(ctx, filePoll, w.reloadIfChanged)
-}
-
-// reloadIfChanged reloads the files if any has changed.
-func (w *Watcher) reloadIfChanged() {
+// reloadIfChanged reloads the files if any has changed or could not be read. A new owner, for example, makes a file
+// readable without changing it. Each broken version is logged once.
+func (w *watcher) reloadIfChanged() {
 	now := w.stat()
-	if slices.EqualFunc(now, w.seen, sameFile) {
+	same := slices.EqualFunc(now, w.seen, sameFile)
+	if same && !errors.As(w.err(), new(*fs.PathError)) {
 		return
 	}
 
 	w.seen = now
-	switch changed, err := w.load(); {
-	case err != nil:
-		w.log.Error(w.description+" cannot be read; keeping the previous version", "file", strings.Join(w.files, " "), "error", err)
-	case changed:
-		w.log.Info(w.description+" was reloaded", "file", strings.Join(w.files, " "))
+	changed, err := w.load()
+	if err != nil {
+		w.failure.Store(&err)
+		if !same {
+			w.logFailure()
+		}
+		return
+	}
+
+	w.failure.Store(nil)
+	if changed {
+		w.log.Info(w.setting+" was reloaded", "file", strings.Join(w.files, " "))
 	}
 }
 

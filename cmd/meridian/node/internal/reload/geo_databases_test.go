@@ -15,8 +15,11 @@ import (
 
 	"github.com/maxmind/mmdbwriter"
 	"github.com/maxmind/mmdbwriter/mmdbtype"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
@@ -51,24 +54,29 @@ func geoFile(t *testing.T, databaseType string, record mmdbtype.Map) []byte {
 
 // geoWatch records the databases that the watchers load, and their log.
 type geoWatch struct {
-	watched []*Watcher
-	sets    int
-	now     *geo.Table
-	log     bytes.Buffer
+	*Files
+	sets int
+	now  *geo.Table
+	log  bytes.Buffer
 }
 
-func watchGeo(cfg nodeconfig.Geo) (*geoWatch, error) {
+func watchGeo(t *testing.T, cfg nodeconfig.Geo) (*geoWatch, error) {
+	w := watchConfig(nodeconfig.Config{DataDir: t.TempDir(), Geo: cfg})
+	return w, w.Err()
+}
+
+func watchConfig(cfg nodeconfig.Config) *geoWatch {
 	w := &geoWatch{}
-	var err error
-	w.watched, err = OpenGeo(cfg, func(t *geo.Table) {
+	w.Files = Open(cfg, slog.New(slog.NewTextHandler(&w.log, nil)), prometheus.NewRegistry())
+	w.FollowGeo(func(t *geo.Table) {
 		w.sets++
 		w.now = t
-	}, slog.New(slog.NewTextHandler(&w.log, nil)))
-	return w, err
+	})
+	return w
 }
 
 func (w *geoWatch) poll() {
-	for _, f := range w.watched {
+	for _, f := range w.watchers {
 		f.reloadIfChanged()
 	}
 }
@@ -89,7 +97,7 @@ func (w *geoWatch) errors() int {
 // The file is reloaded when it changes. An invalid or missing one is logged once, and the old data stays in use.
 func TestGeodataFollowsItsFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "geo.mmdb")
-	if _, err := watchGeo(nodeconfig.Geo{Database: file}); err == nil || !strings.Contains(err.Error(), "geo.database") {
+	if _, err := watchGeo(t, nodeconfig.Geo{Database: file}); err == nil || !strings.Contains(err.Error(), "geo.database") {
 		t.Errorf("without the file: %v", err)
 	}
 
@@ -105,7 +113,7 @@ func TestGeodataFollowsItsFile(t *testing.T) {
 
 	germany, japan := countryFile(t, "DE"), countryFile(t, "JP")
 	replace(germany)
-	w, err := watchGeo(nodeconfig.Geo{Database: file})
+	w, err := watchGeo(t, nodeconfig.Geo{Database: file})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,14 +162,14 @@ func TestGeodataRun(t *testing.T) {
 
 	write(germany)
 	synctest.Test(t, func(t *testing.T) {
-		w, err := watchGeo(nodeconfig.Geo{Database: file})
+		w, err := watchGeo(t, nodeconfig.Geo{Database: file})
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
-		go func() { done <- w.watched[0].Run(ctx) }()
+		go func() { done <- w.Run(ctx) }()
 		_ = os.Remove(file)
 		write(japan)
 		time.Sleep(filePoll)
@@ -177,8 +185,8 @@ func TestGeodataRun(t *testing.T) {
 		}
 	})
 
-	w, err := watchGeo(nodeconfig.Geo{})
-	if err != nil || w.watched != nil {
+	w, err := watchGeo(t, nodeconfig.Geo{})
+	if err != nil || w.watchers != nil {
 		t.Fatalf("embedded: %v", err)
 	}
 	if table, err := w.now.WithCountries(); err != nil || table.Source().Kind != geo.KindCountry {
@@ -201,17 +209,17 @@ func TestGeodataHasAnASNFile(t *testing.T) {
 	}
 
 	write(cfg.Database, countryFile(t, "DE"))
-	if _, err := watchGeo(cfg); err == nil || !strings.Contains(err.Error(), "geo.asn") {
+	if _, err := watchGeo(t, cfg); err == nil || !strings.Contains(err.Error(), "geo.asn") {
 		t.Errorf("without the ASN file: %v", err)
 	}
 
 	write(cfg.ASN, countryFile(t, "DE"))
-	if _, err := watchGeo(cfg); err == nil || !strings.Contains(err.Error(), "geo.asn: ASN database asn.mmdb (GeoLite2-Country)") {
+	if _, err := watchGeo(t, cfg); err == nil || !strings.Contains(err.Error(), "geo.asn: ASN database asn.mmdb (GeoLite2-Country)") {
 		t.Errorf("with a file of countries for it: %v", err)
 	}
 
 	write(cfg.ASN, asnFile(t, 64500))
-	w, err := watchGeo(cfg)
+	w, err := watchGeo(t, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -235,7 +243,42 @@ func TestGeodataHasAnASNFile(t *testing.T) {
 		}
 	}
 
-	if w, err := watchGeo(nodeconfig.Geo{ASN: cfg.ASN + "x"}); err == nil {
+	if w, err := watchGeo(t, nodeconfig.Geo{ASN: cfg.ASN + "x"}); err == nil {
 		t.Errorf("it opens a file that is not there: %v", w)
+	}
+}
+
+func TestBrokenDatabaseFallsBack(t *testing.T) {
+	cfg := nodeconfig.Config{DataDir: t.TempDir(), Geo: nodeconfig.Geo{Database: filepath.Join(t.TempDir(), "geo.mmdb")}}
+	expect := func(when string, w *geoWatch, alarms, critical int) {
+		t.Helper()
+		var a policy.Alarms
+		w.AddAlarms(&a)
+		if len(a.Warnings) != alarms || len(a.Critical) != critical {
+			t.Errorf("%s: got %+v, want %d alarms, %d of them critical", when, a.All(), alarms, critical)
+		}
+	}
+
+	w := watchConfig(cfg)
+	expect("without a file or a copy", w, 1, 1)
+	if w.now == nil {
+		t.Error("the built-in data is not in use")
+	}
+
+	japan := countryFile(t, "JP")
+	nodetest.Must(t, os.WriteFile(cfg.Geo.Database, japan, 0o600))
+	w.poll()
+	w.saveCopies()
+	expect("with a good file", w, 0, 0)
+
+	nodetest.Must(t, os.WriteFile(cfg.Geo.Database, japan[:40], 0o600))
+	w.poll()
+	w.saveCopies()
+	expect("with a truncated file", w, 1, 0)
+
+	w = watchConfig(cfg)
+	expect("after a restart", w, 1, 0)
+	if got := w.country(); got != "JP" {
+		t.Errorf("after a restart, the client is in %q; the last good copy says JP", got)
 	}
 }

@@ -3,12 +3,13 @@ package reload
 import (
 	"crypto/tls"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // Certificate holds a TLS certificate that can be replaced while it is in use. An expired one is still served: some
@@ -18,21 +19,31 @@ type Certificate struct {
 	now       atomic.Pointer[tls.Certificate]
 }
 
-// OpenCertificate loads a certificate and key from PEM files, and returns a watcher that reloads them. section is its
-// place in the node's configuration, and use ("dns" or "api") labels its expiry metric.
-func OpenCertificate(section, use, cert, key string, log *slog.Logger, reg prometheus.Registerer) (*Certificate, *Watcher, error) {
+// openCertificate loads and watches a certificate and key in PEM files. service names what needs them.
+func (f *Files) openCertificate(setting, service, cert, key string) *Certificate {
 	c := &Certificate{cert: cert, key: key}
-	w := &Watcher{description: "the certificate of " + section, files: []string{cert, key}, load: c.load, log: log}
-	if err := w.loadFirst(); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", section, err)
+	f.watch(&watcher{setting: setting, files: []string{cert, key}, load: c.load, effect: func() (policy.Severity, string) {
+		if c.Current() == nil {
+			return policy.SeverityCritical, "this node does not serve " + service
+		}
+		return policy.SeverityWarning, "this node would not serve " + service + " after a restart"
+	}})
+
+	if c.Current() != nil && time.Now().After(c.expires()) {
+		f.log.Error("the certificate of "+setting+" has expired; clients that check it will not connect", "file", cert, "expired", c.expires())
 	}
-	if end := c.now.Load().Leaf.NotAfter; time.Now().After(end) {
-		log.Error("the certificate of "+section+" has expired; clients that check it will not connect", "file", cert, "expired", end)
-	}
-	return c, w, reg.Register(ExpiryGauge(use, func() time.Time { return c.now.Load().Leaf.NotAfter }))
+	return c
 }
 
-// Current returns the certificate in use.
+// expires returns when the certificate expires, or the Unix epoch if there is none.
+func (c *Certificate) expires() time.Time {
+	if now := c.Current(); now != nil {
+		return now.Leaf.NotAfter
+	}
+	return time.Unix(0, 0)
+}
+
+// Current returns the certificate in use, or nil if its files have been broken since the start.
 func (c *Certificate) Current() *tls.Certificate { return c.now.Load() }
 
 // Set replaces the certificate in use.

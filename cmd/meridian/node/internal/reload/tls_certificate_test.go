@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 )
 
@@ -22,14 +23,18 @@ func TestCertificateReload(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(&text, nil))
 	registry := prometheus.NewPedanticRegistry()
 
-	if _, _, err := OpenCertificate("dns.tls", "dns", cert, key, log, prometheus.NewRegistry()); err == nil || !strings.Contains(err.Error(), "dns.tls") || !strings.Contains(err.Error(), cert) {
+	var cfg nodeconfig.Config
+	cfg.DNS.TLS.Listen = []string{"127.0.0.1:853"}
+	cfg.DNS.TLS.Cert, cfg.DNS.TLS.Key = cert, key
+	if err := Open(cfg, log, prometheus.NewRegistry()).Err(); err == nil || !strings.Contains(err.Error(), "dns.tls") || !strings.Contains(err.Error(), cert) {
 		t.Errorf("without files: %v", err)
 	}
 
 	end := time.Unix(4_000_000_000, 0)
 	nodetest.WriteCertificate(t, cert, key, 1, end, true)
-	c, w, err := OpenCertificate("dns.tls", "dns", cert, key, log, registry)
-	if err != nil {
+	files := Open(cfg, log, registry)
+	c, w := files.DNS, files.watchers[0]
+	if err := files.Err(); err != nil {
 		t.Fatal(err)
 	}
 
@@ -69,7 +74,7 @@ func TestCertificateReload(t *testing.T) {
 	}
 
 	families, err := registry.Gather()
-	if err != nil || len(families) != 1 || families[0].GetMetric()[0].GetGauge().GetValue() != 4_000_003_600 {
+	if err != nil || len(families) != 2 || families[0].GetMetric()[0].GetGauge().GetValue() != 4_000_003_600 {
 		t.Errorf("metrics are %v (%v)", families, err)
 	}
 }

@@ -9,7 +9,8 @@ import (
 
 // StatusRequest asks a member for its status, and for its state hash at a position.
 type StatusRequest struct {
-	Sum policy.Position `json:"sum,omitzero"`
+	Sum      policy.Position `json:"sum,omitzero"`
+	Expiring bool            `json:"expiring,omitempty"` // asks a node for StatusReply.Expiring
 }
 
 // StatusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
@@ -19,6 +20,16 @@ type StatusReply struct {
 	Sum      *StateHash      `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
 	Able     int             `json:"able"`               // the highest feature level that it supports
 	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
+
+	DNSChecks map[string]DNSCheck      `json:"dnsChecks,omitempty"` // of the other nodes, by member ID
+	Expiring  []policy.SeenCertificate `json:"expiring,omitempty"`  // of the servers that it probes
+}
+
+// DNSCheck is the result of one node's queries to another's DNS address.
+type DNSCheck struct {
+	Address     string `json:"address"`
+	Error       string `json:"error,omitempty"` // empty if it answers
+	HasAnswered bool   `json:"hasAnswered"`     // now or at any earlier time
 }
 
 // StateHash is the hash of a node's state at a position.

@@ -30,7 +30,7 @@ func (d *drillLoads) record(s *policy.State, now time.Time) {
 	for id, r := range s.Drills.Refs {
 		forecast := policy.ForecastOf(r.Checks)
 		first := slices.IndexFunc(r.Steps, func(st policy.DrillStepRun) bool {
-			return (st.Kind == policy.StepDrain || st.Kind == policy.StepForceDown) && len(st.Controls) > 0 && !st.Restored
+			return slices.Contains([]string{policy.StepDrain, policy.StepForceDown, policy.StepOutage}, st.Kind) && len(st.Controls) > 0 && !st.Restored
 		})
 		if r.Ended() || forecast == nil || first < 0 {
 			continue

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -111,7 +112,7 @@ func (c *countCache) get(s *snapshot.Snapshot) (querystats.EndpointCount, querys
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.snapshot != s {
-		c.endpoints, c.services = s.Count()
+		c.endpoints, c.services = assess.Of(s, 0).Counts()
 		c.snapshot = s
 	}
 	return c.endpoints, c.services

@@ -38,12 +38,12 @@ func AddExpiredSignatures(s *policy.State, now time.Time, a *policy.Alarms) {
 		if text := edition.ExpiredSignatures(s, f, now); text != "" {
 			count++
 			if count <= maxAlarms {
-				a.AddCritical("%s", text)
+				a.RaiseCritical("signatures-expired", "%s", text)
 			}
 		}
 	}
 
 	if count > maxAlarms {
-		a.AddWarning("signatures have expired in %d secondary zones in total; see meridian zone secondary status", count)
+		a.RaiseWarning("signatures-expired", "signatures have expired in %d secondary zones in total; see meridian zone secondary status", count)
 	}
 }

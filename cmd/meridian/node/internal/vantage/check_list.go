@@ -106,6 +106,18 @@ func (l *CheckList) PositionOf(id string) int {
 	return i
 }
 
+// PositionOfKey returns the position of the check with the given key, and whether there is one.
+func (l *CheckList) PositionOfKey(key uint64) (at int, ok bool) {
+	at, ok = l.byKey[key]
+	return at, ok
+}
+
+// confirms reports whether the list has a check with the given key whose monitor sets confirm.
+func (l *CheckList) confirms(key uint64) bool {
+	at, ok := l.byKey[key]
+	return ok && l.Checks[at].Monitor.Confirm > 0
+}
+
 // Get returns the check with the given ID, or nil.
 func (l *CheckList) Get(id string) *policy.Check {
 	if at := l.PositionOf(id); at >= 0 {

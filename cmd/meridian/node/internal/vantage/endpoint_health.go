@@ -30,6 +30,8 @@ type Inspector struct {
 	Snapshot      func() *snapshot.Snapshot                // returns the served snapshot, or nil
 	Local         func() snapshot.Local                    // returns the node's local inputs
 	RecentChanges func(check string) []policy.VerdictEvent // returns a check's latest verdict changes
+
+	trials trialPacer
 }
 
 // evidenceTimeout is how long another vantage has to return its samples.
@@ -69,7 +71,7 @@ func (svc *Inspector) view() *healthView {
 	checks := svc.Vantage.Checks(s)
 	local := svc.Local()
 	return &healthView{
-		state: s, snap: svc.Snapshot(), forces: s.WithControls(local.Controls).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
+		state: s, snap: svc.Snapshot(), forces: local.Apply(s).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
 		opinions: sync.OnceValue(func() []health.VantageReport {
 			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool {
 				m, _ := s.Members.Get(v.Vantage)

@@ -27,7 +27,7 @@ func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Failure
 func (v *Vantage) AddStalledAlarms(s *policy.State, a *policy.Alarms) {
 	list := v.cache.Get(s)
 	for _, name := range health.StalledMonitors(list.Checks, v.Reports.Opinions(s, list), list.Rule(true)) {
-		a.AddCritical(`monitor %s cannot mark endpoints down: its "quorum" setting requires more nodes or agents to agree on a failure than are still probing; bring the others back, or relax that setting`, name)
+		a.RaiseCritical("quorum-unreachable", `monitor %s cannot mark endpoints down: its "quorum" setting requires more nodes or agents to agree on a failure than are still probing; bring the others back, or relax that setting`, name)
 	}
 }
 

@@ -171,8 +171,9 @@ func mergeHistory(c *policy.CheckHistory, replies []rpc.Reply[historyReply]) {
 	c.Changes = append([]policy.VerdictEvent{}, c.Changes[:min(len(c.Changes), policy.MaxVerdictChanges)]...)
 }
 
-// RegisterHandlers registers the call by which other nodes read this node's history.
+// RegisterHandlers registers the calls by which other nodes try checks here and read this node's history.
 func (svc *Inspector) RegisterHandlers(port *peer.Port) {
+	port.Handle(callTrial, svc.handleTrial)
 	port.Handle("history", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		var req historyRequest
 		if err := json.Unmarshal(body, &req); err != nil || req.Step < history.Resolution || req.From < req.To || req.From > history.Retention+time.Hour || int64((req.From-req.To)/req.Step) > history.MaxPoints+1 {

@@ -18,6 +18,8 @@ type ReportTable struct {
 	fresh chan struct{}              // signalled when a report has a changed opinion
 
 	expectedSince map[string]time.Time // for members that have never reported: when a report was first expected
+
+	outage outageCache
 }
 
 // receivedReport is a vantage's latest report, with its time of arrival.
@@ -94,6 +96,17 @@ func sameOpinions(a, b policy.Report) bool {
 		}
 	}
 	return true
+}
+
+// LastOpinions returns the opinions in a member's latest report. The caller must not modify them.
+func (t *ReportTable) LastOpinions(id string) []policy.Opinion {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if v := t.last[id]; v != nil {
+		return v.report.Opinions
+	}
+	return nil
 }
 
 // Opinions returns each member's opinions in the order of checks, with the age of its report.
@@ -178,15 +191,4 @@ func (t *ReportTable) sinceLastReport(id string) time.Duration {
 		t.expectedSince[id] = since
 	}
 	return time.Since(since)
-}
-
-// FreshVantages reports for each assigned vantage whether it has a fresh report.
-func FreshVantages(list []health.Vantage, opinions []health.VantageReport) []bool {
-	fresh := make([]bool, len(list))
-	for i, a := range list {
-		for _, v := range opinions {
-			fresh[i] = fresh[i] || (v.Vantage == a.ID && v.Age <= health.DefaultFreshFor)
-		}
-	}
-	return fresh
 }

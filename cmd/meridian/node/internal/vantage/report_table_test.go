@@ -96,12 +96,12 @@ func TestReportAges(t *testing.T) {
 		h.Add(newReport("m2", 1, 1, policy.Up))
 		h.Add(newReport("stranger", 1, 1, policy.Up))
 
-		if list := FreshVantages(health.Vantages(s), h.Opinions(s, none)); !slices.Equal(list, []bool{true, true, false}) {
+		if list := freshVantages(health.Vantages(s), h.Opinions(s, none)); !slices.Equal(list, []bool{true, true, false}) {
 			t.Errorf("after 4 s: %v", list)
 		}
 
 		time.Sleep(time.Duration(health.DefaultFreshFor) - 4*time.Second + 1)
-		list := FreshVantages(health.Vantages(s), h.Opinions(s, none))
+		list := freshVantages(health.Vantages(s), h.Opinions(s, none))
 		if !slices.Equal(list, []bool{false, true, false}) {
 			t.Errorf("when the first is too old: %v", list)
 		}
@@ -181,4 +181,15 @@ func TestReportOfAnotherVersion(t *testing.T) {
 	if _, err := n.HandleReport(t.Context(), "m1", body); apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), "version 9") {
 		t.Errorf("a report of version 9: %v", err)
 	}
+}
+
+// freshVantages reports for each assigned vantage whether it has a fresh report.
+func freshVantages(list []health.Vantage, opinions []health.VantageReport) []bool {
+	fresh := make([]bool, len(list))
+	for i, a := range list {
+		for _, v := range opinions {
+			fresh[i] = fresh[i] || (v.Vantage == a.ID && v.Age <= health.DefaultFreshFor)
+		}
+	}
+	return fresh
 }

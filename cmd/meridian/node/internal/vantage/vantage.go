@@ -3,14 +3,13 @@ package vantage
 import (
 	"context"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
@@ -25,19 +24,28 @@ type Vantage struct {
 	State      func() *policy.State
 	ID         func() string // returns this node's member ID
 	Removed    func() bool   // reports whether the node was removed from the cluster
+	Outdated   func() bool   // reports whether State stays at an older configuration than the cluster's; may be nil
 	Reports    *ReportTable
 	Prober     *probes.Prober
 	References *probes.References
 
 	cache      CheckCache
+	newest     CheckCache // for the cluster's configuration, while State is outdated
 	steered    steeredCache
 	workload   workload
+	simulated  workload // in a drill's outage
 	probesMu   sync.Mutex
 	suspicions suspicionRelay
+	frozen     frozenVerdicts
 }
 
 // Checks returns the check list of s, which is cached.
-func (v *Vantage) Checks(s *policy.State) *CheckList { return v.cache.Get(s) }
+func (v *Vantage) Checks(s *policy.State) *CheckList {
+	if v.Outdated != nil && v.Outdated() && s.ConfigRevision > v.State().ConfigRevision {
+		return v.newest.Get(s)
+	}
+	return v.cache.Get(s)
+}
 
 // UpdateProbes gives the prober the checks that follow from the current state and from which vantages are missing.
 func (v *Vantage) UpdateProbes() {
@@ -45,10 +53,14 @@ func (v *Vantage) UpdateProbes() {
 	defer v.probesMu.Unlock()
 	if v.Removed() {
 		v.Prober.SetChecks(nil)
+		v.updateOutage(nil, nil)
 		return
 	}
+
 	s := v.State()
-	v.workload.update(v.cache.Get(s), v.ID(), v.Reports.present(s), v.Prober.SetChecks)
+	list, present := v.cache.Get(s), v.Reports.present(s)
+	v.workload.update(list, v.ID(), present, v.Prober.SetChecks)
+	v.updateOutage(v.Reports.Outage(s, list), present)
 }
 
 // Standbys returns the unmonitored endpoints that the node may try in order to test its own network.
@@ -61,10 +73,11 @@ func (v *Vantage) AddReport(r policy.Report) {
 		return
 	}
 
-	list := v.cache.Get(v.State())
+	s := v.State()
+	list := v.cache.Get(s)
+	outage := v.Reports.Outage(s, list)
 	keys = slices.DeleteFunc(keys, func(key uint64) bool {
-		at, ok := list.byKey[key]
-		return !ok || list.Checks[at].Monitor.Confirm == 0
+		return !list.confirms(key) && (outage == nil || !outage.list.confirms(key))
 	})
 	if r.Vantage != v.ID() {
 		v.Prober.Suspect(keys)
@@ -94,6 +107,9 @@ func (v *Vantage) accept(from string, r policy.Report) ([]byte, error) {
 	return v.TakeSuspicions(from), nil
 }
 
+// probeBatch is small, because probes that start together add to one another's latency.
+const probeBatch = 5
+
 // NewProber creates the prober and the reference-target checker of a node or agent. standbys and onSample
 // may be nil.
 func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, onSample func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
@@ -106,44 +122,42 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 		return 0
 	}))
 
+	if standbys == nil {
+		standbys = func() []policy.Check { return nil }
+	}
+
 	references, err = probes.NewReferences(probes.ReferencesConfig{
 		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.ReplyCounts() },
-		Standbys: func(ctx context.Context) bool { return standbys != nil && prober.AnyReplies(ctx, standbys()) },
+		Standbys: func(ctx context.Context) bool { return prober.AnyReplies(ctx, standbys()) },
+		Distant:  func(ctx context.Context) bool { return prober.AnyDistantReplies(ctx, cfg.Region, standbys()) },
 	})
 	if err != nil {
 		return nil, nil, err
 	}
 
+	names := resolver.New(cfg.Probing.Resolvers)
 	prober, err = probes.New(probes.Config{
 		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: nodeconfig.OwnPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: onSample, Paused: crashes.Err,
-		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,
-		Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
+		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget, Batch: probeBatch,
+		Lookups: func() probes.Lookups { return names.NewSession() }, SilentResolvers: names.Silent, Log: log, Registry: registry,
 	})
 	return prober, references, err
 }
 
-// proberResolver returns a resolver for probes that uses the given servers in turn. If there are none it returns nil,
-// which selects the system's.
-func proberResolver(resolvers []string) *net.Resolver {
-	if len(resolvers) == 0 {
-		return nil
-	}
-	var turn atomic.Uint32
-	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, resolvers[int(turn.Add(1)-1)%len(resolvers)])
-	}}
-}
-
 // AddUnprobedWarning warns if a check has no verdict and this node is not allowed or not able to probe it.
 func AddUnprobedWarning(a *policy.Alarms, s *policy.State, list *CheckList, opinions []policy.Opinion) {
-	for _, o := range opinions {
-		at, ok := list.byKey[o.Key]
-		if !ok || o.Cause != monitor.CauseNotSent {
+	for i := range opinions {
+		if opinions[i].Cause != monitor.CauseNotSent {
+			continue
+		}
+
+		at, ok := list.byKey[opinions[i].Key]
+		if !ok {
 			continue
 		}
 		if v, _ := s.Verdicts.Get(list.Checks[at].ID); v.Status == policy.Unknown {
 			endpoint := strings.TrimPrefix(list.Checks[at].Endpoint, "endpoint/")
-			a.AddWarning("cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
+			a.RaiseWarning("cannot-probe", "cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
 			return // one example is enough
 		}
 	}

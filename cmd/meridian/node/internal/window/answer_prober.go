@@ -3,7 +3,6 @@ package window
 import (
 	"context"
 	"net"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -156,7 +156,10 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 	began := time.Now()
 	var all sync.WaitGroup
 	for _, m := range find.Nodes(p.state(), "") {
-		addr := dnsAddress(m)
+		addr := dnsaddr.Of(m)
+		if m.Node == p.node {
+			addr = dnsaddr.Local(m)
+		}
 		if addr == "" {
 			continue
 		}
@@ -262,26 +265,6 @@ func (w *answerWatch) namesEndpoint(rr dns.RR) bool {
 	return slices.ContainsFunc(w.names, func(n string) bool {
 		return strings.EqualFold(strings.TrimSuffix(n, "."), strings.TrimSuffix(name, "."))
 	})
-}
-
-// dnsAddress returns the address at which to query a member's DNS, or "". For a wildcard listener it uses the host of
-// the cluster address.
-func dnsAddress(m policy.Member) string {
-	for _, addr := range m.DNS {
-		host, port, err := net.SplitHostPort(addr)
-		if err != nil {
-			continue
-		}
-
-		if ip, err := netip.ParseAddr(host); host == "" || (err == nil && ip.IsUnspecified()) {
-			if host, _, err = net.SplitHostPort(m.Cluster); err != nil {
-				continue
-			}
-		}
-		return net.JoinHostPort(host, port)
-	}
-
-	return ""
 }
 
 // results returns the observations for a peer, with ages in place of times because clocks differ.

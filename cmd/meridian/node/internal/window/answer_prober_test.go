@@ -102,13 +102,3 @@ func TestAnswerProber(t *testing.T) {
 		t.Error("a snapshot is held on to")
 	}
 }
-
-func TestDNSAddress(t *testing.T) {
-	for _, c := range []struct{ listen, want string }{
-		{"192.0.2.1:53", "192.0.2.1:53"}, {"0.0.0.0:53", "198.51.100.7:53"}, {":5301", "198.51.100.7:5301"}, {"[::]:53", "198.51.100.7:53"}, {"nonsense", ""},
-	} {
-		if got := dnsAddress(policy.Member{Cluster: "198.51.100.7:7946", DNS: []string{c.listen}}); got != c.want {
-			t.Errorf("%q is asked at %q, not at %q", c.listen, got, c.want)
-		}
-	}
-}

@@ -1,6 +1,8 @@
 package window
 
 import (
+	"slices"
+
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -22,18 +24,28 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 		return cause, by, decided
 	}
 
+	covers := func(c policy.Control) bool {
+		t, err := policy.ParseTarget(c.Target)
+		return err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service))
+	}
+
 	var newest policy.Control
 	for id, c := range is.Controls.All {
 		if !c.Active() || c.Action == policy.ForceUp || c.CreatedAt < newest.CreatedAt {
 			continue
 		}
-		if before, known := was.Controls.Get(id); known && before.Active() && before.KeptPercent() == c.KeptPercent() {
-			continue
-		}
-
-		t, err := policy.ParseTarget(c.Target)
-		if err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service)) {
+		if tookEffect(was.Controls.Ref(id), &c) && covers(c) {
 			newest = c
+		}
+	}
+
+	// A simulated outage is detected over several changes, which a slower node publishes together. The nodes' records
+	// can be merged only if all name the same control and time, so they name the first detection.
+	if newest.Drill != "" && slices.Contains(is.OutageControls(), newest.ID) {
+		for _, c := range is.SimulatedOutages() {
+			if at := detectedAt(is, c); at != 0 && covers(c) {
+				return string(c.Action), "control/" + c.ID, at
+			}
 		}
 	}
 
@@ -61,7 +73,7 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 		return policy.DepartureVerdict, "", is.Clock
 	}
 
-	if i := is.IncidentOf(&o.Spec, e); i.Avoided && i.Unreliable() {
+	if i := is.IncidentOf(&o.Spec, e); i.Avoided && i.Unreliable() && !i.Recovered() {
 		return policy.DepartureVerdict, "check/" + i.Check, i.Since
 	}
 
@@ -70,5 +82,29 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	if oldPool.Rev != o.Rev || oldService.Rev != svc.Rev {
 		return policy.DepartureConfiguration, "", is.Clock
 	}
+
+	if i := is.PoolIncident(&o.Spec); i.Avoided && i.Unreliable() && !i.Recovered() { // it left with the rest of its pool
+		return policy.DepartureVerdict, "check/" + i.Check, i.Since
+	}
 	return policy.DepartureSteering, "", is.Clock
+}
+
+// detectedAt returns when the vantages first detected the outage that c simulates, or 0 if they have not.
+func detectedAt(s *policy.State, c policy.Control) int64 {
+	run, _ := s.Drills.Get(c.Drill)
+	for i := range run.Steps {
+		if slices.Contains(run.Steps[i].Controls, c.ID) {
+			return run.Steps[i].DetectedAt
+		}
+	}
+
+	return 0
+}
+
+// tookEffect reports whether an active control acts otherwise than it did before. before is nil if it is new.
+func tookEffect(before, c *policy.Control) bool {
+	if c.Outage != nil {
+		return c.Moved != 0 && (before == nil || before.Moved != c.Moved)
+	}
+	return before == nil || !before.Active() || before.KeptPercent() != c.KeptPercent()
 }

@@ -27,6 +27,7 @@ type departureReply struct {
 	TTL      uint32         `json:"ttl"`
 	ToGo     time.Duration  `json:"toGo"`
 	Last     *time.Duration `json:"last,omitempty"`
+	Returned *time.Duration `json:"returned,omitempty"` // earlier releases do not send it
 }
 
 // LocalDepartures returns the endpoints that recently left this node's answers, oldest first.
@@ -50,7 +51,7 @@ func (svc *Service) LocalDepartures() []departureReply {
 		for _, t := range []struct {
 			at time.Time
 			to **time.Duration
-		}{{e.applied, &d.Applied}, {e.lastAnswer, &d.Last}} {
+		}{{e.applied, &d.Applied}, {e.lastAnswer, &d.Last}, {e.returnedAt, &d.Returned}} {
 			if !t.at.IsZero() {
 				age := now.Sub(t.at)
 				*t.to = &age
@@ -91,7 +92,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 	replies := rpc.Broadcast(ctx, svc.Peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
 	both.Wait()
 	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader), Running: runningSince(hasLeader)}
-	j := departureMerger{byDecision: map[string]*policy.Departure{}}
+	j := newDepartureMerger()
 	for i, r := range replies {
 		if r.Err != nil {
 			out.Missing = append(out.Missing, r.Node)
@@ -99,6 +100,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 		}
 
 		out.Asked = append(out.Asked, r.Node)
+		out.Forgotten = max(out.Forgotten, forgottenUpTo(r.Value))
 		for _, d := range r.Value {
 			j.add(r.Node, d, r.ReceivedAt)
 		}
@@ -111,8 +113,22 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 	return out
 }
 
+// LatestDepartures is like Departures, but leaves out the older ones that only reports need.
+func (svc *Service) LatestDepartures(ctx context.Context) policy.Departures {
+	d := svc.Departures(ctx)
+	d.Items = d.Items[:min(len(d.Items), keepDepartures)]
+	return d
+}
+
 // departureMerger merges the departures that several nodes report for the same decision.
-type departureMerger struct{ byDecision map[string]*policy.Departure }
+type departureMerger struct {
+	byDecision map[string]*policy.Departure
+	returned   map[*policy.Departure]time.Time // when removals in island mode were undone
+}
+
+func newDepartureMerger() *departureMerger {
+	return &departureMerger{byDecision: map[string]*policy.Departure{}, returned: map[*policy.Departure]time.Time{}}
+}
 
 // add merges in a departure that node reported at now.
 func (m *departureMerger) add(node string, t departureReply, now time.Time) {
@@ -135,6 +151,11 @@ func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 		n.LastAnswer = now.Add(-*t.Last)
 	}
 
+	delete(m.returned, d) // only the node's latest removal counts
+	if t.Returned != nil {
+		m.returned[d] = now.Add(-*t.Returned)
+	}
+
 	if t.Applied != nil {
 		if at := now.Add(-*t.Applied); d.CommittedAt.IsZero() || at.Before(d.CommittedAt) {
 			d.CommittedAt = at
@@ -150,6 +171,8 @@ func (m *departureMerger) add(node string, t departureReply, now time.Time) {
 
 // list returns the merged departures, newest first.
 func (m *departureMerger) list() []policy.Departure {
+	m.separateUndone()
+
 	list := make([]policy.Departure, 0, len(m.byDecision))
 	for _, d := range m.byDecision {
 		slices.SortFunc(d.Nodes, func(a, b policy.NodeDeparture) int { return cmp.Compare(a.Node, b.Node) })
@@ -158,7 +181,7 @@ func (m *departureMerger) list() []policy.Departure {
 	slices.SortFunc(list, func(a, b policy.Departure) int {
 		return cmp.Or(b.PublishedAt.Compare(a.PublishedAt), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Endpoint, b.Endpoint))
 	})
-	return list[:min(len(list), keepDepartures)]
+	return list
 }
 
 // LastFailover returns when an endpoint last left this node's answers because it was found down or another was

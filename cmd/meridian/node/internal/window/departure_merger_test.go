@@ -15,7 +15,7 @@ func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 		d := time.Duration(n) * time.Millisecond
 		return &d
 	}
-	j := departureMerger{byDecision: map[string]*policy.Departure{}}
+	j := newDepartureMerger()
 	verdict := departureReply{Service: www, Endpoint: epA, Cause: policy.DepartureVerdict, Decided: 7, Index: 20, TTL: 30, Left: time.Second, ToGo: 30 * time.Second, Applied: ms(1500)}
 	j.add("ns1", verdict, now)
 	verdict.Index = 21

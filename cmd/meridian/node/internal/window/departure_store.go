@@ -62,9 +62,10 @@ type fileEntry struct {
 	By       string        `json:"by,omitempty"`
 	Index    uint64        `json:"index"`
 	Decided  int64         `json:"decided,omitempty"`
-	Applied  time.Duration `json:"applied,omitempty"` // like the next two, an age in nanoseconds; 0 if unknown
+	Applied  time.Duration `json:"applied,omitempty"` // like the next three, an age in nanoseconds; 0 if unknown
 	Left     time.Duration `json:"left"`
 	Last     time.Duration `json:"last,omitempty"`
+	Returned time.Duration `json:"returned,omitempty"`
 	TTL      uint32        `json:"ttl"`
 	ToGo     time.Duration `json:"toGo"` // negative if the window has closed
 	Stays    bool          `json:"stays,omitempty"`
@@ -129,6 +130,7 @@ func (st *Store) load() error {
 		t.list = append(t.list, Departure{
 			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, index: e.Index, decided: e.Decided,
 			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), ttl: e.TTL, until: now.Add(e.ToGo - since), stillServed: e.Stays,
+			returnedAt: ago(e.Returned),
 		})
 	}
 
@@ -215,6 +217,7 @@ func (st *Store) contents() (r fileContents, entries int) {
 		r.Departed[i] = fileEntry{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
 			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
+			Returned: age(e.returnedAt),
 		}
 	}
 

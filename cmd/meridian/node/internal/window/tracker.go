@@ -13,13 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-const (
-	keepDepartures = 1000        // the latest departures are kept, however old
-	maxDepartures  = 10_000      // the most that are kept while resolvers may hold them
-	pruneInterval  = time.Second // unless the list is full
-
-	recordTimeout = 250 * time.Millisecond // the longest wait for the departures of a change that was just published
-)
+// recordTimeout is the longest wait for the departures of a change that was just published.
+const recordTimeout = 250 * time.Millisecond
 
 // Departure records that an endpoint left the answers of a service on this node. Its times include the monotonic clock,
 // so setting the wall clock does not move them.
@@ -33,6 +28,7 @@ type Departure struct {
 	ttl               uint32    // the TTL that determined until
 	until             time.Time // when caches expire it, not counting policy.WindowSlack
 	lastAnswer        time.Time // the last answer that named it; zero if none is known
+	returnedAt        time.Time // when a removal in island mode was undone; see recordReturns
 	stillServed       bool      // it is still served, but with a lower TTL
 	// moreServices lists further services that it left, if there are too many to track one by one.
 	moreServices []snapshot.ServiceRef
@@ -81,6 +77,8 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	if left.IsZero() {
 		left = now
 	}
+
+	t.recordReturns(l.Next, left)
 	if l.Old == nil {
 		return nil
 	}
@@ -185,38 +183,6 @@ func (t *tracker) add(e Departure, before map[[2]string]int) {
 	}
 	t.list = append(t.list, e)
 	t.changes++
-}
-
-// prune drops expired entries that are not among the latest, and enforces the size limit.
-func (t *tracker) prune(now time.Time) {
-	if len(t.list) <= keepDepartures || (len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneInterval) {
-		return
-	}
-
-	t.pruned = now
-	old := len(t.list) - keepDepartures
-	kept := t.list[:0]
-	for i, e := range t.list {
-		if i >= old || e.until.Add(time.Duration(policy.WindowSlack)).After(now) {
-			kept = append(kept, e)
-		}
-	}
-
-	most := maxDepartures
-	if len(kept) > most {
-		most -= keepDepartures // so that the next changes need not prune again
-	}
-
-	for ; len(kept) > most; kept = kept[1:] {
-		if kept[0].until.After(t.dropped.until) {
-			t.dropped = kept[0]
-		}
-	}
-
-	t.list = t.list[:copy(t.list, kept)]
-	if cap(t.list) > 4*len(t.list) {
-		t.list = slices.Clone(t.list)
-	}
 }
 
 // assumeAllServed assumes that the previous process served every endpoint of every service in s until now, with the
@@ -366,27 +332,6 @@ func serviceFilter(services []string) func(service string) bool {
 		in[id] = true
 	}
 	return func(service string) bool { return len(in) == 0 || in[service] }
-}
-
-// latest returns the latest departures, oldest first.
-func (t *tracker) latest() []Departure {
-	list := slices.AppendSeq(make([]Departure, 0, keepDepartures), t.newestFirst)
-	slices.Reverse(list)
-	return list
-}
-
-// newestFirst yields the latest departures, newest first, while holding the lock.
-func (t *tracker) newestFirst(yield func(Departure) bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for i, n := len(t.list)-1, 0; i >= 0 && n < keepDepartures; i-- {
-		if e := &t.list[i]; !e.stillServed && e.cause != policy.DepartureRestart {
-			n++
-			if !yield(*e) {
-				return
-			}
-		}
-	}
 }
 
 // OpenWindows returns the time left in each TTL window that is still open.

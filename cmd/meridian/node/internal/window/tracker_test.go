@@ -219,7 +219,10 @@ func TestTheTrackerIsBounded(t *testing.T) {
 
 	for i := range maxDepartures + 2*keepDepartures {
 		w.tracker.mu.Lock()
-		w.tracker.add(Departure{service: "other.example.com", endpoint: fmt.Sprint("endpoint/other/", i), leftAt: w.now, until: w.now.Add(20 * time.Second)}, nil)
+		w.tracker.add(Departure{
+			service: "other.example.com", endpoint: fmt.Sprint("endpoint/other/", i), cause: policy.DepartureVerdict,
+			leftAt: w.now, until: w.now.Add(20 * time.Second),
+		}, nil)
 		w.tracker.mu.Unlock()
 		if i%keepDepartures == 0 {
 			w.tracker.mu.Lock()

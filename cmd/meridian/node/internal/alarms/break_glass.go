@@ -1,0 +1,17 @@
+package alarms
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+)
+
+// AddBreakGlassOutage raises an alarm if a service is down in the answers of a node that has break-glass drains. The
+// leader assesses its own answers, and so would not notice.
+func AddBreakGlassOutage(a *policy.Alarms, outages []*assess.Outage) {
+	if i := slices.IndexFunc(outages, (*assess.Outage).Down); i >= 0 {
+		a.RaiseCritical("break-glass-outage", "it has a break-glass drain, and no working endpoint for service %s; "+
+			"lift that drain if its target works", outages[i].Detail.Service)
+	}
+}

@@ -1,0 +1,18 @@
+package alarms
+
+import (
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+)
+
+func TestBreakGlassOutage(t *testing.T) {
+	for code, want := range map[assess.Code]int{assess.NothingWorks: 1, assess.OnLastResort: 0} {
+		var a policy.Alarms
+		AddBreakGlassOutage(&a, []*assess.Outage{{Finding: assess.Finding{Code: code, Severity: policy.SeverityCritical}}})
+		if len(a.Critical) != want {
+			t.Errorf("%s: the alarms are %q, want %d", code, a.Critical, want)
+		}
+	}
+}

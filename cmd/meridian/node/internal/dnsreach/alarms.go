@@ -1,0 +1,63 @@
+package dnsreach
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// AddAlarms reports the running nodes that do not answer their peers, given every member's status. That is critical if
+// no node answers anyone. An address that has never answered is only a note, because it may be closed to peers on purpose.
+func AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alarms) {
+	var silent []string
+	severity := policy.SeverityCritical
+	for _, target := range replies {
+		if target.Value.Published.Index == 0 { // an agent, or a node that is unreachable or still starting
+			continue
+		}
+
+		addr := dnsaddr.Of(target.Member)
+		var lostBy []string
+		var answers bool
+		var failure string
+		for _, peer := range replies {
+			switch check := peer.Value.DNSChecks[target.ID]; {
+			case check.Address != addr: // not checked, or before a move
+			case check.Error == "":
+				answers = true
+			case check.HasAnswered:
+				lostBy = append(lostBy, peer.Node)
+				failure = check.Error
+			case failure == "":
+				failure = check.Error
+			}
+		}
+
+		if answers || failure == "" {
+			severity = policy.SeverityWarning
+		}
+
+		switch {
+		case len(lostBy) > 0:
+			slices.Sort(lostBy)
+			silent = append(silent, fmt.Sprintf("%s is running, but no longer answers DNS queries from %s at %s (%s); check its firewall and its log",
+				target.Node, strings.Join(lostBy, ", "), addr, failure))
+		case failure != "" && !answers:
+			advice := "open that port to the nodes, or set dns.advertise"
+			if target.DNSAddress == "" {
+				advice = "that address is a guess until the cluster's new features are switched on (meridian cluster upgrade)"
+			}
+			a.RaiseNote("dns-unverified", "%s has never answered another node's DNS query at %s (%s), so a blocked port would go unnoticed; %s",
+				target.Node, addr, failure, advice)
+		}
+	}
+
+	slices.Sort(silent)
+	for _, text := range silent {
+		a.Raise(policy.Alarm{Code: "dns-silent", Severity: severity, Text: text})
+	}
+}

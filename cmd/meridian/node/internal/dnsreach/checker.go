@@ -1,0 +1,127 @@
+package dnsreach
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+const (
+	checkInterval = 5 * time.Second
+	failAfter     = 3 // consecutive failed checks, which outlast a restart
+)
+
+// Checker queries the other nodes' DNS addresses.
+type Checker struct {
+	State     func() *policy.State
+	Peers     *rpc.Client
+	Dir       *datadir.Dir
+	Resolvers []string // for the names in NS records; if empty, the system's are used
+	Log       *slog.Logger
+
+	// The maps are by member ID. Only Run uses the first two.
+	answered map[string]string // the address that has answered; saved, because a reboot is when firewalls change
+	failures map[string]int    // consecutive failed checks
+	results  atomic.Pointer[map[string]rpc.DNSCheck]
+}
+
+// Run checks the other nodes until ctx is done.
+func (c *Checker) Run(ctx context.Context) error {
+	c.loadAnswered()
+	return timing.Every(ctx, checkInterval, func() { c.checkAll(ctx) })
+}
+
+// Results returns the latest results by member ID, which must not be modified. It lacks the nodes that were not checked
+// or have only just begun to fail.
+func (c *Checker) Results() map[string]rpc.DNSCheck {
+	if results := c.results.Load(); results != nil {
+		return *results
+	}
+	return nil
+}
+
+// CountSilent returns the number of nodes whose address has stopped answering this one.
+func (c *Checker) CountSilent() (n int) {
+	for _, r := range c.Results() {
+		if r.Error != "" && r.HasAnswered {
+			n++
+		}
+	}
+	return n
+}
+
+// checkAll queries each node that should be answering. One that sends no reports has an alarm of its own.
+func (c *Checker) checkAll(ctx context.Context) {
+	s := c.State()
+	answered := map[string]string{}
+	var nodes []policy.Member
+	for _, m := range find.Nodes(s, c.Peers.Self()) {
+		if addr := dnsaddr.Of(m); addr != "" && c.answered[m.ID] == addr {
+			answered[m.ID] = addr
+		}
+		if s.Zones.Len() > 0 && c.Peers.Silence(m.ID) == 0 && !s.Silenced(m.Node, time.Now().UnixNano()) {
+			nodes = append(nodes, m)
+		}
+	}
+
+	errs := make([]error, len(nodes))
+	var all sync.WaitGroup
+	for i, m := range nodes {
+		all.Go(func() { errs[i] = query(ctx, s, m) })
+	}
+	all.Wait()
+
+	failures, results := map[string]int{}, map[string]rpc.DNSCheck{}
+	for i, m := range nodes {
+		addr := dnsaddr.Of(m)
+		if errs[i] == nil {
+			answered[m.ID] = addr
+			results[m.ID] = rpc.DNSCheck{Address: addr, HasAnswered: true}
+			continue
+		}
+
+		failures[m.ID] = c.failures[m.ID] + 1
+		if failures[m.ID] >= failAfter {
+			results[m.ID] = rpc.DNSCheck{Address: addr, HasAnswered: answered[m.ID] != "", Error: errs[i].Error()}
+		}
+	}
+
+	c.failures = failures
+	c.results.Store(&results)
+	c.saveAnswered(answered)
+}
+
+// loadAnswered reads the addresses that answered before this node started.
+func (c *Checker) loadAnswered() {
+	data, err := c.Dir.Read(datadir.AnsweredFile)
+	if data != nil {
+		err = json.Unmarshal(data, &c.answered)
+	}
+	if err != nil {
+		c.Log.Warn("could not read which nodes have answered DNS queries; starting a new list", "error", err)
+	}
+}
+
+// saveAnswered replaces the addresses that have answered.
+func (c *Checker) saveAnswered(answered map[string]string) {
+	if maps.Equal(answered, c.answered) {
+		return
+	}
+
+	c.answered = answered
+	data, _ := json.Marshal(answered) // strings always encode
+	if err := c.Dir.Write(datadir.AnsweredFile, data); err != nil {
+		c.Log.Warn("could not save which nodes have answered DNS queries", "error", err)
+	}
+}

@@ -1,0 +1,118 @@
+package dnsreach
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// startPeer returns the checker of ns1, the member ns2, and a switch for whether the server at its address serves the
+// zone. The zone's NS record points to one of ns2's listeners.
+func startPeer(t *testing.T) (*Checker, policy.Member, *atomic.Bool) {
+	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
+	nodetest.Must(t, err)
+	t.Cleanup(func() { conn.Close() })
+
+	serves := new(atomic.Bool)
+	go dns.ActivateAndServe(nil, conn, dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
+		response := new(dns.Msg).SetReply(q)
+		response.Authoritative = serves.Load()
+		_ = w.WriteMsg(response)
+	}))
+
+	addr := conn.LocalAddr().String()
+	peer := policy.Member{ID: "m2", Node: "ns2", Cluster: addr, DNSAddress: addr, DNS: []string{addr, "192.0.2.53:53"}}
+	s := nodetest.StateWithZone(t, 1)
+	s.Members.Set("m1", policy.Member{ID: "m1", Node: "ns1"})
+	s.Members.Set("m2", peer)
+
+	return &Checker{
+		State: func() *policy.State { return s }, Dir: datadir.New(t.TempDir()), Resolvers: []string{addr}, Log: nodetest.DiscardLog(),
+		Peers: &rpc.Client{
+			Self:    func() string { return "m1" },
+			Silence: func(string) time.Duration { return 0 },
+			Call:    func(context.Context, string, string, any, any) error { return errors.New("unreachable") },
+		},
+	}, peer, serves
+}
+
+// severityOf returns the severities of the alarms about target, given each observer's checks.
+func severityOf(target policy.Member, observers ...map[string]rpc.DNSCheck) (all policy.Severity) {
+	replies := []rpc.Reply[rpc.StatusReply]{{Member: target}}
+	replies[0].Value.Published.Index = 1
+	for _, checks := range observers {
+		replies = append(replies, rpc.Reply[rpc.StatusReply]{Value: rpc.StatusReply{DNSChecks: checks}})
+	}
+
+	var a policy.Alarms
+	AddAlarms(replies, &a)
+	for _, alarm := range a.All() {
+		all += alarm.Severity
+	}
+	return all
+}
+
+func TestSilentAddressIsReported(t *testing.T) {
+	c, peer, serves := startPeer(t)
+	expect := func(when string, checks int, want policy.Severity) {
+		t.Helper()
+		for range checks {
+			c.checkAll(t.Context())
+		}
+		if got := severityOf(peer, c.Results()); got != want {
+			t.Errorf("%s: the severity is %q, want %q", when, got, want)
+		}
+	}
+
+	expect("never answered", failAfter, policy.SeverityNote)
+	serves.Store(true)
+	expect("answering", 1, "")
+	answered := c.Results()
+
+	serves.Store(false)
+	expect("briefly silent", failAfter-1, "")
+	expect("silent", 1, policy.SeverityCritical)
+	if got := severityOf(peer, c.Results(), answered); got != policy.SeverityWarning {
+		t.Errorf("silent for one of two peers: the severity is %q, want a warning", got)
+	}
+
+	c = &Checker{State: c.State, Peers: c.Peers, Dir: c.Dir, Log: c.Log}
+	c.loadAnswered()
+	expect("after the observer's restart", failAfter, policy.SeverityCritical)
+
+	c.Peers.Silence = func(string) time.Duration { return time.Minute }
+	expect("stopped altogether", 1, "")
+}
+
+func TestCheckStopped(t *testing.T) {
+	c, peer, serves := startPeer(t)
+	if err := c.CheckStopped(t.Context(), peer); err != nil {
+		t.Errorf("a server without the zone blocks the removal: %v", err)
+	}
+
+	serves.Store(true)
+	if err := c.CheckStopped(t.Context(), peer); err == nil || !strings.Contains(err.Error(), "example.test NS ns1.example.test") {
+		t.Errorf("got %v, want a refusal that names the NS record", err)
+	}
+
+	successor := policy.Member{ID: "m3", Node: "ns3", DNSAddress: peer.DNSAddress}
+	if err := c.CheckStopped(t.Context(), peer, successor); err != nil {
+		t.Errorf("a joining node's address blocks the removal: %v", err)
+	}
+
+	c.State().Members.Set(successor.ID, successor)
+	if err := c.CheckStopped(t.Context(), peer); err != nil {
+		t.Errorf("another member's address blocks the removal: %v", err)
+	}
+}

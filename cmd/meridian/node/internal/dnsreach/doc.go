@@ -1,0 +1,3 @@
+// Package dnsreach finds out whether nodes answer at their DNS addresses: now and then for the cluster's status, and on
+// demand before a node is removed. It does not judge what they answer. Start with [Checker].
+package dnsreach

@@ -1,0 +1,121 @@
+package drills
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// checkDestinations assesses the clients that the drill controls in s move, and returns the findings as checks. A
+// failure that those clients avoid is only a warning, unless it began after since.
+func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan, since int64) []policy.DrillCheck {
+	assumed := health.AssumeOutages(s)
+	snap, err := env.Compile(assumed)
+	if err != nil {
+		return []policy.DrillCheck{cannotCompile(drill.CheckClients, err)}
+	}
+
+	out := drill.TakenOut(assumed)
+	ev := assess.Of(snap, s.Clock).Evacuation(out, len(plan.Nodes()) > 0)
+	list := []policy.DrillCheck{checkFailures(ev, outageEndpoints(s), since)}
+	if len(out) == 0 {
+		return list
+	}
+
+	// add adds a check whose text lists names. Without any, it passes with the text fine, or is left out.
+	add := func(name, result, format string, names []string, fine string) {
+		if len(names) > 0 {
+			list = append(list, policy.DrillCheck{Name: name, Result: result, Text: fmt.Sprintf(format, drill.Abridge(names))})
+		} else if fine != "" {
+			list = append(list, policy.DrillCheck{Name: name, Result: policy.CheckOK, Text: fine})
+		}
+	}
+
+	add(drill.CheckLast, policy.CheckFail, "the drill leaves clients of %s without a working endpoint",
+		ev.Stranded, "each service keeps an endpoint for the clients that move")
+	add(drill.CheckOverload, policy.CheckFail, "the clients' new place is overloaded: pool %s",
+		poolsIn(ev, assess.Overloaded), "no overload is reported where the clients go")
+	add(drill.CheckUnmonitored, policy.CheckWarn, "the drill cannot tell whether pool %s works, for lack of a monitor or a verdict",
+		poolsIn(ev, assess.Unmonitored, assess.Unknown), "")
+	add(drill.CheckUnreported, policy.CheckWarn, "the drill cannot see an overload of pool %s, for lack of a capacity or a reported load",
+		ev.Unreported, "")
+
+	ev.Destinations = slices.DeleteFunc(ev.Destinations, func(d assess.Destination) bool { return !d.Needs })
+	add(drill.CheckDestinations, policy.CheckWarn, "its clients get endpoints of pool %s that have no verdict yet",
+		poolsIn(ev, assess.Unknown), "")
+
+	unseen := "the drill does not check for errors that the probes cannot see"
+	if len(plan.AbortWhen) > 0 {
+		unseen += ", beyond its abortWhen"
+	}
+	if databases := slices.Collect(drill.EvacuatedPrimaryPools(s, plan)); len(databases) > 0 {
+		unseen += ", nor the clients of a database's services until its primary has moved"
+	}
+	return append(list, policy.DrillCheck{Name: drill.CheckUnseen, Result: policy.CheckOK, Text: unseen})
+}
+
+// cannotCompile returns the failed check of a state that does not compile.
+func cannotCompile(name string, err error) policy.DrillCheck {
+	return policy.DrillCheck{Name: name, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()}
+}
+
+// poolsIn returns the pools of the destinations that are in any of the conditions.
+func poolsIn(ev assess.Evacuation, conditions ...assess.Code) (pools []string) {
+	for _, d := range ev.Destinations {
+		if slices.Contains(conditions, d.Condition) {
+			pools = append(pools, d.Pool)
+		}
+	}
+	return slices.Compact(pools)
+}
+
+// failurePhrases describes the conditions of a destination that stop a drill as a real failure.
+var failurePhrases = map[assess.Code]string{
+	assess.Down:       "is down",
+	assess.Unreliable: "is unreliable",
+	assess.Depleted:   "has lost too many of its servers",
+}
+
+// checkFailures returns the check for real failures. Of the drill's own endpoints, only the sorted ones in simulated
+// count: drained servers may be switched off.
+func checkFailures(ev assess.Evacuation, simulated []string, since int64) policy.DrillCheck {
+	var harmful, recent, earlier []string
+	for _, d := range ev.Destinations {
+		if phrase := failurePhrases[d.Condition]; phrase != "" {
+			harmful = append(harmful, "pool/"+d.Pool+" "+phrase)
+		}
+	}
+
+	own := slices.DeleteFunc(ev.Own, func(f assess.Finding) bool {
+		_, ok := slices.BinarySearch(simulated, f.Target)
+		return !ok
+	})
+	for _, f := range slices.Concat(own, ev.Failures) {
+		if f.Since > since {
+			recent = append(recent, f.Text)
+		} else {
+			earlier = append(earlier, f.Text)
+		}
+	}
+
+	check := func(result, lead string, texts []string) policy.DrillCheck {
+		slices.Sort(texts)
+		return policy.DrillCheck{Name: drill.CheckFailure, Result: result, Text: lead + drill.Abridge(slices.Compact(texts))}
+	}
+
+	switch {
+	case harmful != nil:
+		return check(policy.CheckFail, "the clients' new place does not work: ", harmful)
+	case recent != nil:
+		return check(policy.CheckFail, "there is a real failure during the drill: ", recent)
+	case earlier != nil && ev.Stranded != nil:
+		return check(policy.CheckFail, "the clients have nowhere to go: ", earlier)
+	case earlier != nil:
+		return check(policy.CheckWarn, "there is a real failure, but the drill sends no clients to it: ", earlier)
+	}
+	return check(policy.CheckOK, "nothing is known to fail where the clients go", nil)
+}
