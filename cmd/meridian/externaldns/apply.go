@@ -46,32 +46,51 @@ func (p plan) groupByName() (list []*nameChange) {
 }
 
 // apply writes changes as one revision. If some are invalid, it halves the list until it finds them, so that one bad
-// annotation does not block other names. It previews each write, because ExternalDNS retries forever and rejected writes
-// would fill the audit log.
+// annotation does not block other names.
 func (p *Provider) apply(ctx context.Context, changes []*nameChange, in planIntent) error {
-	if err := p.mirror.refresh(ctx); err != nil || len(changes) == 0 {
-		return err
-	}
-	if err := p.mirror.refreshOwner(ctx); err != nil {
-		return err
-	}
-
-	b, err := p.mirror.batchFor(changes, in)
-	if err == nil {
-		if err = p.mirror.cluster.Post(ctx, "/changes/plan", b); err != nil && !errors.Is(err, ErrRejected) {
-			return err
-		}
-	}
-
+	refusal, err := p.write(ctx, changes, in)
 	switch half := len(changes) / 2; {
-	case err != nil && half == 0:
-		return fmt.Errorf("%s is unchanged, because the change that ExternalDNS requested for it was refused: %w", changes[0].name, err)
-	case err != nil:
+	case refusal == nil:
+		return err
+	case half == 0:
+		return refusedError(changes[0], refusal)
+	default:
 		return errors.Join(p.apply(ctx, changes[:half], in), p.apply(ctx, changes[half:], in))
 	}
+}
 
+func refusedError(c *nameChange, refusal error) error {
+	return fmt.Errorf("%s is unchanged, because the change that ExternalDNS requested for it was refused: %w", c.name, refusal)
+}
+
+// preview returns the batch for some changes. refusal says what is wrong with them, and err why the cluster did not
+// tell.
+func (p *Provider) preview(ctx context.Context, changes []*nameChange, in planIntent) (b batch, refusal, err error) {
+	if b, refusal = p.mirror.batchFor(changes, in); refusal != nil {
+		return b, refusal, nil
+	}
+	if err = p.mirror.cluster.Post(ctx, "/changes/plan", b); errors.Is(err, ErrRejected) {
+		return b, err, nil
+	}
+	return b, nil, err
+}
+
+// write writes all of the changes or none. It previews them first, because ExternalDNS retries forever and rejected
+// writes would fill the audit log.
+func (p *Provider) write(ctx context.Context, changes []*nameChange, in planIntent) (refusal, err error) {
+	if err := p.mirror.refresh(ctx); err != nil || len(changes) == 0 {
+		return nil, err
+	}
+	if err := p.mirror.refreshOwner(ctx); err != nil {
+		return nil, err
+	}
+
+	b, refusal, err := p.preview(ctx, changes, in)
+	if refusal != nil || err != nil {
+		return refusal, err
+	}
 	if err := p.mirror.cluster.Post(ctx, "/changes", b); err != nil {
-		return err
+		return nil, err
 	}
 
 	for _, warning := range b.warnings {
@@ -81,5 +100,5 @@ func (p *Provider) apply(ctx context.Context, changes []*nameChange, in planInte
 	for _, c := range changes {
 		p.log.Info("changed records", "name", c.name, "removed", len(c.remove), "added", len(c.add))
 	}
-	return nil
+	return nil, nil
 }

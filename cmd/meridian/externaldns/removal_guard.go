@@ -25,7 +25,8 @@ type removalGuard struct {
 type recordID struct{ name, set string }
 
 // AllowRemoval lets ExternalDNS remove the records of these names even if it has not asked for them since the provider
-// started. The name "*" stands for all. It must be called before Handler.
+// started, and in batches small enough for a maxRemoved rule. The name "*" stands for all. It must be called before
+// Handler.
 func (p *Provider) AllowRemoval(names []string) {
 	for _, name := range names {
 		p.guard.allowed = append(p.guard.allowed, normalizeName(name))
@@ -49,10 +50,15 @@ func (g *removalGuard) noteWanted(wanted []record) {
 	}
 }
 
+// allows reports whether the operator has released a name for removal.
+func (g *removalGuard) allows(name string) bool {
+	return slices.Contains(g.allowed, "*") || slices.Contains(g.allowed, name)
+}
+
 // doubts reports whether a change removes an unclaimed record without replacing it, and whether that record is steered.
 // A plain record does not replace a steered one: it is what an Ingress yields once its annotations are ignored.
 func (g *removalGuard) doubts(c *nameChange) (doubted, steered bool) {
-	if slices.Contains(g.allowed, "*") || slices.Contains(g.allowed, c.name) {
+	if g.allows(c.name) {
 		return false, false
 	}
 

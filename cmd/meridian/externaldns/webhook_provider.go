@@ -131,7 +131,7 @@ func (p *Provider) handleApplyChanges(w http.ResponseWriter, r *http.Request) {
 	}
 
 	list, held := p.guard.filter(changes.groupByName())
-	if err := errors.Join(held, p.apply(context.WithoutCancel(r.Context()), list, intentOf(list))); err != nil {
+	if err := errors.Join(held, p.applyPlan(context.WithoutCancel(r.Context()), list)); err != nil {
 		p.writeError(w, err)
 		return
 	}
