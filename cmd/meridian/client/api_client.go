@@ -33,6 +33,9 @@ type globalFlags struct {
 	verbose  bool     // --verbose
 	dryRun   bool     // --dry-run, in the commands that have it
 
+	breakGlass bool      // token is a node's break-glass token
+	warnings   io.Writer // for the warning that a node is behind; may be nil
+
 	requestID string    // --request-id
 	notices   io.Writer // for messages about retries; nil in commands that do not retry
 
@@ -78,6 +81,7 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: defaultHeaderTimeout, textOutput: g.output == "table"}
 	transport.requestID = g.requestID
 	transport.notices = g.notices
+	transport.warnings = g.warnings
 	if transport.token == "" {
 		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
 			"\nThe first admin token is in admin.token in the first node's data directory. meridian demo prints its token at startup")

@@ -35,6 +35,9 @@ type failoverTransport struct {
 	requestID     string        // for the first write; random if empty
 	requestIDUsed atomic.Bool
 
+	warnings io.Writer // for the warning that a node is behind; may be nil
+	warned   atomic.Bool
+
 	once    sync.Once
 	clients []*http.Client // one per address
 	last    atomic.Int32   // index of the address that served the last request
@@ -134,6 +137,7 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
 			f.served.Store(true)
+			f.warnIfBehind(base, res)
 			return res, nil
 		}
 
@@ -148,6 +152,15 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 	}
 
 	return nil, errors.Join(failed...)
+}
+
+// warnIfBehind warns, once, of a response from a node that is behind the cluster.
+func (f *failoverTransport) warnIfBehind(base *url.URL, res *http.Response) {
+	age, err := time.ParseDuration(res.Header.Get("X-Behind") + "s")
+	if err != nil || f.warnings == nil || f.warned.Swap(true) {
+		return
+	}
+	fmt.Fprintf(f.warnings, "warning: the node at %s has been behind the cluster for %v, so its data may be old; ask another node with --addr\n", base.Redacted(), age)
 }
 
 // makeClients creates an HTTP client for each address.

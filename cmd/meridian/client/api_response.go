@@ -155,5 +155,5 @@ func withoutPositions(err error) error {
 		}
 		list = append(list, p.Message)
 	}
-	return errors.New(strings.Join(list, "\n"))
+	return errors.New(strings.Join(list, "\n") + overrideHint(r.Problems))
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,15 +23,18 @@ const mediaYAML = "application/yaml" // also used for JSON documents, since JSON
 type applyOptions struct {
 	file         string
 	prune, force bool
+	probe        bool
 	records      recordFlags
 	revision     uint64
 	hasRevision  bool // --if-revision was passed
+	rewritten    bool // the file held a single object, from which read made a document
 }
 
 func (o *applyOptions) addFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
+	c.Flags().BoolVar(&o.probe, "probe", false, "try new and changed health checks first, and fail if one that would get clients does")
 	o.records.add(c)
 	c.Flags().Uint64Var(&o.revision, "if-revision", 0, "fail unless the configuration is at this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json") // fails only for an unknown flag
@@ -51,7 +55,7 @@ func (o *applyOptions) plan(ctx context.Context, c *apiClient, text []byte) (api
 		params.IfMatch = strconv.Quote(strconv.FormatUint(o.revision, 10))
 	}
 	r, err := readResponse(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	return decode[api.ConfigResult](r, withFileName(o.file, err))
+	return decode[api.ConfigResult](r, o.locate(err))
 }
 
 func applyCommand(g *globalFlags) *cobra.Command {
@@ -64,10 +68,14 @@ func applyCommand(g *globalFlags) *cobra.Command {
 
 Objects are matched by name. An object in the document replaces the existing one. Other
 objects are kept, unless you pass --prune, which asks before deleting them. Objects and
-endpoints that have an owner, such as terraform, are never pruned.
+endpoints that have an owner, such as terraform, are never pruned. The file may also hold
+a single object, as meridian get KIND NAME -o yaml prints it.
 
 A service cannot share its name with a CNAME, or with records of a type that it answers.
 --replace-records deletes those in the same revision, so the name never stops resolving.
+
+With --probe, the nodes first try the new and changed health checks, or a sample of 20.
+Nothing changes if one fails whose endpoint would get clients.
 
 If someone else changes the configuration while apply runs, it fails instead of
 overwriting their work. Afterwards, it prints the meridian undo command that reverts the
@@ -100,7 +108,7 @@ func (o *applyOptions) dryRun(cmd *cobra.Command, g *globalFlags) error {
 	if err != nil {
 		return err
 	}
-	text, err := readText(cmd, o.file)
+	text, err := o.read(cmd, conn)
 	if err != nil {
 		return err
 	}
@@ -109,15 +117,19 @@ func (o *applyOptions) dryRun(cmd *cobra.Command, g *globalFlags) error {
 
 // previewDocument prints the changes that a document would make.
 func (o *applyOptions) previewDocument(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte) error {
+	_, err := o.preview(cmd, g, conn, text)
+	return err
+}
+
+// preview prints and returns the plan of a document. With --probe, it also tries the document's checks.
+func (o *applyOptions) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte) (api.ConfigResult, error) {
 	plan, r, err := o.plan(cmd.Context(), conn, text)
 	if err != nil {
-		return err
+		return plan, err
 	}
-	if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
-		return err
-	}
-	printPlan(cmd.OutOrStdout(), plan)
-	return nil
+
+	trial, err := o.tryChecks(cmd.Context(), conn, text)
+	return plan, errors.Join(printPreview(cmd, g, plan, r, trial), err)
 }
 
 // apply reads the document and applies it.
@@ -126,7 +138,7 @@ func (o *applyOptions) apply(cmd *cobra.Command, g *globalFlags, yes bool) error
 	if err != nil {
 		return err
 	}
-	text, err := readText(cmd, o.file)
+	text, err := o.read(cmd, conn)
 	if err != nil {
 		return err
 	}
@@ -140,6 +152,14 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	plan, planned, err := o.plan(ctx, conn, text)
 	if err != nil {
 		return err
+	}
+
+	trial, err := o.tryChecks(ctx, conn, text)
+	if err != nil {
+		return err
+	}
+	if trial != nil && !trial.Ok {
+		return printPreview(cmd, g, plan, planned, trial)
 	}
 
 	if impact := deletionSummary(plan); o.prune && impact != "" {
@@ -161,11 +181,11 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	params := o.params()
 	params.IfMatch = planned.revision()
 	r, err := readResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	result, r, err := decode[api.ConfigResult](r, withFileName(o.file, err))
+	result, r, err := decode[api.ConfigResult](r, o.locate(err))
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := printWithTrial(out, g, r, trial); done || err != nil {
 		return err
 	}
 
@@ -176,6 +196,7 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 	}
 
 	printChangesAndEffects(out, plan)
+	printTrial(out, trial)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
 	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	revision := strconv.FormatUint(result.Revision, 10)

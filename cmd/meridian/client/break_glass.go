@@ -12,15 +12,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// breakGlassFlags holds the flags that let a command act on a single node with that node's own token, while the cluster
-// has no leader.
+// breakGlassFlags holds the flags that let a command act on a single node with that node's own token, while that node
+// is behind.
 type breakGlassFlags struct {
 	enabled bool
 	file    string
 }
 
 func (b *breakGlassFlags) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&b.enabled, "break-glass", false, "act on this node only, while it has no leader; such drains last 1h (--for: up to 24h)")
+	c.Flags().BoolVar(&b.enabled, "break-glass", false, "act on this node only, while it is behind or has no leader; such drains last 1h (--for: up to 24h)")
 	c.Flags().StringVar(&b.file, "token-file", "", "for --break-glass: path to breakglass.token in the node's data directory")
 }
 
@@ -40,6 +40,7 @@ func (b *breakGlassFlags) apply(g *globalFlags) error {
 		return fmt.Errorf("cannot read the break-glass token: %w", err)
 	}
 
+	g.breakGlass = true
 	g.token = strings.TrimSpace(string(data))
 
 	// Using the socket next to the token proves that the caller is on the node. There is none for an older node or a

@@ -84,7 +84,7 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *apiClient) {
 }
 
 func clusterRemoveCommand(g *globalFlags) *cobra.Command {
-	var yes bool
+	var yes, force bool
 	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "remove NODE",
@@ -93,7 +93,10 @@ func clusterRemoveCommand(g *globalFlags) *cobra.Command {
 quorum or health verdicts. The machine can rejoin with an empty data directory.
 
 Stop a node first. You cannot remove a node that was heard from in the last 10 seconds, or
-the node you are connected to. Agents can be removed while they run.`,
+the node you are connected to. Agents can be removed while they run.
+
+The removal is also refused while the node's DNS address answers for your zones, because
+drains would no longer wait for it. Use --force if another server has taken that address.`,
 		Example: "  meridian cluster remove ns3",
 		Args:    exactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"), ValidArgsFunction: completeArgs(g, memberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -102,7 +105,12 @@ the node you are connected to. Agents can be removed while they run.`,
 				return err
 			}
 
-			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], nil) }
+			var params api.RemoveMemberParams
+			if force { // earlier releases reject the parameter
+				params.Force = &force
+			}
+
+			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], &params) }
 			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return err
@@ -125,6 +133,7 @@ the node you are connected to. Agents can be removed while they run.`,
 		},
 	}
 
+	c.Flags().BoolVar(&force, "force", false, "remove the node although its DNS address still answers")
 	dryRun = addDryRunFlag(c)
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
@@ -164,7 +173,11 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 		leader = "leader " + s.Leader
 	}
 
-	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), last leader contact %s ago\n", leader, s.Term, s.Node, s.Role, roundDuration(s.StateAge))
+	event := "last leader contact"
+	if age, _ := time.ParseDuration(s.StateAge); age > 0 && s.Leader != "" {
+		event = "last up to date"
+	}
+	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), %s %s ago\n", leader, s.Term, s.Node, s.Role, event, roundDuration(s.StateAge))
 	slices.SortFunc(s.Members, func(a, b api.MemberStatus) int { return strings.Compare(a.Node, b.Node) })
 	critical, warnings := splitAlarms(s)
 	printAlarms(w, critical, warnings)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +20,7 @@ import (
 // controlFlags holds the flags shared by the commands that create a control: drain, share and force.
 type controlFlags struct {
 	body                api.ControlRequest
-	duration, delay     string
+	duration, delay, at string
 	over, every         string
 	steps               []int
 	pauseWhen, backWhen []string
@@ -37,7 +38,8 @@ func (f *controlFlags) addFlags(c *cobra.Command, g *globalFlags) {
 		addYesFlag(c, &f.yes)
 	}
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
-	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 2160h), lowering TTLs just before (default: now)")
+	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 90d), lowering TTLs just before (default: now)")
+	c.Flags().StringVar(&f.at, "at", "", "like --in, but start at this time, such as 2027-01-09T02:00Z")
 	c.Flags().StringVar(&f.duration, "for", "", "lift automatically after this long, such as 2h (default: never)")
 }
 
@@ -58,15 +60,10 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	}
 
 	var err error
-	for _, d := range []struct {
-		flag, value string
-		to          *string
-	}{{"for", f.duration, &body.ExpiresIn}, {"in", f.delay, &body.StartsIn}} {
-		if d.value != "" && err == nil {
-			*d.to, err = parsePositiveDuration(d.flag, d.value)
-		}
+	body.StartsIn, err = f.startsIn(time.Now())
+	if err == nil && f.duration != "" {
+		body.ExpiresIn, err = parsePositiveDuration("for", f.duration)
 	}
-
 	if err == nil {
 		body.Ramp, err = f.rampPlan()
 	}
@@ -78,8 +75,11 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	if err == nil {
 		wait, err = f.waitPlan()
 	}
-	if err == nil && wait != nil && (f.delay != "" || f.breakGlass.enabled || body.Ramp != nil) {
-		err = errors.New("--wait cannot be used with --in, --over, --steps or --break-glass; watch the drain with meridian get control ID -w")
+	if err == nil && f.breakGlass.enabled && f.dryRun.enabled {
+		err = errors.New("a break-glass drain does not support dry runs; to see its effect, run meridian explain NAME --assume drain:TARGET")
+	}
+	if err == nil && wait != nil && (body.StartsIn != "" || f.breakGlass.enabled || body.Ramp != nil) {
+		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; watch the drain with meridian get control ID -w")
 	}
 	if err == nil {
 		body.Target, err = resolveTarget(cmd.Context(), g, target)
@@ -89,7 +89,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	}
 
 	body.UntilBelow, body.Floor = f.untilBelow, f.floor
-	return createControl(cmd, g, body, f.dryRun, wait, !f.yes && !f.breakGlass.enabled && body.Action != "force-up")
+	return f.create(cmd, g, body, wait)
 }
 
 // addressTarget returns the target for an IP address, with or without "address/". It returns any other text as it is.
@@ -143,23 +143,27 @@ func (f *controlFlags) rampPlan() (*api.RampPlan, error) {
 	return p, err
 }
 
-// createControl creates a control and prints the result. If ask is set, it first confirms any outage that the control
+// create creates a control and prints the result. Without --yes, it first confirms any outage that the control
 // would cause. If wait is not nil, it waits for the clients to leave.
-func createControl(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, dryRun *dryRunner, wait *drainWait, ask bool) error {
+func (f *controlFlags) create(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, wait *drainWait) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
 
 	call := func() (*http.Response, error) { return postControl(cmd.Context(), conn, nil, body) }
-	if dryRun.enabled {
-		return previewControl(cmd, g, conn, body, dryRun, call)
+	if f.dryRun.enabled {
+		return previewControl(cmd, g, conn, body, f.dryRun, call)
 	}
 
-	if ask {
+	if !f.yes && !f.breakGlass.enabled && body.Action != "force-up" {
 		if err := confirmOutages(cmd, conn, body); err != nil {
 			return err
 		}
+	}
+
+	if body.StartsIn, err = f.startsIn(time.Now()); err != nil { // the question may have taken a while
+		return err
 	}
 
 	created, r, err := decode[api.ControlCreated](readResponse(call()))
@@ -232,7 +236,7 @@ func printCreatedControl(out io.Writer, g *globalFlags, created api.ControlCreat
 	switch {
 	case created.Local:
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
-		fmt.Fprintln(out, "Other nodes are unaffected. Once there is a leader again, drain it cluster-wide or lift this drain: meridian undrain", created.Id)
+		fmt.Fprintln(out, "Other nodes are unaffected. Once this node has caught up, drain it cluster-wide or lift this drain: meridian undrain", created.Id)
 		printWarnings(out, created.Outages)
 		return
 	case created.Phase == "planned" || created.Phase == "near":

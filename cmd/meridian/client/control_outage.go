@@ -26,8 +26,9 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 // That another service has their address is an error only if the user asked about their traffic.
 func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	const advice = "to take a server out of every pool, drain its address"
+	cannotHelp := wait.below > 0 && v.Verdict != nil && trafficLeft(v, wait) // the drained servers are broken too
 	switch {
-	case len(v.Outages) > 0:
+	case len(v.Outages) > 0 && !cannotHelp:
 		return fmt.Errorf("do not power off %s: some services have no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
 	case v.Verdict == nil:
 	case len(v.Verdict.StillAnswering) > 0:

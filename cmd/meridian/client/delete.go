@@ -110,9 +110,15 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 	// Apply the reduced document at the revision that was read, so that concurrent additions are not pruned.
 	o.revision = revision
 	if dryRun {
-		return explainStillInUse(o.previewDocument(cmd, g, conn, text), text)
+		err = o.previewDocument(cmd, g, conn, text)
+	} else {
+		err = o.applyDocument(cmd, g, conn, text, yes)
 	}
-	return explainStillInUse(o.applyDocument(cmd, g, conn, text, yes), text)
+
+	if breaksMaxRemoved(err) { // a document does not show the rule that the objects were named
+		return deleteByName(cmd, g, conn, deletionBatch(objects, o), nil, dryRun, yes)
+	}
+	return explainStillInUse(err, text)
 }
 
 // explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +20,9 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -43,6 +46,8 @@ type digAnswer struct {
 	Answers []string `json:"answers"`
 	Took    string   `json:"took,omitempty"`
 	Error   string   `json:"error,omitempty"`
+
+	fallback string // the listener of the node on this machine, whose public address NAT may hide from it
 }
 
 func digCommand(g *globalFlags) *cobra.Command {
@@ -158,8 +163,7 @@ func (q *digQuery) message() (*dns.Msg, error) {
 	return m, nil
 }
 
-// targets returns an empty digAnswer for each server to query: those in --server, or else the first DNS address of each
-// node.
+// targets returns an empty digAnswer for each server to query: those in --server, or else the DNS address of each node.
 func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, error) {
 	var list []digAnswer
 	for _, s := range q.servers {
@@ -181,8 +185,13 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 	}
 
 	for _, m := range status.Members {
-		if len(m.Dns) > 0 {
-			list = append(list, digAnswer{Node: m.Node, Server: dialableAddress(m.Dns[0], m.Cluster)})
+		member := policy.Member{Cluster: m.Cluster, DNS: m.Dns, DNSAddress: m.DnsAddress}
+		target := digAnswer{Node: m.Node, Server: dnsaddr.Of(member)}
+		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.transport.bases, isRemoteAPI) {
+			target.fallback = dnsaddr.Local(member)
+		}
+		if target.Server != "" {
+			list = append(list, target)
 		}
 	}
 
@@ -192,21 +201,9 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 	return list, nil
 }
 
-// dialableAddress returns the address at which to query a DNS listener. If the node listens on all addresses, it uses
-// the host of the node's cluster address.
-func dialableAddress(listen, cluster string) string {
-	host, port, err := net.SplitHostPort(listen)
-	if err != nil {
-		return listen
-	}
-	if a, err := netip.ParseAddr(host); host != "" && (err != nil || !a.IsUnspecified()) {
-		return listen
-	}
-	if other, _, err := net.SplitHostPort(cluster); err == nil && other != "" {
-		host = other
-	}
-
-	return net.JoinHostPort(host, port)
+// isRemoteAPI reports whether an API address may be that of another machine.
+func isRemoteAPI(u *url.URL) bool {
+	return u.Scheme != "unix" && !dnsaddr.IsLoopback(net.JoinHostPort(u.Hostname(), u.Port()))
 }
 
 // exchange sends msg to a.Server and stores the response in a. It retries a truncated response over TCP.
@@ -214,7 +211,16 @@ func (q *digQuery) exchange(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 
-	res, took, err := dnsclient.Client{Timeout: 2 * time.Second, TCPOnly: q.tcp}.Exchange(ctx, msg, a.Server)
+	client := dnsclient.Client{Timeout: 2 * time.Second, TCPOnly: q.tcp}
+	res, took, err := client.Exchange(ctx, msg, a.Server)
+	if err != nil && a.fallback != "" {
+		// If the API is reached through a tunnel, this machine's own resolver may respond instead.
+		if local, rtt, localErr := client.Exchange(ctx, msg, a.fallback); localErr == nil && !local.RecursionAvailable {
+			a.Server = a.fallback
+			res, took, err = local, rtt, nil
+		}
+	}
+
 	a.Answers = []string{}
 	if err != nil {
 		a.Status, a.Error = "no answer", err.Error()

@@ -84,14 +84,3 @@ func TestDig(t *testing.T) {
 		}
 	}
 }
-
-func TestDialableAddress(t *testing.T) {
-	for _, c := range [][3]string{
-		{"127.0.0.1:5301", "192.0.2.1:7300", "127.0.0.1:5301"}, {"0.0.0.0:53", "192.0.2.1:7300", "192.0.2.1:53"},
-		{"[::]:53", "[2001:db8::1]:7300", "[2001:db8::1]:53"}, {":53", "192.0.2.1:7300", "192.0.2.1:53"}, {"ns1.example.com:53", "192.0.2.1:1", "ns1.example.com:53"},
-	} {
-		if got := dialableAddress(c[0], c[1]); got != c[2] {
-			t.Errorf("reachableAt(%s, %s) = %s, want %s", c[0], c[1], got, c[2])
-		}
-	}
-}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -212,21 +211,11 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 					return err
 				}
 
-				doc, err := document.Decode(text, file)
+				item, err := (&applyOptions{file: file, prune: prune, force: force, records: records}).batchItem(text)
 				if err != nil {
 					return err
 				}
-
-				plain, err := document.Encode(doc, document.JSON)
-				if err != nil {
-					return err
-				}
-
-				config := map[string]any{"document": json.RawMessage(plain), "merge": !prune, "force": force}
-				if records != (recordFlags{}) {
-					config["replaceRecords"], config["keepRecords"] = records.replace, records.keep
-				}
-				body["changes"] = []any{map[string]any{"config": config}}
+				body["changes"] = []any{item}
 			} else if undoes {
 				body["undo"], body["force"] = undone, force
 			} else {
@@ -244,6 +233,7 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 	c.Flags().BoolVar(&prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&force, "force", false, forceUsage)
 	records.add(c)
+	addOverrideFlag(c, g)
 	c.Flags().Uint64Var(&undone, "undo", 0, "propose undoing this one revision")
 	c.Flags().Uint64Var(&rollbackTo, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")

@@ -138,7 +138,8 @@ func printRows(w io.Writer, v api.Control) {
 func printTail(w io.Writer, v api.Control) {
 	closed := v.Window.State == api.WindowStateDrained && v.Action == "drain"
 	if v.Tail == nil {
-		if closed && v.Verdict != nil && len(v.Verdict.ServedThrough) > 0 {
+		unsafe := v.Verdict != nil && v.Verdict.Result == tail.Unsafe
+		if closed && unsafe && (len(v.Outages) == 0 || len(v.Verdict.ServedThrough) > 0) { // outages have their own lines
 			fmt.Fprintln(w, "not safe to power off:", v.Verdict.Text)
 		} else if closed {
 			fmt.Fprintln(w, notMeasuredText)

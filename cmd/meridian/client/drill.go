@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -20,11 +21,13 @@ func drillCommand(g *globalFlags) *cobra.Command {
 		Use:   "drill",
 		Short: "Run failover drills and read their reports",
 		Long: `A drill takes a region or another target out of service, holds it there, and brings it
-back. It follows a plan from drillPlans in the configuration.
+back. It follows a plan from drillPlans in the configuration, or simulates the outage
+that --outage names.
 
-Preflight checks run first. The drill aborts if something else fails or one of the plan's
-abort conditions becomes true. It always removes its own controls.`,
-		Example: `  meridian drill preflight weekly
+Preflight checks run first. The drill aborts if the clients' new place fails or is overloaded,
+or an abort condition becomes true. It always removes its own controls.`,
+		Example: `  meridian drill start --outage region/us-east --rto 1m --wait
+  meridian drill preflight weekly
   meridian drill start weekly --wait
   meridian drill abort d17`,
 		Args: cobra.NoArgs,
@@ -66,6 +69,8 @@ func drillPlanSummary(p *api.DrillPlan) string {
 		return "evacuate " + strings.Join(p.Evacuate, ", ")
 	case m == nil:
 		return fmt.Sprintf("%d steps", len(p.Steps))
+	case len(m.Outage) > 0:
+		return "simulate outage " + strings.Join(m.Outage, ", ")
 	case len(m.Down) > 0:
 		return "simulate down " + strings.Join(m.Down, ", ")
 	case m.Vantage != "":
@@ -102,16 +107,39 @@ func activeDrillNames(ctx context.Context, c *apiClient) (names []string) {
 	return names
 }
 
+// drillOptions selects the drill to run: a stored plan, or a simulated outage.
+type drillOptions struct {
+	plan      string
+	outage    []string
+	rto, hold string
+	practice  bool
+}
+
+// request returns the body of the request that starts the drill.
+func (o drillOptions) request() api.DrillStart {
+	body := api.DrillStart{Plan: o.plan, Rto: o.rto, Hold: o.hold, Practice: o.practice}
+	if len(o.outage) > 0 {
+		body.Outage = &o.outage
+	}
+
+	return body
+}
+
 func drillPreflightCommand(g *globalFlags) *cobra.Command {
-	return &cobra.Command{
-		Use:     "preflight PLAN",
+	var start drillOptions
+	c := &cobra.Command{
+		Use:     "preflight {PLAN | --outage TARGET}",
 		Short:   "Check whether a drill can start now",
-		Example: "  meridian drill preflight weekly",
-		Args:    exactlyOneArg("PLAN", "a plan's name from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		Example: "  meridian drill preflight weekly\n  meridian drill preflight --outage region/us-east --rto 1m",
+		Args:    planOrOutage(&start), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			name := cmp.Or(start.plan, "for "+strings.Join(start.outage, ", "))
 			failed := ""
 			err := callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
-				return conn.PreflightDrill(ctx, args[0])
+				if len(start.outage) > 0 {
+					return conn.PreflightOutage(ctx, &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto})
+				}
+				return conn.PreflightDrill(ctx, start.plan)
 			}, func(out io.Writer, v api.Preflight) {
 				printPreflightChecks(out, v.Checks)
 				for _, c := range v.Checks {
@@ -120,15 +148,41 @@ func drillPreflightCommand(g *globalFlags) *cobra.Command {
 					}
 				}
 				if v.Ok {
-					fmt.Fprintf(out, "\nDrill %s is ready to start.\n", v.Plan)
+					fmt.Fprintf(out, "\nDrill %s is ready to start.\n", name)
 				}
 			})
 			if err == nil && failed != "" {
-				return fmt.Errorf("drill %s cannot start: the %s check failed", args[0], failed)
+				return fmt.Errorf("drill %s cannot start: the %s check failed", name, failed)
 			}
 
 			return err
 		},
+	}
+
+	addOutageFlags(c, &start)
+	return c
+}
+
+// addOutageFlags adds the flags that take the place of a stored plan.
+func addOutageFlags(c *cobra.Command, start *drillOptions) {
+	c.Flags().StringArrayVar(&start.outage, "outage", nil, "simulate an outage of this `target`, such as region/us-east (repeatable)")
+	c.Flags().StringVar(&start.rto, "rto", "", "with --outage: the `duration` within which clients must have moved")
+}
+
+// planOrOutage accepts either --outage or the name of a plan, which it stores in start.
+func planOrOutage(start *drillOptions) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(start.outage) > 0 && len(args) > 0:
+			return fmt.Errorf("give either a plan or --outage, not both; if %s is another target, repeat --outage", args[0])
+		case len(start.outage) > 0:
+			return nil
+		case start.rto != "" || start.hold != "":
+			return errors.New("--rto and --hold apply only with --outage; a stored plan sets its own")
+		case len(args) == 1:
+			start.plan = args[0]
+		}
+		return exactlyOneArg("PLAN", "a plan's name from meridian drill plans, or --outage TARGET")(cmd, args)
 	}
 }
 
@@ -141,14 +195,17 @@ func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 }
 
 func drillStartCommand(g *globalFlags) *cobra.Command {
-	var body api.DrillStart
+	var start drillOptions
 	var follow drillFollower
 	var dryRun *dryRunner
 	c := &cobra.Command{
-		Use:   "start PLAN",
+		Use:   "start {PLAN | --outage TARGET}",
 		Short: "Start a drill",
 		Long: `Start a drill from a plan. It waits for any required approvals and runs the preflight
 checks before its first step.
+
+--outage needs no plan, but the editor role. Every vantage treats its probes of the target as
+timed out, and the drill measures how long its clients would have suffered.
 
 --practice runs the checks and shows when each step would happen, without moving traffic.
 
@@ -157,20 +214,26 @@ watching. To stop the drill, run meridian drill abort.
 
 --fail-on-missed-target waits too, and exits with 2 if the drill completes but its recovery
 time is over the plan's rto, or could not be measured. Use it in a CI job.`,
-		Example: "  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
-		Args:    exactlyOneArg("PLAN", "a plan's name from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body.Plan = args[0]
+		Example: "  meridian drill start --outage region/us-east --rto 1m --wait\n" +
+			"  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
+		Args: planOrOutage(&start), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			if err := follow.checkPlan(cmd.Context(), conn, body); err != nil {
+			if err := follow.checkPlan(cmd.Context(), conn, start); err != nil {
 				return err
 			}
 
-			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, body) }
-			if done, err := dryRun.preview(cmd, g, conn, send, "the plan's targets (see meridian drill preflight)"); done || err != nil {
+			impact := "the plan's targets (see meridian drill preflight)"
+			if len(start.outage) > 0 {
+				impact = "the clients of " + strings.Join(start.outage, ", ")
+				dryRun.validate = func() error { return checkOutage(cmd.Context(), conn, start) }
+			}
+
+			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, start.request()) }
+			if done, err := dryRun.preview(cmd, g, conn, send, impact); done || err != nil {
 				return err
 			}
 
@@ -189,7 +252,12 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 				}
 			}
 
-			fmt.Fprintf(out, "Started drill %s from plan %s.\n", markPractice(created.Id, body.Practice), body.Plan)
+			what := "from plan " + start.plan
+			if len(start.outage) > 0 {
+				what = "to simulate an outage of " + strings.Join(start.outage, ", ")
+			}
+
+			fmt.Fprintf(out, "Started drill %s %s.\n", markPractice(created.Id, start.practice), what)
 			if !follow.enabled() {
 				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
 				printUndo(out, "drill", "abort", created.Id)
@@ -201,9 +269,23 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
-	c.Flags().BoolVar(&body.Practice, "practice", false, "run the checks and show the schedule without moving traffic")
+	addOutageFlags(c, &start)
+	c.Flags().StringVar(&start.hold, "hold", "", "with --outage: the `duration` for which it goes on after clients have moved (default 1m)")
+	c.Flags().BoolVar(&start.practice, "practice", false, "run the checks and show the schedule without moving traffic")
 	follow.addFlags(c)
 	return c
+}
+
+// checkOutage returns an error unless a simulated outage passes its preflight.
+func checkOutage(ctx context.Context, conn *apiClient, start drillOptions) error {
+	params := &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto}
+	v, _, err := decode[api.Preflight](readResponse(conn.PreflightOutage(ctx, params)))
+	for _, c := range v.Checks {
+		if c.Result == "fail" {
+			return fmt.Errorf("the drill cannot start: the %s check failed: %s", c.Name, c.Text)
+		}
+	}
+	return err
 }
 
 // markPractice appends " (practice)" to text if practice is set.

@@ -31,15 +31,21 @@ func (f *drillFollower) addFlags(c *cobra.Command) {
 func (f *drillFollower) enabled() bool { return f.wait || f.failOnMiss }
 
 // checkPlan returns an error if the drill has to meet a target but never could, so that it moves no traffic in vain.
-func (f *drillFollower) checkPlan(ctx context.Context, conn *apiClient, start api.DrillStart) error {
-	if !f.failOnMiss {
+func (f *drillFollower) checkPlan(ctx context.Context, conn *apiClient, start drillOptions) error {
+	switch {
+	case !f.failOnMiss:
 		return nil
+	case len(start.outage) > 0 && start.rto == "":
+		return errors.New("--fail-on-missed-target needs a recovery target; add one, such as --rto 1m")
+	case len(start.outage) > 0:
+		return checkHasTarget(&api.DrillPlan{Rto: start.rto}, start.practice)
 	}
-	plan, _, err := decode[api.DrillPlan](readResponse(conn.GetDrillPlan(ctx, start.Plan)))
+
+	plan, _, err := decode[api.DrillPlan](readResponse(conn.GetDrillPlan(ctx, start.plan)))
 	if err != nil {
 		return err
 	}
-	return checkHasTarget(&plan, start.Practice || plan.Practice)
+	return checkHasTarget(&plan, start.practice || plan.Practice)
 }
 
 // checkHasTarget returns an error unless a run of the plan is compared with a recovery target.
@@ -69,6 +75,7 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 		return fmt.Errorf("failover drill %s did not complete: it ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
 	}
 
+	outage := !report.At.First.IsZero()
 	switch {
 	case r.Practice:
 		printDrillSteps(out, r)
@@ -83,8 +90,10 @@ func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient,
 		fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because %s did not confirm the drain.\n", id, strings.Join(report.Missing, ", "))
 	case report.Met == nil && report.Rto != "":
 		fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because no TTL window closed while its targets were out.\n", id)
-	case f.failOnMiss && report.Met != nil:
+	case (f.failOnMiss || outage) && report.Met != nil:
 		fmt.Fprintf(out, "Drill %s is done and met its recovery time: clients moved in %s, and the target was %s.\n", id, recoveryText(&report), report.Rto)
+	case outage && report.Achieved != "":
+		fmt.Fprintf(out, "Drill %s is done: clients moved in %s.\n", id, recoveryText(&report))
 	default:
 		fmt.Fprintf(out, "Drill %s is done.\n", id)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -27,7 +28,9 @@ func addDryRunFlag(c *cobra.Command) *dryRunner {
 
 // mayWrite reports whether a request can change the cluster.
 func mayWrite(req *http.Request) bool {
-	return req.Method != http.MethodGet && req.URL.Query().Get("dryRun") != "true" && req.URL.Path != "/api/v1/changes/plan"
+	previews := req.URL.Path == "/api/v1/changes/plan" || req.URL.Path == "/api/v1/changes/probe" ||
+		strings.HasPrefix(req.URL.Path, "/api/v1/suggestions/")
+	return req.Method != http.MethodGet && req.URL.Query().Get("dryRun") != "true" && !previews
 }
 
 // capturedRequest is a write that --dry-run prints instead of sending.

@@ -25,7 +25,7 @@ share of each answer and the steering decisions.
 --client takes any of these:
   91.10.0.1, 91.10.0.0/24    an address, or a prefix as in EDNS Client Subnet
   city/Paris, city/FR/Paris  a city, with an optional country code
-  country/DE                 a country
+  country/DE, Germany        a country, by its code or English name
   AS64500, asn/64500         an AS number
 
 A service with the key inside answers by the address that the query comes from. Give that

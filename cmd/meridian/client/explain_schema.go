@@ -166,6 +166,19 @@ func rootFields(all map[string]*schema) properties {
 	return list
 }
 
+// nestedObjects returns the fields of objects that have fields themselves, such as a pool's endpoints. A path may also
+// start with one of these.
+func nestedObjects(all map[string]*schema) (list properties) {
+	for _, root := range rootFields(all) {
+		for _, p := range root.fields(all) {
+			if len(p.fields(all)) > 0 {
+				list = append(list, p)
+			}
+		}
+	}
+	return list
+}
+
 // findObjectKind finds a kind of configuration object by any of its names, singular or plural.
 func findObjectKind(name string) (policy.ObjectKind, bool) {
 	for _, k := range policy.ObjectKinds {
@@ -192,6 +205,10 @@ func lookupField(path string) (at *schema, isRequired, ok bool, err error) {
 		}
 
 		n := slices.IndexFunc(children, func(p property) bool { return p.name == part || (i == 0 && p.name+"s" == part) })
+		if n < 0 && i == 0 {
+			children = nestedObjects(all)
+			n = slices.IndexFunc(children, func(p property) bool { return p.name == part || p.name == part+"s" })
+		}
 		if n < 0 {
 			return nil, false, false, nil
 		}

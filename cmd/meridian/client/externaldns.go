@@ -36,6 +36,7 @@ A hostname cannot add endpoints to a pool that answers for others, except a --sh
 Before version 0.22, ExternalDNS reads the prefix external-dns.alpha.kubernetes.io/ instead.
 With the wrong prefix it would remove your names, so the provider keeps a steered name that
 ExternalDNS has not asked for since the provider started, unless --allow-removal lists it.
+That flag also releases deletions that a safety rule with maxRemoved has refused.
 
 The webhook protocol has no authentication: whoever reaches --listen acts with your token.`,
 		Example: "  meridian externaldns --zone example.com\n  meridian externaldns --health-listen :8080",
@@ -70,7 +71,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 	c.Flags().StringVar(&health, "health-listen", "", "another address that only answers health probes")
 	c.Flags().StringSliceVar(&zones, "zone", nil, "zone to manage; repeat for more (default: all)")
 	c.Flags().StringSliceVar(&shared, "shared-pool", nil, "pool to which any hostname may add endpoints; repeat for more")
-	c.Flags().StringSliceVar(&removable, "allow-removal", nil, "name that ExternalDNS may remove without having asked for it first, or * for all; repeat for more")
+	c.Flags().StringSliceVar(&removable, "allow-removal", nil, "name that ExternalDNS may remove even if that looks like an accident, or * for all; repeat for more")
 	return c
 }
 
@@ -133,6 +134,9 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 
 	for i := range r.Problems { // these positions refer to a request that the operator never sees
 		r.Problems[i].Line, r.Problems[i].Pointer = 0, ""
+	}
+	if breaksMaxRemoved(r) { // without the advice to override it, which the provider cannot do
+		return fmt.Errorf("%w: %w: %s", externaldns.ErrRejected, externaldns.ErrMassRemoval, r.Problems[0].Message)
 	}
 	return fmt.Errorf("%w: %w", externaldns.ErrRejected, r)
 }

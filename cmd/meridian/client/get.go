@@ -21,9 +21,10 @@ import (
 
 // resourceKind describes how get fetches and prints one kind of resource.
 type resourceKind struct {
-	name string
-	list func(*apiClient, context.Context) (*http.Response, error)
-	get  func(c *apiClient, ctx context.Context, name string) (*http.Response, error)
+	name  string
+	items string // what its rows are, if name does not say
+	list  func(*apiClient, context.Context) (*http.Response, error)
+	get   func(c *apiClient, ctx context.Context, name string) (*http.Response, error)
 	// heading and rows define the table. A single object is printed as a list of one.
 	heading         []string
 	defaultLastCell string // the last column is omitted if every row has this value
@@ -134,6 +135,7 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 		if k.name != "health" || len(args) > 1 {
 			return fmt.Errorf("--state, --pool, --region and --search only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
 		}
+		k.items = "matching endpoints"
 		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
 	}
 
@@ -205,7 +207,7 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		return fmt.Errorf("cannot parse the response (the node may run a different version): %w", err)
 	}
 	if len(rows) == 0 {
-		fmt.Fprintf(out, "There are no %s.\n", k.name)
+		fmt.Fprintf(out, "There are no %s.\n", cmp.Or(k.items, k.name))
 		return nil
 	}
 

@@ -8,16 +8,24 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// getHealthHistory prints an endpoint's health over the given period before now.
+// getHealthHistory prints an endpoint's health, or a service's availability, over the given period before now.
 func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args []string, period time.Duration) error {
-	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 {
-		return fmt.Errorf("--history needs one endpoint: meridian get health POOL/ENDPOINT --history %v", period)
+	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 || !strings.ContainsAny(args[1], "./") {
+		return fmt.Errorf("--history needs one endpoint or service: meridian get health POOL/ENDPOINT --history %v", period)
 	}
 	if period < 0 {
 		return fmt.Errorf("--history %v is not a positive duration, such as 24h", period)
+	}
+
+	if name := strings.TrimPrefix(args[1], "service/"); !strings.Contains(name, "/") && strings.Contains(name, ".") {
+		return showAvailability(cmd, g, name, period.String())
+	}
+	if period == time.Duration(policy.HistorySpan) {
+		period -= time.Minute // the start must still be in range when the node reads it
 	}
 
 	h, r, err := decode[api.EndpointHistory](readResponse(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))

@@ -107,7 +107,7 @@ func measuredStatusText(h api.EndpointHealth) string {
 	case h.Role == monitor.RolePrimary:
 		return text + ", primary"
 	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.Hidden }):
-		text += ", replica, noloadbalance"
+		text += ", replica, noloadbalance or not synchronous"
 	case h.Role == monitor.RoleReplica:
 		text += ", replica"
 		lag := units.Duration(0)

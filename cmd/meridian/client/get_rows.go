@@ -176,7 +176,7 @@ var statusKinds = []resourceKind{
 	windowsKind,
 	primariesKind,
 	{
-		name: "health",
+		name: "health", items: "endpoints",
 		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
 		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetHealth(ctx, n) },
 

@@ -21,7 +21,10 @@ func undrainCommand(g *globalFlags) *cobra.Command {
 		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
 pool/web does not lift a drain on its region.
 
-With --over, clients return gradually and the drain is lifted at the end.`,
+With --over, clients return gradually and the drain is lifted at the end.
+
+With --break-glass, a node that is behind suspends the drain until it catches up, for at
+most 24h.`,
 		Example: "  meridian undrain region/us-east\n  meridian undrain c17\n  meridian undrain region/us-east --over 10m",
 		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
 	}, "drain", "drained")
@@ -161,9 +164,12 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 			continue
 		}
 
-		if params == nil {
+		switch {
+		case g.breakGlass && !v.Local:
+			fmt.Fprintf(out, "Suspended the drain of %s (%s) on this node.\n", v.Target, v.Id)
+		case params == nil:
 			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, v.Target, v.Id)
-		} else {
+		default:
 			fmt.Fprintf(out, "Lifting the %s of %s (%s) gradually over %s.\n", v.Action, v.Target, v.Id, params.Over)
 		}
 
@@ -174,7 +180,9 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 
 	if g.output == "table" {
 		for _, v := range found {
-			printUndo(out, recreateArgs(v)...)
+			if v.Local || !g.breakGlass { // a suspended drain still exists
+				printUndo(out, recreateArgs(v)...)
+			}
 		}
 		return nil
 	}

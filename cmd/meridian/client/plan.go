@@ -22,7 +22,8 @@ func planCommand(g *globalFlags) *cobra.Command {
 		Long: `Preview a configuration document without applying it. The plan shows each new object in
 full, each changed field, the clients that would get a different answer, and any warnings.
 
-Exits with 2 if there are changes and 0 if there are none.`,
+Exits with 2 if there are changes and 0 if there are none. With --probe, it exits with 1
+if a new or changed health check fails whose endpoint would get clients.`,
 		Example: "  meridian plan -f meridian.yaml\n  meridian plan -f meridian.yaml --prune -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -32,22 +33,15 @@ Exits with 2 if there are changes and 0 if there are none.`,
 				return err
 			}
 
-			text, err := readText(cmd, o.file)
+			text, err := o.read(cmd, conn)
 			if err != nil {
 				return err
 			}
 
-			plan, r, err := o.plan(cmd.Context(), conn, text)
+			plan, err := o.preview(cmd, g, conn, text)
 			if err != nil {
 				return err
 			}
-
-			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
-				return err
-			} else if !done {
-				printPlan(cmd.OutOrStdout(), plan)
-			}
-
 			if len(plan.Changes) > 0 {
 				return errFound
 			}
@@ -56,6 +50,7 @@ Exits with 2 if there are changes and 0 if there are none.`,
 	}
 
 	o.addFlags(c)
+	addOverrideFlag(c, g)
 	return c
 }
 
@@ -136,6 +131,9 @@ func printChangesAndEffects(w io.Writer, plan api.ConfigResult) {
 	if plan.Capacity != nil {
 		printForecast(w, "Capacity", plan.Capacity, false)
 		fmt.Fprintln(w)
+	}
+	for _, note := range plan.Notes {
+		fmt.Fprintln(w, "note:", note)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,11 +16,11 @@ import (
 func notifyCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "notify",
-		Short: "List and test notification receivers",
+		Short: "Get paged: add, list and test receivers of alerts",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(notifyListCommand(g), notifyTestCommand(g), notifyDeliveriesCommand(g))
+	c.AddCommand(notifyAddCommand(g), notifyListCommand(g), notifyTestCommand(g), notifyDeliveriesCommand(g))
 	return c
 }
 
@@ -38,7 +39,7 @@ func notifyListCommand(g *globalFlags) *cobra.Command {
 					rows = append(rows, receiverRow(v))
 				}
 				if len(rows) == 0 {
-					fmt.Fprintln(out, "There are no receivers. Add them under notifications in the configuration.")
+					fmt.Fprintln(out, "There are no receivers. Add one with meridian notify add.")
 					return
 				}
 				printTable(out, receiverHeading, rows)
@@ -70,7 +71,7 @@ Exits with 2 if delivery fails.`,
 				return err
 			}
 
-			d, r, err := decode[api.Delivery](readResponse(conn.TestNotification(cmd.Context(), args[0])))
+			d, r, err := conn.testReceiver(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -91,6 +92,12 @@ Exits with 2 if delivery fails.`,
 			return nil
 		},
 	}
+}
+
+// testReceiver has the leader send a test notification.
+func (c *apiClient) testReceiver(ctx context.Context, name string) (api.Delivery, *apiResponse, error) {
+	c.extendTimeout(ctx, time.Minute) // longer than the leader waits for a silent receiver
+	return decode[api.Delivery](readResponse(c.TestNotification(ctx, name)))
 }
 
 func notifyDeliveriesCommand(g *globalFlags) *cobra.Command {

@@ -63,10 +63,22 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		Long: `Meridian answers DNS queries with the nearest healthy region, and moves every client off a
 failed or drained region within one TTL. To try it, run meridian demo.
 
-Most commands call a node's API. Set MERIDIAN_ADDR and MERIDIAN_TOKEN, pass --addr and
---token, or save both with meridian context. Flags override the environment, which
-overrides the context. The first admin token is in admin.token in the first node's data
-directory.
+From three empty machines to a name that fails over (each command's --help says more):
+
+  ns1$ sudo meridian init --region us-east        # prints a join token
+  ns2$ sudo meridian join --region eu-central     # asks for the token
+  ns3$ sudo meridian join --region us-west
+  ns1$ meridian service create www.gtm.example.com --check https://www.example.com/healthz \
+           --server us-east=192.0.2.10 --server eu-central=198.51.100.10
+  ns1$ meridian notify add pagerduty              # asks for the key, and sends a test
+
+Add the records that service create prints at your DNS provider. Then stop a server, and
+watch its clients move with meridian status.
+
+Most commands call a node's API, for which init saves a context. Elsewhere, set
+MERIDIAN_ADDR and MERIDIAN_TOKEN, pass --addr and --token, or use meridian context. Flags
+override the environment, which overrides the context. The first admin token is in
+admin.token in the first node's data directory.
 
 List several addresses, separated by commas, to fail over when a node is down. A retried
 write is never applied twice.
@@ -94,6 +106,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	g := &globalFlags{}
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		g.dryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
+		g.warnings = cmd.ErrOrStderr()
 		if cmd.Flags().Lookup("request-id") != nil {
 			g.notices = cmd.ErrOrStderr()
 		}
@@ -119,8 +132,8 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	}
 
 	add(groupRun, "Run:", append(own, externalDNSCommand(g), observeCommand(g))...)
-	add("see", "Inspect:", statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g), debugCommand(g))
-	add("change", "Change:", planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), sourceCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
+	add("see", "Inspect:", statusCommand(g), incidentsCommand(g), availabilityCommand(g), getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g), debugCommand(g))
+	add("change", "Change:", serviceCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), sourceCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
 	add("rehearse", "Review and rehearse:", draftCommand(g), drillCommand(g))
 	add("history", "History and backups:", historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g), backupCommand(g), restoreCommand(g))
 	add("access", "Access:", tokenCommand(g), tsigCommand(g), userCommand(g), oidcCommand(g), contextCommand(g))

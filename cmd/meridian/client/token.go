@@ -138,10 +138,10 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 	var yes bool
 	var dryRun *dryRunner
 	c := &cobra.Command{
-		Use:     "revoke ID",
+		Use:     "revoke ID|NAME",
 		Short:   "Revoke a token on every node",
 		Example: "  meridian token revoke 0a1b2c3d",
-		Args:    exactlyOneArg("ID", "from meridian token list"), ValidArgsFunction: completeArgs(g, tokenNames),
+		Args:    exactlyOneArg("ID or NAME", "from meridian token list"), ValidArgsFunction: completeArgs(g, tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
@@ -153,17 +153,18 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 				return err
 			}
 
-			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), args[0], nil) }
-			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == args[0] })
+			id := tokenID(list.Items, args[0])
+			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), id, nil) }
+			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == id })
 			if i < 0 && dryRun.enabled {
-				return fmt.Errorf("there is no token %q; see meridian token list", args[0])
+				return fmt.Errorf("there is no token %q; see meridian token list", id)
 			}
 			if i < 0 { // let the API report the unknown token
 				_, err := readResponse(call())
 				return err
 			}
 
-			impact := fmt.Sprintf("token %s (%s, %s) stops working on every node", args[0], cmp.Or(list.Items[i].Name, "unnamed"), list.Items[i].Role)
+			impact := fmt.Sprintf("token %s (%s, %s) stops working on every node", id, cmp.Or(list.Items[i].Name, "unnamed"), list.Items[i].Role)
 			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
@@ -171,7 +172,7 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 				return err
 			}
 
-			return sendWrite(cmd, g, call, "Revoked token "+args[0]+".", func(out io.Writer) {
+			return sendWrite(cmd, g, call, "Revoked token "+id+".", func(out io.Writer) {
 				printNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
 			})
 		},
@@ -181,6 +182,21 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 	addYesFlag(c, &yes)
 	addReasonFlag(c, g)
 	return c
+}
+
+// tokenID returns the ID of the token with a name. Of several, only one has not expired, and it prefers that. It returns
+// an ID, or an unknown name, as it is.
+func tokenID(tokens []api.Token, name string) string {
+	id := name
+	for _, t := range tokens {
+		if t.Id == name {
+			return name
+		}
+		if t.Name == name && name != "" && (id == name || !t.Expired) {
+			id = t.Id
+		}
+	}
+	return id
 }
 
 // listTokens adapts ListTokens to the signature of resourceKind.list.

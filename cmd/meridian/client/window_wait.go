@@ -100,7 +100,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get control %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(began) > unreachableTimeout(w):
 			endLine()
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the zone's NS records", strings.Join(unconfirmedNodes(w), ", "))
+			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others", strings.Join(unconfirmedNodes(w), ", "))
 		}
 
 		select {

@@ -50,6 +50,7 @@ var writeCommands = []struct{ line, input string }{
 	{"switch delete window", ""},
 	{"secret set db-password", "hunter2"},
 	{"secret delete db-password -y", ""},
+	{"notify add pagerduty --url https://127.0.0.1:9 --no-test", "hunter2"},
 	{"token create ci --role viewer", ""},
 	{"token revoke $TOKEN -y", ""},
 	{"resume web-us-east/a --reason checked", ""},
@@ -74,7 +75,8 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	api := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	sent := ""
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet && r.URL.Query().Get("dryRun") != "true" {
+		previews := r.URL.Path == "/api/v1/changes/plan" || strings.HasPrefix(r.URL.Path, "/api/v1/suggestions/")
+		if r.Method != http.MethodGet && r.URL.Query().Get("dryRun") != "true" && !previews {
 			sent += r.Method + " " + r.URL.String() + "\n"
 		}
 		api.ServeHTTP(w, r)
@@ -109,11 +111,12 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	}
 
 	for _, line := range []string{
-		"zone sign example.com", "zone unsign example.com", "zone override-wait example.com",
+		"zone add example.com @ 60 TXT text", "zone sign example.com", "zone unsign example.com", "zone override-wait example.com",
 		"zone key roll example.com", "zone key add-foreign example.com -", "zone key remove-foreign example.com -",
 		"zone transfer enable example.net --follow-health", "zone transfer disable example.net",
 		"tsig create other", "tsig set ipam --grant acme:example.com", "tsig roll ipam", "tsig retire rolling", "tsig delete ipam",
 		"source forget load/region/us-east", "load retract region/us-east --above 5000",
+		"zone create gtm.example.org", "service create a.example.com --check tcp://:1 --server fra=192.0.2.1",
 	} {
 		lines = append(lines, struct{ line, input string }{line, ""})
 	}

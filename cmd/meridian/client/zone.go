@@ -19,13 +19,13 @@ const mediaZone = "text/dns"
 func zoneCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",
-		Short: "Import, export and edit DNS zones",
+		Short: "Create, import, export and edit DNS zones",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(zoneSecondaryCommand(g), zoneTransferCommand(g), zoneDelegationCommand(g))
-	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneCompareCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
+	c.AddCommand(zoneCreateCommand(g), zoneSecondaryCommand(g), zoneTransferCommand(g), zoneDelegationCommand(g))
+	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneCompareCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
 	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneOverrideWaitCommand(g), zoneKeyCommand(g))
 	return c
 }
@@ -165,7 +165,12 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	if signed {
 		impact += ", and its DNSSEC keys"
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+
+	impacts := []string{impact}
+	if dryRun.enabled {
+		impacts = append(impacts, plannedLosses(ctx, conn, api.ChangeItem{DeleteZone: &api.ZoneRef{Zone: zone}})...)
+	}
+	if done, err := dryRun.preview(cmd, g, conn, call, impacts...); done || err != nil {
 		return err
 	}
 	if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {

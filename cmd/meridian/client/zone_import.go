@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -61,6 +63,7 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 	}
 
 	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the records that would be added and removed")
 	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
 	return c
@@ -82,7 +85,8 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 	}
 
 	if dryRun {
-		return previewZoneImport(cmd, g, zone, before, parsed)
+		noted, refusal := importWarnings(ctx, conn, zone, text)
+		return cmp.Or(previewZoneImport(cmd, g, zone, before, parsed, noted), refusal)
 	}
 
 	r, err := readResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
@@ -116,7 +120,14 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
 		printUndo(out, "zone", "delete", zone)
-	} else if saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body); saved != "" {
+		return nil
+	}
+
+	saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body)
+	inHistory := !slices.ContainsFunc(result.WarningCodes, func(w api.WarningCode) bool { return w.Code == message.NoRollback })
+	if inHistory && hasMaxRemoved(ctx, conn) {
+		printUndo(out, "undo", fmt.Sprint(result.Revision))
+	} else if saved != "" {
 		printUndo(out, "zone", "import", saved)
 	} else {
 		printNoUndo(out, "the previous zone could not be saved in your cache directory")
@@ -131,11 +142,13 @@ type zoneImportDiff struct {
 	Exists  bool     `json:"exists"`
 	Adds    []string `json:"adds"`
 	Removes []string `json:"removes"`
+
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // previewZoneImport compares the current zone, if any, with next and prints the records that differ.
-func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *dnszone.Zone) error {
-	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
+func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *dnszone.Zone, warnings []string) error {
+	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}, Warnings: warnings}
 	var old []string
 	if before != nil {
 		z, err := zonefile.ParseExport(bytes.NewReader(before.body), "", zone)
@@ -181,7 +194,9 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 		what = "Would create zone " + zone
 	}
 
-	fmt.Fprintf(out, "%s: %s added, %s removed.\nDry run: nothing was changed. Conflicts with services were not checked.\n", what, countText(len(d.Adds), "record"), countText(len(d.Removes), "record"))
+	fmt.Fprintf(out, "%s: %s added, %s removed.\n", what, countText(len(d.Adds), "record"), countText(len(d.Removes), "record"))
+	printWarnings(out, warnings)
+	fmt.Fprintln(out, "Dry run: nothing was changed.")
 	return nil
 }
 

@@ -24,7 +24,8 @@ func zoneSetCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "set ZONE NAME TTL TYPE RDATA...",
 		Short: "Create or replace a record set",
-		Long: `Create or replace a record set (RRset): all records with one name and type.
+		Long: `Create or replace a record set (RRset): all records with one name and type. To keep
+the existing ones, use meridian zone add.
 
   NAME   a full name, with or without the trailing dot, or @ for the apex
   TTL    seconds, or a duration such as 1h30m
@@ -45,14 +46,10 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ttl, err := parseTTL(args[2])
+			update, err := parseUpdate("replace", args[1:])
 			if err != nil {
 				return err
 			}
-			if err := validateRData(args[3], args[4:]); err != nil {
-				return err
-			}
-			update := api.Update{Op: "replace", Name: args[1], Type: args[3], Ttl: &ttl, Records: args[4:]}
 			return editRRset(cmd, g, args[0], update, reason, dryRun)
 		},
 	}
@@ -60,7 +57,17 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 	dryRun = addDryRunFlag(c)
 	c.ValidArgsFunction = completeArgs(g, zoneNames)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
+	addOverrideFlag(c, g)
 	return c
+}
+
+// parseUpdate returns an update from the arguments NAME TTL TYPE RDATA...
+func parseUpdate(op api.UpdateOp, args []string) (api.Update, error) {
+	ttl, err := parseTTL(args[1])
+	if err == nil {
+		err = validateRData(args[2], args[3:])
+	}
+	return api.Update{Op: op, Name: args[0], Type: args[2], Ttl: &ttl, Records: args[3:]}, err
 }
 
 func zoneUnsetCommand(g *globalFlags) *cobra.Command {
@@ -174,7 +181,12 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	if existed {
 		now = fmt.Sprintf("%s %d %s is currently %s", update.Name, before.Ttl, update.Type, shortList(before.Records))
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, now); done || err != nil {
+
+	impact := []string{now}
+	if dryRun.enabled && existed {
+		impact = append(impact, plannedLosses(ctx, conn, api.ChangeItem{EditZone: edit})...)
+	}
+	if done, err := dryRun.preview(cmd, g, conn, call, impact...); done || err != nil {
 		return err
 	}
 
@@ -203,6 +215,10 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	}
 
 	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if len(g.override) > 0 { // the rule would refuse zone set again
+		printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+		return nil
+	}
 	if !existed {
 		printUndo(out, "zone", "unset", zone, update.Name, update.Type)
 		return nil

@@ -1,0 +1,114 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+var errTrialFailed = errors.New("nothing was changed, because an endpoint that would get clients did not pass its health check; " +
+	"correct its address or its monitor, or apply without --probe")
+
+// batchItem returns the change of a batch that applies a document with these options.
+func (o *applyOptions) batchItem(text []byte) (map[string]any, error) {
+	doc, err := document.Decode(text, o.file)
+	if err != nil {
+		return nil, err
+	}
+
+	plain, err := document.Encode(doc, document.JSON)
+	if err != nil {
+		return nil, err
+	}
+
+	config := map[string]any{"document": json.RawMessage(plain), "merge": !o.prune, "force": o.force}
+	if o.records != (recordFlags{}) {
+		config["replaceRecords"], config["keepRecords"] = o.records.replace, o.records.keep
+	}
+	return map[string]any{"config": config}, nil
+}
+
+// tryChecks has the nodes try the new and changed checks of a document. Without --probe, it returns nil.
+func (o *applyOptions) tryChecks(ctx context.Context, conn *apiClient, text []byte) (*api.Trial, error) {
+	if !o.probe {
+		return nil, nil
+	}
+
+	item, err := o.batchItem(text)
+	if err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(map[string]any{"changes": []any{item}})
+	if err != nil {
+		return nil, err
+	}
+
+	conn.extendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
+	trial, _, err := decode[api.Trial](readResponse(conn.ProbeChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))))
+	if err != nil {
+		return nil, fmt.Errorf("--probe: %w", withoutPositions(err))
+	}
+	return &trial, nil
+}
+
+// printPreview prints a plan and its trial, which may be nil. It fails if the trial did.
+func printPreview(cmd *cobra.Command, g *globalFlags, plan api.ConfigResult, r *apiResponse, trial *api.Trial) error {
+	out := cmd.OutOrStdout()
+	done, err := printWithTrial(out, g, r, trial)
+	if err != nil {
+		return err
+	}
+
+	if !done {
+		printPlan(out, plan)
+		printTrial(out, trial)
+	}
+	if trial != nil && !trial.Ok {
+		return errTrialFailed
+	}
+	return nil
+}
+
+// printWithTrial is like printStructured, but adds the trial, if any, to the response.
+func printWithTrial(w io.Writer, g *globalFlags, r *apiResponse, trial *api.Trial) (done bool, err error) {
+	if trial == nil {
+		return g.printStructured(w, r.body)
+	}
+
+	fields := map[string]json.RawMessage{}
+	if err := json.Unmarshal(r.body, &fields); err != nil {
+		return true, err
+	}
+	if fields["trial"], err = json.Marshal(trial); err != nil {
+		return true, err
+	}
+	return g.printStructuredValue(w, fields)
+}
+
+// printTrial prints a trial's summary, and the checks that did not pass on every node. trial may be nil.
+func printTrial(w io.Writer, trial *api.Trial) {
+	if trial == nil {
+		return
+	}
+
+	fmt.Fprintf(w, "%s.\n", trial.Summary)
+	for _, c := range trial.Checks {
+		note := ""
+		if !c.Blocking && (c.Result == policy.TrialFailed || c.Result == policy.TrialUnknown) {
+			note = "; this harms no client"
+		}
+		if c.Detail != "" {
+			fmt.Fprintf(w, "  %-7s  %s at %s (%s)%s\n", c.Result, c.Check, c.Destination, c.Detail, note)
+		}
+	}
+}

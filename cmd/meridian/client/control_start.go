@@ -1,0 +1,51 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// maxDaysAhead is how far ahead the API lets a control be planned.
+const maxDaysAhead = 90
+
+// startsIn returns the delay that --in or --at asks for, or "" for none.
+func (f *controlFlags) startsIn(now time.Time) (string, error) {
+	var delay units.Duration
+	switch {
+	case f.delay != "" && f.at != "":
+		return "", errors.New("use --in or --at, not both")
+	case f.delay != "":
+		if delay.UnmarshalText([]byte(f.delay)) != nil || delay <= 0 {
+			return "", fmt.Errorf("--in %q is not a positive duration, such as 30m or 2h", f.delay)
+		}
+	case f.at != "":
+		at, err := parseStart(f.at)
+		if err != nil {
+			return "", err
+		}
+		if delay = units.Duration(at.Sub(now).Round(time.Millisecond)); delay <= 0 {
+			return "", fmt.Errorf("--at %q is in the past; it is now %s", f.at, formatTime(now))
+		}
+	default:
+		return "", nil
+	}
+
+	if time.Duration(delay) > maxDaysAhead*24*time.Hour {
+		return "", fmt.Errorf("--in and --at can schedule a %s at most %d days ahead", f.body.Action, maxDaysAhead)
+	}
+	return delay.String(), nil
+}
+
+// parseStart parses the value of --at. It needs a zone, because a server's is often not the operator's.
+func parseStart(text string) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00"} {
+		if at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
+			return at, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("--at %q is not a date and time with a zone, such as 2027-01-09T02:00Z or 2027-01-09T03:00+01:00", text)
+}

@@ -1,0 +1,151 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+var (
+	incidentID = regexp.MustCompile(`^i[0-9][0-9-]*$`)
+	reportID   = regexp.MustCompile(`^[dfp][0-9]+$`)
+)
+
+func incidentsCommand(g *globalFlags) *cobra.Command {
+	var params api.ListIncidentsParams
+	var since, until string
+	c := &cobra.Command{
+		Use:   "incidents [SERVICE | ID]",
+		Short: "List real failures and what they did to clients, or show one",
+		Long: `List the incidents of the last 90 days, newest first, including those that have not
+ended. Drains and drills are not incidents; meridian audit lists those.
+
+With an ID, print sentences for a post-mortem: what failed and why, which clients were
+affected, where they went, for how long, and which change came just before.`,
+		Example: `  meridian incidents
+  meridian incidents www.example.com --since 2d --country BR
+  meridian incidents i20260102-030405`,
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: completeArgs(g, kindNames("services")),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			switch name := strings.Join(args, ""); {
+			case incidentID.MatchString(name):
+				return showIncident(cmd, g, name)
+			case reportID.MatchString(name):
+				return fmt.Errorf("%s is the ID of a report; to read it, run: meridian drill report %[1]s", name)
+			default:
+				params.Service = name
+			}
+
+			if params.Since, err = parseTimeOrAgo("--since", since); err != nil {
+				return err
+			}
+			if params.Until, err = parseTimeOrAgo("--until", until); err != nil {
+				return err
+			}
+
+			list := func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				return conn.ListIncidents(ctx, &params)
+			}
+			return callAndPrint(cmd, g, list, printIncidents)
+		},
+	}
+
+	c.Flags().StringVar(&since, "since", "", "start at this time (2026-11-26T10:00:00Z) or this long ago (24h)")
+	c.Flags().StringVar(&until, "until", "", "end at this time, or this long ago")
+	c.Flags().StringVar(&params.Country, "country", "", "only what affected clients in this country, such as BR")
+	c.Flags().IntVarP(&params.Limit, "limit", "n", 100, "maximum number of incidents")
+	return c
+}
+
+// showIncident prints the incident that has an ID.
+func showIncident(cmd *cobra.Command, g *globalFlags, id string) error {
+	if slices.ContainsFunc([]string{"since", "until", "country", "limit"}, cmd.Flags().Changed) {
+		return fmt.Errorf("--since, --until, --country and --limit filter the list; leave them out to read %s", id)
+	}
+
+	get := func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.GetIncident(ctx, id) }
+	return callAndPrint(cmd, g, get, printIncident)
+}
+
+func printIncidents(out io.Writer, list api.IncidentList) {
+	var rows [][]string
+	for _, v := range list.Items {
+		lasted := v.Duration
+		if v.Ended.IsZero() {
+			lasted += ", ongoing"
+		} else if v.Partial {
+			lasted = "at least " + lasted
+		}
+		rows = append(rows, []string{v.Id, formatTime(v.Began), lasted, v.Title})
+	}
+
+	if len(rows) == 0 {
+		fmt.Fprintln(out, "No matching incidents are on record. For drains, drills and edits, see: meridian audit")
+	} else {
+		printTable(out, []string{"ID", "BEGAN", "LASTED", "WHAT HAPPENED"}, rows)
+	}
+
+	if list.More {
+		fmt.Fprintln(out, "There are older ones; use --until or --limit.")
+	}
+	if len(list.Missing) > 0 {
+		fmt.Fprintf(out, "The records of %s could not be read.\n", strings.Join(list.Missing, ", "))
+	}
+}
+
+func printIncident(out io.Writer, v api.Incident) {
+	fmt.Fprintf(out, "%s (%s)\n\n", escape(v.Title), v.Id)
+	for _, sentence := range v.Summary {
+		fmt.Fprintln(out, escape(sentence))
+	}
+
+	fmt.Fprintf(out, "\nServices: %s\n", shortListOf(v.Services, v.ServiceCount))
+	var moves []string
+	for _, e := range v.Effects {
+		for _, m := range e.Moves {
+			line := fmt.Sprintf("From %s to %s: %s", m.From, m.To, strings.Join(m.Countries, " "))
+			if len(m.Countries) > 0 && !slices.Contains(moves, line) {
+				moves = append(moves, line)
+				fmt.Fprintln(out, strings.Join(wrapText(line, 100), "\n  "))
+			}
+		}
+	}
+
+	for _, r := range v.Reports {
+		fmt.Fprintf(out, "Timings: %s. For details, run: meridian drill report %s\n", timingsText(r.Outage), r.Id)
+	}
+	if len(v.Reports) == 0 {
+		fmt.Fprintln(out, "Timings: none. They appear when a failover is over and its TTL window has closed.")
+	}
+	fmt.Fprintf(out, "Recorded by %s.\n", v.Node)
+}
+
+// timingsText lists the measured parts of a failover. o may be nil.
+func timingsText(o *api.ReportOutage) string {
+	var parts []string
+	if o != nil {
+		for _, part := range [][2]string{{"detection", o.Detection}, {"publication", o.Publication}, {"caches", o.Caches}} {
+			if part[1] != "" {
+				parts = append(parts, part[0]+" "+roundDuration(part[1]))
+			}
+		}
+	}
+
+	if o != nil && o.Split != nil {
+		parts = append(parts, "moved: "+o.Split.MovedText)
+	}
+
+	if len(parts) == 0 {
+		return "not measured"
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,210 @@
+package client
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func serviceCommand(g *globalFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "service",
+		Short: "Create a name that fails over between your servers",
+		Long: `A service is a DNS name that Meridian answers with your healthy servers.
+
+To list, inspect, edit or remove services, use meridian get services, describe, apply and
+delete.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+
+	c.AddCommand(serviceCreateCommand(g))
+	return c
+}
+
+// serviceOptions holds the flags of service create.
+type serviceOptions struct {
+	outline         api.ServiceOutline
+	servers, places []string
+	noProbe, yes    bool
+}
+
+func serviceCreateCommand(g *globalFlags) *cobra.Command {
+	o := &serviceOptions{}
+	c := &cobra.Command{
+		Use:   "create NAME --check URL --server REGION=ADDRESS...",
+		Short: "Create a service with its regions, monitor and pools",
+		Long: `Create a DNS name that sends each client to the nearest healthy server, or with --failover
+to the first healthy region in the order given. The nodes probe the servers first. Then one
+change creates everything, with the recommended settings. No existing object is changed.
+
+To keep your DNS provider, choose a name in a new subdomain, such as www.gtm.example.com.
+If no zone contains the name, one is created too; on a terminal, you are asked first. The
+command prints the records to add at the provider.
+
+Probes go to each server's address, ask for the host and path of --check, and expect status
+200. That host is the name that clients type, and that the servers' certificates have.
+
+A region is your name for a location. The place of a new one comes from its name, if that
+is a cloud region, an airport code or a city, or else from its server's address.`,
+		Example: `  meridian service create www.gtm.example.com --check https://www.example.com/healthz \
+      --server us-east=192.0.2.10 --server eu-central=198.51.100.10
+  meridian service create mq.gtm.example.com --check tcp://:5672 --failover \
+      --server main=192.0.2.20,192.0.2.21 --server spare=198.51.100.20 --dry-run > mq.yaml`,
+		Args: exactlyOneArg("NAME", "such as www.gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.outline.Name = args[0]
+			if err := o.parseFlags(); err != nil {
+				return err
+			}
+			return o.create(cmd, g)
+		},
+	}
+
+	f := c.Flags()
+	f.StringVar(&o.outline.Check, "check", "", "https://, http:// or tcp:// `URL` that a healthy server answers")
+	f.StringArrayVar(&o.servers, "server", nil, "a server's region and its IP address or hostname, as `REGION=ADDRESS`; repeatable")
+	f.BoolVar(&o.outline.Failover, "failover", false, "use the regions in the order given, instead of the nearest")
+	f.StringArrayVar(&o.places, "place", nil, "a region's airport code, cloud region, city or LAT,LON, as `REGION=PLACE`")
+	f.StringVar(&o.outline.Zone, "zone", "", "zone to create if none contains the name (default: the name's parent)")
+	f.BoolVar(&o.outline.ReplaceRecords, "replace-records", false, "take the place of the zone's records at this name")
+	f.BoolVar(&o.noProbe, "no-probe", false, "create the service without probing its servers first")
+	f.Bool("dry-run", false, "print the objects as a document for apply, without probing or changing anything")
+	addYesFlag(c, &o.yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
+	return c
+}
+
+// parseFlags adds --server and --place to the outline.
+func (o *serviceOptions) parseFlags() error {
+	if o.outline.Check == "" || len(o.servers) == 0 {
+		return errors.New("a service needs a health check and servers, as in: " +
+			"--check https://www.example.com/healthz --server us-east=192.0.2.10 --server eu-central=198.51.100.10")
+	}
+
+	for _, text := range o.servers {
+		region := ""
+		for address := range strings.SplitSeq(text, ",") {
+			if before, after, ok := strings.Cut(address, "="); ok {
+				region, address = strings.TrimSpace(before), after
+			}
+			if region == "" {
+				return fmt.Errorf("--server %q has no region; write REGION=ADDRESS, as in us-east=192.0.2.10", text)
+			}
+			o.outline.Servers = append(o.outline.Servers, api.ServerOutline{Region: region, Address: address})
+		}
+	}
+
+	for _, text := range o.places {
+		region, place, _ := strings.Cut(text, "=")
+		i := slices.IndexFunc(o.outline.Servers, func(s api.ServerOutline) bool { return strings.EqualFold(s.Region, region) })
+		switch {
+		case i < 0 || place == "":
+			return fmt.Errorf("--place %q must name the region of a --server and its place, as in %s=FRA",
+				text, o.outline.Servers[0].Region)
+		case o.outline.Servers[i].Place != "":
+			return fmt.Errorf("--place is given twice for region %s", region)
+		}
+		o.outline.Servers[i].Place = place
+	}
+	return nil
+}
+
+// create has the node build the objects, probes the servers, and applies the change.
+func (o *serviceOptions) create(cmd *cobra.Command, g *globalFlags) error {
+	conn, err := g.connect()
+	if err != nil {
+		return err
+	}
+
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	s, r, err := decode[api.ServiceSuggestion](readResponse(conn.SuggestService(ctx, o.outline)))
+	if err != nil {
+		return withFlagNames(err)
+	}
+
+	c, err := planCreation(ctx, g, conn, r, "service "+s.Name)
+	if err != nil {
+		return err
+	}
+
+	warnings := slices.Concat(s.Warnings, c.plan.Warnings)
+	if g.dryRun {
+		noteDryRun(cmd, warnings)
+		if hint := o.applyHint(s.Zone); hint != "" {
+			fmt.Fprintln(cmd.ErrOrStderr(), hint)
+			s.Notes = append(s.Notes, hint)
+		}
+		return printServiceDocument(out, g, s, c.fields["document"])
+	}
+
+	progress := out
+	if g.output != "table" {
+		progress = cmd.ErrOrStderr()
+	}
+
+	fmt.Fprintln(progress, strings.Join(s.Notes, "\n"))
+	printWarnings(progress, warnings)
+	if !o.noProbe {
+		if err := c.probe(ctx, progress); err != nil {
+			return err
+		}
+	}
+
+	// A new zone affects nobody until it is delegated, so a script need not confirm it.
+	if s.Zone != nil && o.outline.Zone == "" && isTerminal(cmd.InOrStdin()) {
+		offer := fmt.Sprintf("No zone contains %s, so this also creates zone %s, served by your nodes.", s.Name, s.Zone.Name)
+		if err := Confirm(cmd, o.yes, offer); err != nil {
+			return err
+		}
+	}
+
+	next := "Check the servers with: meridian status"
+	if s.Zone != nil {
+		next = delegationHint(s.Zone.Name)
+	}
+	return c.apply(cmd, g, s.Steps, next)
+}
+
+// applyHint returns what apply needs besides the document of a dry run, or "".
+func (o *serviceOptions) applyHint(newZone *api.ZoneSuggestion) string {
+	switch {
+	case newZone != nil:
+		return "Before you apply the document, create its zone: meridian zone create " + newZone.Name
+	case o.outline.ReplaceRecords:
+		return "Apply the document with --replace-records."
+	}
+	return ""
+}
+
+// printServiceDocument prints a suggestion's objects for apply. In YAML, comments hold the rest.
+func printServiceDocument(w io.Writer, g *globalFlags, s api.ServiceSuggestion, objects json.RawMessage) error {
+	if g.output == "json" {
+		_, err := g.printStructuredValue(w, objects)
+		return err
+	}
+
+	text, err := document.EncodeValue(objects, document.YAML)
+	if err != nil {
+		return err
+	}
+
+	var header strings.Builder
+	fmt.Fprintln(&header, strings.Join(s.Notes, "\n"))
+	printProviderSteps(&header, s.Steps)
+	for line := range strings.Lines(header.String()) {
+		fmt.Fprintln(w, strings.TrimSpace("# "+line))
+	}
+
+	_, err = w.Write(text)
+	return err
+}

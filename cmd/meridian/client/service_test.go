@@ -1,0 +1,65 @@
+package client
+
+import (
+	"log/slog"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/web"
+)
+
+func TestCreateCommands(t *testing.T) {
+	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
+	t.Cleanup(s.Close)
+
+	run := func(line string, wantCode int, want ...string) {
+		t.Helper()
+		out, code := runLine(t, s.URL, line, "")
+		for _, text := range want {
+			if code != wantCode || !strings.Contains(out, text) {
+				t.Errorf("meridian %s: want exit code %d and %q, got %d:\n%s", line, wantCode, text, code, out)
+			}
+		}
+	}
+
+	const create = "service create --no-probe --check https://www.example.org/healthz --server us-east=192.0.2.10 "
+	run(create+"web.gtm.example.org --server 192.0.2.11", exitError, "has no region")
+	run(create+"web.gtm.example.org --place dc2=FRA", exitError, "must name the region of a --server")
+	run(create+"web.gtm.example.org --server dc2=10.0.0.1", exitError, "--place REGION=PLACE: neither its name")
+	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", exitOK,
+		"Region us-east exists already", "Region dc2 is near Frankfurt", "A failover takes up to about 41s",
+		"+ monitor/web-2\n", "gtm.example.org. 3600 NS ns3.gtm.example.org.", "ns3.gtm.example.org. 3600 A 192.0.2.3",
+		"www.example.org. 60 CNAME web.gtm.example.org.")
+	run(create+"a.new.example.org --dry-run -o json", exitOK, "meridian zone create new.example.org")
+	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1", exitOK, "only one server has an IPv4 address")
+	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1", exitOK, "families: independent\n")
+	run(create+"WEB.gtm.example.org.", exitError, "taken by service web.gtm.example.org")
+
+	run("zone add gtm.example.org a.old.gtm.example.org 60 A 192.0.2.7", exitOK, "revision")
+	run("zone create old.gtm.example.org", exitError, "a.old.gtm.example.org", "--yes")
+	run(create+"a.old.gtm.example.org", exitError, "--replace-records")
+	run(create+"a.old.gtm.example.org --replace-records", exitOK, "not delegated yet", "ns2.gtm.example.org. 3600 A 192.0.2.2")
+	run("zone create gtm.example.org", exitError, "exists already")
+}
+
+func TestNewMonitorGetsAdviceOnce(t *testing.T) {
+	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
+	t.Cleanup(s.Close)
+
+	const doc = `
+monitors: [{name: short, https: {path: /healthz}}]
+pools: [{name: p, monitor: short, endpoints: [{name: a, address: 192.0.2.1}]}]
+`
+	for _, step := range []struct {
+		command string
+		times   int
+	}{{"plan", 1}, {"apply", 1}, {"apply", 0}} {
+		out, _ := runLine(t, s.URL, step.command+" -f -", doc)
+		for _, text := range []string{"note: monitor short takes up to 35s", "192.0.2.1; set https.host"} {
+			if strings.Count(out, text) != step.times {
+				t.Errorf("%s should say %q %d times:\n%s", step.command, text, step.times, out)
+			}
+		}
+	}
+}
