@@ -14,16 +14,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
 )
 
 func main() {
 	os.Exit(client.Run(context.Background(), rootCommand(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// rootCommand returns the whole command tree: the client's commands plus serve, recover and demo.
+// rootCommand returns the whole command tree: the client's commands plus those that run a node.
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
-	return client.Command(version, commit, serveCommand(), recoverCommand(), demoCommand())
+	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), serveCommand(), recoverCommand(), demoCommand())
 }
 
 // version is set by the linker in `make build`. If it is empty, the build information is used.

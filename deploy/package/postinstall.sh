@@ -19,7 +19,8 @@ create_files() {
 	fi
 	if [ ! -e /etc/meridian/node.yaml ]; then
 		install -m 0640 -g meridian /usr/share/meridian/node.yaml /etc/meridian/node.yaml
-		echo 'Meridian is installed. Edit /etc/meridian/node.yaml, then run: systemctl enable --now meridian'
+		echo 'Meridian is installed. Run "sudo meridian init --region REGION" on the first machine.'
+		echo 'On the others, run "sudo meridian join --region REGION".'
 	fi
 	# After a manual install, only root may be able to read these.
 	for path in /etc/meridian /etc/meridian/node.yaml; do

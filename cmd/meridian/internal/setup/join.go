@@ -1,0 +1,227 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+const (
+	maxTokenInput = 64 << 10
+	newTokenHint  = "sudo meridian init on the first node prints a new one"
+)
+
+// JoinCommand returns meridian join.
+func JoinCommand() *cobra.Command {
+	c := newCommand(&cobra.Command{
+		Use:   "join --region REGION",
+		Short: "Add this machine to a cluster",
+		Long: `Add this machine to the cluster that meridian init created: write node.yaml, start the node,
+and wait until it is ready. Three nodes survive the loss of one. To replace a dead node,
+join under its name.
+
+It asks for the token that init printed, or reads it from standard input or --token-file.
+The token holds the first node's address, and its values of --allow and --reference, which
+are the defaults here. With --peer, any token with the role node will do.`,
+		Example: `  sudo meridian join --region eu-central
+  sudo meridian join --region us-west --public-address 203.0.113.53 --token-file join.token`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 { // it may be the token, so it is not shown
+				return errors.New("meridian join takes no arguments; it asks for the token, or reads it from standard input or --token-file")
+			}
+			return nil
+		},
+	}, runJoin)
+
+	c.Flags().String("token-file", "", "read the join token from this `file`")
+	c.Flags().String("peer", "", "the `address` of a running node to join through (default: the one in the token)")
+	return c
+}
+
+func runJoin(m *machine) error {
+	if m.origin != edited { // before the user is asked for the token
+		if err := m.completeSettings(); err != nil {
+			return err
+		}
+	}
+
+	token, err := m.readToken()
+	if err != nil {
+		return err
+	}
+
+	if m.isMember() {
+		err = m.checkSameCluster(token)
+	} else {
+		err = m.useToken(&token)
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := m.plan(); err != nil {
+		return err
+	}
+	if m.dryRun {
+		m.printPlan("")
+		return nil
+	}
+
+	nodes := 0
+	if m.isMember() {
+		err = m.update()
+	} else {
+		err = m.enroll(func(ctx context.Context, e *node.Enrollment) (err error) {
+			m.say("Joining through %s as the node %s at %s.", token.Address, m.cfg.Node, m.cfg.Cluster.Advertise)
+			nodes, err = e.Join(ctx, token.Address, token.Secret, func(err error) {
+				m.say("Trying for a few more seconds: %v", m.explainJoin(err, token))
+			})
+			return m.explainJoin(err, token)
+		})
+	}
+	if err != nil && nodes > 0 {
+		return fmt.Errorf("%w\nThe cluster has admitted this node already, so run this again, "+
+			"or meridian cluster remove %s on the first node", err, m.cfg.Node)
+	}
+	if err != nil {
+		return err
+	}
+
+	if _, err := m.start(nodes); err != nil {
+		return err
+	}
+	if !m.isMember() {
+		m.say("If you have zones already, add an NS record and an address for this node to each (meridian zone add), " +
+			"and at your DNS provider.")
+		m.say("To run commands here too, copy admin.token from the first node, and run:\n"+
+			"  meridian context add local --addr %s --token-file admin.token", localAPI(m.cfg))
+	}
+	if nodes >= 3 {
+		m.say("Next, on the first node: meridian service create --help")
+	}
+	return nil
+}
+
+// readToken reads the token from a flag, a file, standard input or the terminal. A member is not asked for one.
+func (m *machine) readToken() (joinToken, error) {
+	if given, _ := m.cmd.Flags().GetString("token"); given != "" { // a global flag
+		return parseToken([]byte(given))
+	}
+
+	in := m.cmd.InOrStdin()
+	switch file := m.cmd.Flag("token-file").Value.String(); {
+	case file != "" && file != "-":
+		f, err := os.Open(file)
+		if err != nil {
+			return joinToken{}, fmt.Errorf("--token-file: %w", err)
+		}
+		defer f.Close()
+		in = f
+	case m.isMember() && m.terminal() != nil:
+		return joinToken{}, nil
+	case m.terminal() != nil:
+		return m.askToken()
+	default:
+		m.say("Reading the join token from standard input, until its end (Ctrl-D).")
+	}
+
+	input, err := io.ReadAll(io.LimitReader(in, maxTokenInput))
+	if err != nil {
+		return joinToken{}, fmt.Errorf("cannot read the join token: %w", err)
+	}
+	return parseToken(input)
+}
+
+// askToken reads the token from the terminal without showing it.
+func (m *machine) askToken() (joinToken, error) {
+	fmt.Fprint(m.cmd.ErrOrStderr(), "Paste the join token from meridian init (it is not shown): ")
+	input, err := term.ReadPassword(int(m.terminal().Fd()))
+	m.say("")
+	if err != nil {
+		return joinToken{}, fmt.Errorf("cannot read the join token: %w", err)
+	}
+	return parseToken(input)
+}
+
+// checkSameCluster returns an error if the user seems to want this node in another cluster than its own.
+func (m *machine) checkSameCluster(token joinToken) error {
+	if token.Cluster == m.clusterID || (token.Cluster == "" && len(m.settings.Join) > 0) {
+		return nil
+	}
+	if token.Secret == "" {
+		return errors.New("this machine is the first node of its cluster; to change its settings, run meridian init " +
+			"with these flags. If you meant to join another cluster, pass its token with --token-file")
+	}
+	return fmt.Errorf("this machine is already a node of cluster %s; to give that up and join another, "+
+		"stop the node, move the content of %s away, and run this again", m.clusterID, m.settings.DataDir)
+}
+
+// useToken checks a token, sets the address to join through, and takes the new node's defaults from it.
+func (m *machine) useToken(token *joinToken) error {
+	if peer := m.cmd.Flag("peer").Value.String(); peer != "" {
+		token.Address = peer
+		if !isHostPort(peer) {
+			token.Address = net.JoinHostPort(peer, strconv.Itoa(int(defaults.ClusterPort)))
+		}
+	}
+
+	s := &m.settings
+	peer, _ := splitAddress(token.Address)
+	expires, now := time.Unix(token.Expires, 0).UTC(), time.Now().UTC()
+	switch {
+	case token.Secret == "" && token.Address == "" && m.dryRun:
+		m.say("note: without the join token or --peer, cluster.join is not filled in.")
+		return nil
+	case token.Secret == "" && !m.dryRun:
+		return errors.New("there is no join token; give it at the prompt, on standard input or with --token-file; " + newTokenHint)
+	case token.Address == "":
+		return fmt.Errorf("this is not a join token, which begins with %s; %s\n"+
+			"To use an API token, name a running node with --peer", tokenPrefix, newTokenHint)
+	case token.Expires != 0 && now.After(expires):
+		return fmt.Errorf("the join token expired at %s UTC, and this machine's clock says %s; %s",
+			expires.Format(time.DateTime), now.Format(time.DateTime), newTokenHint)
+	case m.origin == edited && len(s.Join) == 0:
+		return fmt.Errorf("%s has been edited, so it is not replaced, and it names no cluster; "+
+			"add join: [%q] under cluster, or move the file away", m.file, token.Address)
+	case m.origin != edited && isPublic(peer) && !isPublic(s.reachedAt()) && !m.cmd.Flags().Changed("address"):
+		return fmt.Errorf("the cluster is at the public address %s, but this machine has the private address %s; "+
+			"pass --public-address, or --address %[2]s if the other nodes can reach that", peer, s.reachedAt())
+	}
+
+	s.Join = []string{token.Address}
+	if s.Allow == nil && !m.cmd.Flags().Changed("allow") {
+		s.Allow = token.Allow
+	}
+	if s.Reference == nil && !m.cmd.Flags().Changed("reference") {
+		s.Reference = token.Reference
+	}
+	return nil
+}
+
+// explainJoin adds the next step to the error of a join, if there is one.
+func (m *machine) explainJoin(err error, token joinToken) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, node.ErrNotCalled):
+		return fmt.Errorf("%w\nOpen %s (TCP) to them, or check --public-address, and run this again", err, m.cfg.Cluster.Advertise)
+	case apierr.KindOf(err) == apierr.Invalid:
+		return fmt.Errorf("%w\nIf the token has expired or was revoked, %s", err, newTokenHint)
+	case apierr.KindOf(err) == apierr.Conflict:
+		return fmt.Errorf("%w\nTo join under another name than %s, pass --name", err, m.cfg.Node)
+	case apierr.KindOf(err) == apierr.Unavailable:
+		return fmt.Errorf("%w\nCheck that the other nodes run, and that %s is open to this machine", err, token.Address)
+	}
+	return err
+}

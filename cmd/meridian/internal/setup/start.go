@@ -1,0 +1,176 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+const (
+	readyTimeout = 2 * time.Minute
+	readyPoll    = 250 * time.Millisecond
+	quietWait    = 10 * time.Second // before saying what the command is waiting for
+)
+
+// hasUnit reports whether systemd runs, has Meridian's unit and takes this user's orders.
+func hasUnit(ctx context.Context) bool {
+	_, err := os.Stat("/run/systemd/system")
+	return err == nil && os.Geteuid() == 0 && systemctl(ctx, "cat") == nil
+}
+
+// systemctl runs a command of systemctl on Meridian's unit.
+func systemctl(ctx context.Context, args ...string) error {
+	cmd := exec.CommandContext(ctx, "systemctl", append(args, "meridian.service")...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", strings.Join(cmd.Args, " "), err, bytes.TrimSpace(out))
+	}
+	return nil
+}
+
+// start starts the node and waits until it is ready, or prints how to start it. It reports whether the node runs with
+// its present settings. nodes is the size of a new node's cluster.
+func (m *machine) start(nodes int) (running bool, err error) {
+	serve := "meridian serve --config " + client.ShellQuote(m.file)
+	if sudoUser() != "" {
+		serve = "sudo " + serve
+	}
+
+	switch {
+	case m.systemd:
+		if err := m.startUnit(); err != nil {
+			return false, err
+		}
+	case !m.isMember():
+		m.say("No systemd unit runs this node. Start it now, and keep it running:\n\n  %s\n", serve)
+		m.say("Once all nodes run, the cluster has %s", describeTolerance(nodes, (nodes-1)/2))
+		return false, nil
+	case m.rewrite:
+		m.say("Stop the node if it runs, and start it with its new settings:\n\n  %s\n", serve)
+		return false, nil
+	case !accepts(m.cfg.Cluster.Listen):
+		m.say("The node is not running. Start it:\n\n  %s\n", serve)
+		return false, nil
+	}
+
+	return true, m.awaitReady()
+}
+
+// startUnit enables and starts the unit. It disturbs a running node only if its settings have changed.
+func (m *machine) startUnit() error {
+	if err := systemctl(m.cmd.Context(), "enable"); err != nil {
+		return err
+	}
+	if m.rewrite {
+		return systemctl(m.cmd.Context(), "restart")
+	}
+	return systemctl(m.cmd.Context(), "start")
+}
+
+// accepts reports whether something listens at a local address.
+func accepts(addr string) bool {
+	conn, err := net.DialTimeout("tcp", addr, 5*time.Second)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// awaitReady waits until the node serves and votes, and prints how many nodes may fail.
+func (m *machine) awaitReady() error {
+	var status policy.ClusterStatus
+	err := m.await(m.cmd.Context(), func(ctx context.Context) (err error) {
+		if status, err = node.LocalStatus(ctx, *m.cfg); err != nil {
+			return err
+		}
+		return checkVoting(status)
+	})
+	if isConflict(err) {
+		return fmt.Errorf("%w; restart it (under systemd, systemctl restart meridian)", err)
+	}
+	if err != nil {
+		return fmt.Errorf("the node is set up, but not ready: %w\n"+
+			"See its log (under systemd, journalctl -u meridian), and run this again to keep waiting", err)
+	}
+
+	nodes := 0
+	for _, member := range status.Members {
+		if !member.Agent {
+			nodes++
+		}
+		if !member.Reachable {
+			m.say("warning: %s does not answer at %s. Is it running, and is that port open to this machine?", member.Node, member.Cluster)
+		}
+	}
+
+	m.say("%s is ready. The cluster has %s", m.cfg.Node, describeTolerance(nodes, status.Spare.Voters))
+	return nil
+}
+
+// checkVoting returns an error unless the cluster has a leader, and every node that can be reached is a voter.
+func checkVoting(status policy.ClusterStatus) error {
+	if status.Leader == "" {
+		return errors.New("the cluster has no leader; most nodes must run and reach each other's cluster ports")
+	}
+
+	listed := false
+	for _, member := range status.Members {
+		listed = listed || member.ID == status.ID
+		if member.Reachable && !member.Agent && !member.Voter {
+			return fmt.Errorf("%s is still catching up", member.Node)
+		}
+	}
+
+	if !listed {
+		return fmt.Errorf("%s is still catching up", status.Node)
+	}
+	return nil
+}
+
+// await calls check until it succeeds or reports a conflict. After readyTimeout, or once ctx is done, it
+// returns the last error.
+func (m *machine) await(ctx context.Context, check func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+
+	explain := time.After(quietWait)
+	for {
+		err := check(ctx)
+		if err == nil || isConflict(err) {
+			return err
+		}
+
+		select {
+		case <-ctx.Done():
+			return err
+		case <-explain:
+			m.say("Still waiting: %v", err)
+		case <-time.After(readyPoll):
+		}
+	}
+}
+
+func isConflict(err error) bool { return err != nil && apierr.KindOf(err) == apierr.Conflict }
+
+// describeTolerance completes the sentence "The cluster has".
+func describeTolerance(nodes, spare int) string {
+	switch {
+	case spare > 0:
+		return fmt.Sprintf("%d nodes, and %d may fail.", nodes, spare)
+	case nodes == 1:
+		return "1 node, and none may fail. With 3, one may."
+	case nodes == 2:
+		return "2 nodes, and none may fail. With 3, one may."
+	}
+	return fmt.Sprintf("%d nodes, and no more may fail.", nodes)
+}
