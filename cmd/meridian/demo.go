@@ -28,6 +28,9 @@ import (
 //go:embed demo_zone.txt
 var demoZone []byte
 
+// demoRules completes demo_config.yaml, which tests also apply to earlier releases.
+const demoRules = "safetyRules: [{name: keep-names, maxRemoved: 20%}]\n"
+
 //go:embed demo_config.yaml
 var demoDocument []byte
 
@@ -184,7 +187,7 @@ func (d *demo) configure(ctx context.Context) error {
 		for _, put := range []struct {
 			path, media string
 			body        []byte
-		}{{"/api/v1/zones/example.com", "text/dns", demoZone}, {"/api/v1/config", "application/yaml", demoDocument}} {
+		}{{"/api/v1/zones/example.com", "text/dns", demoZone}, {"/api/v1/config", "application/yaml", append([]byte(demoRules), demoDocument...)}} {
 			if err := retry(ctx, func() error { return d.put(ctx, token, put.path, put.media, put.body) }); err != nil {
 				return err
 			}

@@ -35,6 +35,9 @@ Break a region (it leaves the answers within seconds), see what happened, then h
 Make a region fail half of its requests (it leaves too, until a minute after you heal it):
   curl -X POST http://{faults}/degrade/us-east
 
+Rehearse an outage without breaking anything, and see how long clients would have suffered:
+  {meridian} drill start --outage region/us-east --rto 1m --hold 5s --wait
+
 Drain a region, watch its simulated clients leave, then bring it back:
   {meridian} drain region/us-east --reason "maintenance" --until-below 1% --timeout 5m
   {meridian} undrain region/us-east
