@@ -72,4 +72,4 @@ export const putDrillPlan = (name: string) =>
   })
 
 // @ts-expect-error The types still reject a body without its required field.
-export const withoutPlan: components['schemas']['DrillStart'] = { reason: 'game day' }
+export const withoutName: components['schemas']['DrillPlan'] = { title: 'game day' }

@@ -82,7 +82,6 @@ export default {
         await s.axe(page, 'notifications, none')
         await s.confirm(page, 'New receiver', { reason: 'CHG-8', fill: async (b) => { await s.field(b, 'Name').fill('bell'); await s.field(b, 'URL').fill(bell.url); await s.axe(page, 'new receiver') } })
         const row = page.getByRole('table', { name: 'Receivers' }).getByRole('row', { name: /bell/ })
-        await row.getByRole('button', { name: 'Test' }).click()
         await s.sees(row.getByRole('button', { name: 'Delivered' }))
         if (bell.got.length === 0) throw new Error('nothing came')
         await s.axe(page, 'notifications')
@@ -90,6 +89,8 @@ export default {
           await s.until('it is read', async () => { if (await s.field(b, 'URL').inputValue() !== bell.url) throw new Error('it is not') })
           await s.field(b, 'URL').fill(`${bell.url}/2`)
         } })
+        await row.getByRole('button', { name: 'Test' }).click() // the edit has cleared the result
+        await s.sees(row.getByRole('button', { name: 'Delivered' }))
         await s.confirm(page, row.getByRole('button', { name: 'Delete' }), { reason: 'no more' })
         await s.sees(page.getByText('No receivers yet'))
       })

@@ -51,7 +51,7 @@ export default {
       await s.world.faults('heal', 'us-east')
       await s.go(page, '/', 'Overview')
       await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'), 60_000)
-      await s.sees(page.getByText('No problems.'))
+      await s.sees(page.getByRole('heading', { name: 'Your service is up' }))
       if (await us.count() !== 1) throw new Error('the marker of us-east is not alone')
     })
     await s.step('the probe from another vantage succeeds, with where its time went', async () => {

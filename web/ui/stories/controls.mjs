@@ -157,7 +157,8 @@ export default {
     await s.step('the rule is deleted', async () => {
       await s.go(page, '/edit/safety-rule/keep-three', 'Edit safety rule keep-three')
       await s.confirm(page, 'Delete')
-      await s.sees(page.getByText('No safety rules yet'))
+      await s.sees(page.getByRole('table', { name: 'Safety rules' }).getByText('keep-names'))
+      await s.gone(page.getByRole('table', { name: 'Safety rules' }).getByText('keep-three'))
     })
   },
 }

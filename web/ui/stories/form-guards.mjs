@@ -44,6 +44,7 @@ export default {
     await s.step('a tree takes latency, a template, a last resort and a new pool; only Ctrl-Enter saves', async () => {
       await s.put('PUT', '/templates/europe', { name: 'europe', steer: { pool: 'web-eu-central' } })
       await s.go(page, '/new/service')
+      await f.button('Full form').click()
       await f.fill({ Hostname: 'fast.example.com', TTL: '30' })
       await f.select('Type of steering', 'Lowest latency')
       await f.select('Type of branch 1', 'Template')
@@ -82,6 +83,7 @@ export default {
         ['drill-plan', 'name: x\nsteps: [null, {parallel: 3}]'],
       ]) {
         await s.go(page, `/new/${kind}`)
+        if (kind === 'service') await f.button('Full form').click()
         await f.view('YAML')
         await f.fill({ 'YAML or JSON': text })
         await f.view('Form')

@@ -90,6 +90,7 @@ export default {
     await s.step('a service with a nested tree', async () => {
       await s.go(page, '/services', 'Services')
       await link('New service')
+      await f.button('Full form').click()
       await f.fill({ Hostname: 'store.example.com' })
       await f.pick('Pool', 'store', f.group('branch 1'))
       await f.pick('Pool', 'web-us', f.group('branch 2'))

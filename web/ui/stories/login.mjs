@@ -23,7 +23,7 @@ export default {
     await s.step('the overview shows the world', async () => {
       if (s.phone) await page.getByRole('button', { name: 'Open the menu' }).click()
       await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Overview' }).click()
-      await s.sees(page.getByText('No problems.'))
+      await s.sees(page.getByRole('heading', { name: 'Your service is up' }))
       for (const r of ['us-east', 'eu-central', 'ap-southeast']) await s.sees(page.locator(`svg [aria-label^="${r}"][aria-label$=": up"]`))
       await s.look(page, 'overview')
     })

@@ -41,6 +41,15 @@ export default {
       await page.mouse.click(3, 3)
       await s.gone(field)
     })
+    await s.step('a question leads to its answer in the manual', async () => {
+      await search('how do I add an MX record?')
+      const link = page.getByRole('link', { name: 'Search the manual' })
+      const [manual] = await Promise.all([page.context().waitForEvent('page'), link.click()])
+      await s.sees(s.watch(manual).getByRole('link', { name: /Add an MX/ }))
+      await manual.close()
+      await page.keyboard.press('Escape')
+      await s.gone(field)
+    })
     await s.step('the button opens it too, and it offers the forms', async () => {
       await page.getByRole('button', { name: /^Search/ }).click()
       await page.getByRole('option', { name: /^New service/ }).click()

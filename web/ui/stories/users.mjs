@@ -77,7 +77,7 @@ export default {
     })
     await s.step('the map marks the countries that a dead region serves, and no others', async () => {
       await users.getByRole('link', { name: 'api.example.com' }).click()
-      await s.sees(page.getByText('down, on its last resort'))
+      await s.sees(page.getByText('down', { exact: true }).first())
       await s.sees(page.getByRole('heading', { name: 'Traffic by region' }))
       assert.equal(await page.locator('svg[aria-label^="World map"]').count(), 0, 'location does not matter to it')
       await s.look(page, 'a service that is down')
@@ -87,7 +87,7 @@ export default {
       await s.sees(page.locator('path[data-country="BR"][data-shaded]'))
       assert.equal(await page.locator('[data-broken]').count(), 0)
       await s.go(page, '/services', 'Services')
-      await state('Services', /shop/, 'down')
+      await state('Services', /shop/, 'on a fallback')
     })
     await s.step('a service whose inside is down is down, although its outside is up', async () => {
       await service(
@@ -139,6 +139,14 @@ export default {
           5_000,
         )
       }
+    })
+    await s.step("the regions' buttons are in sight on a small laptop", async () => {
+      await page.setViewportSize({ width: 1280, height: s.variant.height })
+      const table = page.getByRole('table', { name: 'Regions' })
+      await s.until('the table fits', async () =>
+        assert.equal(await table.evaluate((el) => el.scrollWidth - el.clientWidth), 0),
+      )
+      await s.look(page, 'small laptop')
     })
   },
 }

@@ -105,7 +105,10 @@ export default {
       await s.field(box, 'Zone file').fill(master.split('\n').slice(0, 8).join('\n'))
       await s.field(box, 'Reason').fill('CHG-11')
       await box.locator('button[type=submit]').click()
+      await box.getByLabel('Override the safety rule keep-names').check()
+      await box.locator('button[type=submit]').click()
       await s.gone(box)
+      await s.sees(page.getByText(/^44\d names stop resolving/))
       await page.getByRole('button', { name: 'Clear' }).first().click({ timeout: 2000 }).catch(() => undefined)
       await s.sees(page.getByText(/^[56] records/))
       await s.sees(page.getByText('host-001', { exact: true }))
@@ -122,7 +125,9 @@ export default {
     await s.step('an empty zone is begun', async () => {
       await s.confirm(page, 'New zone', { fill: async (box) => { await s.field(box, 'Name').fill('example.org') } })
       await page.waitForURL(/\/zones\/example\.org/)
-      await s.sees(page.getByText(/^2 records/))
+      await s.sees(page.getByText(/^7 records/))
+      await s.sees(page.getByText('example.org. 3600 NS ns3.example.org.'))
+      await s.look(page, 'new zone')
     })
     await s.put('DELETE', '/zones/example.org')
   },

@@ -47,10 +47,10 @@ function ClusterState() {
   if (!c) return null
   const voters = c.members.filter((m) => m.voter)
   const there = voters.filter((m) => m.reachable).length
-  const state = !c.leader || cluster.isError ? 'down' : there < voters.length || lost ? 'degraded' : 'up'
+  const state = !c.leader || cluster.isError ? 'down' : there < voters.length || lost || parseDuration(c.stateAge) > 0 ? 'degraded' : 'up'
   const quorum = there * 2 > voters.length
   return (
-    <Link to="/cluster" className="clusterstate" title={`This is node ${c.node} (${c.role}). ${c.leader ? `The leader is ${c.leader}.` : 'There is no leader.'} ${there} of ${voters.length} voting nodes are reachable${quorum ? '' : ', which is not a majority'}. This node last heard from a leader ${age} ago.`}>
+    <Link to="/cluster" className="clusterstate" title={`This is node ${c.node} (${c.role}). ${c.leader ? `The leader is ${c.leader}.` : 'There is no leader.'} ${there} of ${voters.length} voting nodes are reachable${quorum ? '' : ', which is not a majority'}. This node was last up to date ${age} ago.`}>
       <StateIcon state={state} size={11} />
       <b className="mono from-sm">{c.node}</b>
       <span className="from-sm">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>

@@ -1,6 +1,8 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useEffectEvent } from 'react'
 
+import { manualSearch } from '../shared/manual'
+import { ManualLink } from '../shared/ManualLink'
 import type { Typed } from './Palette'
 import { useMatches } from './search'
 
@@ -28,7 +30,14 @@ export default function PaletteResults({ text, moves, entered, close, setActive 
     setActive(id)
     if (id) document.getElementById(id)?.scrollIntoView({ block: 'nearest' })
   }, [id, setActive])
-  if (matches.length === 0) return <p role="status">{loading ? 'Loading…' : 'No results.'}</p>
+  if (matches.length === 0 && loading) return <p role="status">Loading…</p>
+  if (matches.length === 0) {
+    return (
+      <p role="status">
+        No results. <ManualLink href={manualSearch(text)}>Search the manual</ManualLink>
+      </p>
+    )
+  }
   return (
     <div id="palette-results" role="listbox" aria-label="Results">
       {matches.map((m, i) => (

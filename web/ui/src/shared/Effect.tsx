@@ -24,10 +24,14 @@ export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; r
   const atFirst = effect.atFirst && ` That is once the new endpoints are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
   const types = effect.type !== 'A' && ` (${[effect.type, ...(effect.alsoTypes ?? [])].join(', ')})`
   if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.{atFirst}</Text>
+  const [first] = effect.moves
+  const alike = first && effect.moved > 0.9999 && effect.moves.every((m) => m.from === first.from && m.to === first.to)
   return (
     <Stack gap={4}>
       <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
-      <MovesTable effect={effect} rows={rows} />
+      {alike
+        ? <Text size="sm">{effect.more ? 'The largest groups' : 'They'} move from <b className="mono">{first.from}</b> to <b className="mono">{first.to}</b>.</Text>
+        : <MovesTable effect={effect} rows={rows} />}
     </Stack>
   )
 }

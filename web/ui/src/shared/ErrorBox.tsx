@@ -4,7 +4,7 @@ import IconAlertTriangle from '@tabler/icons-react/dist/esm/icons/IconAlertTrian
 import { problemOf } from '../api/problem'
 
 /** A refusal, with every mistake and where it is; and a way to try again. */
-export function ErrorBox({ error, retry, title }: { error: unknown; retry?: () => void; title?: string }) {
+export function ErrorBox({ error, retry, title, lines = true }: { error: unknown; retry?: () => void; title?: string; lines?: boolean }) {
   if (!error) return null
   const p = problemOf(error)
   return (
@@ -15,7 +15,7 @@ export function ErrorBox({ error, retry, title }: { error: unknown; retry?: () =
           {p.problems.slice(0, 50).map((m, i) => (
             <List.Item key={i}>
               {m.pointer && <Code mr={6}>{m.pointer}</Code>}
-              {m.line ? <Text span size="sm" c="dimmed">line {m.line}{m.column ? `, column ${m.column}` : ''}: </Text> : null}
+              {lines && m.line ? <Text span size="sm" c="dimmed">line {m.line}{m.column ? `, column ${m.column}` : ''}: </Text> : null}
               {m.message}
             </List.Item>
           ))}

@@ -37,6 +37,7 @@ function LoadBar({ load, brief }: { load: Schemas['ForecastLoad']; brief?: boole
     load.predicted === undefined && load.result === 'overloaded'
       ? `over ${loadText(load.atLeast)}`
       : loadText(load.predicted)
+  const unmeasured = load.result === 'unknown' && load.now === undefined && load.predicted === undefined
   const unused = load.result === 'ok' && load.now === 0 && load.predicted === 0 // a standby, so its capacity does not help
   return (
     <Stack gap={4}>
@@ -45,17 +46,23 @@ function LoadBar({ load, brief }: { load: Schemas['ForecastLoad']; brief?: boole
           <Text size="sm" className="mono">
             {load.target}
           </Text>
-          {unused ? (
+          {unused || load.result === 'unknown' ? (
             <Text size="sm" c="dimmed">
-              takes no load
+              {unused ? 'takes no load' : 'capacity not checked'}
             </Text>
           ) : (
             <ResultBadge result={load.result} />
           )}
         </Group>
         <Text size="sm" className="num">
-          {loadText(load.now)} now, <b>{predicted}</b> predicted,{' '}
-          {load.limit ? `capacity ${loadText(load.limit)}` : 'no capacity set'}
+          {unmeasured ? (
+            'no load reported'
+          ) : (
+            <>
+              {loadText(load.now)} now, <b>{predicted}</b> predicted
+            </>
+          )}
+          , {load.limit ? `capacity ${loadText(load.limit)}` : 'no capacity set'}
         </Text>
       </Group>
       <div className={css.bar} aria-hidden>

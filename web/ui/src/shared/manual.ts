@@ -13,7 +13,7 @@ export type Topic = keyof typeof topics
 /** The manual's page for each page of the UI and those below it. The first match counts. */
 export const pageManuals: readonly (readonly [RegExp, string])[] = [
   [/^\/health/, 'health'],
-  [/^\/incidents/, 'troubleshooting'],
+  [/^\/incidents/, 'incidents'],
   [/^\/controls/, 'drain'],
   [/^\/((new|edit)\/)?monitor/, 'monitors'],
   [/^\/((new|edit)\/)?region/, 'add-region'],
@@ -39,3 +39,6 @@ export const manualOn = (topic: Topic) => `/docs/${topics[topic]}`
 
 /** The address of the manual's page for a path of the UI. */
 export const manualFor = (path: string) => `/docs/${pageManuals.find(([pattern]) => pattern.test(path))?.[1] ?? 'ui'}`
+
+/** The address of the manual's results for a question. */
+export const manualSearch = (q: string) => `/docs/search?${new URLSearchParams({ q })}`

@@ -33,9 +33,13 @@ export function forms(s, page) {
             .join()
         assert.match((await s.field(within, label).evaluate(described)) || '', pattern)
       }),
+    /** Saves, even if nothing answers at the addresses that the story has made up. */
     async save(name) {
       await button(name).click()
-      await s.gone(page.getByRole('region', { name: 'Save', exact: true }))
+      await s.until('the form is saved', async () => {
+        if (await button('Save anyway').isVisible()) await button('Save anyway').click()
+        assert.equal(await page.getByRole('region', { name: 'Save', exact: true }).count(), 0)
+      })
     },
     stored: async (path) => (await s.put('GET', path)).body,
   }

@@ -38,7 +38,7 @@ export function FormButton({ label, title, needs = 'admin', button, missing, sav
             {children}
             <ReasonInput value={why} onChange={setWhy} />
             {whyNot && <Text size="sm" c="var(--m-down-text)" role="status">{whyNot}</Text>}
-            <ErrorBox error={error} />
+            <ErrorBox error={error} lines={false} />
             <Group justify="flex-end"><Button variant="default" onClick={close}>Cancel</Button><Button type="submit" loading={busy} disabled={missing || !!whyNot}>{action}</Button></Group>
           </Stack>
         </form>

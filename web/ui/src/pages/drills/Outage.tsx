@@ -1,10 +1,21 @@
 import type { Schemas } from '../../api/client'
 import { recoveryText } from './words'
 
-const measured = (duration?: string) => (duration ? recoveryText(duration) : 'not measured')
-
 /** The first facts of a failover report: how long clients were affected, and where the time went. */
-export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
+export function Outage({ of, unmeasured }: { of: Schemas['ReportOutage']; unmeasured?: string }) {
+  const timings = [
+    {
+      name: of.recovered ? 'First failure to recovery' : 'First failure to cache expiry',
+      duration: of.total,
+      prefix: of.atLeast && 'at least ',
+    },
+    { name: 'Detection', duration: of.detection },
+    { name: 'Publication', duration: of.publication },
+    { name: 'Caches', duration: of.caches },
+  ]
+  const missing = timings.filter((t) => !t.duration).map((t) => t.name.toLowerCase())
+  if (unmeasured) missing.push(unmeasured)
+
   return (
     <>
       {of.split && (
@@ -19,25 +30,24 @@ export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
           <dd>{of.split.lostText}</dd>
         </div>
       )}
-      <div>
-        <dt>{of.recovered ? 'First failure to recovery' : 'First failure to cache expiry'}</dt>
-        <dd className="num">
-          {of.total && of.atLeast && 'at least '}
-          {measured(of.total)}
-        </dd>
-      </div>
-      <div>
-        <dt>Detection</dt>
-        <dd className="num">{measured(of.detection)}</dd>
-      </div>
-      <div>
-        <dt>Publication</dt>
-        <dd className="num">{measured(of.publication)}</dd>
-      </div>
-      <div>
-        <dt>Caches</dt>
-        <dd className="num">{measured(of.caches)}</dd>
-      </div>
+      {timings.map(
+        ({ name, duration, prefix }) =>
+          duration && (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd className="num">
+                {prefix}
+                {recoveryText(duration)}
+              </dd>
+            </div>
+          ),
+      )}
+      {missing.length > 0 && (
+        <div>
+          <dt>Not measured</dt>
+          <dd>{missing.join(', ')}</dd>
+        </div>
+      )}
     </>
   )
 }

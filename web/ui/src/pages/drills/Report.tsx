@@ -15,8 +15,9 @@ import { StatusBadge } from '../../shared/Status'
 import { TailPanel } from '../../shared/Tail'
 import { Time } from '../../shared/Time'
 import { VerdictPanel } from '../../shared/Verdict'
+import { Summary } from '../incidents/Summary'
 import css from './Drills.module.css'
-import { EditPlan } from './EditPlan'
+import { EditPlan, PlanName } from './EditPlan'
 import { Outage } from './Outage'
 import { Nodes, Residual } from './ReportParts'
 import { Result } from './Result'
@@ -36,13 +37,13 @@ export default function ReportPage() {
 const moments = [['first', 'first probe failed'], ['decided', 'decided'], ['committed', 'committed'], ['published', 'applied on all nodes'], ['closed', 'TTL window closed'], ['restored', 'restored'], ['recovered', 'all clients back'], ['ended', 'ended']] as const
 
 /** When it happened, from the decision on. */
-function Times({ at }: { at: Schemas['ReportTimes'] }) {
+function Times({ at, drill }: { at: Schemas['ReportTimes']; drill?: string }) {
   const from = at.decided ? new Date(at.decided).getTime() : undefined
   return (
     <ol className={css.times}>
       {moments.filter(([key]) => key !== 'first' || at.first).map(([key, word]) => {
         const t = at[key]
-        return <li key={key} data-none={t ? undefined : true}><b>{!t ? '–' : from === undefined || key === 'decided' ? <Time at={t} /> : after(from, t)}</b>{word}</li>
+        return <li key={key} data-none={t ? undefined : true}><b>{!t ? '–' : from === undefined || key === 'decided' ? <Time at={t} /> : after(from, t)}</b>{drill && key === 'first' ? 'outage began' : word}</li>
       })}
     </ol>
   )
@@ -50,28 +51,29 @@ function Times({ at }: { at: Schemas['ReportTimes'] }) {
 
 function Shown({ report }: { report: Report }) {
   const others = useQuery(get('/reports')).data?.body.items
-  const of = useMemo(() => (others && report.plan ? trend(others, report.plan) : []), [others, report.plan])
+  const of = useMemo(() => (others && report.plan ? trend(others, report.plan).filter((r) => r.targets.join() === report.targets.join()) : []), [others, report.plan, report.targets])
   const at = of.findIndex((r) => r.id === report.id)
   const before = at > 0 ? of[at - 1] : undefined
   const than = compared(report.achieved, before?.achieved)
   const url = `/api/v1/reports/${report.id}`
   return (
-    <Page title={report.title} status={<Result phase={report.result} met={report.met} practice={report.practice} size="md" />} lead={<>{report.kind === 'failover' ? 'Failover report' : report.practice ? 'Practice report: no traffic moved' : 'Drill report'} · <span className="mono">{report.targets.join(', ')}</span></>}
+    <Page title={report.title} status={report.code === 'outage' ? <StatusBadge state="down" word="outage" size="md" /> : <Result phase={report.result} met={report.met} practice={report.practice} size="md" />} lead={<>{report.kind === 'failover' ? 'Failover report' : report.practice ? 'Practice report: no traffic moved' : 'Drill report'} · <span className="mono">{report.targets.join(', ')}</span></>}
       actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`drill report ${report.id}`} json={report} /></>}>
+      {report.summary && <Summary sentences={report.summary} incidents={report.incidents} />}
       <dl className="facts">
-        {report.outage && <Outage of={report.outage} />}
-        <div><dt>{report.outage ? 'Failover decision to cache expiry' : 'Recovery time'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>
-        <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>
+        {report.outage && <Outage of={report.outage} unmeasured={report.residual || !report.at.closed ? undefined : 'traffic after cache expiry'} />}
+        {(!report.outage || report.achieved) && <div><dt>{report.outage ? 'Failover decision to cache expiry' : 'Recovery time'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>}
+        {!report.outage && <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>}
         {report.met !== undefined && <div><dt>Result</dt><dd><StatusBadge state={report.met ? 'up' : 'degraded'} word={report.met ? 'met' : 'missed'} /></dd></div>}
         {at >= 0 && <div><dt>Trend</dt><dd>{than && before ? <>{than} (<Go to="/drills/reports/$id" params={{ id: before.id }} className="mono">{before.id}</Go>)</> : 'first measured run'}</dd></div>}
-        <div><dt>{report.kind === 'drill' ? 'Plan and run' : 'Kind'}</dt><dd>{report.plan ? <Go to="/drills/plans/$name" params={{ name: report.plan }} className="mono">{report.plan}</Go> : report.kind}{report.drill && <> <Go to="/drills/$id" params={{ id: report.drill }} className="mono">{report.drill}</Go></>}</dd></div>
-        <div><dt>Started by</dt><dd><Actor id={report.actor} name={report.actorName} /></dd></div>
+        {!report.outage && <div><dt>Plan and run</dt><dd>{report.plan ? <PlanName name={report.plan} /> : report.kind}{report.drill && <> <Go to="/drills/$id" params={{ id: report.drill }} className="mono">{report.drill}</Go></>}</dd></div>}
+        {!report.outage && <div><dt>Started by</dt><dd><Actor id={report.actor} name={report.actorName} /></dd></div>}
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
       </dl>
       {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.code ?? 'Did not complete'}><Text size="sm">{report.problem}</Text></Alert>}
       {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm that the endpoints were removed from DNS answers, and may have kept serving the old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
       {report.cut && <Alert variant="light" color="yellow" title="Report truncated"><Text size="sm">Reports are limited to 64 KiB. Some steps, checks, nodes or timeline entries are omitted.</Text></Alert>}
-      {!report.practice && <Panel title="Milestones" note={failoverText(report.at)}><Times at={report.at} /></Panel>}
+      {!report.practice && report.code !== 'outage' && <Panel title="Milestones" note={report.drill ? undefined : failoverText(report.at)}><Times at={report.at} drill={report.drill} /></Panel>}
       <div className={css.two}>
         <div>
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
@@ -79,7 +81,7 @@ function Shown({ report }: { report: Report }) {
           {report.tail && <TailPanel tail={report.tail} />}
           {report.verdict && <VerdictPanel verdict={report.verdict} />}
           {report.residual && <Panel title="Traffic after cached answers expired" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
-          {!report.residual && report.at.closed && <Panel title="Traffic after cached answers expired"><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. Meridian therefore cannot tell whether clients kept using the endpoints after cached DNS answers expired.</Text></Panel>}
+          {!report.residual && !report.outage && report.at.closed && <Panel title="Traffic after cached answers expired"><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. Meridian therefore cannot tell whether clients kept using the endpoints after cached DNS answers expired.</Text></Panel>}
           <PredictedLoads checks={report.checks} />
           {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan`}><Trend reports={of} /></Panel>}
           {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}><Checks checks={report.checks} /></Panel> : null}

@@ -8,13 +8,12 @@ import { get, useWrite } from '../../api/queries'
 import { Actor } from '../../shared/Actor'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs } from '../../shared/CopyAs'
-import { Go } from '../../shared/Go'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
 import { ControlWindow, Countdown } from './Clock'
 import css from './Drills.module.css'
-import { EditPlan } from './EditPlan'
+import { EditPlan, PlanName } from './EditPlan'
 import { Result } from './Result'
 import { Checks, Notes, Steps, Track } from './Steps'
 import { type Drill, type Report, planText, recoveryText, resultOf } from './words'
@@ -30,7 +29,7 @@ export default function Run() {
 
 function Shown({ drill }: { drill: Drill }) {
   const title = drill.plan.title || drill.plan.name
-  const controls = [...new Set(drill.steps.flatMap((s) => s.controls ?? []))]
+  const controls = [...new Set(drill.steps.flatMap((s) => (s.kind === 'outage' && s.state === 'running' ? [] : s.controls ?? [])))]
   const reported = drill.over && drill.phase !== 'skipped'
   const report = useQuery({
     ...get('/reports/{id}', { params: { path: { id: drill.id } } }), retry: false, enabled: reported,
@@ -46,7 +45,7 @@ function Shown({ drill }: { drill: Drill }) {
       )}
       <dl className="facts">
         <div><dt>Run</dt><dd className="mono">{drill.id}</dd></div>
-        <div><dt>Plan</dt><dd><Go to="/drills/plans/$name" params={{ name: drill.plan.name }} className="mono">{drill.plan.name}</Go></dd></div>
+        <div><dt>Plan</dt><dd><PlanName name={drill.plan.name} /></dd></div>
         <div><dt>Started by</dt><dd><Actor id={drill.actor} name={drill.actorName} /></dd></div>
         <div><dt>Reason</dt><dd>{drill.reason || (drill.due ? 'scheduled run' : 'none given')}</dd></div>
         <div><dt>{drill.startedAt ? 'Started' : 'Created'}</dt><dd><Time at={drill.startedAt ?? drill.createdAt} /></dd></div>

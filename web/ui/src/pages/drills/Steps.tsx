@@ -67,7 +67,7 @@ export function Checks({ checks }: { checks: readonly Schemas['DrillCheck'][] })
   return (
     <ul className={css.checks} data-told>
       {[...checks].sort((a, b) => rank[a.result] - rank[b.result]).map((c, i) => (
-        <li key={i}><StateIcon state={state[c.result]} size={11} /><span><b title={c.name}>{c.name === 'rto' ? 'recovery target' : c.name.replaceAll('-', ' ')}</b><span className="visually-hidden">: {word[c.result]}</span></span><span>{spoken(c.text)}</span></li>
+        <li key={i}><StateIcon state={c.name === 'unseen-errors' ? 'unknown' : state[c.result]} size={11} /><span><b title={c.name}>{c.name === 'rto' ? 'recovery target' : c.name.replaceAll('-', ' ')}</b><span className="visually-hidden">: {c.name === 'unseen-errors' ? 'not checked' : word[c.result]}</span></span><span>{spoken(c.text)}</span></li>
       ))}
     </ul>
   )

@@ -48,7 +48,7 @@ export function recoveryText(duration: string, target?: string): string {
 }
 
 const kinds: Record<StepRun['kind'], string> = {
-  approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', 'force-down': 'simulate outage', 'ignore-vantage': 'ignore vantage',
+  approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', outage: 'simulate outage', 'force-down': 'force down', 'ignore-vantage': 'ignore vantage',
   'silence-node': 'silence node', window: 'TTL window', restore: 'restore', webhook: 'webhook', 'wait-for': 'wait for', wait: 'wait',
   'until-below': 'wait for traffic below',
 }
@@ -73,7 +73,8 @@ export function noteText({ phase, text }: { phase: string; text: string }): stri
 export function planText(p: Plan): string {
   const some = (l: readonly string[]) => (l.length > 3 ? `${l.slice(0, 3).join(', ')} and ${l.length - 3} more` : l.join(', '))
   if (p.evacuate?.length) return `Evacuate ${some(p.evacuate)}`
-  if (p.simulate?.down?.length) return `Simulate an outage of ${some(p.simulate.down)}`
+  if (p.simulate?.outage?.length) return `Simulate an outage of ${some(p.simulate.outage)}`
+  if (p.simulate?.down?.length) return `Force ${some(p.simulate.down)} down`
   if (p.simulate?.vantage) return `Ignore probes from ${p.simulate.vantage}`
   if (p.simulate?.nameserver) return `Silence DNS on ${p.simulate.nameserver}`
   return `${p.steps?.length ?? 0}-step runbook`
@@ -83,8 +84,8 @@ export function planText(p: Plan): string {
 export function assumptions(p: Plan): string[] {
   const steps = (p.steps ?? []).flatMap((s) => [s, ...(s.parallel ?? [])])
   return [...new Set([
-    ...(p.evacuate ?? []).map((t) => `drain:${t}`), ...(p.simulate?.down ?? []).map((t) => `down:${t}`),
-    ...steps.flatMap((s) => [...(s.drain ?? []).map((t) => `drain:${t}`), ...(s.forceDown ?? []).map((t) => `force-down:${t}`)]),
+    ...(p.evacuate ?? []).map((t) => `drain:${t}`), ...(p.simulate?.outage ?? p.simulate?.down ?? []).map((t) => `down:${t}`),
+    ...steps.flatMap((s) => [...(s.drain ?? []).map((t) => `drain:${t}`), ...(s.outage ?? []).map((t) => `down:${t}`), ...(s.forceDown ?? []).map((t) => `force-down:${t}`)]),
   ])]
 }
 

@@ -8,6 +8,7 @@ import { Lost } from '../../app/Lost'
 import { DrainOrLift } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
 import { Page } from '../../shared/Page'
+import { SimulateOutage } from '../drills/SimulateOutage'
 import { DrainPool } from './DrainPool'
 import { Editor } from './Editor'
 import { useForm } from './fields/context'
@@ -21,9 +22,10 @@ import { SafetyRuleForm } from './forms/SafetyRule'
 import { ServiceForm, newService } from './forms/Service'
 import { TemplateForm } from './forms/Template'
 import { SecondaryZoneForm, ZoneTransferForm } from './forms/Transfers'
-import { type Json, listOf, same, valueAt } from './model/json'
+import { listOf, same, valueAt } from './model/json'
 import { idOf, kindOfList, nameOf, newMonitor, nounOf, soleHost } from './model/objects'
 import { OwnerNotice } from './OwnerNotice'
+import type { Subject } from './useEditor'
 
 const poolForm = (
   <Section title="Pool" at="/pools/0">
@@ -34,7 +36,7 @@ const poolForm = (
 interface Form {
   list: string
   lead: string
-  start: (config: Json) => Json
+  start: Subject['start']
   fields: ReactNode
   home?: string // the page that lists these objects, if that is not their API path
   undeletable?: boolean // deleting the object is not what it seems, so its list offers that with an explanation
@@ -44,7 +46,7 @@ const forms: Form[] = [
   {
     list: 'services',
     lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints.',
-    start: newService,
+    start: (config, _, recommended) => newService(config, recommended),
     fields: <ServiceForm />,
   },
   {
@@ -56,7 +58,7 @@ const forms: Form[] = [
   {
     list: 'monitors',
     lead: 'A monitor checks the health of the endpoints in the pools that use it.',
-    start: (config) => ({ monitors: [newMonitor('', soleHost(config))] }),
+    start: (config, _, recommended) => ({ monitors: [newMonitor(recommended, '', soleHost(config))] }),
     fields: (
       <Section title="Monitor" at="/monitors/0">
         <MonitorFields at="/monitors/0" />
@@ -116,7 +118,12 @@ export default function EditPage() {
   const drain =
     name &&
     ((kind === 'pool' && <DrainPool name={name} button={{}} />) ||
-      (kind === 'region' && <DrainOrLift target={`region/${name}`} button={{}} />))
+      (kind === 'region' && (
+        <>
+          <SimulateOutage target={`region/${name}`} />
+          <DrainOrLift target={`region/${name}`} button={{}} />
+        </>
+      )))
   return (
     <Page title={name ? `Edit ${nounOf(of)} ${name}` : `New ${nounOf(of)}`} lead={form.lead} actions={drain}>
       <Editor

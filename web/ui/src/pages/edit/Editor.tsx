@@ -10,6 +10,7 @@ import { Waiting } from '../../shared/Waiting'
 import { DeleteObject } from './DeleteObject'
 import './edit.css'
 import { FormContext } from './fields/context'
+import { OutlineForm } from './forms/Outline'
 import { valueAt } from './model/json'
 import { nounOf } from './model/objects'
 import { OwnerNotice } from './OwnerNotice'
@@ -30,9 +31,10 @@ export function Editor(props: Props) {
   const { kind, name = '' } = props
   const config = useQuery(get('/config'))
   const zones = useQuery(get('/zones'))
+  const recommended = useQuery({ ...get('/suggestions/monitor'), staleTime: Infinity })
   const path = `${kind?.path}/{name}` as '/pools/{name}' // all kinds have the same route
   const object = useQuery({ ...get(path, { params: { path: { name } } }), enabled: !!name, staleTime: 0 })
-  const waiting = [config, zones, ...(name ? [object] : [])].find((q) => !q.data)
+  const waiting = [config, zones, recommended, ...(name ? [object] : [])].find((q) => !q.data)
   if (waiting)
     return (
       <Loaded<unknown> of={waiting} lines={8}>
@@ -47,7 +49,13 @@ export function Editor(props: Props) {
     <Ready
       key={props.id}
       {...props}
-      current={{ config: config.data!.body, zones: zones.data!.body.items.map((z) => z.name), stored, deleted }}
+      current={{
+        config: config.data!.body,
+        zones: zones.data!.body.items.map((z) => z.name),
+        recommended: recommended.data!.body,
+        stored,
+        deleted,
+      }}
     />
   )
 }
@@ -59,6 +67,11 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
   const noun = kind ? nounOf(kind) : 'document'
   const changes = editor.parts.map((p) => p.change)
   const title = work.title || editor.defaultTitle
+  const fields = work.outline ? (
+    <OutlineForm outline={work.outline} set={(outline) => editor.set({ outline })} />
+  ) : (
+    children
+  )
   useEffect(
     () =>
       document
@@ -70,7 +83,17 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
     <FormContext value={form}>
       <div className="edit">
         <Group gap="xs" className="edit-bar">
-          {!proposal && (
+          {work.outline && (
+            <Button
+              size="compact-sm"
+              variant="default"
+              disabled={editor.suggestion.pending}
+              onClick={editor.showFullForm}
+            >
+              Full form
+            </Button>
+          )}
+          {!proposal && !work.outline && (
             <SegmentedControl
               size="xs"
               aria-label="Edit as"
@@ -79,7 +102,16 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
               data={[{ value: 'Form', label: 'Form', disabled: work.unreadable }, 'YAML']}
             />
           )}
-          {!work.asText && editor.undo && (
+          {work.unfinished && !work.asText && (
+            <Button
+              size="compact-sm"
+              variant="default"
+              onClick={() => editor.set({ outline: work.unfinished, unfinished: undefined })}
+            >
+              Back to the short form
+            </Button>
+          )}
+          {!work.asText && !work.outline && editor.undo && (
             <Button size="compact-sm" variant="default" onClick={editor.undo}>
               Undo
             </Button>
@@ -99,8 +131,8 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
             )}
             {editor.dirty && (
               <CopyAs
-                json={work.doc}
-                cli={`${proposal ? `draft create --title ${shell(title)}` : 'apply'} -f - <<< ${shell(JSON.stringify(work.doc))}`}
+                json={editor.doc}
+                cli={`${proposal ? `draft create --title ${shell(title)}` : 'apply'} -f - <<< ${shell(JSON.stringify(editor.doc))}`}
                 curl={{
                   method: 'POST',
                   path: proposal ? '/drafts' : '/changes',
@@ -114,7 +146,7 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
         <div className="edit-main" inert={!!editor.saving}>
           <Notice editor={editor} noun={noun} />
           {kind && <OwnerNotice of={valueAt(work.base?.doc, `/${kind.list}/0`)} noun={noun} />}
-          {work.asText ? <TextEditor text={work.text ?? ''} set={editor.setText} issues={form.issues} /> : children}
+          {work.asText ? <TextEditor text={work.text ?? ''} set={editor.setText} issues={form.issues} /> : fields}
         </div>
         <div className="edit-side">
           {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- keyboard users must be able to scroll it */}
@@ -207,5 +239,6 @@ function Outlook({ editor, effects }: { editor: EditorState; effects: boolean })
   }
   if (missing.length > 0) return note(`Still to fill in: ${missing.join(', ').toLowerCase()}.`)
   if (!editor.dirty) return note('As you edit, this shows what will change and which clients will move.')
-  return plan.result ? <PlanPreview result={plan.result} effects={effects} /> : <Waiting lines={3} />
+  const advice = editor.suggestion.service ?? editor.suggestion.zone
+  return plan.result ? <PlanPreview result={plan.result} effects={effects} advice={advice} /> : <Waiting lines={3} />
 }

@@ -16,6 +16,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { StatusBadge, urgency } from '../../shared/Status'
 import { summary } from '../../shared/steering'
 import { usePoolHealth, useServices } from '../services/uses'
+import { SimulateOutage } from '../drills/SimulateOutage'
 import { DrainPool } from './DrainPool'
 import { EditLink } from './EditLink'
 import { usePlaceText } from './fields/usePlaceText'
@@ -56,11 +57,12 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
     {
       key: 'edit',
       title: '',
-      width: drainable ? '130px' : '68px',
+      width: kind === 'region' ? '250px' : drainable ? '130px' : '68px',
       align: 'right',
       cell: (r) => (
         <Group gap={6} justify="flex-end" wrap="nowrap">
           {kind === 'pool' && <DrainPool name={r.name} />}
+          {kind === 'region' && <SimulateOutage target={`region/${r.name}`} button={{ size: 'compact-xs' }} />}
           {kind === 'region' && <DrainOrLift target={`region/${r.name}`} />}
           <EditLink to={`/edit/${kind}/${r.name}`} size="compact-xs" variant="default">
             Edit

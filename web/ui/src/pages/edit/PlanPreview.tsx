@@ -7,7 +7,16 @@ import { percent } from '../../shared/Share'
 import { Diff } from '../changes/Diff'
 
 /** A new service has no clients to move, so this shows where the largest groups will go. */
-function FirstAnswers({ effect }: { effect: Schemas['Effect'] }) {
+function FirstAnswers({ effect, byPlace }: { effect: Schemas['Effect']; byPlace: boolean }) {
+  const destinations = [...new Set(effect.moves.map((m) => m.to))]
+  if (destinations.length === 1)
+    return (
+      <Text size="sm">
+        <b className="mono">{effect.service}</b> will send {byPlace ? 'the largest groups of' : 'its'}{' '}
+        {effect.inside && 'inside '}
+        clients to <b className="mono">{destinations[0]}</b>.
+      </Text>
+    )
   return (
     <div>
       <Text size="sm">
@@ -36,8 +45,14 @@ function FirstAnswers({ effect }: { effect: Schemas['Effect'] }) {
   )
 }
 
+interface Props {
+  result: Schemas['ConfigResult']
+  effects: boolean
+  advice?: { notes?: string[]; warnings: string[] } // about the objects that the node has suggested
+}
+
 /** What saving would do: who moves, what is created, and what changes. */
-export function PlanPreview({ result, effects: showEffects }: { result: Schemas['ConfigResult']; effects: boolean }) {
+export function PlanPreview({ result, effects: showEffects, advice }: Props) {
   const { changes = [], effects = [] } = result
   const created = changes.filter((e) => e.op === 'add' && !e.field)
   const edits = changes.filter((e) => !created.some((c) => c.object === e.object))
@@ -48,18 +63,26 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
   const moving = effects.filter((e) => !first.includes(e))
   // The API also returns warnings about the rest of the configuration. The save panel explains review rules.
   const names = new Set([...changes.map((e) => bare(e.object)), ...effects.map((e) => e.service)])
-  const warnings = result.warnings.filter(
+  const relevant = result.warnings.filter(
     (w) =>
       !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) &&
-      w.split(/[\s:,;"/]+/).some((word) => names.has(word)),
+      (result.warningCodes?.some((c) => ['names-lost', 'dangling-records'].includes(c.code) && c.message === w) ||
+        w.split(/[\s:,;"/]+/).some((word) => names.has(word))),
   )
+  const warnings = [...(advice?.warnings ?? []), ...relevant]
+  const byPlace = created.some((e) => /"(nearest|latency|geo|template)":/.test(e.new ?? ''))
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
   const rechecked = edits.some((e) => e.object.startsWith('monitor/') || /(^|\.)(monitor|probe)/.test(e.field ?? ''))
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
     <Stack gap="sm">
+      {(advice?.notes ?? result.notes)?.map((note) => (
+        <Text size="sm" key={note}>
+          {note}
+        </Text>
+      ))}
       {first.slice(0, 3).map((e) => (
-        <FirstAnswers key={e.service + e.type + e.inside} effect={e} />
+        <FirstAnswers key={e.service + e.type + e.inside} effect={e} byPlace={byPlace} />
       ))}
       {readdressed && moving.length > 0 && (
         <Text size="sm">

@@ -3,6 +3,7 @@ import { useHotkeys } from '@mantine/hooks'
 import { useState } from 'react'
 
 import { Guarded } from '../../shared/Guarded'
+import { TrialAlert } from './TrialAlert'
 import type { EditorState } from './useEditor'
 
 export function focusFirstError() {
@@ -16,7 +17,8 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
   const { work, set, rule, denied, blocked, saving, plan, force } = editor
   const [confirming, setConfirming] = useState(false)
   const main = proposal || rule ? 'draft' : 'apply'
-  const save = (how: typeof main) => void editor.save(how).then((ok) => ok || requestAnimationFrame(focusFirstError))
+  const save = (how: typeof main, anyway?: boolean) =>
+    void editor.save(how, anyway).then((ok) => ok || requestAnimationFrame(focusFirstError))
   const choosing = (e: KeyboardEvent) => e.defaultPrevented || document.querySelector('[aria-modal="true"]')
   useHotkeys([['mod+Enter', (e) => choosing(e) || save(main), { preventDefault: false }]], [])
   const button = (how: typeof main, text: string) => (
@@ -70,6 +72,7 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
           onChange={(e) => editor.setReplaceRecords(e.currentTarget.checked)}
         />
       )}
+      {editor.objection && <TrialAlert objection={editor.objection} saveAnyway={() => save('apply', true)} />}
       {denied && (
         <p className="edit-note" role="status">
           {denied}

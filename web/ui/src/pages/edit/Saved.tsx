@@ -1,11 +1,20 @@
 import { Alert } from '@mantine/core'
 import { useLocation } from '@tanstack/react-router'
 
+import type { Schemas } from '../../api/client'
 import { Go } from '../../shared/Go'
+import { ProviderSteps } from '../zones/ProviderSteps'
 
 declare module '@tanstack/react-router' {
   interface HistoryState {
-    saved?: { what: string; revision: number; unpublished: string[] }
+    saved?: {
+      what: string
+      revision: number
+      unpublished: string[]
+      trial?: string
+      steps?: Schemas['ProviderStep'][]
+      zone?: string
+    }
   }
 }
 
@@ -26,6 +35,8 @@ export function Saved() {
         revision {saved.revision}
       </Go>
       .{late && ` These nodes did not confirm it in time: ${late}.`}
+      {saved.trial && ` ${saved.trial}.`}
+      {saved.steps && <ProviderSteps steps={saved.steps} zone={saved.zone} />}
     </Alert>
   )
 }

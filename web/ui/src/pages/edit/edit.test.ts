@@ -65,7 +65,7 @@ test.each([
   ['*.a.example.org', 'a.example.org'],
   ['www.bücher.example', 'xn--bcher-kva.example'],
 ])('%s needs the zone %s', (name, zone) => {
-  expect(zoneFor({ services: [{ name }] }, ['example.com.'])?.name).toBe(zone)
+  expect(zoneFor({ services: [{ name }] }, ['example.com.'])).toBe(zone)
 })
 
 test.each(['', '{"a": [1]}', 'a: [1, 2, 3, 4, 5] # note\nb: text', 'a: &x [1]\nb: *x', 'b: "5"\nc: 1.0\nd:', 'a: ['])(
@@ -148,7 +148,7 @@ test('only a removed endpoint that another tool owns needs a deletion of its own
 test('a new monitor asks for the literal hostname, until the user enters another host', () => {
   const type = (doc: Json, name: string) => followHostname(doc, withValue(doc, '/services/0/name', name), {})
   const host = (doc: Json) => valueAt(doc, '/monitors/0/https/host')
-  const empty = { services: [{ name: '' }], monitors: [newMonitor('health')] }
+  const empty = { services: [{ name: '' }], monitors: [newMonitor({ https: { path: '/' } }, 'health')] }
   const shop = type(type(empty, 'sh'), 'shop.example.com.')
   expect(host(shop)).toBe('shop.example.com')
   expect(host(type(shop, '*.example.com'))).toBe('any.example.com')

@@ -18,13 +18,15 @@ import {
   nameIssues,
   plain,
   reviewRule,
-  zoneFor,
 } from './model/changes'
-import { type Json, objectOf, rebase, same, valueAt } from './model/json'
-import { type Kind, dropOrphans, nameOf, nounOf, objectsIn, reviewedAs } from './model/objects'
+import { type Json, objectOf, rebase, same, valueAt, withValue } from './model/json'
+import { type Kind, dropOrphans, followHostname, nameOf, nounOf, objectsIn, reviewedAs } from './model/objects'
+import { emptyOutline, pointIntoOutline } from './model/outline'
 import { locate, readText, writeText } from './model/text'
+import { type Objection, tryChecks } from './trial'
 import { usePlan } from './usePlan'
 import { useSlots } from './useSlots'
+import { useSuggestion } from './useSuggestion'
 import { type Work, useWork } from './useWork'
 
 /** Describes what an editor edits. */
@@ -32,7 +34,7 @@ export interface Subject {
   id: string // the key for unsaved work
   kind?: Kind // without it, the editor merges a whole document, which may replace existing objects
   name?: string // of the stored object; absent for a new one
-  start?: (config: Json, stored: Json) => Json
+  start?: (config: Json, stored: Json, recommended: Json) => Json
   proposal?: boolean // text only, and always saved as a draft
   next: (name?: string) => string // the page to open after saving, or without a name after cancelling
 }
@@ -41,6 +43,7 @@ export interface Subject {
 export interface Current {
   config: Json
   zones: string[]
+  recommended: Json // the settings of a new monitor
   stored?: Base
   deleted: boolean
 }
@@ -64,36 +67,48 @@ export const configPaths = [
 export type EditorState = ReturnType<typeof useEditor>
 
 /** The state of an editor: its input, the problems with it, its preview, and how to save it. */
-export function useEditor({ id, kind, start, proposal, next }: Subject, { config, zones, stored, deleted }: Current) {
+export function useEditor({ id, kind, start, proposal, next }: Subject, current: Current) {
+  const { config, zones, recommended, stored, deleted } = current
+  const newService = kind?.list === 'services' && !stored
   const fresh = (asText = proposal): Work => {
-    const doc = start?.(config, stored?.doc ?? {}) ?? stored?.doc ?? {}
-    return { doc, initial: doc, base: stored, asText, text: asText ? writeText(doc) : undefined }
+    const doc = start?.(config, stored?.doc ?? {}, recommended) ?? stored?.doc ?? {}
+    const outline = newService && !asText ? emptyOutline : undefined
+    return { doc, outline, initial: doc, base: stored, asText, text: asText ? writeText(doc) : undefined }
   }
   const input = useWork(id, fresh)
   const { work, dirty } = input
-  const { doc, base, text = '' } = work
+  const { base, outline, text = '' } = work
   const [submitted, setSubmitted] = useState(false)
   const [force, setForce] = useState<true>()
   const [replaceRecords, setReplaceRecords] = useState<true>()
   const options = { force, replaceRecords }
   const [saving, setSaving] = useState<'apply' | 'draft'>()
   const [failure, setFailure] = useState<{ request: string; doc: Json; key?: string; issues: Issue[] }>()
+  const [stopped, setStopped] = useState<{ doc: Json; objection: Objection }>()
   const queries = useQueryClient()
   const navigate = useNavigate()
 
   const outdated = !saving && stored?.revision !== base?.revision
   if (outdated && !dirty) input.reset(fresh(work.asText))
-  const zone = kind?.list === 'services' && !base ? zoneFor(doc, zones, work.zone) : undefined
+  const suggestion = useSuggestion(newService ? work : undefined, zones, replaceRecords, !saving)
+  const { zone } = suggestion
+  const doc: Json = suggestion.service?.document ?? work.doc
   const syntax = useMemo(
     () => (work.unreadable ? readText(text, kind?.list).issues : []),
     [work.unreadable, text, kind],
   )
-  const local = [...syntax, ...(kind && !saving && !work.unreadable ? nameIssues(doc, config, base) : [])]
+  const local = [
+    ...syntax,
+    ...suggestion.issues,
+    ...(kind && !saving && !work.unreadable ? nameIssues(doc, config, base) : []),
+  ]
   const removals = asRemovals(doc, base)
-  const plan = usePlan([...asMerge(doc, zone, options), ...removals], dirty && !work.unreadable && !outdated && !saving)
+  const complete = outline ? !!suggestion.service : !work.unreadable && !suggestion.pending
+  const plan = usePlan([...asMerge(doc, zone, options), ...removals], dirty && complete && !outdated && !saving)
   const rejected = failure?.doc === doc && !outdated && local.length === 0 ? failure.issues : []
   const found = [...local, ...(plan.issues.length ? plan.issues : rejected)]
-  const { register, issues, missing } = useSlots(work.asText ? locate(text, found, kind?.list) : found, submitted)
+  const placed = work.asText ? locate(text, found, kind?.list) : found
+  const { register, issues, missing } = useSlots(outline ? found.map(pointIntoOutline) : placed, submitted)
 
   const name = kind ? nameOf(valueAt(doc, `/${kind.list}/0`)) : ''
   const changed = objectsIn(doc).filter((o) => !same(o.object, valueAt(base?.doc, o.at)))
@@ -110,7 +125,9 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     (deleted ? `Someone deleted ${name}. To create it again, copy the YAML into a new form.` : outOfScope)
   const untouched = !work.unreadable && (kind ? same(doc, base?.doc) : !dirty)
   const blocked =
-    denied ?? (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
+    denied ??
+    (suggestion.pending ? 'Checking your input…' : undefined) ??
+    (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
   const parts = kind ? [...asWrites(doc, base, zone, options), ...removals] : asMerge(doc, zone, options)
 
   const leave = (href: string, saved?: HistoryState['saved']) => {
@@ -136,8 +153,8 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     })
   }
 
-  /** Returns false if the input has errors. */
-  async function save(how: 'apply' | 'draft'): Promise<boolean> {
+  /** Returns false if the input has errors. Unless `anyway` is set, new and changed health checks must pass first. */
+  async function save(how: 'apply' | 'draft', anyway = false): Promise<boolean> {
     if (blocked || saving) return true
     setSubmitted(true)
     if (missing.length > 0 || local.length > 0 || (!plan.pending && plan.refusal === 'invalid')) return false
@@ -147,6 +164,15 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     const request = JSON.stringify([how, changes, reason, title])
     const key = (failure?.request === request && failure.key) || newKey()
     setSaving(how)
+    setStopped(undefined)
+    const probed = changed.some((o) => ['pools', 'monitors', 'services', 'templates'].includes(o.kind.list))
+    const retry = key === failure?.key // the first attempt may have been applied
+    const trial = how === 'apply' && probed && !anyway && !retry ? await tryChecks(changes) : {}
+    if (trial.objection) {
+      setStopped({ doc, objection: trial.objection })
+      setSaving(undefined)
+      return true
+    }
     try {
       if (how === 'draft') {
         const { body } = await write('post', '/drafts', { body: { title, changes } }, { reason, key })
@@ -157,6 +183,9 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
           what: name,
           revision,
           unpublished,
+          trial: trial.note,
+          steps: (suggestion.service ?? zone)?.steps,
+          zone: zone?.name,
         })
       }
       return true
@@ -183,16 +212,18 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     zone,
     issues,
     register,
-    chosenZone: work.zone,
+    recommended,
     chooseZone: (chosen) => {
       setFailure(undefined)
-      input.set({ zone: chosen })
+      input.set({ zoneName: chosen })
     },
     edit: (change, field) => input.edit(dropOrphans(doc, change(doc), kind?.list), field),
   }
   return {
     ...input,
+    doc,
     form,
+    suggestion,
     plan,
     parts,
     missing,
@@ -203,6 +234,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     blocked,
     saving,
     save,
+    objection: stopped?.doc === doc ? stopped.objection : undefined,
     force,
     setForce,
     replaceRecords,
@@ -215,6 +247,12 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, { config
     discard: () => {
       setSubmitted(false)
       input.reset(fresh(work.asText))
+    },
+    showFullForm: () => {
+      const named = followHostname(doc, withValue(doc, '/services/0/name', outline?.name.trim()), config)
+      setSubmitted(false)
+      const unfinished = suggestion.service ? undefined : outline
+      input.set({ outline: undefined, unfinished, doc: suggestion.service ? doc : named, zoneName: zone?.name })
     },
     showText: (asText: boolean) => input.set({ asText, text: asText ? writeText(doc, text) : text }),
     setText: (typed: string) => {

@@ -2,15 +2,18 @@ import { useEffect, useState } from 'react'
 
 import { useSession } from '../../api/guard'
 import { unsavedPrefix as prefix } from '../../shared/unsaved'
-import type { Base, NewZone } from './model/changes'
+import type { Base } from './model/changes'
 import { type Json, isObject, same } from './model/json'
+import { type Outline, emptyOutline } from './model/outline'
 
 /** Everything that the user has entered. */
 export interface Work {
   doc: Json
   initial: Json
   base?: Base
-  zone?: Partial<NewZone>
+  outline?: Outline // set while the short form of a new service stands in for `doc`
+  unfinished?: Outline // what the short form held, if the full form could not take it over
+  zoneName?: string
   text?: string // the last YAML, for its comments
   asText?: boolean
   unreadable?: boolean // the text has a syntax error, so `doc` is older
@@ -52,7 +55,7 @@ export function useWork(id: string, fresh: () => Work) {
     return { work: kept ?? fresh(), past: [], restored: !!kept }
   })
   const { work, past, restored } = state
-  const dirty = !!work.unreadable || !same(work.doc, work.initial)
+  const dirty = !!work.unreadable || !same(work.doc, work.initial) || !same(work.outline ?? emptyOutline, emptyOutline)
   useEffect(() => {
     if (store(key, dirty ? work : undefined) || !dirty) return
     const warn = (e: Event) => e.preventDefault() // storage is full or turned off

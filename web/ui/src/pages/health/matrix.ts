@@ -60,7 +60,7 @@ export function cells(e: EndpointHealth): Map<string, Cell> {
 const unmonitored = (e: EndpointHealth) => e.state === 'unknown' && e.checks.length === 0
 
 /** The word for an endpoint whose state alone would say too little: nothing checks it, or it fails too many of its probes. */
-export const endpointWord = (e: EndpointHealth) => (unmonitored(e) ? 'not monitored' : e.unreliable && e.state === 'degraded' ? 'unreliable' : undefined)
+export const endpointWord = (e: EndpointHealth) => (unmonitored(e) ? 'not monitored' : e.unreliable && (e.state === 'degraded' || e.state === 'down') ? 'unreliable' : undefined)
 
 /** Orders endpoints with failures first. Having no monitor is not a failure. */
 export const endpointUrgency = (e: EndpointHealth) => (unmonitored(e) ? urgency.drained + 0.5 : urgency[e.state])

@@ -9,10 +9,12 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { Go } from '../../shared/Go'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { Recovery, Result, recoveryOf } from '../drills/Result'
 import type { Report } from '../drills/words'
 import { Users } from '../overview/Users'
+import { List } from './List'
 
 const route = getRouteApi('/app/incidents')
 
@@ -44,7 +46,8 @@ const columns: Column<Report>[] = [
     width: '150px',
     sort: (r) => r.result,
     text: (r) => r.result,
-    cell: (r) => <Result phase={r.result} met={r.met} />,
+    cell: (r) =>
+      r.code === 'outage' ? <StatusBadge state="down" word="outage" /> : <Result phase={r.result} met={r.met} />,
   },
   {
     key: 'recovery',
@@ -63,7 +66,7 @@ const columns: Column<Report>[] = [
   },
 ]
 
-/** What is wrong now, and the reports of real failovers and promotions. */
+/** What is wrong now, the incidents, and the reports of real failovers and promotions. */
 export default function Incidents() {
   const { q = '' } = route.useSearch()
   const navigate = route.useNavigate()
@@ -72,11 +75,12 @@ export default function Incidents() {
   return (
     <Page
       title="Incidents"
-      lead="What is wrong now, and how past failovers went."
+      lead="What is wrong now, and what past failures did to clients."
       actions={<CopyAs curl={{ path: '/reports' }} json={rows} />}
     >
       <Users />
-      <Panel title="Past failovers">
+      <List />
+      <Panel title="Past failovers" note="the timings, for all services">
         <Loaded of={reports}>
           {() =>
             rows.length === 0 ? (
@@ -94,7 +98,7 @@ export default function Incidents() {
                 filter={{
                   value: q,
                   placeholder: 'Target, result',
-                  set: (v) => void navigate({ search: { q: v || undefined }, replace: true }),
+                  set: (v) => void navigate({ search: (old) => ({ ...old, q: v || undefined }), replace: true }),
                 }}
               />
             )

@@ -2,11 +2,19 @@ import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
 
+type Search = { q?: string; service?: string; country?: string; from?: string; to?: string }
+
+const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
+
 const index = createRoute({
   getParentRoute: () => appRoute,
   path: '/incidents',
-  validateSearch: (s: Record<string, unknown>): { q?: string } => ({
-    q: typeof s.q === 'string' && s.q ? s.q : undefined,
+  validateSearch: (s: Record<string, unknown>): Search => ({
+    q: text(s.q),
+    service: text(s.service)?.trim(),
+    country: text(s.country)?.trim(),
+    from: text(s.from),
+    to: text(s.to),
   }),
   component: lazyRouteComponent(() => import('./Incidents')),
 })
@@ -14,7 +22,7 @@ const index = createRoute({
 const report = createRoute({
   getParentRoute: () => appRoute,
   path: '/incidents/$id',
-  component: lazyRouteComponent(() => import('../drills/Report')),
+  component: lazyRouteComponent(() => import('./Incident')),
 })
 
 export const routes = [index, report] as const

@@ -5,7 +5,6 @@ import { memo, useCallback, useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { useControls } from '../../api/controls'
-import { statsQuery } from '../../api/failing'
 import { useCluster } from '../../api/guard'
 import { get } from '../../api/queries'
 import { groupBy, standing } from '../../api/standing'
@@ -24,16 +23,18 @@ import { type State, StateIcon, stateWord } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { total } from '../../shared/traffic'
 import WorldMap from '../../shared/map/WorldMap'
-import { statusQuery } from './ask'
+import { statsQuery, statusQuery } from './ask'
 import { Asked } from './Asked'
 import { Changes, Happenings } from './Latest'
 import { Planned } from './Planned'
 import { type RegionRow, Regions } from './Regions'
+import { isSettingUp } from './setup'
 import { Users } from './Users'
 import { markers, movingRegions, useAnswers, useArcs, useRegionColors, useShade, worldShares } from './world'
 
 const RunningNow = later<{ drill: Schemas['Drill'] }>(() => import('../drills/Clock').then((m) => ({ default: m.RunningNow })))
 const First = later<object>(() => import('./First').then((m) => ({ default: m.First })))
+const Checklist = later<object>(() => import('./Checklist').then((m) => ({ default: m.Checklist })))
 
 const nowhere: Schemas['RegionPoint'][] = []
 
@@ -84,6 +85,7 @@ export default function Overview() {
   return (
     <Page title="Overview" actions={<CopyStatus />}>
       <Users />
+      {(services.data.body.items.length === 0 || isSettingUp()) && <Checklist />}
       <Asked controls={controls.data.body.items} />
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">

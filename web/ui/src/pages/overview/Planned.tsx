@@ -36,7 +36,7 @@ export function Planned({ controls }: { controls: readonly Control[] }) {
             <Countdown control={c} />
             <small>
               {c.reason} · <Actor id={c.actor} name={c.actorName} />
-              {c.expiresAt && !c.problem && (
+              {c.expiresAt && !c.problem && !c.drill && (
                 <>
                   {' '}
                   · ends <Time at={c.expiresAt} />

@@ -1,4 +1,5 @@
 import { Group, Text } from '@mantine/core'
+import { useMediaQuery } from '@mantine/hooks'
 import { memo, useMemo, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
@@ -28,17 +29,20 @@ export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[
   const [q, setQ] = useState('')
   const many = rows.length > 2 * colors
   const moving = rows.some((r) => r.moving)
+  const cramped = useMediaQuery('(min-width: 75em) and (max-width: 86em)', false, { getInitialValueInEffect: false }) // by the overview's side column
+  const providers = !cramped && rows.some((r) => r.region.provider)
   const columns = useMemo<Column<RegionRow>[]>(() => [
     { key: 'region', title: 'Region', width: 'minmax(130px, 1.4fr)', sort: (r) => r.region.name, text: (r) => `${r.region.name} ${r.region.provider ?? ''}`,
       cell: (r) => <Group gap={8} wrap="nowrap" component="span" display="inline-flex"><i className="swatch" style={r.share > 0 || loads ? { background: r.color } : { border: '1px solid var(--m-line)' }} /><Go to="/health" search={{ q: r.region.name }} size="sm" fw={600} className="mono">{r.region.name}</Go></Group> },
     { key: 'state', title: 'State', width: `minmax(${moving ? 176 : 136}px, 1fr)`, sort: (r) => (r.standing ? urgency[r.standing.state] : 9), cell: (r) => r.moving ? <StatusBadge state="drained" word={movingText(r.moving)} /> : r.standing ? <StatusBadge state={r.standing.state} word={unmonitoredWord(r.standing)} /> : <Text span size="sm" c="dimmed">no endpoints</Text> },
     { key: 'since', title: 'Since', width: '132px', cell: (r) => r.control && !notStarted.includes(r.control.phase) ? <Time at={r.control.startsAt ?? r.control.createdAt} /> : r.standing?.since ? <Time at={r.standing.since} /> : '' },
-    { key: 'endpoints', title: 'Up', width: '76px', align: 'right', sort: (r) => (r.standing ? r.standing.up / r.standing.all : -1), cell: (r) => r.standing && !unmonitoredWord(r.standing) ? <span className="num">{r.standing.up}/{r.standing.all}</span> : '' },
+    { key: 'endpoints', title: 'Up', width: 'minmax(56px, 76px)', align: 'right', sort: (r) => (r.standing ? r.standing.up / r.standing.all : -1), cell: (r) => r.standing && !unmonitoredWord(r.standing) ? <span className="num">{r.standing.up}/{r.standing.all}</span> : '' },
     { key: 'share', title: loads ? 'Load' : 'Clients', width: loads ? '132px' : many ? '112px' : 'minmax(120px, 1fr)', sort: (r) => -r.share,
       cell: (r) => <Group gap={8} wrap="nowrap"><span className={loads ? 'num' : 'num sharecell'}>{r.shareText}</span>{!many && !loads && <span className="bar-track sharebar" aria-hidden="true"><i style={{ width: `${r.share * 100}%`, background: r.color }} /></span>}</Group> },
     { key: 'provider', title: 'Provider', width: 'minmax(70px, .9fr)', sort: (r) => r.region.provider ?? '', cell: (r) => <span title={r.region.provider}>{r.region.provider}</span> },
     { key: 'act', title: '', width: '70px', align: 'right', cell: (r) => <DrainOrLift target={`region/${r.region.name}`} /> },
   ], [many, moving, loads])
-  return <DataTable label="Regions" rows={rows} columns={columns} id={(r) => r.region.name} none="No regions found." height="420px"
+  const shown = useMemo(() => columns.filter((c) => providers || c.key !== 'provider'), [columns, providers])
+  return <DataTable label="Regions" rows={rows} columns={shown} id={(r) => r.region.name} none="No regions found." height="420px"
     {...(rows.length > 12 ? { sortBy: { key: 'state' }, filter: { value: q, set: setQ, placeholder: 'Region, provider' } } : {})} />
 })

@@ -10,6 +10,7 @@ import { ManualLink } from '../../shared/ManualLink'
 import { count } from '../../shared/number'
 import { RowName } from '../../shared/rowName'
 import { Time } from '../../shared/Time'
+import { commandLink } from './commandLink'
 import type { Trouble } from './troubles'
 
 const most = 3 // endpoints
@@ -25,6 +26,7 @@ const endpointStates: Record<string, string> = {
 /** A problem in full: its cause, the endpoints and services that it affects, and what to do. */
 export function Remedy({ trouble }: { trouble: Trouble }) {
   const { cause, since, services = [], serviceCount = 0, next, command, manual } = trouble
+  const link = commandLink(command)
   return (
     <dl className="remedy">
       {cause && <Fact name="Cause">{cause}</Fact>}
@@ -53,18 +55,17 @@ export function Remedy({ trouble }: { trouble: Trouble }) {
       <Fact name="What to do">
         <div>
           {next}
-          {command ? (
-            <>
-              : <code>{command}</code>
-            </>
-          ) : (
-            '.'
-          )}
+          {command ? <>: {link ?? <code>{command}</code>}</> : '.'}
         </div>
         <span className="spaced">
           <RowName value={trouble.summary}>
-            <Actions trouble={trouble} />
+            <Actions trouble={trouble} linked={!!link} />
           </RowName>
+          {trouble.revision && (
+            <Go to="/changes/history/$revision" params={{ revision: String(trouble.revision) }}>
+              Review or undo revision {trouble.revision}
+            </Go>
+          )}
           <ManualLink href={manual}>More in the manual</ManualLink>
         </span>
       </Fact>
@@ -107,8 +108,8 @@ function Endpoints({ trouble: { kind, target = '', region } }: { trouble: Troubl
   )
 }
 
-/** The button that deals with a problem, or a link to the page that does. */
-function Actions({ trouble: { kind, target, command, control: id } }: { trouble: Trouble }) {
+/** The button that deals with a problem, or a link to the page that does, unless the advice is already linked. */
+function Actions({ trouble: { kind, target, command, control: id }, linked }: { trouble: Trouble; linked: boolean }) {
   const control = useQuery(get('/controls')).data?.body.items.find((c) => c.id === id)
   if (control) {
     return (
@@ -124,24 +125,17 @@ function Actions({ trouble: { kind, target, command, control: id } }: { trouble:
   // The next step is to end another control, so a Drain button would contradict it.
   if (/^meridian (undrain|lift|drill abort) /.test(command ?? '')) return <Go to="/controls">Drains</Go>
 
+  if (kind === 'down' || kind === 'unreliable') return target && <DrainOrLift target={target} button={{}} />
+  if (kind === 'certificate') return target && <AddressedLink id={target} />
+  if (linked) return null
+
   switch (kind) {
-    case 'down':
-    case 'unreliable':
-      return target && <DrainOrLift target={target} button={{}} />
-    case 'certificate':
-      return target && <AddressedLink id={target} />
     case 'primary':
       return (
         <Go to="/health" search={{ q: target && bare(target) }}>
           Health
         </Go>
       )
-    case 'overloaded':
-      return <Go to="/capacity">Capacity</Go>
-    case 'rule':
-      return <Go to="/safety-rules">Safety rules</Go>
-    case 'notification':
-      return <Go to="/notifications">Notifications</Go>
     case 'cluster':
       return <Go to="/cluster">Cluster</Go>
     default:

@@ -5,7 +5,6 @@ import { type ReactNode, useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import type { Explained } from '../../api/explain'
-import { useFailingStates } from '../../api/failing'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { type Standing, poolsOf, ratioText } from '../../api/standing'
@@ -25,16 +24,16 @@ import { byLocation, insideOnly, readTree } from '../../shared/steering'
 import { EditLink } from '../edit/EditLink'
 import { Saved } from '../edit/Saved'
 import { useAnswers } from '../overview/world'
+import { Availability } from './Availability'
 import { Controls } from './Controls'
 import { Endpoints } from './Endpoints'
 import { History } from './History'
 import { Inside } from './Inside'
 import { Traffic } from './Traffic'
 import { WeightsButton, weighable } from './Weights'
-import { serviceStanding } from './sides'
 import { ttlText, useEndpoints, usePoolHealth, useTemplates } from './uses'
 import { Go } from '../../shared/Go'
-import { useClientStates, withClients } from './clients'
+import { serviceStanding, useClientStates } from './clients'
 
 const route = getRouteApi('/app/services/$name')
 
@@ -56,9 +55,8 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const answers = useAnswers(name, insideOnly(service) || undefined)
   const body = answers.data?.body
   const pools = useMemo(() => [...poolsOf(service, templates)], [service, templates])
-  const failing = useFailingStates().get(serviceName(service))
   const clients = useClientStates()?.[serviceName(service)]
-  const s = useMemo(() => withClients(serviceStanding(service, templates, Map.groupBy(groups ?? [], (g) => g.pool), failing), clients), [service, templates, groups, failing, clients])
+  const s = useMemo(() => serviceStanding(service, templates, Map.groupBy(groups ?? [], (g) => g.pool), clients), [service, templates, groups, clients])
   const { list, byPool } = useEndpoints(pools)
   const tree = useMemo(() => readTree(service.steer, templates), [service, templates])
   const client = search.client ?? `country/${body?.countries[0]?.country || 'US'}`
@@ -66,7 +64,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const explain = useQuery({ ...get('/explain', { params: { query: { name: asked, client } } }), placeholderData: (old) => old })
   const x = explain.data?.body as Explained | undefined
   return (
-    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.word ?? (failing ? `${failing}, on its last resort` : s.count.unknown < s.all ? ratioText(s) : 'not checked yet')} />}
+    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.word ?? (s.count.unknown < s.all ? ratioText(s) : 'not checked yet')} />}
       lead={service.names && service.names.length > 0 ? `Also serves ${service.names.filter((n) => n !== name).slice(0, 8).join(', ')}` : undefined}
       actions={<>
         <EditLink to={`/edit/service/${encodeURIComponent(name)}`}>Edit</EditLink>
@@ -79,6 +77,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
       {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}
       {list.length > 0 && <Controls endpoints={list} service={name} />}
       <Facts service={service} ttl={x?.ttl} s={groups && s} />
+      <Availability name={name} />
       <Panel title="Steering" actions={<ClientSelect value={client} set={(c) => void navigate({ search: { ...search, client: c }, replace: true })} label="" />}>
         {explain.error && !x ? <ErrorBox error={explain.error} /> : null}
         <div className="how">

@@ -15,7 +15,7 @@ import { Ratio, StatusBadge, urgency } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { summary } from '../../shared/steering'
 import { EditLink } from '../edit/EditLink'
-import { useClientStates, withClients } from './clients'
+import { useClientStates } from './clients'
 import { type ServiceRow, ttlText, useServices } from './uses'
 import { Go } from '../../shared/Go'
 
@@ -44,9 +44,7 @@ const needsAttention = (r: ServiceRow) => r.standing.state !== 'up' && !r.standi
 export default function Services() {
   const { q, only } = route.useSearch()
   const navigate = route.useNavigate()
-  const { services, rows: byEndpoints } = useServices()
-  const clients = useClientStates()
-  const rows = useMemo(() => byEndpoints?.map((r) => ({ ...r, standing: withClients(r.standing, clients?.[r.name]) })), [byEndpoints, clients])
+  const { services, rows } = useServices(useClientStates())
   const shown = useMemo(() => (only === 'trouble' ? rows?.filter(needsAttention) : rows), [rows, only])
   const troubled = useMemo(() => rows?.filter(needsAttention).length ?? 0, [rows])
   const create = <EditLink to="/new/service">New service</EditLink>

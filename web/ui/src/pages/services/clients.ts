@@ -1,21 +1,51 @@
 import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
 
+import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
-import type { ServiceStanding } from './sides'
+import { type PoolHealth, type Standing, poolsOf, standing } from '../../api/standing'
+
+/** How a service stands. `word` replaces the state's own word where that would mislead. */
+export interface ServiceStanding extends Standing {
+  word?: string
+  unmonitored: boolean
+}
+
+/** The state of each service by name. One that is down on one side only is "inside down" or "outside down". */
+export function clientStates(report: Pick<Schemas['StatusReport'], 'byService' | 'downSides'>): Record<string, string> {
+  const states = { ...report.byService }
+  for (const [name, side] of Object.entries(report.downSides ?? {})) states[name] = `${side} down`
+  return states
+}
 
 /** What the clients of each service get, by the service's name, as `meridian status` counts it. */
 export function useClientStates(): Record<string, string> | undefined {
   const query = get('/status', { params: { query: { byService: true } } })
-  return useQuery({ ...query, refetchInterval: 10_000 }).data?.body.byService
+  const { byService, downSides } = useQuery({ ...query, refetchInterval: 5_000 }).data?.body ?? {}
+  return useMemo(() => byService && clientStates({ byService, downSides }), [byService, downSides])
 }
 
 const shown: Record<string, Pick<ServiceStanding, 'state' | 'word'> | undefined> = {
-  down: { state: 'down' },
+  up: { state: 'up' },
+  down: { state: 'down', word: 'down' },
+  'inside down': { state: 'down', word: 'inside down' },
+  'outside down': { state: 'down', word: 'outside down' },
   degraded: { state: 'degraded', word: 'with errors' },
   fallback: { state: 'degraded', word: 'on a fallback' },
-  unknown: { state: 'unknown' },
+  unmonitored: { state: 'unknown', word: 'not monitored' },
 }
 
-/** Corrects a service that is up by its endpoints, but whose clients do not all get their first choice. */
-export const withClients = (standing: ServiceStanding, clients = 'up'): ServiceStanding =>
-  standing.state === 'up' ? { ...standing, ...shown[clients] } : standing
+/** Presents the node's judgement of a service, `clients`, with the counts of its endpoints. */
+export function serviceStanding(
+  service: Schemas['Service'],
+  templates: Map<string, unknown>,
+  byPool: Map<string, PoolHealth[]>,
+  clients = 'unknown',
+): ServiceStanding {
+  return {
+    ...standing([...poolsOf(service, templates)].flatMap((p) => byPool.get(p) ?? [])),
+    state: 'unknown',
+    ...shown[clients],
+    unmonitored: clients === 'unmonitored',
+  }
+}

@@ -2,11 +2,10 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
-import { useFailingStates } from '../../api/failing'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { type EndpointHealth, type PoolHealth, poolsOf } from '../../api/standing'
-import { type ServiceStanding, serviceStanding } from './sides'
+import { type ServiceStanding, serviceStanding } from './clients'
 
 export interface ServiceRow {
   service: Schemas['Service']
@@ -40,19 +39,18 @@ export function useTemplates(): Map<string, Schemas['Steering']> {
 }
 
 /** Each service with how what it may answer with stands. */
-export function useServices() {
+export function useServices(clients?: Record<string, string>) {
   const services = useQuery(get('/services'))
   const groups = usePoolHealth()
   const templates = useTemplates()
-  const failing = useFailingStates()
   const rows = useMemo(() => {
     const byPool = Map.groupBy(groups ?? [], (g) => g.pool)
     return services.data?.body.items.map((service): ServiceRow => {
       const pools = [...poolsOf(service, templates)]
       const name = serviceName(service)
-      return { service, name, pools, standing: serviceStanding(service, templates, byPool, failing.get(name)) }
+      return { service, name, pools, standing: serviceStanding(service, templates, byPool, clients?.[name]) }
     })
-  }, [services.data, groups, templates, failing])
+  }, [services.data, groups, templates, clients])
   return { services, rows }
 }
 

@@ -68,7 +68,7 @@ function Registrar({ d }: { d: Delegation }) {
           <Command text={registrarText(d.zone, d.wanted, known)} />
           <Text size="sm" c="dimmed">Add only the DS records that the <Go to="/zones/$zone/dnssec" params={{ zone: d.zone }}>DNSSEC page</Go> shows. Any other DS record can make resolvers that validate DNSSEC reject the zone.</Text>
           {none.length > 0 && <Text size="sm" c="var(--m-down-text)">The zone has no address for {none.join(', ')}. Add A or AAAA records so resolvers can find it.</Text>}
-          <details className="reasons"><summary>Show as records for the parent zone</summary><Stack mt={6}><Command text={parentText(d.zone, d.wanted, known)} /></Stack></details>
+          <details className="reasons" open={d.state !== 'ok'}><summary>Show as records for the parent zone</summary><Stack mt={6}><Command text={parentText(d.zone, d.wanted, known)} /></Stack></details>
         </Stack>
       )}
     </Panel>

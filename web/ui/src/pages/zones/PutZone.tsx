@@ -7,14 +7,16 @@ import { useWrite } from '../../api/queries'
 import { Guarded } from '../../shared/Guarded'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
+import { OverrideRules } from '../../shared/OverrideRules'
 import { ReasonInput } from '../../shared/ReasonInput'
+import type { Written } from './Warnings'
 import { putZone, textOf } from './files'
-import { skeleton } from './records'
+import { createZone } from './creation'
 
 const large = 200_000 // characters that a text box takes without pain
 
 /** Creates a zone, from nothing or from a master file; or replaces one by a file. */
-export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: string; records?: number; done: (zone: string) => void }) {
+export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: string; records?: number; done: (zone: string, result: Written) => void }) {
   const [opened, { open, close }] = useDisclosure(false)
   const whyNot = useWhyNot('editor')
   const [name, setName] = useState('')
@@ -24,16 +26,19 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
   const [text, setText] = useState('')
   const [file, setFile] = useState<{ name: string; text: string }>()
   const [why, setWhy] = useState('')
+  const [override, setOverride] = useState<string[]>([])
   const apex = (zone ?? name).trim().replace(/\.$/, '')
-  const put = useWrite(() => putZone(apex, how === 'new' ? skeleton(apex, server || `ns1.${apex}`, mail || `hostmaster.${apex}`) : file?.text ?? text, zone ? etag : '"0"', why), ['/zones', '/revisions'])
+  const put = useWrite((): Promise<{ body: Written }> => how === 'new'
+    ? createZone(apex, server, mail, why, override)
+    : putZone(apex, file?.text ?? text, zone ? etag : '"0"', why, override), ['/zones', '/revisions'])
   const missing = !apex || (how === 'file' && !(file?.text ?? text).trim())
   const label = zone ? 'Import' : 'New zone'
   const take = async (f: File | null) => { if (f) setFile({ name: f.name, text: await textOf(f) }) }
   return (
     <>
-      <Guarded why={whyNot}><Button size="compact-sm" variant={zone ? 'default' : 'filled'} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { put.reset(); setFile(undefined); open() } }}>{label}</Button></Guarded>
+      <Guarded why={whyNot}><Button size="compact-sm" variant={zone ? 'default' : 'filled'} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) { put.reset(); setOverride([]); setFile(undefined); open() } }}>{label}</Button></Guarded>
       <Modal opened={opened} onClose={close} title={zone ? `Replace all of ${zone}?` : 'New zone'} size="lg" centered closeButtonProps={{ 'aria-label': 'Close' }}>
-        <form onSubmit={(e) => { e.preventDefault(); if (!missing && !whyNot) put.mutate(undefined, { onSuccess: () => { close(); done(apex) } }) }}>
+        <form onSubmit={(e) => { e.preventDefault(); if (!missing && !whyNot) put.mutate(undefined, { onSuccess: ({ body }) => { close(); done(apex, body) } }) }}>
           <Stack gap="md">
             {zone
               ? <Text size="sm">The file replaces all {records?.toLocaleString('en')} records in <b className="mono">{zone}</b>. Records missing from the file are deleted. If the file has errors, nothing changes and each error is listed by line.</Text>
@@ -42,10 +47,10 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
               {!zone && <Tabs.List mb="sm"><Tabs.Tab value="new">Empty</Tabs.Tab><Tabs.Tab value="file">From a zone file</Tabs.Tab></Tabs.List>}
               <Tabs.Panel value="new">
                 <Group grow align="flex-start">
-                  <TextInput label="Nameserver" placeholder={`ns1.${apex || 'example.com'}`} value={server} onChange={(e) => setServer(e.currentTarget.value)} spellCheck={false} />
+                  <TextInput label="Nameservers" placeholder="One for each node" value={server} onChange={(e) => setServer(e.currentTarget.value)} spellCheck={false} />
                   <TextInput label="Contact e-mail" placeholder={`hostmaster@${apex || 'example.com'}`} value={mail} onChange={(e) => setMail(e.currentTarget.value)} spellCheck={false} />
                 </Group>
-                <Text size="xs" c="dimmed" mt="xs">The zone starts with an SOA and one NS record. Next, add NS and address records for your nodes.</Text>
+                <Text size="xs" c="dimmed" mt="xs">The zone starts with an SOA record, and an NS record and an address for each node. To use other nameservers, list them like this: ns1=192.0.2.53, ns.example.net</Text>
               </Tabs.Panel>
               <Tabs.Panel value="file">
                 <Stack gap="xs">
@@ -63,6 +68,7 @@ export function PutZone({ zone, etag, records, done }: { zone?: string; etag?: s
             </Tabs>
             <ReasonInput value={why} onChange={setWhy} />
             <ErrorBox error={put.error} />
+            <OverrideRules error={put.error} chosen={override} set={setOverride} />
             <Group justify="flex-end">
               {how === 'file' && file && apex && <CopyAs cli={`zone import ${shell(file.name)}${zone ? '' : ` --name ${shell(apex)}`}${because(why)}`} />}
               <Button variant="default" onClick={close}>Cancel</Button>

@@ -2,7 +2,7 @@ import { Button, Group, Select, Text, TextInput } from '@mantine/core'
 import IconChevronRight from '@tabler/icons-react/dist/esm/icons/IconChevronRight.mjs'
 import IconPlus from '@tabler/icons-react/dist/esm/icons/IconPlus.mjs'
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
-import { Link, getRouteApi, useRouter } from '@tanstack/react-router'
+import { Link, getRouteApi, useRouter, useLocation } from '@tanstack/react-router'
 import { type FormEvent, useMemo, useState } from 'react'
 
 import { write } from '../../api/client'
@@ -20,6 +20,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { EditRRset } from './EditRRset'
 import { PutZone } from './PutZone'
 import { Secondaries, Source } from './Transfers'
+import { Warnings, type Written } from './Warnings'
 import { saveZone, zoneText } from './files'
 import { type RRset, absolute, page, pageSize, relative, types, serialOf, withSerial } from './records'
 import type { Browse } from './route'
@@ -36,6 +37,7 @@ export default function Zone() {
   const summary = zones.data?.body.items.find((z) => z.name.replace(/\.$/, '').toLowerCase() === zone.toLowerCase())
   const records = useQuery({ queryKey: ['/zones/{zone}/rrsets', zone, search], queryFn: ({ signal }) => page(zone, search, signal), placeholderData: keepPreviousData, retry: false })
   const [edit, setEdit] = useState<{ of?: RRset; etag?: string }>()
+  const [written, setWritten] = useState(useLocation().state.written)
   const secondary = summary?.secondary
   const whyNot = useWhyNot('editor') ?? (secondary ? 'This zone is a copy. Edit the records on its primary nameserver.' : undefined)
   const save = useMutation({ mutationFn: () => saveZone(zone) })
@@ -50,7 +52,7 @@ export default function Zone() {
     { key: 'type', title: 'Type', width: '84px', cell: (r) => <Text span size="sm" fw={600}>{r.type}</Text> },
     { key: 'ttl', title: 'TTL', width: '92px', align: 'right', cell: (r) => <span className="num">{r.ttl} s</span> },
     { key: 'records', title: 'Records', long: true, width: 'minmax(240px, 2.6fr)', cell: (r) => r.type === 'SOA' && servedSoa ? <span className="mono" title={servedSoa}>{servedSoa}</span> : <span className="mono" title={r.records.slice(0, 30).join('\n')}>{r.records.slice(0, 3).join(', ')}{r.records.length > 3 && <Text span size="xs" c="dimmed"> and {r.records.length - 3} more</Text>}</span> },
-    { key: 'act', title: '', width: '136px', align: 'right', cell: (r) => !secondary && <Group gap={6} justify="flex-end" wrap="nowrap"><Button size="compact-xs" variant="default" aria-label={`Edit ${r.name} ${r.type}`} onClick={() => setEdit({ of: r, etag })}>Edit</Button><Remove zone={zone} of={r} etag={etag} /></Group> },
+    { key: 'act', title: '', width: '136px', align: 'right', cell: (r) => !secondary && <Group gap={6} justify="flex-end" wrap="nowrap"><Button size="compact-xs" variant="default" aria-label={`Edit ${r.name} ${r.type}`} onClick={() => setEdit({ of: r, etag })}>Edit</Button><Remove saved={setWritten} zone={zone} of={r} etag={etag} /></Group> },
   ], [zone, etag, secondary, servedSoa])
   const data = records.data
   return (
@@ -58,7 +60,7 @@ export default function Zone() {
       actions={(
         <>
           <Guarded why={whyNot}><Button size="compact-sm" leftSection={<IconPlus size={14} />} data-disabled={whyNot ? true : undefined} aria-disabled={!!whyNot} onClick={() => { if (!whyNot) setEdit({ etag }) }}>New records</Button></Guarded>
-          {!secondary && <PutZone zone={zone} etag={etag} records={summary?.records} done={() => go({})} />}
+          {!secondary && <PutZone zone={zone} etag={etag} records={summary?.records} done={(_, result) => { setWritten(result); go({}) }} />}
           <Button size="compact-sm" variant="default" component={Link} to={`/zones/${zone}/dnssec`}>DNSSEC</Button>
           <Button size="compact-sm" variant="default" component={Link} to={`/zones/${zone}/delegation`}>Delegation</Button>
           <Button size="compact-sm" variant="default" loading={save.isPending} onClick={() => save.mutate()}>Export</Button>
@@ -70,6 +72,7 @@ export default function Zone() {
         </>
       )}>
       <ErrorBox error={save.error} />
+      {written?.revision === summary?.revision && <Warnings of={written} />}
       {secondary && <Source zone={zone} />}
       <Secondaries zone={zone} />
       {steered.length > 0 && <Text size="sm" c="dimmed">The following hostnames are services, whose answers depend on the client, so they are not in the list of records: {steered.slice(0, 6).map((n, i) => <span key={n}>{i > 0 && ', '}<Go to="/what-if" search={{ name: n.replace(/^\*/, 'any') }} className="mono">{n}</Go></span>)}{steered.length > 6 && ` and ${steered.length - 6} more`}</Text>}
@@ -91,7 +94,7 @@ export default function Zone() {
           </>
         )}
       </Loaded>
-      {edit && <EditRRset zone={zone} of={edit.of} etag={edit.etag} close={() => setEdit(undefined)} />}
+      {edit && <EditRRset zone={zone} of={edit.of} etag={edit.etag} saved={setWritten} close={() => setEdit(undefined)} />}
       {zones.data && !summary && !records.error && <Text size="sm" c="dimmed">This zone no longer exists.</Text>}
       {data && <CopyYaml zone={zone} records={summary?.records ?? 0} />}
     </Page>
@@ -130,10 +133,10 @@ function Filters({ zone, search, go }: { zone: string; search: Browse; go: (b: B
   )
 }
 
-function Remove({ zone, of, etag }: { zone: string; of: RRset; etag?: string }) {
+function Remove({ zone, of, etag, saved }: { zone: string; of: RRset; etag?: string; saved: (result: Written) => void }) {
   const remove = useWrite((reason: string) => write('delete', '/zones/{zone}/rrsets/{name}/{type}', { params: { path: { zone, name: of.name, type: of.type } } } as never, { etag, reason }), ['/zones', '/revisions'])
   return (
-    <ConfirmAction label="Delete" title={`Delete ${of.name} ${of.type}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}/rrsets/${encodeURIComponent(of.name)}/${of.type}`, reason: why }, cli: `zone unset ${shell(zone)} ${shell(of.name)} ${of.type}${because(why)}` })} needs="editor" reason="optional" button={{ size: 'compact-xs' }} run={(reason) => remove.mutateAsync(reason)}>
+    <ConfirmAction label="Delete" title={`Delete ${of.name} ${of.type}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/zones/${zone}/rrsets/${encodeURIComponent(of.name)}/${of.type}`, reason: why }, cli: `zone unset ${shell(zone)} ${shell(of.name)} ${of.type}${because(why)}` })} needs="editor" reason="optional" button={{ size: 'compact-xs' }} run={async (reason) => saved((await remove.mutateAsync(reason)).body)}>
       <Text size="sm">These records will be deleted. Resolvers may cache them for another {of.ttl} s.</Text>
       <Text size="sm" className="mono" style={{ whiteSpace: 'pre-line', overflowWrap: 'anywhere' }}>{of.records.slice(0, 10).join('\n')}{of.records.length > 10 ? `\nand ${of.records.length - 10} more` : ''}</Text>
     </ConfirmAction>

@@ -18,6 +18,7 @@ import { Outgoing } from './Outgoing'
 import { PutZone } from './PutZone'
 import { SecondaryZones } from './SecondaryZones'
 import { SigningBadge } from './signing'
+import type { Written } from './Warnings'
 import { ZonesPage } from './ZonesPage'
 
 const route = getRouteApi('/app/zones')
@@ -57,7 +58,7 @@ function Zones() {
     { key: 'services', title: 'Steered by', align: 'right', width: '140px', sort: (r) => r.services, cell: (r) => <span className="num">{count(r.services)} service{r.services === 1 ? '' : 's'}</span> },
     { key: 'revision', title: 'Last changed in revision', align: 'right', width: 'minmax(170px, 1fr)', sort: (r) => r.z.revision, cell: (r) => <span className="num">{r.z.revision}</span> },
   ], [])
-  const open = (zone: string) => void navigate({ to: '/zones/$zone', params: { zone: bareName(zone) } })
+  const open = (zone: string, written?: Written) => void navigate({ to: '/zones/$zone', params: { zone: bareName(zone) }, state: { written } })
   return (
     <ZonesPage lead="The DNS zones that Meridian serves." actions={<>{zones.data?.body.items.length !== 0 && <PutZone done={open} />}<CopyAs curl={{ path: '/zones' }} cli="zone list" json={zones.data?.body} /></>}>
       <Loaded of={zones}>

@@ -2,8 +2,8 @@ import { Refusal, readProblem } from '../../api/problem'
 import { write } from '../../api/client'
 
 /** Puts a whole zone from a master file. etag "0" creates only. */
-export function putZone(zone: string, text: string, etag: string | undefined, reason?: string) {
-  return write('put', '/zones/{zone}', { params: { path: { zone } }, body: text, bodySerializer: (b: unknown) => b, headers: { 'Content-Type': 'text/dns' } } as never, { etag, reason })
+export function putZone(zone: string, text: string, etag: string | undefined, reason?: string, override?: string[]) {
+  return write('put', '/zones/{zone}', { params: { path: { zone } }, body: text, bodySerializer: (b: unknown) => b, headers: { 'Content-Type': 'text/dns' } } as never, { etag, reason, override })
 }
 
 /** A zone as a master file. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { absolute, readLines, relative, skeleton, wrongRecord } from './records'
+import { absolute, readLines, relative, wrongRecord } from './records'
 
 describe('a name in a zone', () => {
   it('is made absolute as it was meant', () => {
@@ -21,8 +21,4 @@ describe('records', () => {
   })
   it('are told by their lines', () => expect(readLines('A', '192.0.2.1\n\nx\n')).toEqual({ records: ['192.0.2.1', 'x'], wrong: ['line 3: enter an IPv4 address, such as 192.0.2.1'] }))
   it('of a CNAME are one', () => expect(readLines('CNAME', 'a.\nb.').wrong).toEqual(['a name can have only one CNAME record']))
-})
-
-describe('a new zone', () => {
-  it('has its SOA and NS', () => expect(skeleton('example.org', 'ns1.example.org', 'hostmaster@example.org')).toContain('SOA ns1.example.org. hostmaster.example.org. 1 '))
 })

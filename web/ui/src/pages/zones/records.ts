@@ -83,13 +83,6 @@ export async function page(zone: string, by: { name?: string; type?: string; aft
   return { items, next: after, etag }
 }
 
-/** A zone to begin with. */
-export function skeleton(zone: string, server: string, mail: string): string {
-  const dot = (n: string) => (n.endsWith('.') ? n : `${n}.`)
-  const box = dot(mail.includes('@') ? mail.replace('@', '.') : mail)
-  return `$ORIGIN ${dot(zone)}\n$TTL 300\n@ IN SOA ${dot(server)} ${box} 1 7200 900 1209600 300\n@ IN NS ${dot(server)}\n`
-}
-
 export const serialOf = (soa: string) => soa.split(/\s+/)[2]
 
 /** An SOA record's data with another serial. */

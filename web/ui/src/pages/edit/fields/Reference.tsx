@@ -15,7 +15,7 @@ interface Props extends Common {
 
 /** Picks an object by name, or creates one as part of the same change. */
 export function Reference({ list, at, set, ...props }: Props & { list: Related | 'templates'; at: string }) {
-  const { doc, config, edit } = useForm()
+  const { doc, config, edit, recommended } = useForm()
   const cities = usePlaces()
   const offers = (typed: string): Offer[] => {
     const known = matching(
@@ -30,7 +30,8 @@ export function Reference({ list, at, set, ...props }: Props & { list: Related |
       typed,
     )
     if (list === 'templates' || (typed && known[0]?.label === typed)) return known
-    const create = (given: Json) => () => edit((d) => withRelated(d, config, list, at, given))
+    const defaults = list === 'monitors' ? recommended : {}
+    const create = (given: Json) => () => edit((d) => withRelated(d, config, list, at, { ...defaults, ...given }))
     const places = matching(
       (list === 'regions' ? cities.places : []).map(({ name, label, place }) => ({
         label,

@@ -15,8 +15,8 @@ export interface FormState {
   config: Json // what the cluster has now
   zones: string[]
   zone?: NewZone
-  chosenZone?: Partial<NewZone>
-  chooseZone: (zone: Partial<NewZone>) => void
+  chooseZone: (name: string) => void
+  recommended: Json // the settings of a new monitor
   edit: (change: (doc: Json) => Json, field?: string) => void // successive edits of one field are undone together
   issues: (Issue & { slot?: string })[]
   register: (id: string, slot: Slot) => () => void

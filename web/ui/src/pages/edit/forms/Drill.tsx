@@ -42,7 +42,7 @@ function useChoices(): Choices {
 }
 
 function scenario(c: Choices): VariantSpec {
-  const chosen = (o: Json) => listOf(o.evacuate ?? valueAt(o, '/simulate/down'))
+  const chosen = (o: Json) => listOf(o.evacuate ?? valueAt(o, '/simulate/outage') ?? valueAt(o, '/simulate/down'))
   const simulate = (o: Json, what: Json) => ({ simulate: what, ...only(o, ['hold']) })
   return {
     label: 'Scenario',
@@ -58,7 +58,14 @@ function scenario(c: Choices): VariantSpec {
       },
       {
         label: 'Simulate an outage',
-        help: 'DNS answers and alerts change as if the targets had failed.',
+        help: 'The health checks of the targets count as timed out, so the recovery time includes detection.',
+        fields: [targets('simulate/outage', c)],
+        is: has('simulate/outage'),
+        start: (o) => simulate(o, { outage: chosen(o) }),
+      },
+      {
+        label: 'Force down',
+        help: 'Treats the targets as down at once, without waiting for their health checks.',
         fields: [targets('simulate/down', c)],
         is: has('simulate/down'),
         start: (o) => simulate(o, { down: chosen(o) }),

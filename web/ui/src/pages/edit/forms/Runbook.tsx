@@ -9,7 +9,7 @@ import { type Choices, type StepKind, stepKinds } from './steps'
 
 const root = '/drillPlans/0/steps'
 const flat = (steps: unknown[]): Json[] => steps.map(objectOf).flatMap((s) => [s, ...listOf(s.parallel).map(objectOf)])
-const undoable = (s: Json) => s.lowerTTL || s.drain || s.forceDown || s.ignoreVantage || s.silenceNode
+const undoable = (s: Json) => s.lowerTTL || s.drain || s.outage || s.forceDown || s.ignoreVantage || s.silenceNode
 
 const options: Spec[] = [
   { key: 'name', label: 'Step name', required: true },

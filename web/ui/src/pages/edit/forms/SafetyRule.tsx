@@ -137,6 +137,13 @@ export function SafetyRuleForm() {
       hint: 'No limit',
       help: 'A percentage of the capacity of each region and pool',
     },
+    {
+      key: 'maxRemoved',
+      label: 'Most names removed at once',
+      type: 'percent',
+      hint: 'No limit',
+      help: 'A percentage of each zone. It also stops deleting every service or replacing all nameservers.',
+    },
     targets(
       'neverTogether',
       'Never drained together',

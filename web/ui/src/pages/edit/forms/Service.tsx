@@ -1,16 +1,12 @@
-import { NativeSelect, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-
-import { useError, useForm } from '../fields/context'
+import { useForm } from '../fields/context'
 import { Field } from '../fields/Fields'
-import { helpBelow } from '../fields/inputs'
 import { Grid, More, Section } from '../fields/layout'
 import { type Spec, lacks } from '../fields/spec'
-import { type NewZone, zoneChoices } from '../model/changes'
 import { type Json, isObject, listOf, valueAt } from '../model/json'
-import { followHostname, nameOf, newMonitor, withRelated } from '../model/objects'
+import { followHostname, nameOf, withRelated } from '../model/objects'
 import { InsideSection, isInsideOnly } from './Inside'
 import { Branch, LastResort, lastResort } from './Steering'
+import { ZoneChoice } from './ZoneChoice'
 
 const at = '/services/0'
 const ttl: Spec = {
@@ -66,47 +62,15 @@ const options: Spec[] = [
 ]
 
 /** A service that fails over between two pools. In an empty cluster it brings the pools and a monitor along. */
-export function newService(config: Json): Json {
+export function newService(config: Json, recommended: Json): Json {
   const doc: Json = { services: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }
   if (listOf(config.pools).length > 0) return doc
-  if (listOf(config.monitors).length === 0) doc.monitors = [newMonitor('health')]
+  if (listOf(config.monitors).length === 0) doc.monitors = [recommended]
   return [0, 1].reduce((d, i) => withRelated(d, config, 'pools', `${at}/steer/failover/${i}/pool`), doc)
 }
 
-function Zone({ zone }: { zone: NewZone }) {
-  const { doc, zones, chosenZone, chooseZone } = useForm()
-  const error = useError(['/zone'])
-  return (
-    <div className="edit-inset">
-      <p className="edit-note">
-        This hostname needs a new zone. After saving, open the zone on the Zones page to see which nameservers to enter
-        at your registrar.
-      </p>
-      <div className="edit-grid">
-        <NativeSelect
-          label="New zone"
-          data={zoneChoices(nameOf(valueAt(doc, at)), zones)}
-          value={zone.name}
-          onChange={(e) => chooseZone({ ...chosenZone, name: e.currentTarget.value })}
-        />
-        <TextInput
-          {...helpBelow}
-          label="Nameserver"
-          placeholder={zone.server}
-          error={error}
-          spellCheck={false}
-          value={chosenZone?.server ?? ''}
-          onChange={(e) => chooseZone({ ...chosenZone, server: e.currentTarget.value.replace(/\s/g, '') })}
-        />
-      </div>
-    </div>
-  )
-}
-
 export function ServiceForm() {
-  const { doc, base, config, zone, zones } = useForm()
-  // A half-typed hostname is in no zone, so wait for a pause before offering one.
-  const [needsZone] = useDebouncedValue(zone?.name, 500)
+  const { doc, base, config, zones } = useForm()
   const hostname: Spec = {
     key: 'name',
     label: 'Hostname',
@@ -122,7 +86,7 @@ export function ServiceForm() {
         <Grid at={at} specs={[ttl]}>
           <Field at={at} spec={hostname} after={(next) => followHostname(doc, next, config)} />
         </Grid>
-        {zone && needsZone && <Zone zone={zone} />}
+        <ZoneChoice />
         <More label="Service options" at={at} specs={options} />
       </Section>
       <Section

@@ -109,8 +109,15 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
     fields: [targets('drain', c), ramp(c)],
   },
   {
-    key: 'forceDown',
+    key: 'outage',
     label: 'Simulate an outage',
+    help: 'Counts the health checks of the targets as timed out, and waits until they have left the answers.',
+    start: [],
+    fields: [targets('outage', c)],
+  },
+  {
+    key: 'forceDown',
+    label: 'Force down',
     help: 'Treats the targets as down.',
     start: [],
     fields: [targets('forceDown', c)],

@@ -1,6 +1,5 @@
 import type { Schemas } from '../../../api/client'
 import { problemOf } from '../../../api/problem'
-import { skeleton } from '../../zones/records'
 import { type Json, listOf, objectOf, textOf, valueAt } from './json'
 import { kindOfList, nameOf, namesIn, nounOf, objectsIn } from './objects'
 
@@ -19,10 +18,7 @@ export interface Base {
   revision: number
 }
 
-export interface NewZone {
-  name: string
-  server: string
-}
+export type NewZone = Schemas['ZoneSuggestion']
 
 /** What the user has allowed a write to delete. An option that is not set is not sent. */
 export interface WriteOptions {
@@ -52,25 +48,13 @@ export function zoneChoices(hostname: string, zones: readonly string[]): string[
 }
 
 /** The zone to create with a new service, if it needs one. By default that is the hostname's parent. */
-export function zoneFor(doc: Json, zones: readonly string[], chosen: Partial<NewZone> = {}): NewZone | undefined {
+export function zoneFor(doc: Json, zones: readonly string[], chosen?: string): string | undefined {
   const hostname = nameOf(valueAt(doc, '/services/0'))
   const choices = zoneChoices(hostname, zones)
-  const name = choices.find((z) => z === chosen.name) ?? choices[hostname.startsWith('*') ? 0 : 1] ?? choices[0]
-  return name ? { name, server: chosen.server || `ns1.${name}` } : undefined
+  return choices.find((z) => z === chosen) ?? choices[hostname.startsWith('*') ? 0 : 1] ?? choices[0]
 }
 
-function zoneParts(zone?: NewZone): Part[] {
-  if (!zone) return []
-  return [
-    {
-      at: '/zone',
-      change: {
-        ifMatch: 0,
-        putZone: { zone: zone.name, text: skeleton(zone.name, zone.server, `hostmaster.${zone.name}`) },
-      },
-    },
-  ]
-}
+const zoneParts = (zone?: NewZone): Part[] => zone?.changes.map((change) => ({ at: '/zone', change })) ?? []
 
 /** The document as one merge. The API reports all of its problems at once. */
 export function asMerge(doc: Json, zone?: NewZone, options?: WriteOptions): Part[] {
@@ -104,7 +88,8 @@ export function asRemovals(doc: Json, base?: Base): Part[] {
     .map((name) => ({ at: '/pools/0/endpoints', change: { deleteEndpoint: { pool: nameOf(stored), name } } }))
 }
 
-function forField(message: string, code?: string): string {
+/** Rewords a problem for the field that shows it. */
+export function forField(message: string, code?: string): string {
   const value = /".*?"/.exec(message)?.[0] ?? 'this'
   if (code === 'bad-address')
     return `${value} is not an IP address. Enter only the address, such as 192.0.2.1 or 2001:db8::1, with no port, brackets or http://.`

@@ -95,12 +95,8 @@ export function hostOf(doc: Json): string | undefined {
 export const soleHost = (config: Json) => (listOf(config.services).length === 1 ? hostOf(config) : undefined)
 
 /** The host is literal, because `{service}` changes its meaning when a second service uses the pool. */
-export const newMonitor = (name: string, host?: string): Json => ({
-  name,
-  https: { path: '/', ...(host && { host }) },
-  confirm: '1s',
-  maxFailureRate: '20%',
-})
+export const newMonitor = (recommended: Json, name: string, host?: string): Json =>
+  withValue({ ...recommended, name }, '/https/host', host)
 
 /** Adds an object to the document and refers to it at a pointer. */
 export function withRelated(doc: Json, config: Json, list: Related, at: string, given: Json = {}): Json {
@@ -111,7 +107,7 @@ export function withRelated(doc: Json, config: Json, list: Related, at: string, 
   const object = {
     pools: { name, ...(monitor ? { monitor } : {}), endpoints: [{ name: 'endpoint-1' }] },
     regions: { ...given, name },
-    monitors: newMonitor(name, doc.services ? hostOf(doc) : soleHost(config)),
+    monitors: newMonitor(given, name, doc.services ? hostOf(doc) : soleHost(config)),
   }[list]
   return withItem(withValue(doc, at, name), `/${list}`, object)
 }

@@ -1,0 +1,16 @@
+import { queryOptions } from '@tanstack/react-query'
+
+import { write } from '../../api/client'
+import { stale } from '../../api/queries'
+
+/** The result of a receiver's latest test, which its form and its row share. Only an explicit fetch sends a test. */
+export const testDelivery = (name: string) =>
+  queryOptions({
+    queryKey: ['test delivery', name],
+    enabled: false,
+    retry: false,
+    queryFn: ({ client }) =>
+      write('post', '/notifications/{name}/test', { params: { path: { name } } }).finally(
+        () => void stale(client, ['/notifications']),
+      ),
+  })

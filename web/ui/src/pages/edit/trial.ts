@@ -1,0 +1,23 @@
+import { type Schemas, write } from '../../api/client'
+import { problemOf } from '../../api/problem'
+
+/** Why a change was not saved at once. */
+export type Objection = Pick<Schemas['Trial'], 'summary' | 'checks'>
+
+// The write would be refused in the same way, and its error is shown at the right field.
+const refusals = ['invalid', 'stale', 'forbidden', 'unsafe', 'not-found']
+
+/** Has the nodes try the new and changed health checks of a batch. */
+export async function tryChecks(changes: Schemas['ChangeItem'][]): Promise<{ note?: string; objection?: Objection }> {
+  try {
+    const { body } = await write('post', '/changes/probe', { body: { changes } })
+    if (!body.ok) return { objection: body }
+    return body.total > 0 ? { note: body.summary } : {}
+  } catch (error) {
+    const { kind, detail, problems } = problemOf(error)
+    if (refusals.includes(kind) || problems?.length) return {}
+    const summary = `The health checks could not be tried: ${detail.replace(/\.$/, '')}`
+    // A cluster that is being upgraded has no trials yet, which must not stop every save.
+    return kind === 'conflict' ? { note: summary } : { objection: { summary, checks: [] } }
+  }
+}

@@ -1,0 +1,32 @@
+export default {
+  title: 'an outage drill from the button on a region to its report',
+  order: 8,
+  async run(s) {
+    const page = await s.login()
+
+    await s.step('the button shows the preflight, and asks first', async () => {
+      await s.go(page, '/regions', 'Regions')
+      await s.look(page, 'regions')
+      await page.getByRole('button', { name: /outage of region\/us-east/ }).click()
+
+      const box = page.getByRole('dialog')
+      await s.sees(box.getByText('Preflight passed'))
+      await s.field(box, 'Hold for').fill('1s')
+      await s.field(box, 'Reason').fill('game day')
+      await s.look(page, 'outage dialog')
+      await box.getByRole('button', { name: 'Simulate outage' }).click()
+    })
+
+    await s.step('its report counts from the start of the outage', async () => {
+      await s.sees(page.getByRole('list', { name: 'Phases' }))
+      await s.look(page, 'outage run')
+      await s.sees(page.getByText('Drill complete'), 120_000)
+
+      const id = page.url().split('/').at(-1)
+      await s.put('GET', `/drills/${id}?until=finished`)
+      await s.go(page, `/drills/reports/${id}`, 'Outage of region/us-east')
+      await s.sees(page.getByText('outage began'))
+      await s.look(page, 'outage report')
+    })
+  },
+}
