@@ -6,7 +6,7 @@ GO_RACE = $(if $(RACE),CGO_ENABLED=1) $(GO)
 # Other programs that some tests need; .ci/run installs them.
 PEERS = unbound gdnsd knotd named nsd pdns_server sqlite3 dnsperf kdig nsupdate knsupdate
 PEERS += zonemaster-cli dnsviz delv ldns-verify-zone certbot lego pebble
-PEERS += pgbouncer redis-server redis-sentinel mariadbd patroni etcd nginx haproxy caddy apache2 curl
+PEERS += pgbouncer redis-server redis-sentinel mariadbd patroni etcd nginx haproxy caddy apache2 curl exim4
 PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read skopeo helm tofu
 # Further programs for `make e2e` and `make faults`, which run resolvers and nodes in network namespaces, as root.
 E2E_PEERS = kresd ip nft external-dns
@@ -64,7 +64,7 @@ test: ## the quick suite
 # These tests start the built program, so the race detector would only watch the tests themselves.
 BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow bench compat house kubernetes)
 # These only compute. The race detector makes that ten times slower, so it watches their short forms.
-PURE = ./policy/change ./policy/snapshot ./cmd/meridian/test/answers ./policy/...
+PURE = ./policy/change ./policy/snapshot ./cmd/meridian/test/answers ./cmd/meridian/test/requests ./policy/...
 IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(PURE)),$(WITH_TESTS))
 GO_TEST_RACE = $(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 60m
 
@@ -153,8 +153,16 @@ faults: ## check clients' answers while machines die, lose their disks and come 
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
 	MERIDIAN_FAULTS=oceans $(GO) test -count 1 -v -run TestFault -timeout 90m ./cmd/meridian/test/faults
 
+.PHONY: harm
+harm: ## failed requests with and without maxFailureRate and confirm, in 300 simulated worlds; takes four minutes
+	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-300} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
+
+.PHONY: bench-drills
+bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
+
 .PHONY: brownouts
-brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes eight minutes
+brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/meridian/test/bench
 
 .PHONY: oceans

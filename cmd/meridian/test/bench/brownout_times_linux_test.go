@@ -24,7 +24,7 @@ const (
 	brownoutWatch   = 100 * time.Second       // how long each trial lasts
 )
 
-// A brownoutTrial is a service whose first pool fails a share of its requests, while a standby of its size works. It shares no
+// A brownoutTrial is a service whose first pool fails a share of its requests, while a standby works. It shares no
 // pool, region or address with another.
 type brownoutTrial struct {
 	name    string
@@ -44,14 +44,16 @@ func TestBenchBrownoutTimes(t *testing.T) {
 
 	rows := []struct {
 		servers int
+		standby int // servers
 		rate    float64
 		bar     time.Duration
 		trials  []*brownoutTrial
 	}{
-		{servers: 5, rate: 0.5, bar: 15 * time.Second},
-		{servers: 5, rate: 0.3, bar: 30 * time.Second},
-		{servers: 1, rate: 0.5, bar: 35 * time.Second},
-		{servers: 1, rate: 0.3, bar: 75 * time.Second},
+		{servers: 5, standby: 5, rate: 0.5, bar: 15 * time.Second},
+		{servers: 5, standby: 1, rate: 0.5, bar: 21 * time.Second},
+		{servers: 5, standby: 1, rate: 0.3, bar: 30 * time.Second},
+		{servers: 1, standby: 1, rate: 0.5, bar: 35 * time.Second},
+		{servers: 1, standby: 1, rate: 0.3, bar: 75 * time.Second},
 	}
 
 	c := harness.NewCluster(t)
@@ -66,9 +68,9 @@ func TestBenchBrownoutTimes(t *testing.T) {
 		row := &rows[i]
 		for n := range brownoutTrials {
 			trial := &brownoutTrial{name: fmt.Sprintf("r%d-%d", i, n), rate: row.rate}
-			c.Must(c.CallAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", trial.start(t, row.servers), nil))
+			c.Must(c.CallAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", trial.start(t, row.servers, row.standby), nil))
 			row.trials = append(row.trials, trial)
-			endpoints += 2 * row.servers
+			endpoints += row.servers + row.standby
 		}
 	}
 	harness.Eventually(t, time.Minute, "every endpoint is up", func() error { return c.CheckEndpointsUp(endpoints) })
@@ -92,7 +94,7 @@ func TestBenchBrownoutTimes(t *testing.T) {
 
 		slices.Sort(times)
 		p95 := times[len(times)*95/100-1]
-		t.Logf("%d servers fail %v: median %v, p95 %v, %d returns; all: %v", row.servers, row.rate, times[len(times)/2], p95, returns, times)
+		t.Logf("%d servers fail %v, %d stand by: median %v, p95 %v, %d returns; all: %v", row.servers, row.rate, row.standby, times[len(times)/2], p95, returns, times)
 		if p95 > row.bar {
 			t.Errorf("the p95 is above %v", row.bar)
 		}
@@ -100,13 +102,15 @@ func TestBenchBrownoutTimes(t *testing.T) {
 }
 
 // start starts the trial's servers, and returns its configuration.
-func (b *brownoutTrial) start(t *testing.T, servers int) []byte {
+func (b *brownoutTrial) start(t *testing.T, servers, standby int) []byte {
 	var first, second []string
 	for i := range servers {
 		host, port := serveBrownout(t, func() bool { return b.failing.Load() && rand.Float64() < b.rate })
 		first = append(first, fmt.Sprintf("{name: s%d, address: %s, probe: {port: %s}}", i, host, port))
+	}
 
-		host, port = serveBrownout(t, func() bool { return false })
+	for i := range standby {
+		host, port := serveBrownout(t, func() bool { return false })
 		second = append(second, fmt.Sprintf("{name: s%d, address: %s, probe: {port: %s}}", i, host, port))
 		b.standby = append(b.standby, host)
 	}

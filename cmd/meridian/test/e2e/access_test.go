@@ -148,6 +148,10 @@ func TestE2EAccess(t *testing.T) {
 	if text, err := breakGlass(0, drainHere...); err == nil || !strings.Contains(text, "has a leader") {
 		t.Errorf("with a leader: %s %v", text, err)
 	}
+	spare := "region/" + c.Regions[1].Name
+	if text, err := c.RunCLI(0, "drain", spare, "--reason", "patching"); err != nil {
+		t.Fatalf("cannot drain the spare: %s %v", text, err)
+	}
 	c.Nodes[1].Kill()
 	c.Nodes[2].Kill()
 	harness.Eventually(t, 60*time.Second, "it drains on its own", func() error {
@@ -168,6 +172,17 @@ func TestE2EAccess(t *testing.T) {
 		return err
 	}
 	c.Must(checkDrained())
+
+	if text, _ := c.RunCLI(0, "status", "-o", "json"); !strings.Contains(text, "undrain "+spare+" --break-glass --token-file") {
+		t.Errorf("the status does not say how to suspend the spare's drain: %s", text)
+	}
+	if text, err := breakGlass(0, "undrain", spare); err != nil || !strings.Contains(text, "Suspended") {
+		t.Errorf("cannot suspend the spare's drain: %s %v", text, err)
+	}
+	if a, err := c.QueryWWW(0, c.Regions[1].ClientSubnet); err != nil || !slices.Contains(a, c.Regions[1].Host()) {
+		t.Errorf("with its drain suspended, the spare's clients get %v (%v)", a, err)
+	}
+
 	c.Nodes[0].Kill()
 	c.Start(0)
 	harness.Eventually(t, 60*time.Second, "it does so after a restart, with no peer alive", checkDrained)

@@ -232,13 +232,7 @@ func TestOceansShort(t *testing.T) {
 func TestFaultDrainIsRelayed(t *testing.T) {
 	requireEnv(t, "MERIDIAN_FAULTS", "make faults")
 	o := newOceanCluster(t, "", 1, quickMonitor)
-	o.wan.SetPaths(func(from, to string) harness.Path {
-		path := usualOceans(from, to)
-		if (from == "ns1" && to == "ns3") || (from == "ns3" && to == "ns1") {
-			path.Loss = 1
-		}
-		return path
-	})
+	o.breakLink(0, 2, true)
 
 	harness.Eventually(t, time.Minute, "ns3 has no leader", func() error {
 		st, err := o.Status(2)

@@ -51,6 +51,18 @@ func (r *Region) Heal(t *testing.T) {
 	go func(s *http.Server) { _ = s.Serve(l) }(r.server)
 }
 
+// Hang replaces the region's HTTP server with a listener that never responds.
+func (r *Region) Hang(t *testing.T) {
+	t.Helper()
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	r.server.Close()
+	r.server = nil
+	r.resetListener = r.listen(t)
+}
+
 // Fail stops the region's HTTP server. New connections are accepted, recorded and reset.
 func (r *Region) Fail(t *testing.T) {
 	t.Helper()

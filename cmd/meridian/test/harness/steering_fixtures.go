@@ -12,6 +12,9 @@ const FastMonitor = "interval: 1s, timeout: 500ms, fall: 3, rise: 2"
 // SteadyMonitor is a monitor's timing that keeps endpoints up however slow the machine is.
 const SteadyMonitor = "interval: 1s, timeout: 1s, fall: 100, rise: 1"
 
+// OutageMonitor detects a simulated outage within seconds, but rides out the pauses of an overloaded machine.
+const OutageMonitor = "interval: 2s, timeout: 1900ms, fall: 4, rise: 1"
+
 // DefaultConfig returns a configuration in which www.example.com steers to the nearest region's backend. monitor holds
 // the monitor's timing, such as [FastMonitor].
 func (c *Cluster) DefaultConfig(monitor string, ttl int) string {

@@ -87,7 +87,7 @@ var allowedImports = map[string][]string{
 	"policy/auditlog":           {"policy/apierr", "policy/cowtree", "policy/internal/statehash"},
 	"policy/feed":               {"policy/units", "policy/internal/statehash"},
 	"policy/location":           {"policy/apierr"},
-	"policy/notification":       {"policy/apierr", "policy/dnszone", "policy/secrets", "policy/internal/validate"},
+	"policy/notification":       {"policy/apierr", "policy/dnszone", "policy/feature", "policy/secrets", "policy/internal/validate"},
 	"policy/schedule":           {"policy/apierr", "policy/units", "policy/internal/statehash"},
 	"policy/tsigkey":            {"policy/dnszone"},
 	"policy/zonesign":           {"policy/apierr", "policy/dnszone", "policy/units", "policy/internal/jsonform"},
@@ -113,6 +113,7 @@ var allowedImports = map[string][]string{
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
 	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // records are text in State and are converted to wire format here
+	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
 	"policy/shed":               {"policy", "policy/change", "policy/snapshot"},
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
 	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
@@ -123,29 +124,33 @@ var allowedImports = map[string][]string{
 	"dnsserver/sign":            {"policy", "policy/dnskey"},
 	"dnsserver/limit":           {},
 	"dnsserver/tsig":            {"policy"},
-	"probes":                    {"policy", "policy/health"},
+	"probes":                    {"policy", "policy/health", "probes/internal/pace", "probes/internal/route", "probes/internal/trust"},
+	"probes/internal/pace":      {},
+	"probes/internal/route":     {},
+	"probes/internal/trust":     {},
 	"probes/peertest":           {},
 	"raftstore":                 {"policy", "policy/change", "policy/health", "policy/safety", "raftstore/peer"},
 	"raftstore/peer":            {"policy"},
 	"deploy/release":            {},
 	"web/api":                   {},
 	"web/api/gen":               {},
-	"web/internal/status":       {"policy/wording", "policy", "policy/safety", "policy/snapshot", "policy/steer", "web/api", "web/internal/async"},
+	"web/internal/status":       {"policy/health", "policy/assess", "policy/wording", "policy", "policy/safety", "policy/snapshot", "policy/steer", "web/api", "web/internal/async"},
+	"web/internal/suggest":      {"policy", "policy/geo", "policy/snapshot", "web/api"},
 	"web/internal/async":        {},
 	"web/routes":                {"web/api"},
-	"web":                       {"policy/wording", "policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/async", "web/internal/status", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
-	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
-	"cmd/meridian":              {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs"},
+	"web":                       {"policy/assess", "policy/wording", "policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/async", "web/internal/status", "web/internal/suggest", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
+	"web/webtest":               {"policy/assess", "policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
+	"cmd/meridian":              {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/tfconfig", "cmd/meridian/accesslog", "cmd/meridian/internal/shipper", "policy/wording", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/client":       {"cmd/meridian/internal/dnsaddr", "cmd/meridian/tfconfig", "cmd/meridian/accesslog", "cmd/meridian/internal/shipper", "policy/wording", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/accesslog":    {},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/meridian/node":         nil, // wires all the other packages together
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
-	"cmd/meridian/node/notify":  {"policy", "policy/drill", "policy/health", "policy/safety", "policy/wording", "policy/rollover"},
-	"cmd/meridian/node/metrics": {"policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
+	"cmd/meridian/node/notify":  {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover"},
+	"cmd/meridian/node/metrics": {"policy/assess", "policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
 	"cmd/meridian/node/journal": {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/node/history": {"policy"},
@@ -160,7 +165,10 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/zonecompare": {"policy", "policy/geo", "policy/zonefile"},
 
 	"cmd/meridian/internal/atomicfile": {},
+	"cmd/meridian/internal/dnsaddr":    {"policy"},
 	"cmd/meridian/internal/dnsclient":  {},
+	"cmd/meridian/internal/resolver":   {},
+	"cmd/meridian/internal/setup":      {"policy", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 
 	"docs":                                {},
@@ -168,30 +176,33 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/internal/manual/export": {"cmd/meridian/internal/manual", "docs"},
 
 	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
-	component + "alarms":     {"policy", "policy/safety", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
-	component + "breakglass": {"policy", "policy/safety", component + "datadir"},
+	component + "alarms":     {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
+	component + "breakglass": {"policy", "policy/safety", "policy/snapshot", component + "datadir"},
 	component + "datadir":    {"policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
-	component + "delegation": {"policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
+	component + "delegation": {"cmd/meridian/internal/dnsaddr", "policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
 	component + "dnsquery":   {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
+	component + "dnsreach":   {"policy", "cmd/meridian/internal/dnsaddr", "cmd/meridian/internal/dnsclient", component + "datadir", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
 	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
-	component + "drills":     {"policy", "policy/capacity", "policy/change", "policy/drill", "policy/snapshot", component + "leader", component + "timing"},
+	component + "drills":     {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
 	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", "cmd/meridian/node/notify", component + "alarms", component + "find"},
 	component + "find":       {"policy"},
+	component + "freshness":  {"policy", component + "rpc"},
 	component + "hostnames":  {"policy", "policy/change", "policy/health", component + "dnsquery", component + "find", component + "leader", component + "rpc", component + "timing"},
-	component + "island":     {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "find", component + "vantage"},
+	component + "incidents":  {"policy", "policy/assess", "policy/drill", "policy/snapshot", "web/api", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/history", component + "find", component + "rpc", component + "timing"},
+	component + "island":     {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "datadir", component + "find", component + "freshness", component + "rpc", component + "vantage"},
 	component + "leader":     {"dnsserver", "policy", "policy/change", "policy/health", "policy/shed", "policy/snapshot", "probes", "cmd/meridian/node/cadence", component + "datadir", component + "timing", component + "vantage"},
 	component + "membership": {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},
-	component + "nodeconfig": {"dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
+	component + "nodeconfig": {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
 	component + "nodetest":   {"policy", "policy/change", "policy/health", "policy/zonefile", "probes/peertest", component + "nodeconfig"},
 	component + "publish":    {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/health", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
-	component + "reload":     {"policy/geo", component + "nodeconfig", component + "timing"},
+	component + "reload":     {"policy", "policy/geo", "cmd/meridian/node/acme", component + "datadir", component + "nodeconfig", component + "timing"},
 	component + "restart":    {},
 	component + "rpc":        {"policy", "raftstore/peer"},
 	component + "timing":     {"cmd/meridian/node/cadence"},
-	component + "traffic":    {"dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
+	component + "traffic":    {"policy/assess", "dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
 	component + "transfers":  {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
-	component + "vantage":    {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc"},
-	component + "window":     {"dnsserver", "policy", "policy/change", "policy/snapshot", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
+	component + "vantage":    {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc", "cmd/meridian/internal/resolver"},
+	component + "window":     {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/snapshot", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
 }
 
 // bannedImports lists direct imports that packages must not have, with the reasons.
@@ -201,7 +212,7 @@ var bannedImports = []struct {
 	why      string
 }{
 	{`^(` + policyModel + `)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
-	{`^policy/(health|steer|capacity|safety|drill|edition|backup|change|snapshot)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
+	{`^policy/(health|steer|capacity|safety|drill|edition|backup|change|snapshot|assess)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
 	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only package of policy that knows miekg/dns"},
 	{`^policy/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
 	{`^(policy.*|dnsserver.*|probes|web.*|cmd/.*)$`, `^github.com/hashicorp/raft.*$`, "raftstore is the only package with hashicorp/raft"},
@@ -286,25 +297,34 @@ func TestHouseProviderLibraries(t *testing.T) {
 // The pure packages take the time as an argument, so that all nodes compute the same result.
 func TestHouseClocks(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if !regexp.MustCompile(`^(` + policyModel + `|policy/(health|steer|safety|geo|backup|change|snapshot|document|zonefile))$`).MatchString(p.path()) {
+		if !regexp.MustCompile(`^(` + policyModel + `|policy/(health|steer|safety|geo|backup|change|snapshot|assess|document|zonefile))$`).MatchString(p.path()) {
 			continue
 		}
 
-		files, err := filepath.Glob(filepath.Join(p.Dir, "*.go"))
+		for file, match := range grepSource(t, p.Dir, clockCall) {
+			t.Errorf("%s reads a clock (%s): time comes in as a value", file, match)
+		}
+	}
+}
+
+// grepSource returns the first match of a pattern in each Go file of a directory, other than tests.
+func grepSource(t *testing.T, dir string, pattern *regexp.Regexp) map[string][]byte {
+	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	matches := map[string][]byte{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-
-		for _, f := range files {
-			text, err := os.ReadFile(f)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if m := clockCall.Find(text); m != nil && !strings.HasSuffix(f, "_test.go") {
-				t.Errorf("%s reads a clock (%s): time comes in as a value", f, m)
-			}
+		if match := pattern.Find(text); match != nil && !strings.HasSuffix(file, "_test.go") {
+			matches[file] = match
 		}
 	}
+	return matches
 }
 
 func TestHousePackageComments(t *testing.T) {

@@ -17,12 +17,16 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// buildPackages leaves two releases in $DIR/1.0.0 and $DIR/1.0.1, and in $DIR/old.deb a package of the oldest supported
-// version with its own unit, which has a dynamic user and no reload.
+// buildPackages leaves two releases in $DIR/1.0.0 and $DIR/1.0.1.
 const buildPackages = `
 for version in 1.0.0 1.0.1; do
 	PATH=$PWD/bin/tools:$PATH go run ./deploy/release -version $version -arches $ARCH -out $DIR/$version
 done
+`
+
+// buildOldest leaves in $DIR/old.deb a package of the oldest supported version with its own unit, which has a dynamic
+// user and no reload.
+const buildOldest = `
 mkdir -p $DIR/src $DIR/old/DEBIAN $DIR/old/lib/systemd/system
 git archive $OLD | tar -x -C $DIR/src
 cd $DIR/src
@@ -45,7 +49,7 @@ func TestPackages(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	hostShell(t, harness.Root, buildPackages, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.ReleasedCommits[0])
+	hostShell(t, harness.Root, buildPackages, "DIR="+dir, "ARCH="+runtime.GOARCH)
 	base := os.Getenv("MERIDIAN_DEBIAN_ROOT")
 	if base == "" {
 		base = t.TempDir()
@@ -53,7 +57,11 @@ func TestPackages(t *testing.T) {
 	}
 
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
-	t.Run("oldest", func(t *testing.T) { debFromOldest(bootDebian(t, base, dir)) })
+	t.Run("init", func(t *testing.T) { initAndJoin(t, base, dir) })
+	t.Run("oldest", func(t *testing.T) {
+		hostShell(t, harness.Root, buildOldest, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.ReleasedCommits[0])
+		debFromOldest(bootDebian(t, base, dir))
+	})
 	t.Run("anycast", func(t *testing.T) { anycastGrace(bootDebian(t, base, dir)) })
 	t.Run("rpm", func(t *testing.T) { rpmLifeCycle(t, base, dir) })
 	t.Run("image", func(t *testing.T) { testImageServes(t, filepath.Join(dir, "1.0.0")) })
@@ -68,7 +76,7 @@ func hostShell(t *testing.T, dir, script string, env ...string) {
 	mustOutput(t, cmd)
 }
 
-// debian is a booted Debian container with no network but loopback. The packages are under /mnt.
+// debian is a booted Debian container with no way out. The packages are under /mnt.
 type debian struct {
 	t    *testing.T
 	net  *harness.Namespace
@@ -77,7 +85,12 @@ type debian struct {
 
 // bootDebian boots a copy of the tree base with systemd-nspawn.
 func bootDebian(t *testing.T, base, packages string) *debian {
-	d, dir := &debian{t: t, net: harness.NewNamespace(t, "debian")}, t.TempDir()
+	return bootDebianIn(t, harness.NewNamespace(t, "debian"), base, packages)
+}
+
+// bootDebianIn is like bootDebian, but gives the container a network.
+func bootDebianIn(t *testing.T, network *harness.Namespace, base, packages string) *debian {
+	d, dir := &debian{t: t, net: network}, t.TempDir()
 	hostShell(t, dir, `cp -a $BASE/. .; chmod 755 .; echo localhost > etc/hostname
 		echo 'APT::Install-Recommends "false";' > etc/apt/apt.conf.d/offline`, "BASE="+base)
 	cmd := exec.Command("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--link-journal=no", "--console=passive",
@@ -172,7 +185,7 @@ func (d *debian) upgradeWithoutLoss() {
 // debLifeCycle installs, reloads, upgrades, removes and purges the deb package.
 func debLifeCycle(d *debian) {
 	blocks := shellBlocks(d.t, "docs/cluster.md", "Packages")
-	d.expect("cd /mnt/1.0.0\n"+blocks[0], "Edit /etc/meridian/node.yaml")
+	d.expect("cd /mnt/1.0.0\n"+blocks[0], "meridian init")
 	d.expect("systemctl show -P ActiveState meridian", "inactive")
 	d.expect(blocks[1], mailAddress)
 	d.expect("curl -fs http://127.0.0.1:8080/", "/assets/")

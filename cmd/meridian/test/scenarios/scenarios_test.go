@@ -135,9 +135,9 @@ func TestScenarioFiles(t *testing.T) {
 	}
 }
 
-// Every row of docs/comparison.md cites a scenario.
+// Every row of docs/migrate-differences.md cites a scenario.
 func TestScenariosOfTheComparison(t *testing.T) {
-	_, rows, _ := strings.Cut(harness.ReadRepoFile(t, "docs/comparison.md"), "---|\n")
+	_, rows, _ := strings.Cut(harness.ReadRepoFile(t, "docs/migrate-differences.md"), "---|\n")
 	rows, _, _ = strings.Cut(rows, "\n\n")
 	cited := regexp.MustCompile(`^\| [^|]+ \((\S+)\) \|`)
 	for row := range strings.SplitSeq(strings.TrimSpace(rows), "\n") {

@@ -13,10 +13,16 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 )
 
-// manualExample returns the first HCL block of docs/terraform.md that contains text.
+// manual returns the provider's guide, followed by its reference.
+func manual(t *testing.T) string {
+	t.Helper()
+	return harness.ReadRepoFile(t, "docs/terraform.md") + harness.ReadRepoFile(t, "docs/terraform-reference.md")
+}
+
+// manualExample returns the first HCL block of the manual that contains text.
 func manualExample(t *testing.T, text string) string {
 	t.Helper()
-	for _, m := range regexp.MustCompile("(?ms)^```hcl\n(.*?)^```").FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/terraform.md"), -1) {
+	for _, m := range regexp.MustCompile("(?ms)^```hcl\n(.*?)^```").FindAllStringSubmatch(manual(t), -1) {
 		if strings.Contains(m[1], text) {
 			return m[1]
 		}
@@ -27,7 +33,7 @@ func manualExample(t *testing.T, text string) string {
 }
 
 func TestManualListsEveryResource(t *testing.T) {
-	page := harness.ReadRepoFile(t, "docs/terraform.md")
+	page := manual(t)
 	for _, r := range tfconfig.Resources() {
 		contains(t, page, "`"+r.Type()+"`")
 	}
