@@ -55,7 +55,7 @@ func TestPages(t *testing.T) {
 			`src="/docs/ui/a.png"`,
 		}},
 		"/docs/search-index.js": {
-			has:   []string{`{"url":"/docs/drain#undo","page":"Drain a region","heading":"Undo","text":"meridian undrain "}`, `So a\u003cb holds.`},
+			has:   []string{`{"url":"/docs/drain#undo","page":"Drain a region","heading":"Undo","text":"meridian undrain ","links":"a"}`, `So a\u003cb holds.`},
 			lacks: []string{"has moved"},
 		},
 	} {

@@ -22,7 +22,11 @@ type page struct {
 	Body     template.HTML
 	Sections []section
 	Groups   []group // only of the index
+	links    []pageLink
 }
+
+// pageLink is a link to a file of the repository. Its target is a path from the root, with any fragment.
+type pageLink struct{ target, label string }
 
 // section is a heading, and the text up to the next one.
 type section struct {
@@ -63,6 +67,9 @@ func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
 	walk(doc, func(n ast.Node) {
 		switch n := n.(type) {
 		case *ast.Link:
+			if target, fragment, ok := resolve(name, string(n.Destination)); ok {
+				p.links = append(p.links, pageLink{target + fragment, plainText(n, source)})
+			}
 			n.Destination = []byte(urls.link(name, string(n.Destination)))
 		case *ast.Image:
 			n.Destination = []byte(urls.link(name, string(n.Destination)))

@@ -24,7 +24,7 @@ const (
 	notFoundPage = "404.md"
 )
 
-//go:embed page.html style.css search.js icon.svg
+//go:embed page.html style.css *.js lib/*.js icon.svg
 var assets embed.FS
 
 // mediaTypes lists the kinds of files in a site, by extension. Pages keep the names of their sources.
@@ -120,32 +120,4 @@ func (s site) addLayout(pages []*page, sidebar []group, urls urlScheme) error {
 		s[p.Name] = html.Bytes()
 	}
 	return nil
-}
-
-// searchEntry is a section of a page, as search.js expects it.
-type searchEntry struct {
-	URL     string `json:"url"`
-	Page    string `json:"page"`
-	Heading string `json:"heading"`
-	Text    string `json:"text"`
-}
-
-// searchIndex returns the sections of the pages in the sidebar. The other pages only say where their content has moved.
-func searchIndex(pages map[string]*page, sidebar []group, urls urlScheme) []searchEntry {
-	index := []searchEntry{}
-	seen := map[string]bool{}
-	for _, g := range sidebar {
-		for _, link := range g.Links {
-			p := pages[link.Page]
-			if p == nil || seen[p.Name] {
-				continue
-			}
-			seen[p.Name] = true
-
-			for _, s := range p.Sections {
-				index = append(index, searchEntry{urls.file(searchPage, p.Name) + "#" + s.ID, p.Title, s.Heading, s.text})
-			}
-		}
-	}
-	return index
 }
