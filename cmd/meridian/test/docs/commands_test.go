@@ -40,7 +40,7 @@ func TestDocsCommands(t *testing.T) {
 	shown := harness.HTTPGet(t, "http://"+c.Nodes[0].APIAddr+"/metrics")
 	declared := declaredMetrics(t)
 	for file, text := range harness.DocFiles(t) {
-		if filepath.Base(file) == "terraform.md" { // its resource types look like metrics
+		if strings.HasPrefix(filepath.Base(file), "terraform") { // resource types look like metrics
 			continue
 		}
 		for _, name := range metricPattern.FindAllString(text, -1) {
@@ -63,7 +63,7 @@ const gameDayPage = "first-game-day.md"
 func TestFirstGameDay(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
-	c.StartAndConfigure(harness.SteadyMonitor, 5)
+	c.StartAndConfigure(harness.OutageMonitor, 5)
 	file := filepath.Join(harness.Root, "docs", gameDayPage)
 	if ran := harness.RunPage(t, c, file, harness.DocFiles(t)[file]); ran < 8 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)

@@ -25,9 +25,9 @@ func TestDrillsFromCI(t *testing.T) {
 	harness.WriteFile(t, filepath.Join(dir, "drill.sh"), script[1])
 
 	c := harness.NewCluster(t)
-	c.StartAndConfigure(harness.SteadyMonitor, 2) // the TTL alone is longer than the target of the plan tight
+	c.StartAndConfigure(harness.OutageMonitor, 2) // the TTL alone is longer than the target of the plan tight
 	c.Must(c.CallAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", []byte(`drillPlans:
-  - {name: weekly, evacuate: [region/us-east], hold: 1s, rto: 10m}
+  - {name: weekly, simulate: {outage: [region/us-east]}, hold: 1s, rto: 10m}
   - {name: tight, evacuate: [region/us-east], hold: 1s, rto: 1s}
   - {name: unmeasured, steps: [{name: rest, wait: 1s}], rto: 10m}
   - {name: blocked, evacuate: [region/us-east], rto: 10m, blocked: [{from: "00:00", to: "24:00"}]}
@@ -75,6 +75,7 @@ func TestDrillsFromCI(t *testing.T) {
 			t.Errorf("%s: the run is %+v", want.plan, r)
 		}
 	}
+	run("meridian drill start --outage region/us-east", 1, "needs the role editor")
 	run("sh drill.sh nothing", 1, "there is no drill plan")
 	run("meridian drill start unmeasured --fail-on-missed-target -o json", 2, "was not measured")
 	run("meridian drill start aimless --fail-on-missed-target", 1, "^Error: drill plan aimless has no recovery target")

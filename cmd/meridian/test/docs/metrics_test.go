@@ -47,6 +47,10 @@ func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 	}
 
 	for _, m := range alerts {
+		if strings.Count(rules, m[0]+"\n") > 1 {
+			t.Errorf("several alerts are named %s", m[1])
+		}
+
 		if !strings.Contains(runbook, "`"+m[1]+"`") || !strings.Contains(tests, "- alertname: "+m[1]+"\n") {
 			t.Errorf("%s needs a section in docs/alerts.md and a case in alerts_test.yml", m[1])
 		}

@@ -1,8 +1,10 @@
 package docs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -10,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -22,10 +25,12 @@ import (
 const (
 	providerAddr = "203.0.113.2"
 	resolverAddr = "203.0.113.3"
+	pagerAddr    = "203.0.113.4"
+	pagerKey     = "0123456789abcdef0123456789abcdef"
 )
 
-// productionStep matches a phrase that says where the following blocks apply, or a block with its language.
-var productionStep = regexp.MustCompile("(?ms)\\*\\*(?:On|At) ([^*]+)[,:]\\*\\*|^```(\\w+)\n(.*?)^```")
+// productionStep matches a phrase that says where the following blocks apply, or a block.
+var productionStep = regexp.MustCompile("(?ms)\\*\\*(?:On|At) ([^*]+)[,:]\\*\\*|^```\\w+\n(.*?)^```")
 
 // TestProductionPage follows docs/production.md on three machines, with NSD as the DNS provider and unbound as the
 // resolver.
@@ -40,28 +45,24 @@ func TestProductionPage(t *testing.T) {
 	ns1 := in.addMachine("ns1", "192.0.2.53")
 	ns2 := in.addMachine("ns2", "198.51.100.53")
 	ns3 := in.addMachine("ns3", "203.0.113.53")
-	places := map[string][]*machine{"each machine": {ns1, ns2, ns3}, "ns1": {ns1}, "ns2": {ns2}, "ns3": {ns3}, "ns2 and ns3": {ns2, ns3}}
+	places := map[string][]*machine{"each machine": {ns1, ns2, ns3}, "ns1": {ns1}, "ns2": {ns2}, "ns3": {ns3}}
 
-	var place, last, joinToken string
+	var place, last, printed string
 	for _, m := range productionStep.FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/production.md"), -1) {
-		language, block := m[2], m[3]
+		block := strings.ReplaceAll(m[2], "\\\n", "")
 		switch {
 		case m[1] != "":
 			place = m[1]
 		case place == "your DNS provider":
+			checkPrinted(t, printed, block)
 			in.publish(block)
 		case places[place] == nil:
 			t.Fatalf("there is no machine %q", place)
-		case language != "sh":
-			places[place][0].save(block)
 		default:
 			for _, host := range places[place] {
-				for line := range strings.Lines(strings.ReplaceAll(block, "JOIN_TOKEN", joinToken)) {
+				for line := range strings.Lines(block) {
 					last = strings.TrimSpace(line)
-					out := host.follow(last)
-					if strings.HasPrefix(last, "meridian token create") {
-						joinToken = strings.TrimSpace(out)
-					}
+					printed += in.enter(host, last)
 				}
 			}
 		}
@@ -71,14 +72,26 @@ func TestProductionPage(t *testing.T) {
 		t.Errorf("the page ends with %q", last)
 	}
 
+	if !in.paged.Load() {
+		t.Error("the pager got no event with its key")
+	}
+
 	// The check must also pass once the probes have results.
-	ns1.follow(`meridian get health -o json www-main/a # shows: "measured": "up"`)
-	ns1.follow(`meridian get health -o json www-spare/a # shows: "measured": "up"`)
+	ns1.follow(`meridian get health -o json www-us-east/server-1 # shows: "measured": "up"`)
+	ns1.follow(`meridian get health -o json www-eu-central/server-1 # shows: "measured": "up"`)
 	ns1.follow(last)
 
 	ns2.follow("curl -fsS --compressed http://127.0.0.1:8080/docs/production # shows: <h1 id=\"go-to-production\">")
-	in.servers["192.0.2.10"].Close()
-	ns1.follow("dig +short @198.51.100.53 www.gtm.example.com # shows: 198.51.100.10")
+
+	// The resolver has no known location, so it may get either server.
+	used, spare := "192.0.2.10", "198.51.100.10"
+	if !strings.Contains(ns1.follow("dig +short www.example.com # shows: .10"), used) {
+		used, spare = spare, used
+	}
+	in.servers[used].Close()
+	ns1.follow("meridian get health -o json # shows: \"measured\": \"down\"")
+	ns1.follow("dig +short www.example.com | xargs | grep -vF " + used + " # shows: " + spare)
+	ns1.follow(last)
 
 	ns2.stop()
 	ns3.stop()
@@ -86,7 +99,44 @@ func TestProductionPage(t *testing.T) {
 	ns1.follow("curl -fsS http://127.0.0.1:8080/docs # shows: Troubleshooting")
 }
 
-// internet holds the DNS provider, the resolver and the web servers.
+// checkPrinted checks that the commands so far have printed each of the page's records.
+func checkPrinted(t *testing.T, printed, records string) {
+	squeeze := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for record := range strings.Lines(records) {
+		if !strings.Contains(squeeze(printed), squeeze(record)) {
+			t.Errorf("no command printed the record %q:\n%s", record, printed)
+		}
+	}
+}
+
+// enter runs a line of the page on a machine, pasting what the command asks for, and returns its output.
+func (in *internet) enter(m *machine, line string) string {
+	switch {
+	case strings.HasPrefix(line, "sudo apt-get install "):
+		harness.WriteFile(in.t, filepath.Join(m.dir, "node.yaml"), harness.ReadRepoFile(in.t, "deploy/package/node.yaml"))
+	case strings.HasPrefix(line, "sudo meridian "):
+		in.setUp(m, line)
+	case strings.HasPrefix(line, "meridian notify add "):
+		return m.follow("echo " + pagerKey + " | " + line + " --url https://" + pagerAddr + "/v2/enqueue")
+	default:
+		return m.follow(line)
+	}
+	return ""
+}
+
+// setUp runs init or join with the machine's own files. It starts the node in systemd's place, and then repeats the
+// command, which waits until the node is ready.
+func (in *internet) setUp(m *machine, line string) {
+	command, comment, _ := strings.Cut(strings.TrimPrefix(line, "sudo "), "#")
+	command = "echo " + in.joinToken + " | " + command + " --config node.yaml --data-dir data"
+	in.joinToken = cmp.Or(in.joinToken, strings.TrimSpace(m.follow(command)))
+
+	m.stop = peertest.Start(in.t, m.command("exec meridian serve --config node.yaml"), os.Interrupt)
+	m.follow("curl -fsS --retry 120 --retry-delay 1 --retry-all-errors http://127.0.0.1:8080/healthz")
+	m.follow(command + " 2>&1 #" + comment)
+}
+
+// internet holds the DNS provider, the resolver, the pager and the web servers.
 type internet struct {
 	t            *testing.T
 	lan          *harness.LAN
@@ -95,13 +145,15 @@ type internet struct {
 	roots        string                  // a file with the web servers' certificate
 	zone         string                  // example.com at the provider
 	stopProvider func()
+	joinToken    string
+	paged        atomic.Bool
 }
 
 func startInternet(t *testing.T, lan *harness.LAN) *internet {
-	cert, key := (&harness.Cluster{T: t, Dir: t.TempDir()}).WriteSelfSignedCert("www.example.com")
+	cert, key := (&harness.Cluster{T: t, Dir: t.TempDir()}).WriteSelfSignedCert("www.example.com", pagerAddr)
 	in := &internet{t: t, lan: lan, network: lan.AddHost("internet", providerAddr), servers: map[string]*http.Server{}, roots: cert, stopProvider: func() {}}
 
-	for _, addr := range []string{"192.0.2.10", "198.51.100.10", "198.51.100.7", "203.0.113.7"} {
+	for _, addr := range []string{"192.0.2.10", "198.51.100.10", pagerAddr} {
 		in.network.AddAddress(addr, "eth0")
 		l, err := in.network.Listen(addr + ":443")
 		if err != nil {
@@ -109,7 +161,10 @@ func startInternet(t *testing.T, lan *harness.LAN) *internet {
 		}
 
 		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.Host != "www.example.com" || r.URL.Path != "/healthz" {
+			if body, _ := io.ReadAll(r.Body); r.Host == pagerAddr && strings.Contains(string(body), pagerKey) {
+				in.paged.Store(true)
+				w.WriteHeader(http.StatusAccepted)
+			} else if r.Host != "www.example.com" || r.URL.Path != "/healthz" {
 				http.NotFound(w, r)
 			}
 		}), ErrorLog: quiet}
@@ -123,7 +178,7 @@ func startInternet(t *testing.T, lan *harness.LAN) *internet {
 
 	dir := t.TempDir()
 	config := harness.UnboundConfig(dir, resolverAddr, "53", []string{providerAddr + ":53"})
-	harness.WriteFile(t, filepath.Join(dir, "conf"), config+"server:\n  access-control: 0.0.0.0/0 allow\n  do-ip6: no\n")
+	harness.WriteFile(t, filepath.Join(dir, "conf"), config+"server:\n  access-control: 0.0.0.0/0 allow\n  do-ip6: no\n  cache-max-ttl: 5\n")
 	in.network.AddAddress(resolverAddr, "eth0")
 	in.network.Start(nil, peertest.Program(t, "unbound"), "-c", filepath.Join(dir, "conf"))
 	return in
@@ -144,23 +199,22 @@ func (in *internet) publish(records string) {
 	})
 }
 
-// machine is a host with its own network, resolv.conf and directories. The test stands in for its package manager and
+// machine is a host with its own name, network, resolv.conf and directory. The test stands in for its package manager and
 // for systemd, which `make packages-test` covers.
 type machine struct {
 	t       *testing.T
 	network *harness.Namespace
+	name    string
 	dir     string
 	env     []string
 	stop    func()
 }
 
 func (in *internet) addMachine(name, addr string) *machine {
-	m := &machine{t: in.t, network: in.lan.AddHost(name, addr), dir: in.t.TempDir(), stop: func() {}}
+	m := &machine{t: in.t, name: name, network: in.lan.AddHost(name, addr), dir: in.t.TempDir(), stop: func() {}}
 	harness.WriteFile(in.t, filepath.Join(m.dir, "resolv.conf"), "nameserver "+resolverAddr+"\n")
-	harness.WriteFile(in.t, filepath.Join(m.dir, "exports"), "")
-	harness.WriteFile(in.t, m.localize("/etc/meridian/environment"), "")
 
-	shell, err := harness.DocShell(in.t.Context(), m.dir, "", "SSL_CERT_FILE="+in.roots, "no_proxy=*")
+	shell, err := harness.DocShell(in.t.Context(), m.dir, "", "SSL_CERT_FILE="+in.roots, "no_proxy=*", "SUDO_USER=")
 	if err != nil {
 		in.t.Fatal(err)
 	}
@@ -170,43 +224,20 @@ func (in *internet) addMachine(name, addr string) *machine {
 	return m
 }
 
-// localize moves the package's directories in text into the machine's own.
-func (m *machine) localize(text string) string {
-	return strings.NewReplacer("/etc/meridian", m.dir+"/etc", "/var/lib/meridian", m.dir+"/data").Replace(text)
-}
-
-// save writes a block to the file that its first line names in a comment.
-func (m *machine) save(block string) {
-	block = m.localize(block)
-	name := strings.Fields(block)[1]
-	if !filepath.IsAbs(name) {
-		name = filepath.Join(m.dir, name)
-	}
-	harness.WriteFile(m.t, name, block)
-}
-
 // command returns a shell on the machine. "ip netns exec" gives it private mounts.
 func (m *machine) command(script string) *exec.Cmd {
-	cmd := m.network.Command("sh", "-ec", "mount --bind resolv.conf /etc/resolv.conf\n"+m.localize(script))
+	prepare := "hostname " + m.name + "; mount --bind resolv.conf /etc/resolv.conf\n"
+	cmd := m.network.Command("unshare", "--uts", "sh", "-ec", prepare+script)
 	cmd.Dir, cmd.Env = m.dir, m.env
 	return cmd
 }
 
 // repeatable matches the commands that a reader would repeat until they succeed.
-var repeatable = regexp.MustCompile(`^(dig|meridian (cluster|get|probe|zone delegation)) `)
+var repeatable = regexp.MustCompile(`^(dig|meridian (cluster|get|zone delegation)) `)
 
 // follow runs a line, and returns its standard output. That must contain any text that follows "# shows: ".
 func (m *machine) follow(line string) (out string) {
 	m.t.Helper()
-	if strings.HasPrefix(line, "sudo apt-get install ") {
-		return ""
-	}
-	if line == "sudo systemctl enable --now meridian" || line == "sudo systemctl restart meridian" {
-		m.stop()
-		m.stop = peertest.Start(m.t, m.command("set -a; . /etc/meridian/environment; exec meridian serve --config /etc/meridian/node.yaml"), os.Interrupt)
-		return ""
-	}
-
 	var limit time.Duration
 	if repeatable.MatchString(line) {
 		limit = 3 * time.Minute
@@ -215,7 +246,7 @@ func (m *machine) follow(line string) (out string) {
 	_, want, _ := strings.Cut(line, "# shows: ")
 	retryCommand(m.t, limit, line, func() error {
 		var stderr strings.Builder
-		cmd := m.command("sudo() { \"$@\"; }; . ./exports; set +e\n" + line + "\nstatus=$?; export -p >exports; exit $status")
+		cmd := m.command("set +e; " + line)
 		cmd.Stderr = &stderr
 
 		stdout, err := cmd.Output()
