@@ -8,34 +8,42 @@ import (
 )
 
 const (
-	keepDepartures = 1000        // the latest departures are kept, however old
+	keepDepartures = 1000        // the latest departures of each category are kept, however old
 	maxDepartures  = 10_000      // the most that are kept while resolvers may hold them
 	pruneInterval  = time.Second // unless the list is full
 )
 
-// isReported reports whether departures with a cause appear in the reports of drills and failovers.
-func isReported(cause string) bool {
+// A category groups the causes of departures. Only failures and controls appear in reports.
+type category int
+
+const (
+	routine category = iota
+	byFailure
+	byControl
+	categories
+)
+
+// categoryOf returns the category of a cause.
+func categoryOf(cause string) category {
 	switch cause {
 	case "", policy.DepartureSteering, policy.DepartureConfiguration, policy.DepartureRestart:
-		return false
+		return routine
+	case policy.DepartureVerdict, policy.DepartureIsland, policy.DeparturePromotion:
+		return byFailure
 	}
 
-	return true
+	return byControl
 }
 
-// A quota selects the latest departures, and also the latest of those that appear in reports. A report is written after
-// the clients have returned, and their return causes about as many departures as their move did.
-type quota struct{ all, reported int }
+// A quota selects the latest departures of each category. A failover's report is written after the clients have
+// returned, and their return, or a drain of the failed region, causes about as many departures as their move did.
+type quota [categories]int
 
 // admit reports whether a departure is selected. The caller must offer them newest first.
 func (q *quota) admit(e *Departure) bool {
-	q.all++
-	if !isReported(e.cause) {
-		return q.all <= keepDepartures
-	}
-
-	q.reported++
-	return q.reported <= keepDepartures
+	c := categoryOf(e.cause)
+	q[c]++
+	return q[c] <= keepDepartures
 }
 
 // prune drops expired entries that are not among the latest, and enforces the size limit.
@@ -78,20 +86,20 @@ func (t *tracker) prune(now time.Time) {
 	}
 }
 
-// latest returns the latest departures, oldest first.
+// latest returns the latest departures of each category, oldest first.
 func (t *tracker) latest() []Departure {
 	list := slices.AppendSeq(make([]Departure, 0, keepDepartures), t.newestFirst)
 	slices.Reverse(list)
 	return list
 }
 
-// newestFirst yields the latest departures, newest first, while holding the lock.
+// newestFirst yields the same departures, newest first, while holding the lock.
 func (t *tracker) newestFirst(yield func(Departure) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	var q quota
-	for i := len(t.list) - 1; i >= 0 && q.reported < keepDepartures; i-- {
+	for i := len(t.list) - 1; i >= 0; i-- {
 		e := &t.list[i]
 		if e.stillServed || e.cause == policy.DepartureRestart || !q.admit(e) {
 			continue
@@ -104,12 +112,11 @@ func (t *tracker) newestFirst(yield func(Departure) bool) {
 
 // forgottenUpTo returns the log index up to which a node's reply may lack departures that appear in reports, or 0.
 func forgottenUpTo(reply []departureReply) uint64 {
-	n := 0
+	var counts [categories]int
 	for _, d := range slices.Backward(reply) {
-		if isReported(d.Cause) {
-			n++
-		}
-		if n == keepDepartures {
+		c := categoryOf(d.Cause)
+		counts[c]++
+		if c != routine && counts[c] == keepDepartures {
 			return d.Index
 		}
 	}

@@ -1,16 +1,20 @@
 package window
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-func TestFailoverIsRememberedAfterClientsReturn(t *testing.T) {
-	for services, forgotten := range map[int]uint64{keepDepartures - 1: 0, 2 * keepDepartures: 40, maxDepartures: 40} {
+func TestFailoverIsRememberedAfterDrainAndReturn(t *testing.T) {
+	causes := []string{policy.DepartureVerdict, string(policy.Drain), policy.DepartureSteering}
+
+	for services, forgotten := range map[int]uint64{keepDepartures - 1: 0, 2 * keepDepartures: 41, maxDepartures: 41} {
 		w := newTrackerFixture(t)
-		for i, cause := range []string{policy.DepartureVerdict, policy.DepartureSteering} {
+		for i, cause := range causes {
 			w.advance(time.Minute)
 			for range services {
 				w.tracker.add(Departure{cause: cause, index: uint64(40 + i), until: w.now.Add(30 * time.Second)}, nil)
@@ -24,11 +28,37 @@ func TestFailoverIsRememberedAfterClientsReturn(t *testing.T) {
 			counts[d.Cause]++
 		}
 
-		if want := min(services, keepDepartures); counts[policy.DepartureVerdict] != want || counts[policy.DepartureSteering] != want {
-			t.Errorf("%d services: got %v, want %d of each", services, counts, want)
+		for _, cause := range causes {
+			if want := min(services, keepDepartures); counts[cause] != want {
+				t.Errorf("%d services: got %d departures by %s, want %d", services, counts[cause], cause, want)
+			}
 		}
 		if got := forgottenUpTo(reply); got != forgotten {
 			t.Errorf("%d services: forgotten up to %d, want %d", services, got, forgotten)
+		}
+	}
+}
+
+func TestLoweredTTLsDoNotDisplaceDepartures(t *testing.T) {
+	withServices := func(s *policy.State) *policy.State {
+		o, _ := s.Services.Get(www)
+		for i := range maxDepartures {
+			name := fmt.Sprintf("s%d.example.com", i)
+			o.Spec.Name = dnszone.MustName(name)
+			s.Services.Set(name, o)
+		}
+		return s
+	}
+	before := withServices(allUp())
+	after := withServices(withTTL(allUp(), 5))
+
+	for _, endpoint := range []string{epA, epB} { // a swap lists its endpoints in any order
+		w := newTrackerFixture(t)
+		w.publish(before)
+		w.publish(withDrain(after, "c11", endpoint))
+
+		if got := len(w.tracker.latest()); got != keepDepartures {
+			t.Fatalf("got %d departures, want %d", got, keepDepartures)
 		}
 	}
 }

@@ -89,7 +89,8 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	}
 
 	list := l.Next.DeparturesSince(l.Old)
-	before, space := t.longestCached(list), maxDepartures
+	before := t.longestCached(list)
+	var recorded [categories]int
 	for _, d := range list {
 		e := Departure{
 			endpoint: d.Endpoint, index: l.Next.Position.Index, applied: l.Applied, leftAt: left,
@@ -100,8 +101,9 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 		}
 
 		early := !d.Stays && aheadOfPromotion(l.Next, d.Endpoint) && l.Next.WritersChanged(l.Old)
-		n := min(len(d.Services), space)
-		space -= n
+		c := categoryOf(e.cause)
+		n := min(len(d.Services), maxDepartures-recorded[c])
+		recorded[c] += n
 		if !d.Stays {
 			gone = slices.Grow(gone, n+1)
 		}
