@@ -36,26 +36,18 @@ func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departu
 
 	by["drill/"+r.ID] = true
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool { return !by[o.By] })
-	closed := v.At.Closed
 	var unconfirmed []string
 	if len(own)+len(seen) > 0 {
 		unconfirmed = mergeDepartures(&v, own, seen, &d)
 	}
 
-	if len(own) > 0 && v.At.Closed > v.At.Restored { // the targets were restored before the window closed
-		v.At.Closed, closed = 0, 0
-	}
-
-	forgotten := isSample(own, &d) || slices.ContainsFunc(r.Steps, func(st policy.DrillStepRun) bool {
+	forgotten := mayBeTruncated(own, &d) || slices.ContainsFunc(r.Steps, func(st policy.DrillStepRun) bool {
 		return len(st.Controls) > 0 && isForgotten(st.Index, &d)
 	})
 
 	switch {
-	case forgotten && closed == 0:
-		v.At.Closed = 0
-		markIncomplete(&v, v.Missing)
-	case forgotten: // the longest TTL may be among the forgotten, but the run's window step has waited for it
-		v.At.Closed = max(v.At.Closed, closed)
+	case forgotten:
+		timeByWindowStep(&v, r)
 	case len(own) > 0:
 		v.Missing = nil // a node that was unreachable during the run may have reported since
 		markIncomplete(&v, unconfirmed)
@@ -63,16 +55,12 @@ func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departu
 		v.At.Closed = 0
 	}
 
+	if len(own) > 0 && v.At.Closed > v.At.Restored { // the targets were restored before the window closed
+		v.At.Closed = 0
+	}
+
 	setRecoveryTime(&v)
 	return shrinkReport(v)
-}
-
-// isForgotten reports whether d may lack some departures of the change at a log index.
-func isForgotten(index uint64, d *policy.Departures) bool { return index != 0 && index <= d.Forgotten }
-
-// isSample reports whether list may be only the last part of the departures that belong together.
-func isSample(list []policy.Departure, d *policy.Departures) bool {
-	return slices.ContainsFunc(list, func(dep policy.Departure) bool { return isForgotten(dep.Index, d) })
 }
 
 // AddResidualTraffic returns v with the residual traffic: the clients that still connected after the TTL window had closed.
@@ -162,11 +150,12 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 		}
 	}
 
-	// In a sample, a departure may have only the record of a slow node, with an index beyond the others' records.
-	sample := isSample(list, d)
+	// In a truncated list, a departure may have only the record of a slow node, with an index beyond the others' records.
+	truncated := mayBeTruncated(list, d)
 
 	for _, node := range d.Asked {
 		var decided int64 // the latest decision that the node has followed
+
 		reached, removed := uint64(0), map[[2]string]bool{} // keyed by service too: another service may keep the endpoint as its last resort
 		for _, dep := range all {
 			for _, n := range dep.Nodes {
@@ -180,7 +169,7 @@ func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []pol
 		}
 
 		if slices.ContainsFunc(list, func(dep policy.Departure) bool {
-			followed := dep.Index <= reached || (sample && dep.Cause == policy.DepartureVerdict && nanos(dep.DecidedAt) <= decided)
+			followed := dep.Index <= reached || (truncated && dep.Cause == policy.DepartureVerdict && nanos(dep.DecidedAt) <= decided)
 			return !followed && !caughtUpAlone(&dep, d) && !removed[[2]string{dep.Service, dep.Endpoint}]
 		}) {
 			unconfirmed = append(unconfirmed, node)

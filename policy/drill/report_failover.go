@@ -152,10 +152,15 @@ func (i *incident) heedMajority(d *policy.Departures) {
 		}
 	}
 
+	var mayHaveForgotten map[string]bool
+	if mayBeTruncated(i.departures, d) {
+		mayHaveForgotten = i.witnesses()
+	}
+
 	shared := slices.DeleteFunc(slices.Clone(i.departures), func(dep policy.Departure) bool {
 		dissent := 0
 		for node, since := range d.Running {
-			if since.Before(dep.PublishedAt) && !removed[[2]string{dep.Endpoint, node}] {
+			if since.Before(dep.PublishedAt) && !removed[[2]string{dep.Endpoint, node}] && !mayHaveForgotten[node] {
 				dissent++
 			}
 		}
@@ -282,8 +287,9 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		}
 	}
 
-	if isSample(one.departures, d) { // the failure may have begun earlier
-		v.At.First, v.Cut = 0, true
+	truncated := mayBeTruncated(one.departures, d)
+	if truncated && anyDownSince(s, one.decided) {
+		up = false
 	}
 
 	v.Targets = slices.Sorted(maps.Keys(endpoints))
@@ -344,6 +350,10 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 		unconfirmed = nil // the others had no reason to remove anything
 	case v.Code == CodeNoLeader && 2*len(witnesses) < len(d.Asked)+len(d.Missing):
 		v.Problem += "; only " + summarizeNames(witnesses) + " saw it"
+	}
+
+	if truncated {
+		markTruncated(&v)
 	}
 
 	markIncomplete(&v, unconfirmed)

@@ -151,6 +151,10 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 			{At: v.At.Closed, Phase: "closed", Text: "the TTL window closed"},
 		}
 
+		if mayBeTruncated(list, &d) {
+			markTruncated(&v)
+		}
+
 		markIncomplete(&v, unconfirmed)
 		setRecoveryTime(&v)
 		v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase != "promoted" && v.At.Closed == 0 })
@@ -160,9 +164,10 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 	return due, pending
 }
 
-// AddFirstFailure adds the first failed probe of the old primary to the report of a promotion.
+// AddFirstFailure adds the first failed probe of the old primary to the report of a promotion. A report with a problem
+// is truncated, and its total must remain a lower bound.
 func (n *FailureNotes) AddFirstFailure(v *policy.EvacuationReport) {
-	if first := n.First[v.At.Decided]; first != 0 && first <= v.At.Decided {
+	if first := n.First[v.At.Decided]; first != 0 && first <= v.At.Decided && v.Problem == "" {
 		v.At.First = first
 		v.Timeline = slices.Insert(v.Timeline, 0, policy.DrillNote{At: first, Phase: "failing", Text: "the first probe failed"})
 	}

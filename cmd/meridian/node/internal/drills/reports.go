@@ -13,7 +13,7 @@ import (
 
 // Incidents knows what real failures did to clients.
 type Incidents interface {
-	// Explain adds that to the report of a failover. It returns false if the report should wait.
+	// Explain adds the effect on clients to the report of a failover. It returns false if the report should wait.
 	Explain(ctx context.Context, v *policy.EvacuationReport, now int64) bool
 	// Unreported returns the report of an outage that has ended and has none, or nil.
 	Unreported(s *policy.State) *policy.EvacuationReport
