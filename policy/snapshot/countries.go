@@ -171,6 +171,7 @@ func (c *Comparison) WorldReach() *Reach {
 	groups, sources := map[group][]serviceKind{}, map[string]float64{}
 	preferred := map[origin]bool{}
 	var order []group
+	var services []serviceKind
 	work, total := 0, 0.0
 	for _, svc := range c.after.Services.All() {
 		k := svc.firstKind()
@@ -204,16 +205,15 @@ func (c *Comparison) WorldReach() *Reach {
 			}
 		}
 
+		services = append(services, serviceKind{svc, k, volumes[svc.ID]})
 		total += volumes[svc.ID]
 		r.Services++
 	}
 
 	w, measured := newReachTally(), map[string]bool{}
-	var services []serviceKind
 	for _, g := range order {
 		blocks := c.countryBlocks(g.origin, groups[g][0].svc)
 		w.add(blocks, groups[g], sharesByRegion)
-		services = append(services, groups[g]...)
 
 		if preferred[g.origin] && g.source != capacity.Population {
 			for _, b := range blocks {
@@ -287,15 +287,16 @@ func (w *reachTally) add(blocks []countryBlock, services []serviceKind, shares s
 		weight += s.weight
 	}
 
-	for i := 0; i < len(blocks); {
-		class, from := blocks[i].class, i
-		for i < len(blocks) && blocks[i].class == class {
-			i++
-		}
+	var classes []uint16
+	for _, b := range blocks {
+		classes = append(classes, b.class)
+	}
+	classes = slices.Compact(classes)
 
-		sum := shares(services, class)
+	for i, sum := range shares(services, classes) {
 		keys := slices.SortedFunc(maps.Keys(sum), compareShares) // floating-point sums depend on their order
-		for _, p := range blocks[from:i] {
+		for ; len(blocks) > 0 && blocks[0].class == classes[i]; blocks = blocks[1:] {
+			p := blocks[0]
 			into := w.countries[p.country]
 			if into == nil {
 				into = map[ReachShare]float64{}
@@ -309,38 +310,51 @@ func (w *reachTally) add(blocks []countryBlock, services []serviceKind, shares s
 	}
 }
 
-// A shareFunc returns the weighted sum of the services' answer probabilities for one client class.
-type shareFunc func(services []serviceKind, class uint16) map[ReachShare]float64
+// A shareFunc returns the weighted sum of the services' answer probabilities for each client class.
+type shareFunc func(services []serviceKind, classes []uint16) []map[ReachShare]float64
 
 // sharesByEndpoint is a shareFunc that counts by endpoint.
-func sharesByEndpoint(services []serviceKind, class uint16) map[ReachShare]float64 {
-	sum := map[ReachShare]float64{}
-	for _, s := range services {
-		o := &s.svc.outcomes[s.kind][class]
-		for i, at := range o.sets {
-			endpoints := s.svc.Sets[at].Endpoints
-			for _, e := range endpoints {
-				sum[ReachShare{Endpoint: e, Region: s.svc.regionOf(e)}] += s.weight * o.probs[i] / float64(len(endpoints))
+func sharesByEndpoint(services []serviceKind, classes []uint16) (sums []map[ReachShare]float64) {
+	for _, class := range classes {
+		sum := map[ReachShare]float64{}
+		for _, s := range services {
+			o := &s.svc.outcomes[s.kind][class]
+			for i, at := range o.sets {
+				endpoints := s.svc.Sets[at].Endpoints
+				for _, e := range endpoints {
+					sum[ReachShare{Endpoint: e, Region: s.svc.regionOf(e)}] += s.weight * o.probs[i] / float64(len(endpoints))
+				}
 			}
+		}
+		sums = append(sums, sum)
+	}
+
+	return sums
+}
+
+// sharesByRegion is a shareFunc that counts by region. It visits each service once, because thousands of them do not
+// fit in the processor's cache.
+func sharesByRegion(services []serviceKind, classes []uint16) (sums []map[ReachShare]float64) {
+	byName := make([]map[string]float64, len(classes)) // cheaper to update than the result
+	for i := range byName {
+		byName[i] = map[string]float64{}
+	}
+
+	for _, s := range services {
+		for i, class := range classes {
+			s.svc.addRegionShares(s.kind, class, s.weight, byName[i])
 		}
 	}
 
-	return sum
-}
-
-// sharesByRegion is a shareFunc that counts by region.
-func sharesByRegion(services []serviceKind, class uint16) map[ReachShare]float64 {
-	byName := map[string]float64{} // much cheaper to update than the result
-	for _, s := range services {
-		s.svc.addRegionShares(s.kind, class, s.weight, byName)
+	for _, regions := range byName {
+		sum := map[ReachShare]float64{}
+		for region, share := range regions {
+			sum[ReachShare{Region: region}] = share
+		}
+		sums = append(sums, sum)
 	}
 
-	sum := make(map[ReachShare]float64, len(byName))
-	for region, share := range byName {
-		sum[ReachShare{Region: region}] = share
-	}
-
-	return sum
+	return sums
 }
 
 // addRegionShares adds the probability that one client class gets each region, times weight, to sum.
