@@ -15,7 +15,7 @@ export function Gate() {
   if (session.error && problemOf(session.error).status === 401) return <ToLogin />
   if (session.data) return <Inside />
   if (session.error) return <Center mih="60vh" p="md"><ErrorBox error={session.error} retry={() => void session.refetch()} /></Center>
-  return <Center mih="60vh"><Loader aria-label="Loading" /></Center>
+  return <Center mih="60vh"><Loader role="status" aria-label="Loading" /></Center>
 }
 
 /** Goes to the log-in, once: while that page is loaded this one is at its address already, and would go on from there without end. */

@@ -73,7 +73,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
       <Saved />
       {groups && (s.all === 0 || list.length > 0)
         ? <Endpoints endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
-        : <Skeleton height={180} aria-busy="true" aria-label="Loading" />}
+        : <Skeleton height={180} role="status" aria-busy="true" aria-label="Loading" />}
       {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}
       {list.length > 0 && <Controls endpoints={list} service={name} />}
       <Facts service={service} ttl={x?.ttl} s={groups && s} />
