@@ -34,11 +34,12 @@ const (
 
 // FailureNotes holds observations that the leader makes during a failure and that cannot be reconstructed afterwards.
 type FailureNotes struct {
-	First map[int64]int64  // time of the first failed probe, keyed by the time of the verdict
+	First map[int64]int64  // time of the first failed probe, keyed by the time of the verdict; NoteOnsets overrides it
 	Local map[string]int64 // the same for removals in island mode, by LocalKey
 	Rules []string         // descriptions of the interventions of safety rules for automation
 
 	unreliable map[string]unreliableEndpoint // by ID
+	onsets     map[onsetKey]int64
 }
 
 // LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
@@ -50,7 +51,7 @@ func (n *FailureNotes) firstFailure(dep *policy.Departure) int64 {
 	if dep.Cause == policy.DepartureIsland {
 		return n.Local[LocalKey(dep)]
 	}
-	return n.First[nanos(dep.DecidedAt)]
+	return n.onset(dep.Endpoint, nanos(dep.DecidedAt))
 }
 
 // incident is a group of departures that share one failover report.

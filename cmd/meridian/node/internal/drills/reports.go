@@ -57,7 +57,7 @@ func (d *Runner) ReportFailovers(ctx context.Context) {
 	}
 
 	all := d.env.Departures(ctx)
-	d.collectFailureFacts(ctx, all.Items)
+	d.collectFailureFacts(ctx, &all)
 	d.noted.NoteUnreliable(s, d.Clock())
 	due, pending := drill.Failovers(s, all, d.noted, d.Clock())
 
@@ -100,26 +100,24 @@ func (d *Runner) reportOutage(ctx context.Context) {
 
 // collectFailureFacts records facts that are available only while a failure lasts: when it began, and which safety
 // rules took effect.
-func (d *Runner) collectFailureFacts(ctx context.Context, list []policy.Departure) {
-	if len(list) == 0 {
+func (d *Runner) collectFailureFacts(ctx context.Context, all *policy.Departures) {
+	if len(all.Items) == 0 {
 		return
 	}
-	if d.noted.First == nil {
-		d.noted.First, d.noted.Local = map[int64]int64{}, map[string]int64{}
+	if d.noted.Local == nil {
+		d.noted.Local = map[string]int64{}
 	}
 
-	for _, gone := range list {
-		switch gone.Cause {
-		case policy.DepartureVerdict, policy.DeparturePromotion:
-			at := gone.DecidedAt.UnixNano()
-			if _, known := d.noted.First[at]; !known && gone.DecidedAt.After(d.reportedUpTo) && len(d.noted.First) < maxNotedFailures {
-				d.noted.First[at] = d.env.failureOnset(ctx, gone.Endpoint, at)
-			}
-		case policy.DepartureIsland:
-			key := drill.LocalKey(&gone)
-			if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.reportedUpTo) && len(d.noted.Local) < maxNotedFailures {
-				d.noted.Local[key] = d.env.failureOnset(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
-			}
+	d.noted.NoteOnsets(all, d.reportedUpTo, func(endpoint string, decided int64) int64 { return d.env.failureOnset(ctx, endpoint, decided) })
+
+	for _, gone := range all.Items {
+		if gone.Cause != policy.DepartureIsland {
+			continue
+		}
+
+		key := drill.LocalKey(&gone)
+		if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.reportedUpTo) && len(d.noted.Local) < maxNotedFailures {
+			d.noted.Local[key] = d.env.failureOnset(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
 		}
 	}
 

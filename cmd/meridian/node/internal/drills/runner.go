@@ -21,7 +21,7 @@ const (
 	failureTick    = time.Second     // vantages forget when a failure began soon after it ends
 	requestTimeout = 3 * time.Minute // for one preflight, window or webhook request
 
-	maxNotedFailures = 50 // the most failure onsets, and safety rules, noted for one report
+	maxNotedFailures = 50 // the most onsets in island mode, and safety rules, noted for one report
 )
 
 // Env is everything outside the state that drills and their reports depend on.
