@@ -8,7 +8,7 @@ import (
 )
 
 // truncatedNote is the problem of a report for which the nodes may have forgotten departures.
-const truncatedNote = "more endpoints left the answers than the nodes remember, so the report may lack some targets and their TTL windows"
+const truncatedNote = "more answers changed than the nodes remember, so the report may lack some targets and their TTL windows"
 
 // isForgotten reports whether d may lack some departures of the change at a log index.
 func isForgotten(index uint64, d *policy.Departures) bool { return index != 0 && index <= d.Forgotten }
