@@ -48,11 +48,11 @@ func newStateHolder(cfg Config) *stateHolder {
 	return h
 }
 
-// publish makes s the current state, and records its hash and clock.
+// publish makes s the current state. It records the hash and clock first, so that whoever sees s also finds those.
 func (h *stateHolder) publish(s *policy.State) {
-	h.state.Store(s)
 	h.hashes.add(s)
 	h.timekeeper.Observe(s.Clock, h.clocks())
+	h.state.Store(s)
 }
 
 // advance publishes the state after one entry and calls OnCommit. If prev, the state before the entry, is not the
