@@ -66,10 +66,21 @@ func Measure(q Query, all []Series, now int64) *Curve {
 
 // clip returns s without the data from after the query's end. The sample that spans the end includes returning traffic.
 func (q Query) clip(s Series) Series {
-	if q.End != 0 {
-		s.Samples = s.Samples[:s.search(q.End)]
-		s.Expires = min(s.Expires, s.End()+MaxSilence)
+	if q.End == 0 {
+		return s
 	}
+
+	n := s.search(q.End)
+	if s.Load && n > 0 && n < len(s.Samples) {
+		// A load that was reported in the second of the end may be the one that ended a drill. It counts if it shows a
+		// fall, which returning traffic cannot cause.
+		if last := s.Samples[n]; last.To == q.End+1 && last.rate() < s.Samples[n-1].rate() {
+			n++
+		}
+	}
+
+	s.Samples = s.Samples[:n]
+	s.Expires = min(s.Expires, s.End()+MaxSilence)
 	return s
 }
 

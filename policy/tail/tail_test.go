@@ -138,6 +138,32 @@ func TestMeasureStopsAtTheEnd(t *testing.T) {
 	}
 }
 
+// A drill that waits for the traffic to leave may end in the second in which the deciding load arrives.
+func TestLoadInTheLastSecond(t *testing.T) {
+	for _, tc := range []struct {
+		name           string
+		previous, last float64
+		lastAt         int64
+		gone           bool
+	}{
+		{name: "it shows that the traffic left", previous: 20, last: 0, lastAt: 60, gone: true},
+		{name: "it includes returning traffic", previous: 0, last: 20, lastAt: 60, gone: true},
+		{name: "it came after the end", previous: 20, last: 0, lastAt: 61},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			load := Series{Name: "pool/web", Load: true}
+			load.SetLoad(start-10, 200, MaxSilence)
+			load.SetLoad(start+50, tc.previous, MaxSilence)
+			load.SetLoad(start+tc.lastAt, tc.last, MaxSilence)
+
+			c := Measure(Query{Start: start, End: start + 60, Endpoints: twoEndpoints[:1]}, []Series{load}, start+90)
+			if c.Below(0.01) != tc.gone || (c.Gone99 != nil) != tc.gone {
+				t.Errorf("%v, %s; want gone = %v", c, c.Milestones(), tc.gone)
+			}
+		})
+	}
+}
+
 func TestMerge(t *testing.T) {
 	log := followed("192.0.2.1", 15, 60, steps) // the follower changed nodes
 	log.Merge(followed("192.0.2.1", -60, 15, steps))
