@@ -64,7 +64,9 @@ func Measure(q Query, all []Series, now int64) *Curve {
 	return c
 }
 
-// clip returns s without the data from after the query's end. The sample that spans the end includes returning traffic.
+// clip returns s without the data from after the query's end. It drops the sample that spans the end, which may include
+// returning traffic. The exception is a falling load reported in the final second: a drill may have ended because of
+// that report, and returning traffic could only have raised it.
 func (q Query) clip(s Series) Series {
 	if q.End == 0 {
 		return s
@@ -72,8 +74,6 @@ func (q Query) clip(s Series) Series {
 
 	n := s.search(q.End)
 	if s.Load && n > 0 && n < len(s.Samples) {
-		// A load that was reported in the second of the end may be the one that ended a drill. It counts if it shows a
-		// fall, which returning traffic cannot cause.
 		if last := s.Samples[n]; last.To == q.End+1 && last.rate() < s.Samples[n-1].rate() {
 			n++
 		}

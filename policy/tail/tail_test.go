@@ -138,7 +138,7 @@ func TestMeasureStopsAtTheEnd(t *testing.T) {
 	}
 }
 
-// A drill that waits for the traffic to leave may end in the second in which the deciding load arrives.
+// A drill that waits for the traffic to leave can end in the same second as the load report that it was waiting for.
 func TestLoadInTheLastSecond(t *testing.T) {
 	for _, tc := range []struct {
 		name           string
@@ -161,6 +161,17 @@ func TestLoadInTheLastSecond(t *testing.T) {
 				t.Errorf("%v, %s; want gone = %v", c, c.Milestones(), tc.gone)
 			}
 		})
+	}
+}
+
+// A log's count for the final second may be incomplete, so it must not lower the rate.
+func TestRequestsInTheLastSecond(t *testing.T) {
+	log := followed("192.0.2.1", -60, 60, func(int64) float64 { return 200 })
+	log.Cover(start+60, start+61)
+
+	c := Measure(Query{Start: start, End: start + 60, Endpoints: twoEndpoints[:1]}, []Series{log}, start+61)
+	if got := *c.Rows[0].Rate; got != 200 {
+		t.Errorf("rate = %v, want 200", got)
 	}
 }
 
