@@ -130,9 +130,7 @@ func (r *newReceiver) add(cmd *cobra.Command, g *globalFlags, test bool) error {
 	case done || !test:
 	case failed:
 		fmt.Fprintf(out, "The test failed: %s\n", result.Test.Error)
-		for _, s := range r.secrets {
-			fmt.Fprintf(out, "If the %s is wrong: meridian secret set %s\n", s.prompt, s.name)
-		}
+		r.printAdvice(out, result.Test.Code)
 		fmt.Fprintf(out, "To try again: meridian notify test %s\n", r.Name)
 	default:
 		fmt.Fprintf(out, "Sent a test, which %s accepted (status %d).\n", r.Name, result.Test.Code)
@@ -142,6 +140,21 @@ func (r *newReceiver) add(cmd *cobra.Command, g *globalFlags, test bool) error {
 		return errFound
 	}
 	return nil
+}
+
+// loginFailures lists the SMTP replies that reject a login (RFC 4954 section 6).
+var loginFailures = []int{432, 454, 530, 534, 535}
+
+// printAdvice prints what to correct after a test that failed with a status or reply code.
+func (r *newReceiver) printAdvice(out io.Writer, code int) {
+	if r.Email != nil && !slices.Contains(loginFailures, code) {
+		fmt.Fprintln(out, "To correct the server, TLS or the addresses, undo this as shown above, and add the receiver again.")
+		return
+	}
+
+	for _, s := range r.secrets {
+		fmt.Fprintf(out, "If the %s is wrong: meridian secret set %s\n", s.prompt, s.name)
+	}
 }
 
 // readSecrets reads the values of the new secrets, unless they could not be stored.

@@ -30,7 +30,9 @@ func TestNotifyAddStoresWhatItsDryRunPrints(t *testing.T) {
 	for _, k := range receiverKinds {
 		line := "notify add " + k.name + " " + flags[k.name]
 		printed := expectLine(t, addr, line+" --dry-run", "", 0, k.name+":")
-		expectLine(t, addr, line, "\ufeff "+secret+" \r\n", 2, "The test failed: connection refused")
+		if out := expectLine(t, addr, line, "\ufeff "+secret+" \r\n", 2, "The test failed: connection refused"); strings.Contains(out, "password is wrong") {
+			t.Errorf("a refused connection is blamed on the password: %s", out)
+		}
 		expectLine(t, addr, "plan -f -", printed, 0, "No changes")
 		expectLine(t, addr, line, secret+"/other", 1, "already a receiver")
 
@@ -62,6 +64,8 @@ func TestRefusedNotifyAddLeavesNothing(t *testing.T) {
 	for _, c := range []struct{ args, input, want string }{
 		{"sms", "", "the kinds are"},
 		{"slack", "", "it is empty"},
+		{"slack https://example.com/hunter2", "", "looks like the Slack webhook URL"},
+		{"pagerduty " + strings.Repeat("0a", 16), "", "looks like the PagerDuty integration key"},
 		{"slack", "hunter2", "expected a URL"},
 		{"slack", "https://example.com/\nhunter2", "one line"},
 		{"slack --url https://example.com/hunter2", "", "is a secret"},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,6 +110,10 @@ type newSecret struct {
 
 // build returns the valid receiver that the flags describe.
 func (f *receiverFlags) build(k receiverKind, name string) (r newReceiver, err error) {
+	if k.needsSecret && looksSecret(name) {
+		return r, fmt.Errorf("the argument after %s is the receiver's name, which every viewer can read, but it looks like the %s; "+
+			"leave it out, and the command asks for that", k.name, k.prompt)
+	}
 	if err := apierr.CheckLabel(name); err != nil {
 		return r, err
 	}
@@ -153,6 +158,14 @@ func (f *receiverFlags) build(k receiverKind, name string) (r newReceiver, err e
 		r.Route.Severities = severities
 	}
 	return r, r.validate()
+}
+
+// integrationKey matches PagerDuty's keys.
+var integrationKey = regexp.MustCompile(`^([[:xdigit:]]{32}|[[:upper:][:digit:]]{32})$`)
+
+// looksSecret reports whether a receiver's name is an integration key or a URL.
+func looksSecret(name string) bool {
+	return integrationKey.MatchString(name) || strings.Contains(name, "://")
 }
 
 // buildEmail returns the settings for email, with the defaults spelled out.

@@ -102,7 +102,7 @@ func (s *mailSession) open(conn net.Conn, security string) (err error) {
 		conn = tls.Client(conn, s.tlsConfig)
 	}
 	if s.client, err = smtp.NewClient(conn, s.receiver.Host); err != nil {
-		return fmt.Errorf("no greeting from the mail server (tls: %s): %w", security, err)
+		return fmt.Errorf("no greeting from the mail server (tls: %s): %w%s", security, err, greetingAdvice(err, security))
 	}
 
 	s.client.SkipSMTPUTF8(true) // addresses are ASCII, and the next server may lack the extension
@@ -120,6 +120,17 @@ func (s *mailSession) open(conn net.Conn, security string) (err error) {
 		return fmt.Errorf("starting TLS with the mail server: %w", err)
 	}
 	return nil
+}
+
+// greetingAdvice returns the end of the error about a missing greeting, if another TLS setting may help.
+func greetingAdvice(err error, security string) string {
+	if _, plain := errors.AsType[tls.RecordHeaderError](err); plain {
+		return "; this port does not begin with TLS, so set tls to starttls (--tls starttls)"
+	}
+	if _, replied := errors.AsType[*textproto.Error](err); !replied && security != notification.ImplicitTLS {
+		return "; if this port begins with TLS, set tls to implicit (--tls implicit)"
+	}
+	return ""
 }
 
 // addressLiteral returns the name of a client that knows no domain name for itself (RFC 5321 section 4.1.3).
