@@ -57,8 +57,7 @@ type Tracer struct {
 // Trace returns the state of each of a.Services, and the causes in no particular order. Those include the faults of pools
 // that no service uses.
 func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
-	v := &survey{Assessment: a, causes: map[Fault]*Cause{}, merged: map[Fault]bool{}, inRegion: map[string]int{}}
-	v.addPools()
+	v := a.newSurvey()
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -116,6 +115,13 @@ type survey struct {
 	causes   map[Fault]*Cause
 	merged   map[Fault]bool // the kinds of fault and regions whose pools are one cause
 	inRegion map[string]int // the number of endpoints in each region that are not drained
+}
+
+// newSurvey returns a survey with the causes in the pools, but not yet their effects on services.
+func (a *Assessment) newSurvey() *survey {
+	v := &survey{Assessment: a, causes: map[Fault]*Cause{}, merged: map[Fault]bool{}, inRegion: map[string]int{}}
+	v.addPools()
+	return v
 }
 
 // addPools finds the faults of every pool, and decides which are one cause.

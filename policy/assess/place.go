@@ -20,6 +20,7 @@ type Place struct {
 	Pools   []string
 	Regions []string
 
+	Up          bool           // it is an endpoint that passes its probes
 	Failed, All int            // endpoints
 	Verdict     policy.Verdict // the decisive one, if it is an endpoint that is down
 
@@ -83,6 +84,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 			e.Tie = pool.Tie
 		}
 
+		e.Up = m.Measured == policy.Up || condition == Standby
 		pool.add(&e)
 		if condition == Standby {
 			standbys++
@@ -194,7 +196,7 @@ func (a *Assessment) Incidents() (list []Finding) {
 	return list
 }
 
-// MovedTo returns the sites that have the clients of a service because a pool or region is down, in no particular order.
+// MovedTo returns the sites that have the clients of a service because a pool or region fails, in no particular order.
 // It leaves out sites that are down too.
 func (a *Assessment) MovedTo(p Place, service string) (sites []snapshot.Site) {
 	at, ok := a.snap.ServiceIndex(service)
@@ -202,16 +204,9 @@ func (a *Assessment) MovedTo(p Place, service string) (sites []snapshot.Site) {
 		return nil
 	}
 
-	within := func(pool, region string) bool { return p.Target == "pool/"+pool || p.Target == "region/"+region }
-	failed := func(pool *steer.Pool, m *steer.Member) bool {
-		return m.Status == policy.Down && m.Drained == "" && within(pool.Name, m.Region)
-	}
-
 	svc := a.snap.Services.At(at)
-	for _, d := range a.snap.Diversions(svc, failed) {
-		if within(d.From.Pool, d.From.Region) {
-			sites = append(sites, d.To...)
-		}
+	for _, d := range a.diversionsFrom(p.Target, svc) {
+		sites = append(sites, d.To...)
 	}
 
 	alive := map[snapshot.Site]bool{}

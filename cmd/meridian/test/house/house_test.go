@@ -149,7 +149,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/node":         nil, // wires all the other packages together
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
-	"cmd/meridian/node/notify":  {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover"},
+	"cmd/meridian/node/notify":  {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover", component + "paging"},
 	"cmd/meridian/node/metrics": {"policy/assess", "policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
 	"cmd/meridian/node/journal": {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
@@ -177,6 +177,7 @@ var allowedImports = map[string][]string{
 
 	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
 	component + "alarms":     {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
+	component + "alerting":   {"policy", "policy/assess", "policy/snapshot", "cmd/meridian/node/notify", component + "alarms", component + "datadir", component + "find", component + "membership", component + "publish", component + "rpc", component + "timing", component + "vantage"},
 	component + "breakglass": {"policy", "policy/safety", "policy/snapshot", component + "datadir"},
 	component + "datadir":    {"policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
 	component + "delegation": {"cmd/meridian/internal/dnsaddr", "policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
@@ -194,6 +195,7 @@ var allowedImports = map[string][]string{
 	component + "membership": {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},
 	component + "nodeconfig": {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
 	component + "nodetest":   {"policy", "policy/change", "policy/health", "policy/zonefile", "probes/peertest", component + "nodeconfig"},
+	component + "paging":     {"policy"},
 	component + "publish":    {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/health", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
 	component + "reload":     {"policy", "policy/geo", "cmd/meridian/node/acme", component + "datadir", component + "nodeconfig", component + "timing"},
 	component + "requests":   {"policy", "policy/assess", "policy/snapshot", component + "find", component + "rpc"},

@@ -1,0 +1,176 @@
+package paging
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+const (
+	maxNewPages = 20     // in one step
+	overflowKey = "many" // of the page that further causes share
+)
+
+// A batch holds the problems of one cause that have no page, the most important first.
+type batch []*tracked
+
+// assign gives a page to the problems that have waited long enough. It returns notices about the failovers that were
+// over by then.
+func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice) {
+	waiting, paged := p.byCause()
+	limit := min(len(p.pages)+maxNewPages, notification.MaxIncidents-1)
+	for _, all := range waiting {
+		active := all.filter((*tracked).isActive)
+		untold := all.filter(func(t *tracked) bool { return !t.fires() && !t.news.IsZero() && t.Severity == notification.Critical })
+
+		switch {
+		case p.isExplained(all):
+			all.markTold()
+		case len(active) > 0:
+			if p.isDue(active, facts, now) {
+				active.moveTo(p.pageFor(active, paged[active[0].Group], limit))
+			}
+		case len(untold) > 0 && untold.waited(now) >= p.timing.Gather:
+			untold.markTold()
+			if !untold.isIdle(facts) {
+				brief = append(brief, untold.wasDown(now))
+			}
+		}
+	}
+	return brief
+}
+
+// byCause returns the batches, the most important first, and the pages that each group has.
+func (p *Pager) byCause() (waiting []batch, paged map[string][]*page) {
+	groups, paged := map[string]batch{}, map[string][]*page{}
+	for _, t := range p.problems {
+		if t.page == nil {
+			groups[t.Group] = append(groups[t.Group], t)
+		} else if t.page.key != overflowKey && !slices.Contains(paged[t.Group], t.page) {
+			paged[t.Group] = append(paged[t.Group], t.page)
+		}
+	}
+
+	for _, b := range groups {
+		slices.SortFunc(b, byImportance)
+	}
+	return slices.SortedFunc(maps.Values(groups), func(a, b batch) int { return byImportance(a[0], b[0]) }), paged
+}
+
+// isExplained reports whether a batch has only places whose services are all paged as down. Those pages say more.
+func (p *Pager) isExplained(b batch) bool {
+	lacksPage := func(id string) bool {
+		t := p.problems["service/"+id]
+		return t == nil || t.page == nil || t.Severity != notification.Critical
+	}
+
+	return !slices.ContainsFunc(b, func(t *tracked) bool {
+		return !t.width.isPlace() || len(t.Services) == 0 || slices.ContainsFunc(t.Services, lacksPage)
+	})
+}
+
+// isDue reports whether a batch has waited long enough.
+func (p *Pager) isDue(b batch, facts Facts, now time.Time) bool {
+	gravest := b.filter(func(t *tracked) bool { return t.Severity == b[0].Severity })
+	switch waited := gravest.waited(now); {
+	case b[0].width.isUrgent(), waited >= p.timing.Standby:
+		return true
+	case waited < p.timing.Gather:
+		return false
+	}
+	return b[0].Severity != notification.Critical || !gravest.isIdle(facts)
+}
+
+// pageFor returns one of its cause's pages that can take a batch, or else opens a page. limit is the number of open pages
+// from which causes share one.
+func (p *Pager) pageFor(b batch, candidates []*page, limit int) *page {
+	slices.SortFunc(candidates, func(x, y *page) int { return Compare(x.header(), y.header()) })
+	for _, pg := range candidates {
+		if p.takes(pg, b) {
+			return pg
+		}
+	}
+
+	// What is left of an earlier failure may still hold the key open, and a second notice there would wake nobody.
+	key, severity := b[0].Key, b[0].Severity
+	for n := 2; p.pages[key] != nil && gravity(p.pages[key].severity) >= gravity(severity); n++ {
+		key = fmt.Sprint(b[0].Key, "#", n)
+	}
+
+	if p.pages[key] == nil && len(p.pages) >= limit {
+		key = overflowKey
+	}
+
+	pg := p.open(key, severity)
+	pg.subject = nil
+	return pg
+}
+
+// open returns the page with a key, which it creates or makes graver if necessary.
+func (p *Pager) open(key, severity string) *page {
+	if p.pages[key] == nil {
+		p.pages[key] = &page{key: key, problems: map[string]*tracked{}}
+	}
+
+	pg := p.pages[key]
+	if gravity(severity) > gravity(pg.severity) {
+		pg.severity = severity
+	}
+	return pg
+}
+
+// takes reports whether a batch is more of what a page already says, and not worse news.
+func (p *Pager) takes(pg *page, b batch) bool {
+	known := pg.sorted()
+	gap := slices.MinFunc(b, byStart).began.Sub(slices.MaxFunc(known, byStart).began)
+
+	switch {
+	case gravity(b[0].Severity) > gravity(pg.severity), widthOf(pg.key) == member:
+		return false
+	case gap <= p.timing.Together:
+		return true
+	case b[0].width.isUrgent():
+		return false
+	case b[0].width.isPlace() && len(slices.Concat(known, b).services()) == len(known.services()):
+		return true
+	}
+	return b[0].width <= known[0].width && gap <= p.timing.Spread
+}
+
+func (b batch) filter(keep func(*tracked) bool) batch {
+	return slices.DeleteFunc(slices.Clone(b), func(t *tracked) bool { return !keep(t) })
+}
+
+// waited returns the time since the first problem began.
+func (b batch) waited(now time.Time) time.Duration { return now.Sub(slices.MinFunc(b, byStart).began) }
+
+// isIdle reports whether a batch has only places without clients.
+func (b batch) isIdle(facts Facts) bool {
+	return !slices.ContainsFunc(b, func(t *tracked) bool { return !t.width.isPlace() || facts.HasClients(t.Notice) })
+}
+
+func (b batch) moveTo(pg *page) {
+	for _, t := range b {
+		t.moveTo(pg)
+		t.news = t.began
+	}
+}
+
+func (b batch) markTold() {
+	for _, t := range b {
+		t.news = time.Time{}
+	}
+}
+
+// services returns the services of all problems, sorted.
+func (b batch) services() (list []string) {
+	for _, t := range b {
+		list = append(list, t.Services...)
+	}
+
+	slices.Sort(list)
+	return slices.Compact(list)
+}

@@ -1,0 +1,113 @@
+package paging
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// A Pager keeps the pages of one receiver. It is not safe for concurrent use.
+type Pager struct {
+	timing   Timing
+	problems map[string]*tracked // by key
+	pages    map[string]*page    // by key
+	started  bool                // Step has been called
+}
+
+// A page is what a person sees as one alert.
+type page struct {
+	key, severity string
+	problems      map[string]*tracked // by key
+	subject       *tracked            // the problem that its last notice was about; nil before the first
+	recovery      string              // the text with which that problem ended
+}
+
+// Step returns the notices to send, given all problems that fire and that the receiver wants. Call it every second.
+func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (list []notification.Notice) {
+	if !p.started {
+		p.started = true
+		p.completeRecords(firing)
+	}
+
+	p.track(firing, now)
+	list = p.assign(facts, now)
+	for _, key := range slices.Sorted(maps.Keys(p.pages)) {
+		if pg := p.pages[key]; p.hasNews(pg, now) {
+			list = append(list, pg.announce(facts, now))
+		}
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(p.pages)) {
+		if pg := p.pages[key]; len(pg.problems) == 0 && !p.isEscalating(pg) {
+			delete(p.pages, key)
+			list = append(list, pg.resolve(now))
+		}
+	}
+	return list
+}
+
+// track notes which problems fire, and forgets those that have stayed away.
+func (p *Pager) track(firing []Problem, now time.Time) {
+	for _, t := range p.problems {
+		if t.fires() {
+			t.gone = now
+		}
+	}
+
+	for _, v := range firing {
+		if p.problems[v.Key] == nil {
+			p.problems[v.Key] = &tracked{width: widthOf(v.Key), news: now}
+		}
+		p.problems[v.Key].update(v, now)
+	}
+
+	for key, t := range p.problems {
+		if !t.fires() && now.Sub(t.gone) >= p.timing.Linger {
+			t.moveTo(nil)
+			delete(p.problems, key)
+		}
+	}
+
+	for _, t := range p.problems {
+		if t.width == member && t.fires() && t.page != nil && widthOf(t.page.key) == region && p.problems[t.page.key] == nil {
+			t.moveTo(nil) // it has not come back with its region
+		}
+	}
+}
+
+// hasNews reports whether the receiver must be sent a page, or an update of it.
+func (p *Pager) hasNews(pg *page, now time.Time) bool {
+	stale := pg.subject == nil || p.problems[pg.subject.Key] == nil
+	for _, t := range pg.problems {
+		due := !t.news.IsZero() && now.Sub(t.news) >= p.timing.Gather
+		if t.isActive() && (stale || due) {
+			return true
+		}
+	}
+	return false
+}
+
+// isEscalating reports whether a page is empty only because its own problem has become graver, and waits to be sent again.
+func (p *Pager) isEscalating(pg *page) bool { return p.problems[pg.key] != nil }
+
+// Recovered passes on the notice that ended a problem, for the text of its page's resolution.
+func (p *Pager) Recovered(v notification.Notice) {
+	if t := p.problems[v.Key]; t != nil && t.page != nil && t.page.subject == t {
+		t.page.recovery = v.Text
+	}
+}
+
+// Drop forgets a problem, and the page with its key, because the receiver has been told of their end in another way.
+func (p *Pager) Drop(key string) {
+	if t := p.problems[key]; t != nil {
+		t.moveTo(nil)
+		delete(p.problems, key)
+	}
+
+	if pg := p.pages[key]; pg != nil {
+		pg.sorted().moveTo(nil)
+		delete(p.pages, key)
+	}
+}

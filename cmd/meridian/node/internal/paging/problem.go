@@ -1,0 +1,132 @@
+// Package paging decides what a person is told, and when. It turns the problems that fire into one page for each cause,
+// and keeps that page open until they have all stayed away.
+//
+// It reads no clock and sends nothing. Start reading at [Pager.Step].
+package paging
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// Timing holds the delays of a Pager.
+type Timing struct {
+	Gather   time.Duration // how long a failure waits for others with the same cause
+	Standby  time.Duration // how long a place without clients must be in trouble
+	Together time.Duration // problems that begin at most this far apart fail together
+	Spread   time.Duration // for how long after its latest problem a page takes further places with the same cause
+	Linger   time.Duration // how long a problem must stay away to be over
+}
+
+// DefaultTiming holds the delays that the manual states.
+var DefaultTiming = Timing{Gather: 8 * time.Second, Standby: time.Minute, Together: 10 * time.Second, Spread: time.Minute, Linger: time.Minute}
+
+// A Problem is a firing notice, with what it takes to group it.
+type Problem struct {
+	notification.Notice
+	Group      string        // the same for problems with one cause
+	Age        time.Duration // how long it has lasted, if the Pager could not see it begin
+	Quiet      bool          // it keeps its page open, but opens none
+	Unreliable bool          // the place fails only some probes
+}
+
+// Facts answers the questions that cost too much to ask about every problem.
+type Facts interface {
+	// HasClients reports whether a place has clients, or would have some if it worked.
+	HasClients(place notification.Notice) bool
+	// Destinations lists where the clients of some places went, or returns "".
+	Destinations(places []notification.Notice) string
+	// Suspect returns the sentences about a revision that may have caused one of some problems, or "".
+	Suspect(problems []notification.Notice) string
+}
+
+// A width orders the objects that can fail.
+type width int
+
+const (
+	other width = iota
+	member
+	endpoint
+	pool
+	region
+	service
+)
+
+var widths = map[string]width{"member": member, "endpoint": endpoint, "pool": pool, "region": region, "service": service}
+
+func widthOf(key string) width {
+	kind, _, _ := strings.Cut(key, "/")
+	return widths[kind]
+}
+
+// isPlace reports whether clients can move away from an object.
+func (w width) isPlace() bool { return w >= endpoint && w <= region }
+
+// isUrgent reports whether a problem leaves clients with nowhere to go, or has had to last before it fired.
+func (w width) isUrgent() bool { return w == service || w == other }
+
+// gravity returns a number that grows with a severity.
+func gravity(severity string) int { return slices.Index(notification.Severities, severity) }
+
+// Compare orders the notices of one cause so that the first stands for them all: the gravest, and of those the widest.
+func Compare(a, b *notification.Notice) int {
+	return cmp.Or(gravity(b.Severity)-gravity(a.Severity), int(widthOf(b.Key)-widthOf(a.Key)), strings.Compare(a.Key, b.Key))
+}
+
+// A tracked is a problem that fires, or did so within Timing.Linger.
+type tracked struct {
+	Problem
+	width width
+	began time.Time // relapses keep it
+	gone  time.Time // zero while it fires
+	page  *page     // nil until it has one
+
+	news    time.Time // since when the receiver lacks news of it; zero if it has been told
+	wasDown bool      // it has been more than unreliable
+}
+
+func (t *tracked) fires() bool { return t.gone.IsZero() }
+
+// isActive reports whether a problem may open a page now.
+func (t *tracked) isActive() bool { return t.fires() && !t.Quiet }
+
+// update records that the problem fires.
+func (t *tracked) update(v Problem, now time.Time) {
+	graver := gravity(v.Severity) > gravity(t.Severity)
+	switch {
+	case t.began.IsZero():
+		t.began = now.Add(-v.Age)
+	case graver && t.page == nil:
+		t.began = now
+	case len(v.Services) > len(t.Services), !v.Unreliable && !t.wasDown:
+		t.news = cmp.Or(t.news, now)
+	}
+
+	if t.page != nil && gravity(v.Severity) > gravity(t.page.severity) {
+		t.began = now
+		t.moveTo(nil)
+	}
+
+	t.Problem, t.gone = v, time.Time{}
+	t.wasDown = t.wasDown || !v.Unreliable
+}
+
+// moveTo takes a problem from its page, and adds it to another unless that is nil.
+func (t *tracked) moveTo(to *page) {
+	if t.page != nil {
+		delete(t.page.problems, t.Key)
+	}
+
+	t.page = to
+	if to != nil {
+		to.problems[t.Key] = t
+	}
+}
+
+func byImportance(a, b *tracked) int { return Compare(&a.Notice, &b.Notice) }
+
+func byStart(a, b *tracked) int { return a.began.Compare(b.began) }
