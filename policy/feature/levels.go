@@ -61,6 +61,7 @@ const (
 	// Level 15 has a name for each of its subjects.
 	Addresses  = 15 // each address of an endpoint has verdicts of its own
 	Responsive = 15 // verdicts record how a target fails, and lastResort can be responsive
+	Pages      = 15 // the record of an open page lists its problems, and alerts have the label cause
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -19,9 +19,10 @@ type Notice struct {
 	Event    string    `json:"event"` // one of NoticeEvents
 	What     string    `json:"what"`  // "down", "up", "put", "lifted", "expired", "refused", "paused", "returning", "lost", "back", "joined", "removed", "changed", "missed-rto", or how a drill ended
 	Firing   bool      `json:"firing"`
-	Resolves bool      `json:"resolves"` // it resolves an earlier notice with the same Key
-	Severity string    `json:"severity"` // the incident's severity, also when it is resolved
-	Key      string    `json:"key"`      // identifies the incident, such as "endpoint/web-eu/a"
+	Resolves bool      `json:"resolves"`        // it resolves an earlier notice with the same Key
+	Severity string    `json:"severity"`        // the problem's severity, also when it is resolved
+	Key      string    `json:"key"`             // identifies the problem, such as "endpoint/web-eu/a"
+	Cause    string    `json:"cause,omitempty"` // the key of the widest object that fails with it, which may be its own
 	Regions  []string  `json:"regions,omitempty"`
 	Services []string  `json:"services,omitempty"`
 	Text     string    `json:"text"` // one line for a person

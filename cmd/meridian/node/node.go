@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alerting"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
@@ -134,6 +135,7 @@ type Node struct {
 	dnsReach    *dnsreach.Checker
 	delegations *delegation.Checker
 	notifier    *notify.Notifier
+	alerting    *alerting.Watcher
 	backups     *datadir.BackupScheduler
 	telemetry   telemetry
 }
@@ -237,6 +239,7 @@ func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
 	n.notifier = n.newNotifier()
 	n.connectCluster()
 	n.connectReporting()
+	n.connectAlerting()
 	n.connectZones()
 	n.registerPeerHandlers()
 	n.registerDNSHandlers()

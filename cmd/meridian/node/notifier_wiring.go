@@ -8,14 +8,14 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alerting"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -27,7 +27,11 @@ func (n *Node) newNotifier() *notify.Notifier {
 	n.registry.MustRegister(failures)
 
 	return notify.New(notify.Config{
-		Failed: failures.Inc, Yield: n.yield, Compile: n.compileForNotifier, Relay: n.relayNotification,
+		Failed: failures.Inc, Yield: n.yield,
+		Compile: func(s *policy.State) (*snapshot.Snapshot, error) { return n.alerting.Compile(s) },
+		Relay: func(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
+			return n.alerting.Relay(ctx, req)
+		},
 		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
 		Note: func(ctx context.Context, delivered map[string]uint64) error {
 			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: delivered}})
@@ -44,17 +48,13 @@ func (n *Node) newNotifier() *notify.Notifier {
 	})
 }
 
-// reportLostMembers tells the notifier which members have gone silent. It does nothing without a leader; the next
-// leader checks again. Nor does it at once after a gap: if this node was cut off, the others only seem to be silent.
-func (n *Node) reportLostMembers(s *policy.State) {
-	if s.Receivers.Len() == 0 || n.leaders.LedFor() < rpc.SilentAfter {
-		return
-	}
-	isLeader := n.leaders.LeaderID() == n.id.Get()
-	for id, age := range n.vantage.Reports.Ages() {
-		if m, ok := s.Members.Get(id); ok && id != n.id.Get() {
-			n.notifier.SetMemberLost(m.Node, time.Duration(age) > alarms.MemberLostAfter, isLeader, time.Duration(age), func() policy.FailureTolerance { return *n.vantage.FailureTolerance(n.vantage.FreshMembers()) })
-		}
+// connectAlerting creates the component that feeds the notifier. It needs the membership manager from connectCluster.
+func (n *Node) connectAlerting() {
+	n.alerting = &alerting.Watcher{
+		Notifier: n.notifier, State: n.State, Changed: n.Changed, Initial: n.journal.Initial, Dir: n.dir, Log: n.log,
+		Publisher: n.publisher, Peers: n.peers, Vantage: n.vantage, Leaders: n.leaders, Grace: time.Duration(n.cfg.Cluster.Grace),
+		Leader: n.notifyingMember, IsRemoved: n.members.IsRemoved, Cluster: n.BriefCluster, Logs: n.requests.Logs,
+		Certificates: n.Certificates, ProberStalled: func() bool { return n.stalls().Prober != nil },
 	}
 }
 
@@ -62,7 +62,7 @@ func (n *Node) reportLostMembers(s *policy.State) {
 func (n *Node) registerNotifierHandlers() {
 	n.port.Handle("notified", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.Status()) })
 	n.port.Handle("problems", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.notifier.OpenProblems()) })
-	n.port.Handle("relay-notice", n.serveRelay)
+	n.port.Handle("relay-notice", n.alerting.ServeRelay)
 	n.port.Handle("notify", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var name string
 		if err := json.Unmarshal(body, &name); err != nil {

@@ -84,7 +84,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.runReporter(workCtx) })
 	work.Go(func() error { return alarms.LogStalls(workCtx, n.log, n.stalls) })
 	work.Go(func() error {
-		n.runNotifier(workCtx)
+		n.alerting.Run(workCtx)
 		return nil
 	})
 	work.Go(func() error { return n.members.RunMaintenance(workCtx) })
@@ -171,16 +171,13 @@ func needsHandOff(s *policy.State) bool {
 // tickInterval is the period of the node's steps.
 const tickInterval = 100 * time.Millisecond
 
-// steps returns the tasks that update what changes with time alone: the leader, local drains, silent members and island
-// mode.
+// steps returns the tasks that update what changes with time alone: the leader, local drains and island mode.
 func (n *Node) steps() []timing.Step {
 	tick := func(ctx context.Context) {
 		n.members.RefreshLeader()
 		n.breakGlass.RemoveExpired(ctx)
 
-		s := n.State()
-		n.reportLostMembers(s)
-		n.upgradeTimer.Update(s, time.Now())
+		n.upgradeTimer.Update(n.State(), time.Now())
 		n.vantage.UpdateProbes()
 		n.island.Update()
 	}

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -34,6 +35,9 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 				Labels: map[string]string{"alertname": "Meridian" + strings.ToUpper(v.Event[:1]) + v.Event[1:], "cluster": cluster, "object": v.Key, "severity": v.Severity,
 					"region": strings.Join(v.Regions, ","), "service": strings.Join(v.Services, ",")},
 				Annotations: map[string]string{"summary": v.Text},
+			}
+			if v.Cause != "" {
+				a.Labels["cause"] = v.Cause
 			}
 
 			switch {
@@ -70,7 +74,7 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 // one-off events in fresh. It repeats resolutions for a while, as Prometheus does, because the first may have been
 // lost, or in the future by Alertmanager's clock.
 func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.Notice) (list []notification.Notice) {
-	now, _ := n.firing()
+	now := n.firing()
 	added := map[string]bool{}
 	add := func(v notification.Notice) {
 		if !added[v.Key] && r.Wants(&v) {
@@ -110,9 +114,9 @@ func (n *Notifier) recentlyResolved() (list []notification.Notice) {
 	return list
 }
 
-// keepLabelsLocked remembers the regions and services with which alerts open. It adds them to the recoveries in list, so
-// that those reach the same receivers. The lock must be held.
-func (n *Notifier) keepLabelsLocked(list []notification.Notice) {
+// keepLabelsLocked remembers the regions and services with which alerts open, and their causes if withCause is true. It
+// adds them to the recoveries in list, so that those reach the same receivers. The lock must be held.
+func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) {
 	merge := func(a, b []string) []string {
 		if slices.Equal(a, b) {
 			return a
@@ -124,9 +128,14 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice) {
 		v := &list[i]
 		switch first := n.opened[v.Key]; {
 		case v.Firing && !first.Firing:
-			n.opened[v.Key] = notification.Notice{Firing: true, Regions: v.Regions, Services: v.Services}
+			first = notification.Notice{Firing: true, Regions: v.Regions, Services: v.Services}
+			if withCause {
+				first.Cause = v.Cause
+			}
+			n.opened[v.Key] = first
 		case v.Resolves && first.Firing:
 			v.Regions, v.Services = merge(v.Regions, first.Regions), merge(v.Services, first.Services)
+			v.Cause = cmp.Or(first.Cause, v.Cause)
 			first.Firing, first.At = false, v.At
 			n.opened[v.Key] = first
 		}
@@ -138,14 +147,14 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice) {
 	}
 }
 
-// withFirstLabels returns a notice with the regions and services with which its alert opened. Alertmanager would take
+// withFirstLabels returns a notice with the regions, services and cause with which its alert opened. Alertmanager would take
 // other labels for another alert.
 func (n *Notifier) withFirstLabels(v notification.Notice) notification.Notice {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
 	if first, ok := n.opened[v.Key]; ok {
-		v.Regions, v.Services = first.Regions, first.Services
+		v.Regions, v.Services, v.Cause = first.Regions, first.Services, first.Cause
 	}
 	return v
 }

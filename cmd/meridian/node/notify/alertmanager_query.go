@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
@@ -14,10 +15,39 @@ import (
 // maxAlertListBytes limits the list of alerts that is read from an Alertmanager.
 const maxAlertListBytes = 32 << 20
 
-// activeAlerts asks an Alertmanager for the keys of this cluster's alerts that have not ended, silenced ones included.
-func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) (map[string]bool, error) {
+// adoptTimeout limits how long adoptCauses delays a node's first alerts.
+const adoptTimeout = 2 * time.Second
+
+// alertLabels holds the labels that are read back from an Alertmanager.
+type alertLabels struct{ Object, Cause string }
+
+// adoptCauses gives the open alerts the causes that an Alertmanager has for them. The node that opened them may have
+// seen a failure spread in other steps than this one. Without an answer, this node's causes stay.
+func (n *Notifier) adoptCauses(ctx context.Context, r *notification.Receiver) {
+	if len(n.currentAlerts(r, nil)) == 0 {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
+	defer cancel()
+	active, _ := n.activeAlerts(ctx, r)
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	for key, labels := range active {
+		if first, ok := n.opened[key]; ok {
+			first.Cause = labels.Cause
+			n.opened[key] = first
+		}
+	}
+}
+
+// activeAlerts asks an Alertmanager for this cluster's alerts that have not ended, silenced ones included. It returns
+// their labels by key.
+func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) (map[string]*alertLabels, error) {
 	// Alerts are read where they are written, with the same credentials.
-	messages, err := n.buildMessages(r, []notification.Notice{{Event: "config"}}, incidents{})
+	messages, err := n.buildMessages(r, []notification.Notice{{Event: "config"}})
 	if err != nil {
 		return nil, err
 	}
@@ -45,14 +75,14 @@ func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) (
 		return nil, fmt.Errorf("the receiver returned %d", res.StatusCode)
 	}
 
-	var alerts []struct{ Labels struct{ Object string } }
+	var alerts []struct{ Labels alertLabels }
 	if err := json.NewDecoder(io.LimitReader(res.Body, maxAlertListBytes)).Decode(&alerts); err != nil {
 		return nil, err
 	}
 
-	active := map[string]bool{}
+	active := map[string]*alertLabels{}
 	for _, a := range alerts {
-		active[a.Labels.Object] = true
+		active[a.Labels.Object] = &a.Labels
 	}
 	return active, nil
 }

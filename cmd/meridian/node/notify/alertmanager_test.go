@@ -146,7 +146,7 @@ func TestCutOffNodeDoesNotReopenAlerts(t *testing.T) {
 
 	w.notifiers = []*Notifier{leader}
 	w.setVerdicts(policy.Up, "eu/a@web")
-	leader.deliver(t.Context(), &r, leader.currentAlerts(&r, nil), incidents{})
+	leader.deliver(t.Context(), &r, leader.currentAlerts(&r, nil))
 	voice.Lost(t.Context(), View{}, time.Now().Add(time.Hour))
 
 	if got, want := slices.Sorted(slices.Values(fires())), []string{leaderlessKey, "pool/us0"}; !slices.Equal(got, want) {
@@ -167,11 +167,29 @@ func TestRestoredNamesEndTheirAlert(t *testing.T) {
 		next := old.Clone()
 		next.Clock = time.Now().UnixNano()
 		next.NameLosses.Set("1", policy.NameLoss{Index: 1, At: next.Clock, Count: 30, Restored: restored})
-		n.deliver(t.Context(), &r, n.currentAlerts(&r, diffNotices(old, next, nil, nil)), incidents{})
+		n.deliver(t.Context(), &r, n.currentAlerts(&r, diffNotices(old, next, nil, nil)))
 
 		if got := fires(); slices.Contains(got, "names-lost/1") == restored {
 			t.Errorf("restored: %v, but %q fire", restored, got)
 		}
 		old = next
+	}
+}
+
+func TestNewLeaderKeepsTheCausesAtAlertmanager(t *testing.T) {
+	url, fires := startAlertmanager(t)
+	route := &notification.Route{Events: []string{"pool"}}
+	w := newTestCluster(t, 2, notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}, Route: route})
+	stop := w.lead(w.addNotifier())
+	w.setVerdicts(policy.Down, "eu/a@web")
+	eventually(t, "it fires", func() bool { return len(fires()) == 1 })
+	stop()
+
+	joined := New(w.notifiers[0].cfg)
+	joined.ObserveState(policy.NewState(), w.State())
+	w.leadWithoutWaiting(joined)
+	eventually(t, "it is sent again", func() bool { return !joined.Status().Receivers[0].LastSuccess.IsZero() })
+	if got := fires(); len(got) != 1 {
+		t.Errorf("want the same alert, got %q", got)
 	}
 }

@@ -16,8 +16,11 @@ import (
 // maxSuspectServices is how many of a notice's services are searched for a recent change.
 const maxSuspectServices = 5
 
-// namesLost is the kind of notice about a large loss of names.
-const namesLost = "names-lost"
+// The kinds of notice about a large loss of names.
+const (
+	namesLost     = "names-lost"
+	namesRestored = "names-restored"
+)
 
 // addNameLosses adds a notice for each new large loss of names, and one for each that has been repaired.
 func (l *noticeList) addNameLosses(old, next *policy.State) {
@@ -39,7 +42,7 @@ func (l *noticeList) addNameLosses(old, next *policy.State) {
 			l.notices = append(l.notices, v)
 		}
 		if loss.Restored {
-			l.notices = append(l.notices, recovery(next, v, "names-restored", "resolved: "+text, time.Unix(0, next.Clock)))
+			l.notices = append(l.notices, recovery(next, v, namesRestored, "resolved: "+text, time.Unix(0, next.Clock)))
 		}
 	}
 }
@@ -52,7 +55,7 @@ func (n *Notifier) tellRemoved(ctx context.Context, r *notification.Receiver, ol
 
 	list := slices.DeleteFunc(l.notices, func(v notification.Notice) bool { return !r.Wants(&v) })
 	if len(list) > 0 {
-		n.deliver(ctx, r, list, incidents{})
+		n.deliver(ctx, r, list)
 		n.forgetStatus(r.Name)
 	}
 }
@@ -60,18 +63,27 @@ func (n *Notifier) tellRemoved(ctx context.Context, r *notification.Receiver, ol
 // withSuspects adds to each firing notice the change that came shortly before its problem, if there is one.
 func withSuspects(s *policy.State, list []notification.Notice) []notification.Notice {
 	suspects := assess.SuspectsIn(s)
-	for i, n := range list {
-		if !n.Firing {
+	for i, v := range list {
+		if !v.Firing {
 			continue
 		}
-
-		target := n.Key
-		if n.Event == "service" { // one key may stand for several services
-			target = ""
-		}
-		if revision, text := suspects.Before(n.At, target, n.Services[:min(len(n.Services), maxSuspectServices)]); revision != 0 {
-			list[i].Text = fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", strings.TrimSuffix(n.Text, "."), text, revision)
+		if text := describeSuspect(suspects, v); text != "" {
+			list[i].Text = strings.TrimSuffix(v.Text, ".") + ". " + text
 		}
 	}
 	return list
+}
+
+// describeSuspect returns the sentences about the change that came shortly before a problem, or "".
+func describeSuspect(suspects *assess.Suspects, v notification.Notice) string {
+	target := v.Key
+	if v.Event == "service" { // one key may stand for several services
+		target = ""
+	}
+
+	revision, text := suspects.Before(v.At, target, v.Services[:min(len(v.Services), maxSuspectServices)])
+	if revision == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s. If that is the cause: meridian undo %d", text, revision)
 }

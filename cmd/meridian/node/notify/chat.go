@@ -3,11 +3,16 @@ package notify
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
+
+// oldDiscordAPI matches the paths of the versions of Discord's API that give Retry-After in milliseconds. The URL in a
+// channel's settings has no version, and so gets version 6.
+var oldDiscordAPI = regexp.MustCompile(`^/api(/v[1-7])?/webhooks/`)
 
 // chatMessages encodes notices as one message to a webhook whose URL is a secret.
 func (n *Notifier) chatMessages(r *notification.Receiver, ref *secrets.Ref, list []notification.Notice, body any) ([]message, error) {
@@ -23,6 +28,7 @@ func (n *Notifier) chatMessages(r *notification.Receiver, ref *secrets.Ref, list
 		query := u.Query()
 		query.Set("wait", "true")
 		u.RawQuery = query.Encode()
+		u.Path = oldDiscordAPI.ReplaceAllLiteralString(u.Path, "/api/v10/webhooks/")
 		to = u.String()
 	}
 
@@ -40,28 +46,15 @@ var slackSigns = map[string]string{
 
 // slackBody returns a Slack message.
 func slackBody(list []notification.Notice) any {
-	lines := listLines(list, maxChatLines, func(v notification.Notice) string {
-		return slackSigns[label(v)] + " " + slackText(v.Text, 250)
-	})
+	const room = 3000 // characters of a section
+
+	lines := listLines(list, maxChatLines, func(v notification.Notice) string { return slackSigns[label(v)] + " " + v.Text })
+	lines = fit(lines, room, slackMarkup.Replace)
+	preview := slackMarkup.Replace(shorten(sortedByUrgency(list)[0].Text, 300)) + countOthers(list)
 
 	// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.
 	text := map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n")}
-	return map[string]any{"text": slackText(summary(list), 300), "blocks": []any{map[string]any{"type": "section", "text": text}}}
-}
-
-// slackText escapes Slack's markup in text, and cuts the result after n bytes. A section allows 3000 characters, of
-// which each escaped "&" takes five.
-func slackText(text string, n int) string {
-	var b strings.Builder
-	for _, c := range text {
-		next := slackMarkup.Replace(string(c))
-		if b.Len()+len(next) > n {
-			b.WriteString("…")
-			break
-		}
-		b.WriteString(next)
-	}
-	return b.String()
+	return map[string]any{"text": preview, "blocks": []any{map[string]any{"type": "section", "text": text}}}
 }
 
 // slackMarkup escapes the characters that Slack treats as markup.
@@ -69,9 +62,11 @@ var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // teamsBody returns a message with an Adaptive Card. A TextRun, unlike a TextBlock, is not read as Markdown.
 func teamsBody(list []notification.Notice) any {
+	const room = 4000 // a message may have 28 KB, and JSON takes up to six bytes for one
+
 	var blocks []any
-	for _, line := range listLines(list, maxChatLines, plainLine) {
-		run := map[string]any{"type": "TextRun", "text": truncate(line, 400)} // a message may have 28 KB
+	for _, line := range fit(listLines(list, maxChatLines, plainLine), room, oneLine) {
+		run := map[string]any{"type": "TextRun", "text": line}
 		blocks = append(blocks, map[string]any{"type": "RichTextBlock", "inlines": []any{run}})
 	}
 
@@ -84,11 +79,9 @@ func teamsBody(list []notification.Notice) any {
 
 // discordBody returns a Discord message that mentions nobody. Its text is a code block, where Markdown has no effect.
 func discordBody(list []notification.Notice) any {
-	const room = 1900 // of 2000 characters; the rest is for the fences, line ends and count
+	const room = 1990 // of 2000 characters; the rest is for the fences
 
-	lines := listLines(list, maxChatLines, func(v notification.Notice) string {
-		return truncate(strings.ReplaceAll(plainLine(v), "`", "'"), room/min(len(list), maxChatLines))
-	})
+	lines := fit(listLines(list, maxChatLines, plainLine), room, strings.NewReplacer("`", "'").Replace)
 	return map[string]any{
 		"content":          "```\n" + strings.Join(lines, "\n") + "\n```",
 		"allowed_mentions": map[string]any{"parse": []string{}},

@@ -25,7 +25,7 @@ func TestEveryReceiverKindIsComplete(t *testing.T) {
 			t.Errorf("add %s to Receiver.kinds", key)
 		}
 
-		_, err := n.buildMessages(&r, []notification.Notice{{Event: "config"}}, incidents{})
+		_, err := n.buildMessages(&r, []notification.Notice{{Event: "config"}})
 		if err != nil && strings.Contains(err.Error(), "of the kind") {
 			t.Errorf("add %s to buildMessages", field.Name)
 		}
@@ -40,7 +40,7 @@ func TestTeamsAndDiscordMessages(t *testing.T) {
 	list := slices.Repeat([]notification.Notice{{Severity: notification.Critical, Text: "``` @everyone " + strings.Repeat("<", 3000)}}, 25)
 
 	build := func(r notification.Receiver, into any) message {
-		messages, err := n.buildMessages(&r, list, nil)
+		messages, err := n.buildMessages(&r, list)
 		if err == nil {
 			err = json.Unmarshal(messages[0].body, into)
 		}
@@ -65,5 +65,32 @@ func TestTeamsAndDiscordMessages(t *testing.T) {
 	m = build(notification.Receiver{Teams: hook}, &teams)
 	if len(m.body) > 28_000 || len(teams.Attachments) != 1 || !strings.Contains(string(m.body), "CRITICAL: ``` @everyone") {
 		t.Errorf("want one card of at most 28 KB with the text, got %d bytes: %.300s", len(m.body), m.body)
+	}
+}
+
+func TestDiscordIsAskedInSeconds(t *testing.T) {
+	w := newTestCluster(t, 1)
+	r := &notification.Receiver{Discord: &notification.ChatReceiver{URL: secrets.Ref{Secret: "url"}}}
+	for given, want := range map[string]string{"/api": "/api/v10", "/api/v6": "/api/v10", "/api/v11": "/api/v11"} {
+		w.secrets["url"] = "https://chat.example.com" + given + "/webhooks/1/t"
+		messages, err := w.addNotifier().buildMessages(r, []notification.Notice{{}})
+		if err != nil || !strings.Contains(messages[0].url, ".com"+want+"/webhooks/1/t") {
+			t.Errorf("%s: want %s, got %+v, %v", given, want, messages, err)
+		}
+	}
+}
+
+func TestCommandsAreWholeOrAbsent(t *testing.T) {
+	const undrain, undo = "meridian undrain service/www.example.com", "meridian undo 205"
+	text := "pool é is down (to use them: " + undrain + "). " + strings.Repeat("more ", 60) + ". If that is the cause: " + undo
+
+	for n := range len(text) {
+		got := shorten(text, n)
+		if rest := strings.NewReplacer(undrain, "", undo, "").Replace(got); strings.Contains(rest, "meridian") || !utf8.ValidString(got) {
+			t.Errorf("in %d bytes, something is cut in two: %q", n, got)
+		}
+		if len(got) > n+len("…") || (n >= maxSubject && !strings.HasSuffix(got, undo)) {
+			t.Errorf("want %d bytes that end in the command, got %q", n, got)
+		}
 	}
 }

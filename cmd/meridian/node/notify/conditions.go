@@ -30,6 +30,16 @@ type condition struct {
 	text              string // details for the standard "is down" message
 	downText, upText  string // if set, they replace the standard messages
 	event             string // the event type for downText; default "pool"
+	clients           string // the end of that message: where they went
+	due               int64  // the state's clock at which time alone changes it, or 0
+	booting           bool   // of a new endpoint that has not been up yet
+
+	// These are for pages.
+	group, cause string // of a failing place: the name of its cause, and the key of the widest object in that
+	lowered      string // its present severity, if it was announced with another
+	planned      bool   // it follows from a drain
+	passes       bool   // its probes pass again, and only the flap penalty keeps it down
+	mended       bool   // it was unreliable, and is only watched for a relapse
 }
 
 // conditions holds the condition of every monitored object, by notice key.
@@ -60,12 +70,9 @@ func describeDownVotes(v policy.Verdict) string {
 
 // firing returns a notice for each condition that is down, sorted by key.
 func (conds conditions) firing(s *policy.State) (list []notification.Notice) {
-	for key, c := range conds {
-		if c.down {
-			list = append(list, c.notice(s, key))
-		}
+	for _, key := range conds.downKeys() {
+		list = append(list, conds[key].notice(s, key))
 	}
-	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
 	return withSuspects(s, list)
 }
 
@@ -73,7 +80,7 @@ func (conds conditions) firing(s *policy.State) (list []notification.Notice) {
 func (c condition) notice(s *policy.State, key string) notification.Notice {
 	event, name, _ := strings.Cut(key, "/")
 	n := notification.Notice{Event: event, What: "down", Firing: true, Severity: c.severity, Key: key, Regions: c.regions, Services: c.services,
-		Text: fmt.Sprintf("%s %s is down: %s", event, name, c.text)}
+		Cause: cmp.Or(c.cause, key), Text: fmt.Sprintf("%s %s is down: %s%s", event, name, c.text, c.clients)}
 	if !c.down {
 		n.What = "up"
 		n.Firing = false
@@ -133,10 +140,16 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 	for key, c := range nextConds {
 		before := oldConds[key]
 		graver := c.severity == notification.Critical && before.severity != notification.Critical
-		escalates := c.down && before.down && (graver || spreads(key, before, c))
+		dies := before.unreliable && !c.unreliable
+		escalates := c.down && before.down && (graver || dies || spreads(key, before, c))
+		eases := c.down && before.down && !graver && c.severity != before.severity
+		if eases {
+			c.lowered, c.severity = c.severity, before.severity
+		}
+
 		if c.down == before.down && !escalates {
-			if c.changed != before.changed || (c.down && c.severity != before.severity) {
-				c.changed, c.severity = before.changed, before.severity
+			if c.changed != before.changed || eases {
+				c.changed = before.changed
 				nextConds[key] = c
 			}
 			continue
@@ -285,13 +298,13 @@ func (l *noticeList) addDrills(old, next *policy.State) {
 func (l *noticeList) addMembers(old, next *policy.State) {
 	for id, m := range next.Members.All {
 		if !old.Members.Has(id) {
-			l.add("member", "joined", "member/"+m.Node, notification.Info, fmt.Sprintf("%s has joined", m.Node), 0)
+			l.add("member", "joined", memberKey+m.Node, notification.Info, fmt.Sprintf("%s has joined", m.Node), 0)
 		}
 	}
 
 	for id, m := range old.Members.All {
 		if !next.Members.Has(id) {
-			n := notification.Notice{Event: "member", What: "removed", Resolves: true, Severity: notification.Critical, Key: "member/" + m.Node, Text: m.Node + " was removed"}
+			n := notification.Notice{Event: "member", What: memberRemoved, Resolves: true, Severity: notification.Critical, Key: memberKey + m.Node, Text: m.Node + " was removed"}
 			l.notices = append(l.notices, stampNotice(next, n, 0))
 		}
 	}

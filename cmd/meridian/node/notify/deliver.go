@@ -2,7 +2,6 @@ package notify
 
 import (
 	"context"
-	"maps"
 	"reflect"
 	"slices"
 	"sync"
@@ -86,7 +85,8 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 	}
 }
 
-// replicateProgress periodically replicates the last index delivered to each receiver, until ctx ends.
+// replicateProgress periodically replicates the last index delivered to each receiver, until ctx ends. It also does
+// so when a condition is due to change, because only a write advances the clock of an idle state.
 func (n *Notifier) replicateProgress(ctx context.Context) {
 	tick := time.NewTicker(progressInterval)
 	defer tick.Stop()
@@ -109,9 +109,10 @@ func (n *Notifier) replicateProgress(ctx context.Context) {
 				progress[name] = index
 			}
 		}
+		due := n.condsState != nil && n.condsState.Clock+int64(time.Since(n.observedAt)) >= n.due
 		n.mu.Unlock()
 
-		if len(progress) == 0 {
+		if len(progress) == 0 && !due {
 			continue
 		}
 		if err := n.cfg.Note(ctx, progress); err != nil && ctx.Err() == nil {
@@ -120,32 +121,27 @@ func (n *Notifier) replicateProgress(ctx context.Context) {
 	}
 }
 
-// runReceiver delivers the notices after index upto to one receiver, until ctx ends.
+// runReceiver delivers the notices after an index to one receiver, until ctx ends.
 func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, lastIndex uint64) {
-	seq := n.seqAfterIndex(lastIndex)
-	open := incidents{}
-	if keys, ok := n.cfg.State().Incidents.Get(r.Name); ok {
-		for _, key := range keys {
-			open[key] = true
-		}
+	if readByPeople(r) {
+		n.newPageSender(r).run(ctx, lastIndex)
+		return
 	}
 
-	resend := time.NewTicker(resendEvery)
-	defer resend.Stop()
+	seq := n.seqAfterIndex(lastIndex)
+	var resend <-chan time.Time
+	if r.Alertmanager != nil {
+		resend = time.Tick(resendEvery)
+		n.adoptCauses(ctx, r)
+	}
 
 	for {
-		_, next, _, more := n.noticesSince(seq)
-		again := false
-		if next == seq {
+		if _, next, _, more := n.noticesSince(seq); next == seq {
 			select {
 			case <-ctx.Done():
 				return
 			case <-more:
-			case <-resend.C:
-				if r.Alertmanager == nil && len(open) == 0 {
-					continue
-				}
-				again = true
+			case <-resend:
 			}
 		}
 
@@ -153,36 +149,34 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 			return
 		}
 
-		// A notice about a member or an alarm has the newest index, and may overtake those of earlier states. Progress
-		// must not cover them, or the next leader would skip them.
-		observed := n.observed()
-		list, next, forgotten, _ := n.noticesSince(seq)
-		var index uint64
-		for i := range list {
-			index = max(index, min(list[i].Index, observed))
-		}
-
-		list = slices.DeleteFunc(list, func(v notification.Notice) bool { return !r.Wants(&v) })
-		if forgotten > 0 {
-			n.cfg.Log.Warn("notifications were dropped before they could be delivered", "receiver", r.Name, "notices", forgotten)
-		}
-
-		switch {
-		case r.Alertmanager != nil:
+		list, next, index := n.nextBatch(r, seq)
+		if r.Alertmanager != nil {
 			list = n.currentAlerts(r, list)
-		case again && len(list) == 0:
-			list = n.resolveStale(r, open, next)
 		}
-
-		if len(list) > 0 && !n.deliver(ctx, r, list, open) {
+		if len(list) > 0 && !n.deliver(ctx, r, list) {
 			return
 		}
 
 		seq = next
-		if index > 0 {
-			n.markDelivered(r.Name, index)
-		}
+		n.markDelivered(r.Name, index)
 	}
+}
+
+// nextBatch returns the notices that a receiver wants from sequence number seq on, the next sequence number, and the
+// index up to which it has all notices once it has those.
+func (n *Notifier) nextBatch(r *notification.Receiver, seq int) (list []notification.Notice, next int, index uint64) {
+	// A notice about a member or an alarm has the newest index, and may overtake those of earlier states. Progress
+	// must not cover them, or the next leader would skip them.
+	observed := n.observed()
+	list, next, forgotten, _ := n.noticesSince(seq)
+	for i := range list {
+		index = max(index, min(list[i].Index, observed))
+	}
+
+	if forgotten > 0 {
+		n.cfg.Log.Warn("notifications were dropped before they could be delivered", "receiver", r.Name, "notices", forgotten)
+	}
+	return slices.DeleteFunc(list, func(v notification.Notice) bool { return !r.Wants(&v) }), next, index
 }
 
 // sleep waits for d, and returns false if ctx ends first.
@@ -197,11 +191,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// deliver sends notices to a receiver, with retries, and updates its open incidents. It returns false if ctx ended
-// first.
-func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list []notification.Notice, open incidents) bool {
-	before := maps.Clone(open)
-	messages, err := n.buildMessages(r, list, open)
+// deliver sends notices to a receiver, with retries. It returns false if ctx ended first.
+func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list []notification.Notice) bool {
+	messages, err := n.buildMessages(r, list)
 	if err != nil {
 		n.recordDelivery(notification.Delivery{ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Status: notification.Failed, Notices: len(list), Text: summary(list), Error: err.Error()})
 		if n.cfg.Failed != nil {
@@ -210,20 +202,10 @@ func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list [
 		return true
 	}
 
-	union := maps.Clone(before) // the union, until it is known which messages arrived
-	maps.Copy(union, open)
-	if !maps.Equal(union, before) {
-		n.replicateIncidents(ctx, r, union)
-	}
-
 	for _, m := range messages {
 		if !n.sendWithRetry(ctx, r, m) {
 			return false
 		}
-	}
-
-	if !maps.Equal(open, union) {
-		n.replicateIncidents(ctx, r, open)
 	}
 	return true
 }

@@ -13,7 +13,39 @@ import (
 // Deprecated: Use [Notifier.ObserveState].
 func (n *Notifier) Saw(old, next *policy.State) { n.ObserveState(old, next) }
 
-// Deprecated: Use [Notifier.SetMemberLost].
+// SetMemberLost records that a member has become unreachable or reachable again, and adds a notice if this node leads.
+//
+// Deprecated: Pass the lost members to [Notifier.ObserveProblems], which ends those that it is not given.
+func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.Duration, tolerance func() policy.FailureTolerance) {
+	s := n.cfg.State()
+	var found *watched
+	if lost {
+		found = lostMember(node, silent, tolerance())
+		found.notice.Firing = true
+		found.notice = stampNotice(s, found.notice, 0)
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	var v notification.Notice
+	switch open := n.watched[memberKey+node]; {
+	case lost == (open != nil), s.Receivers.Len() == 0:
+		return
+	case lost:
+		v = found.notice
+		n.watched[v.Key] = found
+	default:
+		v = open.recovery(s, time.Now())
+		delete(n.watched, v.Key)
+	}
+
+	if isLeader {
+		n.appendLocked([]notification.Notice{v})
+	}
+}
+
+// Deprecated: Use [Notifier.ObserveProblems].
 func (n *Notifier) Lost(node string, lost, leads bool, silent time.Duration, spare func() policy.Spare) {
 	n.SetMemberLost(node, lost, leads, silent, spare)
 }

@@ -5,8 +5,10 @@
 // replicated, so that a new leader continues from there. A notice is delivered at least once, with the same ID each
 // time. messages.go chooses the format, and send.go makes the attempts, over HTTP or SMTP.
 //
-// Alarms, overloads, failing requests and expiring certificates are polled by the leader, and copied by the others
-// (problems.go). A node without a leader says so by itself (leaderless.go).
+// Receivers that people read get one page for each cause instead (pages.go). Package paging decides on those.
+//
+// Lost members, alarms, overloads, failing requests and expiring certificates are polled by the leader, and copied by
+// the others (problems.go). A node without a leader says so by itself (leaderless.go).
 //
 // The package reaches its node only through [Config], and knows nothing of Raft. Start reading at notifier.go.
 package notify

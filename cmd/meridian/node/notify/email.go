@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -42,12 +41,7 @@ func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.N
 
 // emailSubject names the most urgent notice, so that a recovery never hides a new problem from a mail filter.
 func emailSubject(list []notification.Notice) string {
-	urgency := []string{notification.Info, resolved, notification.Warning, notification.Critical}
-	first := slices.MaxFunc(sortedByPriority(list), func(a, b notification.Notice) int {
-		return slices.Index(urgency, label(a)) - slices.Index(urgency, label(b))
-	})
-
-	text := truncate(plainLine(first), maxSubject) + countOthers(list)
+	text := shorten(plainLine(sortedByUrgency(list)[0]), maxSubject) + countOthers(list)
 
 	// The library leaves ASCII alone, and a reader would decode what follows "=?" (RFC 2047).
 	return "[Meridian] " + strings.ReplaceAll(text, "=?", "= ?")

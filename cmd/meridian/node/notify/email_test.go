@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -182,7 +183,7 @@ func TestEmailWithExim(t *testing.T) {
 	// A deferred recipient gets the email later, and the other gets no second copy.
 	n, r := w.addNotifier(), mailReceiver(server.submission)
 	r.Email.To = append(r.Email.To, "grey@example.com")
-	n.deliver(t.Context(), &r, []notification.Notice{{Text: "down"}}, nil)
+	n.deliver(t.Context(), &r, []notification.Notice{{Text: "down"}})
 	eventually(t, "the retry succeeds", func() bool { return !n.Status().Receivers[0].LastSuccess.IsZero() })
 
 	if got := server.take(t); strings.Count(got, "\nops@example.com") != 1 || strings.Count(got, "\ngrey@example.com") != 1 {
@@ -210,7 +211,7 @@ func TestEmailKeepsTextOutOfHeaderSyntax(t *testing.T) {
 		strings.Repeat("é", 2000):              strings.Repeat("é", 70) + "…",
 	} {
 		list := []notification.Notice{{Event: "service", Resolves: true}, {Event: "endpoint", Severity: notification.Warning, Text: text}}
-		messages, err := n.buildMessages(&r, list, nil)
+		messages, err := n.buildMessages(&r, list)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -263,5 +264,22 @@ func TestBrokenMailServerFailsOneAttempt(t *testing.T) {
 				t.Errorf("want an error without the password, got %.200s", text)
 			}
 		})
+	}
+}
+
+func TestMissingGreetingNamesTheOtherTLSSetting(t *testing.T) {
+	for security, c := range map[string]struct{ reply, want string }{
+		notification.StartTLS:    {"", "--tls implicit"},
+		notification.ImplicitTLS: {"220 mail.example.com\r\n", "--tls starttls"},
+	} {
+		client, server := net.Pipe()
+		go io.Copy(io.Discard, server)
+
+		s := mailSession{receiver: &notification.EmailReceiver{}, tlsConfig: &tls.Config{ServerName: "mail.example.com"}}
+		err := s.open(limitedConn{client, strings.NewReader(c.reply)}, security)
+		client.Close()
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("with %s, want the advice %s, got %v", security, c.want, err)
+		}
 	}
 }

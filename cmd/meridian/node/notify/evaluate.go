@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -12,30 +14,37 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
+// bootGrace is how long a new endpoint that has never been up may be down without a notice.
+const bootGrace = 5 * time.Minute
+
 // evaluate turns the assessment of a snapshot into the conditions of its endpoints, pools, regions and services, and
-// adds those of database primaries and signed zones.
-func evaluate(snap *snapshot.Snapshot) conditions {
+// adds those of database primaries and signed zones. last holds the conditions of an earlier state, if there was one.
+func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	a := assess.Of(snap, 0)
-	ev := evaluation{assessment: a, snap: snap, state: snap.State, services: servicesByPool(snap.State)}
+	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: servicesByPool(snap.State), passing: map[string]int{}}
 	ev.conds = make(conditions, ev.state.Verdicts.Len()+ev.state.Pools.Len()+ev.state.Services.Len())
 
-	a.EachPlace(ev.addPlace)
+	a.EachPlace(func(p assess.Place) { ev.addPlace(p, last) })
+	ev.addCauses()
 	ev.addServices(a.SteeringOutages())
 	ev.addNames(a.NameOutages())
 	addPrimaries(ev.state, ev.services, ev.conds)
 	addSignings(ev.state, ev.conds)
-	return ev.conds
+	return ev
 }
 
-// evaluation holds what the steps of evaluate share.
+// evaluation holds what the steps of evaluate share, and its result.
 type evaluation struct {
 	snap     *snapshot.Snapshot
 	state    *policy.State
 	services map[string][]string // by pool
 	conds    conditions
+	failing  []assess.Place
+	passing  map[string]int // by place: its endpoints that only the flap penalty keeps down
 
 	assessment  *assess.Assessment
 	tracedPools int
+	hasClients  sync.Map // the results of facts.HasClients, by place and service
 }
 
 // servicesByPool returns the IDs of the services that use each pool.
@@ -70,12 +79,12 @@ func (ev *evaluation) servicesOf(pools []string) (list []string) {
 }
 
 // addPlace adds the condition of an endpoint, pool or region.
-func (ev *evaluation) addPlace(p assess.Place) {
+func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 	kind, name, _ := strings.Cut(p.Target, "/")
 	c := condition{down: p.Down, flaps: p.Flaps, since: p.Since, regions: p.Regions, services: ev.servicesOf(p.Pools)}
-	c.unmonitored = p.Unmonitored
+	c.unmonitored, c.planned = p.Unmonitored, p.Planned
 	c.severity = notification.Critical
-	if kind == "endpoint" || p.Planned {
+	if kind == "endpoint" || p.Planned || len(c.services) == 0 {
 		c.severity = notification.Warning
 	}
 
@@ -88,15 +97,52 @@ func (ev *evaluation) addPlace(p assess.Place) {
 		c.markUnreliable(kind, name, p.Incident)
 	case kind == "endpoint":
 		c.text = cmp.Or(c.tie, describeDownVotes(p.Verdict))
+		c.passes = ev.notePassing(p)
 	default:
 		c.text = cmp.Or(c.tie, ev.snap.DownDomain(p.Target), describeFailed(p))
-		if p.Planned {
+		c.passes = p.Failed > 0 && ev.passing[p.Target] == p.Failed
+		switch {
+		case p.Planned:
 			c.markPlanned()
-		} else if c.tie == "" && len(c.services) > 0 {
-			c.text += "; " + ev.describeClients(p, c.services)
+		case len(c.services) == 0:
+			c.text += "; no service uses it"
+		case c.tie == "":
+			c.clients = "; " + ev.describeClients(p, c.services)
 		}
 	}
+
+	if c.down {
+		ev.failing = append(ev.failing, p)
+	}
+	if kind == "endpoint" {
+		c.awaitBoot(p, last, ev.state)
+	}
 	ev.conds[p.Target] = c
+}
+
+// notePassing reports whether only the flap penalty keeps an endpoint down, and if so counts it in its pool and region.
+func (ev *evaluation) notePassing(endpoint assess.Place) bool {
+	if endpoint.Verdict.Waits != policy.WaitsForPenalty {
+		return false
+	}
+
+	ev.passing["pool/"+endpoint.Pools[0]]++
+	for _, region := range endpoint.Regions {
+		ev.passing["region/"+region]++
+	}
+	return true
+}
+
+// awaitBoot keeps an endpoint that was added to a working pool from being down, until it has been up or bootGrace is over.
+func (c *condition) awaitBoot(endpoint assess.Place, last conditions, s *policy.State) {
+	before, known := last[endpoint.Target]
+	if pool, ok := last["pool/"+endpoint.Pools[0]]; !known && ok && !pool.down && !pool.unmonitored {
+		before.booting, before.due = true, s.Clock+int64(bootGrace)
+	}
+
+	if before.booting && !endpoint.Up && s.Clock < before.due {
+		c.booting, c.due, c.down = true, before.due, false
+	}
 }
 
 // markUnreliable keeps the condition of an endpoint or pool open while it is in an incident, although it is not down.
@@ -108,6 +154,7 @@ func (c *condition) markUnreliable(event, name string, i policy.Incident) {
 
 	c.down, c.unreliable = true, true
 	c.since, c.event = i.Began, event
+	c.mended = !c.flaps && (!i.Impaired() || i.Recovering())
 	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, i.Text(), i.Effect())
 	c.upText = fmt.Sprintf("%s %s is reliable again", event, name)
 	if !i.Impaired() {

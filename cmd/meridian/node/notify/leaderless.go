@@ -59,7 +59,7 @@ type told struct {
 // NewLeaderless returns the node's Leaderless. open lists the receivers that an earlier process left with the alert.
 func (n *Notifier) NewLeaderless(open []string) *Leaderless {
 	l := &Leaderless{n: n, told: map[string]*told{}}
-	l.notice = notification.Notice{Event: "leader", Severity: notification.Critical, Key: leaderlessKey, At: time.Now()}
+	l.notice = notification.Notice{Event: "leader", Severity: notification.Critical, Key: leaderlessKey, Cause: leaderlessKey, At: time.Now()}
 	for _, name := range open {
 		l.told[name] = &told{ended: map[string]bool{}}
 	}
@@ -128,6 +128,9 @@ func (l *Leaderless) deliver(ctx context.Context, s *policy.State, now time.Time
 		if o == nil || now.Before(t.after) || (t.id == l.notice.ID && o.Spec.Alertmanager == nil) {
 			continue
 		}
+		if l.notice.Resolves && readByPeople(&o.Spec) && now.Sub(l.notice.At) < pageTiming.Linger {
+			continue
+		}
 
 		all.Go(func() {
 			a := l.send(ctx, &o.Spec, t)
@@ -150,7 +153,7 @@ func (l *Leaderless) deliver(ctx context.Context, s *policy.State, now time.Time
 func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told) attempt {
 	list := []notification.Notice{l.notice}
 	if r.Alertmanager != nil {
-		list[0].Services = nil // labels must be the same from every node
+		list[0].Services, list[0].Cause = nil, "" // labels must be the same from every node and release
 	}
 	if r.Alertmanager != nil && l.notice.Firing {
 		if !l.wantedBy(r) {
@@ -159,7 +162,7 @@ func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told
 		list = append(list, l.alertsToRepeat(ctx, r, t)...)
 	}
 
-	messages, err := l.n.buildMessages(r, list, incidents{})
+	messages, err := l.n.buildMessages(r, list)
 	a := attempt{err: err}
 	for i := 0; i < len(messages) && a.err == nil; i++ {
 		a = l.n.send(ctx, r, messages[i])
@@ -170,20 +173,22 @@ func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told
 // alertsToRepeat returns the open alerts that an Alertmanager should keep. This node may only be cut off from a majority
 // that goes on, and Alertmanager is then the one place where it can learn what that has resolved.
 func (l *Leaderless) alertsToRepeat(ctx context.Context, r *notification.Receiver, t *told) (list []notification.Notice) {
-	var active map[string]bool
+	var active map[string]*alertLabels
 	if len(t.repeated) > 0 {
 		active, _ = l.n.activeAlerts(ctx, r) // without an answer, every alert stays
+	} else {
+		l.n.adoptCauses(ctx, r)
 	}
 
 	// An Alertmanager without any alert, or without this node's own, may have restarted and forgotten them.
-	remembers := len(active) > 0 && (active[leaderlessKey] || !l.wantedBy(r))
+	remembers := len(active) > 0 && (active[leaderlessKey] != nil || !l.wantedBy(r))
 
 	before := t.repeated
 	t.repeated = map[string]bool{}
 	for _, v := range l.n.currentAlerts(r, nil) {
 		switch {
 		case v.Resolves, t.ended[v.ID]: // the majority may have opened it again
-		case remembers && before[v.ID] && !active[v.Key]:
+		case remembers && before[v.ID] && active[v.Key] == nil:
 			t.ended[v.ID] = true
 		default:
 			t.repeated[v.ID] = true

@@ -17,10 +17,9 @@ import (
 
 // Limits on messages, so that a mass failure causes one message and not ten thousand.
 const (
-	maxWebhookNotices    = 100 // notices listed in a webhook body
-	maxEmailLines        = 100 // notices listed in an email
-	maxChatLines         = 10  // notices shown in Slack, Teams or Discord
-	maxIncidentsPerBatch = 20  // new PagerDuty incidents; the rest share one more
+	maxWebhookNotices = 100 // notices listed in a webhook body
+	maxEmailLines     = 100 // notices listed in an email
+	maxChatLines      = 10  // notices shown in Slack, Teams or Discord
 )
 
 // message is one request to a receiver, or one email, which has neither url nor header.
@@ -32,8 +31,8 @@ type message struct {
 	notices []notification.Notice
 }
 
-// buildMessages encodes notices in a receiver's format. For PagerDuty it also updates open.
-func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice, open incidents) ([]message, error) {
+// buildMessages encodes notices in a receiver's format.
+func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice) ([]message, error) {
 	cluster := n.cfg.State().Cluster.ID
 	switch {
 	case r.Webhook != nil:
@@ -51,7 +50,7 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 		if err != nil {
 			return nil, err
 		}
-		return n.pagerDutyMessages(r, key, list, cluster, open)
+		return pagerDutyMessages(r, key, list, cluster)
 	case r.Alertmanager != nil:
 		authorization, err := n.secret(r.Alertmanager.Authorization)
 		if err != nil {
@@ -148,9 +147,20 @@ func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
-// listLines formats up to limit notices, most important first, and adds a line that counts any others.
+// sortedByUrgency is like sortedByPriority, but a recovery or a warning never comes before a graver problem.
+func sortedByUrgency(list []notification.Notice) []notification.Notice {
+	urgency := []string{notification.Critical, notification.Warning, resolved, notification.Info}
+
+	list = sortedByPriority(list)
+	slices.SortStableFunc(list, func(a, b notification.Notice) int {
+		return slices.Index(urgency, label(a)) - slices.Index(urgency, label(b))
+	})
+	return list
+}
+
+// listLines formats up to limit notices, most urgent first, and adds a line that counts any others.
 func listLines(list []notification.Notice, limit int, format func(notification.Notice) string) (lines []string) {
-	for _, v := range sortedByPriority(list)[:min(len(list), limit)] {
+	for _, v := range sortedByUrgency(list)[:min(len(list), limit)] {
 		lines = append(lines, format(v))
 	}
 
@@ -158,12 +168,4 @@ func listLines(list []notification.Notice, limit int, format func(notification.N
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	return lines
-}
-
-// truncate cuts s after n bytes, keeping it valid UTF-8, and then adds an ellipsis.
-func truncate(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	return strings.ToValidUTF8(s[:n], "") + "…"
 }

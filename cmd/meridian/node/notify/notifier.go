@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -27,7 +28,7 @@ type Config struct {
 	Secret func(name string) (string, error)
 	Note   func(ctx context.Context, delivered map[string]uint64) error // replicates the last index delivered to each receiver
 	Check  func(netip.AddrPort) error                                   // returns nil if the address may be contacted
-	// Incidents replicates the keys of a receiver's open incidents.
+	// Incidents replicates the records of a receiver's open pages.
 	Incidents func(ctx context.Context, receiver string, keys []string) error
 	Allow     []netip.Prefix // hosts to which plain HTTP may go
 	Log       *slog.Logger
@@ -51,7 +52,10 @@ type Notifier struct {
 	more       chan struct{}         // closed when notices are added
 	conds      conditions            // of the newest state; nil while there is no receiver
 	condsState *policy.State
-	lost       map[string]notification.Notice // unreachable members, by key
+	observedAt time.Time                      // when condsState arrived
+	evaluated  *evaluation                    // that conds come from
+	downKeys   []string                       // of conds
+	due        int64                          // conds.nextDue
 	watched    map[string]*watched            // problems that must last to fire or resolve, by key
 	opened     map[string]notification.Notice // by key: the labels of each open or recently resolved alert
 	deliveries []notification.Delivery        // newest last
@@ -63,7 +67,7 @@ type Notifier struct {
 func New(cfg Config) *Notifier {
 	return &Notifier{
 		cfg: cfg, more: make(chan struct{}),
-		lost: map[string]notification.Notice{}, watched: map[string]*watched{}, opened: map[string]notification.Notice{},
+		watched: map[string]*watched{}, opened: map[string]notification.Notice{},
 		delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{},
 	}
 }
@@ -110,34 +114,34 @@ func (n *Notifier) Follow(ctx context.Context, initial *policy.State, changed fu
 func (n *Notifier) ObserveState(old, next *policy.State) {
 	if next.Receivers.Len() == 0 {
 		n.mu.Lock()
-		n.conds, n.condsState = nil, nil
+		n.conds, n.condsState, n.evaluated = nil, nil, nil
 		n.mu.Unlock()
 		return
 	}
 
 	n.mu.Lock()
-	oldConds := n.conds
+	oldConds, ev, due := n.conds, n.evaluated, n.due
 	n.mu.Unlock()
 	if oldConds == nil && old.Receivers.Len() == 0 { // there was no receiver before, or this node has just started
-		conds := n.evaluate(next, conditions{})
+		conds, ev := n.evaluate(next, conditions{})
 		open := diffConditions(next, nil, conds)
 
 		n.mu.Lock()
-		n.conds, n.condsState = conds, next
+		n.setConditionsLocked(next, conds, ev)
 		n.dropEndedLabelsLocked()
-		n.keepLabelsLocked(open)
+		n.keepLabelsLocked(open, false) // an earlier release may have opened them
 		n.mu.Unlock()
 		return
 	}
 
 	if oldConds == nil {
-		oldConds = n.evaluate(old, conditions{})
+		oldConds, _ = n.evaluate(old, conditions{})
 	}
 
 	nextConds := oldConds.withSignings(old, next)
-	outdated := n.condsState == nil || oldConds.outdated(old, next)
+	outdated := n.condsState == nil || next.Clock >= due || oldConds.outdated(old, next)
 	if outdated {
-		nextConds = n.evaluate(next, nextConds)
+		nextConds, ev = n.evaluate(next, nextConds)
 	}
 
 	var before, after conditions // most states, such as those of load reports, leave nothing to compare
@@ -149,12 +153,28 @@ func (n *Notifier) ObserveState(old, next *policy.State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	n.conds, n.condsState = nextConds, next
+	if after != nil {
+		n.setConditionsLocked(next, nextConds, ev)
+	}
+	n.condsState, n.observedAt = next, time.Now()
+
+	for _, v := range list {
+		if v.What == memberRemoved {
+			delete(n.watched, v.Key)
+		}
+	}
 	n.appendLocked(list) // under the same lock, so conditions and notices stay consistent
 }
 
-// evaluate returns the conditions of a state, or last if it cannot be compiled. The publisher raises the alarm for that.
-func (n *Notifier) evaluate(s *policy.State, last conditions) (conds conditions) {
+// setConditionsLocked makes the conditions of a state the current ones. The lock must be held.
+func (n *Notifier) setConditionsLocked(s *policy.State, conds conditions, ev *evaluation) {
+	n.conds, n.condsState, n.evaluated, n.observedAt = conds, s, ev, time.Now()
+	n.downKeys, n.due = conds.downKeys(), conds.nextDue(s.Clock)
+}
+
+// evaluate returns the conditions of a state and their evaluation, or last and nil if it cannot be compiled. The
+// publisher raises the alarm for that.
+func (n *Notifier) evaluate(s *policy.State, last conditions) (conds conditions, ev *evaluation) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			n.cfg.Log.Error("cannot assess a state for notifications", "index", s.Index, "panic", cause)
@@ -169,9 +189,11 @@ func (n *Notifier) evaluate(s *policy.State, last conditions) (conds conditions)
 
 	snap, err := compile(s)
 	if err != nil {
-		return last
+		return last, nil
 	}
-	return evaluate(snap)
+
+	ev = evaluate(snap, last)
+	return ev.conds, ev
 }
 
 // observed returns the index up to which all notices have been derived.
@@ -198,7 +220,7 @@ func (n *Notifier) appendLocked(list []notification.Notice) {
 		return
 	}
 
-	n.keepLabelsLocked(list)
+	n.keepLabelsLocked(list, n.condsState != nil && n.condsState.Feature >= feature.Pages)
 	n.notices = append(n.notices, list...)
 	if over := len(n.notices) - maxNotices; over > maxNotices/4 { // trim in batches
 		n.notices = append(n.notices[:0:0], n.notices[over:]...)
@@ -207,48 +229,6 @@ func (n *Notifier) appendLocked(list []notification.Notice) {
 
 	close(n.more)
 	n.more = make(chan struct{})
-}
-
-// SetMemberLost records that a member has become unreachable or reachable again, and adds a notice if this node leads. spare
-// returns the cluster's remaining failure tolerance.
-func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.Duration, tolerance func() policy.FailureTolerance) {
-	s := n.cfg.State()
-	key := "member/" + node
-
-	n.mu.Lock()
-	_, was := n.lost[key]
-	n.mu.Unlock()
-	if was == lost || s.Receivers.Len() == 0 {
-		return
-	}
-
-	v := notification.Notice{Event: "member", What: "lost", Firing: true, Severity: notification.Critical, Key: key}
-	if lost {
-		v.Text = fmt.Sprintf("%s has not responded for %v; %s", node, silent.Round(time.Second), tolerance())
-	}
-	if !lost {
-		v.What = "back"
-		v.Firing = false
-		v.Resolves = true
-		v.Text = node + " is responding again"
-	}
-
-	v = stampNotice(s, v, 0)
-	if now := time.Now().UTC(); !lost && now.After(v.At) { // the state's clock is that of the last change
-		v.At = now
-	}
-
-	n.mu.Lock()
-	if lost {
-		n.lost[key] = v
-	} else {
-		delete(n.lost, key)
-	}
-	n.mu.Unlock()
-
-	if isLeader {
-		n.add(v)
-	}
 }
 
 // LeaderChanged adds a notice that this node has replaced before as the leader.
@@ -283,13 +263,10 @@ func (n *Notifier) seqAfterIndex(index uint64) int {
 	return n.first + len(n.notices)
 }
 
-// firing returns a notice for every current problem. known is false if this node has not evaluated a state yet.
-func (n *Notifier) firing() (list []notification.Notice, known bool) {
+// firing returns a notice for every current problem.
+func (n *Notifier) firing() (list []notification.Notice) {
 	n.mu.Lock()
 	pic, of := n.conds, n.condsState
-	for _, v := range n.lost {
-		list = append(list, v)
-	}
 	n.mu.Unlock()
 
 	for _, p := range n.OpenProblems() {
@@ -298,7 +275,7 @@ func (n *Notifier) firing() (list []notification.Notice, known bool) {
 	if of != nil {
 		list = append(list, pic.firing(of)...)
 	}
-	return list, of != nil
+	return list
 }
 
 // markDelivered records that a receiver has been sent the notices up to index.

@@ -17,13 +17,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
 func TestMain(m *testing.M) {
@@ -31,6 +35,7 @@ func TestMain(m *testing.M) {
 	initialBackoff = 10 * time.Millisecond
 	maxBackoff = 20 * time.Millisecond
 	resendEvery = 200 * time.Millisecond
+	pageTiming = paging.Timing{Together: time.Minute}
 	os.Exit(m.Run())
 }
 
@@ -89,6 +94,12 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 		w.apply(change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: []byte{1}}})
 	}
 
+	zone, _, err := zonefile.Parse(strings.NewReader(webtest.Zone), dnszone.MustName("example.com"), "", zonefile.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.apply(change.PutZone{Zone: zone})
+
 	c := policy.Config{Regions: []policy.Region{{Name: "us"}, {Name: "eu"}}, Monitors: []monitor.Monitor{{Name: "web", TCP: &monitor.TCPCheck{Port: 80}}}}
 	for i := 0; i < endpoints; i++ {
 		pool, region := fmt.Sprintf("us%d", i/200), "us"
@@ -100,7 +111,12 @@ func newTestCluster(t *testing.T, endpoints int, receivers ...notification.Recei
 	}
 
 	c.Pools = append(c.Pools, policy.Pool{Name: "eu", Region: "eu", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("203.0.113.1")}}})
-	c.Notifications = receivers
+	svc := policy.Service{Name: dnszone.MustName(www)}
+	for _, p := range c.Pools {
+		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: p.Name}})
+	}
+
+	c.Services, c.Notifications = []policy.Service{svc}, receivers
 	w.apply(change.PutConfig{Config: c})
 	return w
 }
@@ -266,7 +282,7 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 
 	w.setVerdicts(policy.Down, all...)
 	eventually(t, "both are notified", func() bool {
-		return strings.Contains(allBodies(hook), "endpoint/us") && strings.Contains(allBodies(duty), "/many")
+		return strings.Contains(allBodies(hook), "endpoint/us") && strings.Contains(allBodies(duty), "/region/us")
 	})
 
 	var body webhookBody
@@ -276,12 +292,12 @@ func TestAMassFailureIsOneMessage(t *testing.T) {
 	if k := body.Notices[0].Key; k != "region/us" { // the most important event
 		t.Errorf("the first is %s", k)
 	}
-	if got := len(duty.received()); got != maxIncidentsPerBatch+1 {
+	if got := len(duty.received()); got != 1 {
 		t.Errorf("%d incidents", got)
 	}
 
 	w.setVerdicts(policy.Up, all...)
-	eventually(t, "all incidents end", func() bool { return strings.Count(allBodies(duty), `"resolve"`) == maxIncidentsPerBatch+1 })
+	eventually(t, "all incidents end", func() bool { return strings.Count(allBodies(duty), `"resolve"`) == 1 })
 }
 
 func TestPagerDutyTriggersAndResolves(t *testing.T) {
@@ -449,7 +465,7 @@ func TestNonHealthEvents(t *testing.T) {
 	n.LeaderChanged("ns2", 7)
 	w.apply(change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "ap"}}}, Merge: true})
 
-	for _, want := range []string{`"what":"put"`, `"what":"lifted"`, `"what":"joined"`, "ns2 has not responded for 12s; can lose 1 more voter (beyond that, changes are blocked); if one more vantage is lost, verdicts are frozen", "ns2 is responding again", "ns1 is the new leader (term 7), replacing ns2", "the configuration changed (revision"} {
+	for _, want := range []string{`"what":"put"`, `"what":"lifted"`, `"what":"joined"`, "ns2 has not responded for 12s. Clients still get answers", "ns2 is responding again", "ns1 is the new leader (term 7), replacing ns2", "the configuration changed (revision"} {
 		eventually(t, want, func() bool { return strings.Contains(allBodies(p), want) })
 	}
 

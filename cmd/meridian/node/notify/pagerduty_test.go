@@ -90,39 +90,16 @@ func checkIDs(from, to int) (list []string) {
 	return list
 }
 
-// TestEachIncidentIsResolved fails thirty endpoints in batches, and recovers them at once.
-func TestEachIncidentIsResolved(t *testing.T) {
-	d, w := newPagerDutyCluster(t, 40)
-	w.lead(w.addNotifier())
-	for i := 0; i < 30; i += 10 {
-		w.setVerdicts(policy.Down, checkIDs(i, i+10)...)
-		eventually(t, "incidents begin", func() bool { return len(d.incidents()) == i+10 })
-	}
-	w.setVerdicts(policy.Up, checkIDs(0, 30)...)
-	eventually(t, "all of them end", func() bool { return len(d.incidents()) == 0 })
-}
-
-// TestNewLeaderResolvesIncidents checks that a new leader resolves its predecessor's incidents, including the overflow
-// incident.
 func TestNewLeaderResolvesIncidents(t *testing.T) {
 	d, w := newPagerDutyCluster(t, 60)
-	first, second := w.addNotifier(), w.addNotifier()
-	stop := w.lead(first)
+	stop := w.lead(w.addNotifier())
 	w.setVerdicts(policy.Down, checkIDs(0, 50)...)
-	eventually(t, "incidents begin", func() bool { return len(d.incidents()) == maxIncidentsPerBatch+1 })
-	stop()
-	stop = w.lead(second)
-	w.setVerdicts(policy.Up, checkIDs(0, 49)...)
-	eventually(t, "most of them end", func() bool { return len(d.incidents()) == 1 })
-	w.setVerdicts(policy.Up, checkIDs(49, 50)...)
-	eventually(t, "the last one ends", func() bool { return len(d.incidents()) == 0 })
+	eventually(t, "an incident begins", func() bool { return len(d.incidents()) == 1 })
 
-	w.setVerdicts(policy.Down, checkIDs(0, 50)...)
-	eventually(t, "incidents begin again", func() bool { return len(d.incidents()) == maxIncidentsPerBatch+1 })
 	stop()
 	w.setVerdicts(policy.Up, checkIDs(0, 50)...)
 	w.leadWithoutWaiting(w.addNotifier()) // a notifier that saw none of the changes
-	eventually(t, "all of them end", func() bool { return len(d.incidents()) == 0 })
+	eventually(t, "it ends", func() bool { return len(d.incidents()) == 0 })
 }
 
 // TestLongNamesGetSeparateIncidents uses keys that differ only after the length limit.
@@ -131,7 +108,6 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 	long := strings.Repeat(strings.Repeat("x", 62)+".", 3) + strings.Repeat("y", 50)
 	n := w.addNotifier()
 	r, _ := w.State().Receivers.Get("duty")
-	open := incidents{}
 	post := func(resolves bool) {
 		t.Helper()
 		var list []notification.Notice
@@ -139,7 +115,7 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 			list = append(list, notification.Notice{Event: "service", Key: "service/" + long + end + ".example.com", Firing: !resolves, Resolves: resolves, Severity: notification.Critical,
 				Text: strings.Repeat("é", 1024), Services: []string{long}, At: time.Unix(1, 0)})
 		}
-		if !n.deliver(t.Context(), &r.Spec, list, open) {
+		if !n.deliver(t.Context(), &r.Spec, list) {
 			t.Fatal("not notified")
 		}
 	}
@@ -150,7 +126,7 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 	}
 
 	post(true)
-	if len(d.incidents()) != 0 || len(open) != 0 {
-		t.Errorf("%q %v", d.incidents(), open)
+	if len(d.incidents()) != 0 {
+		t.Errorf("%q", d.incidents())
 	}
 }

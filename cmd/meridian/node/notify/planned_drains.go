@@ -2,6 +2,7 @@ package notify
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -11,7 +12,7 @@ import (
 
 // markPlanned lowers a failure to a warning, so that it pages nobody, because it follows from a drain.
 func (c *condition) markPlanned() {
-	c.severity = notification.Warning
+	c.severity, c.planned = notification.Warning, true
 	c.text += " (expected during a drain)"
 }
 
@@ -31,6 +32,17 @@ func (conds conditions) outdated(old, next *policy.State) bool {
 		}
 	}
 	return false
+}
+
+// nextDue returns the first time after now, on the state's clock, at which a condition changes by itself, or math.MaxInt64.
+func (conds conditions) nextDue(now int64) int64 {
+	due := int64(math.MaxInt64)
+	for _, c := range conds {
+		if c.due > now {
+			due = min(due, c.due)
+		}
+	}
+	return due
 }
 
 // DescribeControlEnd returns the words that complete "drain of region/eu ..." for a control that is no longer in s, such as

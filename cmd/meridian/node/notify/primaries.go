@@ -1,11 +1,13 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.
@@ -19,6 +21,7 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
 			add("primary", primary.Lost != 0 && !assess.InSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
 				fmt.Sprintf("pool %s: %s", name, primary.DescribeVacancy()), now)
+			conds.awaitElection(s, name, primary)
 		}
 
 		add("primaries", primary.Alarmed, primary.Contested, notification.Critical,
@@ -31,4 +34,19 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 		add("handover", drained && (h.Told || (h.Phase == policy.HandoverWaiting && h.Problem != "")), h.At, notification.Warning,
 			fmt.Sprintf("pool %s: its primary %s is drained but still receives writes: %s", name, h.From, problem), now)
 	}
+}
+
+// awaitElection lowers a missing primary to a warning while a promotion may be under way, unless that server has failed.
+func (conds conditions) awaitElection(s *policy.State, pool string, primary policy.Primary) {
+	due := primary.Lost + int64(safety.PrimaryGrace)
+	if primary.Lost == 0 || s.Clock >= due {
+		return
+	}
+
+	c := conds["primary/"+pool]
+	c.due = due
+	if !conds[policy.EndpointID(pool, cmp.Or(primary.Endpoint, primary.Before))].down {
+		c.severity = notification.Warning
+	}
+	conds["primary/"+pool] = c
 }

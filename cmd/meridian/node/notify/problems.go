@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,6 +27,10 @@ type Problems struct {
 	Requests     []assess.Finding // about endpoints that fail most of their requests
 	Addresses    []assess.AddressFinding
 	Certificates []policy.SeenCertificate // those that are about to expire
+
+	Lost    map[string]time.Duration // by lost member: how long it has been silent
+	Unheard []string                 // the members without a current report, which have not come back if they were lost
+	Spare   policy.FailureTolerance  // of the members that are left
 }
 
 // watched is a problem that fires, or may soon.
@@ -33,6 +38,22 @@ type watched struct {
 	notice    notification.Notice // Firing is set once it has been announced
 	witnesses []string            // the members that report it, the checks that saw the certificate, or the endpoints that log it
 	since     time.Time           // when it appeared or, if it fires, when it went; otherwise zero
+}
+
+// hold returns how long a problem must last to fire, and be gone to resolve. A lost member has been silent long enough.
+func (w *watched) hold() time.Duration {
+	if w.notice.What == memberLost {
+		return 0
+	}
+	return holdFor
+}
+
+// recovery returns the notice that resolves a problem at a time.
+func (w *watched) recovery(s *policy.State, at time.Time) notification.Notice {
+	if w.notice.What == memberLost {
+		return recovery(s, w.notice, "back", strings.TrimPrefix(w.notice.Key, memberKey)+" is responding again", at)
+	}
+	return recovery(s, w.notice, "up", "resolved: "+w.notice.Text, at)
 }
 
 // ownEvents lists the critical alarms that have an event of their own.
@@ -65,6 +86,10 @@ func (p Problems) byCause(conds conditions) map[string]*watched {
 			more[key]++
 		}
 		return found[key]
+	}
+
+	for node, silent := range p.Lost {
+		found[memberKey+node] = lostMember(node, silent, p.Spare)
 	}
 
 	for _, alarm := range p.Alarms {
@@ -129,7 +154,6 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 	found := p.byCause(n.conds)
 	for key, w := range found {
 		if n.watched[key] == nil {
-			w.since = now
 			n.watched[key] = w
 		}
 		n.watched[key].witnesses = w.witnesses
@@ -145,22 +169,27 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 		if endpoint, ok := strings.CutPrefix(key, addressesKey); ok {
 			unknown = n.conds[endpoint].down // the address has not recovered; the others have failed too
 		}
+		if node, ok := strings.CutPrefix(key, memberKey); ok {
+			unknown = slices.Contains(p.Unheard, node)
+		}
 
+		w.since = cmp.Or(w.since, now)
 		switch {
 		case !w.notice.Firing && !present:
 			delete(n.watched, key)
+		case w.notice.What == memberLost && memberOf(s, key) == nil: // the notice of its removal resolves it
+			delete(n.watched, key)
 		case w.notice.Firing && (present || unknown):
 			w.since = time.Time{}
-		case w.since.IsZero():
-			w.since = now
-		case now.Sub(w.since) < holdFor:
+		case now.Sub(w.since) < w.hold():
 		case present:
 			w.notice = stampNotice(s, found[key].notice, w.since.UnixNano())
 			w.notice.Firing, w.since = true, time.Time{}
+			w.notice.Cause = cmp.Or(n.conds.failedRegionOf(s, key), key)
 			list = append(list, w.notice)
 		default:
 			delete(n.watched, key)
-			list = append(list, recovery(s, w.notice, "up", "resolved: "+w.notice.Text, w.since))
+			list = append(list, w.recovery(s, w.since))
 		}
 	}
 	n.appendLocked(list)
@@ -230,7 +259,7 @@ func (n *Notifier) AdoptProblems(open []OpenProblem, now time.Time) {
 
 	for key, w := range before {
 		if n.watched[key] == nil && w.notice.Firing {
-			fresh = append(fresh, recovery(s, w.notice, "up", "resolved: "+w.notice.Text, now))
+			fresh = append(fresh, w.recovery(s, now))
 		}
 	}
 	n.appendLocked(fresh)

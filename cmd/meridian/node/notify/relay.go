@@ -52,7 +52,7 @@ func (n *Notifier) Relay(ctx context.Context, req RelayRequest) (reply RelayRepl
 	}
 
 	// Every message to a receiver has the same URL and credentials.
-	messages, err := n.buildMessages(&o.Spec, []notification.Notice{{Event: "config", Firing: true}}, incidents{})
+	messages, err := n.buildMessages(&o.Spec, []notification.Notice{{Event: "config", Firing: true}})
 	if err != nil {
 		return reply, err
 	}

@@ -12,7 +12,7 @@ import (
 // savedAlerts holds what a node cannot derive from the state again after a restart.
 type savedAlerts struct {
 	Problems []OpenProblem                  `json:"problems,omitempty"`
-	Labels   map[string]notification.Notice `json:"labels,omitempty"` // of the alerts that would open with others now
+	Labels   map[string]notification.Notice `json:"labels,omitempty"` // with which the alerts opened
 }
 
 // Save returns the data for [Notifier.Restore]. It is the same for as long as the open alerts are.
@@ -21,10 +21,7 @@ func (n *Notifier) Save() []byte {
 
 	n.mu.Lock()
 	for key, first := range n.opened {
-		if !first.Firing {
-			continue
-		}
-		if c := n.conds[key]; c.down && !(slices.Equal(c.regions, first.Regions) && slices.Equal(c.services, first.Services)) {
+		if first.Firing {
 			saved.Labels[key] = first
 		}
 	}

@@ -190,7 +190,7 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 			break
 		}
 
-		messages, err := n.buildMessages(&o.Spec, []notification.Notice{one}, incidents{})
+		messages, err := n.buildMessages(&o.Spec, []notification.Notice{one})
 		if err != nil {
 			return fail(err)
 		}

@@ -49,7 +49,7 @@ func TestRelapseContinuesTheIncidentAndDeathPages(t *testing.T) {
 	s.step(setFailures(policy.Up, policy.StateProbation, 100))
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0))
 	s.step(setFailures(policy.Down, policy.StateUnreliable, 0)) // it may be chance
-	s.step(func(s *policy.State) { s.Clock += int64(15 * time.Second) }, "region/us down")
+	s.step(func(s *policy.State) { s.Clock += int64(15 * time.Second) }, "pool/us down", "region/us down")
 }
 
 func TestUnreliableCheckDoesNotHideAnotherOnesOutage(t *testing.T) {
@@ -71,5 +71,5 @@ func TestUnreliableCheckDoesNotHideAnotherOnesOutage(t *testing.T) {
 
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
 	s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down")
-	s.step(setOther(policy.Down), "region/us down", "service/www.example.com down")
+	s.step(setOther(policy.Down), "pool/us down", "region/us down", "service/www.example.com down")
 }

@@ -275,14 +275,13 @@ func scrape(snap *snapshot.Snapshot) string {
 // pages returns the keys of the critical notices that fire once a snapshot has lasted.
 func pages(snap *snapshot.Snapshot) map[string]bool {
 	n := New(Config{State: func() *policy.State { return snap.State }})
-	n.conds, n.condsState = evaluate(snap), snap.State
+	n.conds, n.condsState = evaluate(snap, nil).conds, snap.State
 	for _, after := range []time.Duration{0, holdFor} {
 		n.ObserveProblems(Problems{Overloads: assess.Of(snap, 0).Overloads()}, webtest.Start.Add(after))
 	}
 
 	keys := map[string]bool{}
-	list, _ := n.firing()
-	for _, v := range list {
+	for _, v := range n.firing() {
 		keys[v.Key] = v.Severity == notification.Critical
 	}
 	return keys

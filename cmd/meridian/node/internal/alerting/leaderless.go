@@ -1,0 +1,68 @@
+package alerting
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
+	"github.com/meridian-gtm/meridian/policy/assess"
+)
+
+const leaderlessInterval = 2 * time.Second
+
+// leaderlessFile lists the receivers that this node has told that it has no leader. Regaining one often takes a restart.
+const leaderlessFile = "no-leader"
+
+// watchLeader tells the receivers when this node has had no leader for cluster.grace, and when it has one again.
+func (w *Watcher) watchLeader(ctx context.Context) {
+	data, _ := os.ReadFile(w.Dir.Path(leaderlessFile)) // it rarely exists
+	saved := strings.Fields(string(data))
+	voice := w.Notifier.NewLeaderless(saved)
+
+	_ = timing.Every(ctx, leaderlessInterval, func() {
+		switch without := w.Leaders.Leaderless(); {
+		case w.State().Receivers.Len() == 0:
+		case without == 0, w.IsRemoved():
+			voice.Found(ctx, time.Now())
+		case without >= w.Grace:
+			voice.Lost(ctx, w.ownView(), time.Now())
+		}
+
+		if open := voice.Open(); !slices.Equal(open, saved) {
+			saved = open
+			if err := w.Dir.Write(leaderlessFile, []byte(strings.Join(open, "\n"))); err != nil {
+				w.Log.Warn("cannot record the alert about the missing leader; after a restart, resolve it by hand", "error", err)
+			}
+		}
+	})
+}
+
+// ownView returns what is wrong for this node's clients. It calls no service down if it distrusts its own probes.
+func (w *Watcher) ownView() (view notify.View) {
+	snap := w.Publisher.Snapshot()
+	if snap == nil {
+		return view
+	}
+
+	a := assess.WithLogs(snap, time.Now().UnixNano(), w.Logs())
+	for _, f := range a.RequestFailures() {
+		view.Failing = append(view.Failing, f.Target)
+	}
+	for _, f := range a.Overloads() {
+		view.Overloaded = append(view.Overloaded, f.Target)
+	}
+	if w.ProberStalled() || w.Vantage.References.Abstaining() {
+		return view
+	}
+
+	for _, o := range a.Outages() {
+		if o.Down() && !o.Planned {
+			view.Down = append(view.Down, o.Detail.Service)
+		}
+	}
+	return view
+}

@@ -1,0 +1,53 @@
+package alerting
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+const (
+	relayTimeout     = 15 * time.Second // for one node's attempt at a receiver
+	mailRelayTimeout = 50 * time.Second // the same for a mail server
+)
+
+// Relay asks the other nodes in turn to send a message, until the receiver responds to one.
+func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (reply notify.RelayReply, err error) {
+	timeout := relayTimeout
+	if o := w.State().Receivers.Ref(req.Receiver); o != nil && o.Spec.Email != nil {
+		timeout = mailRelayTimeout
+	}
+
+	err = errors.New("no other node can be reached")
+	fresh := w.Vantage.FreshMembers()
+	for _, m := range find.Nodes(w.State(), w.Peers.Self()) {
+		if err != nil && fresh(m.ID) {
+			ctx, cancel := context.WithTimeout(ctx, timeout)
+			err = w.Peers.Call(ctx, m.Cluster, "relay-notice", req, &reply)
+			cancel()
+		}
+	}
+	return reply, err
+}
+
+// ServeRelay sends a message for the leader.
+func (w *Watcher) ServeRelay(ctx context.Context, from string, body []byte) ([]byte, error) {
+	var req notify.RelayRequest
+	if err := json.Unmarshal(body, &req); err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	}
+	if from != w.Leaders.LeaderID() {
+		return nil, apierr.Errorf(apierr.Unavailable, "this node sends notifications only for its leader")
+	}
+
+	reply, err := w.Notifier.Relay(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(reply)
+}

@@ -1,0 +1,68 @@
+package notify
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// Limits on the work for the text of one page.
+const (
+	maxPageTraces   = 50 // services whose clients are followed
+	maxPageSuspects = 20 // problems for which the audit log is searched
+)
+
+// facts implements paging.Facts for one state.
+type facts struct {
+	evaluation *evaluation // nil if no state could be compiled
+	conds      conditions
+	state      *policy.State
+}
+
+func (f facts) HasClients(place notification.Notice) bool {
+	if f.evaluation == nil {
+		return true
+	}
+
+	return slices.ContainsFunc(place.Services, func(id string) bool {
+		key := [2]string{place.Key, id}
+		has, known := f.evaluation.hasClients.Load(key)
+		if !known {
+			has = f.evaluation.assessment.HasClients(place.Key, id)
+			f.evaluation.hasClients.Store(key, has)
+		}
+		return has.(bool)
+	})
+}
+
+func (f facts) Destinations(places []notification.Notice) string {
+	if f.evaluation == nil {
+		return ""
+	}
+
+	var sites []snapshot.Site
+	left := maxPageTraces
+	for _, p := range places {
+		for _, id := range p.Services[:min(len(p.Services), left)] {
+			left--
+			sites = append(sites, f.evaluation.assessment.MovedTo(assess.Place{Target: p.Key}, id)...)
+		}
+	}
+	return siteNames(sites, places[0].Regions)
+}
+
+func (f facts) Suspect(problems []notification.Notice) string {
+	suspects := assess.SuspectsIn(f.state)
+	for _, v := range problems[:min(len(problems), maxPageSuspects)] {
+		if !f.conds[v.Key].down {
+			continue // it has ended, and its text names its suspect
+		}
+		if text := describeSuspect(suspects, v); text != "" {
+			return text
+		}
+	}
+	return ""
+}

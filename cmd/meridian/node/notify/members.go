@@ -1,0 +1,65 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// The kinds of notice about a member that is gone.
+const (
+	memberLost    = "lost"
+	memberRemoved = "removed"
+)
+
+// memberKey precedes a member's name in the key of its notices.
+const memberKey = "member/"
+
+// lostMember returns the problem of a member that has been silent for some time.
+func lostMember(node string, silent time.Duration, spare policy.FailureTolerance) *watched {
+	text := fmt.Sprintf("%s has not responded for %v. %s", node, silent.Round(time.Second), describeSpare(spare))
+	v := notification.Notice{Key: memberKey + node, Event: "member", What: memberLost, Severity: notification.Critical, Text: text}
+	return &watched{notice: v, witnesses: []string{node}}
+}
+
+// describeSpare says what the loss of members means for clients.
+func describeSpare(spare policy.FailureTolerance) string {
+	const fine = "Clients still get answers, and still leave servers that fail"
+	switch {
+	case spare.Vantages < 0:
+		return "Clients still get answers, but too few members probe, so clients may be left on servers that fail"
+	case spare.Voters <= 0:
+		return fine + ". If another node is lost, failovers take longer and changes are blocked"
+	case spare.Vantages == 0:
+		return fine + ". If another member is lost, they may be left on such servers"
+	}
+	return fine + ", even if another member is lost"
+}
+
+// memberOf returns the member that a notice's key is about, or nil.
+func memberOf(s *policy.State, key string) *policy.Member {
+	if node, ok := strings.CutPrefix(key, memberKey); ok {
+		for _, m := range s.Members.Refs {
+			if m.Node == node {
+				return m
+			}
+		}
+	}
+	return nil
+}
+
+// failedRegionOf returns the key of a member's region if that has failed too, and otherwise "".
+func (conds conditions) failedRegionOf(s *policy.State, key string) string {
+	m := memberOf(s, key)
+	if m == nil {
+		return ""
+	}
+
+	if c := conds["region/"+m.Region]; c.down && c.severity == notification.Critical {
+		return "region/" + m.Region
+	}
+	return ""
+}

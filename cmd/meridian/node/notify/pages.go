@@ -1,0 +1,167 @@
+package notify
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// pageTiming holds the delays of pages, which tests shorten.
+var pageTiming = paging.DefaultTiming
+
+// recordTimeout limits how long a page waits for its record to be replicated.
+const recordTimeout = 5 * time.Second
+
+// readByPeople reports whether a receiver gets one page for each cause, instead of a notice for each object.
+func readByPeople(r *notification.Receiver) bool { return r.Webhook == nil && r.Alertmanager == nil }
+
+// A pageSender delivers to one receiver that people read.
+type pageSender struct {
+	n        *Notifier
+	receiver *notification.Receiver
+	pager    *paging.Pager
+	recorded []string // the records of its open pages, as last replicated
+	started  bool     // the pager has seen the problems once
+}
+
+func (n *Notifier) newPageSender(r *notification.Receiver) *pageSender {
+	records, _ := n.cfg.State().Incidents.Get(r.Name)
+	return &pageSender{n: n, receiver: r, pager: paging.New(pageTiming, records), recorded: records}
+}
+
+// run delivers the pages, and the events after an index, until ctx ends.
+func (ps *pageSender) run(ctx context.Context, lastIndex uint64) {
+	n := ps.n
+	seq := n.seqAfterIndex(lastIndex)
+	for sleep(ctx, batchWindow) {
+		if n.observed() == 0 {
+			continue // an open page must not end because nothing is known
+		}
+
+		fresh, next, index := n.nextBatch(ps.receiver, seq)
+		if list := ps.step(fresh, time.Now()); len(list) > 0 {
+			ps.record(ctx, paging.WithKeys(ps.recorded, ps.pager.Keys()))
+			if !n.deliver(ctx, ps.receiver, list) {
+				return
+			}
+		}
+
+		if ps.fullRecords() {
+			ps.record(ctx, ps.pager.Records())
+		} else {
+			ps.record(ctx, ps.pager.Keys())
+		}
+
+		seq = next
+		n.markDelivered(ps.receiver.Name, index)
+	}
+}
+
+// step returns what to send, given the notices that the receiver wants since the last step.
+func (ps *pageSender) step(fresh []notification.Notice, now time.Time) []notification.Notice {
+	all, facts := ps.n.currentProblems(now)
+	events, missed := ps.sortOut(fresh)
+
+	var firing []paging.Problem
+	for _, v := range all {
+		if ps.started {
+			v.Age = 0
+		}
+		if v, ok := ps.route(v, facts.conds[v.Key]); ok {
+			firing = append(firing, v)
+			delete(missed, v.Key)
+		}
+	}
+	for _, v := range missed {
+		v.Services = ps.ownServices(v.Services)
+		firing = append(firing, v)
+	}
+
+	ps.started = true
+	list := slices.DeleteFunc(ps.pager.Step(firing, facts, now), func(v notification.Notice) bool {
+		return !v.Firing && !v.Resolves && !ps.receiver.Wants(&v)
+	})
+
+	for _, v := range fresh {
+		if v.Resolves {
+			ps.pager.Recovered(v)
+		}
+	}
+	return append(list, events...)
+}
+
+// sortOut returns the notices that need no page, and by key the problems that began and ended among the others. Those
+// happened while the receiver was unreachable, or while the leader changed.
+func (ps *pageSender) sortOut(fresh []notification.Notice) (events []notification.Notice, missed map[string]paging.Problem) {
+	began := map[string]notification.Notice{}
+	missed = map[string]paging.Problem{}
+	for _, v := range fresh {
+		switch first, ok := began[v.Key]; {
+		case v.Firing:
+			began[v.Key] = v
+		case v.What == memberRemoved:
+			ps.pager.Drop(v.Key)
+			events = append(events, v)
+		case !v.Resolves, v.What == namesRestored:
+			events = append(events, v)
+		case ok:
+			missed[v.Key] = paging.Problem{Notice: first, Group: groupOf(first, first.Cause), Age: max(missed[v.Key].Age, v.At.Sub(first.At))}
+		}
+	}
+	return events, missed
+}
+
+// route returns a problem as the receiver sees it, and whether it sees it at all. c is its condition, if it has one.
+func (ps *pageSender) route(v paging.Problem, c condition) (paging.Problem, bool) {
+	wanted := ps.receiver.Wants(&v.Notice)
+
+	// A problem has not ended because it was drained, or because it has become too grave for the route.
+	if !wanted && (c.planned || v.Severity == notification.Critical) {
+		before := v.Notice
+		before.Severity = notification.Warning
+		if c.planned {
+			before.Severity = notification.Critical
+		}
+		wanted, v.Quiet = ps.receiver.Wants(&before), true
+	}
+
+	v.Services = ps.ownServices(v.Services)
+	return v, wanted
+}
+
+// ownServices returns those of some services that the receiver's route selects.
+func (ps *pageSender) ownServices(services []string) []string {
+	route := ps.receiver.Route
+	if route == nil || len(route.Services) == 0 {
+		return services
+	}
+
+	return slices.DeleteFunc(slices.Clone(services), func(id string) bool {
+		return !slices.ContainsFunc(route.Services, func(name dnszone.Name) bool { return name.String() == id })
+	})
+}
+
+// fullRecords reports whether every node can read the records of pages. Older ones expect only keys, and only for PagerDuty.
+func (ps *pageSender) fullRecords() bool { return ps.n.cfg.State().Feature >= feature.Pages }
+
+// record replicates the records of the open pages if they have changed. If that fails and this node loses leadership
+// before the next call, a page may have to be resolved by hand.
+func (ps *pageSender) record(ctx context.Context, records []string) {
+	if slices.Equal(records, ps.recorded) || (ps.receiver.PagerDuty == nil && !ps.fullRecords()) {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
+	defer cancel()
+
+	if err := ps.n.cfg.Incidents(ctx, ps.receiver.Name, records); err != nil {
+		ps.n.cfg.Log.Debug("could not replicate the open pages", "receiver", ps.receiver.Name, "error", err)
+		return
+	}
+	ps.recorded = records
+}
