@@ -24,7 +24,8 @@ func SuspectsIn(s *policy.State) *Suspects {
 
 // Before returns the latest revision that changed a target shortly before its trouble began, and a sentence that names
 // it. The target is a region, pool, endpoint or service, or "" for the services, where a change to what has failed goes
-// first. The revision is 0 if there is none, or if undoing it could not help: it only created things, or was a repair.
+// first. The revision is 0 if there is none, or if undoing it could not help: it only created things, changed
+// only settings that cannot cause a failure, or was a repair.
 func (x *Suspects) Before(began time.Time, target string, services []string) (revision uint64, text string) {
 	if target == "" || strings.HasPrefix(target, "service/") {
 		for _, id := range services {

@@ -11,17 +11,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // suspectWindow is how long after a change trouble may begin and still be attributed to it.
 const suspectWindow = 10 * time.Minute
-
-// A poolEdit tells what the latest change of a pool did.
-type poolEdit struct {
-	whole     bool            // it changed the pool's own settings, or at least half of its endpoints
-	endpoints map[string]bool // those that are new or changed
-}
 
 // A search collects the recent revisions that concern one target.
 type search struct {
@@ -68,10 +63,16 @@ func (q search) edits(number uint64) map[string]json.RawMessage {
 	return r.before
 }
 
-// addObject adds the revision of an object, if that modified it.
-func (q search) addObject(kind, name string, number uint64) {
-	if q.edits(number)[kind+"/"+name] != nil {
-		q.found[number] = kind + " " + name
+// addObject adds the revision of an object, if that modified the part of it that risky returns.
+func addObject[T any](q search, kind, name string, o *policy.Object[T], risky func(T) any) {
+	before := q.edits(o.Rev)[kind+"/"+name]
+	if before == nil {
+		return
+	}
+
+	var old T
+	if json.Unmarshal(before, &old) != nil || encode(risky(old)) != encode(risky(o.Spec)) {
+		q.found[o.Rev] = kind + " " + name
 	}
 }
 
@@ -95,12 +96,21 @@ func (q search) addPool(name, endpoint string) {
 	for i := range o.Spec.Endpoints {
 		if e := &o.Spec.Endpoints[i]; endpoint == "" || e.Name == endpoint {
 			monitors, _ := o.Spec.MonitorsOf(e).Names()
-			for _, monitor := range monitors {
-				if m := q.state.Monitors.Ref(monitor); m != nil {
-					q.addObject("monitor", monitor, m.Rev)
+			for _, name := range monitors {
+				if m := q.state.Monitors.Ref(name); m != nil {
+					q.addMonitor(m, timedOut(q.state.Verdicts.Ref(policy.CheckID(&o.Spec, e, name))))
 				}
 			}
 		}
+	}
+}
+
+// addMonitor adds the revision of a monitor, if that changed how it probes. Its timeout counts only if slow is true.
+func (q search) addMonitor(o *policy.Object[monitor.Monitor], slow bool) {
+	addObject(q, "monitor", o.Spec.Name, o, probingOf)
+	if slow {
+		timeout := o.Spec.WithDefaults().Timeout
+		addObject(q, "monitor", o.Spec.Name, o, func(m monitor.Monitor) any { return m.WithDefaults().Timeout > timeout })
 	}
 }
 
@@ -130,9 +140,9 @@ func (q search) addService(id string) {
 		return
 	}
 
-	q.addObject("service", id, o.Rev)
+	addObject(q, "service", id, o, steeringOf)
 	if t := q.state.Templates.Ref(o.Spec.Steer.Template); t != nil {
-		q.addObject("template", t.Spec.Name, t.Rev)
+		addObject(q, "template", t.Spec.Name, t, func(t policy.Template) any { return t.Steer })
 	}
 	for pool := range q.state.PoolsOf(&o.Spec) {
 		q.addPool(pool, "")
@@ -145,6 +155,7 @@ func (q search) addService(id string) {
 		}
 
 		if owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name); hidden {
+			addObject(q, "service", id, o, func(svc policy.Service) any { return svc.Owners() })
 			for _, set := range owner.RRsets {
 				if _, ok := q.edits(z.Rev)[fmt.Sprintf("rrset/%s/%d", at, set.Type)]; ok {
 					q.found[z.Rev] = "the records of " + at.String()
@@ -152,36 +163,4 @@ func (q search) addService(id string) {
 			}
 		}
 	}
-}
-
-// editOf compares a pool with its value before its latest change.
-func (x *Suspects) editOf(pool *policy.Pool, before json.RawMessage) poolEdit {
-	edit, known := x.pools[pool.Name]
-	var old policy.Pool
-	if known || json.Unmarshal(before, &old) != nil {
-		return edit
-	}
-
-	encode := func(v any) string {
-		text, _ := json.Marshal(v) // the state holds nothing else
-		return string(text)
-	}
-	had := map[string]bool{}
-	for _, e := range old.Endpoints {
-		had[encode(e)] = true
-	}
-
-	old.Endpoints = pool.Endpoints
-	sameSettings := encode(old) == encode(*pool)
-	edit.endpoints = map[string]bool{}
-	for _, e := range pool.Endpoints {
-		if !sameSettings || !had[encode(e)] {
-			edit.endpoints[e.Name] = true
-		}
-	}
-
-	kept := len(pool.Endpoints) - len(edit.endpoints)
-	edit.whole = 2*kept <= max(len(had), len(pool.Endpoints))
-	x.pools[pool.Name] = edit
-	return edit
 }

@@ -2,13 +2,17 @@ package notify
 
 import (
 	"fmt"
+	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestNoticesNameARecentChange(t *testing.T) {
@@ -18,7 +22,7 @@ func TestNoticesNameARecentChange(t *testing.T) {
 	w.apply(change.PutObject{Config: policy.Config{Pools: []policy.Pool{scaled}}})
 
 	pool := w.State().Pools.Ref("eu").Spec
-	pool.MinAvailable.Count = 1
+	pool.Endpoints = []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("203.0.113.2")}}
 	w.apply(change.PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
 
 	s := w.State()
@@ -38,6 +42,37 @@ func TestNoticesNameARecentChange(t *testing.T) {
 		conds := conditions{c.key: {down: true, since: s.Clock + int64(c.after)}}
 		if text := conds.firing(s)[0].Text; strings.Contains(text, "meridian undo") != c.named {
 			t.Errorf("%s, down %v after the change: got %q, want an undo command: %v", c.key, c.after, text, c.named)
+		}
+	}
+}
+
+func TestOnlyAChangeThatCanFailIsSuspected(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit      func(*policy.Config)
+		suspected bool
+	}{
+		"ttl":          {func(c *policy.Config) { c.Services[0].TTL = &policy.TTL{Max: 20, Min: 20} }, false},
+		"interval":     {func(c *policy.Config) { c.Monitors[0].Interval = units.Duration(time.Second) }, false},
+		"rise":         {func(c *policy.Config) { c.Monitors[0].Rise = 5 }, false},
+		"label":        {func(c *policy.Config) { c.Pools[0].Endpoints[0].Labels = map[string]string{"team": "a"} }, false},
+		"minAvailable": {func(c *policy.Config) { c.Pools[0].MinAvailable.Count = 1 }, false},
+		"port":         {func(c *policy.Config) { c.Monitors[0].TCP = &monitor.TCPCheck{Port: 81} }, true},
+		"tree":         {func(c *policy.Config) { c.Services[0].Steer = policy.Steering{Pool: "eu"} }, true},
+	} {
+		w := newTestCluster(t, 1, webhookTo(newFakeReceiver(t)))
+		n, s := w.addNotifier(), w.State()
+		config := policy.Config{
+			Services: []policy.Service{s.Services.Ref(www).Spec},
+			Monitors: []monitor.Monitor{s.Monitors.Ref("web").Spec},
+			Pools:    []policy.Pool{s.Pools.Ref("eu").Spec},
+		}
+		config.Pools[0].Endpoints = slices.Clone(config.Pools[0].Endpoints)
+		c.edit(&config)
+
+		w.apply(change.PutConfig{Config: config, Merge: true})
+		w.setVerdicts(policy.Down, "us0/e0@web", "eu/a@web")
+		if got := noticesOf(n, "service/"+www); len(got) != 1 || strings.Contains(got[0].Text, "meridian undo") != c.suspected {
+			t.Errorf("after a new %s, want a suspect: %v; got %+v", name, c.suspected, got)
 		}
 	}
 }
