@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -60,11 +61,7 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 	clock := time.Unix(0, f.state.Clock).Add(elapsed)
 	for _, key := range down {
 		if c := f.conds[key]; !c.mended {
-			c.severity, c.clients = cmp.Or(c.lowered, c.severity), ""
-			v := c.notice(f.state, key)
-			list = append(list, paging.Problem{
-				Notice: v, Group: groupOf(v, c.group), Age: max(0, clock.Sub(v.At)), Quiet: c.passes, Unreliable: c.unreliable,
-			})
+			list = append(list, c.problem(f.state, key, clock))
 		}
 	}
 
@@ -73,6 +70,17 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 		list = append(list, paging.Problem{Notice: p.Notice, Group: groupOf(p.Notice, region), Age: max(0, now.Sub(p.At))})
 	}
 	return list, f
+}
+
+// problem returns a condition that is down as a problem for pages, at a time on the state's clock. A page says by itself
+// where the clients went.
+func (c condition) problem(s *policy.State, key string, clock time.Time) paging.Problem {
+	c.severity, c.clients = cmp.Or(c.lowered, c.severity), ""
+	v := c.notice(s, key)
+	if c.probeError != "" && !c.planned {
+		v.Text += " (" + c.probeError + ")"
+	}
+	return paging.Problem{Notice: v, Group: groupOf(v, c.group), Age: max(0, clock.Sub(v.At)), Quiet: c.passes, Unreliable: c.unreliable}
 }
 
 // downKeys returns the keys of the conditions that are down, sorted.

@@ -36,6 +36,7 @@ type condition struct {
 
 	// These are for pages.
 	group, cause string // of a failing place: the name of its cause, and the key of the widest object in that
+	probeError   string // of one endpoint of a pool, region or service
 	lowered      string // its present severity, if it was announced with another
 	planned      bool   // it follows from a drain
 	passes       bool   // its probes pass again, and only the flap penalty keeps it down

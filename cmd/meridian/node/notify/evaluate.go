@@ -21,7 +21,7 @@ const bootGrace = 5 * time.Minute
 // adds those of database primaries and signed zones. last holds the conditions of an earlier state, if there was one.
 func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	a := assess.Of(snap, 0)
-	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: servicesByPool(snap.State), passing: map[string]int{}}
+	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: servicesByPool(snap.State), probes: map[string]probeSummary{}}
 	ev.conds = make(conditions, ev.state.Verdicts.Len()+ev.state.Pools.Len()+ev.state.Services.Len())
 
 	a.EachPlace(func(p assess.Place) { ev.addPlace(p, last) })
@@ -40,7 +40,7 @@ type evaluation struct {
 	services map[string][]string // by pool
 	conds    conditions
 	failing  []assess.Place
-	passing  map[string]int // by place: its endpoints that only the flap penalty keeps down
+	probes   map[string]probeSummary // by pool and region
 
 	assessment  *assess.Assessment
 	tracedPools int
@@ -97,10 +97,12 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 		c.markUnreliable(kind, name, p.Incident)
 	case kind == "endpoint":
 		c.text = cmp.Or(c.tie, describeDownVotes(p.Verdict))
-		c.passes = ev.notePassing(p)
+		c.passes = p.Verdict.Waits == policy.WaitsForPenalty
+		ev.addProbes(p, c.passes)
 	default:
 		c.text = cmp.Or(c.tie, ev.snap.DownDomain(p.Target), describeFailed(p))
-		c.passes = p.Failed > 0 && ev.passing[p.Target] == p.Failed
+		c.passes = p.Failed > 0 && ev.probes[p.Target].passing == p.Failed
+		c.probeError = ev.probes[p.Target].sample
 		switch {
 		case p.Planned:
 			c.markPlanned()
@@ -120,17 +122,27 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 	ev.conds[p.Target] = c
 }
 
-// notePassing reports whether only the flap penalty keeps an endpoint down, and if so counts it in its pool and region.
-func (ev *evaluation) notePassing(endpoint assess.Place) bool {
-	if endpoint.Verdict.Waits != policy.WaitsForPenalty {
-		return false
+// probeSummary sums up the probes of a place's endpoints that are down.
+type probeSummary struct {
+	passing int    // those that only the flap penalty keeps down
+	sample  string // one of their errors
+}
+
+// addProbes adds an endpoint that is down to the summaries of its pool and region.
+func (ev *evaluation) addProbes(endpoint assess.Place, passes bool) {
+	places := []string{"pool/" + endpoint.Pools[0]}
+	for _, region := range endpoint.Regions {
+		places = append(places, "region/"+region)
 	}
 
-	ev.passing["pool/"+endpoint.Pools[0]]++
-	for _, region := range endpoint.Regions {
-		ev.passing["region/"+region]++
+	for _, place := range places {
+		sum := ev.probes[place]
+		sum.sample = cmp.Or(sum.sample, snapshot.BallotError(endpoint.Verdict.Ballots))
+		if passes {
+			sum.passing++
+		}
+		ev.probes[place] = sum
 	}
-	return true
 }
 
 // awaitBoot keeps an endpoint that was added to a working pool from being down, until it has been up or bootGrace is over.

@@ -307,7 +307,7 @@ func TestPagerDutyTriggersAndResolves(t *testing.T) {
 	n := w.addNotifier()
 	w.lead(n)
 	w.setVerdicts(policy.Down, "eu/a@web")
-	eventually(t, "a trigger", func() bool { return len(p.received()) == 1 })
+	eventually(t, "a trigger", func() bool { return strings.Contains(allBodies(p), "is down (connection refused)") })
 	w.setVerdicts(policy.Up, "eu/a@web")
 	eventually(t, "a resolve", func() bool { return len(p.received()) == 2 })
 

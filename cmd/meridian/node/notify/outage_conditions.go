@@ -31,6 +31,7 @@ func (ev *evaluation) addServices(outages []*assess.Outage) {
 			urgent = urgent || (pool.down && pool.severity == notification.Critical)
 			flaps = flaps || pool.flaps
 			c.text = cmp.Or(pool.tie, c.text)
+			c.probeError = cmp.Or(c.probeError, pool.probeError)
 			c.since = max(c.since, pool.since)
 			c.regions = union(c.regions, pool.regions)
 		}
