@@ -49,7 +49,7 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 	open := n.OpenProblems()
 
 	n.mu.Lock()
-	f := facts{evaluation: n.evaluated, conds: n.conds, state: n.condsState}
+	f := facts{evaluation: n.evaluated, conds: n.conds, state: n.condsState, log: n.cfg.Log}
 	down, elapsed := n.downKeys, now.Sub(n.observedAt)
 	n.mu.Unlock()
 

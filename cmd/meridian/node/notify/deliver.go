@@ -153,7 +153,7 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 		if r.Alertmanager != nil {
 			list = n.currentAlerts(r, list)
 		}
-		if len(list) > 0 && !n.deliver(ctx, r, list) {
+		if len(list) > 0 && !n.deliver(ctx, r, list) && ctx.Err() != nil {
 			return
 		}
 
@@ -191,7 +191,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// deliver sends notices to a receiver, with retries. It returns false if ctx ended first.
+// deliver sends notices to a receiver, with retries, and reports whether it accepted them all.
 func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list []notification.Notice) bool {
 	messages, err := n.buildMessages(r, list)
 	if err != nil {
@@ -199,13 +199,12 @@ func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list [
 		if n.cfg.Failed != nil {
 			n.cfg.Failed()
 		}
-		return true
+		return false
 	}
 
+	accepted := true
 	for _, m := range messages {
-		if !n.sendWithRetry(ctx, r, m) {
-			return false
-		}
+		accepted = ctx.Err() == nil && n.sendWithRetry(ctx, r, m) && accepted
 	}
-	return true
+	return accepted
 }

@@ -108,6 +108,8 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 			c.markPlanned()
 		case len(c.services) == 0:
 			c.text += "; no service uses it"
+		case !ev.probes[p.Target].matters && p.Failed == p.All:
+			c.markPlanned()
 		case c.tie == "":
 			c.clients = "; " + ev.describeClients(p, c.services)
 		}
@@ -125,6 +127,7 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 // probeSummary sums up the probes of a place's endpoints that are down.
 type probeSummary struct {
 	passing int    // those that only the flap penalty keeps down
+	matters bool   // some are neither drained nor in an unused pool
 	sample  string // one of their errors
 }
 
@@ -138,6 +141,7 @@ func (ev *evaluation) addProbes(endpoint assess.Place, passes bool) {
 	for _, place := range places {
 		sum := ev.probes[place]
 		sum.sample = cmp.Or(sum.sample, snapshot.BallotError(endpoint.Verdict.Ballots))
+		sum.matters = sum.matters || (!endpoint.Planned && len(ev.services[endpoint.Pools[0]]) > 0)
 		if passes {
 			sum.passing++
 		}

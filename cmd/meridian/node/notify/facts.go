@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"log/slog"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -20,25 +21,38 @@ type facts struct {
 	evaluation *evaluation // nil if no state could be compiled
 	conds      conditions
 	state      *policy.State
+	log        *slog.Logger
 }
 
-func (f facts) HasClients(place notification.Notice) bool {
+// survive logs a panic in the evaluation of a service, so that the page is still sent. It must be deferred.
+func (f facts) survive() {
+	if cause := recover(); cause != nil {
+		f.log.Error("cannot follow the clients for a page", "index", f.state.Index, "panic", cause)
+	}
+}
+
+func (f facts) HasClients(place notification.Notice) (has bool) {
+	defer f.survive()
+
+	has = true // unless it is known not to
 	if f.evaluation == nil {
-		return true
+		return has
 	}
 
 	return slices.ContainsFunc(place.Services, func(id string) bool {
 		key := [2]string{place.Key, id}
-		has, known := f.evaluation.hasClients.Load(key)
+		result, known := f.evaluation.hasClients.Load(key)
 		if !known {
-			has = f.evaluation.assessment.HasClients(place.Key, id)
-			f.evaluation.hasClients.Store(key, has)
+			result = f.evaluation.assessment.HasClients(place.Key, id)
+			f.evaluation.hasClients.Store(key, result)
 		}
-		return has.(bool)
+		return result.(bool)
 	})
 }
 
 func (f facts) Destinations(places []notification.Notice) string {
+	defer f.survive()
+
 	if f.evaluation == nil {
 		return ""
 	}

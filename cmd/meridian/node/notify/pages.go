@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
@@ -24,6 +23,7 @@ func readByPeople(r *notification.Receiver) bool { return r.Webhook == nil && r.
 type pageSender struct {
 	n        *Notifier
 	receiver *notification.Receiver
+	services map[string]bool // that its route lists
 	pager    *paging.Pager
 	recorded []string // the records of its open pages, as last replicated
 	started  bool     // the pager has seen the problems once
@@ -31,7 +31,13 @@ type pageSender struct {
 
 func (n *Notifier) newPageSender(r *notification.Receiver) *pageSender {
 	records, _ := n.cfg.State().Incidents.Get(r.Name)
-	return &pageSender{n: n, receiver: r, pager: paging.New(pageTiming, records), recorded: records}
+	ps := &pageSender{n: n, receiver: r, services: map[string]bool{}, pager: paging.New(pageTiming, records), recorded: records}
+	if r.Route != nil {
+		for _, name := range r.Route.Services {
+			ps.services[name.String()] = true
+		}
+	}
+	return ps
 }
 
 // run delivers the pages, and the events after an index, until ctx ends.
@@ -45,18 +51,16 @@ func (ps *pageSender) run(ctx context.Context, lastIndex uint64) {
 
 		fresh, next, index := n.nextBatch(ps.receiver, seq)
 		if list := ps.step(fresh, time.Now()); len(list) > 0 {
-			ps.record(ctx, paging.WithKeys(ps.recorded, ps.pager.Keys()))
-			if !n.deliver(ctx, ps.receiver, list) {
-				return
+			ps.record(ctx, list)
+			if n.deliver(ctx, ps.receiver, list) {
+				ps.pager.Sent(list)
 			}
 		}
-
-		if ps.fullRecords() {
-			ps.record(ctx, ps.pager.Records())
-		} else {
-			ps.record(ctx, ps.pager.Keys())
+		if ctx.Err() != nil {
+			return
 		}
 
+		ps.record(ctx, nil)
 		seq = next
 		n.markDelivered(ps.receiver.Name, index)
 	}
@@ -118,6 +122,11 @@ func (ps *pageSender) sortOut(fresh []notification.Notice) (events []notificatio
 
 // route returns a problem as the receiver sees it, and whether it sees it at all. c is its condition, if it has one.
 func (ps *pageSender) route(v paging.Problem, c condition) (paging.Problem, bool) {
+	v.Services = ps.ownServices(v.Services)
+	if len(ps.services) > 0 && len(v.Services) == 0 {
+		return v, false
+	}
+
 	wanted := ps.receiver.Wants(&v.Notice)
 
 	// A problem has not ended because it was drained, or because it has become too grave for the route.
@@ -129,30 +138,29 @@ func (ps *pageSender) route(v paging.Problem, c condition) (paging.Problem, bool
 		}
 		wanted, v.Quiet = ps.receiver.Wants(&before), true
 	}
-
-	v.Services = ps.ownServices(v.Services)
 	return v, wanted
 }
 
 // ownServices returns those of some services that the receiver's route selects.
-func (ps *pageSender) ownServices(services []string) []string {
-	route := ps.receiver.Route
-	if route == nil || len(route.Services) == 0 {
+func (ps *pageSender) ownServices(services []string) (own []string) {
+	if len(ps.services) == 0 {
 		return services
 	}
 
-	return slices.DeleteFunc(slices.Clone(services), func(id string) bool {
-		return !slices.ContainsFunc(route.Services, func(name dnszone.Name) bool { return name.String() == id })
-	})
+	for _, id := range services {
+		if ps.services[id] {
+			own = append(own, id)
+		}
+	}
+	return own
 }
 
-// fullRecords reports whether every node can read the records of pages. Older ones expect only keys, and only for PagerDuty.
-func (ps *pageSender) fullRecords() bool { return ps.n.cfg.State().Feature >= feature.Pages }
-
-// record replicates the records of the open pages if they have changed. If that fails and this node loses leadership
-// before the next call, a page may have to be resolved by hand.
-func (ps *pageSender) record(ctx context.Context, records []string) {
-	if slices.Equal(records, ps.recorded) || (ps.receiver.PagerDuty == nil && !ps.fullRecords()) {
+// record replicates the records of the pages if they have changed, given the notices that are about to be sent. If that
+// fails and this node loses leadership before the next call, a page may have to be resolved by hand.
+func (ps *pageSender) record(ctx context.Context, unsent []notification.Notice) {
+	full := ps.n.cfg.State().Feature >= feature.Pages // older nodes expect only keys, and only for PagerDuty
+	records := ps.pager.Records(unsent, full)
+	if slices.Equal(records, ps.recorded) || (ps.receiver.PagerDuty == nil && !full) {
 		return
 	}
 

@@ -18,9 +18,10 @@ import (
 // to euN and then to apN.
 type shift struct {
 	*scenario
-	sender *pageSender
-	seq    int
-	open   map[string]string // the texts of the pages, by key
+	sender  *pageSender
+	seq     int
+	refuses bool              // the receiver accepts nothing
+	open    map[string]string // the texts of the pages, by key
 }
 
 func newShift(t *testing.T, services int, route notification.Route) *shift {
@@ -57,7 +58,8 @@ var onlyCritical = notification.Route{Severities: []string{notification.Critical
 
 // elect replaces the leader with one that knows only some records.
 func (s *shift) elect(records []string) {
-	s.sender = &pageSender{n: s.n, receiver: s.sender.receiver, pager: paging.New(paging.DefaultTiming, records)}
+	s.sender = s.n.newPageSender(s.sender.receiver)
+	s.sender.pager = paging.New(paging.DefaultTiming, records)
 }
 
 func (s *shift) now() time.Time { return time.Unix(0, s.state.Clock) }
@@ -97,7 +99,13 @@ func (s *shift) pass(seconds int) (got []string) {
 
 		var fresh []notification.Notice
 		fresh, s.seq, _ = s.n.nextBatch(s.sender.receiver, s.seq)
-		for _, v := range s.sender.step(fresh, s.now()) {
+		list := s.sender.step(fresh, s.now())
+		if s.refuses {
+			continue
+		}
+
+		s.sender.pager.Sent(list)
+		for _, v := range list {
 			got = append(got, s.receive(v)+v.Key)
 		}
 	}
@@ -159,6 +167,11 @@ func TestEachTeamGetsItsPage(t *testing.T) {
 	s = newShift(t, 12, notification.Route{Events: []string{"pool"}})
 	s.set(policy.Down, "us", 0, 12)
 	s.wait(9, "+pool/us0")
+
+	s = newShift(t, 12, notification.Route{Services: []dnszone.Name{dnszone.MustName("app3.example.com")}})
+	s.set(policy.Down, "us", 0, 12)
+	s.wait(9, "+region/us")
+	s.says("region/us", "This affects app3.example.com")
 }
 
 func TestWorseNewsHasItsOwnPage(t *testing.T) {
@@ -189,11 +202,14 @@ func TestRemainsOfAFailureKeepItsPage(t *testing.T) {
 	s.wait(100, "~region/us")
 	s.says("region/us", "pool us11 is down")
 
-	s.elect(s.sender.pager.Records())
+	s.elect(s.sender.pager.Records(nil, true))
 	s.wait(100)
 
 	s.set(policy.Down, "us", 0, 11)
-	s.wait(9, "+region/us#2")
+	s.n.ObserveProblems(Problems{Lost: map[string]time.Duration{"ns1": 11 * time.Second}}, s.now())
+	s.wait(30, "+region/us#2")
+
+	s.n.ObserveProblems(Problems{}, s.now())
 	s.set(policy.Up, "us", 0, 12)
 	s.wait(61, "-region/us", "-region/us#2")
 }
@@ -213,12 +229,12 @@ func TestElectionNeitherDelaysNorLosesAPage(t *testing.T) {
 	s := newShift(t, 2, onlyCritical)
 	s.set(policy.Down, "us", 0, 1)
 	s.wait(6)
-	s.elect(s.sender.pager.Records())
+	s.elect(s.sender.pager.Records(nil, true))
 	s.wait(3, "+pool/us0")
 
 	s.set(policy.Down, "eu ap", 0, 1) // it is over before anybody can send it
 	s.set(policy.Up, "eu ap", 0, 1)
-	s.elect(s.sender.pager.Records())
+	s.elect(s.sender.pager.Records(nil, true))
 	s.wait(70, "+service/app0.example.com", "-service/app0.example.com")
 }
 
@@ -261,14 +277,48 @@ func TestDrainKeepsAPageButOpensNone(t *testing.T) {
 	s.change(liftUS)
 	s.wait(9, "+region/us")
 	s.change(drainUS)
-	s.elect(s.sender.pager.Records())
+	s.elect(s.sender.pager.Records(nil, true))
 	s.wait(100)
+	s.set(policy.Up, "us", 0, 2)
+	s.wait(61, "-region/us")
+}
+
+func TestRefusedPageIsSentAgainByTheNextWorker(t *testing.T) {
+	s := newShift(t, 2, onlyCritical)
+	s.refuses = true
+	s.set(policy.Down, "us", 0, 2)
+	s.wait(20)
+
+	s.refuses = false
+	s.elect(s.sender.pager.Records(nil, true))
+	s.wait(100, "+region/us")
+}
+
+func TestOldPageOfAStandbyHidesNoFailover(t *testing.T) {
+	s := newShift(t, 1, onlyCritical)
+	s.change(func(state *policy.State) {
+		o, _ := state.Pools.Get("eu0")
+		o.Spec.Region = "us"
+		state.Pools.Set("eu0", o)
+	})
+
+	s.set(policy.Down, "eu", 0, 1)
+	s.wait(200, "+pool/eu0")
+	s.set(policy.Down, "us", 0, 1)
+	s.wait(9, "+region/us")
 }
 
 func TestUnusedPoolIsAWarning(t *testing.T) {
 	s := newShift(t, 2, onlyCritical)
 	s.change(func(state *policy.State) { state.Services.Delete("app0.example.com") })
 	s.set(policy.Down, "us", 0, 1)
+	s.wait(100)
+
+	s.change(func(state *policy.State) {
+		state.Primaries.Set("us0", policy.Primary{Endpoint: "a", Lost: state.Clock})
+		state.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/us1", Action: policy.Drain})
+	})
+	s.set(policy.Down, "us", 1, 2)
 	s.wait(100)
 
 	if got := noticesOf(s.n, "pool/us0"); len(got) != 1 || got[0].Severity != notification.Warning {
@@ -406,7 +456,7 @@ func TestManyCausesShareAPage(t *testing.T) {
 		t.Errorf("want 20 pages and one for the rest, got %q", got)
 	}
 
-	s.elect(s.sender.pager.Records())
+	s.elect(s.sender.pager.Records(nil, true))
 	s.wait(100)
 	dispute(false)
 	if s.pass(61); len(s.open) > 0 {

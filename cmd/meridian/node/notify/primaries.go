@@ -15,6 +15,9 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 	for name, primary := range s.Primaries.All {
 		h, drained := s.Handovers.Get(name)
 		add := func(key string, down bool, since int64, severity, downText, upText string) {
+			if len(services[name]) == 0 {
+				severity = notification.Warning
+			}
 			conds[key+"/"+name] = condition{down: down, since: since, severity: severity, services: services[name], downText: downText, upText: upText}
 		}
 		now := fmt.Sprintf("pool %s: %s is the primary", name, primary.Endpoint)

@@ -45,8 +45,8 @@ func (a attempt) final(r *notification.Receiver) bool {
 	return a.code >= 300 && a.code < 500 && a.code != http.StatusTooManyRequests && a.code != http.StatusRequestTimeout
 }
 
-// sendWithRetry sends a message until it is accepted, permanently rejected or too old, and returns false if ctx ended
-// first. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
+// sendWithRetry sends a message until it is accepted, permanently rejected or too old, and reports whether it was
+// accepted. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
 func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, m message) bool {
 	d := notification.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
 	began, longest := time.Now(), initialBackoff
@@ -82,7 +82,7 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, 
 			if d.Status == notification.Failed {
 				n.cfg.Log.Warn("gave up delivering a notification", "receiver", r.Name, "message", m.id, "attempts", d.Attempts, "error", d.Error)
 			}
-			return true
+			return d.Status == notification.Delivered
 		}
 
 		if !sleep(ctx, max(a.retryAfter, time.Duration(rand.Int64N(int64(longest))))) {

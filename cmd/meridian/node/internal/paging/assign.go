@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	maxNewPages = 20     // in one step
-	overflowKey = "many" // of the page that further causes share
+	maxNewPages   = 20     // in one step
+	reservedPages = 50     // of notification.MaxIncidents, for urgent problems
+	overflowKey   = "many" // of the page that further causes share
 )
 
 // A batch holds the problems of one cause that have no page, the most important first.
@@ -36,14 +37,14 @@ func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice)
 		case len(untold) > 0 && untold.waited(now) >= p.timing.Gather:
 			untold.markTold()
 			if !untold.isIdle(facts) {
-				brief = append(brief, untold.wasDown(now))
+				brief = append(brief, untold.mention(now))
 			}
 		}
 	}
 	return brief
 }
 
-// byCause returns the batches, the most important first, and the pages that each group has.
+// byCause returns the batches, the most urgent first, and the pages that each group has.
 func (p *Pager) byCause() (waiting []batch, paged map[string][]*page) {
 	groups, paged := map[string]batch{}, map[string][]*page{}
 	for _, t := range p.problems {
@@ -57,17 +58,28 @@ func (p *Pager) byCause() (waiting []batch, paged map[string][]*page) {
 	for _, b := range groups {
 		slices.SortFunc(b, byImportance)
 	}
-	return slices.SortedFunc(maps.Values(groups), func(a, b batch) int { return byImportance(a[0], b[0]) }), paged
+	return slices.SortedFunc(maps.Values(groups), byUrgency), paged
+}
+
+// byUrgency orders batches so that the worst news is the last to overflow.
+func byUrgency(a, b batch) int {
+	switch x, y := a[0], b[0]; {
+	case x.Severity != y.Severity, x.width.isUrgent() == y.width.isUrgent():
+		return byImportance(x, y)
+	case x.width.isUrgent():
+		return -1
+	}
+	return 1
 }
 
 // isExplained reports whether a batch has only places whose services are all paged as down. Those pages say more.
 func (p *Pager) isExplained(b batch) bool {
-	lacksPage := func(id string) bool {
-		t := p.problems["service/"+id]
-		return t == nil || t.page == nil || t.Severity != notification.Critical
-	}
-
 	return !slices.ContainsFunc(b, func(t *tracked) bool {
+		lacksPage := func(id string) bool {
+			outage := p.problems["service/"+id]
+			return outage == nil || outage.page == nil || outage.Severity != notification.Critical ||
+				(!outage.fires() && t.began.After(outage.gone))
+		}
 		return !t.width.isPlace() || len(t.Services) == 0 || slices.ContainsFunc(t.Services, lacksPage)
 	})
 }
@@ -97,9 +109,12 @@ func (p *Pager) pageFor(b batch, candidates []*page, limit int) *page {
 	// What is left of an earlier failure may still hold the key open, and a second notice there would wake nobody.
 	key, severity := b[0].Key, b[0].Severity
 	for n := 2; p.pages[key] != nil && gravity(p.pages[key].severity) >= gravity(severity); n++ {
-		key = fmt.Sprint(b[0].Key, "#", n)
+		key = fmt.Sprint(b[0].Key, repeatMark, n)
 	}
 
+	if severity != notification.Critical || !b[0].width.isUrgent() {
+		limit = min(limit, notification.MaxIncidents-reservedPages)
+	}
 	if p.pages[key] == nil && len(p.pages) >= limit {
 		key = overflowKey
 	}
@@ -127,16 +142,23 @@ func (p *Pager) takes(pg *page, b batch) bool {
 	known := pg.sorted()
 	gap := slices.MinFunc(b, byStart).began.Sub(slices.MaxFunc(known, byStart).began)
 
+	addsServices := len(slices.Concat(known, b).services()) > len(known.services())
+	addsFailures := slices.ContainsFunc(b, func(t *tracked) bool { return t.width == pool || t.width == member })
+
 	switch {
-	case gravity(b[0].Severity) > gravity(pg.severity), widthOf(pg.key) == member:
+	case gravity(b[0].Severity) > gravity(known[0].Severity): // a warning cannot stand for an outage
+		return false
+	case widthOf(pg.key) == member: // nor a node for its region
 		return false
 	case gap <= p.timing.Together:
 		return true
 	case b[0].width.isUrgent():
 		return false
-	case b[0].width.isPlace() && len(slices.Concat(known, b).services()) == len(known.services()):
+	case !addsServices && !addsFailures: // as when an unreliable pool dies, and was all of its region
 		return true
 	}
+
+	// Slower monitors find the same failure later.
 	return b[0].width <= known[0].width && gap <= p.timing.Spread
 }
 

@@ -21,8 +21,12 @@ type page struct {
 	key, severity string
 	problems      map[string]*tracked // by key
 	subject       *tracked            // the problem that its last notice was about; nil before the first
+	unsent        bool                // that notice may not have arrived
 	recovery      string              // the text with which that problem ended
 }
+
+// repeatMark separates a problem's key from the number of a further page about it.
+const repeatMark = "#"
 
 // Step returns the notices to send, given all problems that fire and that the receiver wants. Call it every second.
 func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (list []notification.Notice) {
@@ -70,11 +74,23 @@ func (p *Pager) track(firing []Problem, now time.Time) {
 		}
 	}
 
-	for _, t := range p.problems {
-		if t.width == member && t.fires() && t.page != nil && widthOf(t.page.key) == region && p.problems[t.page.key] == nil {
-			t.moveTo(nil) // it has not come back with its region
+	for _, pg := range p.pages {
+		pg.releaseRemains()
+	}
+}
+
+// releaseRemains takes from the page of a pool or region the members and endpoints that have not come back with it.
+func (pg *page) releaseRemains() {
+	if w := widthOf(pg.key); w != pool && w != region {
+		return
+	}
+
+	for _, t := range pg.problems {
+		if t.width >= pool {
+			return
 		}
 	}
+	pg.sorted().filter((*tracked).isActive).moveTo(nil)
 }
 
 // hasNews reports whether the receiver must be sent a page, or an update of it.
@@ -89,8 +105,18 @@ func (p *Pager) hasNews(pg *page, now time.Time) bool {
 	return false
 }
 
-// isEscalating reports whether a page is empty only because its own problem has become graver, and waits to be sent again.
+// isEscalating reports whether a page is empty only because its own problem has become graver. That problem then waits to
+// be sent again, or is on a wider page.
 func (p *Pager) isEscalating(pg *page) bool { return p.problems[pg.key] != nil }
+
+// Sent records that the receiver has accepted the notices of a step.
+func (p *Pager) Sent(list []notification.Notice) {
+	for _, v := range list {
+		if pg := p.pages[v.Key]; pg != nil {
+			pg.unsent = false
+		}
+	}
+}
 
 // Recovered passes on the notice that ended a problem, for the text of its page's resolution.
 func (p *Pager) Recovered(v notification.Notice) {

@@ -44,11 +44,11 @@ type Facts interface {
 	Suspect(problems []notification.Notice) string
 }
 
-// A width orders the objects that can fail.
+// A width is the kind of object that a problem is about. A greater one stands for the lesser ones that fail with it.
 type width int
 
 const (
-	other width = iota
+	other width = iota // an overload, a missing primary, an alarm and so on
 	member
 	endpoint
 	pool
@@ -73,8 +73,13 @@ func (w width) isUrgent() bool { return w == service || w == other }
 func gravity(severity string) int { return slices.Index(notification.Severities, severity) }
 
 // Compare orders the notices of one cause so that the first stands for them all: the gravest, and of those the widest.
-func Compare(a, b *notification.Notice) int {
-	return cmp.Or(gravity(b.Severity)-gravity(a.Severity), int(widthOf(b.Key)-widthOf(a.Key)), strings.Compare(a.Key, b.Key))
+func Compare(a, b *notification.Notice) int { return compare(a, b, widthOf(a.Key), widthOf(b.Key)) }
+
+func compare(a, b *notification.Notice, widthA, widthB width) int {
+	if a.Severity != b.Severity {
+		return gravity(b.Severity) - gravity(a.Severity)
+	}
+	return cmp.Or(int(widthB-widthA), strings.Compare(a.Key, b.Key))
 }
 
 // A tracked is a problem that fires, or did so within Timing.Linger.
@@ -127,6 +132,6 @@ func (t *tracked) moveTo(to *page) {
 	}
 }
 
-func byImportance(a, b *tracked) int { return Compare(&a.Notice, &b.Notice) }
+func byImportance(a, b *tracked) int { return compare(&a.Notice, &b.Notice, a.width, b.width) }
 
 func byStart(a, b *tracked) int { return a.began.Compare(b.began) }

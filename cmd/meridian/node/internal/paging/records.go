@@ -1,7 +1,6 @@
 package paging
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -9,8 +8,8 @@ import (
 )
 
 // A record is how the next leader learns of an open page. Its lines are the page's key, its severity, and the keys of
-// its problems. A record with only a key says that the page may be open, so the next leader sends it again. Releases up
-// to 0.5.0 wrote only those.
+// its problems. Without a severity, the receiver may not have the page, so the next leader sends it again. Below feature
+// level 15, a record has only the key.
 
 // maxRecorded limits the problems in all records of a receiver. The next leader groups the others anew.
 const maxRecorded = 1000
@@ -19,19 +18,29 @@ const maxRecorded = 1000
 func New(timing Timing, records []string) *Pager {
 	p := &Pager{timing: timing, problems: map[string]*tracked{}, pages: map[string]*page{}}
 	for _, record := range records {
-		lines := strings.Split(record, "\n")
-		if len(lines) < 3 {
-			p.restore(p.open(lines[0], ""), lines[0])
-			continue
+		if lines := strings.Split(record, "\n"); len(lines) > 2 {
+			pg := p.open(lines[0], lines[1])
+			for _, key := range lines[2:] {
+				p.restore(pg, key)
+			}
+			if pg.severity != "" {
+				pg.subject = p.problems[lines[2]]
+			}
 		}
+	}
 
-		pg := p.open(lines[0], lines[1])
-		for _, key := range lines[2:] {
-			p.restore(pg, key)
+	for _, record := range slices.Backward(records) { // a problem belongs to the latest page with its key
+		if key := keyOf(record); p.pages[key] == nil {
+			problem, _, _ := strings.Cut(key, repeatMark)
+			p.restore(p.open(key, ""), problem)
 		}
-		pg.subject = p.problems[lines[2]]
 	}
 	return p
+}
+
+func keyOf(record string) string {
+	key, _, _ := strings.Cut(record, "\n")
+	return key
 }
 
 // restore adds a problem to a page. If it does not fire, it counts as gone from the first step.
@@ -45,12 +54,18 @@ func (p *Pager) restore(pg *page, key string) {
 // completeRecords adds what the records left open, from the problems of the first step: the severity of a page, and the
 // problems that share the overflow page.
 func (p *Pager) completeRecords(firing []Problem) {
+	incomplete := map[*page]bool{}
+	for _, pg := range p.pages {
+		incomplete[pg] = pg.severity == ""
+	}
+
 	for _, v := range firing {
-		if pg := p.pages[v.Key]; pg != nil && pg.severity == "" && !v.Quiet {
-			pg.severity = v.Severity
-		}
-		if pg := p.pages[overflowKey]; pg != nil && pg.subject == nil && !v.Quiet {
+		recent := widthOf(v.Key).isUrgent() && v.Age < p.timing.Spread // it may have begun with the last leader's end
+		if pg := p.pages[overflowKey]; incomplete[pg] && !v.Quiet && !recent {
 			p.restore(pg, v.Key)
+		}
+		if t := p.problems[v.Key]; t != nil && incomplete[t.page] && !v.Quiet {
+			p.open(t.page.key, v.Severity)
 		}
 	}
 
@@ -61,39 +76,39 @@ func (p *Pager) completeRecords(firing []Problem) {
 	}
 }
 
-// Keys returns the keys of the open pages, sorted.
-func (p *Pager) Keys() []string { return slices.Sorted(maps.Keys(p.pages)) }
-
-// Records returns the records of the open pages, sorted. The receiver must have been sent all notices.
-func (p *Pager) Records() (records []string) {
-	for _, pg := range p.pages {
-		keys := slices.Sorted(maps.Keys(pg.problems))
-		keys = keys[:min(len(keys), maxRecorded/len(p.pages))]
-
-		lines := []string{pg.key}
-		if pg.subject != nil && len(keys) > 0 {
-			lines = append(lines, pg.severity)
-			if pg.subject.page == pg {
-				lines = append(lines, pg.subject.Key)
-			}
-			lines = append(lines, slices.DeleteFunc(keys, func(key string) bool { return key == pg.subject.Key })...)
+// Records returns the records of the open pages, and of those that some unsent notices resolve, sorted. If full is false,
+// they have only keys.
+func (p *Pager) Records(unsent []notification.Notice, full bool) (records []string) {
+	for key, pg := range p.pages {
+		if full {
+			key = pg.record(maxRecorded / len(p.pages))
 		}
-		records = append(records, strings.Join(lines, "\n"))
+		records = append(records, key)
+	}
+
+	for _, v := range unsent {
+		if v.What == whatResolved && len(records) < notification.MaxIncidents {
+			records = append(records, v.Key)
+		}
 	}
 
 	slices.Sort(records)
 	return records
 }
 
-// WithKeys returns records with one more for each of some keys that they lack, sorted.
-func WithKeys(records, keys []string) []string {
-	all := slices.Clone(records)
-	for _, key := range keys {
-		if !slices.ContainsFunc(records, func(record string) bool { return record == key || strings.HasPrefix(record, key+"\n") }) {
-			all = append(all, key)
-		}
+// record returns a page's record with its subject, and up to limit other problems.
+func (pg *page) record(limit int) string {
+	lines := []string{pg.key, pg.severity}
+	if pg.subject == nil || pg.unsent {
+		lines[1] = ""
+	}
+	if pg.subject != nil && pg.subject.page == pg {
+		lines = append(lines, pg.subject.Key)
 	}
 
-	slices.Sort(all)
-	return all
+	others := pg.sorted().filter(func(t *tracked) bool { return t != pg.subject })
+	for _, t := range others[:min(len(others), limit)] {
+		lines = append(lines, t.Key)
+	}
+	return strings.Join(lines, "\n")
 }

@@ -20,6 +20,9 @@ const (
 	maxRemarks      = 2   // further problems that are quoted
 )
 
+// whatResolved is the kind of notice that closes a page.
+const whatResolved = "up"
+
 // sorted returns a page's problems, the most important first.
 func (pg *page) sorted() batch { return slices.SortedFunc(maps.Values(pg.problems), byImportance) }
 
@@ -34,7 +37,7 @@ func (pg *page) announce(facts Facts, now time.Time) notification.Notice {
 	all.markTold()
 
 	active := all.filter((*tracked).isActive)
-	pg.subject, pg.recovery = active[0], ""
+	pg.subject, pg.recovery, pg.unsent = active[0], "", true
 
 	v := pg.subject.Notice
 	v.Key, v.Severity, v.Services = pg.key, pg.severity, all.services()
@@ -46,7 +49,7 @@ func (pg *page) announce(facts Facts, now time.Time) notification.Notice {
 func (pg *page) resolve(now time.Time) notification.Notice {
 	v := *pg.header()
 	v.Event, _, _ = strings.Cut(pg.key, "/")
-	v.What, v.Resolves, v.At = "up", true, now.UTC()
+	v.What, v.Resolves, v.At = whatResolved, true, now.UTC()
 	v.Text = cmp.Or(pg.recovery, "the trouble with "+strings.Replace(pg.key, "/", " ", 1)+" is over")
 
 	if pg.key == overflowKey {
@@ -55,8 +58,8 @@ func (pg *page) resolve(now time.Time) notification.Notice {
 	return withID(v, now)
 }
 
-// wasDown returns a notice about a failure that was too short for a page. It neither fires nor resolves.
-func (b batch) wasDown(now time.Time) notification.Notice {
+// mention returns a notice about a failure that was too short for a page. It neither fires nor resolves.
+func (b batch) mention(now time.Time) notification.Notice {
 	v := b[0].Notice
 	v.What, v.Firing, v.Severity, v.Services = "was-down", false, notification.Warning, b.services()
 	v.Text = strings.Replace(v.Key, "/", " ", 1) + " had a short failure, which is over"
