@@ -58,6 +58,7 @@ type Sample struct {
 	FailingSince int64
 
 	TLSExpiry int64  // expiry of the server's certificate in Unix seconds; 0 if there was none
+	TLSIssued int64  // likewise, the start of its validity
 	Address   string // the address and port connected to
 
 	Standing ReplicationStatus // set if the monitor observes database roles

@@ -43,6 +43,7 @@ type MemberStatus struct {
 	Version     string           `json:"version,omitempty"` // of the binary it runs
 	Clock       *ClockDifference `json:"clock,omitempty"`   // nil for the responding node
 	Certificate *NodeCertificate `json:"certificate,omitempty"`
+	Withheld    []string         `json:"withheld,omitempty"` // the targets that it alone keeps out of its answers
 }
 
 // ClockDifference is how far a member's wall clock is ahead of the responding node's.

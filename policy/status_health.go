@@ -83,6 +83,7 @@ type SeenCertificate struct {
 	Check    string    `json:"check"`
 	Endpoint string    `json:"endpoint"`
 	Monitor  string    `json:"monitor"`
+	Issued   time.Time `json:"issued,omitzero"` // the start of its validity; zero from earlier releases
 	Expires  time.Time `json:"expires"`
 	Seen     time.Time `json:"seen"`
 	SeenBy   string    `json:"-"` // the label of the member, if that is not this node
@@ -192,6 +193,7 @@ type SampleView struct {
 	Phases     ProbeTimings   `json:"phases"`
 	Address    string         `json:"address,omitempty"` // the address connected to
 	TLSExpiry  time.Time      `json:"tlsExpiry,omitzero"`
+	TLSIssued  time.Time      `json:"tlsIssued,omitzero"`
 	TLSVersion string         `json:"tlsVersion,omitempty"` // only for a probe on demand
 	Status     string         `json:"status,omitempty"`     // the protocol's response status; only for a probe on demand
 	// FailingSince is when the first of the consecutive failures up to this one began. It is zero if that is unknown.
@@ -208,6 +210,9 @@ func (s *Sample) View(at time.Time) SampleView {
 	}
 	if s.TLSExpiry != 0 {
 		e.TLSExpiry = time.Unix(s.TLSExpiry, 0).UTC()
+	}
+	if s.TLSIssued != 0 {
+		e.TLSIssued = time.Unix(s.TLSIssued, 0).UTC()
 	}
 	return e
 }

@@ -62,7 +62,7 @@ func (t *Trace) copyTo(s *policy.Sample) {
 	}
 	s.Standing, s.Lag = t.Standing, t.Lag
 	if !t.TLSExpiry.IsZero() {
-		s.TLSExpiry = t.TLSExpiry.Unix()
+		s.TLSIssued, s.TLSExpiry = t.tlsIssued.Unix(), t.TLSExpiry.Unix()
 	}
 	if t.Address.IsValid() {
 		s.Address = t.Address.String()
@@ -83,9 +83,10 @@ func (p *Prober) Certificates() []policy.SeenCertificate {
 		}
 
 		check, _ := policy.SplitCheckID(t.check.ID)
+		view := s.View(p.base.Add(time.Duration(s.Started)))
 		seen := policy.SeenCertificate{
 			Check: check, Endpoint: t.check.Endpoint, Monitor: t.check.Monitor.Name,
-			Expires: time.Unix(s.TLSExpiry, 0).UTC(), Seen: p.base.Add(time.Duration(s.Started)).UTC(),
+			Issued: view.TLSIssued, Expires: view.TLSExpiry, Seen: view.At.UTC(),
 		}
 		if last := len(list) - 1; last < 0 || list[last].Check != check {
 			list = append(list, seen)
@@ -133,6 +134,7 @@ type Trace struct {
 	FirstByte time.Duration  // from the end of the request until the response began
 	Address   netip.AddrPort // the last address connected to
 	TLSExpiry time.Time      // of the server's certificate, even if it was rejected
+	tlsIssued time.Time      // the start of its validity
 	// TLSVersion is "TLS 1.3" or the like.
 	TLSVersion string
 	// Status is the protocol's result in our own words, such as "503", "SERVFAIL" or "NOT_SERVING".

@@ -84,6 +84,9 @@ func TestTLS(t *testing.T) {
 				wantError(t, s, c.want)
 			}
 
+			if issued := to.Trace.tlsIssued; issued.IsZero() || issued.Equal(to.Trace.TLSExpiry) {
+				t.Errorf("the start of validity noted is %v", issued)
+			}
 			if left := time.Until(to.Trace.TLSExpiry); to.Trace.TLSExpiry.IsZero() || left > 241*time.Hour {
 				t.Errorf("the expiry noted is %v, also of a certificate that is not accepted", to.Trace.TLSExpiry)
 			}

@@ -7013,6 +7013,7 @@ components:
         check: {type: string, description: 'POOL/ENDPOINT@MONITOR.', examples: [web-us-east/a@web]}
         endpoint: {type: string, description: The ID of the endpoint., examples: [endpoint/web-us-east/a]}
         monitor: {type: string, description: The name of the monitor.}
+        issued: {type: string, format: date-time, description: When the certificate became valid.}
         expires: {type: string, format: date-time, description: When the certificate expires.}
         seen: {type: string, format: date-time, description: 'When the probe started, by the node''s clock.'}
       examples: [{"check": "web-us-east/a@web", "endpoint": "endpoint/web-us-east/a", "monitor": "web", "expires": "2026-05-02T03:04:05Z", "seen": "2026-01-02T03:04:05Z"}]
@@ -7065,6 +7066,7 @@ components:
         took: {$ref: '#/components/schemas/Duration'}
         phases: {$ref: '#/components/schemas/Phases'}
         address: {type: string, description: The address that was probed., examples: ['192.0.2.11:8080']}
+        tlsIssued: {type: string, format: date-time, description: When the certificate became valid.}
         tlsExpiry: {type: string, format: date-time, description: When the certificate expires.}
         tlsVersion: {type: string, description: The TLS version. For on-demand probes only.}
         status: {type: string, description: The protocol's response status. For on-demand probes only.}
@@ -7632,6 +7634,7 @@ components:
         alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes. Absent from older versions.'}
         version: {type: string, examples: [v0.7.0], description: 'The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.'}
         clock: {$ref: '#/components/schemas/ClockDifference', x-go-type: '*ClockDifference', description: The member's clock offset from this node. Absent for this node itself.}
+        withheld: {type: array, items: {type: string}, description: 'Up to 1,000 targets that this node alone keeps out of its answers, by break-glass drains or in island mode.'}
         certificate: {$ref: '#/components/schemas/NodeCertificate', x-go-type: '*NodeCertificate', description: 'The member''s cluster certificate. It lasts a year and renews automatically with a third of that left. `soon` is true in the last 30 days.'}
       examples: [{"id": "6f1c", "node": "ns1", "region": "us-east", "cluster": "192.0.2.1:7300", "feature": 6, "voter": true, "reachable": true, "applied": 42, "published": {"epoch": 0, "index": 42, "generation": 1}, "lastHeard": "40ms"}]
     Alarm:

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -90,4 +91,20 @@ func writableEndpoints(s *policy.State, target policy.Target) (list []string) {
 		}
 	}
 	return list
+}
+
+// Withheld returns the targets of the local controls and the endpoints with a check in Down, sorted.
+func (l *Local) Withheld() (targets []string) {
+	for _, c := range l.Controls {
+		targets = append(targets, c.Target)
+	}
+	for check := range l.Down {
+		if owner, _ := policy.SplitCheckID(check); owner == check {
+			endpoint, _, _ := strings.Cut(check, "@")
+			targets = append(targets, "endpoint/"+endpoint)
+		}
+	}
+
+	slices.Sort(targets)
+	return slices.Compact(targets)
 }

@@ -3661,6 +3661,9 @@ type Evidence struct {
 	// TlsExpiry When the certificate expires.
 	TlsExpiry time.Time `json:"tlsExpiry,omitempty,omitzero"`
 
+	// TlsIssued When the certificate became valid.
+	TlsIssued time.Time `json:"tlsIssued,omitempty,omitzero"`
+
 	// TlsVersion The TLS version. For on-demand probes only.
 	TlsVersion string `json:"tlsVersion,omitempty,omitzero"`
 
@@ -4790,6 +4793,9 @@ type MemberStatus struct {
 
 	// Warnings Problems that the member reports, such as a full disk.
 	Warnings []string `json:"warnings,omitempty,omitzero"`
+
+	// Withheld Up to 1,000 targets that this node alone keeps out of its answers, by break-glass drains or in island mode.
+	Withheld []string `json:"withheld,omitempty,omitzero"`
 }
 
 // Mistake One validation error.
@@ -7676,6 +7682,9 @@ type SeenCertificate struct {
 
 	// Expires When the certificate expires.
 	Expires time.Time `json:"expires"`
+
+	// Issued When the certificate became valid.
+	Issued time.Time `json:"issued,omitempty,omitzero"`
 
 	// Monitor The name of the monitor.
 	Monitor string `json:"monitor"`

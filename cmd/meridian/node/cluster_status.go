@@ -158,14 +158,20 @@ func (n *Node) statusReply(req rpc.StatusRequest) rpc.StatusReply {
 	return reply
 }
 
+// maxWithheld keeps the status of a node small when it has found a mass failure in island mode.
+const maxWithheld = 1000
+
 // ownStatus returns this node's own status.
 func (n *Node) ownStatus() policy.MemberStatus {
 	s := n.State()
 	at, _, _ := n.publisher.Position()
 	m, _ := s.Members.Get(n.id.Get())
+	local := n.publisher.LocalInputs()
+	withheld := local.Withheld()
 	return policy.MemberStatus{
 		Member: m, Reachable: true, Applied: s.Index, Published: at, Hash: fmt.Sprintf("%016x", s.Hash()),
 		Version: n.opts.Version, Certificate: alarms.CertificateStatus(n.port.Identity(), time.Now()), Amiss: n.localAlarms(time.Now()),
+		Withheld: withheld[:min(len(withheld), maxWithheld)],
 	}
 }
 
