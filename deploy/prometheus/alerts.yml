@@ -119,7 +119,11 @@ groups:
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointflapping
 
       - alert: MeridianEndpointCertificateExpiring
-        expr: min by (job, pool, endpoint) (meridian_endpoint_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        expr: |
+          min by (job, pool, endpoint) (
+            (meridian_endpoint_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+            unless meridian_endpoint_certificate_expiry_timestamp_seconds - time() > meridian_endpoint_certificate_lifetime_seconds / 4
+          )
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -315,7 +319,11 @@ groups:
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpeerdnssilent
 
       - alert: MeridianCertificateExpiring
-        expr: min by (job, instance, use) (meridian_node_certificate_expiry_seconds > 0) - time() < 14 * 86400
+        expr: |
+          min by (job, instance, use) (
+            (meridian_node_certificate_expiry_seconds > 0) - time() < 14 * 86400
+            unless meridian_node_certificate_expiry_seconds - time() > meridian_node_certificate_lifetime_seconds / 4
+          )
         for: 5m
         labels: {severity: warning}
         annotations:

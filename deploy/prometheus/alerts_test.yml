@@ -228,6 +228,25 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointcertificateexpiring
       - {alertname: MeridianEndpointCertificateExpiring, eval_time: 130m}
 
+  - name: MeridianEndpointCertificateExpiring with a lifetime of 160 hours
+    interval: 1m
+    input_series:
+      - series: meridian_endpoint_certificate_expiry_timestamp_seconds{job="meridian", instance="ns1", pool="web", endpoint="a"}
+        values: 576000x49 140000x49 576000x49
+      - series: meridian_endpoint_certificate_lifetime_seconds{job="meridian", instance="ns1", pool="web", endpoint="a"}
+        values: 576000x149
+    alert_rule_test:
+      - {alertname: MeridianEndpointCertificateExpiring, eval_time: 45m}
+      - alertname: MeridianEndpointCertificateExpiring
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian, pool: web, endpoint: a}
+            exp_annotations:
+              summary: "The certificate of web/a expires within 7 days"
+              description: "Renew it before clients and probes reject it."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointcertificateexpiring
+      - {alertname: MeridianEndpointCertificateExpiring, eval_time: 130m}
+
   - name: MeridianControlForgotten
     interval: 1m
     input_series:
@@ -600,6 +619,25 @@ tests:
     input_series:
       - series: meridian_node_certificate_expiry_seconds{job="meridian", instance="ns1", use="api"}
         values: 1229600x49 1209200x49 1229600x49
+    alert_rule_test:
+      - {alertname: MeridianCertificateExpiring, eval_time: 45m}
+      - alertname: MeridianCertificateExpiring
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian, instance: ns1, use: api}
+            exp_annotations:
+              summary: "The api certificate of ns1 expires within 14 days"
+              description: "Replace the files; no restart is needed. If it should renew by itself, the node's log says why it has not."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificateexpiring
+      - {alertname: MeridianCertificateExpiring, eval_time: 130m}
+
+  - name: MeridianCertificateExpiring with a lifetime of 160 hours
+    interval: 1m
+    input_series:
+      - series: meridian_node_certificate_expiry_seconds{job="meridian", instance="ns1", use="api"}
+        values: 576000x49 140000x49 576000x49
+      - series: meridian_node_certificate_lifetime_seconds{job="meridian", instance="ns1", use="api"}
+        values: 576000x149
     alert_rule_test:
       - {alertname: MeridianCertificateExpiring, eval_time: 45m}
       - alertname: MeridianCertificateExpiring

@@ -302,9 +302,10 @@ func probeResultText(s api.Evidence) string {
 	return "failed"
 }
 
-// certificateExpiryNote returns a note if the probed server's certificate expires within 30 days, or else "".
+// certificateExpiryNote returns a note if the probed server's certificate expires within 30 days and a quarter of its
+// lifetime, or else "".
 func certificateExpiryNote(s api.Evidence) string {
-	if s.TlsExpiry.IsZero() || s.TlsExpiry.Sub(s.At) > 30*24*time.Hour {
+	if s.TlsExpiry.IsZero() || s.TlsExpiry.Sub(s.At) > min(30*24*time.Hour, s.TlsExpiry.Sub(s.TlsIssued)/4) {
 		return ""
 	}
 	return ", certificate expires " + s.TlsExpiry.UTC().Format("2006-01-02")

@@ -90,6 +90,11 @@ func (n *Node) registerMetrics() {
 	n.registry.MustRegister(dnssec.NewCollector(n.State))
 	n.openTelemetry()
 
+	for use, cert := range map[string]*reload.Certificate{"api": n.apiCert, "dns": n.dnsCert} {
+		if cert != nil {
+			n.registry.MustRegister(cert.LifetimeGauge(use))
+		}
+	}
 	n.registry.MustRegister(reload.ExpiryGauge("cluster", func() time.Time {
 		if id := n.port.Identity(); id != nil {
 			return id.Expires()

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
 // descs collects the descriptors from newDesc, for Describe.
@@ -47,6 +49,7 @@ var (
 	endpointStateDesc  = newDesc("meridian_endpoint_state", "1 for the state of an endpoint, 0 for the other states.", "pool", "endpoint", "region", "state")
 	endpointWindowDesc = newDesc("meridian_endpoint_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers with an endpoint.", "pool", "endpoint", "region")
 	certificateDesc    = newDesc("meridian_endpoint_certificate_expiry_timestamp_seconds", "When the certificate that an endpoint showed this node's probes expires.", "pool", "endpoint")
+	lifetimeDesc       = newDesc("meridian_endpoint_certificate_lifetime_seconds", "The whole period of validity of the certificate that an endpoint showed this node's probes.", "pool", "endpoint")
 )
 
 // sink receives the series of one scrape.
@@ -136,15 +139,17 @@ func (s sink) sendEndpoint(row endpointRow, w Windows) {
 	s.gauge(endpointWindowDesc, max(w.Endpoints[row.id], w.Untracked).Seconds(), pool, name, row.region)
 }
 
-// sendCertificates sends each endpoint's earliest certificate expiry, for those that expire first, up to a limit.
+// sendCertificates sends the expiry and lifetime of one certificate for each endpoint, up to a limit. Those that are
+// overdue go first, and then those that expire first.
 func (s sink) sendCertificates(list []policy.SeenCertificate, limit int) {
 	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
 	sent := map[string]bool{}
-	for _, c := range list {
+	for _, c := range slices.Concat(assess.Expiring(list, time.Now()), list) {
 		if len(sent) < limit && !sent[c.Endpoint] {
 			sent[c.Endpoint] = true
 			pool, name := splitEndpoint(c.Endpoint)
 			s.gauge(certificateDesc, float64(c.Expires.Unix()), pool, name)
+			s.gauge(lifetimeDesc, c.Expires.Sub(c.Issued).Seconds(), pool, name)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -34,10 +35,10 @@ func AddLowDisk(a *policy.Alarms, dir string) {
 // AddCertificateExpiry reports a TLS certificate that has expired or soon will. section is its place in the
 // configuration.
 func AddCertificateExpiry(a *policy.Alarms, section string, leaf *x509.Certificate, now time.Time) {
-	switch left := leaf.NotAfter.Sub(now); {
-	case left < 0:
+	switch {
+	case now.After(leaf.NotAfter):
 		a.RaiseCritical("listener-certificate", "the certificate of %s expired on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
-	case left < min(certificateFileWarning, leaf.NotAfter.Sub(leaf.NotBefore)/4):
+	case assess.RenewalOverdue(leaf.NotBefore, leaf.NotAfter, now, certificateFileWarning):
 		a.RaiseWarning("listener-certificate", "the certificate of %s expires on %s: replace it", section, leaf.NotAfter.UTC().Format(time.DateOnly))
 	}
 }

@@ -69,3 +69,16 @@ func ExpiryGauge(use string, read func() time.Time) prometheus.Collector {
 		Help: "When this node's certificate expires, in Unix seconds. The cluster certificate renews automatically four months ahead and is 0 until issued; dns and api come from files or ACME.",
 	}, func() float64 { return float64(read().Unix()) })
 }
+
+// LifetimeGauge returns a gauge of the time for which the certificate was issued. use is "dns" or "api".
+func (c *Certificate) LifetimeGauge(use string) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "meridian_node_certificate_lifetime_seconds", ConstLabels: prometheus.Labels{"use": use},
+		Help: "The whole period of validity of this node's certificate for dns or api, or 0 if it has none.",
+	}, func() float64 {
+		if now := c.Current(); now != nil && now.Leaf != nil {
+			return now.Leaf.NotAfter.Sub(now.Leaf.NotBefore).Seconds()
+		}
+		return 0
+	})
+}

@@ -4,6 +4,7 @@ import { useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
+import { renewalOverdue } from '../../shared/certificate'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Go } from '../../shared/Go'
 import { Panel } from '../../shared/Panel'
@@ -12,6 +13,11 @@ import { Time } from '../../shared/Time'
 
 const day = 86_400_000
 const daysText = (days: number) => (days < 1 ? '< 1 day' : days < 2 ? '1 day' : `${Math.floor(days)} days`)
+
+function stateOf({ issued, expires }: Schemas['SeenCertificate']) {
+  if (renewalOverdue(issued, expires, Date.now(), 7)) return 'down'
+  return renewalOverdue(issued, expires, Date.now(), 21) ? 'degraded' : 'up'
+}
 
 /** Until when a certificate of the cluster port is good: those renew themselves, so that it is news only when one has not. */
 export function Until({ expires, soon }: { expires: string; soon: boolean }) {
@@ -24,7 +30,7 @@ export function Certificates() {
   const list = useQuery({ ...get('/certificates'), refetchInterval: 60_000 }).data?.body
   const columns = useMemo<Column<Schemas['SeenCertificate']>[]>(() => [
     { key: 'endpoint', title: 'Endpoint', width: 'minmax(180px, 2fr)', cell: (r) => <Go to="/health" search={{ q: r.endpoint.replace('endpoint/', '') }} className="mono">{r.endpoint.replace('endpoint/', '')}</Go> },
-    { key: 'left', title: 'Expires', width: '150px', sort: (r) => r.expires, cell: (r) => { const d = (new Date(r.expires).getTime() - Date.now()) / day; return <StatusBadge state={d < 7 ? 'down' : d < 21 ? 'degraded' : 'up'} word={d < 0 ? 'expired' : `in ${daysText(d)}`} /> } },
+    { key: 'left', title: 'Expires', width: '150px', sort: (r) => r.expires, cell: (r) => { const d = (new Date(r.expires).getTime() - Date.now()) / day; return <StatusBadge state={stateOf(r)} word={d < 0 ? 'expired' : `in ${daysText(d)}`} /> } },
     { key: 'at', title: 'Expiry date', width: '130px', cell: (r) => <span className="num">{r.expires.slice(0, 10)}</span> },
     { key: 'monitor', title: 'Monitor', cell: (r) => <span className="mono">{r.monitor}</span> },
     { key: 'seen', title: 'Last seen', width: '124px', cell: (r) => <Time at={r.seen} /> },

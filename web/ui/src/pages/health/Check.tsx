@@ -2,6 +2,7 @@ import { Group, Text } from '@mantine/core'
 import { useState } from 'react'
 
 import type { Schemas } from '../../api/client'
+import { renewalOverdue } from '../../shared/certificate'
 import { Hints } from '../../shared/Hints'
 import { Panel } from '../../shared/Panel'
 import { type State, StateIcon, StatusBadge, stateWord } from '../../shared/Status'
@@ -49,7 +50,7 @@ function Certificate({ check }: { check: Schemas['CheckHealth'] }) {
   const e = expiry(check)
   if (!e) return null
   const left = new Date(e.at).getTime() - now
-  const state: State = left <= 0 ? 'down' : left < 14 * 86_400_000 ? 'degraded' : 'up'
+  const state: State = left <= 0 ? 'down' : renewalOverdue(e.issued, e.at, now, 14) ? 'degraded' : 'up'
   return <Group gap={6} wrap="nowrap" title={`Seen from ${e.vantage}`}><StateIcon state={state} /><Text size="xs">{left <= 0 ? 'certificate expired ' : 'certificate expires '}<Time at={e.at} /></Text></Group>
 }
 

@@ -79,11 +79,12 @@ export function rowsOf(list: readonly EndpointHealth[], monitor?: string): Row[]
 }
 
 /** The soonest end of the certificates that were seen, and by whom. */
-export function expiry(check: Schemas['CheckHealth']): { at: string; vantage: string } | undefined {
-  let first: { at: string; vantage: string } | undefined
+export function expiry(check: Schemas['CheckHealth']): { at: string; issued?: string; vantage: string } | undefined {
+  let first: ReturnType<typeof expiry>
   for (const v of check.samples ?? []) {
-    const at = v.samples.find((s) => s.tlsExpiry)?.tlsExpiry
-    if (at && (!first || at < first.at)) first = { at, vantage: v.vantage }
+    const sample = v.samples.find((s) => s.tlsExpiry)
+    const at = sample?.tlsExpiry
+    if (at && (!first || at < first.at)) first = { at, issued: sample.tlsIssued, vantage: v.vantage }
   }
   return first
 }
