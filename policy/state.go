@@ -137,6 +137,7 @@ type State struct {
 	Retractions *cowtree.Tree[feed.Retraction] // by target and revision
 
 	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
+	Undrains   *cowtree.Tree[int64]    // by target: the state clock at which a drain has just ended; empty below feature.Undrains
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new

@@ -191,5 +191,6 @@ func (tx *txn) applyChecked(b Body) error {
 
 	err := tx.checkSafety(before)
 	tx.recordPacedRules(before)
+	tx.recordUndrains(before)
 	return err
 }

@@ -137,7 +137,8 @@ func (tx *txn) markMoved(c *policy.Control) {
 	}
 }
 
-// ControlsDue reports whether ExpireControls would start or end a control at the time now on the state's clock.
+// ControlsDue reports whether ExpireControls would start or end a control, or forget an ended drain, at the time now on
+// the state's clock.
 func ControlsDue(s *policy.State, now int64) bool {
 	longest := sync.OnceValue(s.TTLLeadTime) // Ahead visits every service
 	for _, c := range s.Controls.All {
@@ -150,7 +151,7 @@ func ControlsDue(s *policy.State, now int64) bool {
 		}
 	}
 
-	return false
+	return len(oldUndrains(s, now)) > 0
 }
 
 // RampStepsDue reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock.

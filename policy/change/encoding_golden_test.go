@@ -395,6 +395,8 @@ func TestStateGolden(t *testing.T) {
 	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState(), "state-weights": weightsState()}
 	states["state-sources"] = sourcesState()
 	states["state-losses"] = lossesState()
+	states["state-undrains"] = policy.NewState()
+	states["state-undrains"].Undrains.Set("region/us", 1)
 	seen := map[byte]bool{}
 	for _, table := range tables {
 		empty := true

@@ -335,7 +335,8 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.Sheds, zones.Weights = sheddingState().Sheds, weightsState().Weights
 	zones.Sources, zones.Retractions = sourcesState().Sources, sourcesState().Retractions
 	zones.NameLosses = lossesState().NameLosses
-	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
+	zones.Undrains.Set("region/us", 1)
+	leave := strings.Fields(`IDs Members Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {

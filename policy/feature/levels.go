@@ -62,6 +62,7 @@ const (
 	Addresses  = 15 // each address of an endpoint has verdicts of its own
 	Responsive = 15 // verdicts record how a target fails, and lastResort can be responsive
 	Pages      = 15 // the record of an open page lists its problems, and alerts have the label cause
+	Undrains   = 15 // the state records the drains that have just ended
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
