@@ -22,7 +22,8 @@ type Assessment struct {
 	now   int64
 	logs  Logs
 
-	selectsOne bool                   // some monitor passes only one server of a pool
+	selectsOne bool // some monitor passes only one server of a pool
+	undrains   []undrain
 	incidents  func() map[string]bool // the pools with an endpoint that is unreliable or on probation
 	overloads  func() overloads
 	services   func() []Service
@@ -40,6 +41,7 @@ func WithLogs(snap *snapshot.Snapshot, now int64, logs Logs) *Assessment {
 		a.selectsOne = a.selectsOne || o.Spec.Exclusive || o.Spec.RequiresPrimary()
 	}
 
+	a.undrains = a.findUndrains()
 	a.incidents = sync.OnceValue(a.findIncidents)
 	a.overloads = sync.OnceValue(a.findOverloads)
 	a.services = sync.OnceValue(a.judgeServices)
@@ -52,7 +54,7 @@ func Differs(old, next *policy.State) bool {
 	sums := func(s *policy.State) [6]uint64 {
 		return [...]uint64{s.ConfigRevision, s.Verdicts.Sum(), s.Primaries.Sum(), s.Handovers.Sum(), s.Resolutions.Sum(), uint64(s.Zones.Len())}
 	}
-	if sums(old) != sums(next) {
+	if sums(old) != sums(next) || old.Undrains.Sum() != next.Undrains.Sum() {
 		return true
 	}
 

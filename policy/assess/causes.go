@@ -49,7 +49,7 @@ type Cause struct {
 // remembers that until the service's answers change. The zero value is ready to use.
 type Tracer struct {
 	mu       sync.Mutex
-	monitors uint64                          // checksum of the monitors that known was found under
+	monitors uint64                          // the faultsSum that known was found under
 	frozen   map[string]bool                 // likewise, the endpoints with frozen verdicts
 	known    map[*atomic.Value]*consequences // by snapshot.Service.Common
 }
@@ -63,10 +63,10 @@ func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
 	defer t.mu.Unlock()
 
 	before := t.known
-	if t.monitors != a.state.Monitors.Sum() || !maps.Equal(t.frozen, a.snap.Frozen()) {
+	if t.monitors != a.faultsSum() || !maps.Equal(t.frozen, a.snap.Frozen()) {
 		before = nil
 	}
-	t.monitors, t.frozen = a.state.Monitors.Sum(), a.snap.Frozen()
+	t.monitors, t.frozen = a.faultsSum(), a.snap.Frozen()
 	t.known = make(map[*atomic.Value]*consequences, len(before))
 
 	states := make([]State, len(a.services()))
@@ -134,7 +134,7 @@ func (v *survey) addPools() {
 			if m.Drained == "" {
 				v.inRegion[m.Region]++
 			}
-			if f := faultOf(p, m, v.Endpoint(p, i)); f.Code != "" {
+			if f := v.faultOf(p, i, v.Endpoint(p, i)); f.Code != "" {
 				bySite[f] = append(bySite[f], m)
 				byName[p.Name] = p
 			}

@@ -44,8 +44,9 @@ type consequences struct {
 	holding    string // the ID of a drain that keeps a working endpoint out of it, if there is one
 }
 
-// faultOf returns the fault of a member in a condition. Its code is "" if there is none.
-func faultOf(p *steer.Pool, m *steer.Member, condition Code) Fault {
+// faultOf returns the fault of member i of a pool in a condition. Its code is "" if there is none.
+func (a *Assessment) faultOf(p *steer.Pool, i int, condition Code) Fault {
+	m := &p.Members[i]
 	f := Fault{Site: snapshot.Site{Pool: p.Name, Region: m.Region}}
 	switch {
 	case m.Drained != "":
@@ -54,6 +55,8 @@ func faultOf(p *steer.Pool, m *steer.Member, condition Code) Fault {
 	case m.Forced != "":
 		f.Code, f.Control = Controlled, m.Forced
 	case condition == Standby:
+	case condition == Down && a.returning(p, i):
+		f.Code = Recovering
 	case condition == Down, condition == Unreliable, condition == Unknown:
 		f.Code = condition
 	case m.Failures.Impaired:
@@ -83,7 +86,7 @@ func (a *Assessment) consequencesFor(svc *snapshot.Service) *consequences {
 			}
 
 			idle := taken && m.Status == policy.Down && !served(m.ID) // it would have no clients if it worked
-			if f := faultOf(p, m, condition); f.Code != "" && !idle {
+			if f := a.faultOf(p, i, condition); f.Code != "" && !idle {
 				impaired[m.ID] = true
 				all.addMember(f, m, served(m.ID), condition)
 			}

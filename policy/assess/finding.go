@@ -32,7 +32,7 @@ const (
 
 // The other reasons why clients leave a place.
 const (
-	Recovering Code = "recovering"
+	Recovering Code = "recovering" // it regains its weight, or is still down just after its drain
 	Controlled Code = "control"
 )
 

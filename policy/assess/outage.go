@@ -182,10 +182,11 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 
 // answered sums up the endpoints in an offer.
 type answered struct {
-	someDown bool // other than beside working ones, as in panic mode
-	hopeful  bool // some may work
-	gaveWay  bool
-	vacant   []*steer.Pool // those of their pools that have no primary
+	someDown  bool // other than beside working ones, as in panic mode
+	hopeful   bool // some may work
+	gaveWay   bool
+	returning bool          // all have just been undrained
+	vacant    []*steer.Pool // those of their pools that have no primary
 }
 
 func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (got answered) {
@@ -196,6 +197,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 		}
 	}
 
+	got.returning = len(ids) > 0
 	for _, p := range svc.Pools() {
 		vacant := a.lostPrimary(p) != 0
 		for i := range p.Members {
@@ -207,6 +209,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 			got.someDown = got.someDown || (p.Panic == "" && (m.Status == policy.Down || m.Measured == policy.Down))
 			passes := m.Status != policy.Down || m.Fallback != steer.NoFallback || failsPartly(*m)
 			got.hopeful = got.hopeful || passes || (m.Primary && !vacant)
+			got.returning = got.returning && a.returning(p, i)
 			got.gaveWay = got.gaveWay || (m.Drained != "" && m.GivesWay && offer.Tier == steer.BelowMin)
 			if vacant && !slices.Contains(got.vacant, p) {
 				got.vacant = append(got.vacant, p)
@@ -250,7 +253,7 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	}
 
 	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
-	a.addControls(o, svc.ID, choices, offer.Kind)
+	a.addControls(o, svc.ID, choices, offer.Kind, got)
 	return o
 }
 
@@ -273,9 +276,9 @@ func (a *Assessment) strandedWriters(choices []*steer.Node, served []*steer.Pool
 }
 
 // addControls adds to an outage its start, the controls that have a part in it, and whether they alone cause it.
-func (a *Assessment) addControls(o *Outage, service string, choices []*steer.Node, kind policy.AnswerKind) {
+func (a *Assessment) addControls(o *Outage, service string, choices []*steer.Node, kind policy.AnswerKind, got answered) {
 	controls := a.state.ActiveControls(service)
-	var failure, switchedOff bool
+	var failure, maintenance, switchedOff bool
 	for _, n := range choices {
 		for i := range n.Pool.Members {
 			m := &n.Pool.Members[i]
@@ -285,7 +288,9 @@ func (a *Assessment) addControls(o *Outage, service string, choices []*steer.Nod
 
 			marked := m.Measured == policy.Down || (m.Status == policy.Down && m.Forced == "")
 			works := !marked || m.Fallback != steer.NoFallback
-			if !works && m.Drained == "" && a.Endpoint(n.Pool, i) != Standby {
+			if a.inMaintenance(n.Pool, i) {
+				maintenance = true
+			} else if !works && a.Endpoint(n.Pool, i) != Standby {
 				failure = true
 			}
 
@@ -309,8 +314,10 @@ func (a *Assessment) addControls(o *Outage, service string, choices []*steer.Nod
 
 	// A last resort that has failed still comes before drained endpoints.
 	forced := slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.Action == policy.ForceDown })
-	failure = failure || (o.Code == NothingWorks && !forced)
+	failure = failure || (o.Code == NothingWorks && !forced && !got.returning)
 
-	o.Planned = switchedOff || (len(o.Detail.Holding) > 0 && !failure)
+	// Once no drained endpoint works, only a last resort keeps maintenance from being an outage.
+	intended := len(o.Detail.Holding) > 0 || (maintenance && o.Code == OnLastResort)
+	o.Planned = switchedOff || (intended && !failure)
 	o.Detail.GaveWay = o.Detail.GaveWay && slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.GiveWay })
 }

@@ -15,7 +15,7 @@ import (
 type Place struct {
 	Target  string
 	Down    bool
-	Planned bool  // what has failed is drained, or is a primary in a switchover
+	Planned bool  // what has failed is drained or just undrained, or is a primary in a switchover
 	Since   int64 // of an endpoint's verdict, or of the latest failure among the endpoints
 	Pools   []string
 	Regions []string
@@ -73,7 +73,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	standbys, unmonitored := 0, 0
 	for i := range p.Members {
 		m, condition := &p.Members[i], a.Endpoint(p, i)
-		e := Place{Target: m.ID, Since: m.Since, Planned: m.Drained != "", Pools: pool.Pools, Incident: a.incident(p, i)}
+		e := Place{Target: m.ID, Since: m.Since, Planned: a.inMaintenance(p, i), Pools: pool.Pools, Incident: a.incident(p, i)}
 		e.Flaps = m.Measured == policy.Down && a.flaps(p, i, e.Incident)
 		e.Down = m.Measured == policy.Down && condition != Standby && !e.Flaps
 		if e.Down {

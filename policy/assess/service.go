@@ -170,6 +170,7 @@ func (a *Assessment) findingInUse(p *steer.Pool, i int, condition Code) (Finding
 		}
 	case condition == Down, condition == Standby, m.Status == policy.Down:
 		f.Code = Down
+		f.Planned = f.Planned || a.returning(p, i)
 		f.Text = "clients get endpoints of pool " + p.Name + " that are down"
 	case a.frozen(m):
 		f.Since = 0

@@ -75,7 +75,7 @@ func (t *Tracer) Impacts(a *Assessment) (states []State, list []*Impact) {
 
 // impactOn returns the part of a service's trouble that nobody planned.
 func (a *Assessment) impactOn(svc Service, all *consequences, regional map[Fault]bool) *Impact {
-	all = a.unplanned(svc.Service, all)
+	all = a.unplanned(svc.Service, all, svc.Outage == nil || svc.Outage.Planned)
 	x := &Impact{State: StateUp, Moves: all.diversions}
 	if svc.Outage != nil && !svc.Outage.Planned {
 		x.Outage = svc.Outage
@@ -114,8 +114,8 @@ func (a *Assessment) impactOn(svc Service, all *consequences, regional map[Fault
 }
 
 // unplanned returns the consequences of the real failures alone. It takes the controls as given, so it also finds the
-// clients that a drain has moved to a place that then failed.
-func (a *Assessment) unplanned(svc *snapshot.Service, all *consequences) *consequences {
+// clients that a drain has moved to a place that then failed. excused is true if the service has no unplanned outage.
+func (a *Assessment) unplanned(svc *snapshot.Service, all *consequences, excused bool) *consequences {
 	isOther := func(c consequence) bool { return c.Code != Down && c.Code != Unreliable && c.Code != Overloaded }
 	if !slices.ContainsFunc(all.list, isOther) {
 		return all
@@ -129,7 +129,7 @@ func (a *Assessment) unplanned(svc *snapshot.Service, all *consequences) *conseq
 			case !isOther(c):
 				failed[m.ID] = true
 				rest.addMember(c.Fault, m, served(m.ID), c.Code)
-			case !served(m.ID):
+			case !served(m.ID), excused && c.Code == Recovering:
 			case m.Measured == policy.Down:
 				rest.addMember(Fault{Code: Down, Site: c.Site}, m, true, Down)
 			case failsPartly(*m):

@@ -116,6 +116,9 @@ func (v *survey) describe(f *finding) problem {
 		p.sample = ""
 		p.Cause = fmt.Sprintf("it has regained %d%% of its weight", sample.Ramp)
 		p.Next, p.Manual = "Wait for its ramp to end. To follow it", manualDown
+		if sample.Status == policy.Down {
+			p.Cause, p.Next = "it was down when its drain ended, and is being probed again", "Wait a few seconds. To see the probes"
+		}
 	case assess.Unreliable:
 		v.describeUnreliable(f, sample, &p)
 	}
