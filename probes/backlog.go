@@ -64,7 +64,11 @@ func (p *Prober) takeAllowed(now time.Time) (list []dueProbe, wait time.Duration
 		if !ok {
 			break
 		}
-		d.job.order.start(d.at)
+
+		d.job.lastStart = time.Duration(d.at)
+		if !d.recheck {
+			d.job.order.start(d.at)
+		}
 		list = append(list, d)
 	}
 
@@ -76,6 +80,10 @@ func (p *Prober) takeAllowed(now time.Time) (list []dueProbe, wait time.Duration
 		return list, min(wait, untilAllowed)
 	case free:
 		return list, wait
+	}
+
+	if running+len(list) < p.hangingSlots() {
+		wait = min(wait, p.untilRecheck(now))
 	}
 	return list, min(wait, p.untilExtra(now))
 }
@@ -104,6 +112,8 @@ func (p *Prober) takeNext(now time.Time, mayHang bool) (dueProbe, bool) {
 		case len(*queue) > 0:
 			b.priorityRun = 0
 			d, ok = p.takeScheduled(queue, now)
+		case mayHang && p.untilRecheck(now) <= 0:
+			d, ok = p.takeRecheck(now)
 		default:
 			return dueProbe{}, false
 		}

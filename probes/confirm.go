@@ -36,7 +36,7 @@ type regionJobs struct {
 	next int // where suspectRegion continues
 }
 
-// index rebuilds byKey and byRegion from the tasks whose monitors set confirm.
+// index rebuilds byKey, and byRegion from the tasks whose monitors set confirm.
 func (x *confirmScheduler) index(tasks []*task) {
 	type regionJob struct {
 		region string
@@ -46,10 +46,10 @@ func (x *confirmScheduler) index(tasks []*task) {
 
 	x.byKey, x.byRegion = map[uint64]*task{}, map[string]*regionJobs{}
 	for _, t := range tasks {
+		x.byKey[t.check.Key] = t
 		if t.job.confirm == nil {
 			continue
 		}
-		x.byKey[t.check.Key] = t
 		if t == t.job.tasks[0] {
 			x.countNeeded(t.job)
 		}
@@ -107,7 +107,7 @@ func (p *Prober) suspect(keys []uint64, now time.Time) {
 
 	regions := map[string]bool{}
 	for _, key := range keys {
-		if t := p.confirms.byKey[key]; t != nil {
+		if t := p.confirms.byKey[key]; t != nil && t.job.confirm != nil {
 			t.job.confirm.Suspect()
 			p.enqueueExtra(t.job, now)
 			regions[t.check.Region] = true
@@ -157,6 +157,12 @@ func (p *Prober) enqueueExtra(j *job, now time.Time) {
 // extraCost returns the time that one extra probe takes from the rate limiter's bucket.
 func (p *Prober) extraCost() time.Duration { return time.Second / time.Duration(p.cfg.ExtraRate) }
 
+// chargeExtra counts an extra probe that starts now.
+func (p *Prober) chargeExtra(clock time.Duration) {
+	p.confirms.refilledAt = max(p.confirms.refilledAt, clock) + p.extraCost()
+	p.metrics.extra.Inc()
+}
+
 // untilExtra returns the time until the first queued extra probe may start.
 func (p *Prober) untilExtra(now time.Time) time.Duration {
 	x := &p.confirms
@@ -179,7 +185,6 @@ func (p *Prober) takeExtra(now time.Time) (d dueProbe, ok bool) {
 	}
 
 	j.confirm.Extra(int64(clock))
-	x.refilledAt = max(x.refilledAt, clock) + p.extraCost()
-	p.metrics.extra.Inc()
+	p.chargeExtra(clock)
 	return dueProbe{job: j, check: j.tasks[0].check, at: int64(clock), extra: true}, true
 }

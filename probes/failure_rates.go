@@ -55,6 +55,10 @@ func (o *sampleOrder) finish(at int64, s *policy.Sample, yield func(*policy.Samp
 
 // measure adds a sample to the failure rates of a job's checks. s is nil for a discarded probe. The lock must be held.
 func (p *Prober) measure(d dueProbe, s *policy.Sample) {
+	if d.recheck {
+		return // a burst goes on only while it succeeds, so it is no fair sample
+	}
+
 	d.job.order.finish(d.at, s, func(s *policy.Sample) {
 		for _, t := range d.job.tasks {
 			p.rates.Add(t.index, &t.check, s)
@@ -98,8 +102,7 @@ func (p *Prober) assessRates(list []dueProbe, limit int, now time.Time) (_ []due
 		}
 
 		if j.confirm.Measure(int64(clock), j.order.last, &t.check.Monitor) {
-			p.confirms.refilledAt = max(p.confirms.refilledAt, clock) + p.extraCost()
-			p.metrics.extra.Inc()
+			p.chargeExtra(clock)
 			j.order.start(int64(clock))
 			list = append(list, dueProbe{job: j, check: j.tasks[0].check, at: int64(clock), extra: true, rateOnly: true})
 		}

@@ -93,6 +93,9 @@ func (p *Prober) discard(d dueProbe, now time.Time) {
 	p.metrics.discarded.Inc()
 	p.measure(d, nil)
 
+	if d.recheck {
+		p.finishRecheck(d, false, now)
+	}
 	if j.confirm != nil && !d.rateOnly {
 		j.confirm.Discard(d.at)
 		p.enqueueExtra(j, now)

@@ -99,6 +99,7 @@ type Prober struct {
 	backlog     backlog
 	load        loadMeter
 	confirms    confirmScheduler
+	rechecks    jobQueue // by the earliest time at which each probe may start
 	rates       rateMeter
 	replies     replyCounts
 	massFailure bool
@@ -137,6 +138,9 @@ type job struct {
 	defect      *defect       // that the last probe met, or nil
 	waiting     *jobQueue     // where it is in the backlog, or nil
 	lastTurn    time.Duration // when it last left the backlog, from Prober.Base
+	lastStart   time.Duration // of the latest probe that counts towards rise and fall
+	lastPassed  time.Duration // start of the latest such probe that succeeded
+	recheck     recheck
 	recent      recentSamples
 	notes       probeNotes
 	order       sampleOrder
@@ -382,7 +386,7 @@ func (p *Prober) recordEvidence(d dueProbe, s policy.Sample, replied bool, met *
 	defer p.lockFor("recording the result of a probe")()
 
 	j := d.job
-	if len(j.tasks) == 0 || (j.confirm != nil && j.confirm.Stale(d.at)) {
+	if len(j.tasks) == 0 || d.overtaken() {
 		return
 	}
 
@@ -420,15 +424,21 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 
 	j := d.job
 	p.measure(d, &s)
-	if d.rateOnly || (j.confirm != nil && !j.confirm.Finish(d.at, &s)) {
+	if d.recheck {
+		p.finishRecheck(d, !s.OK, now)
+	}
+	if d.rateOnly || d.overtaken() || (j.confirm != nil && !j.confirm.Finish(d.at, &s)) {
 		return nil
+	}
+	if s.OK {
+		j.lastPassed = time.Duration(d.at)
 	}
 
 	suspected := map[string]bool{} // regions
 	for _, t := range j.tasks {
 		before := t.track.Opinion(t.check)
-		if d.extra && before.Status == policy.Down {
-			continue // recovery keeps its normal pace
+		if d.extra && !d.recheck && before.Status == policy.Down {
+			continue // a confirmation does not hasten a recovery
 		}
 
 		t.track = t.track.Next(s, t.check.Monitor)

@@ -220,11 +220,13 @@ func (p *Prober) resetSchedule() {
 
 	var overdue []*job
 	p.confirms.queue = nil
+	p.rechecks = nil
 	p.backlog = backlog{}
 	for _, j := range p.schedule {
 		p.finishProbe(j)
 		j.waiting = nil
 		j.order = sampleOrder{}
+		j.recheck = recheck{}
 		if j.confirm != nil {
 			*j.confirm = confirmation{}
 		}
@@ -242,10 +244,14 @@ type dueProbe struct {
 	job   *job
 	check policy.Check
 	at    int64 // when it was scheduled, in nanoseconds from Prober.Base
-	extra bool  // a confirmation probe, outside the schedule
+	extra bool  // outside the schedule
 
 	rateOnly bool // an extra probe that counts only towards the failure rate
+	recheck  bool // an extra probe that looks for a recovery
 }
+
+// overtaken reports whether a probe that started later has succeeded. The Prober's lock must be held.
+func (d *dueProbe) overtaken() bool { return time.Duration(d.at) < d.job.lastPassed }
 
 // takeDue moves the jobs that are due to the backlog, and returns the probes to start and the time until the next.
 //

@@ -218,7 +218,7 @@ func (j *simJudge) work(tick int) {
 
 			to.vantage.AddReport(r)
 			if from.agent {
-				from.vantage.Prober.Suspect(vantage.DecodeSuspicions(to.vantage.TakeSuspicions(from.name)))
+				vantage.FollowReply(from.vantage.Prober, to.vantage.TakeSuspicions(from.name))
 				if list := to.vantage.Checks(to.State()); to.led && list != from.list && to == j.leader {
 					from.list = list
 					from.vantage.Prober.SetChecks(list.ChecksOf(from.name))

@@ -186,6 +186,7 @@ func (n *Node) steps() []timing.Step {
 		{Interval: freshness.Interval, Do: n.freshness.Poll},
 		{Interval: tickInterval, Do: tick},
 		{Interval: tickInterval, Do: n.island.Save},
+		{Interval: tickInterval, Do: n.vantage.Recheck},
 		{Interval: time.Second, Do: n.island.Poll},
 		{Interval: time.Second, Do: n.publishFrozen},
 		{Interval: requests.Interval, Do: n.requests.Poll},

@@ -145,15 +145,22 @@ func (c *cluster) tick() {
 	synctest.Wait()
 
 	var reports []health.VantageReport
+	suspects := map[uint64]bool{}
 	suspected := make([][]uint64, len(c.probers))
 	for i, p := range c.probers {
 		r := p.Report()
 		suspected[i] = health.Suspicions(&c.reports[i], &r)
+		for _, key := range suspected[i] {
+			suspects[key] = true
+		}
 		c.reports[i] = r
 		reports = append(reports, health.VantageReport{Vantage: r.Vantage, Opinions: r.Opinions})
 	}
+
+	needed := health.FindTrouble(c.state, c.checks, reports).NeededWithout(suspects)
 	for i, p := range c.probers {
 		p.Suspect(append(suspected[(i+1)%3], suspected[(i+2)%3]...))
+		p.Recheck(needed)
 	}
 	synctest.Wait()
 

@@ -242,7 +242,7 @@ func (a *Agent) runReporter(ctx context.Context) error {
 		},
 		Send: func(ctx context.Context, addr, call string, body []byte) error {
 			reply, err := a.port.Call(ctx, addr, call, body)
-			a.prober.Suspect(vantage.DecodeSuspicions(reply))
+			vantage.FollowReply(a.prober, reply)
 			return err
 		},
 	}

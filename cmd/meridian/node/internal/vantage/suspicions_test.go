@@ -37,7 +37,7 @@ func TestSuspicionReachesAgents(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return DecodeSuspicions(reply)
+			return decodeSuspicions(reply)
 		}
 
 		send("a1", 0)

@@ -36,6 +36,7 @@ type Vantage struct {
 	simulated  workload // in a drill's outage
 	probesMu   sync.Mutex
 	suspicions suspicionRelay
+	triggers   recheckTriggers
 	frozen     frozenVerdicts
 }
 
@@ -72,6 +73,8 @@ func (v *Vantage) AddReport(r policy.Report) {
 	if len(keys) == 0 {
 		return
 	}
+
+	v.triggers.add(keys)
 
 	s := v.State()
 	list := v.cache.Get(s)
