@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -19,13 +20,16 @@ func undrainCommand(g *globalFlags) *cobra.Command {
 		Use:   "undrain TARGET|ID",
 		Short: "Return a drained target to service",
 		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
-pool/web does not lift a drain on its region.
+pool/web does not lift a drain on its region. A script should lift its own drain by ID.
+
+Endpoints that are down are probed at once. With --wait, the command returns when the
+target is up and eligible on every reachable node, or exits with 1 at --timeout.
 
 With --over, clients return gradually and the drain is lifted at the end.
 
 With --break-glass, a node that is behind suspends the drain until it catches up, for at
 most 24h.`,
-		Example: "  meridian undrain region/us-east\n  meridian undrain c17\n  meridian undrain region/us-east --over 10m",
+		Example: "  meridian undrain region/us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
 		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
@@ -47,10 +51,14 @@ down. Other controls that cover the same endpoints still apply.`,
 func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) *cobra.Command {
 	var breakGlass breakGlassFlags
 	var over string
+	var wait liftWait
 	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		params, err := gradualLiftParams(over)
 		if err != nil {
+			return err
+		}
+		if err := wait.parse(breakGlass.enabled); err != nil {
 			return err
 		}
 		if err := breakGlass.apply(g); err != nil {
@@ -97,14 +105,40 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is another %s of %s, and stays in place\n", v.Id, v.Action, v.Target)
 			}
 		}
-		return liftControls(cmd, g, conn, found, params, dryRun)
+		if found[0].Id != args[0] && !breakGlass.enabled {
+			warnOfOwners(cmd, conn, found)
+		}
+
+		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || !wait.enabled || dryRun.enabled {
+			return err
+		}
+		return wait.await(cmd, g, conn, found)
 	}
 
 	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
+	wait.addFlags(c)
 	breakGlass.addFlags(c)
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
 	return c
+}
+
+// warnOfOwners warns of each control that a drill or somebody other than the caller made.
+func warnOfOwners(cmd *cobra.Command, conn *apiClient, controls []api.Control) {
+	caller, _, err := decode[api.Session](readResponse(conn.GetSession(cmd.Context())))
+	if err != nil {
+		return // that must not keep anybody from lifting a drain
+	}
+
+	for _, v := range controls {
+		owner := cmp.Or(v.ActorName, v.Actor)
+		if v.Drill != "" {
+			owner = "drill " + v.Drill
+		} else if v.Actor == caller.Actor {
+			continue
+		}
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this lifts somebody else's %s of %s: %s, by %s, for %q\n", v.Action, v.Target, v.Id, owner, v.Reason)
+	}
 }
 
 // controlTarget returns the target that text names, in full or by its name alone, among the controls that have an

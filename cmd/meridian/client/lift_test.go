@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"encoding/json"
+	"io"
 	"log/slog"
 	"strings"
 	"testing"
@@ -36,5 +38,91 @@ func TestUndrainWithoutLeaderDoubtsItsList(t *testing.T) {
 	addr := serveFunc(t, web.New(web.Config{Node: cutOffNode{loadedNode(t)}, Log: slog.New(slog.DiscardHandler)}).ServeHTTP)
 	if out, code := runLine(t, addr, "undrain region/us-east", ""); code != 1 || !strings.Contains(out, "may have missed changes") {
 		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
+func TestUndrainWarnsOfSomebodyElsesDrain(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	out, _ := runLine(t, addr, "token create anna --role operator -o json", "")
+	var made struct{ Token string }
+	if err := json.NewDecoder(strings.NewReader(out)).Decode(&made); err != nil {
+		t.Fatal(out)
+	}
+
+	execute(t.Context(), []string{"drain", "region/us-east", "--reason", "fire", "--addr", addr, "--token", made.Token}, strings.NewReader(""), io.Discard, io.Discard)
+	runLine(t, addr, "drain region/us-east --reason mine", "")
+	out, code := runLine(t, addr, "undrain region/us-east", "")
+	if code != 0 || strings.Count(out, "somebody else's") != 1 || !strings.Contains(out, `by anna, for "fire"`) {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
+// editedNode has working endpoints, until a test edits what it says of them and of the members.
+type editedNode struct {
+	*webtest.Node
+	state  string
+	member func(*policy.MemberStatus)
+}
+
+func (n editedNode) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
+	return n.Node.Health(func(h *policy.EndpointHealth) bool {
+		h.State = n.state
+		return take(h)
+	})
+}
+
+func (n editedNode) Cluster(ctx context.Context) policy.ClusterStatus {
+	c := n.Node.Cluster(ctx)
+	if n.member != nil {
+		n.member(&c.Members[0])
+	}
+	return c
+}
+
+// interrupter ends a command as soon as it says that it waits.
+type interrupter struct {
+	text   strings.Builder
+	cancel func()
+}
+
+func (w *interrupter) Write(p []byte) (int, error) {
+	if strings.HasPrefix(string(p), "waiting:") {
+		w.cancel()
+	}
+	return w.text.Write(p)
+}
+
+func TestUndrainWaits(t *testing.T) {
+	for _, c := range []struct {
+		flags, state string
+		member       func(*policy.MemberStatus)
+		code         int
+		want         string
+	}{
+		{"--wait", "up", nil, 0, "is up and eligible"},
+		{"--wait", "down", nil, 1, "is down"},
+		{"--wait", "unknown", nil, 1, "is unknown"},
+		{"--wait", "drained", nil, 1, "is still drained"},
+		{"--wait --over 10m", "up", nil, 1, "still applies"},
+		{"--wait", "up", func(m *policy.MemberStatus) { m.Published.Index-- }, 1, "does not serve the change"},
+		{"--wait", "up", func(m *policy.MemberStatus) { m.Withheld = []string{"region/us-east"} }, 1, "leaves it out"},
+		{"--wait", "up", func(m *policy.MemberStatus) { m.Withheld = []string{"pool/other"} }, 0, "is up"},
+		{"--wait", "up", func(m *policy.MemberStatus) { m.Reachable = false }, 0, "Not reached: ns1"},
+		{"--wait --timeout 10ms -o json", "down", nil, 1, "stopped waiting after 10ms"},
+		{"--wait --dry-run", "down", nil, 0, "lifts the drain"},
+		{"--wait --timeout 0s", "up", nil, 1, "not a positive duration"},
+		{"--timeout 1m", "up", nil, 1, "needs --wait"},
+	} {
+		node := editedNode{loadedNode(t), c.state, c.member}
+		addr := serveFunc(t, web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)}).ServeHTTP)
+		runLine(t, addr, "drain region/us-east --reason deploy", "")
+
+		ctx, cancel := context.WithCancel(t.Context())
+		out := &interrupter{cancel: cancel}
+		args := append(strings.Fields("undrain region/us-east "+c.flags), "--addr", addr, "--token", webtest.Token)
+		if code := execute(ctx, args, strings.NewReader(""), out, out); code != c.code || !strings.Contains(out.text.String(), c.want) {
+			t.Errorf("%s while %s: exit code %d, want %d and %q:\n%s", c.flags, c.state, code, c.code, c.want, &out.text)
+		}
+		cancel()
 	}
 }

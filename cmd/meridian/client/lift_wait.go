@@ -1,0 +1,242 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// liftWait holds the flags with which a command waits for its target to serve again.
+type liftWait struct {
+	enabled bool
+	timeout string
+	limit   units.Duration // the parsed timeout; 0 for none
+}
+
+func (w *liftWait) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&w.enabled, "wait", false, "wait until the target is up and eligible on every reachable node")
+	c.Flags().StringVar(&w.timeout, "timeout", "", "stop waiting after this long, such as 2m, and exit with 1 (default: never)")
+}
+
+// parse checks the flags.
+func (w *liftWait) parse(breakGlass bool) error {
+	switch {
+	case w.enabled && breakGlass:
+		return errors.New("--wait cannot be used with --break-glass, which changes only one node")
+	case w.timeout == "":
+	case !w.enabled:
+		return errors.New("--timeout needs --wait")
+	case w.limit.UnmarshalText([]byte(w.timeout)) != nil || w.limit <= 0:
+		return fmt.Errorf("--timeout %q is not a positive duration, such as 2m", w.timeout)
+	}
+	return nil
+}
+
+// await returns once the target of the lifted controls is up and eligible on every reachable node.
+func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, lifted []api.Control) error {
+	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	if w.limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(w.limit))
+		defer cancel()
+	}
+
+	say := func(text string) {
+		if g.output == "table" {
+			fmt.Fprintln(cmd.OutOrStdout(), text)
+		}
+	}
+
+	r := &readiness{conn: conn, target: lifted[0].Target, lifted: lifted}
+	last := "no node has answered"
+	for ctx.Err() == nil {
+		obstacle, err := r.obstacle(ctx)
+		switch {
+		case err == nil && obstacle == "":
+			say(r.summary())
+			return nil
+		case ctx.Err() != nil:
+		case err != nil && !isTransient(err):
+			return fmt.Errorf("stopped waiting for %s: %w", r.target, err)
+		case err != nil:
+			last = err.Error()
+		case obstacle != last:
+			last = obstacle
+			say("waiting: " + obstacle)
+		}
+
+		select {
+		case <-ctx.Done():
+		case <-time.After(windowPollInterval):
+		}
+	}
+
+	when := "because the command was interrupted"
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		when = fmt.Sprint("after ", w.limit)
+	}
+	return fmt.Errorf("stopped waiting %s: %s. The %s was not put back", when, last, lifted[0].Action)
+}
+
+// readiness finds out whether a target can serve.
+type readiness struct {
+	conn   *apiClient
+	target string
+	lifted []api.Control
+
+	config      policy.Config
+	covered     map[string]bool // POOL/ENDPOINT; nil until config has been read
+	readyAt     uint64          // the log index since which the responding node has found no obstacle, or 0
+	unmonitored []string
+	unreachable []string
+}
+
+// obstacle returns why the target is not ready, or "".
+func (r *readiness) obstacle(ctx context.Context) (string, error) {
+	if r.covered == nil {
+		var err error
+		if r.config, err = r.conn.config(ctx); err != nil {
+			return "", err
+		}
+		r.covered = r.endpointsOf(r.target)
+	}
+
+	for _, find := range []func(context.Context) (string, error){r.remainingControl, r.unfitEndpoint} {
+		if text, err := find(ctx); text != "" || err != nil {
+			r.readyAt = 0
+			return text, err
+		}
+	}
+	return r.laggingNode(ctx)
+}
+
+func (r *readiness) endpointsOf(target string) map[string]bool {
+	set := map[string]bool{}
+	covered, _ := coverageOf(&r.config, target) // a node has accepted the target
+	for _, name := range covered.endpoints {
+		set[name] = true
+	}
+	return set
+}
+
+// overlaps reports whether another target has an endpoint in common with r's.
+func (r *readiness) overlaps(target string) bool {
+	if name, ok := strings.CutPrefix(target, "endpoint/"); ok {
+		return r.covered[name]
+	}
+
+	for name := range r.endpointsOf(target) {
+		if r.covered[name] {
+			return true
+		}
+	}
+	return false
+}
+
+// remainingControl looks for the controls that the health of endpoints does not show: one that is being lifted
+// gradually, and those on a service.
+func (r *readiness) remainingControl(ctx context.Context) (string, error) {
+	list, _, err := decode[api.ControlList](readResponse(r.conn.ListControls(ctx)))
+	for _, c := range list.Items {
+		active := c.Phase != api.ControlPhasePlanned && c.Phase != api.ControlPhaseNear && c.Phase != api.ControlPhaseRefused
+		removes := c.Action == string(policy.Drain) || c.Action == string(policy.ForceDown)
+		lifting := slices.ContainsFunc(r.lifted, func(l api.Control) bool { return l.Id == c.Id })
+		if lifting || (c.Target == r.target && active && removes) {
+			return fmt.Sprintf("the %s of %s (%s) still applies", c.Action, c.Target, c.Id), nil
+		}
+	}
+	return "", err
+}
+
+// unfitEndpoint looks for endpoints that the responding node would not serve.
+func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
+	list, resp, err := decode[api.HealthList](readResponse(r.conn.ListHealth(ctx, &api.ListHealthParams{State: "degraded,down,drained,unknown"})))
+	if err != nil {
+		return "", err
+	}
+
+	var unfit []string
+	r.unmonitored = nil
+	for _, h := range list.Items {
+		switch name := strings.TrimPrefix(h.Endpoint, "endpoint/"); {
+		case !r.covered[name]:
+		case h.State == "drained":
+			unfit = append(unfit, fmt.Sprintf("%s is still drained (%s)", name, strings.Join(h.Controls, ", ")))
+		case h.State == "unknown" && len(h.Checks) == 0:
+			r.unmonitored = append(r.unmonitored, name)
+		case h.State != "degraded":
+			unfit = append(unfit, fmt.Sprintf("%s is %s", name, h.State))
+		case h.Measured == "down":
+			unfit = append(unfit, name+" fails its probes")
+		case h.Unreliable != "":
+			unfit = append(unfit, name+" is unreliable")
+		}
+	}
+	if len(unfit) > 0 {
+		return shortList(unfit), nil
+	}
+
+	index, err := strconv.ParseUint(resp.header.Get("X-Index"), 10, 64)
+	if err != nil {
+		return "", errors.New("the response lacks the header X-Index; a proxy may have removed it")
+	}
+
+	r.readyAt = cmp.Or(r.readyAt, index)
+	return "", nil
+}
+
+// laggingNode looks for a reachable node whose answers may differ from those of the responding one.
+func (r *readiness) laggingNode(ctx context.Context) (string, error) {
+	cluster, _, err := decode[api.ClusterStatus](readResponse(r.conn.GetCluster(ctx)))
+	if err != nil {
+		return "", err
+	}
+	if cluster.Leader == "" {
+		return "node " + cluster.Node + " has no leader, so its verdicts may be old", nil
+	}
+
+	r.unreachable = nil
+	for _, m := range cluster.Members {
+		switch {
+		case m.Agent:
+		case !m.Reachable:
+			r.unreachable = append(r.unreachable, m.Node)
+		case m.Published.Index < r.readyAt:
+			return "node " + m.Node + " does not serve the change yet", nil
+		case slices.ContainsFunc(m.Withheld, r.overlaps):
+			return "node " + m.Node + " leaves it out, by a break-glass drain or in island mode", nil
+		}
+	}
+	return "", nil
+}
+
+// summary describes a target that is ready, and what is not known about it.
+func (r *readiness) summary() string {
+	text := r.target + " is up and eligible on every reachable node."
+	switch {
+	case len(r.covered) == 0:
+		return r.target + " covers no endpoint."
+	case len(r.unmonitored) > 0:
+		text = r.target + " is eligible on every reachable node. Not monitored: " + shortList(r.unmonitored) + "."
+	}
+
+	if len(r.unreachable) > 0 {
+		text += " Not reached: " + shortList(r.unreachable) + "."
+	}
+	return text
+}
