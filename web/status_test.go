@@ -122,6 +122,14 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 			ok: true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
 			first: "eu-central is down; all clients still have their first choice of pool",
 		},
+		"an unused pool": {
+			prepare: func(r *rig) {
+				r.merge("services: [{name: www.example.com, steer: {pool: web-us-east}}]")
+				r.fail("web-eu/a")
+			},
+			ok: true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
+			first: "eu-central is down, but not used by any service",
+		},
 		"everything is dead": {
 			prepare: func(r *rig) { r.fail("web-us-east/a", "web-us-east/b", "web-eu/a") },
 			tone:    "down", headline: "www.example.com is down", command: "meridian explain www.example.com", counts: api.StatusServices{Down: 1},

@@ -105,6 +105,10 @@ func (v *survey) describe(f *finding) problem {
 			p.Cause = sample.Why
 		}
 		f.addSelection(&p)
+		if f.Effect == assess.NoEffect && !v.usesAny(f.Pools) {
+			p.Summary = fmt.Sprintf("%s %s down, but not used by any service", subject, is)
+			p.Tone, p.Next = toneDegraded, "Delete the pools that you no longer need. To see the probes"
+		}
 	case assess.Unknown:
 		p.Tone = toneUnknown
 		p.Cause = "too few probes have reported yet"

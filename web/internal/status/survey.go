@@ -26,6 +26,7 @@ type survey struct {
 
 	conflicts map[string]*nameList // by pool with competing primaries: its services
 	stranded  map[string]nameList  // by pool without a primary: its services for writers
+	used      map[string]bool      // the pools of all services; nil until usesAny needs it
 }
 
 // survey assesses a snapshot. It adds each service's state to byService, unless that is nil.
@@ -67,6 +68,25 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, logs assess.Lo
 
 // clock returns the present time on the state's clock, which only the leader advances.
 func (v *survey) clock() int64 { return max(v.snap.State.Clock, v.now.UnixNano()) }
+
+// usesAny reports whether a service uses any of some pools.
+func (v *survey) usesAny(pools map[string]bool) bool {
+	if v.used == nil {
+		v.used = map[string]bool{}
+		for _, svc := range v.assessment.Services() {
+			for _, p := range svc.Pools() {
+				v.used[p.Name] = true
+			}
+		}
+	}
+
+	for name := range pools {
+		if v.used[name] {
+			return true
+		}
+	}
+	return false
+}
 
 // addOutage names a service under its outage. While a promotion may be under way, only its pool gets a line.
 func (v *survey) addOutage(service string, o *assess.Outage) {
