@@ -48,10 +48,10 @@ type Cause struct {
 // A Tracer finds out why clients are where they are, by evaluating each affected service as if nothing were wrong. It
 // remembers that until the service's answers change. The zero value is ready to use.
 type Tracer struct {
-	mu       sync.Mutex
-	monitors uint64                          // the faultsSum that known was found under
-	frozen   map[string]bool                 // likewise, the endpoints with frozen verdicts
-	known    map[*atomic.Value]*consequences // by snapshot.Service.Common
+	mu     sync.Mutex
+	faults uint64                          // the faultsSum that known was found under
+	frozen map[string]bool                 // likewise, the endpoints with frozen verdicts
+	known  map[*atomic.Value]*consequences // by snapshot.Service.Common
 }
 
 // Trace returns the state of each of a.Services, and the causes in no particular order. Those include the faults of pools
@@ -63,10 +63,10 @@ func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
 	defer t.mu.Unlock()
 
 	before := t.known
-	if t.monitors != a.faultsSum() || !maps.Equal(t.frozen, a.snap.Frozen()) {
+	if t.faults != a.faultsSum() || !maps.Equal(t.frozen, a.snap.Frozen()) {
 		before = nil
 	}
-	t.monitors, t.frozen = a.faultsSum(), a.snap.Frozen()
+	t.faults, t.frozen = a.faultsSum(), a.snap.Frozen()
 	t.known = make(map[*atomic.Value]*consequences, len(before))
 
 	states := make([]State, len(a.services()))

@@ -54,7 +54,7 @@ func (tx *txn) dropOrphanNotified() {
 // resolve them. It is not configuration and creates no revision. It ignores a receiver that has been deleted.
 type PutIncidents struct {
 	Receiver string   `json:"receiver"`
-	Keys     []string `json:"keys,omitempty"` // the notices' keys
+	Keys     []string `json:"keys,omitempty"` // one record for each, which begins with its key
 }
 
 func (b PutIncidents) apply(tx *txn) error {
