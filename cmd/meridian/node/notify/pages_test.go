@@ -283,6 +283,14 @@ func TestDrainKeepsAPageButOpensNone(t *testing.T) {
 	s.wait(61, "-region/us")
 }
 
+func TestOutagePageNamesTheDrainToLift(t *testing.T) {
+	s := newShift(t, 1, onlyCritical)
+	s.change(drainUS)
+	s.set(policy.Down, "eu ap", 0, 1)
+	s.wait(100, "+service/app0.example.com")
+	s.says("service/app0.example.com", "Also, region/us has healthy endpoints", "meridian undrain region/us")
+}
+
 func TestRefusedPageIsSentAgainByTheNextWorker(t *testing.T) {
 	s := newShift(t, 2, onlyCritical)
 	s.refuses = true

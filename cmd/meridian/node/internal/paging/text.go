@@ -83,7 +83,7 @@ func (b batch) describe(services []string, facts Facts) string {
 			alike = append(alike, t.Notice)
 			names = append(names, t.Key)
 		case !t.width.isPlace() && len(remarks) < maxRemarks:
-			remarks = append(remarks, "Also, "+strings.TrimSuffix(t.Text, "."))
+			remarks = append(remarks, remark(t.Text, first.Text))
 		}
 	}
 
@@ -104,6 +104,14 @@ func (b batch) describe(services []string, facts Facts) string {
 		sentences = append(sentences, suspect)
 	}
 	return strings.Join(sentences, ". ")
+}
+
+// remark returns a sentence about a further problem, without its first clause if that has been said.
+func remark(text, said string) string {
+	if clause, rest, ok := strings.Cut(text, "; "); ok && strings.HasPrefix(said, clause) {
+		text = rest
+	}
+	return "Also, " + strings.TrimSuffix(text, ".")
 }
 
 func describeServices(services []string) string {
